@@ -9,13 +9,29 @@ internal static class SeedAddressResolver
     /// Returns the seed address. The order of precedence is an explicit setting, the joined seed, and the seed that owns the data
     /// directory.
     /// </summary>
-    public static HostPort ResolveAddress(MonitorSettings settings)
+    /// <exception cref="UserError">A <c>clustermonitor</c> command uses a seed's data directory in which no seed has run.</exception>
+    public static HostPort ResolveAddress(CommandInvocation run)
     {
-        var folder = new DataFolder(settings.GetString("monitor.data"));
-        var saved = settings.IsDefault(SeedLocator.AddressKey)
-            ? TryRead(folder.JoinedDashboardFile) ?? TryRead(folder.DashboardAddressFile)
-            : null;
-        return saved ?? settings.GetEndpoint(SeedLocator.AddressKey, DefaultPort);
+        var settings = run.Settings;
+        if (settings.IsDefault(SeedLocator.AddressKey))
+        {
+            var folder = new DataFolder(settings.GetString("monitor.data"));
+            if ((TryRead(folder.JoinedDashboardFile) ?? TryRead(folder.DashboardAddressFile)) is { } saved)
+            {
+                return saved;
+            }
+
+            // A restored directory has no address. The original seed may be listening on the default one, and would accept the
+            // restored certificates.
+            if (run.Context.IsUnifiedCli && File.Exists(folder.SeedCertificate.Certificate))
+            {
+                throw new UserError(
+                    $"no seed has run in {folder.Path} yet; start it with `clustermonitor seed run`, "
+                        + "or specify the directory of a running seed with --data");
+            }
+        }
+
+        return settings.GetEndpoint(SeedLocator.AddressKey, DefaultPort);
     }
 
     /// <summary>

@@ -52,11 +52,11 @@ internal sealed class SeedLink : IAsyncDisposable
     /// </summary>
     /// <exception cref="UserError">The certificate is missing, or the seed's host name cannot be resolved.</exception>
     public static SeedLink Open(CommandInvocation run) =>
-        run.Context.IsUnifiedCli ? OpenAsOperator(run) : OpenWithFailover(run, SeedAddressResolver.ResolveAddress(run.Settings));
+        run.Context.IsUnifiedCli ? OpenAsOperator(run) : OpenWithFailover(run, SeedAddressResolver.ResolveAddress(run));
 
     /// <summary>Opens a connection to the configured seed with the most privileged certificate that the user can read.</summary>
     public static SeedLink OpenAsOperator(CommandInvocation run) =>
-        OpenWithFailover(run, SeedAddressResolver.ResolveAddress(run.Settings), TryGetOperatorCertificate(run));
+        OpenWithFailover(run, SeedAddressResolver.ResolveAddress(run), TryGetOperatorCertificate(run));
 
     /// <summary>
     /// Returns the seed's local operator certificate, or null if the current user cannot read it. If null, the dashboard certificate is
@@ -92,7 +92,12 @@ internal sealed class SeedLink : IAsyncDisposable
     /// <exception cref="UserError">The certificate cannot be read.</exception>
     public static CertificateFiles GetReadableCertificate(CommandInvocation run, CertificateFiles? certificateOverride)
     {
-        EnsureSeedFound(run);
+        // `seed join` passes its certificate from a data directory that did not exist when the command started.
+        if (certificateOverride is null)
+        {
+            EnsureSeedFound(run);
+        }
+
         var folder = new DataFolder(run.Settings.GetString("monitor.data"));
         var certificate = certificateOverride ?? folder.DashboardCertificate;
         foreach (var file in new[] { certificate.Certificate, certificate.CaCertificate })
@@ -183,20 +188,19 @@ internal sealed class SeedLink : IAsyncDisposable
     public async Task<T> AskAsync<T>(object request, TimeSpan? timeout = null, Func<QueryRefused, UserError?>? mapRejection = null)
         where T : class
     {
-        var effectiveTimeout = timeout ?? DefaultTimeout;
+        var activeTimeout = DefaultTimeout;
         var seed = Seed;
         object response;
         try
         {
-            response = await HandshakeAsync().ConfigureAwait(false) ?? await SendAsync(request, effectiveTimeout).ConfigureAwait(false);
+            var handshakeRejection = await HandshakeAsync().ConfigureAwait(false);
+            activeTimeout = timeout ?? DefaultTimeout;
+            response = handshakeRejection ?? await SendAsync(request, activeTimeout).ConfigureAwait(false);
         }
         catch (AskTimeoutException)
         {
             var error = await _errorTracker.Ask<ConnectionError>(GetConnectionError.Instance, DefaultTimeout).ConfigureAwait(false);
-            var detail = error.Text.Length > 0 ? $": {error.Text}" : "";
-            throw new UserError(
-                $"no response from seed {seed} within {effectiveTimeout.TotalSeconds:0}s{detail}; check that the seed is running, "
-                    + $"or {_addressHint}");
+            throw CreateTimeoutError(seed, activeTimeout, error.Text);
         }
 
         return response switch
@@ -206,6 +210,19 @@ internal sealed class SeedLink : IAsyncDisposable
             _ => throw new UserError(
                 $"unexpected response {response.GetType().Name} from seed {Seed}; check that the seed and client versions match"),
         };
+    }
+
+    /// <param name="connectionError">The last connection error, or an empty string if there was none.</param>
+    public UserError CreateTimeoutError(HostPort seed, TimeSpan timeout, string connectionError)
+    {
+        if (connectionError.StartsWith(Hosting.Links.LinkException.RejectionPrefix, StringComparison.Ordinal))
+        {
+            return new UserError($"cannot connect to {seed}: {connectionError}");
+        }
+
+        var detail = connectionError.Length > 0 ? $": {connectionError}" : "";
+        return new UserError(
+            $"no response from seed {seed} within {timeout.TotalSeconds:0}s{detail}; check that the seed is running, or {_addressHint}");
     }
 
     /// <summary>

@@ -74,7 +74,8 @@ internal sealed class LinkDialer(LinkSettings settings, Func<DateTimeOffset> now
         return frame.Kind switch
         {
             FrameKind.Hello => LinkHello.Read(frame.Body),
-            FrameKind.Goodbye => throw new InvalidDataException($"rejected by the seed: {LinkFrame.ReadStrings(frame.Body[1..], 1)[0]}"),
+            FrameKind.Goodbye =>
+                throw new InvalidDataException(LinkException.RejectionPrefix + LinkFrame.ReadStrings(frame.Body[1..], 1)[0]),
 
             // A 0.1.0 seed sends either an enrollment greeting or a legacy hello frame.
             _ => throw new InvalidDataException("the seed uses an older protocol version; upgrade the seed first"),
@@ -92,4 +93,8 @@ internal sealed class LinkDialer(LinkSettings settings, Func<DateTimeOffset> now
 }
 
 /// <summary>The exception that is thrown when a link cannot be established. The message is a single line.</summary>
-public sealed class LinkException(string message, Exception? inner = null) : Exception(message, inner);
+public sealed class LinkException(string message, Exception? inner = null) : Exception(message, inner)
+{
+    /// <summary>The text that precedes the reason when a seed rejects the client during the handshake.</summary>
+    public const string RejectionPrefix = "rejected by the seed: ";
+}

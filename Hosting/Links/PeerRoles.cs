@@ -23,6 +23,9 @@ public static class PeerRoles
 
     public static IReadOnlyList<string> All { get; } = [Seed, Agent, Dashboard, Operator, Admin];
 
+    /// <summary>Returns the name that commands display. A dashboard certificate is shown as the equivalent user role.</summary>
+    public static string GetDisplayName(string role) => role == Dashboard ? "viewer" : role;
+
     /// <summary>Formats a role with its indefinite article, such as "an agent".</summary>
     public static string FormatWithArticle(string role) =>
         !All.Contains(role) ? "a peer with an unknown role" : role is Agent or Operator or Admin ? $"an {role}" : $"a {role}";

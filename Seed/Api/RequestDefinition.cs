@@ -34,6 +34,9 @@ internal delegate Task<IMessage> RequestHandler(IMessage request, Caller caller)
 /// </summary>
 internal delegate Task<IMessage> ScopeFilter<in TRequest>(TRequest request, ScopeContext context);
 
+/// <summary>Returns the effective definition for a request, such as with the permissions of its config kind.</summary>
+internal delegate RequestDefinition RequestDefinitionResolver(RequestDefinition definition, IMessage request);
+
 /// <summary>Declares how the <see cref="RequestPipeline"/> processes a request type.</summary>
 /// <param name="Describe">Describes a command for the audit log. Returns null for queries and dry runs.</param>
 /// <param name="ScopeFilter">The filter for scoped callers, or null to deny all requests from scoped callers.</param>
@@ -45,8 +48,8 @@ internal sealed record RequestDefinition(
     ScopeFilter<IMessage>? ScopeFilter)
 {
     /// <summary>
-    /// Returns a definition that uses the permissions of the requested config kind. The default permission from the catalog is used only by
-    /// the link filter, which runs before the pipeline, and for unknown kinds.
+    /// Returns a definition that uses the permissions of the requested config kind. The default permission from the catalog applies to
+    /// unknown kinds, and is the minimum that the link filter requires before a request reaches the pipeline.
     /// </summary>
     public RequestDefinition ApplyConfigKind(IMessage request, Func<string, IConfigKind?> findKind)
     {

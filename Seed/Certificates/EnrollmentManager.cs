@@ -58,7 +58,7 @@ internal sealed class EnrollmentManager(DataFolder folder, MonitorSettings setti
         foreach (var c in revoked)
         {
             var hint = c.Token.Length == 0 ? "; local certificates are reissued when the seed restarts" : "";
-            yield return $"revoked {c.Name} ({c.Role}, {c.Serial}){hint}";
+            yield return $"revoked {c.Name} ({PeerRoles.GetDisplayName(c.Role)}, {c.Serial}){hint}";
         }
 
         var usesSharedDatabase = File.Exists(folder.StoreMarkerFile) || settings.GetOptionalString(SeedStorageOptions.StoreKey) is not null;

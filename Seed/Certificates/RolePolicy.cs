@@ -14,7 +14,12 @@ internal static class RolePolicy
     /// <summary>Returns null if the message is allowed; otherwise, an <see cref="AccessDenied"/> response.</summary>
     /// <param name="recipient">The recipient path, or null if the message is not addressed to a single actor by a literal path.</param>
     public static AccessDenied? Authorize(
-        PeerIdentity peer, ActorPath? recipient, object message, CertificateCallerResolver callers, Action<RequestDenied> onRequestDenied)
+        PeerIdentity peer,
+        ActorPath? recipient,
+        object message,
+        CertificateCallerResolver callers,
+        RequestDefinitionResolver resolve,
+        Action<RequestDenied> onRequestDenied)
     {
         var path = recipient?.Elements ?? [];
         return path switch
@@ -27,7 +32,7 @@ internal static class RolePolicy
             ["user", SeedPaths.Nodes] when peer.Role == PeerRoles.Agent && message is NodeHello hello => AuthorizeHello(peer, hello),
             ["user", SeedPaths.Nodes, var id] when peer.Role == PeerRoles.Agent => AuthorizeAgentMessage(peer, id, message),
             ["user", SeedPaths.Dashboards] when callers.GetCaller(peer) is { } caller =>
-                AuthorizeRequest(peer, caller, message, onRequestDenied),
+                AuthorizeRequest(peer, caller, message, resolve, onRequestDenied),
             _ => DenyMessage(peer, message),
         };
     }
@@ -72,7 +77,8 @@ internal static class RolePolicy
                 });
     }
 
-    private static AccessDenied? AuthorizeRequest(PeerIdentity peer, Caller caller, object message, Action<RequestDenied> onRequestDenied)
+    private static AccessDenied? AuthorizeRequest(
+        PeerIdentity peer, Caller caller, object message, RequestDefinitionResolver resolve, Action<RequestDenied> onRequestDenied)
     {
         if (RequestCatalog.Find(message) is not { } definition)
         {
@@ -85,6 +91,9 @@ internal static class RolePolicy
             return null;
         }
 
+        // The config kind can require a higher role, and can restrict the audit entry to admins.
+        definition = resolve(definition, request);
+        reason = definition.GetDenialReason(caller, request) ?? reason;
         onRequestDenied(definition.CreateDenial(caller, request, reason));
         var operation = definition.GetPermission(request) == Permission.RunActions
             ? "run actions on nodes"

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net.NetworkInformation;
 using System.Security.Cryptography.X509Certificates;
 using ClusterMonitor.Hosting.Enrollment;
+using ClusterMonitor.Seed.Api;
 using ClusterMonitor.Seed.Certificates.Enrollment;
 using Microsoft.Extensions.Logging;
 
@@ -75,6 +76,9 @@ internal sealed partial class SeedTrustManager : IDisposable
 
     public CertificateCallerResolver Callers { get; }
 
+    /// <summary>Gets or sets the resolver for denied requests. Config kinds are available only after the pipeline has started.</summary>
+    public RequestDefinitionResolver ResolveDefinition { get; set; } = (definition, _) => definition;
+
     /// <summary>
     /// Creates or renews the certificates of the local programs before the actor system starts, and replaces revoked ones.
     /// </summary>
@@ -146,8 +150,9 @@ internal sealed partial class SeedTrustManager : IDisposable
     /// </summary>
     private string? GetRejectionReason(PeerIdentity peer)
     {
-        var reason = _registry.Certificates.GetValueOrDefault(peer.Serial)?.Revoked is { } revoked
-            ? $"the certificate of {peer.Name} was revoked at {revoked.UtcDateTime:u}; rejoin with a new token from this seed"
+        var reason = _registry.Certificates.GetValueOrDefault(peer.Serial) is { Revoked: { } revoked } entry
+            ? $"the certificate of {peer.Name} was revoked at {revoked.UtcDateTime:u}; "
+                + (entry.Token.Length == 0 ? "restart the seed to reissue it" : "rejoin with a new token from this seed")
             : peer is { Role: PeerRoles.Agent, NodeId.Length: 0, Address: { } remoteAddress } && !_localAddresses.Contains(remoteAddress)
                 ? "this certificate is only valid for agents on the seed host; run `clustermonitor agent join` on this host with a token "
                     + "from `clustermonitor join-token create`"
@@ -162,7 +167,7 @@ internal sealed partial class SeedTrustManager : IDisposable
 
     private AccessDenied? AuthorizeMessage(PeerIdentity peer, ActorPath? recipient, object message)
     {
-        var denial = RolePolicy.Authorize(peer, recipient, message, Callers, _publishDenial);
+        var denial = RolePolicy.Authorize(peer, recipient, message, Callers, ResolveDefinition, _publishDenial);
         if (denial is not null)
         {
             _rejectionReporter.Add(peer.Name, peer.Description, denial.Reason);

@@ -66,6 +66,8 @@ internal static class DatabaseCommands
 
     private static Task<int> RunBackupAsync(CommandInvocation run, string file)
     {
+        run.EnsureLocalSeed();
+
         // Without --config the store setting is unavailable, so use the marker file to detect an external database.
         var isShared = File.Exists(run.GetDataFolder().StoreMarkerFile) || SeedStorageOptions.FromSettings(run.Settings).IsShared;
         var database = isShared ? null : GetSqlitePath(run);
@@ -97,11 +99,7 @@ internal static class DatabaseCommands
 
     private static Task<int> RunRestoreAsync(CommandInvocation run, string file)
     {
-        var folder = run.GetDataFolder();
-        folder.CreateSubdirectory(folder.SeedDirectory);
-        using var seedLock = SeedLock.TryAcquire(folder, out _)
-            ?? throw new UserError($"a seed is running in {folder.Path}; stop it first");
-        foreach (var line in BackupFile.Restore(folder, GetSqlitePath(run), Path.GetFullPath(file), run.Context))
+        foreach (var line in BackupFile.Restore(run.GetDataFolder(), GetSqlitePath(run), Path.GetFullPath(file), run.Context))
         {
             run.Context.Out.WriteLine(line);
         }
@@ -111,6 +109,7 @@ internal static class DatabaseCommands
 
     private static async Task<int> RunMoveAsync(CommandInvocation run)
     {
+        run.EnsureLocalSeed();
         var folder = run.GetDataFolder();
         if (!SeedStorageOptions.FromSettings(run.Settings).IsShared)
         {
@@ -178,6 +177,7 @@ internal static class DatabaseCommands
 
     private static Task<int> RunCheckAsync(CommandInvocation run)
     {
+        run.EnsureLocalSeed();
         var settingsProblem = new ControlDatabaseBackup(run.GetDataFolder()).Check();
         var database = GetSqlitePath(run) ?? throw new UserError(
             settingsProblem ?? "verification supports only SQLite, but this seed uses PostgreSQL; use pg_amcheck or pg_dump instead");

@@ -34,6 +34,7 @@ internal static class DrainCommand
         var settings = JoinSeedCommand.ApplySavedSettings(folder, run.Settings);
         if (!SeedStorageOptions.FromSettings(settings).IsShared)
         {
+            run.EnsureLocalSeed();
             throw new UserError(
                 "cannot drain a seed that does not use a shared database; stop it instead (agents buffer their samples until it restarts)");
         }

@@ -12,6 +12,17 @@ internal static class SeedCommandExtensions
 {
     public static DataFolder GetDataFolder(this CommandInvocation run) => new(run.Settings.GetString("monitor.data"));
 
+    /// <exception cref="UserError">A <c>clustermonitor</c> command that needs the files of a seed did not find them.</exception>
+    public static void EnsureLocalSeed(this CommandInvocation run)
+    {
+        if (run.Context.IsUnifiedCli && run.GetDataFolder() is var folder && !Directory.Exists(folder.SeedDirectory))
+        {
+            throw new UserError(
+                $"no seed data found in {folder.Path}; run this command on the seed host (with sudo if the seed runs as a service), "
+                    + "or set --data to the seed's data directory");
+        }
+    }
+
     /// <summary>Opens the seed's control database directly, which also works while the seed is stopped.</summary>
     public static ControlDatabase OpenControlDatabase(this CommandInvocation run)
     {

@@ -21,7 +21,8 @@ internal sealed class MakeTokenHandler(DataFolder folder, MonitorSettings settin
         var lifetime = TimeSpan.FromMilliseconds(request.ForMs);
         if (lifetime <= TimeSpan.Zero || lifetime > MaxTokenLifetime)
         {
-            throw new UserError($"token lifetime must be positive and at most {MaxTokenLifetime.TotalDays:0} days");
+            throw new ConfigError(
+                QueryRefusal.BadRange, $"token lifetime must be positive and at most {MaxTokenLifetime.TotalDays:0} days");
         }
 
         if (SeedTrustManager.IsJoinedSeed(folder))

@@ -72,14 +72,15 @@ internal static class RequestServiceCollectionExtensions
     {
         var system = provider.GetRequiredService<ActorSystem>();
         var links = PeerLinkManager.Get(system);
-        var callers = provider.GetRequiredService<SeedTrustManager>().Callers;
+        var trust = provider.GetRequiredService<SeedTrustManager>();
         var dependencies = new RequestPipelineDependencies(
             router,
             type => provider.GetRequiredKeyedService<RequestHandler>(type),
-            address => links.GetPeer(address) is { } peer ? callers.GetCaller(peer) : null,
+            address => links.GetPeer(address) is { } peer ? trust.Callers.GetCaller(peer) : null,
             name => provider.GetRequiredService<ConfigService>().FindKind(name),
             provider.GetRequiredService<AuditLog>(),
             provider.GetRequiredService<SeedOptions>().Time);
+        trust.ResolveDefinition = (definition, request) => definition.ApplyConfigKind(request, dependencies.FindConfigKind);
         return system.ActorOf(Props.Create(() => new RequestPipeline(dependencies)), SeedPaths.Dashboards);
     }
 

@@ -28,7 +28,7 @@ internal static class DashboardCommand
             "--theme", "monitor.dashboard.theme", "NAME",
             "Color theme: auto, dark, light, contrast, color-blind or a custom theme [default: auto]", OptionValidators.ValidateNotEmpty);
         command.AddFlag("--no-mouse", "monitor.dashboard.mouse", value: false, "Disable mouse input");
-        command.SetHandler(run => RunAsync(run, SeedAddressResolver.ResolveAddress(run.Settings)));
+        command.SetHandler(run => RunAsync(run, SeedAddressResolver.ResolveAddress(run)));
     }
 
     public static async Task<int> RunAsync(CommandInvocation run, HostPort seed)

@@ -75,11 +75,7 @@ internal static class FrameCommand
             .ConfigureAwait(false);
         if (!state.Fleet.IsLoaded)
         {
-            var detail = state.ConnectionError.Length > 0 ? $": {state.ConnectionError}" : "";
-            throw new UserError(
-                $"no response from seed {link.Seed} after {LoadTimeout.TotalSeconds:0}s{detail}; check that the seed is running, "
-                    + $"or specify "
-                    + "its address with --seed HOST:PORT");
+            throw link.CreateTimeoutError(link.Seed, LoadTimeout, state.ConnectionError);
         }
 
         return screen.Dump(trimRight: true);

@@ -125,13 +125,16 @@ internal static class BackupFile
     /// </exception>
     public static IReadOnlyList<string> Restore(DataFolder folder, string? database, string file, ProgramContext context)
     {
+        // Verify first, because commands would mistake a leftover directory for the data of a seed.
         var hasHistory = Verify(file, context);
+        folder.CreateSubdirectory(folder.SeedDirectory);
+        using var seedLock = SeedLock.TryAcquire(folder, out _)
+            ?? throw new UserError($"a seed is running in {folder.Path}; stop it first");
         var target = database ?? folder.SeedDatabaseFile;
         var tempPath = GetTempPath(target);
         var timestamp = context.Time.GetUtcNow().ToString("yyyyMMdd-HHmmss", CultureInfo.InvariantCulture);
         try
         {
-            folder.CreateSubdirectory(folder.SeedDirectory);
             var entries = ReadFiles(file);
             var files = new DataFolderRestorer(folder, entries, timestamp);
             var restoresHistory = hasHistory && database is not null;
@@ -215,6 +218,7 @@ internal static class BackupFile
             throw new UserError($"file {file} not found; specify a file created by `clustermonitor backup`");
         }
 
+        var notABackup = $"{file} is not a valid backup; specify a file created by `clustermonitor backup`";
         try
         {
             using var progress = new ConsoleProgressBar(context, "Verify");
@@ -222,7 +226,7 @@ internal static class BackupFile
             var hasHistory = QueryScalar(connection, "SELECT COUNT(*) FROM sqlite_master WHERE name IN ('journal', 'snapshot')") == "2";
             if (QueryScalar(connection, $"SELECT COUNT(*) FROM sqlite_master WHERE name = '{FilesTable}'") != "1")
             {
-                throw new UserError($"{file} is not a valid backup; specify a file created by `clustermonitor backup`");
+                throw new UserError(notABackup);
             }
 
             if (QueryScalar(connection, "PRAGMA quick_check(1)") is var checkResult and not "ok")
@@ -239,6 +243,10 @@ internal static class BackupFile
 
             HistoryDatabase.CreateSqlite(connection.ConnectionString).GetSchemaVersion(connection);
             return hasHistory;
+        }
+        catch (SqliteException e) when (e.SqliteErrorCode == SQLitePCL.raw.SQLITE_NOTADB)
+        {
+            throw new UserError(notABackup, e);
         }
         catch (SqliteException e) when (e.SqliteErrorCode == SQLitePCL.raw.SQLITE_CORRUPT)
         {

@@ -22,10 +22,18 @@ internal sealed class CredentialOptions
     }
 
     /// <exception cref="UserError">The name is invalid.</exception>
-    public string GetName(CommandInvocation run) =>
-        run.Arguments.GetValue(_name)!.Trim() is var name && AccountValidators.ValidateName(name) is { } error
-            ? throw new UserError($"invalid user name \"{ControlCharEscaper.Escape(name)}\": {error}")
-            : name;
+    public string GetName(CommandInvocation run)
+    {
+        var name = run.Arguments.GetValue(_name)!.Trim();
+        if (AccountValidators.ValidateName(name) is not { } error)
+        {
+            return name;
+        }
+
+        // The Seed commands keep exit code 1 for compatibility.
+        var message = $"invalid user name \"{ControlCharEscaper.Escape(name)}\": {error}";
+        throw run.Context.IsUnifiedCli ? new UsageError(message) : new UserError(message);
+    }
 
     public string? GetRole(CommandInvocation run) => run.Arguments.GetValue(_role);
 

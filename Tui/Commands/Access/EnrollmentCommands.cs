@@ -111,13 +111,15 @@ internal static class EnrollmentCommands
 
     private static async Task<IEnumerable<JoinTokenInfoDto>> ReadTokensAsync(CommandInvocation run) =>
         (await AskAsync<JoinTokenList>(run, new ListJoinTokens()).ConfigureAwait(false)).Items
-            .Select(token => JoinTokenInfoDto.From(token) with { Role = GetRoleName(token.Role) });
+            .Select(token => JoinTokenInfoDto.From(token) with { Role = PeerRoles.GetDisplayName(token.Role) });
 
     private static async Task<IEnumerable<CertificateInfoDto>> ReadCertificatesAsync(CommandInvocation run) =>
         (await AskAsync<CertificateList>(run, new ListCertificates()).ConfigureAwait(false)).Items
-            .Select(certificate => CertificateInfoDto.From(certificate) with { Role = GetRoleName(certificate.Role) });
+            .Select(certificate => CertificateInfoDto.From(certificate) with { Role = GetEffectiveRole(certificate) });
 
-    private static string GetRoleName(string role) => role == PeerRoles.Dashboard ? Viewer : role;
+    // The seed grants the admin role to the operator certificate in its own data directory.
+    private static string GetEffectiveRole(CertificateInfo certificate) =>
+        certificate is { Role: PeerRoles.Operator, Source: "local" } ? PeerRoles.Admin : PeerRoles.GetDisplayName(certificate.Role);
 
     private static async Task<int> RevokeAsync(CommandInvocation run, object request)
     {

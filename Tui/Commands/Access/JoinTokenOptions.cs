@@ -14,12 +14,14 @@ internal sealed class JoinTokenOptions
                 ? null
                 : "must be a positive integer");
 
-    private readonly Option<string> _pattern = new("--name")
+    private readonly Option<string> _pattern = new Option<string>("--name")
     {
         HelpName = "PATTERN",
         Description = "Pattern for the names allowed to join; * matches any sequence of characters and ? matches one character",
         DefaultValueFactory = _ => "*",
-    };
+    }.WithValidator(text => text.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_' or '*' or '?') && text.Length > 0
+        ? null
+        : "must be a single pattern of ASCII letters, digits, '.', '-', '_', '*' and '?', such as 'web-*'");
 
     public JoinTokenOptions(ProgramCommand command, string lifetimeOption)
     {

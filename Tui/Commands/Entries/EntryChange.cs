@@ -28,9 +28,11 @@ internal sealed record EntryChange(IReadOnlyList<string> Path, HoconValue? Value
             var isTyped = !ConfigKind.IsSecret(key) && (text is "true" or "false" || (text.Length > 0 && text.All(char.IsAsciiDigit)));
             return new EntryChange(path, isTyped ? new HoconScalar(text, quoted: false, default) : ConfigValueText.Parse(key, text));
         }
-        catch (HoconException e)
+        catch (HoconException)
         {
-            throw new UsageError($"invalid list or object for {key}: {e.Problem}");
+            throw new UsageError(
+                $"invalid list or object for {key}; use the form [a, b] or {{ key = value }}, and quote text that contains punctuation. "
+                    + "To set a string that starts with [ or {, use `clustermonitor config set`");
         }
     }
 

@@ -1,3 +1,4 @@
+using System.Security.Cryptography.X509Certificates;
 using ClusterMonitor.Hosting.Enrollment;
 using ClusterMonitor.Hosting.Links;
 
@@ -32,11 +33,17 @@ internal static class LoginCommand
             throw DataFolder.CreateIOError(folder.Path, "create", e);
         }
 
+        using var previous = LocalCertificateFile.TryRead(folder.DashboardCertificate);
         var (name, role) = await JoinDashboardCommand.EnrollAsync(run, folder, seed, token).ConfigureAwait(false);
 
         // The failover addresses may belong to the cluster of an earlier login.
         File.Delete(folder.DashboardSeedListFile);
-        run.Context.Out.WriteLine($"Logged in to {seed} as {name} ({(role == PeerRoles.Dashboard ? "viewer" : role)})");
+        run.Context.Out.WriteLine($"Logged in to {seed} as {name} ({PeerRoles.GetDisplayName(role)})");
+        if (previous is not null)
+        {
+            run.Context.WriteError($"replaced the previous login. {FormatRevocationHint(previous)}");
+        }
+
         if (!HasDataOption(run) && run.Context.Environment.ContainsKey("MONITOR_DATA"))
         {
             run.Context.WriteError("MONITOR_DATA takes precedence over this login; unset it to use the remote seed");
@@ -63,10 +70,13 @@ internal static class LoginCommand
             throw DataFolder.CreateIOError(folder.DashboardDirectory, "delete", e);
         }
 
-        var name = certificate is null ? "NAME" : CertificateNames.GetName(certificate);
-        run.Context.Out.WriteLine($"Logged out. To revoke the certificate, run `clustermonitor cert revoke {name}` on the seed");
+        run.Context.Out.WriteLine($"Logged out. {FormatRevocationHint(certificate)}");
         return ExitCodes.Success;
     }
+
+    // Revoking by name would also revoke any other login, node or seed that has the same name.
+    private static string FormatRevocationHint(X509Certificate2? certificate) =>
+        $"To revoke its certificate, run `clustermonitor cert revoke {certificate?.SerialNumber ?? "SERIAL"}` on the seed";
 
     private static bool HasDataOption(CommandInvocation run) => run.Arguments.GetResult("--data") is not null;
 

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 
@@ -64,6 +65,28 @@ public sealed class ClientCommandTests : UnifiedCliTestBase
         Assert.Equal(ExitCodes.Success, (await RunAsUserAsync("node", "list")).Code);
         Assert.Equal(ExitCodes.Failure, (await RunAsUserAsync(silence)).Code);
         Assert.Equal(ExitCodes.Success, (await RunAsUserAsync([.. silence, "--data", Folder.Path])).Code);
+    }
+
+    [Fact]
+    public async Task A_seed_joins_with_the_default_data_directory()
+    {
+        var command = (await RunSuccessfullyAsync("join-token", "create", "--role", "seed")).Trim().Split(' ');
+        var directory = Directory.CreateDirectory(Path.Combine(Folder.Path, "standby")).FullName;
+
+        // A separate process is required, because the default data directory is relative to the working directory.
+        using var join = Process.Start(new ProcessStartInfo(
+            "dotnet",
+            [Path.Combine(AppContext.BaseDirectory, "Seed.dll"), "--unified-cli", .. command[1..], "--name", "seed-2", "--no-run"])
+        {
+            WorkingDirectory = directory,
+            RedirectStandardError = true,
+            Environment = { ["HOME"] = directory },
+        })!;
+        var error = await join.StandardError.ReadToEndAsync();
+        await join.WaitForExitAsync();
+
+        Assert.True(join.ExitCode == ExitCodes.Success, error);
+        Assert.True(File.Exists(new DataFolder(Path.Combine(directory, "data")).JoinedSeedFile));
     }
 
     private async Task<string[]> CreateLoginCommandAsync(string role)

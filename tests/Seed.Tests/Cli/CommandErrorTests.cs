@@ -1,0 +1,121 @@
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using ClusterMonitor.Seed.Tests.Nodes;
+
+namespace ClusterMonitor.Seed.Tests.Cli;
+
+/// <summary>Verifies that commands report the actual cause of an error, and do not act on the wrong seed or certificate.</summary>
+public sealed class CommandErrorTests : UnifiedCliTestBase
+{
+    private string OtherPath => Path.Combine(Folder.Path, "other");
+
+    [Fact]
+    public async Task Commands_in_a_restored_directory_do_not_connect_to_the_default_address()
+    {
+        var backup = Path.Combine(Folder.Path, "seed.backup");
+        await RunSuccessfullyAsync("backup", backup);
+        await RunSuccessfullyAsync("restore", backup, "--data", OtherPath);
+
+        var (code, _, error) = await RunAsync("cert", "list", "--data", OtherPath);
+
+        Assert.Equal(ExitCodes.Failure, code);
+        Assert.Contains($"no seed has run in {OtherPath} yet", error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Restoring_an_invalid_file_does_not_create_the_data_directory()
+    {
+        var file = Path.Combine(Folder.Path, "notes.txt");
+        await File.WriteAllTextAsync(file, new string('x', 4096));
+
+        Assert.Contains("is not a valid backup", (await RunAsync("restore", file, "--data", OtherPath)).Error, StringComparison.Ordinal);
+        Assert.False(Directory.Exists(OtherPath));
+    }
+
+    [Theory]
+    [InlineData("backup seed.backup")]
+    [InlineData("db verify")]
+    [InlineData("db migrate")]
+    [InlineData("seed drain")]
+    public async Task Commands_that_need_the_files_of_a_seed_refer_to_the_seed_host(string line)
+    {
+        var (code, _, error) = await RunAsync([.. line.Split(' '), "--data", OtherPath]);
+
+        Assert.Equal(ExitCodes.Failure, code);
+        Assert.Contains("run this command on the seed host", error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("node add --for 31d", "at most 30 days")]
+    [InlineData("node add --name web-*,db-*", "must be a single pattern")]
+    [InlineData("token create a\tb", "invalid user name")]
+    [InlineData("check add https://shop.example/ headers={hunter2", "invalid list or object for headers")]
+    public async Task Invalid_arguments_exit_with_the_usage_code_and_do_not_reveal_secrets(string line, string expected)
+    {
+        var (code, _, error) = await RunAsync(line.Split(' '));
+
+        Assert.Equal(ExitCodes.Usage, code);
+        Assert.Contains(expected, error, StringComparison.Ordinal);
+        Assert.DoesNotContain("hunter2", error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Login_and_logout_suggest_revoking_only_the_discarded_certificate()
+    {
+        await LogInAsync("seed-1");
+        var replaced = await LogInAsync("seed-1");
+        var (_, loggedOut, _) = await RunRemoteAsync("logout");
+
+        foreach (var message in new[] { replaced, loggedOut })
+        {
+            var serial = Regex.Match(message, @"cert revoke (\w+)`").Groups[1].Value;
+            Assert.Equal($"revoked seed-1 (viewer, {serial})\n", await RunSuccessfullyAsync("cert", "revoke", serial));
+        }
+    }
+
+    [Fact]
+    public async Task A_revoked_login_is_not_reported_as_a_timeout()
+    {
+        await LogInAsync("ann");
+        await RunSuccessfullyAsync("cert", "revoke", "ann");
+
+        var error = "";
+        await NodeRegistryHarness.WaitUntilAsync(
+            async () => (error = (await RunRemoteAsync("node", "list")).Error).Contains("rejected by the seed", StringComparison.Ordinal));
+
+        Assert.Matches(@"^clustermonitor: cannot connect to \S+ rejected by the seed: .* a new token from this seed\n$", error);
+    }
+
+    [Fact]
+    public async Task A_viewer_is_told_the_role_that_a_change_requires()
+    {
+        await LogInAsync("ann");
+
+        Assert.Contains("--role admin`", (await RunRemoteAsync("token", "create", "ci")).Error, StringComparison.Ordinal);
+        Assert.Contains("--role operator`", (await RunRemoteAsync("config", "delete", "checks", "shop")).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_local_certificate_is_listed_as_an_admin_and_is_reissued_by_a_restart()
+    {
+        var certificates = (await RunSuccessfullyAsync("cert", "list", "--json")).Trim().Split('\n').Select(line => JsonNode.Parse(line)!);
+        Assert.Equal("admin", (string?)Assert.Single(certificates, c => (string?)c["name"] == "operator")["role"]);
+
+        await RunAsync("cert", "revoke", "operator");
+
+        await NodeRegistryHarness.WaitUntilAsync(
+            async () => (await RunAsync("cert", "list")).Error.Contains("restart the seed to reissue it", StringComparison.Ordinal));
+    }
+
+    /// <summary>Logs in as a viewer and returns the standard error output.</summary>
+    private async Task<string> LogInAsync(string name)
+    {
+        var command = (await RunSuccessfullyAsync("join-token", "create", "--role", "viewer")).Trim().Split(' ');
+        var (code, _, error) = await RunRemoteAsync([.. command[1..], "--name", name]);
+        Assert.True(code == ExitCodes.Success, error);
+        return error;
+    }
+
+    private Task<(int Code, string Output, string Error)> RunRemoteAsync(params string[] args) =>
+        TestCli.RunUnifiedAsync(args, environment: new() { ["HOME"] = OtherPath });
+}
