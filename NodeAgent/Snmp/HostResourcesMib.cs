@@ -35,6 +35,15 @@ internal static class HostResourcesMib
     {
         AddCpu(table, readings);
         var rows = table.GetRows(StorageType).Select(index => ReadStorage(table, index)).OfType<Storage>().ToList();
+
+        // More used than total space means that the size has wrapped around 32 bits.
+        var overflowed = rows.FindAll(row => row.Used > row.Size);
+        if (overflowed.Count > 0)
+        {
+            warnings.Add($"storage with an invalid size is omitted: {SnmpWarnings.FormatNames(overflowed.ConvertAll(row => row.Name))}");
+            rows.RemoveAll(overflowed.Contains);
+        }
+
         AddMemory(rows, readings);
         if (rows.Find(row => row is { Type: VirtualMemoryType, Name: "Swap space" }) is { } swap)
         {
@@ -99,12 +108,11 @@ internal static class HostResourcesMib
         readings.AddGauge($"{prefix}.usage", "By", 0, free, [.. attributes, ("state", "free")]);
     }
 
-    // Sizes are Integer32, so large volumes overflow into negative numbers. More used than total units means that the size has wrapped.
+    // Sizes are Integer32, so large volumes overflow into negative numbers.
     private static Storage? ReadStorage(SnmpTable table, SnmpOid index) =>
         table.Get(AllocationUnits, index).Number is > 0 and <= int.MaxValue and { } unitBytes
             && (uint?)table.Get(StorageSize, index).Number is > 0 and { } size
             && (uint?)table.Get(StorageUsed, index).Number is { } used
-            && used <= size
             ? new Storage(
                 table.Get(StorageType, index).Oid.GetChildId(StorageTypes),
                 table.Get(StorageDescr, index).GetText(MaxNameChars),

@@ -43,7 +43,11 @@ internal sealed class SnmpClient(SnmpSession session, SnmpRequestSize requestSiz
             SnmpOid[] oids = [.. batch.Select(cursor => cursor.Position)];
             var request = rows > 1 ? new SnmpRequest(SnmpPduType.GetBulk, oids, rows) : new SnmpRequest(SnmpPduType.GetNext, oids);
             var response = await session.TrySendAsync(request).ConfigureAwait(false);
-            if (response is null || (response.Error == SnmpErrorStatus.TooBig && rows * batch.Count > 1))
+            if (response is null)
+            {
+                requestSize.OnTimeout(rows * batch.Count);
+            }
+            else if (response.Error == SnmpErrorStatus.TooBig && rows * batch.Count > 1)
             {
                 requestSize.Reduce(rows * batch.Count);
             }

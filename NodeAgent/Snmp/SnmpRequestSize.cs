@@ -6,6 +6,9 @@ internal sealed class SnmpRequestSize
     // This many counters fit in one Ethernet frame, even with an SNMPv3 header. Firewalls often drop fragments.
     private const int DefaultMaxValues = 48;
 
+    // A request this small does not time out because of its size.
+    private const int SmallRequestValues = 8;
+
     // Packet loss also reduces the size, so a reduction must not be permanent.
     private const int PollsBeforeIncrease = 10;
 
@@ -18,6 +21,14 @@ internal sealed class SnmpRequestSize
     {
         MaxValues = Math.Max(1, failedValueCount / 2);
         _pollsSinceChange = 0;
+    }
+
+    public void OnTimeout(int valueCount)
+    {
+        if (valueCount > SmallRequestValues)
+        {
+            Reduce(valueCount);
+        }
     }
 
     public void OnPollStarted()

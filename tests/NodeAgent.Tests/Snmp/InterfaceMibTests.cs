@@ -1,0 +1,153 @@
+using ClusterMonitor.NodeAgent.Snmp;
+
+namespace ClusterMonitor.NodeAgent.Tests.Snmp;
+
+public sealed class InterfaceMibTests : SnmpTestBase
+{
+    private const long Wrap = 1L << 32;
+
+    [Theory]
+    [InlineData(Wrap - 100, 103_000, 50, Wrap + 50)] // Wrap
+    [InlineData(Wrap - 100, 500, 50, Wrap - 50)] // Reboot
+    [InlineData(1_000_000, 500, 1_000_050, 1_000_050)] // Restart of only the SNMP service
+    [InlineData(1_000_000, 103_000, 50, 1_000_000)] // Cleared: a wrap would exceed the speed of the port
+    public async Task Traffic_total_never_decreases(long first, long uptime, long second, long expected)
+    {
+        Device.SetPort(1, "eth0", first, bitsPerSecond: 100_000_000);
+        Assert.Equal(first, GetReceived(await PollAsync(), "eth0"));
+        Device.SetUptime(uptime);
+        Device.SetPort(1, "eth0", second, bitsPerSecond: 100_000_000);
+        Assert.Equal(expected, GetReceived(await PollAsync(), "eth0"));
+    }
+
+    [Fact]
+    public async Task Uptime_wrap_is_not_a_reboot()
+    {
+        Device.SetUptime(Wrap - 1000);
+        Device.SetPort(1, "eth0", Wrap - 100);
+        await PollAsync();
+        Device.SetUptime(2000);
+        Device.SetPort(1, "eth0", 50);
+        var result = await PollAsync();
+        Assert.Equal(Wrap + 2000, GetValue(result, "system.uptime"));
+        Assert.Equal(Wrap + 50, GetReceived(result, "eth0"));
+    }
+
+    [Fact]
+    public async Task Reboot_during_an_outage_is_detected_although_the_uptime_increased()
+    {
+        Device.SetPort(1, "eth0", 1000);
+        await PollAsync();
+        Device.SetUptime(200_000);
+        Device.SetPort(1, "eth0", 50);
+        Assert.Equal(1050, GetReceived(await PollAsync(seconds: 3600), "eth0"));
+    }
+
+    [Fact]
+    public async Task Reboot_seen_by_a_ping_applies_to_the_next_poll_and_ports_may_be_renumbered()
+    {
+        Device.SetPort(1, "eth0", Wrap - 100);
+        Device.SetPort(2, "eth1", 500);
+        await PollAsync();
+        Device.SetUptime(100);
+        Assert.Equal(TimeSpan.FromSeconds(1), await PingAsync());
+        Device.SetUptime(3100);
+        Device.SetPort(1, "eth1", 7);
+        Device.SetPort(2, "eth0", 0, isUp: false);
+        var result = await PollAsync();
+        Assert.Equal(Wrap - 100, GetReceived(result, "eth0"));
+        Assert.Equal(507, GetReceived(result, "eth1"));
+    }
+
+    [Fact]
+    public async Task Discontinuity_is_not_a_wrap()
+    {
+        Device.SetPort(1, "eth0", Wrap - 100);
+        Device.Set("31.1.1.1.19.1", 0, SnmpType.TimeTicks);
+        await PollAsync();
+        Device.SetPort(1, "eth0", 50);
+        Device.Set("31.1.1.1.19.1", 101_000, SnmpType.TimeTicks);
+        Assert.Equal(Wrap - 50, GetReceived(await PollAsync(), "eth0"));
+    }
+
+    [Fact]
+    public async Task Cleared_error_counter_is_not_a_wrap()
+    {
+        Device.SetPort(1, "eth0");
+        Device.Set("2.2.1.14.1", 5, SnmpType.Counter32);
+        await PollAsync();
+        Device.Set("2.2.1.14.1", 0, SnmpType.Counter32);
+        Assert.Equal(5, GetValue(await PollAsync(), "system.network.errors{device=eth0,direction=receive}"));
+    }
+
+    [Fact]
+    public async Task Counter_width_is_chosen_per_port_and_a_change_causes_no_spike()
+    {
+        Device.SetPort(1, "wide", 7);
+        Device.Set("31.1.1.1.6.1", Wrap + 7, SnmpType.Counter64);
+        Device.SetPort(2, "narrow", 8);
+        Device.SetPort(3, "zero", 9);
+        Device.Set("31.1.1.1.6.3", 0, SnmpType.Counter64);
+        var result = await PollAsync();
+        Assert.Equal([Wrap + 7, 8, 9], GetDevices(result).Select(port => GetReceived(result, port)));
+        Device.Set("31.1.1.1.6.2", (5 * Wrap) + 8, SnmpType.Counter64);
+        Assert.Equal(8, GetReceived(await PollAsync(), "narrow"));
+    }
+
+    [Fact]
+    public async Task Fast_port_with_32_bit_counters_is_reported()
+    {
+        Device.SetPort(1, "Te1", bitsPerSecond: uint.MaxValue);
+        Device.Set("31.1.1.1.15.1", 10_000, SnmpType.Gauge32);
+        Device.SetPort(2, "Gi1");
+        await PollAsync();
+        var result = await PollAsync();
+        Assert.Equal(1_250_000_000, GetValue(result, "hw.network.bandwidth.limit{device=Te1}"));
+        Assert.StartsWith("traffic may be too low for Te1:", Assert.Single(result.Warnings), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Ports_are_named_by_ifName_and_then_by_ifDescr()
+    {
+        string[] descriptions = ["GigabitEthernet0/1", "Port 2\0", "Slot 3", "Slot 4", "Ethernet", "Ethernet", ""];
+        for (var i = 0; i < descriptions.Length; i++)
+        {
+            Device.SetPort(i + 1, descriptions[i]);
+        }
+
+        Device.Set("31.1.1.1.1.1", "Gi0/1");
+        Device.Set("31.1.1.1.1.3", "duplicate");
+        Device.Set("31.1.1.1.1.4", "duplicate");
+        var result = await PollAsync();
+        Assert.Equal(["Gi0/1", "Port 2", "Slot 3", "Slot 4", "Ethernet", "Ethernet#2"], GetDevices(result));
+        Assert.Equal(["ports with neither ifName nor ifDescr are omitted: 1"], result.Warnings);
+    }
+
+    [Fact]
+    public async Task Loopback_and_ports_that_were_never_up_are_omitted()
+    {
+        Device.SetPort(1, "lo");
+        Device.Set("2.2.1.3.1", 24);
+        Device.SetPort(2, "unused", isUp: false);
+        Device.SetPort(3, "used", 100, isUp: false);
+        Device.SetPort(4, "idle");
+        Assert.Equal(1, GetValue(await PollAsync(), "hw.network.up{device=idle}"));
+        Device.SetPort(4, "idle", isUp: false);
+        var result = await PollAsync();
+        Assert.Equal(["used", "idle"], GetDevices(result));
+        Assert.Equal(0, GetValue(result, "hw.network.up{device=idle}"));
+    }
+
+    [Fact]
+    public async Task Ports_beyond_the_limit_are_reported_by_name()
+    {
+        for (var i = 1; i <= InterfaceMib.MaxPorts + 6; i++)
+        {
+            Device.SetPort(i, $"p{i}");
+        }
+
+        var result = await PollAsync();
+        Assert.Equal(InterfaceMib.MaxPorts, GetDevices(result).Length);
+        Assert.Equal(["the limit of 512 ports is exceeded, omitted: p513, p514, p515, p516, p517 and 1 more"], result.Warnings);
+    }
+}

@@ -1,0 +1,156 @@
+using ClusterMonitor.NodeAgent.Snmp;
+
+namespace ClusterMonitor.NodeAgent.Tests.Snmp;
+
+public sealed class SnmpFaultTests : SnmpTestBase
+{
+    private const int PortCount = 48;
+
+    public SnmpFaultTests()
+    {
+        for (var i = 1; i <= PortCount; i++)
+        {
+            Device.SetPort(i, $"port{i}", i);
+        }
+    }
+
+    [Fact]
+    public async Task Silent_device_times_out_after_three_attempts()
+    {
+        Device.Intercept = (_, _) => null;
+        UseTarget(Device.Target with { Timeout = ShortTimeout });
+        await AssertPollFailsAsync(SnmpFailure.Timeout, "devices ignore a wrong community");
+        Assert.Equal(3, Device.RequestCount);
+    }
+
+    [Fact]
+    public async Task Cancellation_ends_a_pending_request()
+    {
+        using var cancellation = new CancellationTokenSource();
+        Device.Transmit = _ =>
+        {
+            cancellation.Cancel();
+            return [];
+        };
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => PollAsync(cancellationToken: cancellation.Token));
+    }
+
+    [Fact]
+    public async Task Slow_device_fails_when_the_total_timeout_expires()
+    {
+        Device.Transmit = bytes =>
+        {
+            Clock.Advance(TimeSpan.FromSeconds(2));
+            return [bytes];
+        };
+        await AssertPollFailsAsync(SnmpFailure.Timeout, "responds too slowly");
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(40)]
+    public async Task Garbage_is_an_invalid_response(int datagramCount)
+    {
+        Device.Transmit = _ => Enumerable.Repeat(Encoding.UTF8.GetBytes(FakeSnmpDevice.Community), datagramCount);
+        UseTarget(Device.Target with { Timeout = ShortTimeout });
+        await AssertPollFailsAsync(SnmpFailure.InvalidResponse, "invalid SNMP response from 127.0.0.1:");
+    }
+
+    [Fact]
+    public Task Stray_and_duplicate_datagrams_are_ignored()
+    {
+        Device.Transmit = bytes => [[], [0x30, 0x7F], bytes, bytes];
+        return AssertAllPortsAreReadAsync();
+    }
+
+    [Fact]
+    public Task Version_1_uses_only_get_and_getnext()
+    {
+        Device.Intercept = (request, response) => request.Type == SnmpPduType.GetBulk ? null : response;
+        UseTarget(Device.Target with { Version = SnmpVersion.V1 });
+        return AssertAllPortsAreReadAsync();
+    }
+
+    [Fact]
+    public async Task Requests_shrink_after_tooBig_and_grow_again()
+    {
+        var normalCount = await AssertAllPortsAreReadAsync();
+        Device.Intercept = (_, response) =>
+            response.Variables.Count > 3 ? response with { Error = SnmpErrorStatus.TooBig, Variables = [] } : response;
+        Assert.True(await AssertAllPortsAreReadAsync() > normalCount);
+        Device.Intercept = (_, response) => response;
+        for (var i = 0; i < 50; i++)
+        {
+            await PollAsync();
+        }
+
+        Assert.Equal(normalCount, await AssertAllPortsAreReadAsync());
+    }
+
+    [Fact]
+    public Task Requests_shrink_when_large_responses_are_lost()
+    {
+        Device.Intercept = (_, response) => response.Variables.Count > 30 ? null : response;
+        return AssertAllPortsAreReadAsync();
+    }
+
+    [Fact]
+    public Task Bulk_response_may_end_within_a_row()
+    {
+        Device.Intercept = (_, response) => response with { Variables = [.. response.Variables.Take(7)] };
+        return AssertAllPortsAreReadAsync();
+    }
+
+    [Fact]
+    public Task Getnext_is_used_when_getbulk_fails()
+    {
+        Device.Intercept = (request, response) =>
+            request.Type == SnmpPduType.GetBulk ? response with { Error = SnmpErrorStatus.GenErr } : response;
+        return AssertAllPortsAreReadAsync();
+    }
+
+    [Fact]
+    public async Task Walk_stops_when_an_oid_does_not_increase()
+    {
+        var last = FakeSnmpDevice.Mib2("2.2.1.10.5");
+        Device.Intercept = (_, response) => response with
+        {
+            Variables = response.Variables.ConvertAll(v => v.Oid.ToString() == "1.3.6.1.2.1.2.2.1.10.6" ? v with { Oid = last } : v),
+        };
+        var result = await PollAsync();
+        Assert.Equal(["the walk of 1.3.6.1.2.1.2.2.1.10 is incomplete: the device returned OIDs that do not increase"], result.Warnings);
+        Assert.Equal(5, GetReceived(result, "port5"));
+        Assert.Equal(MetricValue.Missing, GetReceived(result, "port6"));
+    }
+
+    [Fact]
+    public async Task Walk_stops_at_the_row_limit()
+    {
+        for (var i = 1; i <= SnmpClient.MaxRows + 1; i++)
+        {
+            Device.Set($"25.3.3.1.2.{i}", 0);
+        }
+
+        Assert.EndsWith("exceeds the limit of 4096 rows", Assert.Single((await PollAsync()).Warnings), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Hanging_storage_table_does_not_affect_the_ports()
+    {
+        UseTarget(Device.Target with { Timeout = ShortTimeout });
+        Device.Intercept = (request, response) => request.Variables[0].Oid.IsDescendantOf(FakeSnmpDevice.Mib2("25")) ? null : response;
+        var result = await PollAsync();
+        Assert.Equal(PortCount, GetDevices(result).Length);
+        Assert.StartsWith("cannot read HOST-RESOURCES-MIB:", Assert.Single(result.Warnings), StringComparison.Ordinal);
+    }
+
+    /// <returns>The number of requests.</returns>
+    private async Task<int> AssertAllPortsAreReadAsync()
+    {
+        var previousCount = Device.RequestCount;
+        var result = await PollAsync();
+        Assert.Empty(result.Warnings);
+        Assert.Equal(Enumerable.Range(1, PortCount), GetDevices(result).Select(port => (int)GetReceived(result, port)));
+        return Device.RequestCount - previousCount;
+    }
+}
