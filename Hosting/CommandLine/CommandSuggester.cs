@@ -3,7 +3,7 @@ using System.CommandLine.Parsing;
 
 namespace ClusterMonitor.Hosting.CommandLine;
 
-/// <summary>Detects an unknown <c>clustermonitor</c> command and suggests the intended one.</summary>
+/// <summary>Detects an unknown command and suggests the intended one.</summary>
 internal static class CommandSuggester
 {
     /// <summary>The commands of <c>Seed</c>, <c>NodeAgent</c> and <c>Tui</c> that were renamed, and common guesses.</summary>
@@ -86,6 +86,10 @@ internal static class CommandSuggester
         var parentPath = string.Join(' ', words[..depth].Prepend(UnifiedCli.Name));
         return ($"unknown command \"{string.Join(' ', words[..(depth + 1)])}\"{hint}", parentPath);
     }
+
+    /// <summary>Returns a hint that names the subcommand with the same meaning or a similar spelling, or an empty string.</summary>
+    public static string FormatHint(Command parent, string word) =>
+        FindSimilar(parent, word) is { } similar ? $"; did you mean {similar.Name}?" : "";
 
     private static string[] Suggest(Command parent, string[] words, int depth)
     {

@@ -180,8 +180,7 @@ public sealed class ProgramRunner
         var options = command.Options.Concat(_root.Options.Where(o => o.Recursive)).Select(o => o.Name);
         return unknownToken.StartsWith('-')
             ? $"unknown option {unknownToken}{SpellingSuggester.FormatHint(unknownToken.Split('=')[0], options)}"
-            : $"unknown command or argument "
-                + $"\"{unknownToken}\"{SpellingSuggester.FormatHint(unknownToken, command.Subcommands.Select(c => c.Name))}";
+            : $"unknown command or argument \"{unknownToken}\"{CommandSuggester.FormatHint(command, unknownToken)}";
     }
 
     private void WriteExceptionDetails(ParseResult parseResult, Exception e)

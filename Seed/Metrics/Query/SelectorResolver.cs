@@ -113,8 +113,10 @@ internal static class SelectorResolver
             throw new QueryRefusedException(refusal);
         }
 
+        var shorthandMetric = SummaryColumn.Find(selector.Metric)?.Metric;
         var suggestions = schemas.SelectMany(s => s.Descriptors.Where((_, column) => !s.Rates.IsRate(column)))
-            .Select(d => d.Name).Distinct().Where(n => IsSimilar(n, selector.Metric)).Order(StringComparer.Ordinal).Take(5).ToList();
+            .Select(d => d.Name).Distinct().Where(n => n == shorthandMetric || IsSimilar(n, selector.Metric))
+            .OrderBy(n => n != shorthandMetric).ThenBy(n => n, StringComparer.Ordinal).Take(5).ToList();
         var hint = suggestions.Count > 0 ? $"; similar metrics: {string.Join(", ", suggestions)}" : "";
         throw QueryRefusedException.Create(
             QueryRefusal.UnknownMetric, $"metric '{Sanitize(selector.Metric)}' not found on this node{hint}");

@@ -63,6 +63,7 @@ public sealed class DocumentationExampleTests
     [InlineData("Tui silence --lable rack=a5 --for 1h", "unknown option --lable; did you mean --label?")]
     [InlineData("Tui top system.cpu.utilization -k x", "invalid --count \"x\": must be between 1 and 1000")]
     [InlineData("Seed chekcs", "unknown command or argument \"chekcs\"; did you mean checks?")]
+    [InlineData("Seed remove web-1", "unknown command or argument \"remove\"; did you mean forget?")]
     [InlineData("clustermonitor node list --jsno", "unknown option --jsno; did you mean --json?")]
     [InlineData("Seed checks add", "missing argument ADDRESS")]
     [InlineData("Seed web incident update 7", "missing argument TEXT")]

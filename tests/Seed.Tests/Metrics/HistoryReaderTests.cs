@@ -167,6 +167,9 @@ public sealed class HistoryReaderTests
         Assert.Equal(QueryRefusal.UnknownMetric, refused.Reason);
         Assert.Contains("system.memory.utilization", refused.Text);
 
+        refused = Assert.IsType<QueryRefused>(await QueryAsync(NodeTestData.CreateSelector("mem")));
+        Assert.Contains("similar metrics: system.memory.utilization", refused.Text);
+
         refused = Assert.IsType<QueryRefused>(await QueryAsync(NodeTestData.CreateSelector("system.cpu.utilization", ("cpu", "99"))));
         Assert.Equal(QueryRefusal.UnknownMetric, refused.Reason);
         Assert.Equal(6, refused.Choices.Count);
