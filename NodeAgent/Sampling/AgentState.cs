@@ -5,6 +5,7 @@ using ClusterMonitor.NodeAgent.Collectors;
 using ClusterMonitor.NodeAgent.Collectors.Jobs;
 using ClusterMonitor.NodeAgent.Buffering;
 using ClusterMonitor.NodeAgent.Profile;
+using Google.Protobuf;
 
 namespace ClusterMonitor.NodeAgent.Sampling;
 
@@ -157,21 +158,30 @@ internal sealed class AgentState(AgentProfile profile, ISampleSource source, Out
     /// <summary>
     /// Creates the message that sends a sample on the live stream. The sample is sent again later in a block for durable storage.
     /// </summary>
-    public LiveSample CreateLiveSample(CollectedSample collected, long nowMs)
+    /// <param name="delta">The changes since the previous message, or null to send all values.</param>
+    public LiveSample CreateLiveSample(CollectedSample collected, long nowMs, ByteString? delta = null)
     {
         var live = new LiveSample
         {
             NodeId = Profile.NodeId,
             Incarnation = Profile.Incarnation,
-            SchemaHash = collected.Schema.Hash,
             TimeMs = collected.Sample.TimeMs,
             Flags = (uint)collected.Sample.Flags,
             SentMs = nowMs,
             Counters = GetCounters(),
         };
         live.FailedCollectors.Add(Source.Failures);
-        live.Values.Capacity = collected.Sample.Values.Length;
-        live.Values.AddRange(collected.Sample.Values);
+        if (delta is null)
+        {
+            live.SchemaHash = collected.Schema.Hash;
+            live.Values.Capacity = collected.Sample.Values.Length;
+            live.Values.AddRange(collected.Sample.Values);
+        }
+        else
+        {
+            live.Delta = delta;
+        }
+
         foreach (var p in collected.Sample.Processes)
         {
             live.Processes.Add(new ProcessEntry

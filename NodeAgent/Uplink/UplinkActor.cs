@@ -16,6 +16,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
     private readonly OutboxCursor _outboxCursor;
     private readonly UplinkSettings _settings;
     private readonly CheckResultSender _checkResultSender;
+    private readonly DeltaEncoder _encoder;
     private readonly TimeProvider _time;
     private readonly Random _random;
     private readonly Action<UplinkReport> _onReport;
@@ -41,6 +42,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         _outboxCursor = state.Outbox.GetOrCreateCursor(settings.SeedKey);
         _settings = settings;
         _checkResultSender = new CheckResultSender(state, settings);
+        _encoder = new DeltaEncoder(state);
         _time = time;
         _random = random;
         _onReport = onReport;
@@ -152,7 +154,12 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
 
         if (_seed is not null && accepted.SeedIncarnation == _seedIncarnation)
         {
-            // The seed resends its acceptance to update the send window when it pauses or resumes storing blocks.
+            // The seed resends its acceptance to update the send window or to request a full sample.
+            if (_encoder.Reset(accepted.SupportsDeltas) is { } lastSent)
+            {
+                _seed.Tell(_encoder.Encode(lastSent, GetNowMs()), Self);
+            }
+
             BeginSession(accepted);
             return;
         }
@@ -181,6 +188,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
 
         _announcedSchemas.Clear();
         _checkResultSender.Reset();
+        _encoder.Reset(accepted.SupportsDeltas);
         _lastAckTimestamp = _time.GetTimestamp(); // Restart the ack timeout.
         if (_state.LatestSample is { } latest)
         {
@@ -277,7 +285,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         }
 
         AnnounceSchema(sample.Schema);
-        _seed.Tell(_state.CreateLiveSample(sample, GetNowMs()), Self);
+        _seed.Tell(_encoder.Encode(sample, GetNowMs()), Self);
         foreach (var checkResults in _checkResultSender.GetNextBatches())
         {
             _seed.Tell(checkResults, Self);
@@ -320,7 +328,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
                 _sendBudget--;
             }
 
-            _seed.Tell(item.ToMessage(_state.Profile), Self);
+            _seed.Tell(_encoder.Encode(item), Self);
         }
 
         // When the timer fires, the send budget is replenished and the remaining backlog is sent.

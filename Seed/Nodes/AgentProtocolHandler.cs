@@ -18,12 +18,17 @@ internal sealed class AgentProtocolHandler(
 {
     private const long HelloRequestIntervalMs = 1000;
 
+    // Shorter than the sample interval, so that the next sample always repeats a request that was lost.
+    private const long ResyncIntervalMs = 500;
+
+    private readonly DeltaDecoder _decoder = new();
     private readonly LiveSampleBuffer _sampleBuffer = new();
     private readonly ILoggingAdapter _log = context.GetLogger();
     private AgentAdmitted? _admission;
     private bool _isAgentDisconnected;
-    private (LiveSample Sample, IActorRef From)? _delayedSample;
+    private (DecodedSample Sample, IActorRef From)? _delayedSample;
     private long? _lastHelloRequestMs;
+    private long? _lastResyncMs;
 
     public LiveSampleBuffer SampleBuffer => _sampleBuffer;
 
@@ -93,6 +98,7 @@ internal sealed class AgentProtocolHandler(
             Window = store.IsOpen ? settings.MaxUnacknowledgedBlocks : 0,
             ClockMs = NowMs,
             JoinAfterMs = (int)admission.JoinDelay.TotalMilliseconds,
+            SupportsDeltas = true,
         };
         accepted.Acked.Add(store.Watermarks.All.Select(m => new AckedUpTo { Incarnation = m.Incarnation, Sequence = m.AckedSequence }));
         context.Parent.Tell(new AgentHandshakeCompleted(admission.Agent), context.Self);
@@ -100,15 +106,23 @@ internal sealed class AgentProtocolHandler(
     }
 
     /// <summary>Processes a live sample. If the agent exceeds the rate limit, only its most recent sample is published.</summary>
-    public void HandleLiveSample(LiveSample sample)
+    public void HandleLiveSample(LiveSample live)
     {
-        if (sample.Incarnation != Incarnation || store.Schemas.Find(sample.SchemaHash) is null)
+        if (live.Incarnation != Incarnation)
         {
             RequestHello();
             return;
         }
 
-        if (!ArchiveIntervals.IsValidTimestamp(sample.TimeMs))
+        // Decode before rate limiting, because the next delta depends on this sample even if it is not published.
+        var sample = _decoder.Decode(live);
+        if (sample is not null && store.Schemas.Find(sample.SchemaHash) is null)
+        {
+            RequestHello();
+            return;
+        }
+
+        if (!ArchiveIntervals.IsValidTimestamp(live.TimeMs))
         {
             return;
         }
@@ -118,6 +132,12 @@ internal sealed class AgentProtocolHandler(
             // The agent was only temporarily unreachable and may have missed a window update.
             _isAgentDisconnected = false;
             SendHelloAccepted();
+        }
+
+        if (sample is null)
+        {
+            RequestResync();
+            return;
         }
 
         var now = NowMs;
@@ -146,7 +166,7 @@ internal sealed class AgentProtocolHandler(
         if (_delayedSample is { } delayed)
         {
             _delayedSample = null;
-            if (delayed.Sample.Incarnation == Incarnation)
+            if (delayed.Sample.Message.Incarnation == Incarnation)
             {
                 PublishSample(delayed.Sample, delayed.From);
             }
@@ -169,7 +189,11 @@ internal sealed class AgentProtocolHandler(
             return;
         }
 
-        if (block.Incarnation != Incarnation || store.Schemas.Find(block.SchemaHash) is not { } schema)
+        if (block.Incarnation == Incarnation && !block.BlockHash.IsEmpty)
+        {
+            HandleBlockReference(block);
+        }
+        else if (block.Incarnation != Incarnation || store.Schemas.Find(block.SchemaHash) is not { } schema)
         {
             RequestHello();
         }
@@ -252,10 +276,11 @@ internal sealed class AgentProtocolHandler(
     }
 
     /// <summary>Adds a sample to the live tail and sends it to the subscribers.</summary>
-    public void PublishSample(LiveSample sample, IActorRef sender)
+    public void PublishSample(DecodedSample decoded, IActorRef sender)
     {
-        if (store.Schemas.Find(sample.SchemaHash) is not { } schema
-            || _sampleBuffer.Add(sample, schema, store.Schemas.GetSummaryReader(sample.SchemaHash)!) is not { } vitals)
+        var (sample, schemaHash, values) = decoded;
+        if (store.Schemas.Find(schemaHash) is not { } schema
+            || _sampleBuffer.Add(sample, values, schema, store.Schemas.GetSummaryReader(schemaHash)!) is not { } vitals)
         {
             return;
         }
@@ -275,6 +300,19 @@ internal sealed class AgentProtocolHandler(
         }
     }
 
+    // References count toward the sample rate limit, because a small message makes the seed encode a large block.
+    private void HandleBlockReference(BlockOffered reference)
+    {
+        if (_sampleBuffer.TryAcquire(NowMs) && DeltaDecoder.RebuildBlock(reference, _sampleBuffer.Tail) is { } block)
+        {
+            HandleBlock(block);
+        }
+        else
+        {
+            RequestResync();
+        }
+    }
+
     private void SendAck(ulong incarnation)
     {
         if (_admission is { } admission && admission.Hello.Incarnation == incarnation)
@@ -287,11 +325,31 @@ internal sealed class AgentProtocolHandler(
     /// <summary>Asks the agent to repeat the handshake, at most once per second.</summary>
     private void RequestHello()
     {
-        if (_lastHelloRequestMs is not { } lastRequestMs || NowMs - lastRequestMs is >= HelloRequestIntervalMs or < 0)
+        if (TryStartInterval(ref _lastHelloRequestMs, HelloRequestIntervalMs))
         {
-            _lastHelloRequestMs = NowMs;
             context.Sender.Tell(new HelloWanted { SeedIncarnation = settings.SeedIncarnation }, context.Self);
         }
+    }
+
+    /// <summary>Asks the agent to resend its last live sample and its unacknowledged blocks in full.</summary>
+    private void RequestResync()
+    {
+        if (TryStartInterval(ref _lastResyncMs, ResyncIntervalMs))
+        {
+            SendHelloAccepted();
+        }
+    }
+
+    private bool TryStartInterval(ref long? startMs, long intervalMs)
+    {
+        var now = NowMs;
+        if (now - startMs is >= 0 and var elapsedMs && elapsedMs < intervalMs)
+        {
+            return false;
+        }
+
+        startMs = now;
+        return true;
     }
 
     /// <summary>The timer message that completes the handshake even if journal recovery is still in progress.</summary>

@@ -66,7 +66,7 @@ internal sealed class DeviceSampler(
         _lastSampleMs = timeMs;
         _unsealed.Add(new LiveSampleEntry(DeviceNode.Incarnation, _schema, new Sample(timeMs, values, [])));
         publisher.PublishSample(
-            new LiveSample { Incarnation = DeviceNode.Incarnation, SchemaHash = _schema.Hash, TimeMs = timeMs, Values = { values } },
+            new DecodedSample(new LiveSample { Incarnation = DeviceNode.Incarnation, TimeMs = timeMs }, _schema.Hash, values),
             ActorRefs.Nobody);
         if (isExpired)
         {

@@ -63,14 +63,14 @@ internal sealed class LiveSampleBuffer
     /// <summary>
     /// Adds a sample and returns its summary, or null if the sample is malformed or has the same timestamp as the latest sample.
     /// </summary>
-    public NodeVitals? Add(LiveSample live, MetricSchema schema, NodeSummaryReader vitalsReader)
+    public NodeVitals? Add(LiveSample live, long[] values, MetricSchema schema, NodeSummaryReader vitalsReader)
     {
-        if (live.Values.Count != schema.Count)
+        if (values.Length != schema.Count)
         {
             return null;
         }
 
-        var sample = new Sample(live.TimeMs, [.. live.Values], ConvertProcesses(live), (SampleFlags)live.Flags);
+        var sample = new Sample(live.TimeMs, values, ConvertProcesses(live), (SampleFlags)live.Flags);
         Tail.Add(new LiveSampleEntry(live.Incarnation, schema, sample));
         if (LatestSample is { } latest && sample.TimeMs == latest.TimeMs)
         {

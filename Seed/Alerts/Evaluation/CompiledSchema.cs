@@ -16,6 +16,12 @@ internal sealed record RuleTarget(
     string Unit)
 {
     public SeriesCondition Condition => (SeriesCondition)Rule.Condition;
+
+    /// <summary>
+    /// The columns that fully determine the value, including the rate columns of slow counters. Null if the value is a rate between two
+    /// samples, which also depends on their timestamps.
+    /// </summary>
+    public required int[]? Inputs { get; init; }
 }
 
 /// <summary>Maps all rules to the columns of one schema. Built once per schema and rule set, and shared by all nodes.</summary>
@@ -39,8 +45,8 @@ internal sealed record CompiledSchema(MetricSchema Schema, ImmutableArray<RuleTa
             {
                 if (columns.Length > 0 || (condition.DetectsAbsence && includeAbsenceRules))
                 {
-                    targets.Add(new RuleTarget(
-                        rule, columns, "", [], columns.Length > 0 ? SelectorResolver.GetDisplayUnit(schema.Descriptors[columns[0]]) : ""));
+                    var unit = columns.Length > 0 ? SelectorResolver.GetDisplayUnit(schema.Descriptors[columns[0]]) : "";
+                    targets.Add(new RuleTarget(rule, columns, "", [], unit) { Inputs = GetInputs(schema, columns) });
                 }
 
                 continue;
@@ -56,7 +62,10 @@ internal sealed record CompiledSchema(MetricSchema Schema, ImmutableArray<RuleTa
                     [column],
                     seen.Add(instance) ? instance : metric.ToString(),
                     metric.Attributes,
-                    SelectorResolver.GetDisplayUnit(metric)));
+                    SelectorResolver.GetDisplayUnit(metric))
+                {
+                    Inputs = GetInputs(schema, [column]),
+                });
             }
         }
 
@@ -73,6 +82,11 @@ internal sealed record CompiledSchema(MetricSchema Schema, ImmutableArray<RuleTa
             Targets = [.. Targets.Where(t => rules[t.Rule.Name] is not null).Select(t => t with { Rule = rules[t.Rule.Name]! })],
         };
     }
+
+    private static int[]? GetInputs(MetricSchema schema, int[] columns) =>
+        schema.Rates.OfAll(Array.FindAll(columns, c => schema.Descriptors[c].Kind == MetricKind.Counter)) is { } rates
+            ? [.. columns, .. rates]
+            : null;
 
     /// <summary>
     /// Returns the attributes that identify an instance. Mounts are identified by mount point only, because the backing device can change.

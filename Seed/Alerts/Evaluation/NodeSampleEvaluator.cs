@@ -23,6 +23,9 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
 {
     private readonly Dictionary<AlertKey, RuleInstance> _instancesByKey = [];
     private RuleInstance[] _activeInstances = [];
+
+    // For each active instance, the columns that must change before it is evaluated again, or null to evaluate it on every sample.
+    private int[]?[] _idleInputs = [];
     private Sample? _previousSample;
 
     public bool IsDerived => isDerived;
@@ -86,6 +89,7 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
         }
 
         _activeInstances = [.. instances];
+        _idleInputs = new int[]?[instances.Count];
         HasMissingInstances = _instancesByKey.Count > present.Count;
     }
 
@@ -97,11 +101,20 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
         HasMissingInstances = MissingInstances.Any();
     }
 
-    /// <summary>Evaluates a sample and invokes <paramref name="onTransition"/> for each instance whose state may have changed.</summary>
+    /// <summary>
+    /// Evaluates a sample and invokes <paramref name="onTransition"/> for each instance whose state may have changed. An instance that is
+    /// clear and has no trend is skipped until one of its inputs changes.
+    /// </summary>
     public void Evaluate(Sample sample, long nowMs, Action<RuleInstance, ConditionTransition> onTransition)
     {
-        foreach (var instance in _activeInstances)
+        for (var i = 0; i < _activeInstances.Length; i++)
         {
+            if (_idleInputs[i] is { } inputs && !HasAnyChanged(inputs, sample.Values, _previousSample!.Values))
+            {
+                continue;
+            }
+
+            var instance = _activeInstances[i];
             var state = instance.State;
             var value = ReadValue(instance.Target, sample);
             state.Value = value;
@@ -109,12 +122,12 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
             var isPresent = !double.IsNaN(value) || HasAnyValue(instance.Target.Columns, sample.Values);
             var isTrue = instance.Target.Condition.Evaluate(
                 new SeriesReading(value, isPresent, instance.Trend, hasTrendChanged, state.IsTrue));
-            if (isTrue is false && state.Phase == ConditionPhase.Clear)
+            var staysClear = isTrue is not true && state.Phase == ConditionPhase.Clear;
+            _idleInputs[i] = staysClear && instance.Trend is null ? instance.Target.Inputs : null;
+            if (!staysClear)
             {
-                continue;
+                onTransition(instance, state.Observe(isTrue, nowMs));
             }
-
-            onTransition(instance, state.Observe(isTrue, nowMs));
         }
 
         _previousSample = sample;
@@ -123,6 +136,19 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
     public static long GetTrendWindowMs(Rule rule) => rule.TrendWindowMs ?? 3_600_000;
 
     private static bool HasAnyValue(int[] columns, long[] values) => Array.Exists(columns, c => values[c] != MetricValue.Missing);
+
+    private static bool HasAnyChanged(int[] columns, long[] values, long[] previous)
+    {
+        foreach (var column in columns)
+        {
+            if (values[column] != previous[column])
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
 
     private double ReadValue(RuleTarget target, Sample sample)
     {

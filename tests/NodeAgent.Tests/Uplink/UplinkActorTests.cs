@@ -357,6 +357,26 @@ public sealed class UplinkActorTests : AkkaTestKit
         ExpectMsg<Done>();
     }
 
+    [Fact]
+    public void Sends_deltas_only_while_the_seed_supports_them()
+    {
+        var uplink = StartUplink(CreateStateWithSamples(1));
+        Accept(uplink, deltas: true);
+        ExpectFirstLiveSample();
+        Assert.True(Publish(2).HasDelta);
+
+        // The node's actor moves to an older seed.
+        Accept(uplink);
+        Assert.Equal([2, 20], _aggregate.ExpectMsg<LiveSample>().Values);
+        Assert.Equal([3, 30], Publish(3).Values);
+
+        LiveSample Publish(int second)
+        {
+            uplink.Tell(new CollectedSample(Samples.CreateSchema(), Samples.CreateSample(second)));
+            return _aggregate.ExpectMsg<LiveSample>();
+        }
+    }
+
     private static AgentState CreateStateWithSamples(int samples)
     {
         var state = Samples.CreateAgentState();
@@ -390,9 +410,9 @@ public sealed class UplinkActorTests : AkkaTestKit
         return _uplink = Sys.ActorOf(Props.Create(() => new UplinkActor(state, settings, clock, random, report)));
     }
 
-    private void Accept(IActorRef uplink, long acked = 0, int window = 16, ulong seedIncarnation = 1)
+    private void Accept(IActorRef uplink, long acked = 0, int window = 16, ulong seedIncarnation = 1, bool deltas = false)
     {
-        var accepted = new HelloAccepted { SeedIncarnation = seedIncarnation, SeedName = "seed", Window = window };
+        var accepted = new HelloAccepted { SeedIncarnation = seedIncarnation, SeedName = "seed", Window = window, SupportsDeltas = deltas };
         accepted.Acked.Add(new AckedUpTo { Incarnation = 7, Sequence = acked });
         uplink.Tell(accepted, _aggregate.Ref);
     }

@@ -75,9 +75,7 @@ public sealed class SlowCounterRateTests : ArchiveTestBase
     public void Live_values_include_the_rate_and_total_but_no_rate_columns()
     {
         var (buffer, detail) = (new LiveSampleBuffer(), new NodeDetail { Node = new FleetNode { Identity = new(), Standing = new() } });
-        buffer.Add(
-            new LiveSample { TimeMs = CreateSample(7).TimeMs, Values = { CreateSample(7).Values } }, Schema, NodeSummaryReader.ForSchema(
-                Schema));
+        buffer.Add(new LiveSample { TimeMs = CreateSample(7).TimeMs }, CreateSample(7).Values, Schema, NodeSummaryReader.ForSchema(Schema));
         buffer.PopulateDetail(detail);
         Assert.Equal(
             [(DiskIoMetric, 10, 50), (DiskIoMetric, 30, 150)], new NodeDetailDto(detail).Metrics.Select(m => (m.Name, m.Value, m.Total)));
