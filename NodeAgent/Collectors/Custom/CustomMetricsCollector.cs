@@ -9,15 +9,20 @@ internal sealed class CustomMetricsCollector(MetricFolderSet folders, string? so
     private const string AgeMetricName = "own_metrics_age_seconds";
     private const int MaxErrors = 20;
 
-    // If the socket cannot be opened, the collector retries every minute. The periodic refresh updates file ages and creates pending series
-    // even if no source has changed.
+    // If the socket cannot be opened, the collector retries every minute.
     private const int ListenRetryIntervalTicks = 60;
+
+    // A refresh visits every series. If no source has changed, it runs at the short interval only to update file ages or create pending
+    // series, and at the long interval to remove expired series.
     private const int RefreshIntervalTicks = 5;
+    private const int IdleRefreshIntervalTicks = 60;
 
     private readonly CustomSeriesSet _seriesSet = new();
     private MetricSocket? _socket;
     private IReadOnlyList<CustomMetricSource> _socketSources = [];
     private bool _hasSourcesOrSeries;
+    private long _lastRefreshTick;
+    private double _totalAgeMinutes;
 
     public string Name => "own-metrics";
 
@@ -36,7 +41,7 @@ internal sealed class CustomMetricsCollector(MetricFolderSet folders, string? so
             ? Listen(socketPath)
             : _socket?.GetSourcesIfChanged();
         _socketSources = updatedSources ?? _socketSources;
-        if (folders.Poll(tick.Number) || updatedSources is not null || (_hasSourcesOrSeries && tick.Number % RefreshIntervalTicks == 0))
+        if (folders.Poll(tick.Number) || updatedSources is not null || IsRefreshDue(tick.Number))
         {
             Refresh(tick.Number);
         }
@@ -66,8 +71,14 @@ internal sealed class CustomMetricsCollector(MetricFolderSet folders, string? so
         }
     }
 
+    private bool IsRefreshDue(long tick) => _hasSourcesOrSeries && tick % RefreshIntervalTicks == 0
+        && (_seriesSet.HasPendingSeries || tick - _lastRefreshTick >= IdleRefreshIntervalTicks
+            || folders.Sources.Sum(GetAgeMinutes) != _totalAgeMinutes);
+
     private void Refresh(long tick)
     {
+        _lastRefreshTick = tick;
+        _totalAgeMinutes = folders.Sources.Sum(GetAgeMinutes) ?? 0;
         var sources = SeriesBudget.Enforce([.. folders.Sources.Select(AddAgeMetric)], _socketSources);
         List<string> errors =
         [
@@ -91,13 +102,15 @@ internal sealed class CustomMetricsCollector(MetricFolderSet folders, string? so
     /// </summary>
     private CustomMetricSource AddAgeMetric(CustomMetricSource source)
     {
-        if (source.LastWriteTime is not { } lastWriteTime)
+        if (GetAgeMinutes(source) is not { } minutes)
         {
             return source;
         }
 
-        var minutes = Math.Max(0, Math.Floor((time.GetUtcNow() - lastWriteTime).TotalMinutes));
         var age = MetricDescriptor.Of(AgeMetricName, "s", MetricKind.Gauge, 0, ("file", source.Name));
         return source with { Values = source.Values.Insert(0, new CustomMetricValue(age, minutes * 60)) };
     }
+
+    private double? GetAgeMinutes(CustomMetricSource source) =>
+        source.LastWriteTime is { } lastWriteTime ? Math.Max(0, Math.Floor((time.GetUtcNow() - lastWriteTime).TotalMinutes)) : null;
 }

@@ -25,6 +25,9 @@ internal sealed class CustomSeriesSet
     /// <summary>Gets or sets the series count above which series without a current value are removed early.</summary>
     public int Capacity { get; set; } = SeriesBudget.Max.SeriesCount;
 
+    /// <summary>Gets a value indicating whether series are waiting to be created by a later call to <see cref="ApplyValues"/>.</summary>
+    public bool HasPendingSeries { get; private set; }
+
     /// <summary>Applies the latest values and returns any errors. Series that are not included have no value.</summary>
     /// <param name="sources">
     /// The sources, whose combined size must not exceed <see cref="SeriesBudget.Max"/>. If a series is duplicated, the first occurrence is
@@ -34,7 +37,7 @@ internal sealed class CustomSeriesSet
     {
         _orderedSeries.ForEach(series => series.Value = double.NaN);
         var errors = new List<string>();
-        var owners = new Dictionary<MetricDescriptor, CustomMetricSource>(SeriesIdentityComparer.Instance);
+        var owners = new Dictionary<MetricDescriptor, CustomMetricSource>(_orderedSeries.Count, SeriesIdentityComparer.Instance);
         var pending = new List<SeriesState>();
         var waitingSources = new List<CustomMetricSource>();
         var incompleteSources = new List<CustomMetricSource>();
@@ -65,6 +68,7 @@ internal sealed class CustomSeriesSet
             incompleteSources.AddRange(isIncomplete ? [source] : []);
         }
 
+        HasPendingSeries = pending.Count > 0;
         if (waitingSources.Count > 0 && !IsChangeAllowed(tick, waitingSources))
         {
             errors.AddRange(incompleteSources.Select(
@@ -144,6 +148,7 @@ internal sealed class CustomSeriesSet
     private void ApplyChanges(long tick, List<SeriesState> pending)
     {
         _lastChangeTick = tick;
+        HasPendingSeries = false;
         foreach (var series in pending)
         {
             _seriesByMetric.Remove(series.Metric);

@@ -106,6 +106,18 @@ public sealed class CustomSourcesTests : IDisposable
     }
 
     [Fact]
+    public async Task Age_of_an_unchanged_file_is_updated_within_five_ticks()
+    {
+        var path = Path.Combine(_harness.MetricsDirectory, "app.prom");
+        File.WriteAllText(path, "jobs 1\n");
+        var clock = new ManualTimeProvider(File.GetLastWriteTimeUtc(path));
+        _harness.Time = clock;
+        using var set = await _harness.LoadAsync();
+        clock.Advance(TimeSpan.FromMinutes(2));
+        Assert.Equal(120, Enumerable.Range(0, 5).Max(_ => CollectValue(set, "own_metrics_age_seconds")));
+    }
+
+    [Fact]
     public async Task Symbolic_link_uses_the_content_age_and_size_of_its_target()
     {
         var target = Path.Combine(_harness.Tree.WithFile("app/app.prom", "linked 1\n").Root, "app/app.prom");
