@@ -7,6 +7,8 @@ internal static class ApplicationCatalog
     /// <summary>Gets the supported types. If several types match a process, the first one is used.</summary>
     public static ImmutableArray<ApplicationType> Types { get; } =
     [
+        PostgresReader.Type,
+        MySqlReader.Type,
         RedisReader.Type,
         NginxReader.Type,
         ApacheReader.Type,

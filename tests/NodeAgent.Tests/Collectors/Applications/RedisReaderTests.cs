@@ -1,7 +1,4 @@
 using System.Globalization;
-using System.Net;
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using ClusterMonitor.NodeAgent.Collectors.Applications;
 using static ClusterMonitor.Messages.ApplicationState;
 
@@ -114,7 +111,7 @@ public sealed class RedisReaderTests : IDisposable
     public async Task Tls_verifies_the_server_and_sends_the_client_certificate()
     {
         var (certificate, key) = (_folder.File("cert.pem"), _folder.File("key.pem"));
-        WriteCertificate(certificate, key);
+        ServerProcess.WriteCertificate(certificate, key);
         using var server = StartServer(
             "--port", "0", "--tls-port", Port, "--tls-cert-file", certificate, "--tls-key-file", key, "--tls-ca-cert-file", certificate);
         var client = $"tls-certificate = \"{certificate}\", tls-key = \"{key}\"";
@@ -169,19 +166,6 @@ public sealed class RedisReaderTests : IDisposable
         await connection.ReceiveAsync("*1\r\n$4\r\nINFO\r\n".Length);
         await connection.SendAsync(reply);
     });
-
-    private static void WriteCertificate(string certificatePath, string keyPath)
-    {
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest("CN=test", key, HashAlgorithmName.SHA256);
-        var names = new SubjectAlternativeNameBuilder();
-        names.AddIpAddress(IPAddress.Loopback);
-        request.CertificateExtensions.Add(names.Build());
-        var now = TimeProvider.System.GetUtcNow();
-        using var certificate = request.CreateSelfSigned(now.AddDays(-1), now.AddDays(1));
-        File.WriteAllText(certificatePath, certificate.ExportCertificatePem());
-        File.WriteAllText(keyPath, key.ExportPkcs8PrivateKeyPem());
-    }
 
     private ServerProcess StartServer(params string[] arguments) =>
         new(_port, "redis-server", ["--bind", "127.0.0.1", "--port", Port, "--dir", _folder.Path, .. arguments]);

@@ -1,0 +1,188 @@
+using System.Data.Common;
+
+namespace ClusterMonitor.NodeAgent.Collectors.Applications;
+
+internal enum DatabaseError
+{
+    Other,
+    LoginRefused,
+    TooManyConnections,
+
+    /// <summary>The server is starting or shutting down.</summary>
+    Unavailable,
+}
+
+/// <summary>Polls a SQL server on one connection, which stays open so that a full server can still be measured.</summary>
+internal abstract class DatabaseReader(ApplicationTarget target, ApplicationContext context) : IApplicationReader
+{
+    private const string DefaultTcpUser = "clustermonitor";
+
+    private readonly RetryBackoff _loginBackoff = RetryBackoff.ForLogin();
+    private Task _poll = Task.CompletedTask;
+    private DbConnection? _connection;
+    private ApplicationStatus? _setupStatus;
+    private TimeSpan _nextLoginTime;
+
+    protected ApplicationTarget Target => target;
+
+    protected ApplicationContext Context => context;
+
+    protected TimeSpan Now => context.Time.GetElapsedTime(0);
+
+    protected ApplicationAddress Address => field ??= SelectAddress();
+
+    /// <summary>Gets the user name. On a Unix socket, the server can authenticate the agent's OS user without a password.</summary>
+    protected string User => target.User ?? (Address.SocketPath is null ? DefaultTcpUser : Environment.UserName);
+
+    /// <summary>Gets the time after which the driver gives up a connection whose poll has already been reported as timed out.</summary>
+    protected int DriverTimeoutSeconds => (int)target.Timeout.TotalSeconds + 30;
+
+    // The token is not passed to the drivers because they cancel a query by opening a second connection, which a hung or full server cannot
+    // accept. The next poll waits for the unfinished one instead.
+    public async Task ReadAsync(ApplicationReading reading, CancellationToken cancellationToken)
+    {
+        reading.Address = Address.ToString();
+        await _poll.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        cancellationToken.ThrowIfCancellationRequested();
+        _poll = PollAsync(reading);
+        await _poll.WaitAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    public void Dispose() => _ = _poll.ContinueWith(
+        _ => Disconnect(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+
+    /// <summary>Creates a closed connection that is not pooled.</summary>
+    protected abstract DbConnection CreateConnection(string? password);
+
+    protected abstract bool IsClientSocket(string path);
+
+    protected abstract DatabaseError Classify(DbException exception);
+
+    /// <summary>Returns the statements that create an account for <see cref="User"/>.</summary>
+    /// <param name="password">The password placeholder, or null to authenticate the OS user.</param>
+    protected abstract string FormatCreateUser(string? password);
+
+    protected abstract Task ReadMetricsAsync(ApplicationReading reading);
+
+    /// <summary>Adds the metrics that are available without a connection.</summary>
+    protected abstract void ReadMetricsWithoutLogin(ApplicationReading reading, bool isFull);
+
+    /// <summary>Returns the rows of all result sets. Null values are omitted.</summary>
+    protected async Task<List<StatusFields>> QueryAsync(string sql)
+    {
+        using var command = _connection!.CreateCommand();
+        command.CommandText = sql;
+        var reader = await command.ExecuteReaderAsync().ConfigureAwait(false);
+        await using (reader.ConfigureAwait(false))
+        {
+            var rows = new List<StatusFields>();
+            do
+            {
+                while (await reader.ReadAsync().ConfigureAwait(false))
+                {
+                    rows.Add(new StatusFields(Enumerable.Range(0, reader.FieldCount).Where(i => !reader.IsDBNull(i)).ToDictionary(
+                        reader.GetName, i => Convert.ToString(reader.GetValue(i), CultureInfo.InvariantCulture) ?? "")));
+                }
+            }
+            while (await reader.NextResultAsync().ConfigureAwait(false));
+            return rows;
+        }
+    }
+
+    protected virtual void Disconnect()
+    {
+        _connection?.Dispose();
+        _connection = null;
+    }
+
+    // The drivers treat a comma as a separator between hosts.
+    private ApplicationAddress SelectAddress() =>
+        target.Addresses.FirstOrDefault(a => a.SocketPath is { } path && IsClientSocket(path) && !path.Contains(',') && File.Exists(path))
+            ?? target.Addresses.FirstOrDefault(a => a.ListenPort == target.Type.DefaultPort)
+            ?? target.Addresses.FirstOrDefault(a => a.SocketPath?.Contains(',') != true)
+            ?? throw new ApplicationStatusException(ApplicationStatus.NeedsSetup("the socket path must not contain a comma"));
+
+    private async Task PollAsync(ApplicationReading reading)
+    {
+        var isReused = _connection is not null;
+        try
+        {
+            if (isReused || await TryConnectAsync(reading).ConfigureAwait(false))
+            {
+                await ReadMetricsAsync(reading).ConfigureAwait(false);
+            }
+        }
+        catch (DbException) when (isReused && _connection?.State != System.Data.ConnectionState.Open && reading.Values.Count == 0)
+        {
+            // The server has restarted or closed the idle connection.
+            Disconnect();
+            await PollAsync(reading).ConfigureAwait(false);
+        }
+        catch (Exception e)
+        {
+            if (_connection?.State != System.Data.ConnectionState.Open)
+            {
+                Disconnect();
+            }
+
+            if (e is DbException error && Classify(error) == DatabaseError.Unavailable)
+            {
+                throw new ApplicationStatusException(ApplicationStatus.Unreachable(error.Message));
+            }
+
+            throw;
+        }
+    }
+
+    private async Task<bool> TryConnectAsync(ApplicationReading reading)
+    {
+        var isFull = false;
+        if (Now >= _nextLoginTime)
+        {
+            try
+            {
+                _connection = CreateConnection(context.ReadSecret(target.Password));
+                await _connection.OpenAsync().ConfigureAwait(false);
+                _setupStatus = null;
+                _loginBackoff.Reset();
+                return true;
+            }
+            catch (DbException e) when (Classify(e) == DatabaseError.TooManyConnections)
+            {
+                isFull = true;
+            }
+            catch (DbException e) when (Classify(e) == DatabaseError.LoginRefused)
+            {
+                var reason = e.GetBaseException().Message;
+                _setupStatus = target.Process is null
+                    ? throw new ApplicationStatusException(ApplicationStatus.LoginRefused(reason))
+                    : ApplicationStatus.NeedsSetup(
+                        $"create a monitoring account, then restart the agent or wait up to an hour ({reason})", FormatSetup());
+                _nextLoginTime = Now + _loginBackoff.GetNextDelay();
+            }
+
+            Disconnect();
+        }
+
+        // A full server is not reported as down, because the rule for its connections already fires.
+        reading.Status = _setupStatus ?? ApplicationStatus.Ok with
+        {
+            Message = "the server has reached max_connections; the other metrics are missing until the agent can connect",
+        };
+        ReadMetricsWithoutLogin(reading, isFull);
+        return false;
+    }
+
+    private string FormatSetup()
+    {
+        if (Address.SocketPath is not null)
+        {
+            return FormatCreateUser(password: null);
+        }
+
+        var passwordFile = $"/etc/clustermonitor/{target.Type.Name}-password";
+        var config = target.FormatConfig($"{Address}", $"user = {User}", $"password = \"file:{passwordFile}\"");
+        return $"{FormatCreateUser("CHANGE_ME")}\n-- Save the password in {passwordFile}, and add this to agent.conf:\n"
+            + $"/*\n{config}\n*/";
+    }
+}

@@ -1,0 +1,101 @@
+using System.Data.Common;
+using ClusterMonitor.NodeAgent.Collectors.Applications;
+using MySqlConnector;
+using static ClusterMonitor.Messages.ApplicationState;
+
+namespace ClusterMonitor.NodeAgent.Tests.Collectors.Applications;
+
+public sealed class MySqlReaderTests() : DatabaseReaderTestBase("mysql")
+{
+    private const string Tools = "root kill mariadbd mariadb mariadb-install-db";
+
+    private string[] ServerOptions =>
+        ["--no-defaults", "--user=root", $"--datadir={Folder.File("data")}", "--innodb-log-file-size=4M", "--innodb-buffer-pool-size=16M"];
+
+    [FactRequires(Tools)]
+    public async Task Values_match_the_client_and_failures_are_reported()
+    {
+        CreateServer();
+        using (var agent = CreateAgent())
+        {
+            await agent.TickAsync(2);
+            Query("SET long_query_time = 0; SELECT 1; SELECT 2");
+            WaitUntil(() => GetStatus("Threads_connected") == 2);
+            await agent.TickAsync(5);
+            Assert.Equal((ApplicationOk, $"MariaDB {Query("SELECT VERSION()").Split('-')[0]}"), (agent.Info.State, agent.Info.Version));
+            Assert.Equal(GetStatus("Slow_queries"), agent.GetValue("mysql.slow_queries"));
+            Assert.Equal(GetStatus("Questions"), agent.GetValue("mysql.queries"), 10.0);
+            Assert.Equal(agent.GetValue("mysql.connections.count") / 10, agent.GetValue(UtilizationMetric));
+            Assert.Equal((0, 0), (agent.GetValue("mysql.replication.stopped"), agent.GetValue("mysql.replication.lag")));
+
+            Query($"CHANGE MASTER 'source' TO MASTER_HOST = '127.0.0.1', MASTER_PORT = {Port}");
+            await agent.TickAsync(5);
+            Assert.Equal((1, double.NaN), (agent.GetValue("mysql.replication.stopped"), agent.GetValue("mysql.replication.lag")));
+            Query("RESET SLAVE 'source' ALL");
+        }
+
+        WaitForNoClients();
+        Assert.Equal(0, GetStatus("Aborted_clients"));
+        await VerifyLoginAndTlsAsync();
+        WaitForNoClients();
+        await VerifyHangAndRestartAsync(() => $"{Server.Pid}", "mysql.queries");
+        WaitForNoClients();
+        await VerifyFullServerAsync();
+    }
+
+    [FactRequires(Tools)]
+    public async Task Snippets_complete_the_setup_of_a_discovered_server()
+    {
+        CreateServer();
+        using var host = new DiscoveryHost();
+        host.Expose(Server, Folder.Path);
+        using var agent = new ApplicationHarness("", host: host);
+        await agent.TickAsync(50);
+        Assert.Equal((ApplicationNeedsSetup, 1), (agent.Info.State, GetStatus("Aborted_connects")));
+
+        var statements = agent.Info.Setup.Split('\n');
+        Query(statements[0]);
+        await agent.TickAsync(20);
+        Assert.Equal((ApplicationNeedsSetup, statements[1]), (agent.Info.State, agent.Info.Setup));
+        Assert.InRange(agent.GetValue("mysql.connections.count"), 1, 2);
+
+        Query(agent.Info.Setup);
+        await agent.TickAsync(65);
+        Assert.Equal(ApplicationOk, agent.Info.State);
+    }
+
+    [Fact]
+    public Task Server_with_another_protocol_is_down() => VerifyOtherProtocolAsync();
+
+    private protected override void StartServer() => Server = new ServerProcess(Port, "mariadbd",
+    [
+        .. ServerOptions, $"--socket={Folder.File("mysqld.sock")}", "--bind-address=127.0.0.1", $"--port={Port}", "--max-connections=10",
+        $"--ssl-cert={Folder.File("cert.pem")}", $"--ssl-key={Folder.File("key.pem")}", $"--init-file={Folder.File("init.sql")}",
+    ]);
+
+    private protected override void RequestShutdown() => Query("SHUTDOWN");
+
+    private protected override DbConnection CreateClient() =>
+        new MySqlConnection($"Server=127.0.0.1;Port={Port};User=admin;Pooling=false;SslMode=Disabled");
+
+    private void CreateServer()
+    {
+        ServerProcess.WriteCertificate(Folder.File("cert.pem"), Folder.File("key.pem"));
+        ServerProcess.Run("mariadb-install-db", [.. ServerOptions, "--skip-test-db"]);
+        File.WriteAllText(Folder.File("init.sql"), """
+            CREATE USER IF NOT EXISTS admin@localhost, monitor@localhost IDENTIFIED BY 'secret';
+            GRANT ALL ON *.* TO admin@localhost WITH GRANT OPTION;
+            GRANT REPLICA MONITOR ON *.* TO monitor@localhost;
+            DROP USER IF EXISTS root@localhost;
+            """);
+        StartServer();
+        WaitForNoClients();
+    }
+
+    private void WaitForNoClients() => WaitUntil(() => GetStatus("Threads_connected") == 1);
+
+    private double GetStatus(string name) => StatusFields.ParseNumber(Query($"SHOW GLOBAL STATUS LIKE '{name}'").Split('\t')[1]);
+
+    private string Query(string sql) =>
+        ServerProcess.Run("mariadb", "--no-defaults", "-h127.0.0.1", $"-P{Port}", "-uadmin", "--skip-ssl", "-NBe", sql).Trim();
+}

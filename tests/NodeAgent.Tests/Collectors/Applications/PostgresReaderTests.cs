@@ -1,0 +1,163 @@
+using System.Data.Common;
+using ClusterMonitor.NodeAgent.Collectors.Applications;
+using Npgsql;
+using static ClusterMonitor.Messages.ApplicationState;
+
+namespace ClusterMonitor.NodeAgent.Tests.Collectors.Applications;
+
+public sealed class PostgresReaderTests() : DatabaseReaderTestBase("postgresql")
+{
+    private const string Tools = "root setpriv kill psql pg_ctlcluster";
+
+    private static readonly string[] AsPostgres = ["--reuid=postgres", "--regid=postgres", "--clear-groups"];
+
+    private static string BinDirectory => Directory.GetDirectories("/usr/lib/postgresql").Max() + "/bin";
+
+    [FactRequires(Tools)]
+    public async Task Values_match_psql_and_failures_are_reported()
+    {
+        CreateServer();
+        using (var agent = CreateAgent())
+        {
+            Query("SELECT pg_create_physical_replication_slot('unused', true); CREATE TABLE t AS SELECT 1; SELECT pg_switch_wal()");
+            WaitUntil(() => Query("SELECT failed_count > 0 FROM pg_stat_archiver") == "t");
+            var blocked = BlockSession();
+            await agent.TickAsync(2);
+            Assert.Equal((ApplicationOk, ""), (agent.Info.State, agent.Info.Message));
+            Assert.Equal(Query("SHOW server_version").Split(' ')[0], agent.Info.Version);
+            Assert.Equal([1, 0, 1, 1], GetSessions(agent));
+            Assert.Equal(0.3, agent.GetValue(UtilizationMetric));
+            Assert.Equal((1, 0), (agent.GetValue("postgresql.archive.failed"), agent.GetValue("postgresql.replication.lag")));
+            AssertMatches("SELECT sum(pg_database_size(oid)) FROM pg_database", "postgresql.databases.size", 500_000);
+            AssertMatches("SELECT max(age(datfrozenxid)) FROM pg_database", "postgresql.transactions.id_age", 2);
+            AssertMatches("SELECT sum(xact_commit) FROM pg_stat_database", "postgresql.commits", 20);
+            AssertMatches(
+                "SELECT pg_current_wal_lsn() - restart_lsn FROM pg_replication_slots", "postgresql.replication.retained_wal", 100_000);
+            Query("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE state = 'idle in transaction'");
+            File.WriteAllText(Folder.File("data/archive-enabled"), "");
+            await blocked;
+            CloseClients();
+
+            void AssertMatches(string sql, string metric, double tolerance) =>
+                Assert.Equal(StatusFields.ParseNumber(Query(sql)), agent.GetValue(metric), tolerance);
+        }
+
+        await VerifyLoginAndTlsAsync();
+        WaitForNoClients();
+        await VerifyFullServerAsync();
+        WaitForNoClients();
+        await VerifyHangAndRestartAsync(() => Query("SELECT pid FROM pg_stat_activity WHERE usename = 'monitor'"), "postgresql.commits");
+    }
+
+    [FactRequires(Tools)]
+    public async Task Discovered_server_is_measured_without_a_role_and_the_snippets_complete_the_setup()
+    {
+        CreateServer();
+        using var host = new DiscoveryHost();
+        host.Expose(Server, Folder.Path);
+        var blocked = BlockSession();
+        ExhaustConnections();
+        foreach (var pid in File.ReadAllText($"/proc/{Server.Pid}/task/{Server.Pid}/children").Trim().Split(' '))
+        {
+            Directory.CreateSymbolicLink($"{host.Root}/proc/{pid}", $"/proc/{pid}");
+        }
+
+        using var agent = new ApplicationHarness("", host: host);
+        await agent.TickAsync(3);
+        Assert.Equal((ApplicationNeedsSetup, "CREATE ROLE \"root\" LOGIN IN ROLE pg_monitor;"), (agent.Info.State, agent.Info.Setup));
+        Assert.Equal([0, 8, 1, 1], GetSessions(agent));
+        Assert.Equal((1, 1), (agent.GetValue("application.up"), agent.GetValue(UtilizationMetric)));
+        Query("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE state = 'idle in transaction'");
+        await blocked;
+        CloseClients();
+        WaitForNoClients();
+
+        Query(agent.Info.Setup);
+        await agent.TickAsync(30);
+        Assert.Equal((ApplicationNeedsSetup, 0), (agent.Info.State, agent.GetValue(UtilizationMetric)));
+        await agent.TickAsync(35);
+        Assert.Equal(ApplicationOk, agent.Info.State);
+
+        Query("REVOKE pg_monitor FROM root");
+        OpenClient();
+        await agent.TickAsync(5);
+        Assert.Equal((ApplicationNeedsSetup, 0.2), (agent.Info.State, agent.GetValue(UtilizationMetric)));
+        Query(agent.Info.Setup);
+        await agent.TickAsync(5);
+        Assert.Equal(ApplicationOk, agent.Info.State);
+    }
+
+    [Fact]
+    public void Debian_config_and_process_titles_are_read_without_a_login()
+    {
+        using var tree = new KernelTree()
+            .WithFile("etc/pg/postgresql.conf", "max_connections = 100 # default\n#reserved_connections = 9\ninclude_dir = 'conf.d'\n")
+            .WithFile("etc/pg/conf.d/limits.conf", "max_connections '203'\n")
+            .WithFile("proc/1/task/1/children", "2 3 4 5 ")
+            .WithFile("proc/2/cmdline", "postgres: 15/main: checkpointer \0")
+            .WithFile("proc/3/cmdline", "postgres: 15/main: walsender replica 10.0.0.2(4000) streaming 0/3000148\0")
+            .WithFile("proc/4/cmdline", "postgres: 15/main: shop shop ::1(4001) idle in transaction (aborted)\0")
+            .WithFile("proc/5/cmdline", "postgres: 15/main: shop shop [local] SELECT\0");
+        var processes = new PostgresProcesses(
+            tree.Root, new DiscoveredProcess(1, "postgres", 1, ["postgres", "-D", "/data", "-c", "config_file=/etc/pg/postgresql.conf"]));
+        Assert.Equal((new PostgresSessions(2, 0, 1, 0), 200), (processes.CountSessions(), processes.ConnectionLimit));
+    }
+
+    [Fact]
+    public Task Server_with_another_protocol_is_down() => VerifyOtherProtocolAsync();
+
+    private protected override void StartServer()
+    {
+        Server = new ServerProcess(Port, "setpriv", [.. AsPostgres, $"{BinDirectory}/postgres", "-D", Folder.File("data")]);
+        WaitUntil(() => File.ReadAllText(Folder.File("data/postmaster.pid")).Contains("ready", StringComparison.Ordinal));
+    }
+
+    private protected override void RequestShutdown() => ServerProcess.Run("kill", "-INT", $"{Server.Pid}");
+
+    private protected override DbConnection CreateClient() =>
+        new NpgsqlConnection($"Host={Folder.Path};Port={Port};Username=shop;Database=postgres;Pooling=false");
+
+    private static double[] GetSessions(ApplicationHarness agent) =>
+        [.. "active idle idle_in_transaction waiting".Split(' ').Select(state => agent.GetValue("postgresql.connections.count", state))];
+
+    private void CreateServer()
+    {
+        ServerProcess.WriteCertificate(Folder.File("cert.pem"), Folder.File("key.pem"));
+        ServerProcess.Run("chown", "-R", "postgres", Folder.Path);
+        ServerProcess.Run("chmod", "600", Folder.File("key.pem"));
+        ServerProcess.Run("setpriv", [.. AsPostgres, $"{BinDirectory}/initdb", "-N", "--auth-host=scram-sha-256", Folder.File("data")]);
+        File.AppendAllText(Folder.File("data/postgresql.conf"), $"""
+            port = {Port}
+            listen_addresses = '127.0.0.1'
+            unix_socket_directories = '{Folder.Path}'
+            max_connections = 13
+            shared_buffers = 8MB
+            fsync = off
+            archive_mode = on
+            archive_command = 'test -e archive-enabled'
+            ssl = on
+            ssl_cert_file = '../cert.pem'
+            ssl_key_file = '../key.pem'
+            """);
+        StartServer();
+        Query("CREATE ROLE shop LOGIN; CREATE ROLE monitor LOGIN PASSWORD 'secret' IN ROLE pg_monitor");
+    }
+
+    /// <summary>Leaves one session idle in a transaction, and returns the query of another session that waits for its lock.</summary>
+    private Task<int> BlockSession()
+    {
+        var (holder, waiter) = (OpenClient().CreateCommand(), OpenClient().CreateCommand());
+        holder.CommandText = "BEGIN; SELECT pg_advisory_xact_lock(1)";
+        holder.ExecuteNonQuery();
+        waiter.CommandText = "SELECT pg_advisory_xact_lock(1)";
+        var blocked = waiter.ExecuteNonQueryAsync();
+        WaitUntil(() => Query("SELECT count(*) FROM pg_locks WHERE NOT granted") == "1");
+        return blocked;
+    }
+
+    private void WaitForNoClients() =>
+        WaitUntil(() => Query("SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'client backend'") == "1");
+
+    private string Query(string sql) =>
+        ServerProcess.Run("psql", "-XAt", "-h", Folder.Path, "-p", $"{Port}", "-U", "postgres", "-c", sql).Trim();
+}
