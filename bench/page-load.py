@@ -13,8 +13,8 @@ import sys
 import time
 import urllib.request
 
+from browser import Page
 from cluster import Cluster, cpu_seconds, free_port, program, publish, until
-from websocket import WebSocket
 
 
 # Through 1,000 rows, 60 px at each frame: how long the slowest of a hundred took.
@@ -96,43 +96,6 @@ def option(name, default):
     return int(sys.argv[sys.argv.index(name) + 1]) if name in sys.argv else default
 
 
-class Page:
-    """A tab of a chromium without a window, by the protocol of its developer tools."""
-
-    def __init__(self, cluster):
-        self.port, self.last = free_port(), 0
-        cluster.start("chromium", "--headless", "--no-sandbox", "--disable-gpu", "--no-first-run", "--disable-background-networking", "--disable-component-update", "--disable-sync",
-                      "--user-data-dir=" + os.path.join(cluster.dir, "browser"), "--remote-debugging-port=%d" % self.port, "about:blank", log="browser.log")
-        tab = until("chromium to start", self.tab, 60)
-        self.tools = WebSocket(self.port, "/" + tab["webSocketDebuggerUrl"].split("/", 3)[3])
-
-    def tab(self):
-        try:
-            with urllib.request.urlopen("http://127.0.0.1:%d/json" % self.port) as answer:
-                return next((t for t in json.load(answer) if t["type"] == "page"), None)
-        except OSError:
-            return None
-
-    def say(self, method, **parameters):
-        self.last += 1
-        self.tools.send(json.dumps({"id": self.last, "method": method, "params": parameters}))
-        while True:
-            answer = json.loads(self.tools.receive())
-            if answer.get("id") == self.last:
-                return answer.get("result", {})
-
-    def ask(self, expression):
-        return self.say("Runtime.evaluate", expression=expression, awaitPromise=True, returnByValue=True).get("result", {}).get("value")
-
-    def load(self, address, ready="/%/.test(document.querySelector('#table td.gauge')?.textContent)"):
-        """Seconds from the navigation to rows with numbers on the screen."""
-        self.say("Page.navigate", url="about:blank")
-        began = time.time()
-        self.say("Page.navigate", url=address)
-        until("rows on the page", lambda: self.ask(ready), 30, 0.01)
-        return time.time() - began
-
-
 def read_status(seed, port, seconds=10):
     """CPU of the seed while nobody reads, and while 10,000 a minute do, each by a connection of his own; milliseconds a second."""
     costs = []
@@ -163,36 +126,33 @@ def main():
         link = subprocess.run([program("Seed"), "web", "invite", "bench", "--role", "admin", "--data", c.data, "--config", settings], capture_output=True, text=True, check=True).stdout.strip()
         seen = {"nodes": nodes, "public_page_ms_per_s": read_status(seed, port)}
         page = Page(c)
-        page.say("Page.navigate", url=link)
-        until("the sign-in page", lambda: page.ask("!!document.querySelector('button')"))
-        page.ask("document.querySelector('button').click()")
+        page.sign_in(link)
         address = "http://localhost:%d/" % port
-        until("the fleet", lambda: page.ask("!!document.querySelector('#table td.gauge')"))
-        page.say("Network.enable")
-        page.say("Network.setCacheDisabled", cacheDisabled=True)
+        page.send("Network.enable")
+        page.send("Network.setCacheDisabled", cacheDisabled=True)
         seen["here_s"] = round(statistics.median(page.load(address) for _ in range(rounds)), 2)
-        seen["nodes_filter_ms"] = page.ask(FILTER_MS)
-        seen["scrolling_frame_p99_ms"] = page.ask(SCROLL)
+        seen["nodes_filter_ms"] = page.evaluate(FILTER_MS)
+        seen["scrolling_frame_p99_ms"] = page.evaluate(SCROLL)
         seen["large_fleet"] = measure_large_fleet(page, address, nodes, rounds)
         seen["node_page_s"] = round(statistics.median(page.load(address + "node?name=probe", "!!document.querySelector('.plot .line')") for _ in range(rounds)), 2)
         seen["asset_kb"] = {}
         for path in PAGES:
             page.load(address + path, "!!document.querySelector('#seed-name')?.textContent")
-            seen["asset_kb"]["/" + path] = page.ask(ASSET_KB)
+            seen["asset_kb"]["/" + path] = page.evaluate(ASSET_KB)
         page.load(address + "?filter=probe")
-        ages = page.ask(AGES)
+        ages = page.evaluate(AGES)
         seen["sample_age_ms"] = {"p50": ages[len(ages) // 2], "most": ages[-1]}
-        page.say("Network.emulateNetworkConditions", offline=False, latency=100, downloadThroughput=200_000, uploadThroughput=200_000)
+        page.send("Network.emulateNetworkConditions", offline=False, latency=100, downloadThroughput=200_000, uploadThroughput=200_000)
         seen["slow_line_s"] = round(statistics.median(page.load(address) for _ in range(rounds)), 2)
-        page.say("Network.emulateNetworkConditions", offline=False, latency=0, downloadThroughput=-1, uploadThroughput=-1)
+        page.send("Network.emulateNetworkConditions", offline=False, latency=0, downloadThroughput=-1, uploadThroughput=-1)
         page.load(address)
         seed.kill()
         seed.wait()
-        until("the page to notice", lambda: page.ask("document.body.classList.contains('offline')"))
+        until("the page to notice", lambda: page.evaluate("document.body.classList.contains('offline')"))
         c.start_seed("--no-agent", "--config", settings)
         until("the seed to listen", lambda: listens(port), 60, 0.02)
         began = time.time()
-        until("the page to be live", lambda: page.ask("!document.body.classList.contains('offline')"), 60, 0.02)
+        until("the page to be live", lambda: page.evaluate("!document.body.classList.contains('offline')"), 60, 0.02)
         seen["live_after_restart_s"] = round(time.time() - began, 2)
         print(json.dumps(seen), flush=True)
         until("%d nodes up again" % nodes, lambda: list(c.states().values()).count("up") == nodes, 400, 5)
@@ -202,13 +162,13 @@ def main():
 def measure_large_fleet(page: Page, address: str, nodes: int, rounds: int) -> dict[str, float]:
     """Load time, filter latency and frame time of the overview with about 10,000 nodes."""
     copies = max(1, 10_000 // nodes)
-    script = page.say("Page.addScriptToEvaluateOnNewDocument", source=MULTIPLY_FLEET % copies)
-    page.say("Page.enable")
+    script = page.send("Page.addScriptToEvaluateOnNewDocument", source=MULTIPLY_FLEET % copies)
+    page.send("Page.enable")
     load_s = round(statistics.median(page.load(address) for _ in range(rounds)), 2)
-    if not page.ask("/\\b%d\\b/.test(document.body.innerText.replaceAll(',', ''))" % (copies * nodes)):
+    if not page.evaluate("/\\b%d\\b/.test(document.body.innerText.replaceAll(',', ''))" % (copies * nodes)):
         raise RuntimeError("the overview does not show %d nodes" % (copies * nodes))
-    result = {"nodes": copies * nodes, "load_s": load_s, "filter_ms": page.ask(FILTER_MS), "frame_p99_ms": page.ask(FRAME_P99_MS)}
-    page.say("Page.removeScriptToEvaluateOnNewDocument", identifier=script["identifier"])
+    result = {"nodes": copies * nodes, "load_s": load_s, "filter_ms": page.evaluate(FILTER_MS), "frame_p99_ms": page.evaluate(FRAME_P99_MS)}
+    page.send("Page.removeScriptToEvaluateOnNewDocument", identifier=script["identifier"])
     return result
 
 
@@ -217,11 +177,11 @@ def measure_lists(cluster, page, address, nodes):
     with open(os.path.join(cluster.data, "rules.conf"), "w") as f:
         f.write("rules.bench { metric = system.uptime, above = 0, for = 0s }")
     page.load(address + "alerts", "parseInt(document.querySelector('[data-category=firing]')?.textContent) >= %d" % nodes)
-    seen = {"alerts_s": round(page.load(address + "alerts", "!!document.querySelector('#alerts tbody tr')"), 2), "alerts_filter_ms": page.ask(FILTER_MS)}
+    seen = {"alerts_s": round(page.load(address + "alerts", "!!document.querySelector('#alerts tbody tr')"), 2), "alerts_filter_ms": page.evaluate(FILTER_MS)}
     with open(os.path.join(cluster.data, "checks.conf"), "w") as f:
         f.writelines('check-%d = "http://127.0.0.1:1/%d"\n' % (i, i) for i in range(2000))
     page.load(address + "checks", "document.querySelector('[data-view=all]')?.textContent === '2000'")
-    return {**seen, "checks_s": round(page.load(address + "checks", "!!document.querySelector('#checks tbody tr')"), 2), "checks_filter_ms": page.ask(FILTER_MS)}
+    return {**seen, "checks_s": round(page.load(address + "checks", "!!document.querySelector('#checks tbody tr')"), 2), "checks_filter_ms": page.evaluate(FILTER_MS)}
 
 
 def listens(port):
