@@ -125,6 +125,7 @@ def main() -> None:
         until("the seed to record its address", lambda: "Listening on" in Path(cluster.dir, "seed.log").read_text(encoding="utf-8"))
         for name in ("shop.example", "api.example"):
             run("check", "add", url + "look.css", "--name", name)
+        run("receiver", "add", "webhook", "--url", url, "--no-test")
         for random_seed, (prefix, count) in enumerate(NODES.items()):
             cluster.load("--nodes", str(count), "--prefix", prefix, "--random-seed", str(random_seed))
         until("all nodes to be up", lambda: list(cluster.states().values()).count("up") > sum(NODES.values()), 120, 1)
@@ -134,8 +135,9 @@ def main() -> None:
         time.sleep(WARMUP_SECONDS)
 
         page = Page(cluster)
+        page.send("Emulation.setScrollbarsHidden", hidden=True)
         page.sign_in(re.findall(r"http\S+", run("user", "invite", "ann", "--role", "admin"))[0])
-        save(page, "overview", url, OVERVIEW_READY, (1440, 800))
+        save(page, "overview", url, OVERVIEW_READY, (1440, 790))
         save(page, "status-page", url + "status", "document.body?.innerText.includes('Orders')", (1000, 640))
         save_dashboard(cluster, page)
 
