@@ -143,6 +143,7 @@ def left_open(*command):
 
 def main():
     seconds, warm = option("--seconds", 30), option("--warm", 120)
+    os.environ["MONITOR_AGENT_DISCOVERY"] = "on"  # the product's default, which cluster.py turns off
     publish("Seed", "NodeAgent", "Tui", "Load")
     with Cluster() as c:
         seed, agent = c.seed("--no-agent"), c.agent("a")

@@ -139,6 +139,7 @@ function bindSnmpVersion(section) {
  * @returns {Promise<ConfigEntry | null>} The saved entry.
  */
 export function openCheckEditor(entry) {
+  /** @type {Record<string, any>} */
   const values = { ...entry?.body.user !== undefined && { 'snmp-version': '3' }, ...entry?.body };
   const initialKind = Object.keys(FORMS).find(kind => values[kind] !== undefined) ?? 'http';
   const kindSelect = h('select', { name: 'check-type' }, Object.entries(KINDS).map(([kind, label]) =>
