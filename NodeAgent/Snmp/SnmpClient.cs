@@ -60,7 +60,7 @@ internal sealed class SnmpClient(SnmpSession session, SnmpRequestSize requestSiz
             }
             else if (rows > 1)
             {
-                // The error may come from an object beyond the table, which GETNEXT does not reach.
+                // GETBULK can read past the end of the table and fail on an unrelated object, so fall back to GETNEXT.
                 canUseBulk = false;
             }
             else

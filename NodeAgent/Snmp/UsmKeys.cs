@@ -48,7 +48,7 @@ internal sealed class UsmKeys
         byte[] LocalizeKey(byte[] key) => CryptographicOperations.HashData(_hash, [.. key, .. engineId, .. key]);
     }
 
-    /// <summary>Writes the MAC into the message. The MAC covers the whole message, with zeros in its own place.</summary>
+    /// <summary>Writes the MAC into the message. The MAC covers the whole message, with the MAC field set to zero.</summary>
     public void Sign(Span<byte> message, int macOffset)
     {
         var mac = message.Slice(macOffset, MacBytes);

@@ -112,7 +112,7 @@ internal static class JoinSeedCommand
                 folder.SeedCertificate, enrollment.Certificate, enrollment.Key, enrollment.CaCertificate, FileModes.OwnerFile);
         }
 
-        // Use the new certificate to request the certificates for the local programs and the list of other seeds.
+        // Authenticate with the new seed certificate to fetch the seed list and the local client certificates.
         await using var link = SeedLink.Open(run, firstSeed, folder.SeedCertificate, "correct its address in the join command");
         var welcome = await link.AskAsync<DashboardWelcome>(new DashboardHello { Who = name, Version = ProgramContext.Version })
             .ConfigureAwait(false);

@@ -57,7 +57,7 @@ internal sealed class ControlDatabase
         SqliteFile = database.FilePath is { } path ? new ControlDatabaseFile(path) : null;
     }
 
-    /// <summary>Gets the file, or null for PostgreSQL.</summary>
+    /// <summary>Null when the database is PostgreSQL.</summary>
     public ControlDatabaseFile? SqliteFile { get; }
 
     /// <summary>Gets a value indicating whether this is the PostgreSQL database that all seeds share.</summary>

@@ -6,7 +6,7 @@ internal static class JsonLinesOutput
 {
     public static Option<bool> CreateOption() => new("--json") { Description = "Output one JSON object per line" };
 
-    /// <summary>Creates the option for a list that <c>Tui</c> prints as one object and <c>clustermonitor</c> as one per item.</summary>
+    /// <summary>Creates <c>--json</c> for lists. <c>Tui</c> prints one object, and <c>clustermonitor</c> prints one per line.</summary>
     public static Option<bool> CreateListOption(ProgramContext context) =>
         context.IsUnifiedCli ? CreateOption() : new("--json") { Description = "Output a JSON object" };
 

@@ -31,7 +31,7 @@ internal sealed record UserInvitation(string Hash, DateTimeOffset ExpiresAt, str
 }
 
 /// <summary>An invitation to create the first admin. Valid only while no admin exists.</summary>
-/// <param name="Seed">The name of the seed that shows the link.</param>
+/// <param name="Seed">The name of the seed that issued the link.</param>
 internal sealed record SetupInvitation(string Hash, DateTimeOffset ExpiresAt, string Seed) : Invitation(Hash, ExpiresAt)
 {
     protected override EntryBody ToBody() => new EntryBody().Add("seed", Seed);

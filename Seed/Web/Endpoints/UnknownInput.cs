@@ -8,7 +8,7 @@ namespace ClusterMonitor.Seed.Web.Endpoints;
 /// </summary>
 internal static class UnknownInput
 {
-    /// <summary>Routes that ignore unknown keys and parameters for backward compatibility. Do not add new routes.</summary>
+    /// <summary>Routes that ignore unknown keys and parameters for backward compatibility. Do not extend this list.</summary>
     private static readonly FrozenSet<string> LenientRoutes = FrozenSet.Create(
         StringComparer.Ordinal,
         "GET /alerts",

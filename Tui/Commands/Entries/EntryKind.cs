@@ -6,8 +6,8 @@ namespace ClusterMonitor.Tui.Commands.Entries;
 
 /// <summary>Describes how the commands present one kind of configuration entry.</summary>
 /// <param name="Name">The name of the kind in config requests.</param>
-/// <param name="Command">The noun in the command line.</param>
-/// <param name="Example">Example <c>KEY=VALUE</c> arguments for the help and for errors.</param>
+/// <param name="Command">The subcommand name.</param>
+/// <param name="Example">Example <c>KEY=VALUE</c> arguments shown in help text and error messages.</param>
 /// <param name="Columns">The columns of the list, between the name and the source.</param>
 internal sealed record EntryKind(string Name, string Command, string Example, params EntryColumn[] Columns)
 {
