@@ -7,6 +7,9 @@ namespace ClusterMonitor.Tui.Commands.Entries;
 /// <param name="Value">The new value, or null to remove the key.</param>
 internal sealed record EntryChange(IReadOnlyList<string> Path, HoconValue? Value)
 {
+    /// <summary>Gets whether removing a key that is not set is allowed.</summary>
+    public bool IsOptional { get; init; }
+
     public static EntryChange Set(string key, string text) => new([key], new HoconScalar(text, quoted: true, default));
 
     /// <summary>Parses a <c>KEY=VALUE</c> argument. Errors do not repeat the argument, because it can contain a secret.</summary>
@@ -44,6 +47,7 @@ internal sealed record EntryChange(IReadOnlyList<string> Path, HoconValue? Value
     public static HoconObject ApplyAll(IEnumerable<EntryChange> changes, HoconObject body, HoconObject? defaults = null) =>
         changes.Aggregate(body, (current, change) => change.Value is not null || current.FindAt([.. change.Path]) is not null
             ? current.WithValue(change.Path, change.Value)
+            : change.IsOptional ? current
             : throw change.CreateNotSetError(current, defaults));
 
     private static IReadOnlyList<string> ParseKey(string key, string source)

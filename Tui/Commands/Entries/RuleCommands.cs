@@ -46,10 +46,18 @@ internal static class RuleCommands
 
     public static bool AppliesToChecks(HoconObject rule) => rule.TryGet("service", out _) || rule.TryGet("service-warning", out _);
 
-    private static IEnumerable<EntryChange> ExpandMetric(EntryChange change) =>
-        change is { Path: ["metric"], Value: HoconScalar metric } && MetricSelection.Parse(metric.Text, out _) is { } selection
-            ? new RuleDraft { Metric = selection }.GetMetricFields().Select(field => new EntryChange([field.Key], field.Value))
-            : [change];
+    private static IEnumerable<EntryChange> ExpandMetric(EntryChange change)
+    {
+        if (change is not { Path: ["metric"], Value: HoconScalar metric } || MetricSelection.Parse(metric.Text, out _) is not { } selection)
+        {
+            return [change];
+        }
+
+        // A shorthand selects its own series, so the series filter of the previous metric must not remain.
+        string[] replacedKeys = selection.Column is null ? [] : ["attributes", "sum"];
+        return replacedKeys.Select(key => new EntryChange([key], null) { IsOptional = true })
+            .Concat(new RuleDraft { Metric = selection }.GetMetricFields().Select(field => new EntryChange([field.Key], field.Value)));
+    }
 
     private static async Task<int> TestAsync(EntrySession session, string name, List<EntryChange> changes, string since)
     {

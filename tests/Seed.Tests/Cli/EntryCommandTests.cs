@@ -103,6 +103,20 @@ public sealed class EntryCommandTests : UnifiedCliTestBase
     }
 
     [Fact]
+    public async Task A_metric_shorthand_replaces_the_series_filter_of_the_previous_metric()
+    {
+        await RunSuccessfullyAsync("rule", "add", "busy", "metric=disk", "above=90%");
+        Assert.True((await GetJsonAsync("rule show busy")).GetProperty("body").TryGetProperty("attributes", out _));
+        Assert.Matches("^busy would have fired 0 times", await RunSuccessfullyAsync("rule", "test", "busy", "metric=memory"));
+
+        await RunSuccessfullyAsync("rule", "edit", "busy", "metric=cpu");
+
+        var body = (await GetJsonAsync("rule show busy")).GetProperty("body");
+        Assert.Equal("system.cpu.utilization", body.GetProperty("metric").GetString());
+        Assert.False(body.TryGetProperty("attributes", out _));
+    }
+
+    [Fact]
     public async Task Tests_a_receiver_before_saving_it_and_keeps_its_secret()
     {
         await using var slack = FakeHttpServer.WithResponse("200 OK", "ok");
