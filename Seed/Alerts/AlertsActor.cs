@@ -178,7 +178,11 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
         Receive<AlertsPull>(
             pull => _subscribers.HandlePoll(Sender, pull.SeedIncarnation, pull.KnownVersion, pull.MaxWaitMs, _table.Version));
         Receive<LongPollExpired>(expired => _subscribers.Respond(expired.Subscriber));
-        Receive<MaintenanceQuery>(_ => Sender.Tell(_engine.Evaluator.Rules.ListMaintenance(Now.WallMs)));
+        Receive<MaintenanceQuery>(_ =>
+        {
+            ApplyStoredChanges(); // The caller may have added a schedule since the last tick.
+            Sender.Tell(_engine.Evaluator.Rules.ListMaintenance(Now.WallMs));
+        });
         Receive<ReceiverStatusQuery>(_ => Sender.Tell(ReceiverStatusReader.Read(State, _engine.Evaluator.Rules)));
         Receive<AlertsQuery>(query => Sender.Tell(AlertHistoryQuery.Execute(query, _engine.Suppressions)));
     }
@@ -200,6 +204,14 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
         if (!IsFollower)
         {
             SendSnapshot(seedName: null);
+        }
+    }
+
+    private void ApplyStoredChanges()
+    {
+        if (_rulesReloader.HasStoredChanges)
+        {
+            ReloadRules();
         }
     }
 
@@ -279,11 +291,7 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
     /// <summary>Converts the evaluation results since the last tick into events and notifications in one batch.</summary>
     private void Tick()
     {
-        if (_rulesReloader.HasStoredChanges)
-        {
-            ReloadRules();
-        }
-
+        ApplyStoredChanges();
         var now = Now;
         _backfill.TryStartNext(_engine.Evaluator, now)?.PipeTo(Self, Self);
         if (_engine.Tick(now) && now.MonotonicMs >= _throttledUntilMs)

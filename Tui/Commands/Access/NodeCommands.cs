@@ -83,7 +83,26 @@ internal static class NodeCommands
             ? new DeleteConfig { Kind = LabelsKind, Name = entryName, Precondition = precondition, Who = GetUserName(run) }
             : new PutConfig { Kind = LabelsKind, Name = entryName, Body = body, Precondition = precondition, Who = GetUserName(run) })
             .ConfigureAwait(false);
+        if (assignments.Length > 0)
+        {
+            await WarnIfUnknownAsync(run, name).ConfigureAwait(false);
+        }
+
         var summary = labels.Count == 0 ? "none" : string.Join(", ", labels.Select(label => $"{label.Key}={label.Value}"));
         return await run.PrintAsync($"Labels assigned to {name}: {summary}").ConfigureAwait(false);
+    }
+
+    /// <summary>An unknown node is not an error, because labels can be assigned before the node joins.</summary>
+    private static async Task WarnIfUnknownAsync(CommandInvocation run, string name)
+    {
+        await using var link = SeedLink.Open(run);
+        var fleet = new FleetState();
+        await link.UpdateFleetAsync(fleet).ConfigureAwait(false);
+        var names = fleet.Rows.Select(node => node.Name).ToList();
+        if (!names.Contains(name, StringComparer.OrdinalIgnoreCase))
+        {
+            run.Context.WriteError(
+                $"warning: node \"{name}\" not found, so the labels apply when it joins{SpellingSuggester.FormatHint(name, names)}");
+        }
     }
 }

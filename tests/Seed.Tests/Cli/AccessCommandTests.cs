@@ -111,9 +111,9 @@ public sealed class AccessCommandTests : UnifiedCliTestBase
     public async Task Maintenance_schedules_are_listed_and_audited()
     {
         await RunSuccessfullyAsync("maintenance", "schedule", "web-*", "--every", "sunday", "--at", "02:00", "--for", "2h");
-        await NodeRegistryHarness.WaitUntilAsync(async () => (await ListAsync("maintenance")).Count > 0);
         Assert.Equal("web-sunday", (string?)Assert.Single(await ListAsync("maintenance"))["name"]);
         await RunSuccessfullyAsync("maintenance", "remove", "web-sunday");
+        Assert.Empty(await ListAsync("maintenance"));
         Assert.Equal(["maintenance.create", "maintenance.delete"], (await ListAsync("audit")).Select(entry => (string?)entry["action"]));
         Assert.Matches("no node or check", (await RunAsync("maintenance", "start", "web-*", "--for", "1h")).Error);
     }
