@@ -22,7 +22,7 @@ internal static class WebCommand
     {
         var web = root.AddCommand("web", "Manage web UI access and status page incidents");
         ConfigureInvite(web.AddCommand("invite", "Create a single-use link to sign in and set a password"));
-        ConfigureToken(web.AddCommand("token", "Create an API token for use as Authorization: Bearer TOKEN"));
+        ConfigureToken(web.AddCommand("token", ApiTokenOptions.CommandDescription));
         web.AddCommand("list", "List users and API tokens").SetHandler(ListAsync);
         var revoke = web.AddCommand("revoke", "Revoke a user or API token immediately");
         var name = new Argument<string>("NAME") { Description = "Name of the user or API token" };
@@ -72,16 +72,11 @@ internal static class WebCommand
 
     private static void ConfigureToken(ProgramCommand command)
     {
-        var options = new CredentialOptions(
-            command,
-            "viewer, operator or admin (default: viewer, or the role that --purpose requires)",
-            "Lifetime, for example 12h (default: 30d)");
-        var purposeOption = CredentialOptions.CreatePurposeOption();
-        command.Add(purposeOption);
+        var options = new ApiTokenOptions(command);
         command.SetHandler(async run =>
         {
             var name = options.GetName(run);
-            var purpose = TokenPurpose.All.FirstOrDefault(p => p.Name == run.Arguments.GetValue(purposeOption));
+            var purpose = TokenPurpose.All.FirstOrDefault(p => p.Name == options.GetPurpose(run));
             var rights = new AccessRights(
                 Role.All.FirstOrDefault(role => role.Name == options.GetRole(run)) ?? purpose?.MinRole ?? Role.Viewer,
                 AccessRights.CreateScope([.. options.GetNodes(run)], [.. options.GetChecks(run)]),

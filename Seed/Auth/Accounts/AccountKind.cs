@@ -20,6 +20,19 @@ internal abstract class AccountKind : IConfigKind
 
     public abstract PreparedChange Prepare(string name, HoconObject? body, ConfigSnapshot snapshot, Caller caller);
 
+    /// <summary>
+    /// Allows only a caller with a certificate to delete the last admin. A certificate keeps its rights without any user or token, so its
+    /// holder can always add another admin.
+    /// </summary>
+    /// <exception cref="ConfigError">The change is not allowed.</exception>
+    protected static void EnsureCanRemoveLastAdmin(Caller caller, bool isDeletion, string error)
+    {
+        if (!(isDeletion && caller.HasCertificate))
+        {
+            throw new ConfigError(QueryRefusal.Conflict, error);
+        }
+    }
+
     protected static void ValidateName(string name)
     {
         if (AccountValidators.ValidateName(name) is { } error)

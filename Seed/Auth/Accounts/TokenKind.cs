@@ -19,12 +19,7 @@ internal sealed class TokenKind(AccountStore accounts, TimeProvider time) : Acco
         var existing = stored?.ExpiresAt > now ? stored : null;
         if (body is null)
         {
-            // A certificate keeps its admin rights without any token, so its holder can always create another one.
-            if (!caller.HasCertificate)
-            {
-                EnsureAdminRemains(current, existing, updated: null, now);
-            }
-
+            EnsureAdminRemains(current, caller, existing, updated: null, now);
             return new PreparedChange(stored?.ToDeletions() ?? [new ConfigChange(Name, name, null)]);
         }
 
@@ -47,7 +42,7 @@ internal sealed class TokenKind(AccountStore accounts, TimeProvider time) : Acco
         EnsureUnchanged(block, ApiToken.OriginKey, stored?.Origin, "remove it");
         EnsureUnchanged(block, ApiToken.LinkHashKey, stored?.LinkHash, "remove it");
         block.RejectUnknownKeys();
-        EnsureAdminRemains(current, existing, rights, now);
+        EnsureAdminRemains(current, caller, existing, rights, now);
 
         var secret = existing is null ? Secrets.Generate() : null;
         var hash = existing?.Hash ?? Secrets.Hash(secret!);
@@ -66,15 +61,17 @@ internal sealed class TokenKind(AccountStore accounts, TimeProvider time) : Acco
         };
     }
 
-    private static void EnsureAdminRemains(AccountSnapshot snapshot, ApiToken? existing, AccessRights? updated, DateTimeOffset now)
+    private static void EnsureAdminRemains(
+        AccountSnapshot snapshot, Caller caller, ApiToken? existing, AccessRights? updated, DateTimeOffset now)
     {
         if (existing is { Rights.IsAdmin: true }
             && updated is not { IsAdmin: true }
             && !snapshot.HasAdmin(now)
             && !snapshot.Tokens.Values.Any(token => token.Rights.IsAdmin && token.ExpiresAt > now && token != existing))
         {
-            throw new ConfigError(
-                QueryRefusal.Conflict,
+            EnsureCanRemoveLastAdmin(
+                caller,
+                isDeletion: updated is null,
                 $"{existing.Key} is the last admin token and there is no admin user; first add another admin, "
                     + "or run `clustermonitor token revoke` on the seed host");
         }

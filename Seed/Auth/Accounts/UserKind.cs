@@ -14,21 +14,20 @@ internal sealed class UserKind(AccountStore accounts, TimeProvider time) : Accou
     /// </summary>
     /// <param name="updated">The new state of the user, or null if the user is deleted.</param>
     /// <exception cref="ConfigError">No admin would remain.</exception>
-    public static void EnsureAdminRemains(AccountSnapshot snapshot, User? existing, User? updated, DateTimeOffset now)
+    public static void EnsureAdminRemains(AccountSnapshot snapshot, Caller caller, User? existing, User? updated, DateTimeOffset now)
     {
-        if (existing is not { Rights.IsAdmin: true }
-            || existing.IsExpired(now)
-            || !(existing.CanSignIn || snapshot.GetSessions(existing, now).Any())
-            || (updated is { Rights.IsAdmin: true } && (updated.ExpiresAt is null || updated.ExpiresAt >= existing.ExpiresAt))
-            || snapshot.Users.Values.Any(user => user is { Rights.IsAdmin: true, CanSignIn: true, ExpiresAt: null } && user != existing))
+        if (existing is { Rights.IsAdmin: true }
+            && !existing.IsExpired(now)
+            && (existing.CanSignIn || snapshot.GetSessions(existing, now).Any())
+            && !(updated is { Rights.IsAdmin: true } && (updated.ExpiresAt is null || updated.ExpiresAt >= existing.ExpiresAt))
+            && !snapshot.Users.Values.Any(user => user is { Rights.IsAdmin: true, CanSignIn: true, ExpiresAt: null } && user != existing))
         {
-            return;
+            EnsureCanRemoveLastAdmin(
+                caller,
+                isDeletion: updated is null,
+                $"{existing.Name} is the last admin; first add another admin who has a password, "
+                    + "or run `clustermonitor user remove` on the seed host");
         }
-
-        throw new ConfigError(
-            QueryRefusal.Conflict,
-            $"{existing.Name} is the last admin; first add another admin who has a password, "
-                + "or run `clustermonitor user remove` on the seed host");
     }
 
     public override bool IsSecret(HoconObject body, IReadOnlyList<string> path) => path is [PasswordKey or User.PasswordHashKey, ..];
@@ -40,12 +39,7 @@ internal sealed class UserKind(AccountStore accounts, TimeProvider time) : Accou
         var existing = current.Users.Values.FirstOrDefault(user => user.Name == name);
         if (body is null)
         {
-            // A certificate keeps its admin rights without any user, so its holder can always invite another admin.
-            if (!caller.HasCertificate)
-            {
-                EnsureAdminRemains(current, existing, updated: null, now);
-            }
-
+            EnsureAdminRemains(current, caller, existing, updated: null, now);
             var deletions = existing is null ? [new ConfigChange(Name, name, null)] : current.GetDeletions(existing, now);
             return new PreparedChange([.. deletions, .. current.GetGuestDeletions(name)])
             {
@@ -65,7 +59,7 @@ internal sealed class UserKind(AccountStore accounts, TimeProvider time) : Accou
         }
 
         var user = Read(name, new ConfigBlock(body, ""), existing, now);
-        EnsureAdminRemains(current, existing, user, now);
+        EnsureAdminRemains(current, caller, existing, user, now);
         var signOutChanges = existing is not null && user.PasswordHash != existing.PasswordHash ? current.GetSignOutChanges(user, now) : [];
         List<string> warnings = [.. GetOmittedLimitWarnings(name, existing?.Rights, body)];
         if (existing?.ExpiresAt is not null && user.ExpiresAt is null)

@@ -62,7 +62,7 @@ internal sealed class AccountService(
     public CreatedInvitation Invite(Caller caller, InvitationOptions options) => CreateInvitation(
         caller,
         () => accounts.Invite(options, caller.Name, (snapshot, user) =>
-            UserKind.EnsureAdminRemains(snapshot, snapshot.Users.Find(user.Name), user, time.GetUtcNow())));
+            UserKind.EnsureAdminRemains(snapshot, caller, snapshot.Users.Find(user.Name), user, time.GetUtcNow())));
 
     public CreatedInvitation CreateResetLink(Caller caller, string userName) =>
         CreateInvitation(caller, () => accounts.CreateResetLink(userName, caller.Name));

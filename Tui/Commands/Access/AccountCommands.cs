@@ -29,7 +29,7 @@ internal static class AccountCommands
             (run, name) => DeleteAsync(run, UsersKind, name, $"Removed user {name}"));
 
         var token = root.GetOrAddGroup("token");
-        ConfigureCreateToken(token.AddCommand("create", "Create an API token for use as Authorization: Bearer TOKEN"));
+        ConfigureCreateToken(token.AddCommand("create", ApiTokenOptions.CommandDescription));
         AddList(
             token,
             "List API tokens",
@@ -107,16 +107,11 @@ internal static class AccountCommands
 
     private static void ConfigureCreateToken(ProgramCommand command)
     {
-        var options = new CredentialOptions(
-            command,
-            "viewer, operator or admin [default: viewer, or the role that --purpose requires]",
-            "Lifetime, for example 12h [default: 30d]");
-        var purpose = CredentialOptions.CreatePurposeOption();
-        command.Add(purpose);
+        var options = new ApiTokenOptions(command);
         command.SetHandler(async run =>
         {
             var body = CreateBody(run, options);
-            if (run.Arguments.GetValue(purpose) is { } value)
+            if (options.GetPurpose(run) is { } value)
             {
                 body["purpose"] = value;
             }

@@ -4,7 +4,7 @@ using Hocon;
 namespace ClusterMonitor.Tui.Commands.Access;
 
 /// <summary>The name, role, lifetime and scope of a user or API token.</summary>
-internal sealed class CredentialOptions
+internal class CredentialOptions
 {
     private readonly Argument<string> _name = new("NAME") { Description = "Name of the user or API client, shown in events" };
     private readonly Option<string> _role;
@@ -43,12 +43,6 @@ internal sealed class CredentialOptions
     public string[] GetNodes(CommandInvocation run) => SplitTerms(run.Arguments.GetValue(_nodes));
 
     public string[] GetChecks(CommandInvocation run) => SplitTerms(run.Arguments.GetValue(_checks));
-
-    public static Option<string> CreatePurposeOption() => new Option<string>("--purpose")
-    {
-        HelpName = "PURPOSE",
-        Description = $"Restrict the token's use: {string.Join(", ", AccountValidators.TokenPurposes)}",
-    }.WithChoices([.. AccountValidators.TokenPurposes]);
 
     public InviteUser CreateInvitation(CommandInvocation run)
     {
