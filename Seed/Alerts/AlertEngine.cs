@@ -120,8 +120,8 @@ internal sealed class AlertEngine
             Evaluator.RemoveNode(removedId);
         }
 
-        Evaluator.SetPausedChecks(knownChecks.PausedNames);
-        var pausedIds = knownChecks.PausedNames.Select(n => AlertSubject.CheckPrefix + n).ToHashSet(StringComparer.Ordinal);
+        Evaluator.SetPausedChecks(knownChecks.Paused);
+        var pausedIds = knownChecks.Paused.Select(c => AlertSubject.CheckPrefix + c.Name).ToHashSet(StringComparer.Ordinal);
         ResolveWhere(a => pausedIds.Contains(a.NodeId), ChecksConfigured.PausedReason, now);
         ResolveWhere(
             a => a.NodeId.StartsWith(AlertSubject.CheckPrefix, StringComparison.Ordinal) && !ids.Contains(a.NodeId),

@@ -240,9 +240,9 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
             }
 
             _configError = _dependencies.File.Error;
-            var paused = _dependencies.File.PausedNames;
-            var names = _engine.UpdateChecks(checks, paused, Now, _dependencies.File.IsComplete);
-            _configuredChecks = new ChecksConfigured([.. names.Except(checks.Where(c => c.IsDevice).Select(c => c.Name))], paused);
+            var names = _engine.UpdateChecks(checks, _dependencies.File.PausedNames, Now, _dependencies.File.IsComplete);
+            _configuredChecks = new ChecksConfigured(
+                [.. names.Except(checks.Where(c => c.IsDevice).Select(c => c.Name))], _dependencies.File.Paused);
             _configuredDevices = _engine.GetConfiguredDevices(names);
             _dependencies.Alerts.Tell(_configuredChecks, Self);
             _dependencies.Membership.Tell(_configuredDevices, Self);
@@ -383,7 +383,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
         frame.SeedIncarnation = _settings.SeedIncarnation;
         frame.Problem = _configError;
         frame.Differing.Add(_seedsWithDifferentConfig);
-        frame.Paused.Add(_dependencies.File.PausedNames);
+        frame.Paused.Add(_dependencies.File.Paused);
         return frame;
     }
 }

@@ -177,7 +177,7 @@ internal sealed record MaintenanceDue(
 }
 
 /// <summary>Lists all enabled checks except those of devices. Alerts for any other check are resolved.</summary>
-internal sealed record ChecksConfigured(IReadOnlyCollection<string> Names, IReadOnlyCollection<string> PausedNames)
+internal sealed record ChecksConfigured(IReadOnlyCollection<string> Names, IReadOnlyCollection<PausedCheck> Paused)
 {
     /// <summary>The reason stored in the check history to distinguish a paused check from a removed check.</summary>
     public const string PausedReason = "check paused";

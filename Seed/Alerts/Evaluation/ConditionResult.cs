@@ -50,9 +50,8 @@ internal sealed record AlertSubject(string Id, string Name, ImmutableSortedDicti
     /// <summary>The ID of the node that hosts the checked service, or an empty string if unknown.</summary>
     public string HostNodeId { get; init; } = "";
 
-    /// <summary>Creates a subject for a paused check. The subject has no labels, because paused checks are not loaded.</summary>
-    public static AlertSubject ForPausedCheck(string name) =>
-        new(CheckPrefix + name, name, ImmutableSortedDictionary<string, string>.Empty);
+    public static AlertSubject ForPausedCheck(PausedCheck check) =>
+        new(CheckPrefix + check.Name, check.Name, check.Labels.ToImmutableSortedDictionary(StringComparer.Ordinal));
 
     public static AlertSubject Seed { get; } = new(AlertKey.SeedNode, AlertKey.SeedNode, ImmutableSortedDictionary<string, string>.Empty);
 

@@ -68,9 +68,9 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState)
 
     public IEnumerable<string> CheckIds => _nodes.Values.Where(n => n.Subject.IsCheck).Select(n => n.Subject.Id);
 
-    public void SetPausedChecks(IEnumerable<string> names)
+    public void SetPausedChecks(IEnumerable<PausedCheck> checks)
     {
-        _pausedChecks = [.. names.Select(AlertSubject.ForPausedCheck)];
+        _pausedChecks = [.. checks.Select(AlertSubject.ForPausedCheck)];
         Revision++;
     }
 

@@ -89,6 +89,21 @@ internal static class CheckReader
             : throw fields.CreateError("quorum", $"({check.Quorum}) must not exceed the number of locations ({locationCount})");
     }
 
+    /// <summary>Reads the labels of a disabled check. A disabled check is not validated, so invalid labels are ignored.</summary>
+    public static PausedCheck ReadPaused(string name, HoconObject block)
+    {
+        var check = new PausedCheck { Name = name };
+        foreach (var (key, value) in (block.Find(["labels"]) as HoconObject)?.Fields ?? [])
+        {
+            if (value is HoconScalar { IsNull: false } label)
+            {
+                check.Labels[key] = label.Text;
+            }
+        }
+
+        return check;
+    }
+
     private static CheckTask CreateTask(string name, CheckTarget target) => new()
     {
         Check = name,

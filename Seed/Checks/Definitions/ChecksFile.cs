@@ -15,7 +15,9 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment,
     private const int MaxLinesPerCheck = 100;
 
     private readonly FileChangeDetector _changeDetector = new(path);
-    private readonly ParsedEntryCache<Check?> _storedChecks = new(Kind, CheckReader.Read);
+    private readonly ParsedEntryCache<(Check? Check, PausedCheck? Paused)> _storedChecks = new(Kind, (name, body) =>
+        CheckReader.Read(name, body) is { } check ? (check, null) : (null, CheckReader.ReadPaused(name, body)));
+
     private FileContent? _file;
     private bool _hasUnappliedFile;
     private ConfigSnapshot _appliedSnapshot = ConfigSnapshot.Empty;
@@ -26,7 +28,9 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment,
     /// <summary>Gets a warning for each stored check that was skipped during the last reload.</summary>
     public IReadOnlyList<string> Warnings { get; private set; } = [];
 
-    /// <summary>Gets the names of the checks that were disabled as of the last reload.</summary>
+    /// <summary>Gets the checks that were disabled as of the last reload.</summary>
+    public IReadOnlyCollection<PausedCheck> Paused { get; private set; } = [];
+
     public IReadOnlyCollection<string> PausedNames { get; private set; } = [];
 
     /// <summary>Gets whether the last reload included the checks in the file. False if the file has never loaded successfully.</summary>
@@ -149,19 +153,20 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment,
     private FileContent ReadFile(Func<string, string?>? getOverride = null)
     {
         var (checks, entries) = Parse(path, environment, getOverride);
+        List<PausedCheck> paused =
+            [.. entries.Keys.Except(checks.Select(check => check.Name)).Select(name => CheckReader.ReadPaused(name, entries[name]))];
 
         // Keep only the source positions so that the syntax tree can be garbage collected.
-        return new FileContent(checks, entries.ToDictionary(e => e.Key, e => new HoconObject([], e.Value.Origin)));
+        return new FileContent(checks, paused, entries.ToDictionary(e => e.Key, e => new HoconObject([], e.Value.Origin)));
     }
 
     private List<Check> Merge(FileContent file, ConfigSnapshot snapshot)
     {
         var warnings = new List<string>();
         var entries = _storedChecks.GetAll(snapshot, file.Entries, warnings);
-        var stored = entries.Select(entry => entry.Value).OfType<Check>().ToList();
-        PausedNames = file.Entries.Keys.Except(file.Checks.Select(check => check.Name))
-            .Concat(entries.Where(entry => entry.Value is null).Select(entry => entry.Name))
-            .ToHashSet(StringComparer.Ordinal);
+        var stored = entries.Select(entry => entry.Value.Check).OfType<Check>().ToList();
+        Paused = [.. file.Paused, .. entries.Select(entry => entry.Value.Paused).OfType<PausedCheck>()];
+        PausedNames = Paused.Select(check => check.Name).ToHashSet(StringComparer.Ordinal);
         var capacity = CheckReader.MaxChecks - file.Checks.Count;
         warnings.AddRange(
             stored.Skip(capacity)
@@ -170,8 +175,9 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment,
         return [.. file.Checks.Concat(stored.Take(capacity)).OrderBy(check => check.Name, StringComparer.Ordinal)];
     }
 
-    private sealed record FileContent(IReadOnlyList<Check> Checks, IReadOnlyDictionary<string, HoconObject> Entries)
+    private sealed record FileContent(
+        IReadOnlyList<Check> Checks, IReadOnlyList<PausedCheck> Paused, IReadOnlyDictionary<string, HoconObject> Entries)
     {
-        public static FileContent Empty { get; } = new([], ImmutableDictionary<string, HoconObject>.Empty);
+        public static FileContent Empty { get; } = new([], [], ImmutableDictionary<string, HoconObject>.Empty);
     }
 }

@@ -29,25 +29,25 @@ internal sealed class RuleOverrideOption
 
     private static async Task<string?> FindMismatchAsync(SeedLink link, LoadedEntry rule, string nodes)
     {
-        List<(string Name, IDictionary<string, string>? Labels)> subjects;
+        List<(string Name, IDictionary<string, string> Labels)> subjects;
         var appliesToChecks = RuleCommands.AppliesToChecks(rule.Settings);
         if (appliesToChecks)
         {
             var frame = await link.AskAsync<ChecksFrame>(new ChecksPull()).ConfigureAwait(false);
-            subjects = [.. frame.Services.Select(check => (check.Name, (IDictionary<string, string>?)check.Labels))];
-            subjects.AddRange(frame.Paused.Select(name => (name, default(IDictionary<string, string>))));
+            subjects = [.. frame.Services.Select(check => (check.Name, (IDictionary<string, string>)check.Labels))];
+            subjects.AddRange(frame.Paused.Select(check => (check.Name, (IDictionary<string, string>)check.Labels)));
         }
         else
         {
             var fleet = new FleetState();
             await link.UpdateFleetAsync(fleet).ConfigureAwait(false);
-            subjects = [.. fleet.Rows.Select(node => (node.Name, (IDictionary<string, string>?)node.Identity.Labels))];
+            subjects = [.. fleet.Rows.Select(node => (node.Name, (IDictionary<string, string>)node.Identity.Labels))];
         }
 
         var noun = appliesToChecks ? "check" : "node";
         return nodes.Split('=', 2, StringSplitOptions.TrimEntries) is [var key, var value]
             ? UnmatchedNameWarnings.ForLabel(
-                noun, key, value, subjects.Select(s => s.Labels is { } labels && labels.TryGetValue(key, out var text) ? text : ""))
+                noun, key, value, subjects.Select(s => s.Labels.TryGetValue(key, out var text) ? text : ""))
             : UnmatchedNameWarnings.ForName(noun, nodes, subjects.Select(subject => subject.Name));
     }
 }

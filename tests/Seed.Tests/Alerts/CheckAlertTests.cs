@@ -55,7 +55,7 @@ public sealed class CheckAlertTests
     {
         var scenario = new AlertScenario(Rules);
         scenario.SetCheckState("shop", AvailabilityDown).Advance(30);
-        scenario.SetKnownChecks(new ChecksConfigured([], ["shop"])).Advance(1);
+        scenario.SetKnownChecks(new ChecksConfigured([], [new() { Name = "shop" }])).Advance(1);
         Assert.Equal("check paused", scenario.GetAlert("a1").Ended);
     }
 

@@ -40,16 +40,24 @@ public sealed class UnmatchedNameTests
     [Fact]
     public void A_rule_can_name_a_paused_check_until_it_is_deleted()
     {
-        _evaluator.SetPausedChecks(["mail"]);
+        _evaluator.SetPausedChecks([new() { Name = "mail" }]);
         Assert.Empty(RunMonitor("rules.x { service = down, nodes = mail }"));
         _evaluator.SetPausedChecks([]);
         Assert.StartsWith("rules.x.nodes: no check matches \"mail\"", Assert.Single(RunMonitor()), StringComparison.Ordinal);
     }
 
     [Fact]
+    public void A_label_selector_can_match_only_paused_checks()
+    {
+        _evaluator.SetPausedChecks([new() { Name = "mail", Labels = { ["team"] = "ops" } }]);
+        Assert.Empty(RunMonitor("rules.x { service = down, overrides.\"team=ops\".for = 1m }"));
+    }
+
+    [Fact]
     public void A_silence_can_name_a_paused_check()
     {
-        var scenario = AlertScenario.WithOpsRoute("rules.away.state = down").SetKnownChecks(new ChecksConfigured([], ["mail"]));
+        var scenario = AlertScenario.WithOpsRoute("rules.away.state = down")
+            .SetKnownChecks(new ChecksConfigured([], [new() { Name = "mail" }]));
         var response = Assert.IsType<OperatorDone>(scenario.AddSilence(TimeSpan.FromHours(1), "", "mail"));
         Assert.EndsWith("(s1)", response.Text, StringComparison.Ordinal);
     }

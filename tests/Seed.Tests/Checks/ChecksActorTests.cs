@@ -60,10 +60,11 @@ public sealed class ChecksActorTests : DataFolderTestBase
     [Fact]
     public void Reports_disabled_checks_as_paused()
     {
-        WriteChecksFile("shop = \"https://shop.example/\"\ndb { tcp = \"db:1\", enabled = off }");
+        WriteChecksFile("shop = \"https://shop.example/\"\ndb { tcp = \"db:1\", enabled = off, labels { team = ops, bad = [1] } }");
         var file = new ChecksFile(Path.Combine(Folder.Path, "checks.conf"), _ => null, StaticConfigSource.Empty);
         Assert.Equal("shop", Assert.Single(file.Read()).Name);
         Assert.Equal("db", Assert.Single(file.PausedNames));
+        Assert.Equal(new PausedCheck { Name = "db", Labels = { ["team"] = "ops" } }, Assert.Single(file.Paused));
     }
 
     [Fact]

@@ -93,6 +93,18 @@ public sealed class EntryCommandTests : UnifiedCliTestBase
     }
 
     [Fact]
+    public async Task An_override_can_select_a_paused_check_by_label()
+    {
+        await RunSuccessfullyAsync("check", "add", "https://shop.example/", "labels.team=shop", "enabled=false");
+        await RunSuccessfullyAsync("rule", "add", "outage", "service=down");
+
+        var (code, _, error) = await RunAsync("rule", "edit", "outage", "for=5m", "--node", "team=shop");
+
+        Assert.Equal((ExitCodes.Success, ""), (code, error));
+        Assert.DoesNotContain("team=shop", (await RunAsync("rule", "validate")).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Adds_and_tests_a_rule_with_a_metric_shorthand()
     {
         await RunSuccessfullyAsync("rule", "add", "hot", "metric=cpu", "above=90%", "for=5m");
