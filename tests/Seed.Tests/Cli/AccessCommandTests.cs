@@ -134,6 +134,37 @@ public sealed class AccessCommandTests : UnifiedCliTestBase
         Assert.Empty(await ListAsync("output"));
     }
 
+    [Fact]
+    public async Task A_report_is_written_as_HTML_or_printed_as_CSV()
+    {
+        var file = Path.Combine(Folder.Path, "report.html");
+
+        Assert.Equal($"Report written to {file}\n", await RunSuccessfullyAsync("report", "--month", "2025-11", "--html", file));
+        Assert.Matches("(?s)<html.*November 2025", await File.ReadAllTextAsync(file));
+        Assert.StartsWith("\uFEFFname,kind,", await RunSuccessfullyAsync("report", "--csv"), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "\uFEFFname;kind;from (UTC);",
+            await RunSuccessfullyAsync("report", "--csv", "outages", "--decimal-comma", "--zone", "UTC"),
+            StringComparison.Ordinal);
+        Assert.Equal(ExitCodes.Usage, (await RunAsync("report", "--csv", "routers")).Code);
+    }
+
+    [Theory]
+    [InlineData("200 OK", ExitCodes.Success, "^OK: ")]
+    [InlineData("401 Unauthorized", ExitCodes.Failure, "test failed for output metrics .*401")]
+    public async Task Output_test_reports_the_response_of_the_server(string status, int expectedCode, string expectedText)
+    {
+        await using var collector = FakeHttpServer.WithResponse(status);
+        var config = Path.Combine(Folder.Path, "seed.conf");
+        await File.WriteAllTextAsync(config, $$"""monitor.seed.outputs.metrics { type = otlp, url = "{{collector.Url}}" }""");
+
+        var (code, output, error) = await RunAsync("output", "test", "metrics", "--config", config);
+
+        Assert.Matches(expectedText, output + error);
+        Assert.Equal(expectedCode, code);
+        Assert.Single(collector.Requests);
+    }
+
     private protected override SeedOptions ConfigureSeed(SeedOptions options) => options with { Web = WebSettings.From(options.Settings) };
 
     private async Task<List<JsonNode>> ListAsync(string noun) =>

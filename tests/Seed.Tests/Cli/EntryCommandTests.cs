@@ -105,6 +105,26 @@ public sealed class EntryCommandTests : UnifiedCliTestBase
     }
 
     [Fact]
+    public async Task Validates_a_rules_file_together_with_the_stored_entries()
+    {
+        await RunSuccessfullyAsync("rule", "add", "stored", "state=down", "nodes=db-9");
+        var file = Path.Combine(Folder.Path, "draft.conf");
+        await File.WriteAllTextAsync(file, "rules.hot { metric = system.cpu.utilization, above = 90% }");
+
+        var (code, output, error) = await RunAsync("rule", "validate", file);
+
+        Assert.Equal(ExitCodes.Success, code);
+        Assert.Matches(@"draft\.conf: \d+ rules, no receivers", output);
+        Assert.Contains("rules.stored.nodes: no node matches \"db-9\"", error, StringComparison.Ordinal);
+
+        await File.WriteAllTextAsync(file, "rules.hot { metric = system.cpu.utilization, above = lots }");
+        (code, _, error) = await RunAsync("rule", "validate", file);
+
+        Assert.Equal(ExitCodes.Failure, code);
+        Assert.Matches(@"draft\.conf:1:\d+.*rules\.hot\.above", error);
+    }
+
+    [Fact]
     public async Task Adds_and_tests_a_rule_with_a_metric_shorthand()
     {
         await RunSuccessfullyAsync("rule", "add", "hot", "metric=cpu", "above=90%", "for=5m");
@@ -117,15 +137,15 @@ public sealed class EntryCommandTests : UnifiedCliTestBase
     [Fact]
     public async Task A_metric_shorthand_replaces_the_series_filter_of_the_previous_metric()
     {
-        await RunSuccessfullyAsync("rule", "add", "busy", "metric=disk", "above=90%");
-        Assert.True((await GetJsonAsync("rule show busy")).GetProperty("body").TryGetProperty("attributes", out _));
+        await RunSuccessfullyAsync("rule", "add", "busy", "metric=cpu", "above=90%");
+        Assert.True((await GetJsonAsync("rule show busy")).GetProperty("body").TryGetProperty("sum", out _));
         Assert.Matches("^busy would have fired 0 times", await RunSuccessfullyAsync("rule", "test", "busy", "metric=memory"));
 
-        await RunSuccessfullyAsync("rule", "edit", "busy", "metric=cpu");
+        await RunSuccessfullyAsync("rule", "edit", "busy", "metric=load");
 
         var body = (await GetJsonAsync("rule show busy")).GetProperty("body");
-        Assert.Equal("system.cpu.utilization", body.GetProperty("metric").GetString());
-        Assert.False(body.TryGetProperty("attributes", out _));
+        Assert.Contains("load", body.GetProperty("metric").GetString(), StringComparison.Ordinal);
+        Assert.Equal(["above", "metric"], body.EnumerateObject().Select(setting => setting.Name).Order(StringComparer.Ordinal));
     }
 
     [Fact]
