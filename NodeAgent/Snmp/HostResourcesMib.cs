@@ -9,6 +9,8 @@ internal static class HostResourcesMib
     public const int MaxFilesystems = 64;
 
     private const int MaxNameChars = 200;
+    private const string WindowsRamName = "Physical Memory";
+    private const string JunosMountSeparator = ", mounted on: ";
     private const uint RamType = 2;
     private const uint VirtualMemoryType = 3;
     private const uint FixedDiskType = 4;
@@ -25,8 +27,9 @@ internal static class HostResourcesMib
     private static readonly SnmpOid StorageUsed = SnmpOid.Parse("1.3.6.1.2.1.25.2.3.1.6");
     private static readonly SnmpOid ProcessorLoad = SnmpOid.Parse("1.3.6.1.2.1.25.3.3.1.2");
 
-    // Net-SNMP reports these virtual file systems and read-only images as fixed disks.
-    private static readonly string[] IgnoredMountPoints = ["/dev/", "/proc/", "/sys/", "/run/", "/snap/"];
+    // Net-SNMP and Junos report these virtual file systems and read-only images as fixed disks.
+    private static readonly string[] IgnoredMountPoints =
+        ["/dev/", "/proc/", "/sys/", "/run/", "/snap/", "/junos/", "/packages/", "/.mount/packages/"];
 
     public static IReadOnlyList<SnmpOid> Columns { get; } =
         [StorageType, StorageDescr, AllocationUnits, StorageSize, StorageUsed, ProcessorLoad];
@@ -51,7 +54,8 @@ internal static class HostResourcesMib
             readings.AddGauge("system.paging.utilization", "1", -4, PermyriadMath.FromRatio(swap.Used, swap.Size), ("state", "used"));
         }
 
-        var filesystems = rows.FindAll(IsFilesystem);
+        var filesystems = rows.Select(row => row with { Name = GetMountPoint(row.Name) }).Where(IsFilesystem).DistinctBy(row => row.Name)
+            .ToList();
         SnmpWarnings.ApplyLimit(filesystems, MaxFilesystems, "file systems", row => row.Name, warnings);
         filesystems.ForEach(row => AddFilesystem(row, readings));
     }
@@ -78,15 +82,27 @@ internal static class HostResourcesMib
 
         var reclaimable = rows.Find(row => row.Name == "Available memory") is { } available
             ? available.Size - (ram.Size - ram.Used)
-            : GetUsed("Memory buffers", "RAM (Buffers)") + GetUsed("Cached memory", "RAM (Cache)");
-        var cached = reclaimable > 0 && reclaimable <= ram.Used ? reclaimable : 0;
+            : (GetUsed("Memory buffers", "RAM (Buffers)") ?? 0) + GetUsed("Cached memory", "RAM (Cache)");
+        var cached = reclaimable > 0 && reclaimable <= ram.Used ? reclaimable.Value : 0;
         readings.AddGauge("system.memory.limit", "By", 0, ram.Size);
         AddUsage(readings, "system.memory", ram.Used - cached, ram.Size - ram.Used);
         readings.AddGauge("system.memory.usage", "By", 0, cached, ("state", "cached"));
-        readings.AddGauge("system.memory.utilization", "1", -4, PermyriadMath.FromRatio(ram.Used - cached, ram.Size), ("state", "used"));
 
-        long GetUsed(params string[] names) => rows.Find(row => names.Contains(row.Name))?.Used ?? 0;
+        // Windows does not count its cache as used. On other devices that do not list a cache, high usage does not indicate a shortage.
+        if (reclaimable is not null || ram.Name == WindowsRamName)
+        {
+            var utilization = PermyriadMath.FromRatio(ram.Used - cached, ram.Size);
+            readings.AddGauge("system.memory.utilization", "1", -4, utilization, ("state", "used"));
+        }
+
+        long? GetUsed(params string[] names) => rows.Find(row => names.Contains(row.Name))?.Used;
     }
+
+    // Windows describes a volume as "C:\ Label:Data  Serial Number 1a2b", and Junos as "/dev/da0s1f, mounted on: /var". The /dev/md
+    // devices of Junos are memory disks, mostly read-only package images, and keep their description so that they are ignored.
+    private static string GetMountPoint(string description) => description is [_, ':', '\\', ' ', ..] ? description[..2]
+        : description.StartsWith("/dev/md", StringComparison.Ordinal) ? description
+        : description.Split(JunosMountSeparator)[^1];
 
     private static bool IsFilesystem(Storage row) =>
         row is { Type: FixedDiskType or FlashMemoryType, Size: >= MinFilesystemBytes, Name: not "" }
@@ -94,8 +110,7 @@ internal static class HostResourcesMib
 
     private static void AddFilesystem(Storage row, ReadingsBuilder readings)
     {
-        // Windows appends the label and the serial number to the drive, as in "C:\ Label:Data  Serial Number 1a2b".
-        var name = row.Name is [_, ':', '\\', ' ', ..] ? row.Name[..2] : row.Name;
+        var name = row.Name;
         (string, string)[] attributes = [("device", name), ("mountpoint", name), ("type", row.Type == FixedDiskType ? "disk" : "flash")];
         AddUsage(readings, "system.filesystem", row.Used, row.Size - row.Used, attributes);
         readings.AddGauge("system.filesystem.limit", "By", 0, row.Size, attributes);

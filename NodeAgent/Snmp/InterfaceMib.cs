@@ -10,6 +10,7 @@ internal sealed class InterfaceMib(TimeProvider timeProvider)
     private const int MaxNameChars = 100;
     private const int SoftwareLoopbackType = 24;
     private const int StatusUp = 1;
+    private const int StatusDown = 2;
     private const int StatusUnknown = 4;
     private const ulong Counter32Range = 1UL << 32;
 
@@ -19,10 +20,15 @@ internal sealed class InterfaceMib(TimeProvider timeProvider)
     // Devices cache counters, so two readings can be further apart than the polls.
     private const double MaxCacheSeconds = 15;
 
+    // Five minutes in hundredths of a second, which covers a failover or a restart of the polling agent.
+    private const uint RecentChangeTicks = 30_000;
+
     private static readonly SnmpOid Descr = SnmpOid.Parse("1.3.6.1.2.1.2.2.1.2");
     private static readonly SnmpOid Type = SnmpOid.Parse("1.3.6.1.2.1.2.2.1.3");
     private static readonly SnmpOid Speed = SnmpOid.Parse("1.3.6.1.2.1.2.2.1.5");
+    private static readonly SnmpOid AdminStatus = SnmpOid.Parse("1.3.6.1.2.1.2.2.1.7");
     private static readonly SnmpOid OperStatus = SnmpOid.Parse("1.3.6.1.2.1.2.2.1.8");
+    private static readonly SnmpOid LastChange = SnmpOid.Parse("1.3.6.1.2.1.2.2.1.9");
     private static readonly SnmpOid InOctets = SnmpOid.Parse("1.3.6.1.2.1.2.2.1.10");
     private static readonly SnmpOid InDiscards = SnmpOid.Parse("1.3.6.1.2.1.2.2.1.13");
     private static readonly SnmpOid InErrors = SnmpOid.Parse("1.3.6.1.2.1.2.2.1.14");
@@ -40,12 +46,13 @@ internal sealed class InterfaceMib(TimeProvider timeProvider)
 
     public static IReadOnlyList<SnmpOid> Columns { get; } =
     [
-        Descr, Type, Speed, OperStatus, InOctets, InDiscards, InErrors, OutOctets, OutDiscards, OutErrors,
+        Descr, Type, Speed, AdminStatus, OperStatus, LastChange, InOctets, InDiscards, InErrors, OutOctets, OutDiscards, OutErrors,
         Name, HCInOctets, HCOutOctets, HighSpeed, DiscontinuityTime,
     ];
 
     /// <param name="restartCount">See <see cref="SnmpUptimeTracker.RestartCount"/>.</param>
-    public void AddSeries(SnmpTable table, int restartCount, List<SnmpSeries> series, ICollection<string> warnings)
+    /// <param name="uptimeTicks">The device's uptime in hundredths of a second, or null if it is unknown.</param>
+    public void AddSeries(SnmpTable table, int restartCount, long? uptimeTicks, List<SnmpSeries> series, ICollection<string> warnings)
     {
         var rows = GetNamedRows(table, warnings);
         rows.RemoveAll(row => !_ports.ContainsKey(row.Name) && !HasBeenUp(table, row.Index));
@@ -58,6 +65,7 @@ internal sealed class InterfaceMib(TimeProvider timeProvider)
             if (!_ports.TryGetValue(name, out var port))
             {
                 _ports[name] = port = new Port(name) { Index = index, Timestamp = timestamp };
+                port.ExpectsLink = HasChangedRecently(table, index, uptimeTicks);
             }
 
             var seconds = timeProvider.GetElapsedTime(port.Timestamp, timestamp).TotalSeconds;
@@ -113,10 +121,26 @@ internal sealed class InterfaceMib(TimeProvider timeProvider)
         }
 
         var status = table.Get(OperStatus, index).Number;
-        series.Add(new SnmpSeries(port.Up, status is null or StatusUnknown ? MetricValue.Missing : status == StatusUp ? 1 : 0));
+        AddLinkState(port, status, isDisabled: table.Get(AdminStatus, index).Number == StatusDown, series);
         series.Add(new SnmpSeries(port.Bandwidth, bytesPerSecond ?? MetricValue.Missing));
         return !(status == StatusUp && readings[0].Number is not null && bytesPerSecond * seconds > Counter32Range);
     }
+
+    // Omitting the series resolves an alert. A missing value neither raises nor resolves one, so an alert survives a change of poller.
+    private static void AddLinkState(Port port, long? status, bool isDisabled, List<SnmpSeries> series)
+    {
+        port.ExpectsLink = !isDisabled && (port.ExpectsLink || status == StatusUp);
+        if (!isDisabled)
+        {
+            var isKnown = port.ExpectsLink && status is not (null or StatusUnknown);
+            series.Add(new SnmpSeries(port.Up, !isKnown ? MetricValue.Missing : status == StatusUp ? 1 : 0));
+        }
+    }
+
+    // ifLastChange is the value of sysUpTime at the last change, or 0 if that was before the SNMP service started.
+    private static bool HasChangedRecently(SnmpTable table, SnmpOid index, long? uptimeTicks) =>
+        table.Get(LastChange, index).Number is > 0 and { } changed && uptimeTicks is { } now
+            && unchecked((uint)(now - changed)) <= RecentChangeTicks;
 
     // Some devices have 64-bit counters for only some ports, or leave them at zero.
     private static SnmpValue GetOctets(SnmpTable table, SnmpOid index, SnmpOid column64, SnmpOid column32)
@@ -189,6 +213,9 @@ internal sealed class InterfaceMib(TimeProvider timeProvider)
             MetricDescriptor.Of("hw.network.bandwidth.limit", "By/s", MetricKind.Gauge, 0, ("device", name));
 
         public SnmpOid Index { get; set; }
+
+        /// <summary>Gets or sets whether the port has had a link since it was enabled, so that having none is a failure.</summary>
+        public bool ExpectsLink { get; set; }
 
         public long Timestamp { get; set; }
 

@@ -56,7 +56,7 @@ internal sealed class SnmpDevicePoller(SnmpTarget target, TimeProvider timeProvi
         var interfaces = await client.WalkAsync(InterfaceMib.Columns, warnings).ConfigureAwait(false);
         var centiseconds = _uptime.Uptime?.Ticks / (10 * TimeSpan.TicksPerMillisecond);
         List<SnmpSeries> series = [new(SystemMetrics.Uptime, centiseconds ?? MetricValue.Missing)];
-        _interfaces.AddSeries(interfaces, _uptime.RestartCount, series, warnings);
+        _interfaces.AddSeries(interfaces, _uptime.RestartCount, centiseconds, series, warnings);
 
         var readings = await ReadOptionalMibsAsync(client, warnings).ConfigureAwait(false);
         series.AddRange(readings.Metrics.Zip(readings.Values, (descriptor, value) => new SnmpSeries(descriptor, value)));

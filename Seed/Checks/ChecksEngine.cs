@@ -152,6 +152,7 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
                 if (result is { Outcome: CheckOutcome.Good, Device: { } reading } && report.NodeId == service.PollerId)
                 {
                     service.PendingValues = new DeviceValues { Reading = reading, ExpiresMs = now.WallMs + service.Check.MaxResultAgeMs };
+                    _needsReassignment |= service.ClearFailedPollers();
                     _changedServices.Add(service);
                 }
 
@@ -242,7 +243,7 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
     {
         var tasks = _checks
             .SelectMany(check =>
-                CheckAssignmentPlanner.CreateTasks(check, _assignments[check.Name], _services[check.Name].PollerId)
+                CheckAssignmentPlanner.CreateTasks(check, _assignments[check.Name], _services[check.Name].ShouldPoll)
                     .Concat(CheckAssignmentPlanner.CreateTasks(check, GetRetryingLocations(check))))
             .Concat(trials.SelectMany(trial => trial.Locations.Select(location => (location.NodeId, trial.Task))))
             .ToLookup(t => t.NodeId, t => t.Task, StringComparer.Ordinal);

@@ -65,9 +65,9 @@ internal static class CheckAssignmentPlanner
     /// <summary>
     /// Creates the task for each location. Start offsets are staggered across locations and checks to spread probes over the interval.
     /// </summary>
-    /// <param name="pollerId">The location that reads the metrics of a device, or null if there is none.</param>
+    /// <param name="shouldPoll">Returns whether the node with the given ID reads the metrics of a device.</param>
     public static IEnumerable<(string NodeId, CheckTask Task)> CreateTasks(
-        Check check, ImmutableArray<ProbeLocation> locations, string? pollerId = null)
+        Check check, ImmutableArray<ProbeLocation> locations, Func<string, bool>? shouldPoll = null)
     {
         var interval = (ulong)check.Task.IntervalMs;
         var baseOffset = StableHash.Compute(check.Name) % interval;
@@ -76,7 +76,7 @@ internal static class CheckAssignmentPlanner
             new CheckTask(check.Task)
             {
                 OffsetMs = (int)((baseOffset + ((ulong)index * interval / (ulong)locations.Length)) % interval),
-                Poll = location.NodeId == pollerId,
+                Poll = shouldPoll?.Invoke(location.NodeId) ?? false,
             }));
     }
 

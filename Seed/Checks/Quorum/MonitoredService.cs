@@ -9,6 +9,8 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
 {
     private const int MaxHistoryEntries = 100;
 
+    private readonly HashSet<string> _failedPollerIds = new(StringComparer.Ordinal);
+
     public Check Check { get; set; } = check;
 
     public AvailabilityHistory History => history;
@@ -44,10 +46,29 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
     /// </summary>
     public void SelectPoller(bool haveLocationsChanged)
     {
+        if (NeedsPollerFailover)
+        {
+            _failedPollerIds.Add(PollerId!);
+        }
+
         PollerId = !Check.IsDevice ? null
             : NeedsPollerFailover ? LocationStates.Find(v => v.Status == PlaceSays.Good)!.Location.NodeId
             : haveLocationsChanged ? (LocationStates.Find(v => !v.IsFailing) ?? LocationStates.FirstOrDefault())?.Location.NodeId
             : PollerId;
+    }
+
+    /// <summary>
+    /// Returns whether a location must run full polls. A failed poller keeps polling until there is a reading. Otherwise, a device that
+    /// only responds to sysUpTime requests would stay up while its locations take turns failing.
+    /// </summary>
+    public bool ShouldPoll(string nodeId) => nodeId == PollerId || _failedPollerIds.Contains(nodeId);
+
+    /// <summary>Stops the polls of failed pollers. Returns true if there were any.</summary>
+    public bool ClearFailedPollers()
+    {
+        var hadAny = _failedPollerIds.Count > 0;
+        _failedPollerIds.Clear();
+        return hadAny;
     }
 
     /// <summary>Returns the status of the device, including any pending reading, which is then cleared.</summary>

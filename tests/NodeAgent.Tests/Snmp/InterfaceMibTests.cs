@@ -138,6 +138,31 @@ public sealed class InterfaceMibTests : SnmpTestBase
         Assert.Equal(0, GetValue(result, "hw.network.up{device=idle}"));
     }
 
+    [Theory]
+    [InlineData(0, MetricValue.Missing)]
+    [InlineData(10_000, MetricValue.Missing)]
+    [InlineData(94_000, 0)] // A minute ago, such as during a failover
+    public async Task Port_that_is_down_at_the_first_poll_counts_only_if_it_changed_recently(long lastChange, long expected)
+    {
+        Device.SetPort(1, "eth0", 100, isUp: false);
+        Device.Set("2.2.1.9.1", lastChange, SnmpType.TimeTicks);
+        Assert.Equal(expected, GetValue(await PollAsync(), "hw.network.up{device=eth0}"));
+    }
+
+    [Fact]
+    public async Task Disabled_port_has_no_link_state_until_it_is_up_again()
+    {
+        Device.SetPort(1, "eth0", 100);
+        await PollAsync();
+        Device.SetPort(1, "eth0", 100, isUp: false);
+        Device.Set("2.2.1.7.1", 2);
+        Assert.Empty(GetDevices(await PollAsync()));
+        Device.Set("2.2.1.7.1", 1);
+        Assert.Equal(MetricValue.Missing, GetValue(await PollAsync(), "hw.network.up{device=eth0}"));
+        Device.SetPort(1, "eth0", 100);
+        Assert.Equal(1, GetValue(await PollAsync(), "hw.network.up{device=eth0}"));
+    }
+
     [Fact]
     public async Task Ports_beyond_the_limit_are_reported_by_name()
     {

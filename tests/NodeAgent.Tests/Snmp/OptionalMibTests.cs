@@ -26,6 +26,27 @@ public sealed class OptionalMibTests : SnmpTestBase
         Assert.Equal(4000, GetValue(await PollAsync(), "system.memory.utilization{state=used}"));
     }
 
+    [Theory]
+    [InlineData("Physical memory", false)] // Net-SNMP on BSD
+    [InlineData("Physical Memory", true)] // Windows
+    public async Task Memory_utilization_is_omitted_if_it_may_include_the_cache(string name, bool expected)
+    {
+        SetStorage(1, 2, name, 4096, 1000, 970);
+        var result = await PollAsync();
+        Assert.Equal(970 * 4096, GetValue(result, "system.memory.usage{state=used}"));
+        Assert.Equal(expected, result.Series.Any(s => s.Descriptor.Name == "system.memory.utilization"));
+    }
+
+    [Fact]
+    public async Task Junos_file_systems_are_named_by_mount_point_and_package_images_are_omitted()
+    {
+        SetStorage(1, 4, "/dev/da0s1a, mounted on: /", 2048, 1000, 500);
+        SetStorage(2, 4, "/dev/md0, mounted on: /junos", 2048, 1000, 1000);
+        SetStorage(3, 4, "/cf/packages, mounted on: /junos/cf/packages", 2048, 1000, 1000);
+        SetStorage(4, 4, "/dev/da0s1f, mounted on: /var", 2048, 1000, 990);
+        Assert.Equal(["/", "/var"], GetDevices(await PollAsync(), "system.filesystem.limit"));
+    }
+
     [Fact]
     public async Task Only_real_file_systems_are_reported()
     {

@@ -82,10 +82,26 @@ public sealed class DeviceCheckTests
         var first = GetPoller(scenario);
         Assert.Equal(first, GetPoller(scenario.Probe(node => node == first ? "timed out" : null)));
 
-        var second = GetPoller(scenario.Probe(node => node == first ? "timed out" : null));
-        Assert.NotEqual(first, second);
+        scenario.Probe(node => node == first ? "timed out" : null);
+        var second = Assert.Single(GetPollers(scenario), node => node != first);
+        ReportReading(scenario, second);
+        Assert.Equal(second, GetPoller(scenario.Advance()));
         Assert.Equal(AvailabilityUp, scenario.State);
         Assert.Equal(second, GetPoller(scenario.ProbeSuccessfully(2).SetNodeState("c", AvailabilityUp)));
+    }
+
+    [Fact]
+    public void Device_that_responds_to_pings_but_never_completes_a_poll_is_down_until_a_poll_succeeds()
+    {
+        var scenario = new ChecksScenario(Device, "a", "b", "c").ProbeSuccessfully();
+        for (var i = 0; i < 6; i++)
+        {
+            var pollers = GetPollers(scenario);
+            scenario.Probe(node => pollers.Contains(node) ? "responds too slowly" : null);
+        }
+
+        Assert.Equal((AvailabilityDown, "responds too slowly (from a, b, c)"), (scenario.State, scenario.Shop.Reason));
+        Assert.Equal(AvailabilityUp, scenario.ProbeSuccessfully().State);
     }
 
     [Fact]
@@ -104,26 +120,28 @@ public sealed class DeviceCheckTests
         var poller = GetPoller(scenario);
         foreach (var other in ((string[])["a", "b", "c", "d"]).Where(name => name != poller))
         {
-            ReportReading(other);
+            ReportReading(scenario, other);
             Assert.Null(scenario.Shop.TakeDeviceStatus().Values);
         }
 
-        ReportReading(poller);
+        ReportReading(scenario, poller);
         Assert.Equal([7], scenario.Shop.TakeDeviceStatus().Values!.Reading.Values);
         var info = scenario.Engine.GetServiceInfo(scenario.Shop, scenario.Now.WallMs, includeHistory: true);
         Assert.All(info.Places, place => Assert.Equal((null, 0UL), (place.Last.Device, place.Last.Revision)));
         Assert.DoesNotContain("hunter2", info.ToString(), StringComparison.Ordinal);
+    }
 
-        void ReportReading(string node)
-        {
-            var report = ChecksScenario.CreateReport("id-" + node, scenario.Shop.Check.Task, 1, CheckOutcome.Good, "", 1, 1);
-            report.Results[0].Device = new DeviceReading { Values = { 7 } };
-            scenario.Engine.Apply(report, scenario.Now);
-        }
+    private static void ReportReading(ChecksScenario scenario, string node)
+    {
+        var report = ChecksScenario.CreateReport("id-" + node, scenario.Shop.Check.Task, 1, CheckOutcome.Good, "", 1, 1);
+        report.Results[0].Device = new DeviceReading { Values = { 7 } };
+        scenario.Engine.Apply(report, scenario.Now);
     }
 
     private static Check Read(string text) => Assert.Single(CheckReader.Read(HoconReader.Read(text, "checks.conf")));
 
-    private static string GetPoller(ChecksScenario scenario) =>
-        Assert.Single(scenario.Engine.GetAssignments([]), agent => agent.Value.Tasks.Any(task => task.Poll)).Key["id-".Length..];
+    private static string GetPoller(ChecksScenario scenario) => Assert.Single(GetPollers(scenario));
+
+    private static string[] GetPollers(ChecksScenario scenario) =>
+        [.. scenario.Engine.GetAssignments([]).Where(a => a.Value.Tasks.Any(task => task.Poll)).Select(a => a.Key["id-".Length..])];
 }
