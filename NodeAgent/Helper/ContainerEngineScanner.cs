@@ -18,6 +18,9 @@ internal static class ContainerEngineScanner
     // Large enough for several thousand containers. A limit is required because any user can create a socket under /run/user.
     private const int MaxResponseBytes = 16 * 1024 * 1024;
 
+    // Media servers publish ranges of thousands of ports.
+    private const int MaxPortsPerRange = 100;
+
     /// <summary>The engine socket paths, relative to /run, or to /run/user/UID for rootless engines.</summary>
     private static readonly string[] SocketPaths = ["docker.sock", "podman/podman.sock"];
 
@@ -216,20 +219,22 @@ internal static class ContainerEngineScanner
                     .ToImmutableDictionary(l => l.Name, l => l.Value.ToString())
                 : ImmutableDictionary<string, string>.Empty,
             PublishedPorts = entry.TryGetProperty("Ports", out var ports) && ports.ValueKind == JsonValueKind.Array
-                ? ports.EnumerateArray().Select(ParsePublishedPort).OfType<PublishedPort>().ToArray()
+                ? ports.EnumerateArray().SelectMany(ParsePublishedPorts).ToArray()
                 : [],
         };
     }
 
-    /// <summary>Parses a port mapping in the Docker or Podman format. Returns null unless it is a published TCP port.</summary>
-    private static PublishedPort? ParsePublishedPort(JsonElement mapping)
+    /// <summary>Parses a port mapping in the Docker or Podman format. Podman merges consecutive ports into one mapping.</summary>
+    internal static IEnumerable<PublishedPort> ParsePublishedPorts(JsonElement mapping)
     {
+        var count = mapping.TryGetProperty("range", out var range) && int.TryParse(range.ToString(), out var length) ? length : 1;
         var host = Find("IP", "host_ip") is { Length: > 0 } text and not ("0.0.0.0" or "::") ? text : "127.0.0.1";
         return Find("Type", "protocol") == "tcp" && IPAddress.TryParse(host, out _)
             && ushort.TryParse(Find("PrivatePort", "container_port"), out var containerPort)
             && ushort.TryParse(Find("PublicPort", "host_port"), out var hostPort) && hostPort > 0
-            ? new PublishedPort(containerPort, host, hostPort)
-            : null;
+            ? Enumerable.Range(0, Math.Clamp(count, 1, MaxPortsPerRange))
+                .Select(i => new PublishedPort(containerPort + i, host, hostPort + i))
+            : [];
 
         string Find(string dockerKey, string podmanKey) =>
             mapping.TryGetProperty(dockerKey, out var value) || mapping.TryGetProperty(podmanKey, out value) ? value.ToString() : "";

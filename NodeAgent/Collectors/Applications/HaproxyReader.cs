@@ -89,9 +89,11 @@ internal sealed class HaproxyReader(ApplicationTarget target, ApplicationContext
             response = await ReadThroughHelperAsync(process, e.Message, token).ConfigureAwait(false);
         }
 
+        // The official image runs as an unprivileged user, and HAProxy does not start if it cannot create the socket.
+        var directory = process.Container is null ? "/run" : "/var/lib/haproxy";
         return response is { Length: > 0 } ? response : throw new ApplicationStatusException(ApplicationStatus.NeedsSetup(
             "no stats socket is configured; add the snippet to haproxy.cfg and reload HAProxy",
-            "global\n    stats socket /run/haproxy.sock mode 600 level user"));
+            $"global\n    stats socket {directory}/haproxy.sock mode 600 level user"));
     }
 
     private async Task<string> ReadThroughHelperAsync(DiscoveredProcess process, string accessError, CancellationToken token)
@@ -110,9 +112,13 @@ internal sealed class HaproxyReader(ApplicationTarget target, ApplicationContext
         }
         catch (IOException e) when (!helper.IsAvailable || e.Message.Contains(HelperServer.RefusedPrefix, StringComparison.Ordinal))
         {
-            throw new ApplicationStatusException(ApplicationStatus.NeedsSetup(
-                $"{accessError.TrimEnd('.')}; enable the helper's haproxy task, or add the snippet to haproxy.cfg and reload HAProxy",
-                "global\n    stats socket /run/haproxy-monitor.sock mode 660 group clustermonitor level user"));
+            // The agent's group does not exist in a container, and HAProxy rejects a config that names an unknown group.
+            var message = $"{accessError.TrimEnd('.')}; enable the helper's haproxy task";
+            throw new ApplicationStatusException(process.Container is not null
+                ? ApplicationStatus.NeedsSetup(message)
+                : ApplicationStatus.NeedsSetup(
+                    $"{message}, or add the snippet to haproxy.cfg and reload HAProxy",
+                    "global\n    stats socket /run/haproxy-monitor.sock mode 660 group clustermonitor level user"));
         }
     }
 
@@ -128,7 +134,7 @@ internal sealed class HaproxyReader(ApplicationTarget target, ApplicationContext
         {
             var name = NameSanitizer.Sanitize(backend.GetText("pxname"), ApplicationSettings.MaxNameLength);
             _totals[name] = previousTotals.TryGetValue(name, out var totals) ? totals : (new CounterDelta(), new CounterDelta());
-            AddBackend(reading, name, backend, [.. servers[backend.GetText("pxname")].Select(s => s.GetText("status").Split(' ')[0])]);
+            AddBackend(reading, name, backend, [.. servers[backend.GetText("pxname")].Select(s => s.GetState())]);
         }
 
         if (backends.Count > MaxBackends)
@@ -143,7 +149,7 @@ internal sealed class HaproxyReader(ApplicationTarget target, ApplicationContext
     {
         var backend = ("backend", name);
         var requests = row.GetNumber("req_tot") is >= 0 and var httpRequests ? httpRequests : row.GetNumber("stot");
-        reading.AddFlag("haproxy.backend.up", row.GetText("status") != "DOWN", backend);
+        reading.AddFlag("haproxy.backend.up", row.GetState() != "DOWN", backend);
         reading.AddGauge("haproxy.backend.servers", "{server}", serverStates.Count(s => s is "UP" or "no"), backend, ("state", "up"));
         reading.AddGauge("haproxy.backend.servers", "{server}", serverStates.Count(s => s == "DOWN"), backend, ("state", "down"));
         reading.AddGauge("haproxy.backend.sessions", "{session}", row.GetNumber("scur"), backend);
@@ -166,6 +172,9 @@ internal sealed class HaproxyReader(ApplicationTarget target, ApplicationContext
     private readonly record struct Row(Dictionary<string, int> Columns, string[] Fields)
     {
         public string GetText(string column) => Columns.TryGetValue(column, out var index) && index < Fields.Length ? Fields[index] : "";
+
+        /// <summary>Returns the status without its details, which follow as in "UP 1/3" or "DOWN (0/2)".</summary>
+        public string GetState() => GetText("status").Split(' ')[0];
 
         public double GetNumber(string column) => StatusFields.ParseNumber(GetText(column));
     }

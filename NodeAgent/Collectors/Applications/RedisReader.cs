@@ -58,6 +58,12 @@ internal sealed class RedisReader(ApplicationTarget target, ApplicationContext c
     {
         var used = info.GetNumber("used_memory");
         reading.AddGauge("redis.memory.used", "By", used);
+
+        // The field is "errorstat_OOM:count=N", and is absent until the first error.
+        var rejected = info.GetText("errorstat_OOM") is { } errors
+            ? StatusFields.ParseNumber(errors.Split('=', ',').ElementAtOrDefault(1))
+            : 0;
+        reading.AddCounter("redis.writes.rejected", "{command}", rejected);
         if (info.GetNumber("maxmemory") is > 0 and var limit)
         {
             reading.AddRatio("redis.memory.utilization", used, limit, ("policy", NameSanitizer.Sanitize(

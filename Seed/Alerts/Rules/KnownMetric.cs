@@ -113,6 +113,7 @@ internal sealed record KnownMetric(string Name, string Unit, params string[] Att
         new("redis.commands.processed", "{command}/s", "application"),
         new("redis.memory.used", "By", "application"),
         new("redis.memory.utilization", "1", "application", "policy"),
+        new("redis.writes.rejected", "{command}/s", "application"),
         new("redis.keys.count", "{key}", "application"),
         new("redis.keys.evicted", "{key}/s", "application"),
         new("redis.keys.expired", "{key}/s", "application"),

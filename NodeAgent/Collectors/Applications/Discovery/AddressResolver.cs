@@ -113,9 +113,11 @@ internal sealed class AddressResolver(string root, HelperClient helper, Func<str
 
     private ResolvedAddresses GetNamespaceAddresses(RecognizedProcess process, List<ListeningSocket> sockets)
     {
+        // Rootless engines use the same default subnets as rootful ones, so the host's route can lead to a different container.
+        var isRootless = process.CgroupDirectory?.Contains("/user@", StringComparison.Ordinal) == true;
         var reachable = ReadInterfaceAddresses($"{root}/proc/{process.Process.Pid}")
             .Except(ReadInterfaceAddresses(_selfDirectory))
-            .Where(IsOnVirtualLink)
+            .Where(address => !isRootless && IsOnVirtualLink(address))
             .ToList();
         var addresses = Order(GetEndPoints(sockets).Where(e => !IPAddress.IsLoopback(e.Address)).Select(Map).OfType<ApplicationAddress>());
         return new ResolvedAddresses(addresses, addresses.IsEmpty ? "the server's ports are not reachable from the host" : null);

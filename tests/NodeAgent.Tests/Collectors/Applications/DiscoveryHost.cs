@@ -56,9 +56,10 @@ internal sealed class DiscoveryHost : IDisposable
     }
 
     /// <summary>Adds a Docker container that has its own network namespace.</summary>
-    public void AddContainer(int pid, string program, string endPoints, string address, ContainerInfo container)
+    public void AddContainer(
+        int pid, string program, string endPoints, string address, ContainerInfo container, string slice = "system.slice")
     {
-        var listeners = WriteProcess(pid, program, endPoints, 1, $"system.slice/docker-{container.Id}.scope", 0);
+        var listeners = WriteProcess(pid, program, endPoints, 1, $"{slice}/docker-{container.Id}.scope", 0);
         _tree.WithFile($"proc/{pid}/net/tcp", TcpHeader + listeners)
             .WithFile($"proc/{pid}/net/fib_trie", $"  |-- 127.0.0.1\n    /32 host LOCAL\n  |-- {address}\n    /32 host LOCAL\n")
             .WithFile("proc/self/net/fib_trie", "  |-- 127.0.0.1\n    /32 host LOCAL\n  |-- 172.17.0.1\n    /32 host LOCAL\n")

@@ -116,6 +116,27 @@ public sealed class DiscoveryTests : IDisposable
     }
 
     [Fact]
+    public async Task Rootless_container_in_the_subnet_of_a_host_bridge_is_reached_at_its_published_port()
+    {
+        var container = CreateContainer('a', "rootless") with { PublishedPorts = [new PublishedPort(6379, "127.0.0.1", 16379)] };
+        _host.AddContainer(
+            20, "cache-server", "0.0.0.0:6379", "172.17.0.2", container, "user.slice/user-1000.slice/user@1000.service/user.slice");
+        using var agent = await StartAgentAsync();
+        Assert.Equal(["rootless 127.0.0.1:16379"], Describe(agent));
+    }
+
+    [Theory]
+    [InlineData("""{"host_ip":"","container_port":80,"host_port":7100,"range":2,"protocol":"tcp"}""", "80:7100 81:7101")] // Podman 4.3
+    [InlineData("""{"host_ip":"","container_port":80,"host_port":7100,"range":1,"protocol":"udp"}""", "")]
+    [InlineData("""{"IP":"0.0.0.0","PrivatePort":80,"PublicPort":7100,"Type":"tcp"}""", "80:7100")]
+    public void Port_mapping_yields_each_published_tcp_port(string json, string expected)
+    {
+        using var mapping = System.Text.Json.JsonDocument.Parse(json);
+        var ports = ContainerEngineScanner.ParsePublishedPorts(mapping.RootElement);
+        Assert.Equal(expected, string.Join(' ', ports.Select(p => $"{p.ContainerPort}:{p.HostPort}")));
+    }
+
+    [Fact]
     public void Labels_and_ports_survive_the_helper_protocol()
     {
         var container = CreateContainer('a', "shop") with

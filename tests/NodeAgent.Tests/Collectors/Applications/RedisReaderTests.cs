@@ -44,6 +44,18 @@ public sealed class RedisReaderTests : IDisposable
     }
 
     [FactRequires(Tools)]
+    public async Task Writes_rejected_under_a_volatile_policy_are_counted()
+    {
+        using var server = StartServer("--maxmemory", "2mb", "--maxmemory-policy", "volatile-lru");
+        using var agent = CreateAgent();
+        await agent.TickAsync(2);
+        RunClient("setrange", "large", "3000000", "x");
+        RunClient("set", "a", "1");
+        await agent.TickAsync(5);
+        Assert.Equal(0.2, agent.GetValue("redis.writes.rejected.rate"));
+    }
+
+    [FactRequires(Tools)]
     public async Task Server_that_stops_is_unreachable_and_recovers_with_the_same_schema()
     {
         using var server = StartServer();

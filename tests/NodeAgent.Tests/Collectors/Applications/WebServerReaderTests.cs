@@ -136,6 +136,32 @@ public sealed class WebServerReaderTests : IDisposable
         Assert.Empty(backend.Requests);
     }
 
+    [FactRequires("haproxy")]
+    public async Task Haproxy_backend_is_down_on_a_page_that_hides_servers_in_maintenance()
+    {
+        await using var backend = FakeHttpServer.WithResponse("200 OK");
+        using var server = StartHaproxy($"stats socket {_folder.File("admin.sock")} level admin", new Uri(backend.Url).Port);
+        await SendHaproxyCommandAsync("set server spare/a health down");
+        using var agent = new ApplicationHarness(
+            $$"""page { haproxy = "http://127.0.0.1:{{_port}}/stats;no-maint", user = monitor, password = secret }""");
+        await agent.TickAsync(2);
+        Assert.Equal(0, agent.GetValue("haproxy.backend.up", "spare"));
+    }
+
+    [Fact]
+    public async Task Haproxy_in_a_container_gets_only_a_snippet_that_works_in_the_official_image()
+    {
+        _host.AddContainer(20, "haproxy", "", "172.17.0.5", new ContainerInfo("docker", new string('a', 64), "a", "", "running", ""));
+        _host.AddContainer(21, "haproxy", "", "172.17.0.6", new ContainerInfo("docker", new string('b', 64), "b", "", "running", ""));
+        _host.Tree.WithFile("proc/20/root/readable", "");
+        using var agent = new ApplicationHarness("", host: _host);
+        await agent.TickAsync(3);
+        Assert.All(agent.Lines, line => Assert.Equal(ApplicationNeedsSetup, line.Application.State));
+        Assert.Equal(
+            ["global\n    stats socket /var/lib/haproxy/haproxy.sock mode 600 level user", ""],
+            agent.Lines.Select(line => line.Application.Setup));
+    }
+
     [Fact]
     public async Task Helper_sends_no_command_to_a_socket_of_another_program()
     {
