@@ -100,13 +100,17 @@ internal sealed class SeedLink : IAsyncDisposable
 
         var folder = new DataFolder(run.Settings.GetString("monitor.data"));
         var certificate = certificateOverride ?? folder.DashboardCertificate;
-        foreach (var file in new[] { certificate.Certificate, certificate.CaCertificate })
+        const string Hint = "on the seed host, pass the seed's --data directory; on other hosts, "
+            + "run `clustermonitor join-token create --role viewer` on the seed host and then run the printed join command";
+        try
         {
-            folder.EnsureReadable(
-                file,
-                "on the seed host, pass the seed's --data directory; on other hosts, "
-                    + "run `clustermonitor join-token create --role viewer` on the seed host "
-                    + "and then run the printed join command");
+            folder.EnsureReadable(certificate.Certificate, Hint);
+            folder.EnsureReadable(certificate.CaCertificate, Hint);
+        }
+        catch (UserError e) when (
+            run.Context.IsUnifiedCli && e.InnerException is DirectoryNotFoundException && !Directory.Exists(folder.Path))
+        {
+            throw new UserError($"data directory {folder.Path} does not exist; {Hint}", e);
         }
 
         return certificate;

@@ -21,8 +21,13 @@ internal static class CommandSuggester
         ["invite"] = ["user invite"],
         ["join"] = ["agent join", "seed join", "login"],
         ["list"] = ["node list", "seed list"],
+        ["log"] = ["node action"],
+        ["logs"] = ["node action"],
         ["mesh"] = ["node mesh"],
+        ["metric list"] = ["agent sample", "metric top"],
         ["move"] = ["db migrate"],
+        ["node logs"] = ["node action"],
+        ["node show"] = ["node list", "dashboard"],
         ["notify"] = ["receiver"],
         ["notify add"] = ["receiver add"],
         ["notify test"] = ["receiver test"],
@@ -93,6 +98,11 @@ internal static class CommandSuggester
 
     private static string[] Suggest(Command parent, string[] words, int depth)
     {
+        if (words is ["help", var topic, ..] && FindSubcommand(parent, topic) is not null)
+        {
+            return [$"{topic} --help"];
+        }
+
         if (Replacements.TryGetValue(string.Join(' ', words.Take(2)), out var paths)
             || (depth == 0 && Replacements.TryGetValue(words[0], out paths)))
         {

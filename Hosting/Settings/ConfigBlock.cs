@@ -128,7 +128,7 @@ public class ConfigBlock(HoconObject block, string path)
             {
                 throw new HoconException(
                     value.Origin,
-                    $"unknown key \"{GetDisplayPath(key, value)}\"{SpellingSuggester.FormatHint(key, _knownKeys)} (valid keys: "
+                    $"unknown key {GetQuotedPath(key, value)}{SpellingSuggester.FormatHint(key, _knownKeys)} (valid keys: "
                         + $"{string.Join(", ", _knownKeys)})");
             }
         }
@@ -144,7 +144,7 @@ public class ConfigBlock(HoconObject block, string path)
         {
             if (SpellingSuggester.FormatHint(key, keys) is { Length: > 0 } hint)
             {
-                return new HoconException(value.Origin, $"unknown key \"{GetDisplayPath(key, value)}\"{hint}");
+                return new HoconException(value.Origin, $"unknown key {GetQuotedPath(key, value)}{hint}");
             }
         }
 
@@ -210,6 +210,10 @@ public class ConfigBlock(HoconObject block, string path)
         null => GetFullPath(key),
         var original => ReferenceEquals(value, block) ? $"{original}.{key}" : original,
     };
+
+    /// <summary>A path with a quoted segment, such as <c>"shop.example".interval</c>, is not quoted again.</summary>
+    private string GetQuotedPath(string key, HoconValue value) =>
+        GetDisplayPath(key, value) is var text && text.Contains('"', StringComparison.Ordinal) ? text : $"\"{text}\"";
 
     private HoconObject? FindObject(string key) => Find(key) switch
     {

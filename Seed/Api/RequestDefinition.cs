@@ -73,13 +73,19 @@ internal sealed record RequestDefinition(
 
     /// <summary>Returns the reason for denying the request, or null if the request is allowed.</summary>
     public string? GetDenialReason(Caller caller, IMessage request) =>
-        GetPermission(request) is var permission && !caller.Has(permission) ? PermissionMessages.FormatDenial(caller, permission)
+        GetPermission(request) is var permission && !caller.Has(permission)
+            ? PermissionMessages.FormatDenial(
+                caller, caller.HasCertificate && RequiresAdminToGrant(request) ? Permission.Administer : permission)
         : caller.Scope is not null && ScopeFilter is null ? "this request is not available to users or tokens with a scope"
         : null;
 
     /// <summary>Describes a denied request for the audit log.</summary>
     public RequestDenied CreateDenial(Caller caller, IMessage request, string reason) => new(
         caller, (Describe(request) ?? CommandDescriptions.DescribeQuery(request)) with { Error = reason });
+
+    /// <summary>The token handler enforces this, but a caller who is denied earlier must be told the role that is sufficient.</summary>
+    private static bool RequiresAdminToGrant(IMessage request) =>
+        request is MakeToken { Role: PeerRoles.Operator or PeerRoles.Admin or PeerRoles.Seed };
 }
 
 /// <summary>Asks the <see cref="RequestPipeline"/> to audit a request that the link filter or the web server denied.</summary>

@@ -11,6 +11,10 @@ namespace ClusterMonitor.Seed.Cli;
 /// </summary>
 internal static class DatabaseCommands
 {
+    /// <summary>Words that are more likely a guessed subcommand than the name for a file that contains private keys.</summary>
+    private static readonly string[] BackupVerbs =
+        ["add", "create", "delete", "help", "list", "ls", "new", "now", "remove", "restore", "run", "show", "start", "status", "verify"];
+
     public static void AddTo(ProgramCommand root)
     {
         AddBackupCommands(root, SeedLookup.None, SeedLookup.None);
@@ -66,6 +70,13 @@ internal static class DatabaseCommands
 
     private static Task<int> RunBackupAsync(CommandInvocation run, string file)
     {
+        if (run.Context.IsUnifiedCli && BackupVerbs.Contains(file))
+        {
+            throw new UsageError(
+                "backup has no subcommands; run `clustermonitor backup FILE` or `clustermonitor restore FILE` "
+                    + $"(for a file named {file}, use ./{file})");
+        }
+
         run.EnsureLocalSeed();
 
         // Without --config the store setting is unavailable, so use the marker file to detect an external database.

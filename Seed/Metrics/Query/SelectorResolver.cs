@@ -119,7 +119,7 @@ internal static class SelectorResolver
             .OrderBy(n => n != shorthandMetric).ThenBy(n => n, StringComparer.Ordinal).Take(5).ToList();
         var hint = suggestions.Count > 0 ? $"; similar metrics: {string.Join(", ", suggestions)}" : "";
         throw QueryRefusedException.Create(
-            QueryRefusal.UnknownMetric, $"metric '{Sanitize(selector.Metric)}' not found on this node{hint}");
+            QueryRefusal.UnknownMetric, $"metric '{Sanitize(selector.Metric)}' not found{hint}");
     }
 
     private static QueryRefusedException CreateAmbiguityException(MetricSchema schema, MetricSelector selector, List<int> matches)

@@ -29,7 +29,12 @@ internal static class BackupFile
             throw new UserError($"database {database} not found; set --data to the seed's data directory");
         }
 
-        if (File.Exists(file) || Directory.Exists(file))
+        if (Directory.Exists(file))
+        {
+            throw new UserError($"{file} is a directory; specify a file, such as {Path.Combine(file, "seed.backup")}");
+        }
+
+        if (File.Exists(file))
         {
             throw new UserError($"{file} already exists; choose a different file name");
         }

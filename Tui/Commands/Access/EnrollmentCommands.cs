@@ -67,13 +67,9 @@ internal static class EnrollmentCommands
             throw new UsageError("--address cannot be used with --role seed; start the seed with --host 0.0.0.0 instead");
         }
 
-        var listener = await AskAsync<ConfigItem>(run, new GetConfig { Kind = ListenersKind, Name = RemoteAgents }).ConfigureAwait(false);
-        var isHostConfigured = listener.Source == ConfigItemSource.File;
-        if (address is not null && !isHostConfigured)
+        if (address is not null && !await IsHostConfiguredAsync(run).ConfigureAwait(false))
         {
-            var body = new JsonObject { ["address"] = address }.ToJsonString();
-            await ChangeAsync(run, new PutConfig { Kind = ListenersKind, Name = RemoteAgents, Body = body, Who = request.Who })
-                .ConfigureAwait(false);
+            await AllowRemoteAgentsAsync(run, address, request.Who).ConfigureAwait(false);
         }
 
         var response = await AskAsync<OperatorDone>(run, request).ConfigureAwait(false);
@@ -96,6 +92,7 @@ internal static class EnrollmentCommands
 
         if (isLoopback)
         {
+            var isHostConfigured = await IsHostConfiguredAsync(run).ConfigureAwait(false);
             var remedy = isHostConfigured || request.Role == PeerRoles.Seed ? "To allow other hosts, restart the seed with --host 0.0.0.0"
                 : address is null ? "To allow remote agents, run this command again with --address HOST, the seed's name or IP address"
                 : "The seed failed to listen on all interfaces; see its log";
@@ -107,6 +104,24 @@ internal static class EnrollmentCommands
         }
 
         return isLoopback && address is not null ? ExitCodes.Failure : ExitCodes.Success;
+    }
+
+    private static async Task<bool> IsHostConfiguredAsync(CommandInvocation run) =>
+        (await AskAsync<ConfigItem>(run, new GetConfig { Kind = ListenersKind, Name = RemoteAgents }).ConfigureAwait(false)).Source
+            == ConfigItemSource.File;
+
+    private static async Task AllowRemoteAgentsAsync(CommandInvocation run, string address, string user)
+    {
+        var body = new JsonObject { ["address"] = address }.ToJsonString();
+        try
+        {
+            await ChangeAsync(run, new PutConfig { Kind = ListenersKind, Name = RemoteAgents, Body = body, Who = user })
+                .ConfigureAwait(false);
+        }
+        catch (UserError e) when (e.Message.Split($"{RemoteAgents}.address", 2) is [_, var problem])
+        {
+            throw new UserError($"--address{problem}", e);
+        }
     }
 
     private static async Task<IEnumerable<JoinTokenInfoDto>> ReadTokensAsync(CommandInvocation run) =>

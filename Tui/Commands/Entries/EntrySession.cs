@@ -48,8 +48,10 @@ internal sealed class EntrySession(CommandInvocation run, EntryKind kind, bool i
     }
 
     /// <exception cref="UserError">The entry does not exist. The message suggests the closest name.</exception>
-    public async Task<LoadedEntry> GetAsync(string name) =>
-        new(await Link.AskAsync<ConfigItem>(new GetConfig { Kind = kind.Name, Name = name }).ConfigureAwait(false));
+    public async Task<LoadedEntry> GetAsync(string name) => new(await Link.AskAsync<ConfigItem>(
+        new GetConfig { Kind = kind.Name, Name = name },
+        mapRejection: rejection => rejection.Reason == QueryRefusal.NotFound ? new UserError(FormatNotFound(rejection.Text)) : null)
+        .ConfigureAwait(false));
 
     /// <summary>Throws the error that <see cref="AddAsync"/> would throw, without storing the entry or printing warnings.</summary>
     public Task ValidateAddAsync(string name, HoconObject body) =>
@@ -141,6 +143,11 @@ internal sealed class EntrySession(CommandInvocation run, EntryKind kind, bool i
         DryRun = dryRun,
         Who = UserName,
     };
+
+    /// <param name="error">The seed's error, which starts with <c>KIND/NAME</c> and may end with a spelling suggestion.</param>
+    private string FormatNotFound(string error) =>
+        (error.StartsWith($"{kind.Name}/", StringComparison.Ordinal) ? $"{kind.Noun} {error[(kind.Name.Length + 1)..]}" : error)
+            + $"{(error.EndsWith('?') ? " Run" : "; run")} `{UnifiedCli.Name} {kind.Command} list` to list {kind.Noun}s";
 
     private string FormatAlreadyExists(string name) =>
         $"{kind.Noun} {name} already exists; run `{UnifiedCli.Name} {kind.Command} edit {name} KEY=VALUE` to change it, "

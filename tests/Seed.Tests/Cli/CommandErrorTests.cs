@@ -59,6 +59,34 @@ public sealed class CommandErrorTests : UnifiedCliTestBase
         Assert.DoesNotContain("hunter2", error, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("backup create", ExitCodes.Usage, "backup has no subcommands")]
+    [InlineData("backup restore", ExitCodes.Usage, "use ./restore")]
+    [InlineData("backup .", ExitCodes.Failure, "is a directory; specify a file")]
+    [InlineData("logs web-1", ExitCodes.Usage, "did you mean `clustermonitor node action`?")]
+    [InlineData("node show web-1", ExitCodes.Usage, "did you mean `clustermonitor node list`")]
+    [InlineData("metric list", ExitCodes.Usage, "did you mean `clustermonitor agent sample`")]
+    [InlineData("help check", ExitCodes.Usage, "did you mean `clustermonitor check --help`?")]
+    [InlineData("rule show absent", ExitCodes.Failure, "rule absent not found; run `clustermonitor rule list`")]
+    [InlineData("rule show memory-ful", ExitCodes.Failure, "did you mean memory-full? Run `clustermonitor rule list`")]
+    [InlineData("check add https://shop.example/ interval=1m", ExitCodes.Usage, "unknown key \"shop.example\".interval")]
+    [InlineData("node add --address 127.0.0.1", ExitCodes.Failure, "clustermonitor: --address must be")]
+    public async Task Common_mistakes_are_reported_with_the_fix(string line, int expectedCode, string expected)
+    {
+        var (code, _, error) = await RunAsync(line.Split(' '));
+
+        Assert.Contains(expected, error, StringComparison.Ordinal);
+        Assert.Equal(expectedCode, code);
+    }
+
+    [Fact]
+    public async Task A_missing_data_directory_is_reported_instead_of_its_certificate()
+    {
+        var (_, _, error) = await RunAsync("node", "list", "--data", OtherPath);
+
+        Assert.Contains($"data directory {OtherPath} does not exist", error, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Login_and_logout_suggest_revoking_only_the_discarded_certificate()
     {
@@ -92,6 +120,8 @@ public sealed class CommandErrorTests : UnifiedCliTestBase
         await LogInAsync("ann");
 
         Assert.Contains("--role admin`", (await RunRemoteAsync("token", "create", "ci")).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "admin role is required", (await RunRemoteAsync("join-token", "create", "--role", "admin")).Error, StringComparison.Ordinal);
         Assert.Contains("--role operator`", (await RunRemoteAsync("config", "delete", "checks", "shop")).Error, StringComparison.Ordinal);
     }
 
