@@ -58,6 +58,7 @@ internal static class Json
 [JsonSerializable(typeof(BacktestRequest))]
 [JsonSerializable(typeof(BacktestDto))]
 [JsonSerializable(typeof(WorkloadsDto))]
+[JsonSerializable(typeof(ApplicationsDto))]
 [JsonSerializable(typeof(IEnumerable<EventDto>))]
 [JsonSerializable(typeof(IEnumerable<AuditEntryDto>))]
 [JsonSerializable(typeof(IEnumerable<OperatorEventDto>))]

@@ -32,9 +32,7 @@ internal readonly struct NodeDetailDto(NodeDetail detail, int? firingCount = nul
     [JsonPropertyName("availability_30d")] public double? Availability30D => Json.FiniteOrNull(_row.Status.Availability30D);
     public IEnumerable<OutageDto> Outages => detail.Outages.Select(o => new OutageDto(o));
     public IEnumerable<ProcessDto> Processes => detail.Processes.Select(p => new ProcessDto(p));
-    public IEnumerable<MetricDto> Metrics => detail.Metrics
-        .Zip(detail.Current, detail.Totals.Concat(detail.Current.Select(_ => double.NaN)))
-        .Select(m => new MetricDto(m.First, m.Second, m.Third));
+    public IEnumerable<MetricDto> Metrics => MetricDto.From(detail);
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public int? Firing => firingCount;
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Seed { get; init; }
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public int? NodesDown { get; init; }
@@ -66,4 +64,8 @@ internal readonly struct MetricDto(MetricDescriptorProto metric, double value, d
     public string Unit => metric.Unit;
     public double? Value => Json.FiniteOrNull(value);
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public double? Total => Json.FiniteOrNull(total);
+
+    public static IEnumerable<MetricDto> From(NodeDetail detail) => detail.Metrics
+        .Zip(detail.Current, detail.Totals.Concat(detail.Current.Select(_ => double.NaN)))
+        .Select(m => new MetricDto(m.First, m.Second, m.Third));
 }

@@ -65,13 +65,18 @@ internal static class WorkloadsCommand
         }
 
         JsonLinesOutput.Write(run, report.Workloads);
+        WarnIfIncomplete(run.Context, list, noun);
+    }
+
+    public static void WarnIfIncomplete(ProgramContext context, WorkloadList list, string noun)
+    {
         if (list.Silent > 0 || list.Workloads.Count < list.Total)
         {
-            run.Context.WriteError($"the list is incomplete: {FormatSummary(list, noun)}");
+            context.WriteError($"the list is incomplete: {FormatSummary(list, noun)}");
         }
     }
 
-    private static string FormatSummary(WorkloadList list, string noun)
+    public static string FormatSummary(WorkloadList list, string noun)
     {
         var unresponsiveSuffix = list.Silent > 0 ? $"; {list.Silent} {(list.Silent == 1 ? "node" : "nodes")} did not respond" : "";
         var countText = list.Workloads.Count < list.Total ? $"{list.Workloads.Count} of {list.Total}" : $"{list.Total}";

@@ -33,6 +33,7 @@ internal static class ViewCatalog
         new("alerts", '6', "active and past alerts", static () => new AlertsView()),
         new("checks", '7', "websites, ports and DNS", static () => new ChecksView()),
         new("rules", '8', "alert rules", static () => new RulesView()),
+        new("applications", 'P', "databases, web servers and exporters", static () => new ApplicationsView()),
         new("containers", 'd', "Docker, Podman and other containers", static () => new ContainersView()),
         new("units", 'U', "systemd units and Windows services", static () => new UnitsView()),
         new("jobs", 'J', "scheduled jobs", static () => new JobsView()),

@@ -14,8 +14,11 @@ internal sealed class PrometheusMetricsWriter
     ];
 
     private readonly StringBuilder _builder = new();
+    private readonly HashSet<string> _writtenNames = new(StringComparer.Ordinal);
 
-    public static string Write(FleetState fleet, IEnumerable<ServiceInfo> checkInfos, Credential credential)
+    /// <param name="applicationNodes">The nodes whose application series are included.</param>
+    public static string Write(
+        FleetState fleet, IEnumerable<ServiceInfo> checkInfos, IEnumerable<(string, NodeDetail)> applicationNodes, Credential credential)
     {
         var writer = new PrometheusMetricsWriter();
         writer.WriteSeedMetrics(fleet.Seed);
@@ -30,6 +33,7 @@ internal sealed class PrometheusMetricsWriter
         var checks = checkInfos.OrderBy(s => s.Name, StringComparer.Ordinal);
         writer.WriteStateMetrics("service", [.. checks.Select(s => (s.Name, s.Standing?.State ?? AvailabilityState.AvailabilityUnknown))]);
         writer.WriteNodeMetrics(rows);
+        writer.WriteApplicationMetrics(applicationNodes);
         return writer._builder.Append("# EOF\n").ToString();
     }
 
@@ -100,8 +104,24 @@ internal sealed class PrometheusMetricsWriter
         }
     }
 
+    /// <summary>
+    /// Writes the series without a type, because the two formats name counter families differently and nodes can disagree on the type of a
+    /// scraped metric. A metric with the name of one of the seed's own metrics is omitted.
+    /// </summary>
+    private void WriteApplicationMetrics(IEnumerable<(string, NodeDetail)> nodes)
+    {
+        foreach (var family in PrometheusApplicationSeries.Convert(nodes).Where(f => !_writtenNames.Contains(f.Key)))
+        {
+            foreach (var (value, labels) in family)
+            {
+                WriteSample(family.Key, value, labels);
+            }
+        }
+    }
+
     private void WriteMetadata(string name, string unit, string help)
     {
+        _writtenNames.Add(name);
         _builder.Append(CultureInfo.InvariantCulture, $"# TYPE {name} gauge\n");
         if (unit.Length > 0)
         {

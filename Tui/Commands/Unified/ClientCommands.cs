@@ -43,6 +43,7 @@ internal static class ClientCommands
         SilenceCommand.AddTo(alert);
 
         EventsCommand.AddTo(root.GetOrAddGroup("event"), "list");
+        ApplicationCommand.AddTo(root);
         WorkloadsCommand.AddTo(root);
     }
 }

@@ -92,7 +92,7 @@ internal sealed class HelpView : IView
         .. CreateSection("global", InputDispatcher.GlobalKeys, theme),
         .. state.Views
             .Where(v => v is not HelpView)
-            .GroupBy(v => v is WorkloadsView ? "containers, units, jobs" : v.Name)
+            .GroupBy(v => v is WorkloadsView and not ApplicationsView ? "containers, units, jobs" : v.Name)
             .SelectMany(views => CreateSection(views.Key, views.First().Keys, theme)),
         new("history (nodes, node, top and map)"),
         new(theme.LeftRightKeysLabel, "step 1 second, or 1/10 of the chart range"),

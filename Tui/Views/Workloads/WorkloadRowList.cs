@@ -65,6 +65,7 @@ internal sealed class WorkloadRowList : RowList<WorkloadLine>
 
     private bool MatchesFilter(WorkloadLine workload) =>
         new[] { workload.Name, workload.Node, workload.Image, FormatState(workload), workload.Health, workload.Engine }
+            .Append(workload.Application?.Type ?? "")
             .Any(text => text.Contains(Filter, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>By default, usage columns sort in descending order, and the age and text columns sort in ascending order.</summary>

@@ -5,16 +5,16 @@ using ClusterMonitor.Tui.Views.Nodes;
 namespace ClusterMonitor.Tui.Views.Workloads;
 
 /// <summary>
-/// Base class for the views that list containers, units or jobs on one node or on all nodes. Agents collect this data only while a view
-/// requests it.
+/// Base class for the views that list applications, containers, units or jobs on one node or on all nodes. Agents send this data only
+/// while a view requests it.
 /// </summary>
 internal abstract class WorkloadsView : IView
 {
-    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
+    protected static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
+
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(8);
 
     private readonly WorkloadKind _kind;
-    private readonly WorkloadRowList _rows = new();
     private readonly ViewTable<WorkloadLine> _table;
     private readonly WorkloadOrder?[] _sortOrders;
     private string _nodeName = "";
@@ -31,12 +31,12 @@ internal abstract class WorkloadsView : IView
         _sortOrders = sortOrders;
         Keys = new KeyMap
         {
-            { "", KeyboardShortcut.ForRowSelection(_ => _rows), new(Key.Enter, "node", 1, OpenNode) },
+            { "", KeyboardShortcut.ForRowSelection(_ => Rows), new(Key.Enter, "node", 1, OpenNode) },
             {
                 "",
-                new('s', "sort", 2, _ => _rows.CycleSortOrder(1)),
-                new('S', "", 0, _ => _rows.CycleSortOrder(-1)),
-                new('r', "", 0, _ => _rows.Reverse())
+                new('s', "sort", 2, _ => Rows.CycleSortOrder(1)),
+                new('S', "", 0, _ => Rows.CycleSortOrder(-1)),
+                new('r', "", 0, _ => Rows.Reverse())
             },
             { "", new KeyboardShortcut('/', "filter", 3, BeginFilter) },
             { "", ActionKeys.CreateActionKey(GetSelectedTarget, 3), ActionKeys.CreateLogKey(GetSelectedTarget, 3) },
@@ -55,6 +55,8 @@ internal abstract class WorkloadsView : IView
 
     public KeyMap Keys { get; }
 
+    protected WorkloadRowList Rows { get; } = new();
+
     public IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) =>
         completedArgs.Length == 0 ? PaletteCommands.GetNodeNames(state) : [];
 
@@ -72,7 +74,7 @@ internal abstract class WorkloadsView : IView
 
     public bool IsReady(AppState state) => _loadedNodeName == _nodeName;
 
-    public IEnumerable<SeedRequest> GetRequests(AppState state)
+    public virtual IEnumerable<SeedRequest> GetRequests(AppState state)
     {
         var node = _nodeName;
         yield return new SeedRequest(
@@ -88,32 +90,32 @@ internal abstract class WorkloadsView : IView
     {
         if (_table.GetHeadingAt(mouse) is { } column && _sortOrders[column] is { } order)
         {
-            _rows.SortBy(order);
+            Rows.SortBy(order);
         }
-        else if (_rows.OnMouse(mouse))
+        else if (Rows.OnMouse(mouse))
         {
             OpenNode(state);
         }
     }
 
-    public void Draw(Screen screen, Rect area, AppState state, Theme theme)
+    public virtual void Draw(Screen screen, Rect area, AppState state, Theme theme)
     {
         var list = _loadedNodeName == _nodeName ? _list : null;
-        var note = list is null ? "" : _rows.Rows.Count == list.Total ? $"{list.Total}" : $"{_rows.Rows.Count} of {list.Total}";
+        var note = list is null ? "" : Rows.Rows.Count == list.Total ? $"{list.Total}" : $"{Rows.Rows.Count} of {list.Total}";
         var unresponsiveSuffix = list is { Silent: > 0 } ? $", {list.Silent} not responding" : "";
-        var title = $"{Name} on {(_nodeName.Length > 0 ? _nodeName : "all nodes")}{(_rows.Filter.Length > 0 ? $": {_rows.Filter}" : "")}";
+        var title = $"{Name} on {(_nodeName.Length > 0 ? _nodeName : "all nodes")}{(Rows.Filter.Length > 0 ? $": {Rows.Filter}" : "")}";
         var inner = Panel.Draw(screen, area, theme, title, note + unresponsiveSuffix);
-        if (list is null || _rows.Rows.Count == 0)
+        if (list is null || Rows.Rows.Count == 0)
         {
             var text = _loadedNodeName != _nodeName ? $"loading from {(_nodeName.Length > 0 ? _nodeName : "all nodes")} {theme.Ellipsis}"
                 : _error.Length > 0 ? _error
-                : _rows.Filter.Length > 0 ? $"no {Name} match the filter"
+                : Rows.Filter.Length > 0 ? $"no {Name} match the filter"
                 : $"no {Name} found";
             Panel.DrawMessage(screen, inner, text, theme);
             return;
         }
 
-        _table.Draw(screen, inner, _rows, state, theme, Array.IndexOf(_sortOrders, _rows.Order));
+        _table.Draw(screen, inner, Rows, state, theme, Array.IndexOf(_sortOrders, Rows.Order));
     }
 
     private static void OpenNode(AppState state, WorkloadLine workload)
@@ -138,14 +140,14 @@ internal abstract class WorkloadsView : IView
             QueryRefused refused => (null, refused.Text),
             _ => (null, "no response from the seed"),
         };
-        _rows.Update(_list);
+        Rows.Update(_list);
     }
 
-    private ActionTarget? GetSelectedTarget(AppState state) => _rows.Selected is { } workload ? ActionTarget.From(workload, state) : null;
+    private ActionTarget? GetSelectedTarget(AppState state) => Rows.Selected is { } workload ? ActionTarget.From(workload, state) : null;
 
     private void OpenNode(AppState state)
     {
-        if (_rows.Selected is { } workload)
+        if (Rows.Selected is { } workload)
         {
             OpenNode(state, workload);
         }
@@ -153,14 +155,14 @@ internal abstract class WorkloadsView : IView
 
     private void GoBack(AppState state)
     {
-        if (_rows.Filter.Length == 0)
+        if (Rows.Filter.Length == 0)
         {
             state.ShowView<NodesView>();
         }
 
-        _rows.SetFilter("");
+        Rows.SetFilter("");
     }
 
     private void BeginFilter(AppState state) =>
-        state.ShowPrompt(new Prompt("filter", "search by name, node, image or state") { OnTextChanged = _rows.SetFilter }, _rows.Filter);
+        state.ShowPrompt(new Prompt("filter", "search by name, node, image or state") { OnTextChanged = Rows.SetFilter }, Rows.Filter);
 }

@@ -65,6 +65,7 @@ public sealed class OtlpOutputTests : AkkaTestKit, IDisposable
 
     [Theory]
     [InlineData("job.exit_code", "job", "gauge job.exit_code{job,job.name}")]
+    [InlineData("redis.memory.used", "application", "gauge redis.memory.used{application}")]
     [InlineData("backup_bytes", "job", "gauge backup_bytes{job,exported_job}")]
     [InlineData("backup_bytes", "instance", "gauge backup_bytes{instance,exported_instance}")]
     [InlineData("container.disk.io", "direction", "gauge container.disk.io{direction,disk.io.direction}")]

@@ -223,6 +223,7 @@ internal sealed class FakeApiRouter : ReceiveActor
             CertificateUntilMs = NowMs + 1,
             Phases = new CheckPhases { DnsUs = 1, ConnectUs = 20, TlsUs = 300, FirstByteUs = 4_000, AllUs = 51_234 },
         };
+        Receive<WorkloadsQuery>(query => query.Kind == WorkloadKind.WorkloadApplications, _ => Sender.Tell(CreateApplications()));
         ReplyTo<WorkloadsQuery>(new WorkloadList
         {
             TimeMs = NowMs,
@@ -355,6 +356,31 @@ internal sealed class FakeApiRouter : ReceiveActor
         });
         ReplyTo<MakeToken>(new OperatorDone { Text = "NodeAgent join 10.0.0.1:4053 --token cm1.example" });
         ReceiveAny(_ => Sender.Tell(new OperatorDone { Text = "done" }));
+    }
+
+    private static WorkloadList CreateApplications()
+    {
+        var info = new ApplicationInfo
+        {
+            Type = "rabbitmq",
+            Address = "http://127.0.0.1:15692",
+            Version = "3.10.8",
+            Container = "queue",
+            Discovered = true,
+            SinceMs = NowMs,
+            Message = "the Prometheus plugin is not enabled",
+            Setup = "rabbitmq-plugins enable rabbitmq_prometheus",
+        };
+        return new WorkloadList
+        {
+            TimeMs = NowMs,
+            Total = 2,
+            Workloads =
+            {
+                new WorkloadLine { Node = "web-1", Name = "queue", State = "needs setup", Application = info },
+                new WorkloadLine { Node = "web-1", Name = "redis", State = "pending", Application = new() { Type = "redis" } },
+            },
+        };
     }
 
     private void ReplyTo<TRequest>(object response) => Receive<TRequest>(_ => Sender.Tell(response));

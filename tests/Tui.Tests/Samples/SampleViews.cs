@@ -74,6 +74,40 @@ internal static class SampleViews
         state.View.GetRequests(state).Single(q => q.Request is WorkloadsQuery).OnResponse(list);
     }
 
+    public static void LoadApplications(AppState state)
+    {
+        var node = state.Fleet.Rows.First().Name;
+        var locked = CreateApplication("sessions", "login refused", ApplicationState.ApplicationLoginRefused);
+        locked.InTrouble = true;
+        locked.Application.Message = "the server requires a password; add it to agent.conf";
+        locked.Application.Setup = "monitor.agent.applications.sessions {\n  password = \"PASSWORD\"\n}";
+        state.View.GetRequests(state).Single(q => q.Request is WorkloadsQuery).OnResponse(new WorkloadList
+        {
+            Total = 2,
+            Workloads = { CreateApplication("cache", "ok", ApplicationState.ApplicationOk), locked },
+        });
+        state.View.GetRequests(state).Single(q => q.Request is NodeQuery).OnResponse(new NodeDetail
+        {
+            Metrics = { CreateMetric("cache"), CreateMetric("sessions") },
+            Current = { 1_048_576, 4096 },
+        });
+
+        WorkloadLine CreateApplication(string name, string text, ApplicationState status) => new()
+        {
+            Node = node,
+            Name = name,
+            State = text,
+            Application = new ApplicationInfo { Type = "redis", Version = "7.0.15", Address = "127.0.0.1:6379", State = status },
+        };
+
+        static MetricDescriptorProto CreateMetric(string application) => new()
+        {
+            Name = "redis.memory.used",
+            Unit = "By",
+            Attributes = { new MetricAttribute { Key = "application", Value = application } },
+        };
+    }
+
     public static void LoadJobs(AppState state)
     {
         var now = SampleFleet.Now.ToUnixTimeMilliseconds();

@@ -73,6 +73,7 @@ public sealed class GoldenTests
         ("command", [Type(":sile")]),
         ("nodes-columns", [Type("c")]),
         ("compare", [Type("   v"), SampleViews.LoadComparison]),
+        ("applications", [Type("P"), SampleViews.LoadApplications]),
         ("containers", [Type("d"), SampleViews.LoadContainers]),
         ("jobs", [Show<JobsView>, SampleViews.LoadJobs]),
         ("actions", [Show<ActionsView>, SampleActions.LoadActionList]),

@@ -14,6 +14,15 @@ public sealed class NavigationTests : ViewTestBase
     });
 
     [Fact]
+    public void The_setup_snippet_of_the_selected_application_is_copied()
+    {
+        Type("P");
+        SampleViews.LoadApplications(_state);
+        Type("c");
+        Assert.Equal("monitor.agent.applications.sessions {\n  password = \"PASSWORD\"\n}", _state.PendingClipboardText);
+    }
+
+    [Fact]
     public void Workload_keys_in_the_node_view_select_the_open_node()
     {
         Type("\nU");

@@ -28,6 +28,7 @@ internal sealed class FakeAgent : ReceiveActor, IWithTimers
             Labels = { ["team"] = team, ["site"] = "north" },
             Schema = schema.ToProto(),
             ListsWorkloads = true,
+            ListsApplications = true,
             TakesActions = true,
         };
         Receive<HelloAccepted>(_ =>

@@ -1,7 +1,7 @@
 // Selects the charts to show for a node, based on the series that it reports.
 import { formatSelector, parseSelector } from '../charts/history.js';
 import { formatSize, pluralize } from '../lib/format.js';
-import { CPU, compareNames, findSeries, getSelector, groupBy, indexMetrics } from './metrics.js';
+import { CPU, compareNames, findSeries, getApplicationNames, getSelector, groupBy, indexMetrics } from './metrics.js';
 
 /** The number of series colors. */
 const MAX_SERIES = 8;
@@ -178,6 +178,20 @@ export function getNetworkCharts(all) {
       { ...errors, series: [...errors.series, ...drops] },
     ];
   }).filter(chart => chart.series.length > 0);
+}
+
+/**
+ * Returns one chart for each metric of each application.
+ * @param {MetricIndex} all
+ * @returns {ChartSpec[]}
+ */
+export function getApplicationCharts(all) {
+  const names = getApplicationNames(findSeries(all, 'application.up'));
+  return splitByDevice(all, '', 'application').filter(([application]) => names.has(application)).flatMap(([application, index]) =>
+    [...index.keys()].sort(compareNames).map(metric => {
+      const { subtitle, series, ruleMetric } = getAddedChart(index, formatSelector(metric, { application }));
+      return { title: metric, subtitle: [application, subtitle].filter(Boolean).join(' · '), series, ruleMetric };
+    }));
 }
 
 /**

@@ -154,10 +154,16 @@ export function getFilesystems(index) {
     || compareNames(first.attributes.mountpoint, second.attributes.mountpoint));
 }
 
+/** @param {Metric[]} metrics */
+export function getApplicationNames(metrics) {
+  return new Set(metrics.filter(metric => metric.name === 'application.up').map(metric => metric.attributes.application));
+}
+
 /**
- * Returns the custom metrics, which are the only metrics without a dot in their name.
+ * Returns the metrics without a dot in their name, except for those that were scraped from an application.
  * @param {Metric[]} metrics
  */
 export function getCustomMetrics(metrics) {
-  return metrics.filter(metric => !metric.name.includes('.'));
+  const applications = getApplicationNames(metrics);
+  return metrics.filter(metric => !metric.name.includes('.') && !applications.has(metric.attributes.application));
 }

@@ -1,16 +1,16 @@
 // The URL fragment selects the tab.
-import { get, getErrorMessage } from '../lib/api.js';
+import { getErrorMessage } from '../lib/api.js';
 import { find, findAll, setText } from '../lib/dom.js';
 import { poll } from '../lib/poll.js';
 import { SECOND } from '../lib/time.js';
 import { onUrlChange, setParams } from '../lib/url.js';
-import { createWorkloadTable } from '../workloads/tables.js';
+import { createWorkloadTable, loadWorkloads } from '../workloads/tables.js';
 
 const POLL_INTERVAL_MS = 3 * SECOND;
-const TABS = ['metrics', 'storage', 'network', 'containers', 'units', 'jobs'];
+const TABS = ['metrics', 'storage', 'network', 'applications', 'containers', 'units', 'jobs'];
 
 /** @type {import('../workloads/tables.js').WorkloadKind[]} */
-const WORKLOAD_KINDS = ['containers', 'units', 'jobs'];
+const WORKLOAD_KINDS = ['applications', 'containers', 'units', 'jobs'];
 
 let currentTab = TABS[0];
 
@@ -39,7 +39,7 @@ export function initTabs(nodeName) {
       return;
     }
     try {
-      const { workloads, total, silent } = await get(kind, { node: nodeName }, signal);
+      const { workloads, total, silent } = await loadWorkloads(kind, { node: nodeName }, signal);
       tables.get(kind)?.update(workloads, silent ? 'The node is not responding.' : `No ${kind} found on this node.`);
       setTabCount(kind, total);
     } catch (error) {
@@ -67,7 +67,7 @@ export function initTabs(nodeName) {
     shownTab = tab;
   }
 
-  // Clear the device filter when switching tabs, because it would hide everything on the new tab.
+  // Clear the chart filter when switching tabs, because it would hide everything on the new tab.
   findAll('#tabs a').forEach(link => link.addEventListener('click', () => setParams({ q: null })));
   onUrlChange(update);
   update();

@@ -1,4 +1,3 @@
-import { get } from '../lib/api.js';
 import { find, setText } from '../lib/dom.js';
 import { pluralize } from '../lib/format.js';
 import { createTextFilter } from '../lib/list.js';
@@ -6,15 +5,16 @@ import { subscribe } from '../lib/live.js';
 import { poll } from '../lib/poll.js';
 import { initShell } from '../lib/shell.js';
 import { bindParam, getParam, onUrlChange } from '../lib/url.js';
-import { createWorkloadTable, getStateLabel } from '../workloads/tables.js';
+import { createWorkloadTable, getStateLabel, loadWorkloads } from '../workloads/tables.js';
 
 /** @typedef {import('../workloads/tables.js').WorkloadKind} WorkloadKind */
-/** @typedef {{ workloads: import('../workloads/tables.js').Workload[], total: number, silent: number }} WorkloadList */
+/** @typedef {import('../workloads/tables.js').WorkloadList} WorkloadList */
 
 const POLL_INTERVAL_MS = 2000;
 
 /** @type {Record<WorkloadKind, string>} */
 const EMPTY_TEXTS = {
+  applications: 'No applications found. Agents detect common databases, web servers and Prometheus exporters automatically.',
   containers: 'No containers found. Agents detect Docker, Podman and Kubernetes containers automatically.',
   units: 'No systemd units found.',
   jobs: 'No jobs found. systemd timers are detected automatically. To monitor a cron job, run it with "clustermonitor agent job".',
@@ -28,7 +28,7 @@ let list = null;
 /** @returns {WorkloadKind} */
 function getKind() {
   const value = getParam('kind');
-  return value === 'units' || value === 'jobs' ? value : 'containers';
+  return value === 'applications' || value === 'units' || value === 'jobs' ? value : 'containers';
 }
 
 function showTable() {
@@ -52,7 +52,7 @@ function render() {
   ].filter(Boolean).join(' '));
   const matches = createTextFilter(getParam('filter'));
   table.update(
-    workloads.filter(item => matches(item.name, item.node, item.state, getStateLabel(item), item.image)),
+    workloads.filter(item => matches(item.name, item.node, item.state, getStateLabel(item), item.image, item.type)),
     total === 0 ? EMPTY_TEXTS[kind] : `No ${kind} match the filter.`);
 }
 
@@ -61,7 +61,7 @@ bindParam('kind', 'containers');
 bindParam('filter');
 subscribe(() => 'time', () => {});
 const reload = poll(POLL_INTERVAL_MS, async signal => {
-  list = await get(kind, {}, signal);
+  list = await loadWorkloads(kind, {}, signal);
   render();
 });
 onUrlChange(() => {

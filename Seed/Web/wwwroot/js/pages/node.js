@@ -10,12 +10,19 @@ import { bindParam, getParam, getPinnedTime, onUrlChange, setParams } from '../l
 import { initAlerts } from '../node/alerts.js';
 import { initAvailability } from '../node/availability.js';
 import { createChartGrid } from '../node/chart-grid.js';
-import { getAddedChart, getNetworkCharts, getOverviewCharts, getStorageCharts } from '../node/chart-specs.js';
+import { getAddedChart, getApplicationCharts, getNetworkCharts, getOverviewCharts, getStorageCharts } from '../node/chart-specs.js';
 import { initDetails, renderHeader } from '../node/details.js';
 import { findSeries, indexMetrics } from '../node/metrics.js';
 import { getTab, initTabs, setTabCount } from '../node/tabs.js';
 
 /** @typedef {import('../node/metrics.js').NodeDetail} NodeDetail */
+
+/** @type {Record<string, { noun: string, getCharts: typeof getStorageCharts }>} */
+const CHART_TABS = {
+  storage: { noun: 'storage devices', getCharts: getStorageCharts },
+  network: { noun: 'network devices', getCharts: getNetworkCharts },
+  applications: { noun: 'application metrics', getCharts: getApplicationCharts },
+};
 
 /** The name or ID of the node. */
 const requestedName = getParam('name');
@@ -69,13 +76,14 @@ function createView(initialNode) {
     chartsKey = key;
     if (tab === 'metrics') {
       overview.setCharts([...added.map(selector => getAddedChart(index, selector)), ...getOverviewCharts(index, node)]);
-    } else if (tab === 'storage' || tab === 'network') {
-      const all = tab === 'storage' ? getStorageCharts(index) : getNetworkCharts(index);
+    } else if (tab in CHART_TABS) {
+      const { noun, getCharts } = CHART_TABS[tab];
+      const all = getCharts(index);
       const matches = createTextFilter(filter);
       const charts = all.filter(chart => matches(chart.title, chart.subtitle));
       devices.setCharts(charts);
       find('#no-devices').hidden = charts.length > 0;
-      setText(find('#no-devices'), all.length ? 'No devices match the filter.' : `This node is not reporting any ${tab} devices.`);
+      setText(find('#no-devices'), all.length ? 'No charts match the filter.' : `This node is not reporting any ${noun}.`);
     }
   }
 
@@ -129,6 +137,9 @@ function createView(initialNode) {
       renderCharts();
       details.renderLatest(node);
       updateAvailability(node);
+      if (getTab() !== 'applications') {
+        setTabCount('applications', findSeries(index, 'application.up').filter(metric => metric.value !== null).length);
+      }
       if (getTab() !== 'containers') {
         setTabCount('containers', findSeries(index, 'container.cpu.time').filter(metric => metric.value !== null).length);
       }

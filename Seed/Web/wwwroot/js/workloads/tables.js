@@ -1,3 +1,5 @@
+import { get } from '../lib/api.js';
+import { renderCopyable } from '../lib/copy.js';
 import { h } from '../lib/dom.js';
 import { formatPercent, formatSize } from '../lib/format.js';
 import { createList, createOrderLock } from '../lib/list.js';
@@ -5,10 +7,10 @@ import { renderStatus } from '../lib/states.js';
 import { SECOND, formatDateTime, formatDuration } from '../lib/time.js';
 import { getPageUrl } from '../lib/url.js';
 
-/** @typedef {'containers' | 'units' | 'jobs'} WorkloadKind */
+/** @typedef {'applications' | 'containers' | 'units' | 'jobs'} WorkloadKind */
 
 /**
- * An item of /api/v1/containers, /units or /jobs.
+ * An item of /api/v1/containers, /units, /jobs or /applications. Applications have only the names, the state and the optional properties.
  * @typedef {object} Workload
  * @property {string} node
  * @property {string} name
@@ -25,11 +27,29 @@ import { getPageUrl } from '../lib/url.js';
  * @property {number | null} duration Seconds.
  * @property {string | null} image
  * @property {string | null} output
+ * @property {string} [type]
+ * @property {string | null} [version]
+ * @property {string | null} [address]
+ * @property {string | null} [message]
+ * @property {string | null} [setup]
  */
+
+/** @typedef {{ workloads: Workload[], total: number, silent: number }} WorkloadList */
 
 /** @typedef {{ title: string, className?: string, render: (workload: Workload) => import('../lib/dom.js').Child }} Column */
 
-const HEALTHY_STATES = ['running', 'healthy', 'good'];
+const HEALTHY_STATES = ['running', 'healthy', 'good', 'ok'];
+
+/**
+ * @param {WorkloadKind} kind
+ * @param {{ node?: string }} query
+ * @param {AbortSignal} signal
+ * @returns {Promise<WorkloadList>}
+ */
+export async function loadWorkloads(kind, query, signal) {
+  const { applications, workloads = applications, total, silent } = await get(kind, query, signal);
+  return { workloads, total, silent };
+}
 
 /** @param {string | null} time */
 const formatOptionalTime = time => time && formatDateTime(time);
@@ -37,13 +57,24 @@ const formatOptionalTime = time => time && formatDateTime(time);
 /** @param {Workload} workload */
 export function getStateLabel({ state, health }) {
   const word = state === 'running' && health ? health : state;
-  return word === 'good' ? 'OK' : word.charAt(0).toUpperCase() + word.slice(1);
+  return word === 'good' || word === 'ok' ? 'OK' : word.charAt(0).toUpperCase() + word.slice(1);
 }
 
 /** @param {Workload} workload */
 function renderState(workload) {
   const isHealthy = HEALTHY_STATES.includes(workload.state) && HEALTHY_STATES.includes(workload.health ?? workload.state);
-  return renderStatus({ label: getStateLabel(workload), tone: workload.trouble ? 'crit' : isHealthy ? 'ok' : 'off' });
+  const tone = workload.trouble ? 'crit' : isHealthy ? 'ok' : workload.state === 'needs setup' ? 'warn' : 'off';
+  return renderStatus({ label: getStateLabel(workload), tone });
+}
+
+/** @param {Workload} application */
+function renderChartsLink({ node, name }) {
+  return h('a', { class: 'name', href: `${getPageUrl('node', { name: node, q: name }, null)}#applications` }, name);
+}
+
+/** @param {Workload} application */
+function renderDetails({ message, setup }) {
+  return h('div', { class: 'stack tight' }, message && h('p', {}, message), setup && renderCopyable(setup));
 }
 
 /** @param {Workload} workload */
@@ -66,6 +97,11 @@ const RESOURCE_COLUMNS = [
 
 /** @type {Record<WorkloadKind, Column[]>} */
 const COLUMNS = {
+  applications: [
+    { title: 'Type', className: 'p2', render: ({ type, version }) => [type, version].filter(Boolean).join(' ') },
+    { title: 'Address', className: 'wrap p3', render: application => application.address },
+    { title: 'Details', className: 'wrap', render: renderDetails },
+  ],
   containers: [...RESOURCE_COLUMNS, { title: 'Image', className: 'wrap p3', render: workload => workload.image }],
   units: RESOURCE_COLUMNS,
   jobs: [
@@ -77,7 +113,7 @@ const COLUMNS = {
 };
 
 /**
- * Creates a card with a table of containers, units or jobs.
+ * Creates a card with a table of applications, containers, units or jobs.
  * @param {WorkloadKind} kind
  * @param {{ showNode?: boolean }} [options]
  * @returns {{ element: HTMLElement, update: (workloads: Workload[], emptyText?: string) => void }}
@@ -91,18 +127,18 @@ export function createWorkloadTable(kind, { showNode = false } = {}) {
       title: 'Name',
       className: 'wrap',
       render: workload => h('div', {},
-        h('span', { class: 'name' }, workload.name),
+        kind === 'applications' ? renderChartsLink(workload) : h('span', { class: 'name' }, workload.name),
         showNode && h('span', { class: 'sub only-narrow' }, renderNodeLink(workload))),
     },
     ...showNode ? [{ title: 'Node', className: 'p2', render: renderNodeLink }] : [],
     { title: 'Status', render: renderState },
     ...COLUMNS[kind],
   ];
-  const hasActions = kind !== 'jobs';
+  const hasActions = kind === 'containers' || kind === 'units';
   const body = h('tbody');
   const empty = h('p', { class: 'empty' }, 'Loading…');
   const table = h('table', { hidden: true },
-    h('caption', { class: 'sr' }, kind === 'jobs' ? 'Jobs, failing first' : `List of ${kind}, busiest first`),
+    h('caption', { class: 'sr' }, `List of ${kind}, ${hasActions ? 'busiest' : 'failing'} first`),
     h('thead', {}, h('tr', {},
       columns.map(({ title, className }) => h('th', { class: className }, title)),
       hasActions && h('th', { class: 'fit' }, h('span', { class: 'sr' }, 'Actions')))),

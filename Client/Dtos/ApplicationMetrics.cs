@@ -1,0 +1,31 @@
+using ClusterMonitor.Client.Formatting;
+
+namespace ClusterMonitor.Client.Dtos;
+
+/// <summary>Selects and formats the series of applications.</summary>
+internal static class ApplicationMetrics
+{
+    private const string ApplicationAttribute = "application";
+
+    public static IEnumerable<MetricDto> GetAll(NodeDetail node) =>
+        MetricDto.From(node).Where(metric => metric.Attributes.ContainsKey(ApplicationAttribute));
+
+    public static IEnumerable<MetricDto> Get(NodeDetail node, string application) => MetricDto.From(node)
+        .Where(metric => metric.Attributes.GetValueOrDefault(ApplicationAttribute) == application)
+        .OrderBy(metric => metric.Name, StringComparer.Ordinal);
+
+    public static string FormatName(MetricDto metric) => string.Join(
+        ' ', metric.Attributes.Where(a => a.Key != ApplicationAttribute).Select(a => $"{a.Key}={a.Value}").Prepend(metric.Name));
+
+    public static string FormatValue(MetricDto metric)
+    {
+        if (metric.Value is not { } value)
+        {
+            return "-";
+        }
+
+        var unit = metric.Total is null ? metric.Unit : metric.Unit == "s" ? "1" : $"{metric.Unit}/s";
+        var text = Quantity.Measure(value, unit, new char[Quantity.BufferSize]).ToString();
+        return unit.EndsWith("/s", StringComparison.Ordinal) && !text.EndsWith("/s", StringComparison.Ordinal) ? $"{text}/s" : text;
+    }
+}

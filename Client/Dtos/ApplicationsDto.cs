@@ -1,0 +1,33 @@
+using System.Text.Json.Serialization;
+
+namespace ClusterMonitor.Client.Dtos;
+
+internal readonly struct ApplicationsDto(WorkloadList list)
+{
+    public DateTimeOffset? Time => Json.ToTimestamp(list.TimeMs);
+
+    /// <summary>Gets the number of nodes that did not respond or whose agent does not support applications.</summary>
+    public int Silent => list.Silent;
+
+    public int Total => list.Total;
+    public IEnumerable<ApplicationDto> Applications => list.Workloads.Select(line => new ApplicationDto(line));
+}
+
+internal readonly struct ApplicationDto(WorkloadLine line, IEnumerable<MetricDto>? metrics = null)
+{
+    private readonly ApplicationInfo _info = line.Application ?? new();
+
+    public string Node => line.Node;
+    public string Name => line.Name;
+    public string Type => _info.Type;
+    public string? Version => Json.NullIfEmpty(_info.Version);
+    public string? Address => Json.NullIfEmpty(_info.Address);
+    public string? Container => Json.NullIfEmpty(_info.Container);
+    public bool Discovered => _info.Discovered;
+    public string State => line.State;
+    public DateTimeOffset? Since => Json.ToTimestamp(_info.SinceMs);
+    public bool Trouble => line.InTrouble;
+    public string? Message => Json.NullIfEmpty(_info.Message);
+    public string? Setup => Json.NullIfEmpty(_info.Setup);
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public IEnumerable<MetricDto>? Metrics => metrics;
+}

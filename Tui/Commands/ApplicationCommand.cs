@@ -1,0 +1,134 @@
+using System.CommandLine;
+
+namespace ClusterMonitor.Tui.Commands;
+
+internal static class ApplicationCommand
+{
+    private const string Noun = "application";
+
+    public static void AddTo(ProgramCommand root)
+    {
+        var group = root.GetOrAddGroup(Noun);
+        ConfigureList(group.AddCommand("list", "List the applications on all nodes, failing applications first"));
+        ConfigureShow(group.AddCommand("show", "Show the status, required setup and latest metrics of an application"));
+    }
+
+    private static void ConfigureList(ProgramCommand command)
+    {
+        var node = new Option<string>("--node") { HelpName = "NODE", Description = "Filter by node" };
+        var json = JsonLinesOutput.CreateOption();
+        command.Add(node, json);
+        command.SetHandler(async run =>
+        {
+            await using var link = SeedLink.Open(run);
+            var list = await ListAsync(link, run.Arguments.GetValue(node)).ConfigureAwait(false);
+            var applications = new ApplicationsDto(list).Applications.ToList();
+            if (run.Arguments.GetValue(json))
+            {
+                JsonLinesOutput.Write(run, applications);
+                WorkloadsCommand.WarnIfIncomplete(run.Context, list, Noun);
+                return ExitCodes.Success;
+            }
+
+            if (applications.Count > 0)
+            {
+                ReportTableWriter.Write(
+                    run.Context,
+                    ["NODE", "NAME", "TYPE", "STATE", "ADDRESS", "MESSAGE"],
+                    [.. applications.Select(a => new[] { a.Node, a.Name, a.Type, a.State, a.Address ?? "", a.Message ?? "" })]);
+            }
+
+            run.Context.Out.WriteLine(WorkloadsCommand.FormatSummary(list, Noun));
+            if (applications.Exists(a => a.Setup is not null))
+            {
+                run.Context.Out.WriteLine("run `clustermonitor application show NAME` to see the required setup");
+            }
+
+            return ExitCodes.Success;
+        });
+    }
+
+    private static void ConfigureShow(ProgramCommand command)
+    {
+        var name = new Argument<string>("NAME") { Description = "Application name" };
+        var node = new Option<string>("--node") { HelpName = "NODE", Description = "The node, if the name exists on several nodes" };
+        var json = new Option<bool>("--json") { Description = "Output a JSON object" };
+        command.Add(name, node, json);
+        command.SetHandler(async run =>
+        {
+            await using var link = SeedLink.Open(run);
+            var list = await ListAsync(link, run.Arguments.GetValue(node)).ConfigureAwait(false);
+            var line = Find(list, run.Arguments.GetRequiredValue(name));
+            var detail = await link.AskAsync<NodeDetail>(new NodeQuery { Node = run.Arguments.GetValue(node) ?? line.Node })
+                .ConfigureAwait(false);
+            var application = new ApplicationDto(line, ApplicationMetrics.Get(detail, line.Name));
+            if (run.Arguments.GetValue(json))
+            {
+                run.Context.Out.WriteLine(Json.Serialize(application));
+            }
+            else
+            {
+                WriteDetails(run.Context, application);
+            }
+
+            return ExitCodes.Success;
+        });
+    }
+
+    private static Task<WorkloadList> ListAsync(SeedLink link, string? node) =>
+        link.AskAsync<WorkloadList>(new WorkloadsQuery { Node = node ?? "", Kind = WorkloadKind.WorkloadApplications });
+
+    private static WorkloadLine Find(WorkloadList list, string name)
+    {
+        var matches = list.Workloads.Where(line => line.Name == name).ToList();
+        return matches switch
+        {
+            [var only] => only,
+            [] => throw new UserError(
+                $"application \"{name}\" not found{(list.Silent > 0 ? " on the nodes that responded" : "")}; "
+                    + "run `clustermonitor application list` to list applications"),
+            _ => throw new UserError(
+                $"application \"{name}\" exists on {matches.Count} nodes; select one with --node, such as --node {matches[0].Node}"),
+        };
+    }
+
+    private static void WriteDetails(ProgramContext context, ApplicationDto application)
+    {
+        var since = application.Since is { } time
+            ? $" since {new Clock(context.Time).FormatLongTime(time.ToUnixTimeMilliseconds(), new char[Quantity.BufferSize])}"
+            : "";
+        (string Label, string? Value)[] fields =
+        [
+            ("name", application.Name),
+            ("node", application.Node),
+            ("type", application.Type),
+            ("version", application.Version),
+            ("address", application.Address),
+            ("container", application.Container),
+            ("source", application.Discovered ? "discovered" : "configured"),
+            ("state", application.State + since),
+            ("message", application.Message),
+        ];
+        foreach (var (label, value) in fields.Where(field => field.Value is not null))
+        {
+            context.Out.WriteLine(ControlCharEscaper.Escape($"{label,-11}{value}"));
+        }
+
+        if (application.Setup is { } setup)
+        {
+            // The snippet is not indented or wrapped, so that it can be copied as is.
+            context.Out.WriteLine();
+            foreach (var line in setup.Split('\n'))
+            {
+                context.Out.WriteLine(ControlCharEscaper.Escape(line));
+            }
+        }
+
+        var rows = application.Metrics!.Select(m => new[] { ApplicationMetrics.FormatName(m), ApplicationMetrics.FormatValue(m) }).ToList();
+        if (rows.Count > 0)
+        {
+            context.Out.WriteLine();
+            ReportTableWriter.Write(context, ["METRIC", "VALUE"], rows, firstNumericColumn: 1, lastNumericColumn: 1);
+        }
+    }
+}
