@@ -5,6 +5,9 @@ namespace ClusterMonitor.NodeAgent.Host;
 /// <summary>Releases memory that is only needed during startup, to minimize the footprint of the long-running agent.</summary>
 internal static partial class StartupMemoryTrimmer
 {
+    private const string SmapsPath = "/proc/self/smaps";
+    private const int MadvDontNeed = 4;
+
     /// <summary>
     /// Returns unused memory to the operating system. Blocks for several milliseconds, so this method should not be called periodically.
     /// </summary>
@@ -14,6 +17,23 @@ internal static partial class StartupMemoryTrimmer
         if (OperatingSystem.IsLinux())
         {
             TrimHeap();
+            UnmapStartupPages();
+        }
+    }
+
+    /// <summary>Removes the executable's pages from the resident set. The kernel maps those that are still in use again.</summary>
+    private static void UnmapStartupPages()
+    {
+        // Kernels without CONFIG_PROC_PAGE_MONITOR have no smaps file.
+        if (Environment.ProcessPath is not { } path || !File.Exists(SmapsPath))
+        {
+            return;
+        }
+
+        foreach (var (address, length) in ExecutableMappings.FindUnmodified(File.ReadLines(SmapsPath), path).ToList())
+        {
+            // The call is advisory. If it fails, the pages stay resident.
+            _ = Advise(address, length, MadvDontNeed);
         }
     }
 
@@ -31,4 +51,7 @@ internal static partial class StartupMemoryTrimmer
 
     [LibraryImport("libc", EntryPoint = "malloc_trim")]
     private static partial int TrimHeap(nuint pad);
+
+    [LibraryImport("libc", EntryPoint = "madvise")]
+    private static partial int Advise(nuint address, nuint length, int advice);
 }
