@@ -93,14 +93,14 @@ internal sealed class SnmpClient(SnmpSession session, SnmpRequestSize requestSiz
 
         // SNMPv1 reports the end of the MIB as noSuchName.
         batch[response.ErrorIndex - 1].End(
-            response.Error == SnmpErrorStatus.NoSuchName ? null : $"the device returned error {response.Error}");
+            response.Error == SnmpErrorStatus.NoSuchName ? null : $"the device returned SNMP error status {(int)response.Error}");
     }
 
     private SnmpException CreateErrorException(SnmpPdu response) =>
         response.Error is SnmpErrorStatus.AuthorizationError or SnmpErrorStatus.NoAccess
             ? new SnmpException(
                 SnmpFailure.Authentication, $"{session.Target} denied access: check the user's read access and required security level")
-            : new SnmpException(SnmpFailure.InvalidResponse, $"{session.Target} returned error {response.Error}");
+            : new SnmpException(SnmpFailure.InvalidResponse, $"{session.Target} returned SNMP error status {(int)response.Error}");
 
     private sealed class Cursor(SnmpOid column, List<SnmpVariable> variables)
     {

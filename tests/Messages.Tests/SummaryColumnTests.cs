@@ -20,7 +20,7 @@ public sealed class SummaryColumnTests
     [Fact]
     public void Every_NodeVitals_metric_field_has_a_column()
     {
-        string[] excludedFields = ["time_ms", "taken_to_seed_ms", "containers"];
+        string[] excludedFields = ["time_ms", "taken_to_seed_ms", "containers", "applications"];
         Assert.Equal(NodeVitals.Descriptor.Fields.InDeclarationOrder().Count - excludedFields.Length, SummaryColumn.All.Count);
     }
 

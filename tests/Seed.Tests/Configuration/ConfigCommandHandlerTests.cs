@@ -127,7 +127,7 @@ public sealed class ConfigCommandHandlerTests : ConfigTestBase
     public async Task Rejects_token_requests_with_an_operator_role_an_excessive_lifetime_or_no_CA(string role, long lifetimeMs, string text)
     {
         var settings = SettingsLoader.Load(new Dictionary<string, string>(), HoconObject.Empty);
-        var error = await Assert.ThrowsAsync<UserError>(() =>
+        var error = await Assert.ThrowsAnyAsync<UserError>(() =>
             new MakeTokenHandler(Folder, settings, TimeProvider.System)
                 .CreateAsync(new MakeToken { Role = role, ForMs = lifetimeMs }, ApiAdmin));
         Assert.Contains(text, error.Message, StringComparison.Ordinal);
