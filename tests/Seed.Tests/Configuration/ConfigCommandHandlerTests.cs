@@ -121,13 +121,14 @@ public sealed class ConfigCommandHandlerTests : ConfigTestBase
     }
 
     [Theory]
-    [InlineData("operator", 1000, "join-token create")]
-    [InlineData("", long.MaxValue / 100_000_000, "at most 30 days")]
-    [InlineData("", 1000, "not a seed data directory")]
-    public async Task Rejects_token_requests_with_an_operator_role_an_excessive_lifetime_or_no_CA(string role, long lifetimeMs, string text)
+    [InlineData("operator", 1000, typeof(UserError), "join-token create")]
+    [InlineData("", long.MaxValue / 100_000_000, typeof(ConfigError), "at most 30 days")]
+    [InlineData("", 1000, typeof(UserError), "not a seed data directory")]
+    public async Task Rejects_token_requests_with_an_operator_role_an_excessive_lifetime_or_no_CA(
+        string role, long lifetimeMs, Type errorType, string text)
     {
         var settings = SettingsLoader.Load(new Dictionary<string, string>(), HoconObject.Empty);
-        var error = await Assert.ThrowsAnyAsync<UserError>(() =>
+        var error = await Assert.ThrowsAsync(errorType, () =>
             new MakeTokenHandler(Folder, settings, TimeProvider.System)
                 .CreateAsync(new MakeToken { Role = role, ForMs = lifetimeMs }, ApiAdmin));
         Assert.Contains(text, error.Message, StringComparison.Ordinal);
