@@ -6,10 +6,9 @@ namespace ClusterMonitor.Messages.Metrics;
 /// <summary>Encodes and decodes <see cref="DeviceReading.Schema"/>.</summary>
 public static class CompressedSchema
 {
-    /// <summary>Limits the decompressed size, because the data comes from an agent. This allows 400 bytes for each column.</summary>
+    /// <summary>The maximum decompressed size, at 400 bytes per column. Schemas from agents are untrusted input.</summary>
     private const int MaxBytes = MetricSchema.MaxColumns * 400;
 
-    /// <summary>Compresses a schema.</summary>
     public static ByteString Encode(MetricSchema schema)
     {
         using var output = new MemoryStream();

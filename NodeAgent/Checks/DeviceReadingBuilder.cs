@@ -40,7 +40,7 @@ internal sealed class DeviceReadingBuilder
         return reading;
     }
 
-    // Existing counters keep their last reading so that a port that comes up does not interrupt the rates of the others.
+    // Preserve existing counter state so that adding a port does not cause a gap in the rates of other ports.
     private void UpdateSchema(MetricDescriptor[] descriptors)
     {
         var existing = _counters.ToDictionary(counter => counter.State.Counter, counter => counter.State);

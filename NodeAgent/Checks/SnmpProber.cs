@@ -9,7 +9,7 @@ internal sealed class SnmpProber(ProbeDialer dialer, TimeProvider timeProvider) 
     /// <summary>The SNMP client must time out before the probe does, because it reports a more specific reason.</summary>
     private const double ClientTimeoutRatio = 0.9;
 
-    /// <summary>A device's state outlives its assignment for this long, so that rates continue when a seed restarts.</summary>
+    /// <summary>Check intervals to retain an idle device's state, so that a seed restart does not cause a gap in rates.</summary>
     private const int RetentionIntervals = 3;
 
     private readonly ConcurrentDictionary<(string Check, ulong Revision, bool Poll), Device> _idleDevices = new();

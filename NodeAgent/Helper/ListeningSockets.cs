@@ -69,7 +69,7 @@ internal static class ListeningSockets
         }
     }
 
-    // The kernel lists listeners first, so the connections of a busy server are never read.
+    // The kernel lists listening sockets first, so stop early to avoid reading every connection on a busy server.
     private static IEnumerable<ListeningSocket> ReadTcp(string path) => ReadRows(path)
         .Skip(1)
         .TakeWhile(row => row is [_, _, _, TcpListenState, _, _, _, _, _, _, ..])

@@ -45,7 +45,7 @@ internal static class ReadHaproxyStatsTask
             throw new UnauthorizedAccessException("permission denied for the files of the container");
         }
 
-        // A config file can be a pipe that never ends.
+        // The config path may be a FIFO, which can block indefinitely.
         var paths = await Task.Run(() => FindSockets(processDirectory, fileSystemRoot), cancellationToken).WaitAsync(cancellationToken)
             .ConfigureAwait(false);
         foreach (var path in paths)
@@ -91,8 +91,8 @@ internal static class ReadHaproxyStatsTask
     private static bool IsHaproxy(string processDirectory) =>
         ListeningSockets.ReadRows($"{processDirectory}/comm").FirstOrDefault() is ["haproxy"];
 
-    // Any user can start a process named haproxy whose config points to the socket of another service. The process that created the
-    // socket no longer exists if HAProxy runs as a daemon.
+    // Any user can start a process named haproxy whose config points to another service's socket. A missing peer process is allowed,
+    // because the process that creates the socket exits when HAProxy daemonizes.
     private static void VerifyPeer(Socket socket, string root, string path)
     {
         Span<byte> credentials = stackalloc byte[3 * sizeof(int)];
@@ -121,7 +121,7 @@ internal static class ReadHaproxyStatsTask
                 .Select(Resolve),
         ];
 
-        // /var/run is usually an absolute symbolic link, which would lead out of a container's root directory.
+        // /var/run is usually an absolute symlink, which would resolve outside the container's root directory.
         string Resolve(string path) => path.StartsWith("/var/run/", StringComparison.Ordinal) ? fileSystemRoot + path["/var".Length..]
             : path.StartsWith('/') ? fileSystemRoot + path
             : $"{processDirectory}/cwd/{path}";

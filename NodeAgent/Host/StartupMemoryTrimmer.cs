@@ -21,7 +21,7 @@ internal static partial class StartupMemoryTrimmer
         }
     }
 
-    /// <summary>Removes the executable's pages from the resident set. The kernel maps those that are still in use again.</summary>
+    /// <summary>Removes the executable's pages from the resident set. The kernel faults them back in on demand.</summary>
     private static void UnmapStartupPages()
     {
         // Kernels without CONFIG_PROC_PAGE_MONITOR have no smaps file.

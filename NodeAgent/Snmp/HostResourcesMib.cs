@@ -39,7 +39,7 @@ internal static class HostResourcesMib
         AddCpu(table, readings);
         var rows = table.GetRows(StorageType).Select(index => ReadStorage(table, index)).OfType<Storage>().ToList();
 
-        // More used than total space means that the size has wrapped around 32 bits.
+        // A used value greater than the size indicates a 32-bit overflow.
         var overflowed = rows.FindAll(row => row.Used > row.Size);
         if (overflowed.Count > 0)
         {
@@ -71,8 +71,8 @@ internal static class HostResourcesMib
         }
     }
 
-    // Linux devices count buffers and the page cache as used, which would make their memory appear full. They list both in rows of their
-    // own, under the names of Net-SNMP or Arista EOS.
+    // Linux devices count buffers and the page cache as used memory, so both are subtracted. The row names are those used by Net-SNMP and
+    // Arista EOS.
     private static void AddMemory(List<Storage> rows, ReadingsBuilder readings)
     {
         if (rows.Find(row => row.Type == RamType) is not { } ram)
@@ -88,7 +88,7 @@ internal static class HostResourcesMib
         AddUsage(readings, "system.memory", ram.Used - cached, ram.Size - ram.Used);
         readings.AddGauge("system.memory.usage", "By", 0, cached, ("state", "cached"));
 
-        // Windows does not count its cache as used. On other devices that do not list a cache, high usage does not indicate a shortage.
+        // Utilization is meaningful only if it excludes the cache. Windows already excludes it from used memory.
         if (reclaimable is not null || ram.Name == WindowsRamName)
         {
             var utilization = PermyriadMath.FromRatio(ram.Used - cached, ram.Size);
@@ -98,8 +98,8 @@ internal static class HostResourcesMib
         long? GetUsed(params string[] names) => rows.Find(row => names.Contains(row.Name))?.Used;
     }
 
-    // Windows describes a volume as "C:\ Label:Data  Serial Number 1a2b", and Junos as "/dev/da0s1f, mounted on: /var". The /dev/md
-    // devices of Junos are memory disks, mostly read-only package images, and keep their description so that they are ignored.
+    // Windows format: "C:\ Label:Data  Serial Number 1a2b". Junos format: "/dev/da0s1f, mounted on: /var". Junos /dev/md devices are memory
+    // disks (mostly read-only package images) and are returned unchanged so that they match the ignore list.
     private static string GetMountPoint(string description) => description is [_, ':', '\\', ' ', ..] ? description[..2]
         : description.StartsWith("/dev/md", StringComparison.Ordinal) ? description
         : description.Split(JunosMountSeparator)[^1];

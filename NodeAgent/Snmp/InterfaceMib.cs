@@ -14,10 +14,10 @@ internal sealed class InterfaceMib(TimeProvider timeProvider)
     private const int StatusUnknown = 4;
     private const ulong Counter32Range = 1UL << 32;
 
-    // A larger increase across a wrap means that the counter was cleared.
+    // A wraparound that implies a larger increase is treated as a counter reset.
     private const ulong MaxErrorIncrease = 1 << 24;
 
-    // Devices cache counters, so two readings can be further apart than the polls.
+    // Devices cache counters, so the time between two readings can exceed the poll interval.
     private const double MaxCacheSeconds = 15;
 
     // Five minutes in hundredths of a second, which covers a failover or a restart of the polling agent.
@@ -78,11 +78,11 @@ internal sealed class InterfaceMib(TimeProvider timeProvider)
 
         if (ambiguousPorts.Count > 0)
         {
-            warnings.Add($"traffic may be too low for {SnmpWarnings.FormatNames(ambiguousPorts)}: 32-bit counters can wrap more than "
+            warnings.Add($"traffic may be underreported for {SnmpWarnings.FormatNames(ambiguousPorts)}: 32-bit counters can wrap more than "
                 + "once between polls, so use SNMP v2c or v3 or a shorter interval");
         }
 
-        // A port can be absent while the device starts, so it is removed only when memory must be bounded.
+        // Ports can be temporarily absent while a device boots, so evict them only when the cache exceeds its limit.
         if (_ports.Count > 2 * MaxPorts)
         {
             foreach (var (name, _) in _ports.Where(entry => entry.Value.Timestamp != timestamp).ToList())
@@ -92,14 +92,14 @@ internal sealed class InterfaceMib(TimeProvider timeProvider)
         }
     }
 
-    /// <returns>False if a traffic counter can have wrapped more than once.</returns>
+    /// <returns>False if a traffic counter may have wrapped more than once.</returns>
     private static bool AddPort(Port port, SnmpTable table, SnmpOid index, int restartCount, double seconds, List<SnmpSeries> series)
     {
         var discontinuityTime = table.Get(DiscontinuityTime, index).Number;
         var wasReset = restartCount != port.RestartCount || discontinuityTime != port.DiscontinuityTime;
         if (index.CompareTo(port.Index) != 0 && restartCount == port.RestartCount)
         {
-            // The name has moved to another interface.
+            // The name now refers to a different interface, so the previous readings are not comparable.
             Array.ForEach(port.Counters, counter => counter.DiscardBaseline());
         }
 
@@ -126,7 +126,8 @@ internal sealed class InterfaceMib(TimeProvider timeProvider)
         return !(status == StatusUp && readings[0].Number is not null && bytesPerSecond * seconds > Counter32Range);
     }
 
-    // Omitting the series resolves an alert. A missing value neither raises nor resolves one, so an alert survives a change of poller.
+    // Omit the series for disabled ports to resolve their alerts. Report an unknown state as a missing value, which preserves the alert
+    // state across a poller failover.
     private static void AddLinkState(Port port, long? status, bool isDisabled, List<SnmpSeries> series)
     {
         port.ExpectsLink = !isDisabled && (port.ExpectsLink || status == StatusUp);
@@ -193,7 +194,7 @@ internal sealed class InterfaceMib(TimeProvider timeProvider)
 
         if (unnamedCount > 0)
         {
-            warnings.Add($"ports with neither ifName nor ifDescr are omitted: {unnamedCount}");
+            warnings.Add($"ports omitted because ifName and ifDescr are missing: {unnamedCount}");
         }
 
         return namedRows;
@@ -214,7 +215,7 @@ internal sealed class InterfaceMib(TimeProvider timeProvider)
 
         public SnmpOid Index { get; set; }
 
-        /// <summary>Gets or sets whether the port has had a link since it was enabled, so that having none is a failure.</summary>
+        /// <summary>Gets or sets whether the link has been up since the port was enabled. If so, link down is a failure.</summary>
         public bool ExpectsLink { get; set; }
 
         public long Timestamp { get; set; }

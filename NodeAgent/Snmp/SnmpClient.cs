@@ -3,7 +3,7 @@ namespace ClusterMonitor.NodeAgent.Snmp;
 /// <summary>Reads objects and tables. All methods throw <see cref="SnmpException"/> if the device cannot be read.</summary>
 internal sealed class SnmpClient(SnmpSession session, SnmpRequestSize requestSize)
 {
-    /// <summary>The maximum number of rows per column, which also ends the walk of a device that generates rows endlessly.</summary>
+    /// <summary>The maximum number of rows per column. Guards against devices that return an unbounded table.</summary>
     public const int MaxRows = 4096;
 
     /// <summary>Returns the value of one object. An object that does not exist has neither a number nor text.</summary>
@@ -27,7 +27,7 @@ internal sealed class SnmpClient(SnmpSession session, SnmpRequestSize requestSiz
     }
 
     /// <summary>Walks several columns in parallel, so that the values of a row are read at about the same time.</summary>
-    /// <param name="warnings">Receives a message for each reason that a column is incomplete.</param>
+    /// <param name="warnings">Receives one warning per distinct cause of an incomplete column.</param>
     public async Task<SnmpTable> WalkAsync(IReadOnlyList<SnmpOid> columns, ICollection<string> warnings)
     {
         var table = new SnmpTable(columns);
@@ -127,7 +127,7 @@ internal sealed class SnmpClient(SnmpSession session, SnmpRequestSize requestSiz
             }
             else if (variable.Oid.CompareTo(Position) <= 0)
             {
-                End("the device returned OIDs that do not increase");
+                End("the device returned non-increasing OIDs");
             }
             else if (!variable.Oid.IsDescendantOf(column))
             {

@@ -1,6 +1,6 @@
 namespace ClusterMonitor.NodeAgent.Snmp;
 
-/// <summary>Converts a counter that wraps and resets into a total that starts at the first reading and only increases.</summary>
+/// <summary>Converts a counter that can wrap or reset into a monotonic total, starting from the first reading.</summary>
 internal sealed class SnmpCounter
 {
     private SnmpValue _previous;
@@ -30,7 +30,7 @@ internal sealed class SnmpCounter
         }
         else if (reading.Type == _previous.Type)
         {
-            // Virtual interfaces exceed their nominal speed, so the recent rate is also plausible.
+            // Virtual interfaces can exceed their nominal speed, so allow up to twice the previous increase.
             _previousIncrease = GetIncrease(reading.Bits, mask, wasReset, Math.Max(maxIncrease, 2 * _previousIncrease));
             _total = (long)(((ulong)_total + _previousIncrease) & long.MaxValue);
         }
@@ -41,7 +41,7 @@ internal sealed class SnmpCounter
 
     private ulong GetIncrease(ulong current, ulong mask, bool wasReset, ulong maxIncrease)
     {
-        // This also applies after a restart: when only the SNMP service restarts, the counters of the operating system continue.
+        // Ignore wasReset here: OS counters are not reset when only the SNMP service restarts.
         if (current >= _previous.Bits)
         {
             return current - _previous.Bits;

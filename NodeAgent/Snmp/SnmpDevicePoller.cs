@@ -20,7 +20,7 @@ internal sealed class SnmpDevicePoller(SnmpTarget target, TimeProvider timeProvi
         new("UPS-MIB", UpsMib.Columns, (table, readings, _) => UpsMib.AddReadings(table, readings)),
         new("Printer-MIB", PrinterMib.Columns, PrinterMib.AddReadings),
 
-        // Last, because an unresponsive network mount can block the device's storage table until the timeout.
+        // Polled last, because an unresponsive network mount can block the storage table walk until the timeout.
         new("HOST-RESOURCES-MIB", HostResourcesMib.Columns, HostResourcesMib.AddReadings),
     ];
 
@@ -31,7 +31,7 @@ internal sealed class SnmpDevicePoller(SnmpTarget target, TimeProvider timeProvi
 
     public SnmpTarget Target => target;
 
-    /// <summary>Reads only sysUpTime. Returns null if the device responds but does not have it.</summary>
+    /// <summary>Reads only sysUpTime. Returns null if the device does not support it.</summary>
     /// <exception cref="SnmpException">The device cannot be read.</exception>
     public async Task<TimeSpan?> PingAsync(IPAddress address, CancellationToken cancellationToken)
     {

@@ -9,6 +9,6 @@ internal readonly record struct SnmpSeries(MetricDescriptor Descriptor, long Val
 /// <param name="Series">
 /// Unique series in a stable order. Counters only increase, but their totals are comparable only between results of the same poller.
 /// </param>
-/// <param name="Warnings">What was omitted or may be inaccurate, and why.</param>
+/// <param name="Warnings">Messages about omitted or potentially inaccurate data.</param>
 internal sealed record SnmpPollResult(
     string Name, string Description, TimeSpan? Uptime, IReadOnlyList<SnmpSeries> Series, IReadOnlyList<string> Warnings);

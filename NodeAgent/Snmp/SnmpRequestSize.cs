@@ -1,15 +1,15 @@
 namespace ClusterMonitor.NodeAgent.Snmp;
 
-/// <summary>Adapts the number of values per request to what a device and the network path to it can handle.</summary>
+/// <summary>Adapts the number of values per request to the limits of the device and the network path.</summary>
 internal sealed class SnmpRequestSize
 {
     // This many counters fit in one Ethernet frame, even with an SNMPv3 header. Firewalls often drop fragments.
     private const int DefaultMaxValues = 48;
 
-    // A request this small does not time out because of its size.
+    // At or below this size, a timeout does not reduce the request size.
     private const int SmallRequestValues = 8;
 
-    // Packet loss also reduces the size, so a reduction must not be permanent.
+    // Increase the size periodically, because a reduction may have been caused by transient packet loss.
     private const int PollsBeforeIncrease = 10;
 
     private int _pollsSinceChange;

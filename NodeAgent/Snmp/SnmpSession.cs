@@ -6,7 +6,7 @@ namespace ClusterMonitor.NodeAgent.Snmp;
 /// <summary>Exchanges messages with a device over one UDP socket until <see cref="SnmpTarget.Timeout"/> has elapsed.</summary>
 internal sealed class SnmpSession : IDisposable
 {
-    /// <summary>Enough for the largest response that is requested, even if every value is a string of 255 bytes.</summary>
+    /// <summary>Fits the largest expected response, in which every value is a 255-byte string.</summary>
     public const int MaxMessageBytes = 16 * 1024;
 
     private const int MaxAttempts = 3;
@@ -106,7 +106,7 @@ internal sealed class SnmpSession : IDisposable
         }
 
         throw new SnmpException(
-            SnmpFailure.InvalidResponse, $"{_target} rejects its own SNMPv3 engine ID or time: restart the SNMP service on the device");
+            SnmpFailure.InvalidResponse, $"{_target} rejected the discovered SNMPv3 engine ID or time: restart SNMP on the device");
     }
 
     private async ValueTask<SnmpPdu> ReceiveAsync(Socket socket, int requestId, CancellationToken cancellationToken)
@@ -140,7 +140,7 @@ internal sealed class SnmpSession : IDisposable
             SnmpFailure.Timeout,
             !_hasResponded ? $"no response from {_target}: check {_security.TimeoutHint}"
             : _failedAttempts == MaxAttempts ? $"{_target} stopped responding during the poll"
-            : $"{_target} responds too slowly to finish the poll within the timeout: increase the timeout");
+            : $"{_target} did not complete the poll in time: increase the timeout");
 
         _failedAttempts = 0;
 

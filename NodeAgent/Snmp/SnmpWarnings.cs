@@ -9,7 +9,7 @@ internal static class SnmpWarnings
     {
         if (items.Count > limit)
         {
-            warnings.Add($"the limit of {limit} {noun} is exceeded, omitted: {FormatNames([.. items.Skip(limit).Select(getName)])}");
+            warnings.Add($"exceeded the limit of {limit} {noun}; omitted: {FormatNames([.. items.Skip(limit).Select(getName)])}");
             items.RemoveRange(limit, items.Count - limit);
         }
     }

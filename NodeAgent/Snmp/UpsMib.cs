@@ -58,7 +58,7 @@ internal static class UpsMib
         readings.AddGauge("hw.ups.utilization", "1", -4, 100 * load ?? MetricValue.Missing, attributes);
         readings.AddStatus("ups", Device, "discharging", isOutage);
 
-        // A battery is also low while it recharges, which needs no action.
+        // Ignore a low battery while it is recharging.
         readings.AddStatus("ups", Device, "low", battery is null ? null : battery is BatteryLow or BatteryDepleted && isOutage != false);
 
         var isDegraded = (source is SourceNone or SourceBypass && !isTesting) || load > 100 || table.GetColumn(AlarmDescr)

@@ -24,7 +24,7 @@ internal sealed class UserSecurityModel(SnmpTarget target, TimeProvider timeProv
     private Engine? _engine;
 
     public string TimeoutHint => _engine is null ? "the address and that SNMPv3 is enabled on the device"
-        : _level.HasFlag(UsmFlags.Encrypted) ? "the privacy password and protocol (devices ignore what they cannot decrypt)"
+        : _level.HasFlag(UsmFlags.Encrypted) ? "the privacy password and protocol (devices drop requests that fail decryption)"
         : "the user and its access rights on the device";
 
     public void Reset() => _engine = null;
@@ -137,10 +137,10 @@ internal sealed class UserSecurityModel(SnmpTarget target, TimeProvider timeProv
 
         var reason = counter switch
         {
-            UnknownUserNames => "does not know the SNMPv3 user",
+            UnknownUserNames => "does not recognize the SNMPv3 user",
             WrongDigests => "rejected the authentication password or protocol",
-            DecryptionErrors => "cannot decrypt the request: check the privacy password and that the user has AES-128",
-            UnsupportedSecLevels => "does not support this security level for the user: check which passwords the user has",
+            DecryptionErrors => "cannot decrypt the request: check the privacy password and protocol (must be AES-128)",
+            UnsupportedSecLevels => "does not support this security level for the user: check the authentication and privacy settings",
             _ => throw new SnmpException(SnmpFailure.InvalidResponse, $"{target} rejected the request with report {counter}".TrimEnd()),
         };
         throw new SnmpException(SnmpFailure.Authentication, $"{target} {reason}");

@@ -25,7 +25,7 @@ internal sealed class UsmKeys
 
     public int MacBytes { get; }
 
-    /// <summary>Derives keys that are valid for no engine until they are localized. This hashes 1 MiB for each password.</summary>
+    /// <summary>Derives the master keys, which must be localized before use. Hashes 1 MiB per password.</summary>
     public static UsmKeys FromPasswords(SnmpAuthProtocol protocol, string authPassword, string privacyPassword)
     {
         var (hash, macBytes) = protocol switch

@@ -11,26 +11,27 @@ namespace ClusterMonitor.NodeAgent.Uplink;
 /// </summary>
 internal sealed class DeltaEncoder(AgentState state)
 {
-    /// <summary>Smaller blocks are sent in full, because the saving does not justify encoding them again on the seed.</summary>
+    /// <summary>Smaller blocks are sent in full, because the bandwidth savings do not justify re-encoding them on the seed.</summary>
     public const int MinReferencedBlockBytes = 4096;
 
     private readonly SampleDifferences _differences = new();
 
-    // An incarnation can outlive an uplink and even a process. With a random start, a delta never matches a sample from another encoder.
+    // Start at a random value so that sequence numbers do not collide between encoders that share an incarnation, such as after a reconnect
+    // or a process restart.
     private ulong _sequence = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
     private CollectedSample? _previous;
     private long _firstReferencedBlock;
     private bool _isEnabled;
 
-    /// <summary>Makes no further assumptions about the data that the seed has received so far.</summary>
-    /// <returns>The last sample sent to a seed that supports deltas, which that seed may have been unable to decode.</returns>
+    /// <summary>Discards the delta baseline, so that the next sample is sent in full.</summary>
+    /// <returns>The previous baseline, which the seed may have failed to decode, or null if there is none.</returns>
     public CollectedSample? Reset(bool seedSupportsDeltas)
     {
         var previous = _previous;
         _previous = null;
         _isEnabled = seedSupportsDeltas;
 
-        // Skip the block that is being filled, because the seed may lack its first samples.
+        // Skip the current block, because the seed may not have received its earlier samples.
         _firstReferencedBlock = state.Outbox.Counters.LastSequence + 2;
         return previous;
     }

@@ -13,7 +13,7 @@ internal sealed class ApacheReader : IApplicationReader
     {
         var access = target.Process?.Container is null ? "local" : "ip 127.0.0.1 10.0.0.0/8 172.16.0.0/12 192.168.0.0/16";
         var notFound = ApplicationStatus.NeedsSetup(
-            "/server-status is not enabled or denies the agent; load mod_status, add the snippet to the config and reload Apache",
+            "/server-status is disabled or access is denied; load mod_status, add the snippet to the config and reload Apache",
             $"<Location /server-status>\n    SetHandler server-status\n    Require {access}\n</Location>");
         _client = new StatusPageClient(
             target.Addresses is [{ Url: { Query: "" } url }]

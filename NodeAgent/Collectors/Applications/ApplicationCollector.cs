@@ -40,7 +40,7 @@ internal sealed class ApplicationCollector(ApplicationSettings settings, Applica
     /// <summary>Waits for the first poll of each application. If used, this method must be called before <see cref="Read"/>.</summary>
     public async Task LoadAsync()
     {
-        // The first round includes the scan, and the second polls the applications that it found.
+        // Two rounds are needed: one to discover applications and one to poll them.
         for (var round = 0; round < 2; round++)
         {
             Read(default);

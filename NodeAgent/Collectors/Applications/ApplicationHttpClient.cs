@@ -94,7 +94,7 @@ internal sealed class ApplicationHttpClient : IDisposable
     {
         var url = connection.InitialRequestMessage.RequestUri!;
 
-        // A discovered server has no known host name to verify, and it is not sent any credentials.
+        // Skip verification for discovered servers: the host name is unknown and no credentials are sent.
         var tls = url.Scheme == Uri.UriSchemeHttps ? _target.Tls ?? new ApplicationTls(SkipVerify: _target.Process is not null) : null;
         return await ApplicationAddress.FromUrl(url).ConnectAsync(tls?.CreateOptions(url.IdnHost, _context), cancellationToken)
             .ConfigureAwait(false);

@@ -19,7 +19,7 @@ internal sealed class ApplicationPoller(ApplicationTarget target, ApplicationCon
     private IApplicationReader? _reader;
     private double _uptimeSeconds = double.NaN;
 
-    // Changes whenever the server's counters may have been reset. The initial value differs from that of the poller that this one replaces.
+    // Changes on a possible counter reset. Seeded from the clock so that a replacement poller starts with a different generation.
     private int _generation = context.Time.GetTimestamp().GetHashCode();
 
     public async Task<PollResult> PollAsync(CancellationToken cancellationToken)
@@ -50,7 +50,7 @@ internal sealed class ApplicationPoller(ApplicationTarget target, ApplicationCon
         var limited = SeriesBudget.Enforce([source], SeriesBudget.Max)[0];
         var status = limited.DroppedCount == 0
             ? reading.Status
-            : reading.Status with { Message = $"{limited.DroppedCount} series omitted because the application has too many" };
+            : reading.Status with { Message = $"{limited.DroppedCount} series omitted because the series limit was exceeded" };
         return new PollResult(status, limited.Values, reading.Address, reading.Version, GetDelay(reading, TimeSpan.Zero));
     }
 
@@ -89,7 +89,7 @@ internal sealed class ApplicationPoller(ApplicationTarget target, ApplicationCon
             var isAbandoned = read is { IsCompleted: false };
             if (isAbandoned)
             {
-                // Closing the connection can block or fail while the read is in progress, and the status already reports the timeout.
+                // Dispose can block or throw during a pending read. Errors are ignored because the timeout is already reported.
                 _ = Task.Run(_reader!.Dispose, CancellationToken.None);
                 _reader = null;
             }

@@ -7,14 +7,14 @@ internal sealed class ApplicationReading(string application)
 {
     public const string ApplicationAttribute = "application";
 
-    /// <summary>The scale for values that can have decimals. Choosing it up front avoids a schema change at the first fraction.</summary>
+    /// <summary>The scale for fractional values. A fixed scale avoids a schema change on the first non-integer value.</summary>
     public const int FractionScale = -6;
 
     private readonly List<CustomMetricValue> _values = [];
 
     public IReadOnlyList<CustomMetricValue> Values => _values;
 
-    /// <summary>Gets or sets the status. Unlike an exception, it keeps the values and does not delay the next poll.</summary>
+    /// <summary>Gets or sets the status. Unlike throwing, setting it preserves the values and does not trigger backoff.</summary>
     public ApplicationStatus Status { get; set; } = ApplicationStatus.Ok;
 
     /// <summary>Gets or sets the address in use. Set it before connecting so that it is also reported if the poll fails.</summary>

@@ -5,7 +5,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Applications;
 
 /// <summary>The outcome of a poll.</summary>
 /// <param name="Message">A single line that states what is wrong and how to fix it.</param>
-/// <param name="Setup">A statement or config block that the user can copy to resolve the state.</param>
+/// <param name="Setup">A statement or config snippet that fixes the reported problem.</param>
 internal sealed record ApplicationStatus(ApplicationState State, string Message = "", string Setup = "")
 {
     public static ApplicationStatus Ok { get; } = new(ApplicationState.ApplicationOk);
@@ -67,7 +67,7 @@ internal sealed record ApplicationStatus(ApplicationState State, string Message 
     };
 }
 
-/// <summary>Ends a poll with the given status. Polls that need setup or whose login was refused are retried with backoff.</summary>
+/// <summary>Ends a poll with the given status. Setup and authentication errors are retried with backoff.</summary>
 internal sealed class ApplicationStatusException(ApplicationStatus status) : Exception(status.Message)
 {
     public ApplicationStatus Status => status;

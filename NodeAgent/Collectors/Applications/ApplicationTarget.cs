@@ -50,7 +50,7 @@ internal sealed record DiscoveredProcess(int Pid, string Program, long StartTick
     /// <summary>Gets the <c>prometheus.io/*</c> labels of the container.</summary>
     public IReadOnlyDictionary<string, string> Labels { get; init; } = ImmutableDictionary<string, string>.Empty;
 
-    /// <summary>Gets the reason why the target has no addresses, or null if it has any or does not listen.</summary>
+    /// <summary>Gets the address resolution error, or null if the process has an address or is not listening.</summary>
     public string? AddressError { get; init; }
 }
 
@@ -88,7 +88,7 @@ internal sealed record ApplicationTls(string? CaFile = null, bool SkipVerify = f
         }
     }
 
-    // Throws instead of returning false, which would produce an error that only mentions the callback.
+    // Throw a specific error. Returning false produces a generic message about the validation callback.
     private static bool VerifyCertificate(
         string host, TrustedRootStore roots, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
     {

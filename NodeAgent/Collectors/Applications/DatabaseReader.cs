@@ -12,7 +12,7 @@ internal enum DatabaseError
     Unavailable,
 }
 
-/// <summary>Polls a SQL server on one connection, which stays open so that a full server can still be measured.</summary>
+/// <summary>Polls a SQL server over a persistent connection, so that polling continues at the connection limit.</summary>
 internal abstract class DatabaseReader(ApplicationTarget target, ApplicationContext context) : IApplicationReader
 {
     private const string DefaultTcpUser = "clustermonitor";
@@ -34,11 +34,11 @@ internal abstract class DatabaseReader(ApplicationTarget target, ApplicationCont
     /// <summary>Gets the user name. On a Unix socket, the server can authenticate the agent's OS user without a password.</summary>
     protected string User => target.User ?? (Address.SocketPath is null ? DefaultTcpUser : Environment.UserName);
 
-    /// <summary>Gets the time after which the driver gives up a connection whose poll has already been reported as timed out.</summary>
+    /// <summary>Gets the driver timeout. It exceeds the poll timeout and only serves to release hung connections.</summary>
     protected int DriverTimeoutSeconds => (int)target.Timeout.TotalSeconds + 30;
 
-    // The token is not passed to the drivers because they cancel a query by opening a second connection, which a hung or full server cannot
-    // accept. The next poll waits for the unfinished one instead.
+    // Do not pass the token to the driver: canceling a query opens a second connection, which fails if the server is hung or at its
+    // connection limit. The next poll waits for the pending one instead.
     public async Task ReadAsync(ApplicationReading reading, CancellationToken cancellationToken)
     {
         reading.Address = Address.ToString();
@@ -164,7 +164,7 @@ internal abstract class DatabaseReader(ApplicationTarget target, ApplicationCont
             Disconnect();
         }
 
-        // A full server is not reported as down, because the rule for its connections already fires.
+        // Do not report the server as down at its connection limit. The connection utilization rule covers this case.
         reading.Status = _setupStatus ?? ApplicationStatus.Ok with
         {
             Message = "the server has reached max_connections; the other metrics are missing until the agent can connect",

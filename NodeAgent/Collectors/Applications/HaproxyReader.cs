@@ -7,10 +7,10 @@ namespace ClusterMonitor.NodeAgent.Collectors.Applications;
 /// </summary>
 internal sealed class HaproxyReader(ApplicationTarget target, ApplicationContext context) : IApplicationReader
 {
-    /// <summary>Each backend has 15 series, including rates.</summary>
+    /// <summary>Limits cardinality. Each backend adds 15 series, including rates.</summary>
     public const int MaxBackends = 60;
 
-    /// <summary>Each request to the helper starts a process.</summary>
+    /// <summary>The minimum poll interval when using the helper, which spawns a process per request.</summary>
     private static readonly TimeSpan HelperInterval = TimeSpan.FromSeconds(30);
 
     private Dictionary<string, (CounterDelta Responses, CounterDelta Errors)> _totals = [];
@@ -56,7 +56,7 @@ internal sealed class HaproxyReader(ApplicationTarget target, ApplicationContext
         var lines = csv.Split('\n', StringSplitOptions.RemoveEmptyEntries);
         var columns = lines[0].Split(',').Index().DistinctBy(c => c.Item).ToDictionary(c => c.Item, c => c.Index, StringComparer.Ordinal);
 
-        // Only the check descriptions can contain quoted commas, and they follow the columns that are used.
+        // Splitting on commas is safe: quoted commas occur only in check descriptions, after the last column read here.
         return [.. lines.Skip(1).Select(line => new Row(columns, line.Split(',')))];
     }
 
@@ -126,7 +126,7 @@ internal sealed class HaproxyReader(ApplicationTarget target, ApplicationContext
     {
         var servers = rows.Where(r => r.GetText("type") == "2").ToLookup(r => r.GetText("pxname"));
 
-        // A backend without servers only serves a stats page or fixed responses.
+        // Skip backends without servers, which only serve a stats page or static responses.
         var backends = rows.Where(r => r.GetText("type") == "1" && servers.Contains(r.GetText("pxname"))).ToList();
         var previousTotals = _totals;
         _totals = [];
@@ -160,7 +160,7 @@ internal sealed class HaproxyReader(ApplicationTarget target, ApplicationContext
         reading.AddCounter("haproxy.backend.io", "By", row.GetNumber("bout"), backend, ("direction", "transmit"));
         if (row.GetNumber("hrsp_5xx") is >= 0 and var errors)
         {
-            // A request is counted when it starts and its response when it ends, so the ratio is based on responses only.
+            // Use responses as the denominator, because the request count includes in-flight requests.
             string[] statusClasses = ["1xx", "2xx", "3xx", "4xx", "5xx", "other"];
             var responses = statusClasses.Sum(statusClass => row.GetNumber($"hrsp_{statusClass}"));
             var totals = _totals[name];
@@ -173,7 +173,7 @@ internal sealed class HaproxyReader(ApplicationTarget target, ApplicationContext
     {
         public string GetText(string column) => Columns.TryGetValue(column, out var index) && index < Fields.Length ? Fields[index] : "";
 
-        /// <summary>Returns the status without its details, which follow as in "UP 1/3" or "DOWN (0/2)".</summary>
+        /// <summary>Returns the first word of the status, such as "UP" for "UP 1/3" or "DOWN" for "DOWN (0/2)".</summary>
         public string GetState() => GetText("status").Split(' ')[0];
 
         public double GetNumber(string column) => StatusFields.ParseNumber(GetText(column));

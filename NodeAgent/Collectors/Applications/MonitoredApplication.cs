@@ -3,7 +3,7 @@ using ClusterMonitor.NodeAgent.Collectors.Custom;
 namespace ClusterMonitor.NodeAgent.Collectors.Applications;
 
 /// <summary>
-/// Holds the series and status of one application and schedules its polls. All members are called on the sampler's thread and never wait.
+/// Holds the series and status of one application and schedules its polls. Members run on the sampler thread and do not block.
 /// </summary>
 internal sealed class MonitoredApplication : IDisposable
 {
@@ -37,7 +37,7 @@ internal sealed class MonitoredApplication : IDisposable
     /// <summary>Gets whether any poll has returned values.</summary>
     public bool HasResponded { get; private set; }
 
-    /// <summary>Gets whether the application is down. A discovered application counts only after it has responded.</summary>
+    /// <summary>Gets whether the application is down. Always false for a discovered application that has never responded.</summary>
     public bool IsDown => Status.IsDown && (HasResponded || Target.Process is null);
 
     /// <summary>Gets the entry for the application list. The instance is replaced instead of modified.</summary>
@@ -145,7 +145,7 @@ internal sealed class MonitoredApplication : IDisposable
         Status = result.Status;
         var up = new CustomMetricValue(_upMetric, IsDown ? 0 : Status.IsDown ? double.NaN : 1);
 
-        // Without this bound, applications whose labels keep changing would fill the schema with series that no longer have values.
+        // Bound the capacity so that label churn does not fill the schema with stale series.
         _series.Capacity = Math.Max(_series.Capacity, 2 * result.Values.Length);
         var errors = _series.ApplyValues(tick, [new CustomMetricSource(Target.Name, [up, .. result.Values])]);
         if ((Status.Message.Length > 0 ? Status.Message : errors.FirstOrDefault()) is { } message)

@@ -9,7 +9,7 @@ internal sealed class MySqlReader(ApplicationTarget target, ApplicationContext c
 {
     private const string UtilizationMetric = "mysql.connections.utilization";
 
-    // Above this utilization, the agent keeps its connection because it might not get another one.
+    // Do not reconnect above this connection utilization, because the server may reject the new connection.
     private const double MaxReconnectUtilization = 0.8;
 
     private const string StatusQuery = """
@@ -82,7 +82,7 @@ internal sealed class MySqlReader(ApplicationTarget target, ApplicationContext c
         _ => DatabaseError.Other,
     };
 
-    // Before the login, only the program name identifies the product. MariaDB has used the name mariadbd since 10.5.
+    // The server version is unavailable before login, so detect MariaDB by program name (mariadbd since 10.5).
     protected override string FormatCreateUser(string? password)
     {
         var isMariaDb = Target.Process?.Program == "mariadbd";

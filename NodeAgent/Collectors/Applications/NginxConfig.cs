@@ -78,7 +78,7 @@ internal sealed partial class NginxConfig
     [GeneratedRegex("^[a-zA-Z0-9]+([.-][a-zA-Z0-9]+)*$")]
     private static partial Regex HostNameRegex();
 
-    /// <summary>Returns no directives for a file that the agent cannot read, such as one that contains credentials.</summary>
+    /// <summary>Returns an empty list if the file is unreadable, which is common for files that contain credentials.</summary>
     private List<Directive> ReadFile(string path, int depth)
     {
         try

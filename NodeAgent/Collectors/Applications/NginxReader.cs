@@ -26,7 +26,7 @@ internal sealed class NginxReader(ApplicationTarget target, ApplicationContext c
         text => text.StartsWith("Active connections:", StringComparison.Ordinal),
         () => GetCandidates(target, context),
         ApplicationStatus.NeedsSetup(
-            "stub_status is not enabled or denies the agent; save the snippet as /etc/nginx/conf.d/status.conf and reload nginx",
+            "stub_status is disabled or access is denied; save the snippet as /etc/nginx/conf.d/status.conf and reload nginx",
             target.Process?.Container is null ? HostSetup : ContainerSetup));
 
     private double _accepted = double.NaN;
@@ -64,7 +64,7 @@ internal sealed class NginxReader(ApplicationTarget target, ApplicationContext c
 
     public void Dispose() => _client.Dispose();
 
-    // The agent cannot read the files of a container, so it tries the paths that are common in documentation and images.
+    // Config files inside a container are not readable, so fall back to commonly used status paths.
     private static IEnumerable<StatusPage> GetCandidates(ApplicationTarget target, ApplicationContext context) =>
         (target.Process!.Container is null ? NginxConfig.FindStatusPages(context.Root, target)?.Distinct().Take(MaxCandidates) : null)
             ?? StatusPageClient.GetDefaultCandidates(target, "/stub_status", "/nginx_status", "/basic_status");

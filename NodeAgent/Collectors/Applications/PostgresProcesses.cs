@@ -4,7 +4,7 @@ using Hocon;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Applications;
 
-/// <param name="Waiting">The sessions that wait for a lock.</param>
+/// <param name="Waiting">The number of sessions waiting for a lock.</param>
 internal sealed record PostgresSessions(double Total, double Idle, double IdleInTransaction, double Waiting);
 
 /// <summary>Measures the connections of a local PostgreSQL server without a login, using process titles and the config file.</summary>
@@ -108,7 +108,7 @@ internal sealed partial class PostgresProcesses(string root, DiscoveredProcess s
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // Only the server's user can read the data directory. If no file sets the limit, the utilization is missing.
+            // The data directory is readable only by the server's user. Utilization is not reported if the limit is unknown.
         }
     }
 }

@@ -12,7 +12,7 @@ internal sealed class PostgresReader(ApplicationTarget target, ApplicationContex
     private const string SocketPrefix = ".s.PGSQL.";
 
     // Without pg_read_all_stats, the backend_type, state and xact_start of other users' sessions are null, and there is no error.
-    // The last replayed transaction also ages while the primary is idle, so the lag is 0 when all received WAL has been replayed.
+    // Report zero lag once all received WAL is replayed. Otherwise, the lag would grow while the primary is idle.
     private const string StatisticsQuery = """
         SELECT a.*, d.*,
           current_setting('server_version') AS version,
@@ -219,7 +219,7 @@ internal sealed class PostgresReader(ApplicationTarget target, ApplicationContex
             }
             catch (DbException e) when (e.SqlState == PostgresErrorCodes.QueryCanceled)
             {
-                // A server with very many files must not be reported as down.
+                // The size query can time out on a server with many files. This must not fail the poll.
                 _size = double.NaN;
             }
         }

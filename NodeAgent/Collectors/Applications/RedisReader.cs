@@ -1,6 +1,6 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Applications;
 
-/// <summary>Reads Redis and Valkey with the INFO command. The connection stays open so that a full server can still be measured.</summary>
+/// <summary>Polls Redis and Valkey with INFO over a persistent connection, so that polling continues at maxclients.</summary>
 internal sealed class RedisReader(ApplicationTarget target, ApplicationContext context) : IApplicationReader
 {
     private const int DefaultPort = 6379;

@@ -5,7 +5,7 @@ internal sealed class RetryBackoff(TimeSpan initialDelay, TimeSpan maxDelay)
 {
     private TimeSpan _delay;
 
-    /// <summary>Creates the backoff for refused logins, which servers log and which can lock an account.</summary>
+    /// <summary>Creates the backoff for failed logins. Frequent retries fill the server log and can lock the account.</summary>
     public static RetryBackoff ForLogin() => new(TimeSpan.FromMinutes(1), TimeSpan.FromHours(1));
 
     public TimeSpan GetNextDelay()

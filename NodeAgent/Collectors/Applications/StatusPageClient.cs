@@ -1,13 +1,13 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Applications;
 
-/// <summary>A URL at which a web server may have its status page.</summary>
+/// <summary>A candidate URL for a web server's status page.</summary>
 /// <param name="Host">The Host header that selects a virtual host, or null to use the host of the URL.</param>
 internal sealed record StatusPage(Uri Url, string? Host = null);
 
 /// <summary>Reads the status page of a web server. The page of a discovered server is located among several candidates.</summary>
 /// <param name="isStatusPage">Distinguishes the page from other content, because many sites respond to any path.</param>
 /// <param name="getCandidates">Returns the pages to try on a discovered server, in order of preference.</param>
-/// <param name="notFound">The status of a discovered server on which no candidate is the status page.</param>
+/// <param name="notFound">The status to report if no candidate matches on a discovered server.</param>
 internal sealed class StatusPageClient(
     ApplicationTarget target,
     ApplicationContext context,
@@ -17,7 +17,7 @@ internal sealed class StatusPageClient(
 {
     private const int MaxResponseBytes = 256 * 1024;
 
-    /// <summary>A port that does not serve HTTP may never respond, which must not prevent the other ports from being used.</summary>
+    /// <summary>The timeout per candidate, so that an unresponsive non-HTTP port does not block discovery.</summary>
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(3);
 
     private readonly ApplicationHttpClient _client = new(target, context, MaxResponseBytes);

@@ -12,8 +12,8 @@ internal sealed class CustomMetricsCollector(MetricFolderSet folders, string? so
     // If the socket cannot be opened, the collector retries every minute.
     private const int ListenRetryIntervalTicks = 60;
 
-    // A refresh visits every series. If no source has changed, it runs at the short interval only to update file ages or create pending
-    // series, and at the long interval to remove expired series.
+    // Refreshing is O(n) in the number of series, so it is throttled while sources are unchanged. File age updates and pending series use
+    // RefreshIntervalTicks; series expiration uses IdleRefreshIntervalTicks.
     private const int RefreshIntervalTicks = 5;
     private const int IdleRefreshIntervalTicks = 60;
 

@@ -26,7 +26,9 @@ internal sealed class FakeSnmpDevice : IAsyncDisposable
 
     public SnmpTarget Target => new("127.0.0.1", ((IPEndPoint)_socket.Client.LocalEndPoint!).Port) { Community = Community };
 
-    /// <summary>Gets or sets a function of the request and its response that returns the response to send, or null to send none.</summary>
+    /// <summary>
+    /// Gets or sets a callback that receives the request and response and returns the response to send, or null to drop it.
+    /// </summary>
     public Func<SnmpPdu, SnmpPdu, SnmpPdu?> Intercept { get; set; } = (_, response) => response;
 
     /// <summary>Gets or sets a function that returns the datagrams to send for an encoded response.</summary>

@@ -103,7 +103,7 @@ public sealed class InterfaceMibTests : SnmpTestBase
         await PollAsync();
         var result = await PollAsync();
         Assert.Equal(1_250_000_000, GetValue(result, "hw.network.bandwidth.limit{device=Te1}"));
-        Assert.StartsWith("traffic may be too low for Te1:", Assert.Single(result.Warnings), StringComparison.Ordinal);
+        Assert.StartsWith("traffic may be underreported for Te1:", Assert.Single(result.Warnings), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -120,7 +120,7 @@ public sealed class InterfaceMibTests : SnmpTestBase
         Device.Set("31.1.1.1.1.4", "duplicate");
         var result = await PollAsync();
         Assert.Equal(["Gi0/1", "Port 2", "Slot 3", "Slot 4", "Ethernet", "Ethernet#2"], GetDevices(result));
-        Assert.Equal(["ports with neither ifName nor ifDescr are omitted: 1"], result.Warnings);
+        Assert.Equal(["ports omitted because ifName and ifDescr are missing: 1"], result.Warnings);
     }
 
     [Fact]
@@ -173,6 +173,6 @@ public sealed class InterfaceMibTests : SnmpTestBase
 
         var result = await PollAsync();
         Assert.Equal(InterfaceMib.MaxPorts, GetDevices(result).Length);
-        Assert.Equal(["the limit of 512 ports is exceeded, omitted: p513, p514, p515, p516, p517 and 1 more"], result.Warnings);
+        Assert.Equal(["exceeded the limit of 512 ports; omitted: p513, p514, p515, p516, p517 and 1 more"], result.Warnings);
     }
 }

@@ -55,7 +55,7 @@ public sealed class NetSnmpTests : SnmpTestBase, IDisposable
         await _server.StartSnmpdAsync(Access);
         (SnmpTarget, SnmpFailure, string)[] cases =
         [
-            (GetUser() with { User = "unknown" }, SnmpFailure.Authentication, "does not know the SNMPv3 user"),
+            (GetUser() with { User = "unknown" }, SnmpFailure.Authentication, "does not recognize the SNMPv3 user"),
             (GetUser() with { AuthPassword = "secret-wrong" }, SnmpFailure.Authentication, "authentication password or protocol"),
             (GetUser() with { AuthProtocol = SnmpAuthProtocol.Sha256 }, SnmpFailure.Authentication, "authentication password or protocol"),
             (GetUser() with { PrivacyPassword = "" }, SnmpFailure.Authentication, "required security level"),
@@ -85,7 +85,7 @@ public sealed class NetSnmpTests : SnmpTestBase, IDisposable
         UseTarget(GetUser());
         await PollAsync();
 
-        // The jump of the local clock puts the next request outside the time window of 150 seconds.
+        // Advancing the local clock puts the next request outside the 150-second time window.
         await _server.StartSnmpdAsync([.. Access, "engineID first", .. OverridePort(uptime: 160_000, inOctets: 500)]);
         Assert.Equal((1L << 32) + 500, GetReceived(await PollAsync(seconds: 600), "uplink"));
 

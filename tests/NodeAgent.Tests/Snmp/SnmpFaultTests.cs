@@ -43,7 +43,7 @@ public sealed class SnmpFaultTests : SnmpTestBase
             Clock.Advance(TimeSpan.FromSeconds(2));
             return [bytes];
         };
-        await AssertPollFailsAsync(SnmpFailure.Timeout, "responds too slowly");
+        await AssertPollFailsAsync(SnmpFailure.Timeout, "did not complete the poll in time");
     }
 
     [Theory]
@@ -118,7 +118,7 @@ public sealed class SnmpFaultTests : SnmpTestBase
             Variables = response.Variables.ConvertAll(v => v.Oid.ToString() == "1.3.6.1.2.1.2.2.1.10.6" ? v with { Oid = last } : v),
         };
         var result = await PollAsync();
-        Assert.Equal(["the walk of 1.3.6.1.2.1.2.2.1.10 is incomplete: the device returned OIDs that do not increase"], result.Warnings);
+        Assert.Equal(["the walk of 1.3.6.1.2.1.2.2.1.10 is incomplete: the device returned non-increasing OIDs"], result.Warnings);
         Assert.Equal(5, GetReceived(result, "port5"));
         Assert.Equal(MetricValue.Missing, GetReceived(result, "port6"));
     }

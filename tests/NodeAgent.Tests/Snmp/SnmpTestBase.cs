@@ -5,12 +5,12 @@ namespace ClusterMonitor.NodeAgent.Tests.Snmp;
 
 public abstract class SnmpTestBase : IAsyncLifetime
 {
-    /// <summary>The timeout for tests that wait for it to expire.</summary>
+    /// <summary>The timeout for tests that expect a request to time out.</summary>
     protected static readonly TimeSpan ShortTimeout = TimeSpan.FromSeconds(2);
 
     private SnmpDevicePoller? _poller;
 
-    /// <summary>Gets a clock that affects elapsed times. Timers run in real time.</summary>
+    /// <summary>Gets the manual clock used for elapsed time. Timers still run in real time.</summary>
     protected ManualTimeProvider Clock { get; } = new(DateTimeOffset.UnixEpoch);
 
     private protected FakeSnmpDevice Device { get; } = new();

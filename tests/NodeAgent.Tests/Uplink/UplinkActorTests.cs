@@ -365,7 +365,7 @@ public sealed class UplinkActorTests : AkkaTestKit
         ExpectFirstLiveSample();
         Assert.True(Publish(2).HasDelta);
 
-        // The node's actor moves to an older seed.
+        // Simulate the node actor moving to a seed without delta support.
         Accept(uplink);
         Assert.Equal([2, 20], _aggregate.ExpectMsg<LiveSample>().Values);
         Assert.Equal([3, 30], Publish(3).Values);

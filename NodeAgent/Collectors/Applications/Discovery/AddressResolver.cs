@@ -3,12 +3,11 @@ using ClusterMonitor.NodeAgent.Helper;
 namespace ClusterMonitor.NodeAgent.Collectors.Applications.Discovery;
 
 /// <summary>The addresses of a process.</summary>
-/// <param name="Error">The reason why a process that may be listening has no reachable address.</param>
+/// <param name="Error">The error message if the process may be listening but has no reachable address.</param>
 internal readonly record struct ResolvedAddresses(ImmutableArray<ApplicationAddress> Addresses, string? Error = null);
 
 /// <summary>
-/// Determines the addresses at which the agent can reach a process. A port is never used because of its number, only because the process
-/// owns the socket.
+/// Resolves the addresses at which the agent can reach a process. Ports are selected by socket ownership, not by well-known port number.
 /// </summary>
 /// <param name="root">The mount point of the host root file system, without a trailing slash.</param>
 /// <param name="readOpenInodes">Returns the socket inodes of a process directory in /proc, or throws if access is denied.</param>
@@ -32,7 +31,7 @@ internal sealed class AddressResolver(string root, HelperClient helper, Func<str
                 var sockets = ListeningSockets.ReadNamespace($"{root}/proc/{process.Process.Pid}");
                 var key = (process.Process.Pid, process.Process.StartTicks);
 
-                // Finding the owner can require the helper, so it is repeated only if the namespace has gained a listener.
+                // Ownership lookups may invoke the helper, so the result is cached until a new listener appears in the namespace.
                 var owned = ownership[key] = _ownership.GetValueOrDefault(key) is { } cached && sockets.TrueForAll(cached.WasChecked)
                     ? cached
                     : new Ownership([.. sockets.Select(s => s.Inode)], await ReadInodesAsync(process.Pids).ConfigureAwait(false));
@@ -131,8 +130,8 @@ internal sealed class AddressResolver(string root, HelperClient helper, Func<str
     }
 
     /// <summary>
-    /// Returns true if the address is routed directly to a bridge or veth interface. The address of a rootless container is not, and a
-    /// connection to it could reach another host.
+    /// Returns true if the address is routed directly to a bridge or veth interface. Rootless containers have no such route, so connecting
+    /// to their address could reach another host.
     /// </summary>
     private bool IsOnVirtualLink(IPAddress address)
     {
@@ -144,7 +143,7 @@ internal sealed class AddressResolver(string root, HelperClient helper, Func<str
                 && !Path.Exists($"{root}/sys/class/net/{device}/device"));
     }
 
-    /// <param name="CheckedInodes">The listeners that the namespace had when the open sockets of the process were read.</param>
+    /// <param name="CheckedInodes">The listening sockets in the namespace at the time of the ownership lookup.</param>
     private sealed record Ownership(HashSet<long> CheckedInodes, HashSet<long> OwnedInodes)
     {
         public bool WasChecked(ListeningSocket socket) => CheckedInodes.Contains(socket.Inode);

@@ -7,10 +7,10 @@ internal enum ProcessState
 {
     Running,
 
-    /// <summary>The process was stopped on purpose, or its failure is reported by the rules for units and containers.</summary>
+    /// <summary>The process was stopped intentionally, or its failure is covered by the unit and container rules.</summary>
     Stopped,
 
-    /// <summary>The process exited, and nothing indicates that this was intended.</summary>
+    /// <summary>The process exited unexpectedly.</summary>
     Exited,
 }
 
@@ -21,7 +21,7 @@ internal sealed class ApplicationDiscovery(ProcessFinder finder, AddressResolver
 {
     public const string ConfigKey = "monitor.agent.discovery";
 
-    /// <summary>Any local user can start processes that look like applications.</summary>
+    /// <summary>Limits resource usage, because any local user can start processes that match an application type.</summary>
     public const int MaxApplications = 50;
 
     private static readonly TimeSpan StoppedRetention = TimeSpan.FromMinutes(1);
@@ -87,7 +87,7 @@ internal sealed class ApplicationDiscovery(ProcessFinder finder, AddressResolver
         static bool IsLoopback(string host) => host is "localhost" or "127.0.0.1" or "::1";
     }
 
-    // An empty cgroup means that the unit or container has stopped as a whole, so its manager knows whether that was a failure.
+    // An empty cgroup means that the whole unit or container stopped. The unit and container rules report any failure.
     private static ProcessState ClassifyExit(RecognizedProcess found) =>
         found.IsInteractive || (found.CgroupDirectory is { } directory && CgroupProcessReader.GetFirstPid(directory) is null)
             ? ProcessState.Stopped
@@ -132,9 +132,7 @@ internal sealed class ApplicationDiscovery(ProcessFinder finder, AddressResolver
         }
     }
 
-    /// <summary>
-    /// Instances that are found together are named by port, so that their names do not depend on the order in which they started.
-    /// </summary>
+    /// <summary>Adds a port suffix to instances discovered in the same scan, so that names do not depend on start order.</summary>
     private string ChooseName(Instance instance, bool hasSiblings)
     {
         var baseName = GetBaseName(instance.Found);

@@ -11,7 +11,7 @@ internal sealed record RecognizedProcess(ApplicationType Type, DiscoveredProcess
     /// <summary>Gets the directory of the process's cgroup, or null if it is the root cgroup or unknown.</summary>
     public string? CgroupDirectory { get; init; }
 
-    /// <summary>Gets whether the process has a controlling terminal, which means that a user started it by hand.</summary>
+    /// <summary>Gets whether the process has a controlling terminal, which indicates that it was started manually.</summary>
     public bool IsInteractive { get; init; }
 
     public ImmutableArray<PublishedPort> PublishedPorts { get; init; } = [];
@@ -131,7 +131,7 @@ internal sealed class ProcessFinder(string root, ImmutableArray<ApplicationType>
         return new ProcessCgroup(directory, null, "");
     }
 
-    /// <summary>Queries the engines if a container was started since their last poll, because its name is needed right away.</summary>
+    /// <summary>Refreshes the container list when a new container appears, so that its name is available to this scan.</summary>
     private async Task RefreshContainersAsync(List<CgroupName> current)
     {
         var engines = containers.Poller;

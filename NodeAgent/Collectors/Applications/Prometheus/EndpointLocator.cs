@@ -49,7 +49,7 @@ internal static class EndpointLocator
                 ApplicationStatus.Unreachable($"the container has no reachable listener on port {port} (label {LabelPrefix}port)"));
         }
 
-        // Only one port is tried. The other ports of an exporter accept other protocols, such as StatsD or Graphite.
+        // Try only one port, because an exporter's other ports may use other protocols, such as StatsD or Graphite.
         var flagPort = ParsePort(GetFlag(process, "web.listen-address")?.Split(':')[^1]);
         return listeners.Find(a => a.ListenPort == flagPort) ?? listeners switch
         {

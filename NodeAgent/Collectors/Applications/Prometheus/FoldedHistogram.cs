@@ -73,7 +73,7 @@ internal sealed class FoldedHistogram(MetricDescriptor count, MetricDescriptor s
         values.Add(new CustomMetricValue(count, _count ?? infiniteBucket?.Current ?? double.NaN));
         values.Add(new CustomMetricValue(sum, _sum ?? double.NaN));
 
-        // A bucket without a baseline, or one that decreased, means that the buckets of the two scrapes are not comparable.
+        // Scrapes are not comparable if a bucket is new or its count decreased.
         var canEstimate = !hasRestarted && !_hasTooManyBuckets && infiniteBucket?.Increase > 0 && _buckets.Count > 1
             && _buckets.TrueForAll(bucket => bucket.Increase >= 0);
         for (var i = 0; i < percentiles.Length; i++)

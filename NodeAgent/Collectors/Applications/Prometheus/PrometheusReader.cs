@@ -24,7 +24,9 @@ internal sealed class PrometheusReader(ApplicationTarget target, ApplicationCont
             ReadOptions = block => new FamilyFilter([.. block.GetStrings("keep")]),
         };
 
-    /// <summary>Gets whether only its name suggests that the process is an endpoint. Such a guess must not raise an alert.</summary>
+    /// <summary>
+    /// Gets whether the process was matched by name only and has never been scraped. Failures do not alert in this state.
+    /// </summary>
     private bool IsUnconfirmed => !_hasSucceeded && target.Process is { } process && !EndpointLocator.HasScrapeLabel(process.Labels);
 
     public async Task ReadAsync(ApplicationReading reading, CancellationToken cancellationToken)

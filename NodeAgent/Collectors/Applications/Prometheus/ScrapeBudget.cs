@@ -3,7 +3,7 @@ using ClusterMonitor.NodeAgent.Collectors.Custom;
 namespace ClusterMonitor.NodeAgent.Collectors.Applications.Prometheus;
 
 /// <summary>
-/// Divides the series limit of a node among its endpoints, so that only the largest lose series. This class is thread-safe.
+/// Allocates each endpoint a fair share of the per-node series limit. This class is thread-safe.
 /// </summary>
 internal sealed class ScrapeBudget
 {

@@ -28,7 +28,7 @@ internal sealed class ScrapeClient : IDisposable
         _http.EnsureSuccess(response);
         if (response.Content.Headers.ContentEncoding.Any(encoding => !encoding.Equals("identity", StringComparison.OrdinalIgnoreCase)))
         {
-            throw new InvalidDataException("the response is compressed although the request does not accept compression");
+            throw new InvalidDataException("compressed responses are not supported");
         }
 
         using var body = await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false);

@@ -58,7 +58,7 @@ internal sealed class ScrapeParser(string application, FamilyFilter filter) : IE
         _metadata.Clear();
         _keptFamilies.Clear();
 
-        // Kept families have priority over omitted ones, which keeps the schema stable.
+        // Prefer families that are already included, to keep the schema stable.
         var size = SeriesSize.Sum(_families.Values.Where(f => !f.IsOmitted).Select(f => f.Size));
         foreach (var family in _families.Values.Where(f => f.IsOmitted).OrderBy(f => f.Size.SeriesCount))
         {
@@ -335,7 +335,7 @@ internal sealed class ScrapeParser(string application, FamilyFilter filter) : IE
             return null;
         }
 
-        // Prometheus resolves a conflict with a target label in the same way.
+        // Matches the Prometheus behavior for label conflicts when honor_labels is false.
         var exportedName = "exported_" + ApplicationLabel;
         while (metric.Attribute(exportedName) is not null)
         {
@@ -347,7 +347,7 @@ internal sealed class ScrapeParser(string application, FamilyFilter filter) : IE
             metric.Name, metric.Unit, metric.Kind, ChooseScale(metric), [.. labels, (ApplicationLabel, application)]);
     }
 
-    /// <summary>Omits the largest families until the rest fit. Of two equal families, the later one is omitted.</summary>
+    /// <summary>Drops the largest families until the total is within the limit. Ties drop the later family.</summary>
     private void EnforceLimit()
     {
         while (!_keptSize.FitsIn(_limit))

@@ -36,7 +36,7 @@ internal sealed class CgroupProcessReader(string procPath)
     public string[] GetCommandLine(string? pid) =>
         pid is null ? [""] : Encoding.UTF8.GetString(ReadBytesOrEmpty($"{procPath}/{pid}/cmdline")).Split('\0');
 
-    /// <summary>Returns the contents of a file in the directory of a process.</summary>
+    /// <summary>Reads <c>/proc/PID/FILE</c> as UTF-8 text.</summary>
     public string ReadText(int pid, string fileName) => Encoding.UTF8.GetString(ReadBytesOrEmpty($"{procPath}/{pid}/{fileName}"));
 
     /// <summary>Returns the PIDs in the cgroup, or the PIDs in its child cgroups if it is empty.</summary>

@@ -3,7 +3,7 @@ using static ClusterMonitor.Messages.ApplicationState;
 
 namespace ClusterMonitor.NodeAgent.Tests.Collectors.Applications;
 
-/// <summary>Provides the scenarios that are the same for each database. The server has the user monitor with the password secret.</summary>
+/// <summary>Shared database reader scenarios. The server must have the user "monitor" with the password "secret".</summary>
 public abstract class DatabaseReaderTestBase(string type) : IDisposable
 {
     private protected const string Login = "user = monitor, password = secret";

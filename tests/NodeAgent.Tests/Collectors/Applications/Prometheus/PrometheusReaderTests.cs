@@ -117,7 +117,7 @@ public sealed class PrometheusReaderTests
     [InlineData("404 Not Found\r\n\r\n", "HTTP 404 Not Found")]
     [InlineData("200 OK\r\n\r\n{\"status\": \"ok\"}", "the response is not in the Prometheus text format; check the path")]
     [InlineData("200 OK\r\n\r\n\u0000\u00ff\u0080\n\u0001", "the response is not in the Prometheus text format; check the path")]
-    [InlineData("200 OK\r\nContent-Encoding: gzip\r\n\r\n", "the response is compressed although the request does not accept compression")]
+    [InlineData("200 OK\r\nContent-Encoding: gzip\r\n\r\n", "compressed responses are not supported")]
     public async Task Unexpected_response_is_rejected(string response, string message)
     {
         await using var server = LoopbackServer.RespondWith(_ => "HTTP/1.1 " + response);
