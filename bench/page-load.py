@@ -61,7 +61,7 @@ FILTER_MS = """(async () => {
 })()"""
 
 
-# Repeats every node of each fleet update under new names, because one machine cannot run 10,000 agents beside a seed and a browser.
+# Duplicates the nodes in each fleet update, because one machine cannot run 10,000 agents in addition to a seed and a browser.
 MULTIPLY_FLEET = """{
   const parse = Response.prototype.json;
   Response.prototype.json = async function () {
@@ -148,7 +148,7 @@ def main():
         page.load(address)
         seed.kill()
         seed.wait()
-        until("the page to notice", lambda: page.evaluate("document.body.classList.contains('offline')"))
+        until("the page to go offline", lambda: page.evaluate("document.body.classList.contains('offline')"))
         c.start_seed("--no-agent", "--config", settings)
         until("the seed to listen", lambda: listens(port), 60, 0.02)
         began = time.time()

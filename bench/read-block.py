@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Reads a dense block (version 3) as docs/dev/storage.md describes it, and prints it as CSV: times, then the schema's columns; nothing where nothing was measured.
+"""Decodes a dense block (version 3, see docs/dev/storage.md) to CSV: timestamps, then the schema columns. Missing values are empty.
 
 usage: bench/read-block.py BLOCK [--is CSV.gz]
 With --is it compares the block with a recording and prints how many columns differ. It was written from that page alone, to see whether it says enough:

@@ -9,7 +9,7 @@ internal static class SeedAddressResolver
     /// Returns the seed address. The order of precedence is an explicit setting, the joined seed, and the seed that owns the data
     /// directory.
     /// </summary>
-    /// <exception cref="UserError">A <c>clustermonitor</c> command uses a seed's data directory in which no seed has run.</exception>
+    /// <exception cref="UserError">The seed data directory has no saved address (<c>clustermonitor</c> only).</exception>
     public static HostPort ResolveAddress(CommandInvocation run)
     {
         var settings = run.Settings;

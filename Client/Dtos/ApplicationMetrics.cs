@@ -2,7 +2,7 @@ using ClusterMonitor.Client.Formatting;
 
 namespace ClusterMonitor.Client.Dtos;
 
-/// <summary>Selects and formats the series of applications.</summary>
+/// <summary>Selects and formats application metrics.</summary>
 internal static class ApplicationMetrics
 {
     private const string ApplicationAttribute = "application";

@@ -10,7 +10,7 @@ public sealed record CommandExample(string CommandLine, string Description);
 /// <summary>The help information for an option or argument.</summary>
 /// <param name="Name">The name, including the leading dashes for an option.</param>
 /// <param name="ValueName">The value placeholder, such as <c>PORT</c>, or null for a flag.</param>
-/// <param name="Choices">The values to complete, separated by spaces. A list would not be compared by value.</param>
+/// <param name="Choices">Space-separated completion values. Stored as a string to preserve record value equality.</param>
 internal sealed record ParameterHelp(
     string Name, string? ValueName, string Description, string Choices, bool IsRequired, bool IsRepeatable);
 

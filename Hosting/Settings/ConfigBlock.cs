@@ -211,7 +211,7 @@ public class ConfigBlock(HoconObject block, string path)
         var original => ReferenceEquals(value, block) ? $"{original}.{key}" : original,
     };
 
-    /// <summary>A path with a quoted segment, such as <c>"shop.example".interval</c>, is not quoted again.</summary>
+    /// <summary>Quotes the path unless it already has a quoted segment, as in <c>"shop.example".interval</c>.</summary>
     private string GetQuotedPath(string key, HoconValue value) =>
         GetDisplayPath(key, value) is var text && text.Contains('"', StringComparison.Ordinal) ? text : $"\"{text}\"";
 

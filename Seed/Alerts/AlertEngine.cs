@@ -91,7 +91,7 @@ internal sealed class AlertEngine
     {
         if (changed.Status is { State: AvailabilityState.AvailabilityLeft } left && DeviceNode.IsDeviceId(changed.NodeId))
         {
-            // A device leaves only when an operator pauses, renames or removes its check.
+            // A device enters the left state only when its check is paused, renamed or removed.
             RemoveNode(changed.NodeId, left.Reason, now);
             return;
         }

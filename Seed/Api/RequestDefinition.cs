@@ -34,7 +34,7 @@ internal delegate Task<IMessage> RequestHandler(IMessage request, Caller caller)
 /// </summary>
 internal delegate Task<IMessage> ScopeFilter<in TRequest>(TRequest request, ScopeContext context);
 
-/// <summary>Returns the effective definition for a request, such as with the permissions of its config kind.</summary>
+/// <summary>Resolves the effective definition for a request, for example by applying config kind permissions.</summary>
 internal delegate RequestDefinition RequestDefinitionResolver(RequestDefinition definition, IMessage request);
 
 /// <summary>Declares how the <see cref="RequestPipeline"/> processes a request type.</summary>
@@ -83,7 +83,7 @@ internal sealed record RequestDefinition(
     public RequestDenied CreateDenial(Caller caller, IMessage request, string reason) => new(
         caller, (Describe(request) ?? CommandDescriptions.DescribeQuery(request)) with { Error = reason });
 
-    /// <summary>The token handler enforces this, but a caller who is denied earlier must be told the role that is sufficient.</summary>
+    /// <summary>Used only to report the required role in the error message. The token handler enforces the requirement.</summary>
     private static bool RequiresAdminToGrant(IMessage request) =>
         request is MakeToken { Role: PeerRoles.Operator or PeerRoles.Admin or PeerRoles.Seed };
 }

@@ -305,7 +305,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
         }
     }
 
-    /// <summary>Repeats the state of all devices, which the membership actor loses if it restarts.</summary>
+    /// <summary>Republishes all device states so that the membership actor can recover them after a restart.</summary>
     private void PublishDevices()
     {
         if (_configuredDevices is { } devices)

@@ -11,7 +11,7 @@ namespace ClusterMonitor.Seed.Cli;
 /// </summary>
 internal static class DatabaseCommands
 {
-    /// <summary>Words that are more likely a guessed subcommand than the name for a file that contains private keys.</summary>
+    /// <summary>Rejected as file names so that a mistaken subcommand does not write private keys to an unintended file.</summary>
     private static readonly string[] BackupVerbs =
         ["add", "create", "delete", "help", "list", "ls", "new", "now", "remove", "restore", "run", "show", "start", "status", "verify"];
 

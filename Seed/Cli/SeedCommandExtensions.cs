@@ -12,7 +12,7 @@ internal static class SeedCommandExtensions
 {
     public static DataFolder GetDataFolder(this CommandInvocation run) => new(run.Settings.GetString("monitor.data"));
 
-    /// <exception cref="UserError">A <c>clustermonitor</c> command that needs the files of a seed did not find them.</exception>
+    /// <exception cref="UserError">The data directory contains no seed data (<c>clustermonitor</c> only).</exception>
     public static void EnsureLocalSeed(this CommandInvocation run)
     {
         if (run.Context.IsUnifiedCli && run.GetDataFolder() is var folder && !Directory.Exists(folder.SeedDirectory))

@@ -8,7 +8,7 @@ internal static class DeviceNode
     /// <summary>A device has no agent process, so all of its samples use the same incarnation.</summary>
     public const ulong Incarnation = 1;
 
-    /// <summary>Appended to the name of a device if an agent's node has the same name. Check names cannot contain '~'.</summary>
+    /// <summary>Appended to a device name that conflicts with an agent's node name. Check names cannot contain '~'.</summary>
     public const string ConflictSuffix = "~snmp";
 
     private const string IdPrefix = "snmp-";
@@ -23,7 +23,7 @@ internal static class DeviceNode
         nodeId.Length == IdPrefix.Length + (2 * HashBytes) && nodeId.StartsWith(IdPrefix, StringComparison.Ordinal);
 }
 
-/// <summary>Sent to the membership actor when the check of a device changes state or has a reading, and repeated periodically.</summary>
+/// <summary>Sent to the membership actor periodically, and when a device check changes state or produces a reading.</summary>
 /// <param name="Name">The name of the check.</param>
 /// <param name="Address">The HOST:PORT of the device.</param>
 internal sealed record DeviceStatusChanged(

@@ -176,7 +176,7 @@ internal sealed record MaintenanceDue(
         new() { NodeId = id, FromMs = nowMs, ToMs = ToMs, Why = Reason, Who = ScheduleUserPrefix + ScheduleName };
 }
 
-/// <summary>Lists all enabled checks except those of devices. Alerts for any other check are resolved.</summary>
+/// <summary>Lists all enabled checks except device checks. Alerts for unlisted checks are resolved.</summary>
 internal sealed record ChecksConfigured(IReadOnlyCollection<string> Names, IReadOnlyCollection<PausedCheck> Paused)
 {
     /// <summary>The reason stored in the check history to distinguish a paused check from a removed check.</summary>

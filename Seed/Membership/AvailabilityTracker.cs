@@ -57,7 +57,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
                 _members.Bind(address, node.Hello.NodeId);
             }
 
-            // The results of checks do not survive a takeover.
+            // Check results are not transferred during a takeover.
             ApplyInput(node, isTakeover && !node.IsDevice ? new NodeInput.OwnershipTransferred() : outage, now, effects);
             effects.MarkIdentityChanged(node.Hello.NodeId);
         }
@@ -401,7 +401,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
             effects);
     }
 
-    // A device never prevents an agent from using a name.
+    // Agents take precedence over devices in name conflicts.
     private NodeRegistration? CreateRegistration(NodeRecord? node, Address? requestAddress, ClockReading now) =>
         node is null or { IsDevice: true } ? null : AdmissionPolicy.CreateRegistration(node, requestAddress, IsAlive(node, now));
 

@@ -1,7 +1,7 @@
 namespace ClusterMonitor.Seed.Membership;
 
 /// <summary>
-/// Registers devices and applies the state of their checks. Each seed evaluates its own checks, so peers exchange no evidence about them.
+/// Registers devices and applies their check state. Each seed evaluates its own checks, so device state is not replicated.
 /// </summary>
 internal sealed class DeviceTracker(AvailabilityTracker tracker)
 {
@@ -75,7 +75,7 @@ internal sealed class DeviceTracker(AvailabilityTracker tracker)
         // Alerting discards the identity of a device that has left, so publish the identity with each change.
         effects.MarkIdentityChanged(node.Hello.NodeId);
 
-        // Stop repeating the last reading. Transitions to down and left have the same effect for all nodes.
+        // Stop sampling the last reading. The down and left transitions already do this for all nodes.
         if (node.Observations.State != previous.State
             && node.Observations.State is AvailabilityState.AvailabilityUnknown or AvailabilityState.AvailabilityExpectedOff)
         {

@@ -84,7 +84,7 @@ internal sealed class MembershipQueries(AvailabilityTracker tracker)
         {
             Reason = QueryRefusal.Conflict,
             Text = node.IsDevice
-                ? $"cannot remove {node.Hello.Name} while it is polled; remove its check first"
+                ? $"cannot remove {node.Hello.Name} while it is being polled; remove its check first"
                 : $"cannot remove {node.Hello.Name} while it is connected; stop the agent on that node first",
         }
         : null;

@@ -18,7 +18,7 @@ internal sealed class AgentProtocolHandler(
 {
     private const long HelloRequestIntervalMs = 1000;
 
-    // Shorter than the sample interval, so that the next sample always repeats a request that was lost.
+    // Shorter than the sample interval, so that a lost resync request is retried on the next sample.
     private const long ResyncIntervalMs = 500;
 
     private readonly DeltaDecoder _decoder = new();
@@ -300,7 +300,7 @@ internal sealed class AgentProtocolHandler(
         }
     }
 
-    // References count toward the sample rate limit, because a small message makes the seed encode a large block.
+    // Block references count toward the sample rate limit, because each one requires encoding a full block.
     private void HandleBlockReference(BlockOffered reference)
     {
         if (_sampleBuffer.TryAcquire(NowMs) && DeltaDecoder.RebuildBlock(reference, _sampleBuffer.Tail) is { } block)

@@ -3,15 +3,13 @@ using ClusterMonitor.Seed.Metrics;
 
 namespace ClusterMonitor.Seed.Nodes;
 
-/// <summary>A live sample message with the schema hash and values that a delta omits.</summary>
+/// <summary>A live sample message with its decoded schema hash and values.</summary>
 internal sealed record DecodedSample(LiveSample Message, ulong SchemaHash, long[] Values);
 
-/// <summary>
-/// Restores the data that an agent omits from live samples and blocks. Each method returns either exactly what the agent encoded or null.
-/// </summary>
+/// <summary>Decodes delta-encoded samples and block references. Decoding is lossless, and methods return null on failure.</summary>
 internal sealed class DeltaDecoder
 {
-    // Limits the work that one small message can cause. Agents seal a block every 10 samples.
+    // Limits the CPU cost of a single block reference. Agents seal a block every 10 samples.
     private const int MaxReferencedSamples = 30;
 
     private DecodedSample? _previous;
@@ -39,7 +37,7 @@ internal sealed class DeltaDecoder
         }
     }
 
-    /// <summary>Encodes the referenced block from live samples. Returns null unless the result has the hash that the agent sent.</summary>
+    /// <summary>Rebuilds the referenced block from live samples. Returns null if that fails or the hash does not match.</summary>
     public static BlockOffered? RebuildBlock(BlockOffered reference, LiveSampleTail tail)
     {
         var entries = tail.Entries.Where(

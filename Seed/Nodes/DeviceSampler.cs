@@ -11,7 +11,7 @@ internal sealed class DeviceSampler(
 {
     private const long SampleIntervalMs = 1000;
 
-    /// <summary>The same as for an agent. The samples of an incomplete block are lost if the seed stops.</summary>
+    /// <summary>Matches the agent block size. Samples in an unsealed block are lost if the seed stops.</summary>
     private const int SamplesPerBlock = 10;
 
     /// <summary>Separate from the node's live tail, which keeps each sample until its block has been committed.</summary>
@@ -84,7 +84,7 @@ internal sealed class DeviceSampler(
         timers.Cancel(nameof(SampleDue));
         _values = null;
 
-        // The store discards a schema that is not used for a long time, so register it again with the next reading.
+        // The store evicts unused schemas, so register the schema again on the next reading.
         _compressedSchema = null;
         SealBlock();
     }
@@ -110,6 +110,5 @@ internal sealed class DeviceSampler(
         _unsealed.RemoveIncarnation(DeviceNode.Incarnation);
     }
 
-    /// <summary>The timer message that triggers the next sample.</summary>
     internal readonly record struct SampleDue;
 }

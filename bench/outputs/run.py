@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Real receivers of what a seed sends, as docs/reference/outputs.md promises it.
+"""Tests seed outputs against real receivers. See docs/reference/outputs.md for the expected behavior.
 
     run.py rabbitmq [--built Release] [--away 60]   every change of state arrives exactly once, after the server was away
     run.py otlp [--built Release]                   a receiver of OTLP has all nodes with right values

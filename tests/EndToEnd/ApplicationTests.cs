@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 
 namespace ClusterMonitor.EndToEnd;
 
-/// <summary>Follows a real Redis server through an agent and the seed to the command line, the API and the web UI.</summary>
+/// <summary>Verifies that a real Redis server is reported in the CLI, the API and the web UI.</summary>
 public sealed class ApplicationTests : WebUiTestBase
 {
     private const string Password = "correct-horse";

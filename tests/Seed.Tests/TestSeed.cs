@@ -20,6 +20,6 @@ internal static class TestSeed
     public static Task<SeedHost> StartAsync(SeedOptions options, ProgramLog log) =>
         SeedHost.StartAsync(options with { Settings = WithoutDiscovery(options.Settings) }, log, IgnoreEvents);
 
-    /// <summary>Turns application discovery off unless the test has set it.</summary>
+    /// <summary>Disables application discovery unless the test configures it.</summary>
     public static MonitorSettings WithoutDiscovery(MonitorSettings settings) => settings.WithDefault(DiscoveryOptOut.Key, "off", "test");
 }

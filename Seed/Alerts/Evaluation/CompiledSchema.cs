@@ -18,8 +18,8 @@ internal sealed record RuleTarget(
     public SeriesCondition Condition => (SeriesCondition)Rule.Condition;
 
     /// <summary>
-    /// The columns that fully determine the value, including the rate columns of slow counters. Null if the value is a rate between two
-    /// samples, which also depends on their timestamps.
+    /// The indexes of the input columns, including the rate columns of slow counters. Null for a rate between two samples, which also
+    /// depends on their timestamps.
     /// </summary>
     public required int[]? Inputs { get; init; }
 }

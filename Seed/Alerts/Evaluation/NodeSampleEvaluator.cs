@@ -24,7 +24,7 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
     private readonly Dictionary<AlertKey, RuleInstance> _instancesByKey = [];
     private RuleInstance[] _activeInstances = [];
 
-    // For each active instance, the columns that must change before it is evaluated again, or null to evaluate it on every sample.
+    // Input columns, indexed like _activeInstances. Evaluation is skipped while they are unchanged; null disables skipping.
     private int[]?[] _idleInputs = [];
     private Sample? _previousSample;
 

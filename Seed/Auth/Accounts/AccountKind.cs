@@ -21,8 +21,8 @@ internal abstract class AccountKind : IConfigKind
     public abstract PreparedChange Prepare(string name, HoconObject? body, ConfigSnapshot snapshot, Caller caller);
 
     /// <summary>
-    /// Allows only a caller with a certificate to delete the last admin. A certificate keeps its rights without any user or token, so its
-    /// holder can always add another admin.
+    /// Requires certificate authentication to delete the last admin. This prevents lockout, because certificate permissions do not depend
+    /// on a user or token.
     /// </summary>
     /// <exception cref="ConfigError">The change is not allowed.</exception>
     protected static void EnsureCanRemoveLastAdmin(Caller caller, bool isDeletion, string error)

@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Seed.Checks.Definitions;
 
-/// <summary>Reads the version and credentials of an SNMP check. Error messages never include a community or password.</summary>
+/// <summary>Reads the version and credentials of an SNMP check. Error messages never include a community string or password.</summary>
 internal static class SnmpOptionsReader
 {
     private const int MaxSecretLength = 255;

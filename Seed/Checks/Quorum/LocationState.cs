@@ -64,8 +64,7 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
     public bool IsStale(Check check, ClockReading currentTime) => currentTime.MonotonicMs - _lastReportMonotonicMs > check.MaxResultAgeMs;
 
     /// <summary>
-    /// Returns a result that is safe to show to viewers. The revision of a device's check is a hash that could be used to guess its
-    /// community.
+    /// Redacts a result for viewers. The revision of an SNMP check is a hash that could be used to brute-force the community string.
     /// </summary>
     public static CheckResult Redact(CheckResult result, CheckKind kind) =>
         kind == CheckKind.Snmp || result.Device is not null ? new CheckResult(result) { Device = null, Revision = 0 } : result;

@@ -41,8 +41,8 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
         && LocationStates.Exists(v => v.Status == PlaceSays.Good);
 
     /// <summary>
-    /// Selects the highest-ranked location that can reach the device. The selection is otherwise kept until the locations change, because a
-    /// different poller needs two readings before it can report rates.
+    /// Selects the highest-ranked location that can reach the device. The poller changes only on failover or when the locations change,
+    /// because a new poller needs two readings to compute rates.
     /// </summary>
     public void SelectPoller(bool haveLocationsChanged)
     {
@@ -58,12 +58,12 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
     }
 
     /// <summary>
-    /// Returns whether a location must run full polls. A failed poller keeps polling until there is a reading. Otherwise, a device that
-    /// only responds to sysUpTime requests would stay up while its locations take turns failing.
+    /// Returns whether a location must run full polls. Failed pollers keep polling until a reading arrives. Otherwise, a device that
+    /// responds only to sysUpTime requests would fail over indefinitely and never be reported as down.
     /// </summary>
     public bool ShouldPoll(string nodeId) => nodeId == PollerId || _failedPollerIds.Contains(nodeId);
 
-    /// <summary>Stops the polls of failed pollers. Returns true if there were any.</summary>
+    /// <summary>Stops polling from failed pollers. Returns true if any were cleared.</summary>
     public bool ClearFailedPollers()
     {
         var hadAny = _failedPollerIds.Count > 0;
@@ -71,7 +71,7 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
         return hadAny;
     }
 
-    /// <summary>Returns the status of the device, including any pending reading, which is then cleared.</summary>
+    /// <summary>Returns the device status with any pending reading, and clears that reading.</summary>
     public DeviceStatusChanged TakeDeviceStatus()
     {
         var status = new DeviceStatusChanged(Check.Name, Check.Task.Target, Check.Labels, history.State, Reason) { Values = PendingValues };

@@ -130,7 +130,7 @@ internal static class BackupFile
     /// </exception>
     public static IReadOnlyList<string> Restore(DataFolder folder, string? database, string file, ProgramContext context)
     {
-        // Verify first, because commands would mistake a leftover directory for the data of a seed.
+        // Verify first, so that a failed restore does not leave a directory that looks like a seed data directory.
         var hasHistory = Verify(file, context);
         folder.CreateSubdirectory(folder.SeedDirectory);
         using var seedLock = SeedLock.TryAcquire(folder, out _)

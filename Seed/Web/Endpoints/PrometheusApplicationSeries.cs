@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace ClusterMonitor.Seed.Web.Endpoints;
 
-/// <summary>Converts the series of applications to Prometheus names, labels and values.</summary>
+/// <summary>Converts application series to Prometheus names, labels and values.</summary>
 internal static partial class PrometheusApplicationSeries
 {
     private const string NodeLabel = "node";

@@ -106,7 +106,7 @@ internal sealed class PrometheusMetricsWriter
 
     /// <summary>
     /// Writes the series without a type, because the two formats name counter families differently and nodes can disagree on the type of a
-    /// scraped metric. A metric with the name of one of the seed's own metrics is omitted.
+    /// scraped metric. Metrics whose names conflict with a seed metric are omitted.
     /// </summary>
     private void WriteApplicationMetrics(IEnumerable<(string, NodeDetail)> nodes)
     {

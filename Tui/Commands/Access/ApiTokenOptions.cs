@@ -2,7 +2,6 @@ using System.CommandLine;
 
 namespace ClusterMonitor.Tui.Commands.Access;
 
-/// <summary>The options of the commands that create an API token.</summary>
 internal sealed class ApiTokenOptions : CredentialOptions
 {
     public const string CommandDescription = "Create an API token for use as Authorization: Bearer TOKEN";

@@ -102,7 +102,7 @@ internal static class NodeCommands
         if (!names.Contains(name, StringComparer.OrdinalIgnoreCase))
         {
             run.Context.WriteError(
-                $"warning: node \"{name}\" not found, so the labels apply when it joins{SpellingSuggester.FormatHint(name, names)}");
+                $"warning: node \"{name}\" not found; labels will apply when it joins{SpellingSuggester.FormatHint(name, names)}");
         }
     }
 }

@@ -7,7 +7,7 @@ namespace ClusterMonitor.Tui.Commands.Entries;
 /// <param name="Value">The new value, or null to remove the key.</param>
 internal sealed record EntryChange(IReadOnlyList<string> Path, HoconValue? Value)
 {
-    /// <summary>Gets whether removing a key that is not set is allowed.</summary>
+    /// <summary>Gets whether a missing key is ignored on removal.</summary>
     public bool IsOptional { get; init; }
 
     public static EntryChange Set(string key, string text) => new([key], new HoconScalar(text, quoted: true, default));

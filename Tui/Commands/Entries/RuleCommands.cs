@@ -53,7 +53,7 @@ internal static class RuleCommands
             return [change];
         }
 
-        // A shorthand selects its own series, so the series filter of the previous metric must not remain.
+        // A shorthand selects its own series, so clear the previous metric's series filter.
         string[] replacedKeys = selection.Column is null ? [] : ["attributes", "sum"];
         return replacedKeys.Select(key => new EntryChange([key], null) { IsOptional = true })
             .Concat(new RuleDraft { Metric = selection }.GetMetricFields().Select(field => new EntryChange([field.Key], field.Value)));

@@ -1,11 +1,11 @@
 namespace ClusterMonitor.Tui.Views.Workloads;
 
-/// <summary>Lists applications, failing ones first, above the status, setup snippet and metrics of the selected one.</summary>
+/// <summary>Lists applications, failures first, and shows the status, setup snippet and metrics of the selection.</summary>
 internal sealed class ApplicationsView : WorkloadsView
 {
     private const int MinHeightForDetails = 14;
 
-    /// <summary>The borders and the table heading.</summary>
+    /// <summary>The number of rows used by the borders and the table header.</summary>
     private const int ListOverhead = 3;
 
     private const int MinMetricColumnWidth = 38;
@@ -51,7 +51,7 @@ internal sealed class ApplicationsView : WorkloadsView
         _ => theme.Muted,
     };
 
-    /// <summary>Draws as many metrics as fit, in columns, and returns whether all of them did.</summary>
+    /// <summary>Draws the metrics in columns. Returns false if the list was truncated.</summary>
     private static bool DrawMetrics(Screen screen, Rect area, List<MetricDto> metrics, Theme theme)
     {
         var columns = metrics.Count <= area.Height ? 1 : Math.Max(1, area.Width / MinMetricColumnWidth);

@@ -102,7 +102,7 @@ public sealed class DocumentationExampleTests
         MarkdownDocument.Load(path).InlineCode.Where(code => SettingRegex.IsMatch(code) && !code.Contains('…')),
         code => HoconReader.Read(code, path));
 
-    /// <summary>Loads a block as the file that its first line names.</summary>
+    /// <summary>Loads a code block as the config file named on its first line.</summary>
     private static void LoadConfig(string block)
     {
         using var folder = new TemporaryFolder();
@@ -124,7 +124,7 @@ public sealed class DocumentationExampleTests
                 var settings = SettingsLoader.Load(new Dictionary<string, string> { ["MONITOR_CONFIG"] = path }, HoconObject.Empty);
                 Assert.Empty(settings.Warnings);
 
-                // The settings loader leaves the keys of free-form blocks to the components that read them.
+                // Keys in free-form blocks are validated by the components that read them, not by the settings loader.
                 WebSettings.From(settings);
                 StatusPageSettings.From(settings);
                 SeedStorageOptions.FromSettings(settings);

@@ -13,7 +13,7 @@ public sealed class NodeCommandTests : UnifiedCliTestBase
     {
         await base.InitializeAsync();
 
-        // An empty root keeps the agent away from the sockets and files of the machine that runs the tests.
+        // An empty root isolates the agent from the test host's sockets and files.
         var root = Directory.CreateDirectory(Path.Combine(Folder.Path, "root")).FullName.Replace('\\', '/');
         var config = Path.Combine(Folder.Path, "agent.conf");
         await File.WriteAllTextAsync(
@@ -74,7 +74,7 @@ public sealed class NodeCommandTests : UnifiedCliTestBase
             (
                 ExitCodes.Success,
                 "Labels assigned to web1: role=web\n",
-                "clustermonitor: warning: node \"web1\" not found, so the labels apply when it joins; did you mean web-1?\n"),
+                "clustermonitor: warning: node \"web1\" not found; labels will apply when it joins; did you mean web-1?\n"),
             await RunAsync("node", "label", "web1", "role=web"));
     }
 

@@ -121,7 +121,7 @@ public sealed class DeltaEncodingTests
             }
         }
 
-        /// <summary>Stops the faults and allows time for the pending block and any retransmissions.</summary>
+        /// <summary>Stops fault injection and allows time for the pending block and any retransmissions.</summary>
         public void Heal()
         {
             _faultPercent = 0;

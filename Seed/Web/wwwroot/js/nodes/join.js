@@ -62,7 +62,7 @@ export function createJoinPanel(fleet) {
     const status = h('p', { role: 'status' }, h('span', { class: 'status info' }, 'Waiting for the agent to connect…'));
     const notices = warnings.map(warning => warning === loopback?.warning ? LOOPBACK_NOTICE : warning);
     output.replaceChildren(
-      // The API returns the NodeAgent form, which scripts depend on.
+      // The API returns the legacy NodeAgent command for compatibility with existing scripts.
       renderCopyable((loopback?.command ?? command).replace(/^NodeAgent join /, 'clustermonitor agent join ')),
       ...notices.map(notice => h('p', { class: 'notice warn' }, notice[0].toUpperCase() + notice.slice(1))),
       h('div', { class: 'row' }, status,
