@@ -102,6 +102,11 @@ internal sealed class TrendEstimator(long windowMs)
         // A target of 1 means full capacity and is the default for rules without a forecast. It does not apply to a decreasing value.
         if (seconds < 30 * 86_400 && (Slope > 0 || target != 1))
         {
+            if (seconds == 0)
+            {
+                return target == 1 ? "no capacity left" : $"reached {Quantity.Say(target, unit)}";
+            }
+
             var outcome = target == 1 ? "full" : $"{(Slope > 0 ? "rising" : "falling")} to {Quantity.Say(target, unit)}";
             return $"{outcome} in {Durations.Say((long)(seconds * 1000))}";
         }

@@ -29,10 +29,9 @@ internal static class NotificationBuilder
             + (nodes.Count > MaxListedNodes ? $" and {nodes.Count - MaxListedNodes} more" : "");
         var summary = rules is [var rule] ? rule : $"{alerts.Count} alerts";
         var firingCount = kind != NotificationKind.Resolved && rules.Count == 1 ? $" ({alerts.Count} firing)" : "";
-        var subjectKind = alerts.All(a => a.NodeId.StartsWith(AlertSubject.CheckPrefix, StringComparison.Ordinal)) ? "checks" : "nodes";
         return nodes.Count == 1
             ? $"{prefix}: {summary} on {nodeList}{firingCount}"
-            : $"{prefix}: {summary} on {nodes.Count} {subjectKind}: {nodeList}";
+            : $"{prefix}: {summary} on {FormatSubjectCounts(alerts)}: {nodeList}";
     }
 
     /// <summary>Builds the complete notification from the current state of its alerts.</summary>
@@ -64,4 +63,13 @@ internal static class NotificationBuilder
             ? notification
             : notification with { Link = $"{externalUrl}alerts?id={Uri.EscapeDataString(notification.Id)}" };
     }
+
+    /// <summary>Returns text such as "2 nodes" or "1 node and 3 checks". Devices count as nodes.</summary>
+    private static string FormatSubjectCounts(IReadOnlyList<AlertInfo> alerts) => string.Join(
+        " and ",
+        alerts.Select(a => (a.Node, IsCheck: a.NodeId.StartsWith(AlertSubject.CheckPrefix, StringComparison.Ordinal)))
+            .Distinct()
+            .CountBy(subject => subject.IsCheck)
+            .OrderBy(count => count.Key)
+            .Select(count => Quantity.FormatCount(count.Value, count.Key ? "check" : "node")));
 }

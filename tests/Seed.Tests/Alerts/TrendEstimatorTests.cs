@@ -22,6 +22,7 @@ public sealed class TrendEstimatorTests
         var trend = CreateTrend(i => 0.1 + (i / 6000.0), 300);
         Assert.InRange(trend.EstimateSecondsTo(1, 0.15), 5_000, 5_200);
         Assert.Equal("full in 1h 25m", trend.Format(0.15, 1));
+        Assert.Equal("no capacity left", trend.Format(1, 1));
     }
 
     [Fact]

@@ -28,7 +28,7 @@ public sealed class UnassignedCheckAlertTests
         _alerts.AddNode(id).SetNodeState(id, AvailabilityUnknown);
         Publish(new ChecksScenario(Shop + "\nups { snmp = ups.example, community = public, from = a }", "b"));
         Assert.Equal(2, _alerts.EngineState.OpenAlerts.Values.Count(a => a.Text.Contains("no node matches", StringComparison.Ordinal)));
-        Assert.Single(_alerts.Notifications);
+        Assert.Contains(" on 1 node and 1 check: ", Assert.Single(_alerts.Notifications).Title, StringComparison.Ordinal);
     }
 
     [Theory]
