@@ -180,6 +180,7 @@ public sealed class MonitorSerializer : SerializerWithStringManifest
         ("d217", typeof(ApplicationSeriesQuery), ApplicationSeriesQuery.Parser),
         ("d218", typeof(ApplicationSeriesPage), ApplicationSeriesPage.Parser),
         ("j50", typeof(ChecksSnapshot), ChecksSnapshot.Parser),
+        ("j51", typeof(UsedPortsChanged), UsedPortsChanged.Parser),
 
         // Alert journal events and snapshots
         ("j30", typeof(AlertFired), AlertFired.Parser),

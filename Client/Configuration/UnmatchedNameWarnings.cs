@@ -11,6 +11,22 @@ internal static class UnmatchedNameWarnings
     public static string? ForLabel(string subjectKind, string key, string pattern, IEnumerable<string> values) =>
         Create($"no {subjectKind} has the label {key}={pattern}", pattern, values, NamePattern.Matches);
 
+    /// <summary>
+    /// Validates a label pattern of a route or silence. These patterns also match alert attributes, which are not validated because mounts
+    /// and containers are transient.
+    /// </summary>
+    /// <param name="labels">The labels of each node, check and rule.</param>
+    /// <param name="metrics">The metrics that the rules evaluate.</param>
+    public static string? ForAlertLabel(
+        string key, string pattern, List<IReadOnlyDictionary<string, string>> labels, IEnumerable<string> metrics)
+    {
+        // The attributes of custom metrics are unknown.
+        var mayBeAttribute = key == "receiver"
+            || KnownMetric.All.Values.Any(m => m.Attributes.Contains(key))
+            || (!labels.Exists(l => l.ContainsKey(key)) && metrics.Any(m => m.Length > 0 && !KnownMetric.All.ContainsKey(m)));
+        return mayBeAttribute ? null : ForLabel("node, check or rule", key, pattern, labels.Select(l => l.GetValueOrDefault(key, "")));
+    }
+
     public static string? ForRule(string pattern, IEnumerable<string> names) =>
         Create($"no rule matches \"{pattern}\"", pattern, names, NamePattern.Matches);
 

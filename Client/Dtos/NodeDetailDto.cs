@@ -30,6 +30,8 @@ internal readonly struct NodeDetailDto(NodeDetail detail, int? firingCount = nul
     public DateTimeOffset? MaintenanceUntil => Json.ToTimestamp(_row.Status.MaintenanceUntilMs);
     [JsonPropertyName("availability_24h")] public double? Availability24H => Json.FiniteOrNull(_row.Status.Availability24H);
     [JsonPropertyName("availability_30d")] public double? Availability30D => Json.FiniteOrNull(_row.Status.Availability30D);
+    public IEnumerable<string> CollectorErrors => detail.CollectorErrors;
+    public IEnumerable<string> CollectorWarnings => detail.CollectorWarnings;
     public IEnumerable<OutageDto> Outages => detail.Outages.Select(o => new OutageDto(o));
     public IEnumerable<ProcessDto> Processes => detail.Processes.Select(p => new ProcessDto(p));
     public IEnumerable<MetricDto> Metrics => MetricDto.From(detail);

@@ -29,7 +29,19 @@ internal sealed class DeviceReadingBuilder
             UptimeMs = (long)(poll.Uptime?.TotalMilliseconds ?? 0),
             Schema = _schema,
             Errors = { poll.Errors },
+            Warnings = { poll.Warnings },
+            UsedPorts = { poll.Ports.Used },
+            DisabledPorts = { poll.Ports.Disabled },
         };
+        foreach (var (column, descriptor) in _descriptors.Index())
+        {
+            if (descriptor.Name == InterfaceMib.LinkStateMetric && descriptor.Attribute("device") is { } port
+                && poll.Ports.Down.Contains(port))
+            {
+                reading.DownPorts[port] = column;
+            }
+        }
+
         reading.Values.Capacity = _descriptors.Length + _counters.Length;
         reading.Values.AddRange(poll.Series.Select(series => series.Value));
         foreach (var (column, state) in _counters)

@@ -56,7 +56,7 @@ internal sealed class SnmpProber(ProbeDialer dialer, TimeProvider timeProvider) 
         var startedMs = NowMs;
         var poll = await device.Poller.PollAsync(address, context.TimeoutToken).ConfigureAwait(false);
         context.Result.Device = device.Readings.Build(poll, startedMs);
-        context.Result.Reason = string.Join("; ", [$"polled {poll.Series.Count} series", .. poll.Warnings]);
+        context.Result.Reason = string.Join("; ", [$"polled {poll.Series.Count} series", .. poll.Errors, .. poll.Warnings]);
     }
 
     private static SnmpTarget CreateTarget(string host, int port, CheckTask task)
@@ -80,6 +80,7 @@ internal sealed class SnmpProber(ProbeDialer dialer, TimeProvider timeProvider) 
             PrivacyPassword = options.PrivacyProtocol is "" or "aes128"
                 ? options.PrivacyPassword
                 : throw CreateUnsupportedError("privacy protocol", options.PrivacyProtocol),
+            ExcludedMibs = options.ExcludedMibs,
             Timeout = TimeSpan.FromMilliseconds(task.TimeoutMs * ClientTimeoutRatio),
         };
     }

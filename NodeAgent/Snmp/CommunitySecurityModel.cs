@@ -7,7 +7,7 @@ internal sealed class CommunitySecurityModel(SnmpVersion version, string communi
 {
     private readonly byte[] _community = Encoding.UTF8.GetBytes(community);
 
-    public string TimeoutHint => "the address, the SNMP version and the community (devices ignore a wrong community)";
+    public string TimeoutHint => "the address, SNMP version and community string (devices ignore requests with a wrong community)";
 
     public byte[] Encode(SnmpRequest request, int requestId)
     {

@@ -46,7 +46,7 @@ internal static class HostResourcesMib
         var overflowed = rows.FindAll(row => row.Used > row.Size);
         if (overflowed.Count > 0)
         {
-            warnings.Add($"storage with an invalid size is omitted: {SnmpWarnings.FormatNames(overflowed.ConvertAll(row => row.Name))}");
+            warnings.Add($"omitted volumes with an invalid size: {SnmpWarnings.FormatNames(overflowed.ConvertAll(row => row.Name))}");
             rows.RemoveAll(overflowed.Contains);
         }
 

@@ -3,7 +3,7 @@ namespace ClusterMonitor.NodeAgent.Snmp;
 /// <summary>Wraps PDUs in the message format of an SNMP version.</summary>
 internal interface ISnmpSecurityModel
 {
-    /// <summary>Gets the troubleshooting hint for timeout errors. It is appended to "no response from HOST: check ".</summary>
+    /// <summary>Gets the troubleshooting hint for timeout errors. It is appended to "no response from HOST; check ".</summary>
     string TimeoutHint { get; }
 
     static ISnmpSecurityModel Create(SnmpTarget target, TimeProvider timeProvider) => target.Version == SnmpVersion.V3

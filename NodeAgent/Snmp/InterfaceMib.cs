@@ -6,6 +6,7 @@ namespace ClusterMonitor.NodeAgent.Snmp;
 internal sealed class InterfaceMib(TimeProvider timeProvider)
 {
     public const int MaxPorts = 512;
+    public const string LinkStateMetric = "hw.network.up";
 
     private const int MaxNameChars = 100;
     private const int SoftwareLoopbackType = 24;
@@ -52,9 +53,10 @@ internal sealed class InterfaceMib(TimeProvider timeProvider)
 
     /// <param name="restartCount">See <see cref="SnmpUptimeTracker.RestartCount"/>.</param>
     /// <param name="uptimeTicks">The device's uptime in hundredths of a second, or null if it is unknown.</param>
-    public void AddSeries(SnmpTable table, int restartCount, long? uptimeTicks, List<SnmpSeries> series, ICollection<string> warnings)
+    public PortStates AddSeries(SnmpTable table, int restartCount, long? uptimeTicks, List<SnmpSeries> series, ICollection<string> warnings)
     {
-        var rowsByUse = GetNamedRows(table, warnings).ToLookup(row => _ports.ContainsKey(row.Name) || HasBeenUp(table, row.Index));
+        var namedRows = GetNamedRows(table, warnings);
+        var rowsByUse = namedRows.ToLookup(row => _ports.ContainsKey(row.Name) || HasBeenUp(table, row.Index));
         var rows = rowsByUse[true].ToList();
         SnmpWarnings.ApplyLimit(rows, MaxPorts, "ports", row => row.Name, warnings);
 
@@ -76,16 +78,16 @@ internal sealed class InterfaceMib(TimeProvider timeProvider)
             }
         }
 
-        // A port that has been down since a reboot looks unused to a new poller. Omitting its link state would resolve its alert.
+        // A port that has been down since a reboot looks unused to a new poller. The seed fills in its link state.
         series.AddRange(rowsByUse[false]
-            .Where(row => table.Get(AdminStatus, row.Index).Number != StatusDown)
-            .Take(MaxPorts - rows.Count)
+            .Where(row => !IsDisabled(table, row.Index))
+            .Take(MaxPorts)
             .Select(row => new SnmpSeries(DescribeLinkState(row.Name), MetricValue.Missing)));
 
         if (ambiguousPorts.Count > 0)
         {
             warnings.Add($"traffic may be underreported for {SnmpWarnings.FormatNames(ambiguousPorts)}: 32-bit counters can wrap more than "
-                + "once between polls, so use SNMP v2c or v3 or a shorter interval");
+                + "once between polls; use SNMPv2c or SNMPv3, or shorten the interval");
         }
 
         // Ports can be temporarily absent while a device boots, so evict them only when the cache exceeds its limit.
@@ -96,7 +98,17 @@ internal sealed class InterfaceMib(TimeProvider timeProvider)
                 _ports.Remove(name);
             }
         }
+
+        return new PortStates(
+            Used: [.. rows.Select(row => row.Name).Where(name => _ports[name].ExpectsLink)],
+            Disabled: [.. namedRows.Where(row => IsDisabled(table, row.Index)).Select(row => row.Name)],
+            Down: [.. namedRows.Where(row => IsDown(table, row.Index)).Select(row => row.Name)]);
     }
+
+    private static bool IsDisabled(SnmpTable table, SnmpOid index) => table.Get(AdminStatus, index).Number == StatusDown;
+
+    private static bool IsDown(SnmpTable table, SnmpOid index) =>
+        !IsDisabled(table, index) && table.Get(OperStatus, index).Number is not (null or StatusUp or StatusUnknown);
 
     /// <returns>False if a traffic counter may have wrapped more than once.</returns>
     private static bool AddPort(Port port, SnmpTable table, SnmpOid index, int restartCount, double seconds, List<SnmpSeries> series)
@@ -127,7 +139,7 @@ internal sealed class InterfaceMib(TimeProvider timeProvider)
         }
 
         var status = table.Get(OperStatus, index).Number;
-        AddLinkState(port, status, isDisabled: table.Get(AdminStatus, index).Number == StatusDown, series);
+        AddLinkState(port, status, IsDisabled(table, index), series);
         series.Add(new SnmpSeries(port.Bandwidth, bytesPerSecond ?? MetricValue.Missing));
         return !(status == StatusUp && readings[0].Number is not null && bytesPerSecond * seconds > Counter32Range);
     }
@@ -145,7 +157,7 @@ internal sealed class InterfaceMib(TimeProvider timeProvider)
     }
 
     private static MetricDescriptor DescribeLinkState(string port) =>
-        MetricDescriptor.Of("hw.network.up", "1", MetricKind.Gauge, 0, ("device", port));
+        MetricDescriptor.Of(LinkStateMetric, "1", MetricKind.Gauge, 0, ("device", port));
 
     // ifLastChange is the value of sysUpTime at the last change, or 0 if that was before the SNMP service started.
     private static bool HasChangedRecently(SnmpTable table, SnmpOid index, long? uptimeTicks) =>
@@ -203,7 +215,7 @@ internal sealed class InterfaceMib(TimeProvider timeProvider)
 
         if (unnamedCount > 0)
         {
-            warnings.Add($"ports omitted because ifName and ifDescr are missing: {unnamedCount}");
+            warnings.Add($"omitted {Quantity.FormatCount(unnamedCount, "port")} because ifName and ifDescr are missing");
         }
 
         return namedRows;

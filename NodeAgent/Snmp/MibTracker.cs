@@ -34,8 +34,15 @@ internal sealed class MibTracker(string name)
     /// <summary>Returns the series of the last successful walk without their values.</summary>
     public List<SnmpSeries> RecordFailure(string reason, ICollection<string> warnings)
     {
-        warnings.Add($"cannot read {name}: {reason}");
-        Error = ++_consecutiveFailures >= FailureThreshold ? $"{name} ({reason})" : null;
+        if (++_consecutiveFailures >= FailureThreshold)
+        {
+            Error = $"{name} ({reason}; to stop polling this MIB, add it to the check's exclude-mibs setting)";
+        }
+        else
+        {
+            warnings.Add($"cannot read {name}: {reason}");
+        }
+
         return _lastSeries.ConvertAll(s => s with { Value = MetricValue.Missing });
     }
 }

@@ -108,7 +108,7 @@ internal sealed class SnmpClient(SnmpSession session, SnmpRequestSize requestSiz
     private SnmpException CreateErrorException(SnmpPdu response) =>
         response.Error is SnmpErrorStatus.AuthorizationError or SnmpErrorStatus.NoAccess
             ? new SnmpException(
-                SnmpFailure.Authentication, $"{session.Target} denied access: check the user's read access and required security level")
+                SnmpFailure.Authentication, $"{session.Target} denied access; check the user's read access and required security level")
             : new SnmpException(SnmpFailure.InvalidResponse, $"{session.Target} returned SNMP error status {(int)response.Error}");
 
     private sealed class Cursor(SnmpOid column, List<SnmpVariable> variables)

@@ -10,6 +10,7 @@ namespace ClusterMonitor.NodeAgent.Snmp;
 internal sealed class SnmpDevicePoller(SnmpTarget target, TimeProvider timeProvider)
 {
     private const int MaxTextChars = 255;
+    private const string InterfaceMibName = "IF-MIB";
 
     private static readonly SnmpOid SysDescr = SnmpOid.Parse("1.3.6.1.2.1.1.1.0");
     private static readonly SnmpOid SysUpTime = SnmpOid.Parse("1.3.6.1.2.1.1.3.0");
@@ -28,7 +29,7 @@ internal sealed class SnmpDevicePoller(SnmpTarget target, TimeProvider timeProvi
     private readonly SnmpRequestSize _requestSize = new();
     private readonly SnmpUptimeTracker _uptime = new(timeProvider);
     private readonly InterfaceMib _interfaces = new(timeProvider);
-    private readonly MibTracker _interfaceTracker = new("IF-MIB");
+    private readonly MibTracker _interfaceTracker = new(InterfaceMibName);
 
     public SnmpTarget Target => target;
 
@@ -54,29 +55,33 @@ internal sealed class SnmpDevicePoller(SnmpTarget target, TimeProvider timeProvi
         var description = await client.GetAsync(SysDescr).ConfigureAwait(false);
 
         var warnings = new List<string>();
-        var interfaces = await client.WalkAsync(InterfaceMib.Columns, warnings).ConfigureAwait(false);
+        var interfaces = target.ExcludedMibs.Contains(InterfaceMibName)
+            ? new SnmpTable(InterfaceMib.Columns)
+            : await client.WalkAsync(InterfaceMib.Columns, warnings).ConfigureAwait(false);
         var centiseconds = _uptime.Uptime?.Ticks / (10 * TimeSpan.TicksPerMillisecond);
         var ports = new List<SnmpSeries>();
-        _interfaces.AddSeries(interfaces, _uptime.RestartCount, centiseconds, ports, warnings);
+        var portStates = _interfaces.AddSeries(interfaces, _uptime.RestartCount, centiseconds, ports, warnings);
         ports = _interfaceTracker.RecordWalk(interfaces, ports, warnings);
 
         var optional = await ReadOptionalMibsAsync(client, warnings).ConfigureAwait(false);
         List<SnmpSeries> series = [new(SystemMetrics.Uptime, centiseconds ?? MetricValue.Missing), .. ports, .. optional];
-        if (interfaces.IsEmpty && optional.Count == 0 && warnings.Count == 0)
+        List<string> errors = [.. _optionalMibs.Select(mib => mib.Tracker.Error).Prepend(_interfaceTracker.Error).OfType<string>()];
+        if (interfaces.IsEmpty && optional.Count == 0 && warnings.Count == 0 && errors.Count == 0 && target.ExcludedMibs.Count == 0)
         {
-            warnings.Add("the device exposes none of the supported MIBs: check that its SNMP view includes 1.3.6.1.2.1");
+            warnings.Add("the device exposes none of the supported MIBs; check that its SNMP view includes 1.3.6.1.2.1");
         }
 
         return new SnmpPollResult(name.GetText(MaxTextChars), description.GetText(MaxTextChars), _uptime.Uptime, series, warnings)
         {
-            Errors = [.. _optionalMibs.Select(mib => mib.Tracker.Error).Prepend(_interfaceTracker.Error).OfType<string>()],
+            Errors = errors,
+            Ports = portStates,
         };
     }
 
     private async Task<List<SnmpSeries>> ReadOptionalMibsAsync(SnmpClient client, List<string> warnings)
     {
         var series = new List<SnmpSeries>();
-        foreach (var mib in _optionalMibs)
+        foreach (var mib in _optionalMibs.Where(m => !target.ExcludedMibs.Contains(m.Name)))
         {
             try
             {

@@ -15,4 +15,9 @@ internal sealed record SnmpPollResult(
 {
     /// <summary>Gets the MIBs that repeatedly could not be read, each with the reason.</summary>
     public IReadOnlyList<string> Errors { get; init; } = [];
+
+    public PortStates Ports { get; init; } = new([], [], []);
 }
+
+/// <summary>The port names that the seed needs to track link state across pollers. See <see cref="DeviceReading.DownPorts"/>.</summary>
+internal sealed record PortStates(List<string> Used, List<string> Disabled, HashSet<string> Down);

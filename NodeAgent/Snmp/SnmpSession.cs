@@ -75,7 +75,7 @@ internal sealed class SnmpSession : IDisposable
             throw new SnmpException(
                 SnmpFailure.Unreachable,
                 e.SocketErrorCode is SocketError.ConnectionRefused or SocketError.ConnectionReset
-                    ? $"{_target} refused the request: check the port and that SNMP is enabled on the device"
+                    ? $"{_target} refused the request; check that the port is correct and SNMP is enabled on the device"
                     : $"cannot reach {_target}: {e.Message}");
         }
     }
@@ -106,7 +106,7 @@ internal sealed class SnmpSession : IDisposable
         }
 
         throw new SnmpException(
-            SnmpFailure.InvalidResponse, $"{_target} rejected the discovered SNMPv3 engine ID or time: restart SNMP on the device");
+            SnmpFailure.InvalidResponse, $"{_target} rejected the discovered SNMPv3 engine ID or time; restart SNMP on the device");
     }
 
     private async ValueTask<SnmpPdu> ReceiveAsync(Socket socket, int requestId, CancellationToken cancellationToken)
@@ -138,9 +138,9 @@ internal sealed class SnmpSession : IDisposable
     {
         var exception = _decodingError is not null ? CreateInvalidResponseException(_decodingError) : new SnmpException(
             SnmpFailure.Timeout,
-            !_hasResponded ? $"no response from {_target}: check {_security.TimeoutHint}"
+            !_hasResponded ? $"no response from {_target}; check {_security.TimeoutHint}"
             : _failedAttempts == MaxAttempts ? $"{_target} stopped responding during the poll"
-            : $"{_target} did not complete the poll in time: increase the timeout");
+            : $"polling {_target} took too long; increase the timeout");
 
         _failedAttempts = 0;
 

@@ -38,6 +38,8 @@ internal sealed record SnmpTarget(string Host, int Port = SnmpTarget.DefaultPort
     /// <summary>Gets the v3 password for AES-128. Messages are not encrypted if it is empty.</summary>
     public string PrivacyPassword { get; init; } = "";
 
+    public IReadOnlyList<string> ExcludedMibs { get; init; } = [];
+
     /// <summary>Gets the time limit for a whole ping or poll. A request is retried after a quarter of this time.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(10);
 

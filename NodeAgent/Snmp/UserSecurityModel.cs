@@ -23,7 +23,7 @@ internal sealed class UserSecurityModel(SnmpTarget target, TimeProvider timeProv
     private UsmKeys? _masterKeys;
     private Engine? _engine;
 
-    public string TimeoutHint => _engine is null ? "the address and that SNMPv3 is enabled on the device"
+    public string TimeoutHint => _engine is null ? "that the address is correct and SNMPv3 is enabled on the device"
         : _level.HasFlag(UsmFlags.Encrypted) ? "the privacy password and protocol (devices drop requests that fail decryption)"
         : "the user and its access rights on the device";
 
@@ -139,8 +139,8 @@ internal sealed class UserSecurityModel(SnmpTarget target, TimeProvider timeProv
         {
             UnknownUserNames => "does not recognize the SNMPv3 user",
             WrongDigests => "rejected the authentication password or protocol",
-            DecryptionErrors => "cannot decrypt the request: check the privacy password and protocol (must be AES-128)",
-            UnsupportedSecLevels => "does not support this security level for the user: check the authentication and privacy settings",
+            DecryptionErrors => "cannot decrypt the request; check the privacy password and protocol (must be AES-128)",
+            UnsupportedSecLevels => "does not support this security level for the user; check the authentication and privacy settings",
             _ => throw new SnmpException(SnmpFailure.InvalidResponse, $"{target} rejected the request with report {counter}".TrimEnd()),
         };
         throw new SnmpException(SnmpFailure.Authentication, $"{target} {reason}");

@@ -22,7 +22,7 @@ internal sealed class UnmatchedNameFinder(RuleSet rules, IReadOnlyList<AlertSubj
     {
         var fleet = new FleetState();
         await link.UpdateFleetAsync(fleet).ConfigureAwait(false);
-        var checks = await link.AskAsync<ChecksFrame>(new ChecksPull()).ConfigureAwait(false);
+        var checks = await link.GetChecksAsync().ConfigureAwait(false);
         return new UnmatchedNameFinder(
             rules,
             [
@@ -65,10 +65,7 @@ internal sealed class UnmatchedNameFinder(RuleSet rules, IReadOnlyList<AlertSubj
             .Concat(rule.Overrides.SelectMany(o => PrefixWithPath($"{path}.overrides", scope.ValidateSelector(o.Nodes))));
     }
 
-    /// <summary>
-    /// Validates a pattern for a key of <see cref="AlertFields"/>. Attributes are not validated because mounts and containers are
-    /// transient.
-    /// </summary>
+    /// <summary>Validates a pattern for a key of <see cref="AlertFields"/>.</summary>
     private string? ValidateAlertField(string key, string pattern)
     {
         if (key == "node")
@@ -82,16 +79,11 @@ internal sealed class UnmatchedNameFinder(RuleSet rules, IReadOnlyList<AlertSubj
             return UnmatchedNameWarnings.ForRule(pattern, names);
         }
 
-        var labels = _combinedScope.Subjects.Select(s => s.Labels).Concat(rules.Rules.Select(r => r.Labels)).ToList();
-
-        // The attributes of custom metrics are unknown at this point.
-        var mayBeAttribute = key == AlertLifecycle.ReceiverAttribute
-            || KnownMetric.All.Values.Any(m => m.Attributes.Contains(key))
-            || (!labels.Exists(l => l.ContainsKey(key))
-                && rules.Rules.Any(r => r.Metric.Length > 0 && !KnownMetric.All.ContainsKey(r.Metric)));
-        return mayBeAttribute
-            ? null
-            : UnmatchedNameWarnings.ForLabel("node, check or rule", key, pattern, labels.Select(l => l.GetValueOrDefault(key, "")));
+        return UnmatchedNameWarnings.ForAlertLabel(
+            key,
+            pattern,
+            [.. _combinedScope.Subjects.Select(s => s.Labels), .. rules.Rules.Select(r => r.Labels)],
+            rules.Rules.Select(r => r.Metric));
     }
 
     private sealed record Scope(string SubjectKind, IReadOnlyList<AlertSubject> Subjects)

@@ -16,6 +16,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
     private readonly OnDemandCheckTracker _onDemandChecks = new();
     private readonly LongPollSubscribers<ChecksFrame> _subscribers;
     private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly int _maxFrameBytes = Context.System.Settings.Config.GetInt(LinkSettings.Section + ".maximum-frame-size", 4 << 20);
     private AgentMesh? _mesh;
     private ChecksEngine _engine;
     private long _publishedVersion;
@@ -32,7 +33,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
         _dependencies = dependencies;
         _mesh = settings.IsMeshEnabled() ? new AgentMesh(settings.SeedName) : null;
         _engine = CreateEngine();
-        _subscribers = new LongPollSubscribers<ChecksFrame>(settings.SeedIncarnation, CreateFrame, this);
+        _subscribers = new LongPollSubscribers<ChecksFrame>(settings.SeedIncarnation, version => CreateFrame(version, after: ""), this);
         AwaitRecovery(HandleDuringRecovery);
     }
 
@@ -127,6 +128,16 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
 
     private void RegisterQueryHandlers()
     {
+        Receive<ChecksPull>(
+            pull => pull.After.Length > 0,
+            pull =>
+            {
+                // Keep the version of the first page, so that the next poll includes the changes made between pages.
+                var page = CreateFrame(knownVersion: 0, pull.After);
+                page.Full = false;
+                page.Version = pull.KnownVersion;
+                Sender.Tell(page);
+            });
         Receive<ChecksPull>(
             pull => pull.Check.Length == 0,
             pull =>
@@ -375,13 +386,13 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
         }
     }
 
-    private ChecksFrame CreateFrame(long knownVersion)
+    private ChecksFrame CreateFrame(long knownVersion, string after)
     {
         var frame = _engine.CreateFrame(knownVersion, Now.WallMs);
         frame.SeedIncarnation = _settings.SeedIncarnation;
         frame.Problem = _configError;
         frame.Differing.Add(_seedsWithDifferentConfig);
         frame.Paused.Add(_dependencies.File.Paused);
-        return frame;
+        return ChecksFramePaginator.TrimToPage(frame, after, _maxFrameBytes);
     }
 }

@@ -151,9 +151,7 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
 
                 if (result is { Outcome: CheckOutcome.Good, Device: { } reading } && report.NodeId == service.PollerId)
                 {
-                    service.PendingValues = new DeviceValues { Reading = reading, ExpiresMs = now.WallMs + service.Check.MaxResultAgeMs };
-                    _needsReassignment |= service.ClearFailedPollers();
-                    _changedServices.Add(service);
+                    RecordReading(service, reading, now);
                 }
 
                 _needsReassignment |= service.NeedsPollerFailover;
@@ -299,6 +297,23 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
 
     private static ulong ComputeHash(IReadOnlyList<Check> checks) =>
         StableHash.Compute(string.Join('\n', checks.Select(c => $"{c.Name} {c.Task.Revision}")));
+
+    private void RecordReading(MonitoredService service, DeviceReading reading, ClockReading now)
+    {
+        var name = service.Check.Name;
+        if (UsedPortTracker.Update(state.GetUsedPorts(name), reading) is { } ports)
+        {
+            RaiseEvent(new UsedPortsChanged { Check = name, Ports = { ports } }, now);
+        }
+
+        service.PendingValues = new DeviceValues
+        {
+            Reading = UsedPortTracker.ApplyLinkStates(state.GetUsedPorts(name), reading),
+            ExpiresMs = now.WallMs + service.Check.MaxResultAgeMs,
+        };
+        _needsReassignment |= service.ClearFailedPollers();
+        _changedServices.Add(service);
+    }
 
     private void ExcludeLocation(MonitoredService service, LocationState locationState, ClockReading now)
     {

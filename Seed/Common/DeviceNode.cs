@@ -13,15 +13,15 @@ internal static class DeviceNode
 
     private const string IdPrefix = "snmp-";
     private const int HashBytes = 12;
-    private const int MaxErrors = 8;
+    private const int MaxMessages = 16;
 
     /// <summary>Derives the node ID from the check name, so that independent seeds agree on it without coordination.</summary>
     public static string GetId(string checkName) =>
         IdPrefix + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(checkName)), 0, HashBytes);
 
-    /// <summary>Returns the errors of a reading, limited in number and length because they are stored and sent with each sample.</summary>
-    public static string[] GetErrors(DeviceReading reading) =>
-        [.. reading.Errors.Take(MaxErrors).Select(error => FreeTextTruncator.Truncate(error))];
+    /// <summary>Limits the number and length of a reading's errors or warnings, because they are sent every second.</summary>
+    public static string[] LimitMessages(IEnumerable<string> messages) =>
+        [.. messages.Take(MaxMessages).Select(FreeTextTruncator.Truncate)];
 
     /// <summary>Returns true if the ID is reserved for devices.</summary>
     public static bool IsDeviceId(string nodeId) =>

@@ -199,6 +199,9 @@ internal sealed record CheckStatusChanged(string Name, IReadOnlyDictionary<strin
 
     /// <summary>True if the check polls a device. Rules then apply to the device's node only, so that an outage raises one alert.</summary>
     public bool IsDevice { get; init; }
+
+    /// <summary>The name prefixes of the device metrics that are not polled because their MIB is excluded.</summary>
+    public IReadOnlyList<string> ExcludedMetricPrefixes { get; init; } = [];
 }
 
 /// <summary>

@@ -42,7 +42,6 @@ internal sealed class DeviceTracker(AvailabilityTracker tracker)
     private NodeHello CreateDeviceHello(DeviceStatusChanged device, NodeHello? previous, ClockReading now)
     {
         var isNameTaken = tracker.State.FindByName(device.Name) is { IsDevice: false };
-        var errors = device.Values is { } values ? DeviceNode.GetErrors(values.Reading) : previous?.FailedCollectors.ToArray();
         var hello = new NodeHello
         {
             NodeId = device.NodeId,
@@ -52,7 +51,6 @@ internal sealed class DeviceTracker(AvailabilityTracker tracker)
             Os = previous?.Os ?? "",
             BootedMs = previous?.BootedMs ?? 0,
             Labels = { device.Labels.ToDictionary() },
-            FailedCollectors = { errors ?? Enumerable.Empty<string>() },
         };
         if (device.Values?.Reading is { } reading)
         {

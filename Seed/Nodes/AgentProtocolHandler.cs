@@ -37,6 +37,8 @@ internal sealed class AgentProtocolHandler(
 
     public IActorRef? Agent => _isAgentDisconnected ? null : _admission?.Agent;
 
+    public IReadOnlyList<string> CollectorErrors => _isAgentDisconnected ? [] : _sampleBuffer.CollectorErrors;
+
     /// <summary>The number of live samples dropped by rate limiting.</summary>
     public long DroppedCount => _sampleBuffer.DroppedCount;
 

@@ -20,9 +20,12 @@ internal sealed class DeviceSampler(
     private ByteString? _compressedSchema;
     private MetricSchema? _schema;
     private long[]? _values;
-    private string[] _errors = [];
     private long _expiresMs;
     private long _lastSampleMs;
+
+    public IReadOnlyList<string> Errors { get; private set; } = [];
+
+    public IReadOnlyList<string> Warnings { get; private set; } = [];
 
     private long NowMs => clock.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -42,7 +45,8 @@ internal sealed class DeviceSampler(
         }
 
         _values = [.. reading.Values];
-        _errors = DeviceNode.GetErrors(reading);
+        Errors = DeviceNode.LimitMessages(reading.Errors);
+        Warnings = DeviceNode.LimitMessages(reading.Warnings);
         _expiresMs = update.ExpiresMs;
         TakeSample();
     }
@@ -67,7 +71,7 @@ internal sealed class DeviceSampler(
         var values = isExpired ? [.. _values.Select(_ => MetricValue.Missing)] : _values;
         _lastSampleMs = timeMs;
         _unsealed.Add(new LiveSampleEntry(DeviceNode.Incarnation, _schema, new Sample(timeMs, values, [])));
-        var live = new LiveSample { Incarnation = DeviceNode.Incarnation, TimeMs = timeMs, FailedCollectors = { _errors } };
+        var live = new LiveSample { Incarnation = DeviceNode.Incarnation, TimeMs = timeMs, FailedCollectors = { Errors } };
         publisher.PublishSample(new DecodedSample(live, _schema.Hash, values), ActorRefs.Nobody);
         if (isExpired)
         {
@@ -84,6 +88,8 @@ internal sealed class DeviceSampler(
     {
         timers.Cancel(nameof(SampleDue));
         _values = null;
+        Errors = [];
+        Warnings = [];
 
         // The store evicts unused schemas, so register the schema again on the next reading.
         _compressedSchema = null;

@@ -31,6 +31,9 @@ internal sealed class LiveSampleBuffer
     /// <summary>The agent's queue counters from the latest sample, or null if they are unavailable.</summary>
     public AgentCounters? Counters { get; private set; }
 
+    /// <summary>The collector errors from the latest sample.</summary>
+    public IReadOnlyList<string> CollectorErrors { get; private set; } = [];
+
     /// <summary>The number of live samples dropped by rate limiting.</summary>
     public long DroppedCount { get; private set; }
 
@@ -82,6 +85,7 @@ internal sealed class LiveSampleBuffer
         LatestSample = sample;
         Schema = schema;
         Counters = live.Counters;
+        CollectorErrors = live.FailedCollectors;
         return vitalsReader.Read(sample, GetPreviousSample());
     }
 
@@ -90,6 +94,7 @@ internal sealed class LiveSampleBuffer
     {
         LatestSample = null;
         Schema = null;
+        CollectorErrors = [];
         _previousSample = null;
     }
 

@@ -143,6 +143,8 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
                 TimeMs = NowMs,
                 BlocksStored = _store.Index.BlockCount,
                 BytesStored = _store.Index.TotalBytes,
+                CollectorErrors = { _deviceSampler?.Errors ?? _protocolHandler.CollectorErrors },
+                CollectorWarnings = { _deviceSampler?.Warnings ?? [] },
             };
             _protocolHandler.SampleBuffer.PopulateDetail(detail);
             Sender.Tell(detail, Self);

@@ -14,7 +14,7 @@ internal static class CheckHistoryQuery
     /// <exception cref="UserError">The check has no results yet.</exception>
     public static async Task<IReadOnlyList<string>> PrepareAsync(HistoryQuery query, string checkName, SeedLink link)
     {
-        var frame = await link.AskAsync<ChecksFrame>(new ChecksPull()).ConfigureAwait(false);
+        var frame = await link.GetChecksAsync().ConfigureAwait(false);
         var check = frame.Services.FirstOrDefault(s => s.Name == checkName)
             ?? throw new UsageError($"check \"{checkName}\" not found; to query a node, specify a metric");
         List<PlaceSeen> locations = [.. check.Places.Where(p => p.Last is { Outcome: not CheckOutcome.NotDone })];

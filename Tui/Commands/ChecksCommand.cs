@@ -14,7 +14,7 @@ internal static class ChecksCommand
         {
             await using var link = SeedLink.Open(run);
             var checkName = run.Arguments.GetValue(name) ?? "";
-            var frame = await link.AskAsync<ChecksFrame>(new ChecksPull { Check = checkName }).ConfigureAwait(false);
+            var frame = await link.GetChecksAsync(checkName).ConfigureAwait(false);
             if (run.Arguments.GetValue(json))
             {
                 JsonLinesOutput.Write(run, frame.Services.Select(check => new CheckDto(check, includeHistory: checkName.Length > 0)));

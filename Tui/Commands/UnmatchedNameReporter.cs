@@ -5,7 +5,7 @@ using Hocon;
 namespace ClusterMonitor.Tui.Commands;
 
 /// <summary>Warns about names and labels that match no node or check. They are not errors, because a node may join later.</summary>
-internal sealed class UnmatchedNameReporter(List<FleetRow> rows, ChecksFrame frame)
+internal sealed class UnmatchedNameReporter(List<FleetRow> rows, ChecksFrame frame, List<HoconObject> rules)
 {
     /// <summary>The node name in alerts about the seed itself.</summary>
     private static readonly Subject Seed = new("seed", new Dictionary<string, string>());
@@ -15,16 +15,17 @@ internal sealed class UnmatchedNameReporter(List<FleetRow> rows, ChecksFrame fra
     private IEnumerable<Subject> Checks => frame.Services.Select(check => new Subject(check.Name, check.Labels))
         .Concat(frame.Paused.Select(check => new Subject(check.Name, check.Labels)));
 
-    public static Task ReportAsync(CommandInvocation run, SeedLink link, string kind, ConfigItem entry) =>
-        ReportAsync(run, link, reporter => reporter.FindInEntry(kind, ConfigValueText.GetEffectiveBody(entry)));
+    public static Task ReportAsync(CommandInvocation run, SeedLink link, string kind, ConfigItem entry) => ReportAsync(
+        run, link, reporter => reporter.FindInEntry(kind, ConfigValueText.GetEffectiveBody(entry)), needsRules: kind == "routes");
 
     public static Task ReportAsync(CommandInvocation run, SeedLink link, InviteUser invitation) =>
-        ReportAsync(run, link, reporter => reporter.FindInScope(invitation.Nodes, invitation.Checks));
+        ReportAsync(run, link, reporter => reporter.FindInScope(invitation.Nodes, invitation.Checks), needsRules: false);
 
-    private static async Task ReportAsync(CommandInvocation run, SeedLink link, Func<UnmatchedNameReporter, IEnumerable<string?>> find)
+    private static async Task ReportAsync(
+        CommandInvocation run, SeedLink link, Func<UnmatchedNameReporter, IEnumerable<string?>> find, bool needsRules)
     {
         // Avoid downloading the node list if the entry does not refer to any node or check.
-        if (find(new UnmatchedNameReporter([], new ChecksFrame())).All(warning => warning is null))
+        if (find(new UnmatchedNameReporter([], new ChecksFrame(), [])).All(warning => warning is null))
         {
             return;
         }
@@ -33,8 +34,10 @@ internal sealed class UnmatchedNameReporter(List<FleetRow> rows, ChecksFrame fra
         {
             var fleet = new FleetState();
             await link.UpdateFleetAsync(fleet).ConfigureAwait(false);
-            var checks = await link.AskAsync<ChecksFrame>(new ChecksPull()).ConfigureAwait(false);
-            foreach (var warning in find(new UnmatchedNameReporter([.. fleet.Rows], checks)).OfType<string>().Distinct())
+            var checks = await link.GetChecksAsync().ConfigureAwait(false);
+            var ruleList = needsRules ? await link.AskAsync<ConfigList>(new ListConfig { Kind = "rules" }).ConfigureAwait(false) : new();
+            var reporter = new UnmatchedNameReporter([.. fleet.Rows], checks, [.. ruleList.Items.Select(ConfigValueText.GetEffectiveBody)]);
+            foreach (var warning in find(reporter).OfType<string>().Distinct())
             {
                 run.Context.WriteError($"warning: {warning}");
             }
@@ -69,7 +72,7 @@ internal sealed class UnmatchedNameReporter(List<FleetRow> rows, ChecksFrame fra
     {
         "checks" => FindInTerms("node", Nodes, GetTerms(body, "from").Where(term => term != "all").Concat(GetTerms(body, "runs-on"))),
         "rules" => FindInRule(body),
-        "routes" => FindInTerms("node or check", Nodes.Concat(Checks).Append(Seed), GetTerms(body.Find(["match"]), "node")),
+        "routes" => FindInRoute(body.Find(["match"]) as HoconObject),
         "maintenance" => FindInTerms("node or check", Nodes.Concat(Checks), GetNodeTerms(body)),
         "status-pages" => GetFields(body.Find(["groups"])).SelectMany(g => GetFields(g.Value)).Select(c => FindInComponent(c.Value)),
         "users" or "tokens" => FindInScope(GetTerms(body, "nodes"), GetTerms(body, "checks")),
@@ -80,6 +83,24 @@ internal sealed class UnmatchedNameReporter(List<FleetRow> rows, ChecksFrame fra
     {
         var terms = GetNodeTerms(rule).Concat(GetFields(rule.Find(["overrides"])).Select(pair => pair.Key));
         return RuleCommands.AppliesToChecks(rule) ? FindInTerms("check", Checks, terms) : FindInTerms("node", Nodes.Append(Seed), terms);
+    }
+
+    /// <summary>Skips <c>match.rule</c>, which the seed validates when it saves the route.</summary>
+    private IEnumerable<string?> FindInRoute(HoconObject? match)
+    {
+        List<Subject> subjects = [.. Nodes, .. Checks, Seed];
+        List<IReadOnlyDictionary<string, string>> labels =
+        [
+            .. subjects.Select(s => s.Labels),
+            .. rules.Select(r => GetFields(r.Find(["labels"])).ToDictionary(l => l.Key, l => GetTerms(l.Value).FirstOrDefault(""))),
+        ];
+        return
+            from term in GetFields(match).Where(f => f.Key is "node" or "owner").Concat(GetFields(match?.Find(["labels"])))
+            from pattern in GetTerms(term.Value)
+            where !pattern.StartsWith('!')
+            select term.Key == "node"
+                ? UnmatchedNameWarnings.ForName("node or check", pattern, subjects.Select(s => s.Name))
+                : UnmatchedNameWarnings.ForAlertLabel(term.Key, pattern, labels, rules.SelectMany(r => GetTerms(r, "metric")));
     }
 
     private IEnumerable<string?> FindInScope(IEnumerable<string> nodes, IEnumerable<string> checks) =>

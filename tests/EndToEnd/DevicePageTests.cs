@@ -15,9 +15,11 @@ public sealed class DevicePageTests : WebUiTestBase
 
         await NavigateAsync("node?name=switch-1");
         await WaitForTextAsync("#ports tr:has(.status.ok)", "uplink");
+        await device.QueryAsync("snmpset", SnmpDevice.UnnamedPortStatus, "i", "1");
         await device.QueryAsync("snmpset", SnmpDevice.UplinkStatus, "i", "2");
         await WaitForTextAsync("#ports tr:first-child:has(.status.crit)", "uplink");
         await WaitForExpressionAsync("document.querySelector('#processes').hidden && !document.querySelector('#check-link').hidden");
+        await WaitForTextAsync("#collector-messages:not([hidden])", "ifName and ifDescr are missing");
         await AssertAccessibleAsync();
 
         await File.WriteAllTextAsync(

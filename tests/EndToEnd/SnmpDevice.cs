@@ -8,6 +8,7 @@ internal sealed class SnmpDevice : IAsyncDisposable
 {
     public const string Description = "Test switch";
     public const string UplinkStatus = ".1.3.6.1.2.1.2.2.1.8.9001";
+    public const string UnnamedPortStatus = ".1.3.6.1.2.1.2.2.1.8.9002";
     public const string UplinkInOctets = ".1.3.6.1.2.1.2.2.1.10.9001";
     public const string UplinkInErrors = ".1.3.6.1.2.1.2.2.1.14.9001";
 
@@ -20,6 +21,7 @@ internal sealed class SnmpDevice : IAsyncDisposable
         override -rw {UplinkStatus} integer 1
         override {UplinkInOctets} counter 4000000000
         override {UplinkInErrors} counter 7
+        override -rw {UnnamedPortStatus} integer 2
         """;
 
     private readonly TemporaryFolder _folder = new();

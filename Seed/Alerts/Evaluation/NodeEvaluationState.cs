@@ -28,6 +28,9 @@ internal sealed class NodeEvaluationState(string nodeId)
     /// <inheritdoc cref="CheckStatusChanged.IsUnassigned"/>
     public bool IsUnassigned { get; set; }
 
+    /// <inheritdoc cref="CheckStatusChanged.ExcludedMetricPrefixes"/>
+    public IReadOnlyList<string> ExcludedMetricPrefixes { get; set; } = [];
+
     /// <summary>The health of the node's log rules, or null if it has none.</summary>
     public LogRuleHealth? LogRules { get; set; }
 
@@ -43,12 +46,13 @@ internal sealed class NodeEvaluationState(string nodeId)
 
     /// <summary>
     /// Returns true if this is a device that reports no series of a metric. A new poller cannot distinguish an unreadable MIB from an
-    /// unsupported one, so missing series must not resolve an alert.
+    /// unsupported one, so missing series must not resolve an alert unless the MIB is excluded.
     /// </summary>
     public bool IsDeviceMetricUnavailable(string? metric)
     {
         // Disabled ports have no link state, but they still have traffic counters.
         return metric is { Length: > 0 } && DeviceNode.IsDeviceId(Subject.Id) && !metric.StartsWith("monitor.", StringComparison.Ordinal)
+            && !ExcludedMetricPrefixes.Any(prefix => metric.StartsWith(prefix, StringComparison.Ordinal))
             && !HasSeries(metric) && !(metric == "hw.network.up" && HasSeries("system.network.io"));
 
         bool HasSeries(string name) => AgentMetricsEvaluator.CompiledSchema?.Schema.Descriptors.Any(d => d.Name == name) ?? false;

@@ -117,6 +117,7 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState)
             // The identity and state of a device arrive as a node status.
             var device = GetOrAddNode(DeviceNode.GetId(change.Name));
             device.IsUnassigned = change.IsUnassigned;
+            device.ExcludedMetricPrefixes = change.ExcludedMetricPrefixes;
             device.Reason = change.IsUnassigned ? change.Status.Reason : device.Reason;
             EvaluateStateRules(device, now);
             return false;

@@ -51,10 +51,14 @@ internal static class NodeScopeRules
     }
 
     /// <summary>Always returns a full frame, because a delta does not report checks that enter or leave the scope.</summary>
-    public static Task<IMessage> ApplyAsync(ChecksPull pull, ScopeContext context) =>
-        pull.Check.Length == 0 || context.Matcher.ContainsCheck(pull.Check)
-            ? context.SendAsync<ChecksFrame>(new ChecksPull { Check = pull.Check }, context.Responses.Filter)
-            : RejectUnknownCheckAsync(pull.Check);
+    public static async Task<IMessage> ApplyAsync(ChecksPull pull, ScopeContext context)
+    {
+        // Pages are merged here because a continuation token could reveal the name of a check outside the scope.
+        var response = pull.Check.Length == 0 || context.Matcher.ContainsCheck(pull.Check)
+            ? await CheckListReader.ReadAsync(new ChecksPull { Check = pull.Check }, page => context.SendAsync(page)).ConfigureAwait(false)
+            : await RejectUnknownCheckAsync(pull.Check).ConfigureAwait(false);
+        return response is ChecksFrame frame ? context.Responses.Filter(frame) : response;
+    }
 
     public static Task<IMessage> ApplyAsync(TryCheck request, ScopeContext context) => context.Matcher.ContainsCheck(request.Check)
         ? context.SendAsync<CheckTried>(request, context.Responses.Filter)

@@ -38,6 +38,8 @@ internal sealed class ResponseFilter(ScopeMatcher scope)
             Processes = { detail.Processes },
             Transitions = { detail.Transitions.Select(Filter) },
             Counters = detail.Counters,
+            CollectorErrors = { detail.CollectorErrors },
+            CollectorWarnings = { detail.CollectorWarnings },
             SeedShedSamples = detail.SeedShedSamples,
             TimeMs = detail.TimeMs,
             FirstSeenMs = detail.FirstSeenMs,

@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Seed.Checks.Definitions;
 
-/// <summary>Reads the version and credentials of an SNMP check. Error messages never include a community string or password.</summary>
+/// <summary>Reads the options of an SNMP check. Error messages never include a community string or password.</summary>
 internal static class SnmpOptionsReader
 {
     private const int MaxSecretLength = 255;
@@ -13,9 +13,20 @@ internal static class SnmpOptionsReader
 
     private static readonly string[] Version3Keys = ["user", "auth-protocol", "auth-password", "privacy-protocol", "privacy-password"];
 
+    private static readonly Dictionary<string, string> MibNames =
+        SnmpMibs.MetricPrefixes.Keys.ToDictionary(name => name, StringComparer.OrdinalIgnoreCase);
+
     public static SnmpOptions Read(ConfigBlock fields)
     {
-        var version = fields.GetChoice("snmp-version", fields.Contains("user") ? "3" : "2c", "1", "2c", "3");
+        var excludedMibs = fields.GetChoices("exclude-mibs", MibNames);
+        var options = ReadCredentials(fields);
+        options.ExcludedMibs.Add(excludedMibs.Distinct());
+        return options;
+    }
+
+    private static SnmpOptions ReadCredentials(ConfigBlock fields)
+    {
+        var version = ReadChoice(fields, "snmp-version", fields.Contains("user") ? "3" : "2c", "1", "2c", "3");
         if (version == "3")
         {
             return fields.Contains("community")
@@ -55,10 +66,24 @@ internal static class SnmpOptionsReader
         ConfigBlock fields, string prefix, string defaultProtocol, params ReadOnlySpan<string> protocols)
     {
         var (protocolKey, passwordKey) = (prefix + "-protocol", prefix + "-password");
-        var protocol = fields.GetChoice(protocolKey, defaultProtocol, protocols);
+        var protocol = ReadChoice(fields, protocolKey, defaultProtocol, protocols);
         return ReadSecret(fields, passwordKey, MinPasswordLength) is { } password ? (protocol, password)
             : fields.Contains(protocolKey) ? throw fields.CreateError(protocolKey, $"requires \"{passwordKey}\"")
             : ("", "");
+    }
+
+    /// <summary>Also accepts the Net-SNMP spellings, such as SHA, SHA-256, AES and v2c, in any letter case.</summary>
+    private static string ReadChoice(ConfigBlock fields, string key, string defaultValue, params ReadOnlySpan<string> allowed)
+    {
+        var choice = (fields.GetOptionalString(key) ?? defaultValue).ToLowerInvariant() switch
+        {
+            "sha" => "sha1",
+            "aes" => "aes128",
+            ['v', >= '1' and <= '3', ..] version => version[1..],
+            ['s' or 'a', _, _, '-', ..] protocol => protocol.Remove(3, 1),
+            var other => other,
+        };
+        return allowed.Contains(choice) ? choice : throw fields.CreateInvalidValueError(key, $"one of {string.Join(", ", allowed!)}");
     }
 
     private static string? ReadSecret(ConfigBlock fields, string key, int minLength) =>

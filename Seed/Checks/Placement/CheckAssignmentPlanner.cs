@@ -11,6 +11,9 @@ internal static class CheckAssignmentPlanner
     /// <summary>Each check adds up to six series to an agent's samples, which are limited to 20,000 series.</summary>
     public const int MaxChecksPerAgent = 2_000;
 
+    /// <summary>An agent's assignments must fit in one 4 MiB message, together with mesh peers and on-demand runs.</summary>
+    public const int MaxBytesPerAgent = 3 << 20;
+
     private const double MaxLoadFactor = 1.25;
 
     /// <param name="canRun">Returns false if an agent has rejected the check and must be skipped.</param>
@@ -26,6 +29,7 @@ internal static class CheckAssignmentPlanner
         foreach (var check in checks)
         {
             var checkHash = StableHash.Compute(check.Name);
+            var taskBytes = check.Task.CalculateSize();
             var hasSpareCandidates = false;
             foreach (var agent in agents)
             {
@@ -34,6 +38,7 @@ internal static class CheckAssignmentPlanner
                 // Compare ranks first, because this is much cheaper than selector matching and excludes most agents in a large fleet.
                 if ((hasSpareCandidates && selected.TryPeek(out _, out var lowest) && rank.CompareTo(lowest) <= 0)
                     || agent.CheckCount >= MaxChecksPerAgent
+                    || agent.TaskBytes + taskBytes > MaxBytesPerAgent
                     || !check.LocationSelector.Matches(agent.Location.Name, agent.Location.Labels)
                     || !canRun(check, agent.Location))
                 {
@@ -51,6 +56,7 @@ internal static class CheckAssignmentPlanner
             foreach (var (agent, _) in selected.UnorderedItems)
             {
                 agent.CheckCount++;
+                agent.TaskBytes += taskBytes;
                 agent.Load += hasSpareCandidates ? 1 : 0;
             }
 
@@ -93,6 +99,8 @@ internal static class CheckAssignmentPlanner
         public ulong Hash { get; } = StableHash.Compute(location.NodeId);
 
         public int CheckCount { get; set; }
+
+        public int TaskBytes { get; set; }
 
         /// <summary>Gets or sets the number of assigned checks that another agent could have run.</summary>
         public int Load { get; set; }

@@ -149,7 +149,8 @@ internal sealed class ProbeLocationRegistry(string localNodeName)
         : GetRejectedResults(check).FirstOrDefault() is { } rejected
             ? $"no agent can run this check: {rejected.Node}: {rejected.Last?.Reason}"
         : All.Any(p => p.CanProbe && (p.PollsDevices || !check.IsDevice) && check.LocationSelector.Matches(p.Name, p.Labels))
-            ? $"the selected agents already run {CheckAssignmentPlanner.MaxChecksPerAgent} checks each; add agents or reduce \"locations\""
+            ? $"the selected agents have reached the limit of {CheckAssignmentPlanner.MaxChecksPerAgent} checks or "
+                + $"{CheckAssignmentPlanner.MaxBytesPerAgent >> 20} MiB of check settings; add agents or reduce \"locations\""
         : All.Any(p => p.CanProbe && check.LocationSelector.Matches(p.Name, p.Labels))
             ? "the selected agents do not support SNMP; upgrade them"
         : All.Any(p => check.LocationSelector.Matches(p.Name, p.Labels)) ? AgentsOfflineReason

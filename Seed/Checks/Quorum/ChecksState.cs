@@ -13,6 +13,7 @@ internal sealed class ChecksState : IEventSourcedState
     private const int MaxPeriods = 20_000;
 
     private readonly Dictionary<string, AvailabilityHistory> _services = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, HashSet<string>> _usedPorts = new(StringComparer.Ordinal);
 
     /// <summary>The history of every check that was active in the last 100 days, keyed by name.</summary>
     public IReadOnlyDictionary<string, AvailabilityHistory> Services => _services;
@@ -25,6 +26,9 @@ internal sealed class ChecksState : IEventSourcedState
         _services.TryAdd(name, new AvailabilityHistory());
         return _services[name];
     }
+
+    /// <summary>Returns the ports of a device that are expected to have a link.</summary>
+    public IReadOnlySet<string> GetUsedPorts(string name) => _usedPorts.GetValueOrDefault(name) ?? [];
 
     /// <summary>Returns the state timeline of every check for the requested time range.</summary>
     public StateTimelines GetTimelines(StateTimelinesQuery query)
@@ -76,6 +80,14 @@ internal sealed class ChecksState : IEventSourcedState
             case StateChanged change:
                 LastActiveMs = Math.Max(LastActiveMs, change.TimeMs);
                 GetOrCreateHistory(change.NodeId).Add(change);
+                if (change.To == AvailabilityState.AvailabilityLeft)
+                {
+                    _usedPorts.Remove(change.NodeId);
+                }
+
+                break;
+            case UsedPortsChanged ports:
+                _usedPorts[ports.Check] = [.. ports.Ports];
                 break;
             case MaintenanceSet maintenance:
                 GetOrCreateHistory(maintenance.NodeId).MaintenanceWindows.Add(maintenance);
@@ -102,6 +114,7 @@ internal sealed class ChecksState : IEventSourcedState
             }
 
             history.MaintenanceWindows.AddRange(service.Maintenance);
+            _usedPorts[service.Name] = [.. service.UsedPorts];
         }
     }
 
@@ -124,6 +137,7 @@ internal sealed class ChecksState : IEventSourcedState
                 Name = name,
                 Transitions = { history.Transitions },
                 Maintenance = { history.MaintenanceWindows },
+                UsedPorts = { GetUsedPorts(name) },
             });
         }
 

@@ -40,8 +40,8 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
     public DeviceValues? PendingValues { get; set; }
 
     /// <summary>
-    /// Whether the device responds to another location but not to its poller. A device outage must not cause a failover, because only the
-    /// poller knows which ports were up before it.
+    /// Whether the device responds to another location but not to its poller. A device outage must not cause a failover, because the
+    /// counter totals of different pollers are not comparable.
     /// </summary>
     public bool NeedsPollerFailover => LocationStates.Find(v => v.Location.NodeId == PollerId) is { Status: PlaceSays.Bad } poller
         && LocationStates.Exists(v => v.WasHealthyDuringLastProbeOf(poller));
@@ -105,6 +105,7 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
     {
         Warning = Warning,
         IsDevice = Check.IsDevice,
+        ExcludedMetricPrefixes = [.. Check.Task.Snmp?.ExcludedMibs.SelectMany(mib => SnmpMibs.MetricPrefixes[mib]) ?? []],
         IsUnassigned = IsUnassigned,
     };
 

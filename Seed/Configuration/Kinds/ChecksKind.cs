@@ -15,7 +15,7 @@ internal sealed class ChecksKind(ConfigFileCache<Dictionary<string, HoconObject>
         .. Enum.GetValues<CheckKind>().Where(kind => kind != CheckKind.Unspecified).Select(kind => kind.Word()),
         "enabled", "every", "timeout", "from", "locations", "quorum", "slower-than", "runs-on", "labels", "min-days-valid",
         "tls-skip-verify", "name", "type", "server", "values", "match", "current-version", "text", "json", "method", "min-size", "max-size",
-        "response-headers", "status", "snmp-version", "user", "auth-protocol", "privacy-protocol",
+        "response-headers", "status", "snmp-version", "user", "auth-protocol", "privacy-protocol", "exclude-mibs",
     ];
 
     public string Name => ChecksFile.Kind;

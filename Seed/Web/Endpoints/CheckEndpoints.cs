@@ -11,7 +11,7 @@ internal static class CheckEndpoints
     public static void Map(ApiRoutes routes)
     {
         routes.Get(Permission.Read, "/checks", "List checks with their state, reason and results per location", async request =>
-            new ChecksDto(await request.AskAsync<ChecksFrame>(new ChecksPull()).ConfigureAwait(false)));
+            new ChecksDto(await CheckListReader.ReadAsync(new(), pull => request.AskAsync<ChecksFrame>(pull)).ConfigureAwait(false)));
         routes.Get(Permission.Read, "/checks/{name}", "Get a check with its latest 100 outages and state changes", async request =>
             new CheckDto(
                 (await request.AskAsync<ChecksFrame>(new ChecksPull { Check = request.Name }).ConfigureAwait(false)).Services[0],

@@ -196,8 +196,10 @@ internal sealed class WebApi(IActorRef router, AccountEndpoints accounts, TimePr
             : [];
 
         // ReadMetrics grants access to check metrics but does not permit ChecksPull, so send that request with the Read permission.
-        var checksPull = new CallerRequest(request.Caller with { Permissions = Permission.Read }, new ChecksPull());
-        var checks = await router.AskAsync<object>(checksPull, context.RequestAborted).ConfigureAwait(false) as ChecksFrame;
+        var reader = request.Caller with { Permissions = Permission.Read };
+        var checks = await CheckListReader
+            .ReadAsync(new ChecksPull(), pull => router.AskAsync<object>(new CallerRequest(reader, pull), context.RequestAborted))
+            .ConfigureAwait(false) as ChecksFrame;
         var contentType = context.Request.Headers.Accept.ToString().Contains("openmetrics", StringComparison.Ordinal)
             ? "application/openmetrics-text; version=1.0.0"
             : "text/plain; version=0.0.4";

@@ -41,7 +41,7 @@ internal sealed class CheckStateCounter(Func<ChecksPull, Task<object>> ask, Time
 
     private async Task RefreshAsync()
     {
-        if (await ask(_nextPull).ConfigureAwait(false) is not ChecksFrame frame)
+        if (await CheckListReader.ReadAsync(_nextPull, ask).ConfigureAwait(false) is not ChecksFrame frame)
         {
             _counts = null;
             return;

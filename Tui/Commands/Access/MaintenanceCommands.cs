@@ -55,7 +55,7 @@ internal static class MaintenanceCommands
     {
         var fleet = new FleetState();
         await link.UpdateFleetAsync(fleet).ConfigureAwait(false);
-        var checks = await link.AskAsync<ChecksFrame>(new ChecksPull()).ConfigureAwait(false);
+        var checks = await link.GetChecksAsync().ConfigureAwait(false);
         return
         [
             .. fleet.Rows.Select(n => new MaintenanceSubject(n.Name, n.Identity.Labels, IsCheck: false, n.Status)),

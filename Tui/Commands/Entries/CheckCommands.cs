@@ -96,7 +96,7 @@ internal static class CheckCommands
 
     private static async Task<int> ListAsync(EntrySession session, bool asJson)
     {
-        var frame = await session.Link.AskAsync<ChecksFrame>(new ChecksPull()).ConfigureAwait(false);
+        var frame = await session.Link.GetChecksAsync().ConfigureAwait(false);
         var paused = (await session.ListAsync().ConfigureAwait(false)).Where(entry => !entry.IsEnabled).Select(DescribePaused);
         if (asJson)
         {

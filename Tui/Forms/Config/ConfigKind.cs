@@ -14,12 +14,13 @@ internal sealed record ConfigKind(string Name, string Noun, params (string Key, 
     /// <summary>The keys that have a form field if the check type is <see cref="SnmpType"/>, and their hints.</summary>
     public static readonly (string Key, string Hint)[] SnmpKeys =
     [
-        ("community", "Community for SNMP v1 and v2c"),
+        ("community", "Community for SNMPv1 and SNMPv2c"),
         ("snmp-version", "1, 2c or 3. Default: 3 if a user is set, otherwise 2c"),
         ("user", "SNMPv3 user name"),
         ("auth-protocol", "md5, sha1, sha256, sha384 or sha512. Default: sha1"),
         ("auth-password", "SNMPv3 authentication password"),
         ("privacy-password", "SNMPv3 encryption password (AES-128)"),
+        ("exclude-mibs", "MIBs to skip: [IF-MIB, HOST-RESOURCES-MIB, UPS-MIB, Printer-MIB]"),
     ];
 
     public static readonly ConfigKind Checks = new(

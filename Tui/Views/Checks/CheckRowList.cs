@@ -6,6 +6,7 @@ internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.N
     private readonly Dictionary<string, ServiceInfo> _byName = new(StringComparer.Ordinal);
     private ulong _incarnation;
     private long _version;
+    private string _nextPage = "";
     private string _pendingSelection = "";
 
     public bool IsLoaded { get; private set; }
@@ -19,7 +20,7 @@ internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.N
     public string Filter { get; private set; } = "";
 
     public ChecksPull CreateRequest(int maxWaitMs) =>
-        new() { SeedIncarnation = _incarnation, KnownVersion = _version, MaxWaitMs = maxWaitMs };
+        new() { SeedIncarnation = _incarnation, KnownVersion = _version, MaxWaitMs = maxWaitMs, After = _nextPage };
 
     /// <summary>Applies a frame. An incremental frame from a different seed incarnation is discarded and triggers a full reload.</summary>
     public void ApplyFrame(ChecksFrame frame)
@@ -28,6 +29,7 @@ internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.N
         {
             _incarnation = 0;
             _version = 0;
+            _nextPage = "";
             return;
         }
 
@@ -48,7 +50,8 @@ internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.N
 
         _incarnation = frame.SeedIncarnation;
         _version = frame.Version;
-        ConfigError = frame.Problem;
+        _nextPage = frame.Next;
+        ConfigError = _nextPage.Length == 0 ? frame.Problem : ConfigError;
         ConfigMismatchWarning = frame.Differing.Count > 0 ? CheckTableWriter.FormatConfigMismatch(frame.Differing) : "";
         IsLoaded = true;
         UpdateRows();

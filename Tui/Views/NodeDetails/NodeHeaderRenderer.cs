@@ -13,6 +13,7 @@ internal static class NodeHeaderRenderer
         var y = area.Y;
         DrawState(screen, area, y++, row, state, theme);
         y += NodeAlertLines.Draw(screen, area.SplitTop(1).Below, row, state, theme);
+        y += CollectorErrorLines.Draw(screen, area.SplitTop(y - area.Y).Below, state, theme);
         if (area.Height >= 14)
         {
             screen.DrawField(area.X + 1, y++, FormatIdentity(row, state, theme), area.Width - 2, new Style(theme.Muted));
@@ -100,7 +101,6 @@ internal static class NodeHeaderRenderer
                 ? $"version mismatch: install {state.Fleet.Seed.Version} to match the seed"
                 : "",
             state.Node.Metrics?.UpdateStatus ?? "",
-            identity.FailedCollectors.Count > 0 ? "failed collectors: " + string.Join(", ", identity.FailedCollectors) : "",
             state.Node.Detail is { SeedShedSamples: > 0 } detail
                 ? $"{Quantity.Say(detail.SeedShedSamples, "{sample}")} dropped by the seed"
                 : "",

@@ -120,7 +120,7 @@ public sealed class InterfaceMibTests : SnmpTestBase
         Device.Set("31.1.1.1.1.4", "duplicate");
         var result = await PollAsync();
         Assert.Equal(["Gi0/1", "Port 2", "Slot 3", "Slot 4", "Ethernet", "Ethernet#2"], GetDevices(result));
-        Assert.Equal(["ports omitted because ifName and ifDescr are missing: 1"], result.Warnings);
+        Assert.Equal(["omitted 1 port because ifName and ifDescr are missing"], result.Warnings);
     }
 
     [Fact]
@@ -167,6 +167,33 @@ public sealed class InterfaceMibTests : SnmpTestBase
         Assert.Equal(MetricValue.Missing, GetValue(await PollAsync(), $"hw.network.up{{device={port}}}"));
         Device.Set("2.2.1.7.12", 2);
         Assert.DoesNotContain(port, GetDevices(await PollAsync()));
+    }
+
+    [Fact]
+    public async Task Reading_lists_used_disabled_and_down_ports()
+    {
+        Device.SetPort(1, "up");
+        Device.SetPort(2, "down", isUp: false);
+        Device.SetPort(3, "disabled", isUp: false);
+        Device.Set("2.2.1.7.3", 2);
+        Device.SetPort(4, "unknown");
+        Device.Set("2.2.1.8.4", 4);
+        var poll = await PollAsync();
+        var reading = new DeviceReadingBuilder().Build(poll, 0);
+        Assert.Equal(("up", "disabled"), (Assert.Single(reading.UsedPorts), Assert.Single(reading.DisabledPorts)));
+        var (port, column) = Assert.Single(reading.DownPorts);
+        Assert.Equal(("down", "hw.network.up{device=down}"), (port, poll.Series[column].Descriptor.ToString()));
+    }
+
+    [Fact]
+    public async Task Excluded_mibs_are_not_polled()
+    {
+        Device.SetPort(1, "eth0");
+        Device.Set("33.1.4.1.0", 5);
+        UseTarget(Device.Target with { ExcludedMibs = ["IF-MIB", "UPS-MIB"] });
+        var result = await PollAsync();
+        Assert.Equal("system.uptime", Assert.Single(result.Series).Descriptor.Name);
+        Assert.Empty(result.Warnings);
     }
 
     [Fact]

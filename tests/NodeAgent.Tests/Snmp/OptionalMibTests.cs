@@ -72,7 +72,7 @@ public sealed class OptionalMibTests : SnmpTestBase
         SetStorage(6, 4, "/no-unit", 0, 1000, 1);
         SetStorage(7, 4, "/wrapped", 8192, 1000, 2000);
         var result = await PollAsync();
-        Assert.Equal(["storage with an invalid size is omitted: /wrapped"], result.Warnings);
+        Assert.Equal(["omitted volumes with an invalid size: /wrapped"], result.Warnings);
         Assert.Equal(["C:", "/big"], GetDevices(result, "system.filesystem.limit"));
         Assert.Equal(1L << 43, GetValue(result, "system.filesystem.limit{device=/big,mountpoint=/big,type=disk}"));
         Assert.Equal(2500, GetValue(result, "system.filesystem.utilization{device=C:,mountpoint=C:,type=disk}"));

@@ -19,7 +19,7 @@ public sealed class SnmpFaultTests : SnmpTestBase
     {
         Device.Intercept = (_, _) => null;
         UseTarget(Device.Target with { Timeout = ShortTimeout });
-        await AssertPollFailsAsync(SnmpFailure.Timeout, "devices ignore a wrong community");
+        await AssertPollFailsAsync(SnmpFailure.Timeout, "wrong community");
         Assert.Equal(3, Device.RequestCount);
     }
 
@@ -43,7 +43,7 @@ public sealed class SnmpFaultTests : SnmpTestBase
             Clock.Advance(TimeSpan.FromSeconds(2));
             return [bytes];
         };
-        await AssertPollFailsAsync(SnmpFailure.Timeout, "did not complete the poll in time");
+        await AssertPollFailsAsync(SnmpFailure.Timeout, "took too long; increase the timeout");
     }
 
     [Theory]

@@ -1,3 +1,5 @@
+using ClusterMonitor.Seed.Tests.Checks;
+
 namespace ClusterMonitor.Seed.Tests.Alerts;
 
 public sealed class DeviceAlertTests
@@ -22,6 +24,18 @@ public sealed class DeviceAlertTests
 
         Report(metric, healthy);
         Assert.Empty(_scenario.EngineState.OpenAlerts);
+    }
+
+    [Theory]
+    [InlineData("ups-mib", 0)]
+    [InlineData("Printer-MIB", 1)]
+    public void Excluding_a_MIB_resolves_only_its_alerts(string mib, int expectedOpenAlerts)
+    {
+        Report("hw.status", 1);
+        var checks = new ChecksScenario($"ups-1 {{ snmp = ups.example, community = public, exclude-mibs = {mib} }}", "a");
+        _scenario.Apply(checks.Engine.Services["ups-1"].ToStatusChange(_scenario.WallMs));
+        Report("system.uptime", 1);
+        Assert.Equal(expectedOpenAlerts, _scenario.EngineState.OpenAlerts.Count);
     }
 
     [Fact]

@@ -58,6 +58,25 @@ public sealed class ChecksActorTests : DataFolderTestBase
     }
 
     [Fact]
+    public void A_dashboard_loads_a_list_that_exceeds_the_frame_size()
+    {
+        // Multibyte characters keep the file below its limit of 4 Mi characters.
+        var label = new string('€', 16_000);
+        WriteChecksFile(string.Concat(Enumerable.Range(0, 100).Select(i => $"c{i} {{ ping = a.example, labels.a = \"{label}\" }}\n")));
+        using var harness = new ActorHarness(Folder.Path);
+        var list = new ClusterMonitor.Tui.Views.Checks.CheckRowList();
+
+        var first = harness.Ask<ChecksFrame>(list.CreateRequest(0));
+        list.ApplyFrame(first);
+        Assert.InRange(list.Rows.Count, 1, 99);
+        Assert.Empty(list.ConfigError);
+
+        list.ApplyFrame(harness.Ask<ChecksFrame>(list.CreateRequest(0)));
+        Assert.Equal(100, list.Rows.Count);
+        Assert.Equal(new ChecksPull { SeedIncarnation = first.SeedIncarnation, KnownVersion = first.Version }, list.CreateRequest(0));
+    }
+
+    [Fact]
     public void Reports_disabled_checks_as_paused()
     {
         WriteChecksFile("shop = \"https://shop.example/\"\ndb { tcp = \"db:1\", enabled = off, labels { team = ops, bad = [1] } }");

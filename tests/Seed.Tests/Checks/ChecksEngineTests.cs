@@ -1,11 +1,10 @@
 using ClusterMonitor.Seed.Reports;
 using FsCheck;
 using FsCheck.Fluent;
-using Xunit.Abstractions;
 
 namespace ClusterMonitor.Seed.Tests.Checks;
 
-public sealed class ChecksEngineTests(ITestOutputHelper output)
+public sealed class ChecksEngineTests
 {
     private const string ShopConfig = "shop { http = \"https://shop.example/\" }";
 
@@ -43,38 +42,13 @@ public sealed class ChecksEngineTests(ITestOutputHelper output)
         static string? FailExceptInOslo(string location) => location == "oslo" ? null : "status 500";
     }
 
-    /// <summary>A 4 MiB message must hold 2,000 checks with three locations each, or one check with 10,000 locations.</summary>
-    [Theory]
-    [InlineData(3, 2_000)]
-    [InlineData(100, 100)]
-    public void Checks_frame_fits_in_one_message(int locations, int checkCount)
-    {
-        var names = Enumerable.Range(0, locations).Select(i => $"web-{i:00000}.berlin").ToArray();
-        var scenario = new ChecksScenario("shop { http = \"https://shop.example/\", places = all }", names);
-        scenario.Probe(_ => "connect timed out after 5s").Probe(_ => "connect timed out after 5s");
-        var bytes = scenario.Engine.CreateFrame(0, scenario.Now.WallMs).CalculateSize();
-        output.WriteLine($"{locations} places: {bytes} bytes");
-        Assert.Equal(locations, scenario.Locations.Count());
-        Assert.InRange(bytes * checkCount, 1, 4 << 20);
-    }
-
-    [Theory]
-    [InlineData(6_000, 4 << 20)]
-    [InlineData(10_000, 8 << 20)]
-    public void Checks_frame_fits_in_the_documented_frame_size(int checkCount, int maxFrameBytes)
-    {
-        var scenario = new ChecksScenario(ShopConfig, "web-00001.berlin", "web-00002.berlin", "web-00003.berlin");
-        scenario.Probe(_ => "connect timed out after 5s").Probe(_ => "connect timed out after 5s");
-        Assert.InRange(scenario.Engine.CreateFrame(0, scenario.Now.WallMs).CalculateSize() * checkCount, 1, maxFrameBytes);
-    }
-
     [Fact]
     public void Check_explains_that_its_agents_are_full()
     {
         var otherChecks = string.Concat(Enumerable.Range(0, 2_000).Select(i => $"a{i} = a.example\n"));
         var scenario = new ChecksScenario(otherChecks + ShopConfig, "tokyo");
         Assert.Empty(scenario.Locations);
-        Assert.Contains("already run 2000 checks each; add agents", scenario.Shop.Reason, StringComparison.Ordinal);
+        Assert.Contains("limit of 2000 checks or 3 MiB of check settings; add agents", scenario.Shop.Reason, StringComparison.Ordinal);
 
         Assert.Equal(["oslo"], scenario.LoadChecks(otherChecks.Replace("= a.example", "{ ping = a.example, from = tokyo }") + ShopConfig)
             .SetNodeState("oslo", AvailabilityUp).Locations);

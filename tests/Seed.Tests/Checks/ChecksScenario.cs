@@ -64,12 +64,12 @@ internal sealed class ChecksScenario
     }
 
     public ChecksScenario SetNodeState(
-        string name, AvailabilityState state, long maintenanceUntilMs = 0, string? host = null, bool pollsDevices = true)
+        string name, AvailabilityState state, long maintenanceUntilMs = 0, string? host = null, bool pollsDevices = true, string? id = null)
     {
         var identity = new NodeIdentity { Name = name, Incarnation = 1, Address = $"akka.tls://monitor@{host ?? name + ".example"}:4100" };
         identity.PollsDevices = pollsDevices;
         Engine.Apply(new NodeStatusChanged(
-            "id-" + name, identity, new NodeStanding { State = state, MaintenanceUntilMs = maintenanceUntilMs }));
+            id ?? "id-" + name, identity, new NodeStanding { State = state, MaintenanceUntilMs = maintenanceUntilMs }));
         return Advance();
     }
 

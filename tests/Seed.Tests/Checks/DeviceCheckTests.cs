@@ -29,6 +29,26 @@ public sealed class DeviceCheckTests
             .Task.Snmp);
 
     [Theory]
+    [InlineData("v3", "SHA", "AES", "sha1")]
+    [InlineData("V3", "SHA-256", "AES-128", "sha256")]
+    [InlineData("3", "Md5", "Aes128", "md5")]
+    public void Accepts_the_protocol_names_of_Net_SNMP(string version, string auth, string privacy, string expectedAuth)
+    {
+        var options = Read($"a {{ snmp = sw, snmp-version = {version}, user = u, auth-protocol = {auth}, privacy-protocol = {privacy}, "
+            + "auth-password = password-1, privacy-password = password-2 }").Task.Snmp;
+        Assert.Equal(("3", expectedAuth, "aes128"), (options.Version, options.AuthProtocol, options.PrivacyProtocol));
+    }
+
+    [Theory]
+    [InlineData("v1", "1")]
+    [InlineData("v2c", "2c")]
+    [InlineData("2C", "2c")]
+    public void Normalizes_the_version(string version, string expected) =>
+        Assert.Equal(expected, Read($"a {{ snmp = sw, community = c, snmp-version = {version} }}").Task.Snmp.Version);
+
+    [Theory]
+    [InlineData("user = monitor, privacy-protocol = AES-256", "aes128, got \"AES-256\"")]
+    [InlineData("community = hunter2, exclude-mibs = UPS", "UPS-MIB")]
     [InlineData("", "missing credentials")]
     [InlineData("comunity = hunter2", "unknown key \"a.comunity\"")]
     [InlineData("community = hunter2, snmp-version = 2", "one of 1, 2c, 3")]

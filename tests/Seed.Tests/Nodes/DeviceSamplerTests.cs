@@ -58,6 +58,18 @@ public sealed class DeviceSamplerTests : IDisposable
         Assert.All(TakeSamples(2), sample => Assert.Equal("UPS-MIB (timeout)", Assert.Single(sample.FailedCollectors)));
     }
 
+    [Fact]
+    public async Task Detail_includes_errors_and_warnings_until_sampling_stops()
+    {
+        Send(new DeviceReading { Schema = CompressedSchema.Encode(Schema), Values = { 1, 2 }, Errors = { "e" }, Warnings = { "w" } }, 9000);
+        var detail = await _harness.AskAsync<NodeDetail>(new AggregateQuery(DeviceId));
+        Assert.Equal(("e", "w"), (Assert.Single(detail.CollectorErrors), Assert.Single(detail.CollectorWarnings)));
+
+        _harness.Registry.Tell(new AgentTerminated(DeviceId, DeviceNode.Incarnation));
+        detail = await _harness.AskAsync<NodeDetail>(new AggregateQuery(DeviceId));
+        Assert.Empty(detail.CollectorErrors.Concat(detail.CollectorWarnings));
+    }
+
     private void StartNode() => _harness.Registry.Tell(new EnsureNodesStarted([new NodeHello { NodeId = DeviceId, Name = "switch-1" }]));
 
     private void SendReading(long total, long bytesPerSecond, long validForMs = 80_000) =>

@@ -205,6 +205,20 @@ public sealed class NodeAggregateTests : IDisposable
     }
 
     [Fact]
+    public async Task Detail_includes_the_collector_errors_of_the_latest_sample()
+    {
+        var aggregate = _harness.ConnectAgent();
+        var live = new LiveSample { NodeId = "n1", Incarnation = 7, SchemaHash = NodeTestData.Schema.Hash, TimeMs = NodeTestData.T0 };
+        live.Values.Add(new long[NodeTestData.Schema.Count]);
+        live.FailedCollectors.Add("disk (denied)");
+        aggregate.Tell(live, _harness.Agent.Ref);
+        Assert.Equal(["disk (denied)"], (await _harness.AskAsync<NodeDetail>(new AggregateQuery("n1"))).CollectorErrors);
+
+        _harness.SendLiveSamples(aggregate, 1);
+        Assert.Empty((await _harness.AskAsync<NodeDetail>(new AggregateQuery("n1"))).CollectorErrors);
+    }
+
+    [Fact]
     public async Task Detail_includes_current_values_and_rates_of_all_metrics()
     {
         var aggregate = _harness.ConnectAgent();

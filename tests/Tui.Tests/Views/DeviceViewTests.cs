@@ -26,6 +26,21 @@ public sealed class DeviceViewTests : ViewTestBase
     }
 
     [Fact]
+    public void Shows_the_current_collector_errors_and_warnings()
+    {
+        SampleFleet.OpenNode(_state, 2);
+        _state.Fleet.Find(_state.Node.Id)!.Identity.FailedCollectors.Add("outdated");
+        var detail = _state.Node.Detail!;
+        detail.CollectorErrors.Add("UPS-MIB (timeout)");
+        detail.CollectorWarnings.Add("too many ports");
+        Assert.Matches(@"(?s)collector error: UPS-MIB \(timeout\).*warning: too many ports", ScreenText);
+        Assert.DoesNotMatch("outdated", ScreenText);
+
+        detail.CollectorErrors.Add(Enumerable.Repeat("script (failed)", 50));
+        Assert.Matches(@"\+\d+ more errors or warnings", ScreenText);
+    }
+
+    [Fact]
     public void Scraped_series_are_not_listed_as_custom_metrics()
     {
         AddMetric("application.up", 1, "application", "shop");

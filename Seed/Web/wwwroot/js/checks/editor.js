@@ -70,6 +70,10 @@ const FORMS = {
       { path: 'auth-password', label: 'Authentication password', type: 'secret' },
       { path: 'privacy-password', label: 'Privacy password', type: 'secret', hint: 'Enables AES-128 encryption' },
     ],
+    advanced: [{
+      path: 'exclude-mibs', label: 'Excluded MIBs', type: 'list', placeholder: 'None',
+      options: ['IF-MIB', 'HOST-RESOURCES-MIB', 'UPS-MIB', 'Printer-MIB'],
+    }],
   },
 };
 
@@ -127,7 +131,7 @@ function bindSnmpVersion(section) {
   const version = /** @type {HTMLSelectElement} */ (find('[name="snmp-version"]', section));
   const update = () => FORMS.snmp.fields.slice(2).forEach(({ path }) => {
     const field = /** @type {HTMLElement} */ (find(`[name="${path}"]`, section).parentElement);
-    field.hidden = (path === 'community') === (version.value === '3');
+    field.hidden = (path === 'community') === /^v?3$/i.test(version.value);
   });
   version.addEventListener('change', update);
   update();

@@ -64,6 +64,13 @@ export function renderHeader(node) {
   notice.className = `notice ${tone}`;
   setText(notice, `${label} since ${formatDateTime(node.since)}: ${node.reason}`);
 
+  const messages = [
+    ...node.collector_errors.map(text => h('div', {}, h('b', {}, 'Collector error: '), text)),
+    ...node.collector_warnings.map(text => h('div', {}, h('b', {}, 'Warning: '), text)),
+  ];
+  find('#collector-messages').hidden = messages.length === 0;
+  updateChildren(find('#collector-messages > div'), messages);
+
   findAll('#compare, #compare-link').forEach(link => link.setAttribute('href', getPageUrl('compare', { node: node.name })));
   find('#events-link').setAttribute('href', getPageUrl('events', { filter: node.name }));
 }

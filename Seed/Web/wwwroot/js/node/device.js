@@ -1,6 +1,6 @@
 // The parts of the node page that are specific to SNMP devices.
 import { ApiError, get } from '../lib/api.js';
-import { find, findAll, h, setText } from '../lib/dom.js';
+import { find, findAll, h } from '../lib/dom.js';
 import { formatBitRate, formatNumber, formatRate } from '../lib/format.js';
 import { poll } from '../lib/poll.js';
 import { renderStatus } from '../lib/states.js';
@@ -32,7 +32,7 @@ export function renderPort(nodeName, { name, link, speed, received, sent, errors
 }
 
 /**
- * Hides the sections that require an agent, links to the device's check and shows the poller's warnings.
+ * Hides the sections that require an agent and links to the device's check.
  * @param {string} nodeName
  */
 export function initDevice(nodeName) {
@@ -40,7 +40,6 @@ export function initDevice(nodeName) {
   findAll('[data-agent-only]').forEach(element => element.toggleAttribute('hidden', true));
   find('#check-link').setAttribute('href', getPageUrl('checks', { name }, null));
   poll(POLL_INTERVAL_MS, async signal => {
-    /** @type {{ places: { reason: string | null }[] } | null} */
     const check = await get(`checks/${encodeURIComponent(name)}`, {}, signal).catch(error => {
       // The check can be paused, removed or outside the user's scope.
       if (error instanceof ApiError && error.status === 404) {
@@ -48,9 +47,6 @@ export function initDevice(nodeName) {
       }
       throw error;
     });
-    const warning = check?.places.map(({ reason }) => reason?.match(/^polled \d+ series; (.+)/)?.[1]).find(Boolean);
     find('#check-link').hidden = !check;
-    find('#poll-warning').hidden = !warning;
-    setText(find('#poll-warning'), warning ? `SNMP warning: ${warning}` : '');
   });
 }

@@ -33,6 +33,8 @@ export const CPU = 'system.cpu.utilization';
  * @property {string | null} maintenance_until
  * @property {number | null} availability_24h
  * @property {number | null} availability_30d
+ * @property {string[]} collector_errors
+ * @property {string[]} collector_warnings
  * @property {{ from: string, to: string, reason: string }[]} outages
  * @property {{ pid: number, name: string, cpu: number, memory_bytes: number }[]} processes
  * @property {Metric[]} metrics

@@ -1,7 +1,7 @@
 using System.Collections.Frozen;
-using ClusterMonitor.Seed.Alerts.Conditions;
+using ClusterMonitor.Messages.Metrics;
 
-namespace ClusterMonitor.Seed.Alerts.Rules;
+namespace ClusterMonitor.Client.Configuration;
 
 /// <summary>Describes a built-in agent or seed metric, so that rules can be validated without a connected agent.</summary>
 /// <param name="Unit">The unit of the value that rules evaluate. Counters are evaluated as rates.</param>
@@ -22,7 +22,7 @@ internal sealed record KnownMetric(string Name, string Unit, params string[] Att
         new("system.linux.threads.blocked", "{thread}"),
         new("system.processes.created", "{process}/s"),
         new("system.processes.count", "{process}"),
-        new(ProcessCondition.CountMetric, "{process}", ProcessCondition.CommandAttribute),
+        new("process.watched.count", "{process}", "command"),
         new(LogRuleMetrics.Matches, "{line}", "pattern", "rule", "source", "window"),
         new("system.memory.limit", "By"),
         new("system.memory.usage", "By", "state"),
@@ -76,7 +76,7 @@ internal sealed record KnownMetric(string Name, string Unit, params string[] Att
         new("systemd.units.failed", "{unit}"),
         CreateRatio("systemd.unit.failed", "unit"),
         new("systemd.unit.crashes", "{restart}", "unit"),
-        CreateRatio(UnitCondition.ActiveMetric, UnitCondition.UnitAttribute),
+        CreateRatio("systemd.unit.active", "unit"),
         new("job.exit_code", "", "job"),
         new("job.duration", "s", "job"),
         new("job.overdue", "s", "job"),
