@@ -83,15 +83,17 @@ function getHighest(index, metric, key, superlative) {
  * @param {{ cores: number, memory_bytes: number }} node
  * @returns {ChartSpec[]}
  */
-export function getOverviewCharts(reported, { cores, memory_bytes: memory }) {
+export function getOverviewCharts(reported, { cores, memory_bytes: hostMemory }) {
   const index = reported.size > 0 ? reported : FALLBACK_INDEX;
+  // SNMP devices report their memory size only as a metric, and have no core count.
+  const memory = hostMemory || (findSeries(index, 'system.memory.limit')[0]?.value ?? 0);
   const hasSwap = findSeries(index, 'system.paging.usage').some(metric => metric.value);
   const modes = Object.fromEntries(['user', 'system', 'iowait', 'steal', 'nice', 'irq', 'softirq', 'busy'].map(mode => [mode, mode]));
   const load = [1, 5, 15].map(minutes => ({ name: `${minutes} min`, selector: `system.cpu.load_average.${minutes}m` }));
 
   /** @type {ChartSpec[]} */
   const charts = [
-    { title: 'CPU', subtitle: pluralize(cores, 'core'), stacked: true, max: 1, ruleMetric: CPU,
+    { title: 'CPU', subtitle: cores ? pluralize(cores, 'core') : '', stacked: true, max: 1, ruleMetric: CPU,
       series: splitBy(index, CPU, 'state', modes) },
     { title: 'Memory', subtitle: `${formatSize(memory)}${hasSwap || reported.size === 0 ? '' : ' · no swap'}`, stacked: true, max: memory,
       ruleMetric: 'system.memory.utilization',
