@@ -33,16 +33,17 @@ internal sealed partial class ConfigService(IEnumerable<IConfigKind> kinds, Conf
         },
     };
 
-    public ConfigList List(string kindName)
+    public ConfigList List(string kindName, bool disabledOnly = false)
     {
         var kind = GetKind(kindName);
         var snapshot = store.Current;
         var fileEntries = kind.GetFileEntries(snapshot);
         var problems = kind.GetProblems(snapshot);
-        return new ConfigList
-        {
-            Items = { GetNames(kind, fileEntries, snapshot).Select(name => Find(kind, name, fileEntries, problems, snapshot)!) },
-        };
+        var names = GetNames(kind, fileEntries, snapshot).Where(name => !disabledOnly || GetBody(name)?.IsEnabled() == false);
+        return new ConfigList { Items = { names.Select(name => Find(kind, name, fileEntries, problems, snapshot)!) } };
+
+        HoconObject? GetBody(string name) =>
+            fileEntries.GetValueOrDefault(name) ?? (snapshot.Find(kind.Name, name) is { } entry ? ReadBody(entry) : null);
     }
 
     public ConfigItem? Find(string kindName, string name) => Find(GetKind(kindName), name, store.Current);

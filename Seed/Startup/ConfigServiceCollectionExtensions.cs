@@ -51,7 +51,7 @@ internal static class ConfigServiceCollectionExtensions
                 CreateChannels(),
                 new Random(options.Random.Next())))
             .AddHandler<ConfigService, ListConfigKinds>((service, _, caller) => service.ListKinds(caller))
-            .AddHandler<ConfigService, ListConfig>((service, request, _) => service.List(request.Kind))
+            .AddHandler<ConfigService, ListConfig>((service, request, _) => service.List(request.Kind, request.DisabledOnly))
             .AddHandler<ConfigService, GetConfig>((service, request, _) => service.Get(request.Kind, request.Name))
             .AddHandler<ConfigService, ExportConfig>((service, request, _) => service.Export(request.Kind))
             .AddHandler<ConfigService, PutConfig>((service, request, caller) => service.Put(request, caller))

@@ -97,7 +97,10 @@ internal static class CheckCommands
     private static async Task<int> ListAsync(EntrySession session, bool asJson)
     {
         var frame = await session.Link.GetChecksAsync().ConfigureAwait(false);
-        var paused = (await session.ListAsync().ConfigureAwait(false)).Where(entry => !entry.IsEnabled).Select(DescribePaused);
+
+        // The settings of all checks can exceed the frame size. Older seeds ignore the filter.
+        var entries = await session.ListAsync(disabledOnly: true).ConfigureAwait(false);
+        var paused = entries.Where(entry => !entry.IsEnabled).Select(DescribePaused);
         if (asJson)
         {
             JsonLinesOutput.Write(session.Run, frame.Services.Select(check => new CheckDto(check)));

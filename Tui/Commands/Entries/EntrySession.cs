@@ -50,9 +50,9 @@ internal sealed class EntrySession(CommandInvocation run, EntryKind kind, bool i
             _ => $"{verb} {entry}",
         };
 
-    public async Task<List<LoadedEntry>> ListAsync()
+    public async Task<List<LoadedEntry>> ListAsync(bool disabledOnly = false)
     {
-        var list = await Link.AskAsync<ConfigList>(new ListConfig { Kind = kind.Name }).ConfigureAwait(false);
+        var list = await Link.AskAsync<ConfigList>(new ListConfig { Kind = kind.Name, DisabledOnly = disabledOnly }).ConfigureAwait(false);
         return [.. list.Items.Select(item => new LoadedEntry(item))];
     }
 

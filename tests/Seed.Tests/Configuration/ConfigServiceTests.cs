@@ -172,6 +172,15 @@ public sealed class ConfigServiceTests : ConfigTestBase
     }
 
     [Fact]
+    public void List_can_be_limited_to_disabled_entries()
+    {
+        Service.Put(new PutConfig { Kind = "checks", Name = "a", Body = "ping = a" }, Admin);
+        Service.Put(new PutConfig { Kind = "checks", Name = "b", Body = "ping = b, enabled = off" }, Admin);
+
+        Assert.Equal("b", Assert.Single(Service.List("checks", disabledOnly: true).Items).Name);
+    }
+
+    [Fact]
     public void Change_is_rejected_as_unavailable_if_the_database_cannot_be_opened()
     {
         var store = new ConfigStore(ControlDatabase.CreateSqlite(Path.Combine(Folder.Path, "missing", "config.db")), TimeProvider.System);
