@@ -27,7 +27,8 @@ class Page:
         self._request_id = 0
         cluster.start(
             "chromium", "--headless", "--no-sandbox", "--disable-gpu", "--no-first-run", "--disable-background-networking",
-            "--disable-component-update", "--disable-sync", "--user-data-dir=" + os.path.join(cluster.dir, "browser"),
+            "--disable-component-update", "--disable-sync", "--disable-features=BackForwardCache",
+            "--user-data-dir=" + os.path.join(cluster.dir, "browser"),
             f"--remote-debugging-port={self._port}", "about:blank", log="browser.log")
         tab = until("Chromium to start", self._find_tab, 60)
         self._socket = WebSocket(self._port, "/" + tab["webSocketDebuggerUrl"].split("/", 3)[3])
@@ -70,7 +71,7 @@ class Page:
         self.send("Page.removeScriptToEvaluateOnNewDocument", identifier=script["identifier"])
         return float(milliseconds) / 1000
 
-    def sign_in(self, invitation_url: str) -> None:
+    def sign_in(self, invitation_url: str, ready: str = OVERVIEW_READY) -> None:
         self.load(invitation_url, "!!document.querySelector('button')")
         self.evaluate("document.querySelector('button').click()")
-        until("the overview", lambda: self.evaluate(OVERVIEW_READY))
+        until("the overview", lambda: self.evaluate(ready))
