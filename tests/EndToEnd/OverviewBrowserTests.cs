@@ -53,6 +53,11 @@ public sealed class OverviewBrowserTests : WebUiTestBase
         await WaitForExpressionAsync(
             $"{Names}[0] === 'b' && document.querySelector('tr.down .badge') && /^1 node (unreachable|down)/.test(document.title)");
         await WaitForExpressionAsync("document.querySelector('[data-count=nodes_down]').textContent === '1 down'");
+
+        // This event triggers every poll. The outage bars and the alert timeline must not reuse the data from before the outage.
+        await Page.EvaluateExpressionAsync("setInterval(() => dispatchEvent(new Event('clockjump')), 2000)");
+        await WaitForExpressionAsync("document.querySelector('#day .crit')?.title.includes(': b ')");
+        await WaitForExpressionAsync("document.querySelector('.timeline .crit')");
         await OpenDialogAsync("openRemoveNodeDialog");
         await ClickButtonAsync("Remove node");
         await WaitForExpressionAsync("document.querySelector('dialog [aria-invalid]')");

@@ -62,6 +62,15 @@ public sealed class SettingsBrowserTests : WebUiTestBase
         await SaveAsync();
         await WaitForTextAsync("#shared-settings", "Raw samples: 2h");
 
+        await Page.EvaluateExpressionAsync(
+            """
+            import(new URL('../lib/config.js', document.querySelector('script[type=module]').src)).then(async config => {
+              await config.toggleEnabled('receivers', (await config.listEntries('receivers'))[0]);
+              dispatchEvent(new Event('focus'));
+            })
+            """);
+        await WaitForExpressionAsync("!document.querySelector('main > .notice')");
+
         await NavigateAsync("audit?action=receiver.test");
         await WaitForTextAsync("#summary", "1 entry");
         await WaitForTextAsync("tbody", "Tested receiver chat");

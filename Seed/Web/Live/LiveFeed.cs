@@ -1,3 +1,4 @@
+using System.Text.Json;
 using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Web.Endpoints;
 
@@ -28,7 +29,7 @@ internal sealed class LiveFeed(IActorRef router, TimeProvider time, Caller? call
     private readonly FleetState _fleet = new();
     private readonly AlertChangeTracker _alertTracker = new();
     private readonly ColumnarFleetSerializer _fleetSerializer = new();
-    private readonly Dictionary<(long Known, bool IncludeExtraColumns), byte[]> _messageCache = [];
+    private readonly Dictionary<(string Kind, long SinceFrame), byte[]> _messageCache = [];
     private readonly CheckStateCounter _checks = new(pull => PullAsync(router, WithCaller(caller, pull), FleetTimeout), time);
     private LiveFrame? _latestFrame;
     private Task<LiveFrame>? _pendingPoll;
@@ -50,64 +51,59 @@ internal sealed class LiveFeed(IActorRef router, TimeProvider time, Caller? call
     /// <summary>Returns the fleet changes since the specified frame as a gzip-compressed message.</summary>
     /// <param name="sinceFrame">The last frame that the client received, or 0 if none.</param>
     /// <param name="includeExtraColumns">Whether to include the numeric columns that the table does not display.</param>
-    public byte[] GetFleetMessage(long sinceFrame, bool includeExtraColumns = false)
-    {
-        lock (_stateLock)
-        {
-            return _messageCache.TryGetValue((sinceFrame, includeExtraColumns), out var cached)
-                ? cached
-                : _messageCache[(sinceFrame, includeExtraColumns)] = CompressedResponse.CreateLiveMessage(
-                    writer => _fleetSerializer.Write(writer, sinceFrame, includeExtraColumns, _checks));
-        }
-    }
+    public byte[] GetFleetMessage(long sinceFrame, bool includeExtraColumns = false) => GetOrCreateMessage(
+        includeExtraColumns ? "numbers" : "fleet",
+        sinceFrame,
+        writer => _fleetSerializer.Write(writer, sinceFrame, includeExtraColumns, _checks));
 
     /// <summary>Returns a header-only message for pages that display neither the fleet nor alerts.</summary>
-    public byte[] GetHeaderMessage()
+    public byte[] GetHeaderMessage() => GetOrCreateMessage("time", sinceFrame: 0, writer =>
     {
-        lock (_stateLock)
-        {
-            return CompressedResponse.CreateLiveMessage(writer =>
-            {
-                writer.WriteStartObject();
-                ColumnarFleetSerializer.WriteHeader(writer, _fleet, _alertTracker.State, _checks);
-                writer.WriteEndObject();
-            });
-        }
-    }
+        writer.WriteStartObject();
+        ColumnarFleetSerializer.WriteHeader(writer, _fleet, _alertTracker.State, _checks);
+        writer.WriteEndObject();
+    });
 
     /// <summary>Returns the alert changes since the specified frame.</summary>
     /// <param name="sinceFrame">The last frame that the client received, or 0 if none.</param>
-    public byte[] GetAlertsMessage(long sinceFrame)
+    public byte[] GetAlertsMessage(long sinceFrame) => GetOrCreateMessage("alerts", sinceFrame, writer =>
     {
-        lock (_stateLock)
-        {
-            return CompressedResponse.CreateLiveMessage(writer =>
-            {
-                writer.WriteStartObject();
-                ColumnarFleetSerializer.WriteHeader(writer, _fleet, _alertTracker.State, _checks);
-                writer.WriteNumber("frame", _fleetSerializer.FrameNumber);
-                _alertTracker.Write(writer, sinceFrame > _fleetSerializer.FrameNumber ? 0 : sinceFrame);
-                writer.WriteEndObject();
-            });
-        }
-    }
+        writer.WriteStartObject();
+        ColumnarFleetSerializer.WriteHeader(writer, _fleet, _alertTracker.State, _checks);
+        writer.WriteNumber("frame", _fleetSerializer.FrameNumber);
+        _alertTracker.Write(writer, sinceFrame > _fleetSerializer.FrameNumber ? 0 : sinceFrame);
+        writer.WriteEndObject();
+    });
 
     /// <summary>Returns the node details together with the counts for the navigation menu.</summary>
     public byte[] GetNodeMessage(NodeDetail detail)
     {
+        NodeDetailDto node;
         lock (_stateLock)
         {
             var firingCount = _alertTracker.State.IsLoaded ? AlertFormatter.CountFiring(_alertTracker.State.Counts) : (int?)null;
-            return CompressedResponse.CreateLiveMessage(new NodeDetailDto(detail, firingCount)
+            node = new NodeDetailDto(detail, firingCount)
             {
                 Seed = _fleet.Seed.Name,
                 NodesDown = _fleet.Counts.UnavailableCount,
                 ChecksDown = _checks.DownCount,
-            });
+            };
         }
+
+        return CompressedResponse.CreateLiveMessage(node);
     }
 
     private static object WithCaller(Caller? caller, IMessage request) => caller is null ? request : new CallerRequest(caller, request);
+
+    private byte[] GetOrCreateMessage(string kind, long sinceFrame, Action<Utf8JsonWriter> write)
+    {
+        lock (_stateLock)
+        {
+            return _messageCache.TryGetValue((kind, sinceFrame), out var cached)
+                ? cached
+                : _messageCache[(kind, sinceFrame)] = CompressedResponse.CreateLiveMessage(write);
+        }
+    }
 
     private Task<LiveFrame> GetOrStartPoll()
     {

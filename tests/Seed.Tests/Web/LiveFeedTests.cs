@@ -47,6 +47,9 @@ public sealed class LiveFeedTests : AkkaTestKit
         Assert.Equal(["web-2"], (await next).UpdatedNodes);
         Assert.Same(await next, await concurrent);
         Assert.Same(_feed.GetFleetMessage(1), _feed.GetFleetMessage(1));
+        Assert.Same(_feed.GetAlertsMessage(1), _feed.GetAlertsMessage(1));
+        Assert.Equal("alerts are still loading", Decompress(_feed.GetAlertsMessage(1)).GetProperty("error").GetString());
+        Assert.False(Decompress(_feed.GetHeaderMessage()).TryGetProperty("firing", out _));
         _router.ExpectNoMsg(TimeSpan.Zero);
     }
 

@@ -7,14 +7,14 @@ import { renderField } from '../lib/fields.js';
 import { createList } from '../lib/list.js';
 import { showErrorToast } from '../lib/notices.js';
 import { poll } from '../lib/poll.js';
-import { formatDateTime, now } from '../lib/time.js';
+import { MINUTE, SECOND, formatDateTime, now } from '../lib/time.js';
 
 /** @typedef {import('../lib/config.js').ConfigEntry} ConfigEntry */
 /** @typedef {{ name: string, nodes: string, when: string, why: string, from: string | null, to: string | null }} Schedule */
 
 const KIND = 'maintenance';
 const NOUN = 'schedule';
-const POLL_INTERVAL_MS = 30_000;
+const POLL_INTERVAL_MS = 5 * MINUTE;
 
 /** @param {ConfigEntry} [entry] */
 function openScheduleEditor(entry) {
@@ -79,6 +79,7 @@ export function initSchedules(card) {
   }
 
   const updateRows = createList(find('tbody', card), row => row.entry.name, renderRow);
+  let transitionTimer = 0;
   const reload = poll(POLL_INTERVAL_MS, async () => {
     /** @type {[ConfigEntry[], Schedule[]]} */
     const [entries, schedules] = await Promise.all([listEntries(KIND), get('maintenance')]);
@@ -86,7 +87,16 @@ export function initSchedules(card) {
     updateRows(entries.map(entry => ({ entry, schedule: schedulesByName.get(entry.name) })));
     find('table', card).hidden = entries.length === 0;
     find('.empty', card).hidden = entries.length > 0;
+
+    // Reload early if a window starts or ends before the next poll.
+    const delays = schedules.flatMap(({ from, to }) => [from, to]).map(time => Date.parse(time ?? '') + SECOND - now())
+      .filter(delay => delay > 0 && delay < POLL_INTERVAL_MS);
+    clearTimeout(transitionTimer);
+    if (delays.length) {
+      transitionTimer = window.setTimeout(reload, Math.min(...delays));
+    }
   });
+  addEventListener('focus', reload);
   find('header button', card).addEventListener('click', () => reloadAfter(openScheduleEditor()));
   card.hidden = false;
 }

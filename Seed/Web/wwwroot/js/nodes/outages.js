@@ -9,12 +9,16 @@ import { getPinnedTime, setPinnedTime } from '../lib/url.js';
 
 /** @typedef {import('./fleet.js').Fleet} Fleet */
 /** @typedef {{ node: string, state: string, reason: string, from: number, to: number }} StateInterval */
+/** @typedef {{ time: string, node: string, from: string, to: string, reason: string, service?: boolean }} StateChange */
 
 const BAR_COUNT = 96;
 const BAR_MS = 15 * MINUTE;
 
 /** How far the bars extend past the pinned time. */
 const LOOKAHEAD_MS = 6 * HOUR;
+
+/** A state change can be dated earlier than it is detected and stored. */
+const EVENT_DELAY_MS = 2 * MINUTE;
 
 /** Worst first. */
 const OUTAGE_STATES = ['down', 'unreachable', 'suspect', 'unknown', 'expected-off'];
@@ -24,7 +28,7 @@ const KEY_STEPS = { ArrowLeft: -1, ArrowRight: 1, PageUp: -4, PageDown: 4, Home:
 
 /**
  * @param {Fleet} fleet
- * @param {{ time: string, node: string, from: string, to: string, reason: string }[]} events Oldest first.
+ * @param {StateChange[]} events Oldest first.
  * @param {number} start
  * @returns {StateInterval[]}
  */
@@ -87,13 +91,17 @@ export function initOutageBars(fleet) {
     }
   });
 
+  let loaded = { key: '', time: 0, events: /** @type {StateChange[]} */ ([]) };
   return poll(MINUTE, async signal => {
     const pinnedTime = getPinnedTime();
     const end = Math.floor(Math.min(now(), (pinnedTime ?? Infinity) + LOOKAHEAD_MS) / BAR_MS + 1) * BAR_MS;
     const since = end - BAR_COUNT * BAR_MS;
-    const range = { since: new Date(since).toISOString(), until: new Date(Math.min(end, now())).toISOString() };
-    const events = await get('events', range, signal);
-    const intervals = getIntervals(fleet, events.filter((/** @type {{ service?: boolean }} */ event) => !event.service), since);
+    const key = `${end} ${fleet.name.length}`;
+    if (key !== loaded.key || fleet.since.some(time => time > loaded.time - EVENT_DELAY_MS)) {
+      const range = { since: new Date(since).toISOString(), until: new Date(Math.min(end, now())).toISOString() };
+      loaded = { key, time: now(), events: await get('events', range, signal) };
+    }
+    const intervals = getIntervals(fleet, loaded.events.filter(event => !event.service), since);
     const ratios = fleet.day.filter(ratio => ratio !== null);
     start = since;
     bars.replaceChildren(...Array.from({ length: BAR_COUNT }, (_, bar) => renderBar(intervals, start + bar * BAR_MS)));

@@ -2,12 +2,13 @@ import { isEnabled, listEntries } from '../lib/config.js';
 import { h } from '../lib/dom.js';
 import { showErrorToast, showPageNotice } from '../lib/notices.js';
 import { poll } from '../lib/poll.js';
+import { MINUTE } from '../lib/time.js';
 import { currentUser } from '../lib/user.js';
 
 /** @typedef {import('../lib/config.js').ConfigEntry} ConfigEntry */
 
-/** Polling detects receiver changes made in a config file or another browser tab. */
-const POLL_INTERVAL_MS = 30_000;
+/** Detects changes by other users. Changes made in another window are loaded when this one regains focus. */
+const POLL_INTERVAL_MS = 5 * MINUTE;
 
 let isStarted = false;
 
@@ -47,11 +48,14 @@ export function showReceiverNotice() {
     return;
   }
   isStarted = true;
-  addEventListener('receiverschange', poll(POLL_INTERVAL_MS, async () => {
+  const reload = poll(POLL_INTERVAL_MS, async () => {
     if (!(await currentUser).scoped) {
       const [receivers, routes] = await Promise.all([listEntries('receivers'), listEntries('routes')]);
       const notice = receivers.some(isEnabled) ? describePausedRoutes(routes, receivers) : renderNotice(receivers.length > 0);
       showPageNotice('receivers', notice, 'warn');
     }
-  }));
+  });
+  for (const type of ['receiverschange', 'settingschange', 'focus']) {
+    addEventListener(type, reload);
+  }
 }

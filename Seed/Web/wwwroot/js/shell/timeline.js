@@ -3,6 +3,7 @@
 import { get } from '../lib/api.js';
 import { find, h } from '../lib/dom.js';
 import { pluralize } from '../lib/format.js';
+import { liveEvents } from '../lib/live.js';
 import { poll } from '../lib/poll.js';
 import { HOUR, MINUTE, SECOND, formatTime, now } from '../lib/time.js';
 import { getPinnedTime, onUrlChange, setPinnedTime } from '../lib/url.js';
@@ -13,6 +14,9 @@ const BAR_COUNT = HOUR / MINUTE;
 
 /** The maximum value of `--alerts`, which sets the bar height in look.css. */
 const MAX_BAR_LEVEL = 10;
+
+/** Limits the delay for changes that do not affect the number of firing alerts. */
+const MAX_AGE_MS = 5 * MINUTE;
 
 /**
  * @param {Alert[]} alerts
@@ -70,9 +74,24 @@ export function initTimeline() {
   find('#clock').before(h('span', { class: 'quiet small timeline-label' }, 'Alerts, last hour'), timeline);
   onUrlChange(renderPosition);
   renderPosition();
+
+  /** @type {Alert[]} */
+  let alerts = [];
+  let expiresAt = 0;
+  let firingCount = 0;
+  liveEvents.addEventListener('message', event => {
+    const { firing = firingCount } = /** @type {CustomEvent} */ (event).detail;
+    if (firing !== firingCount) {
+      firingCount = firing;
+      expiresAt = 0;
+    }
+  });
   poll(MINUTE, async signal => {
     if (timeline.checkVisibility()) {
-      const { alerts } = await get('alerts', {}, signal);
+      if (performance.now() >= expiresAt) {
+        ({ alerts } = await get('alerts', {}, signal));
+        expiresAt = performance.now() + MAX_AGE_MS;
+      }
       start = now() - HOUR;
       timeline.replaceChildren(...renderBars(alerts, start));
       renderPosition();
