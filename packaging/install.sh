@@ -187,6 +187,10 @@ install_docs
 if $real; then
     chown -R clustermonitor:clustermonitor "$state"
     systemd daemon-reload || true
+    # The embedded agent of a running seed needs the helper, even though the agent service is not enabled.
+    if [[ " ${commands[*]}" == *' agent:'* ]] && systemd --quiet is-active clustermonitor-seed; then
+        systemd start clustermonitor-helper.socket || true
+    fi
     running=()
     for c in "${commands[@]}"; do
         unit=clustermonitor-${c%%:*}
