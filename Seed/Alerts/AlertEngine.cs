@@ -12,12 +12,17 @@ namespace ClusterMonitor.Seed.Alerts;
 /// </summary>
 internal sealed class AlertEngine
 {
+    // Each update is written to the journal, so the interval grows to keep the average below 50 updates per second.
+    private const long LogCountIntervalMs = 10_000;
+    private const long LogCountIntervalPerAlertMs = 20;
+
     private readonly SortedDictionary<string, ReceiverTrouble> _receiverErrors = new(StringComparer.Ordinal);
     private readonly Dictionary<string, long> _staleSinceMsByAlertId = new(StringComparer.Ordinal);
     private readonly Dictionary<string, long> _bootTimes = new(StringComparer.Ordinal);
     private NotificationPlanner _planner = null!;
     private bool _hasChanges;
     private long _maxEvaluationLagMs;
+    private long _nextLogCountUpdateMs;
 
     public AlertEngine(AlertsState state, ClockReading now) => Resume(state, now);
 
@@ -214,6 +219,11 @@ internal sealed class AlertEngine
             _hasChanges = true;
         }
 
+        if (now.MonotonicMs >= _nextLogCountUpdateMs)
+        {
+            UpdateLogCounts(now);
+        }
+
         _hasChanges |= Lifecycle.Tick(now);
         return _hasChanges || now.MonotonicMs >= _planner.NextRunMs;
     }
@@ -264,6 +274,22 @@ internal sealed class AlertEngine
         }
 
         return response;
+    }
+
+    /// <summary>A log alert fires as soon as its count exceeds the threshold, so the initial count does not show the impact.</summary>
+    private void UpdateLogCounts(ClockReading now)
+    {
+        _nextLogCountUpdateMs = now.MonotonicMs + LogCountIntervalMs;
+        foreach (var alert in State.OpenAlerts.Values.Where(a => a is { State: AlertState.Firing, Metric: LogRuleMetrics.Matches })
+            .ToList())
+        {
+            if (Evaluator.GetUpdate(AlertsState.GetKey(alert), alert) is var (text, value))
+            {
+                Lifecycle.Update(alert, text, value, now);
+                _nextLogCountUpdateMs += LogCountIntervalPerAlertMs;
+                _hasChanges = true;
+            }
+        }
     }
 
     private void RemoveNode(string nodeId, string reason, ClockReading now)

@@ -95,6 +95,8 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
 
     public bool Contains(AlertKey key) => _instancesByKey.ContainsKey(key);
 
+    public RuleInstance? Find(AlertKey key) => _instancesByKey.GetValueOrDefault(key);
+
     public void Remove(AlertKey key)
     {
         _instancesByKey.Remove(key);

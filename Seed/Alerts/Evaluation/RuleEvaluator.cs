@@ -75,6 +75,25 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState)
         Revision++;
     }
 
+    /// <summary>Returns the text and value of a firing alert for the latest sample, or null if the value has not changed.</summary>
+    public (string Text, double Value)? GetUpdate(AlertKey key, AlertInfo alert)
+    {
+        if (!_nodes.TryGetValue(key.NodeId, out var node)
+            || node.AgentMetricsEvaluator.Find(key) is not { State: { Phase: ConditionPhase.Firing } state } instance
+            || double.IsNaN(state.Value) || state.Value.Equals(alert.Value))
+        {
+            return null;
+        }
+
+        // Preserve the flapping and remediation notes that follow the rendered template.
+        var previous = Render(alert.Value);
+        var notes = alert.Text.StartsWith(previous, StringComparison.Ordinal) ? alert.Text[previous.Length..] : "";
+        return (Render(state.Value) + notes, state.Value);
+
+        string Render(double value) => state.Rule.Text.Render(name =>
+            name == "value" ? Quantity.Say(value, instance.Target.Unit) : AlertTemplateValues.Resolve(name, node, instance, state));
+    }
+
     /// <summary>Returns the name of a node, or null if its identity is unknown.</summary>
     public string? GetNodeName(string nodeId) =>
         _nodes.GetValueOrDefault(nodeId) is { HasIdentity: true, Subject: var subject } ? subject.Name : null;

@@ -88,6 +88,8 @@ internal sealed class AlertLifecycle(AlertsState state)
         EmitChange(alert, now, AlertState.Resolved, $"{subject}: {description ?? reason}", alert.Value, reason);
     }
 
+    public void Update(AlertInfo alert, string text, double value, ClockReading now) => EmitChange(alert, now, alert.State, text, value);
+
     /// <summary>Appends a suffix to the alert text.</summary>
     public void Annotate(AlertInfo alert, string suffix, ClockReading now) =>
         EmitChange(alert, now, alert.State, alert.Text + suffix, alert.Value);

@@ -26,6 +26,18 @@ public sealed class LogRuleTests
         Assert.Empty(scenario.EngineState.OpenAlerts);
     }
 
+    [Fact]
+    public void Updates_the_count_of_a_firing_alert_without_notifying_again()
+    {
+        var scenario = AlertScenario.WithOpsRoute(Upstream).AddNodes("a").SetOnlyMetric("a", Matches, 11).Advance(5);
+
+        scenario.SetOnlyMetric("a", Matches, 480).Advance(600);
+
+        var alert = Assert.Single(scenario.EngineState.OpenAlerts.Values);
+        Assert.Equal(("a: 480 lines matching \"!timed out\" in nginx.service within 5m", 480.0), (alert.Text, alert.Value));
+        Assert.Single(scenario.Notifications);
+    }
+
     [Theory]
     [InlineData(true, "not allowed")]
     [InlineData(false, "the agent has not started the rule; upgrade the agent if this persists")]
