@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 
 namespace ClusterMonitor.Messages.Metrics;
 
@@ -23,12 +24,12 @@ internal ref struct BitReader
     public long Position { get; private set; }
 
     /// <summary>Reads between 0 and 64 bits.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public ulong Read(int count)
     {
         if (count > 56)
         {
-            var low = Read(32);
-            return low | (Read(count - 32) << 32);
+            return ReadWide(count);
         }
 
         if (Position + count > _bitLength)
@@ -151,26 +152,30 @@ internal ref struct BitReader
         return _bytes.Slice(start, count);
     }
 
+    private ulong ReadWide(int count)
+    {
+        var low = Read(32);
+        return low | (Read(count - 32) << 32);
+    }
+
     // Returns the next 57 or more bits without advancing the position. Bits past the end of the buffer are zero.
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private readonly ulong Peek()
     {
-        var index = (int)(Position >> 3);
-        var remaining = _bytes[index..];
-        ulong word;
-        if (remaining.Length >= 8)
+        var remaining = _bytes[(int)(Position >> 3)..];
+        var word = remaining.Length >= 8 ? BinaryPrimitives.ReadUInt64LittleEndian(remaining) : ReadPartialWord(remaining);
+        return word >> (int)(Position & 7);
+    }
+
+    private static ulong ReadPartialWord(ReadOnlySpan<byte> bytes)
+    {
+        ulong word = 0;
+        for (var i = 0; i < bytes.Length; i++)
         {
-            word = BinaryPrimitives.ReadUInt64LittleEndian(remaining);
-        }
-        else
-        {
-            word = 0;
-            for (var i = 0; i < remaining.Length; i++)
-            {
-                word |= (ulong)remaining[i] << (8 * i);
-            }
+            word |= (ulong)bytes[i] << (8 * i);
         }
 
-        return word >> (int)(Position & 7);
+        return word;
     }
 
     private static InvalidDataException CreateTruncatedException() => new("unexpected end of sample block");

@@ -34,13 +34,19 @@ internal readonly record struct ChangeScore(double Score, double Value, double L
     /// <summary>Interpolates linearly between the closest ranks, ignoring NaN.</summary>
     private static double? GetPercentile(ReadOnlySpan<double> values, double fraction)
     {
-        var sorted = values.Length <= 512 ? stackalloc double[values.Length] : new double[values.Length];
+        // Only the few values at the nearer end are kept in order, which is much faster than sorting all of them.
+        var sign = fraction > 0.5 ? -1 : 1;
+        var tailFraction = Math.Min(fraction, 1 - fraction);
+        var tail = new double[(int)(tailFraction * values.Length) + 2];
+        Array.Fill(tail, double.PositiveInfinity);
         var count = 0;
         foreach (var value in values)
         {
-            if (!double.IsNaN(value))
+            count += double.IsNaN(value) ? 0 : 1;
+            if (sign * value < tail[^1])
             {
-                sorted[count++] = value;
+                tail[^1] = sign * value;
+                Array.Sort(tail);
             }
         }
 
@@ -49,9 +55,8 @@ internal readonly record struct ChangeScore(double Score, double Value, double L
             return null;
         }
 
-        sorted[..count].Sort();
-        var rank = fraction * (count - 1);
-        var lower = sorted[(int)rank];
-        return lower + ((sorted[(int)Math.Ceiling(rank)] - lower) * (rank - (int)rank));
+        var rank = tailFraction * (count - 1);
+        var nearest = sign * tail[(int)rank];
+        return nearest + (((sign * tail[(int)Math.Ceiling(rank)]) - nearest) * (rank - (int)rank));
     }
 }

@@ -83,6 +83,9 @@ internal static class RollupCodec
 /// <summary>Decodes individual series from an encoded rollup run.</summary>
 internal sealed class RollupRunReader
 {
+    private const int SumColumn = 3;
+    private const int LastColumn = 4;
+
     private readonly SampleBlockReader _block;
     private readonly int _formatVersion;
 
@@ -131,26 +134,37 @@ internal sealed class RollupRunReader
 
     /// <summary>Decodes the buckets of all series.</summary>
     /// <exception cref="InvalidDataException">The run is malformed.</exception>
-    public RollupSeries ReadAll() => new(Layout, Times.ToArray(), [.. Enumerable.Range(0, Layout.Count).Select(Read)]);
+    public RollupSeries ReadAll() =>
+        new(Layout, Times.ToArray(), [.. Enumerable.Range(0, Layout.Count).Select(series => Read(series))]);
 
     /// <summary>Decodes the buckets of one series.</summary>
     /// <exception cref="InvalidDataException">The run is malformed.</exception>
-    public Rollup[] Read(int series)
+    public Rollup[] Read(int series) => Read(series, extremaOnly: false);
+
+    /// <summary>Decodes the buckets of one series. The sum and the last value of a gauge are skipped and must not be used.</summary>
+    /// <exception cref="InvalidDataException">The run is malformed.</exception>
+    public Rollup[] ReadExtrema(int series) => Read(series, extremaOnly: true);
+
+    private Rollup[] Read(int series, bool extremaOnly)
     {
+        var isCounter = RollupCodec.IsCounter(Layout, series);
         var columns = new long[RollupCodec.ColumnsPerSeries][];
         for (var c = 0; c < columns.Length; c++)
         {
-            _block.ReadColumn((series * RollupCodec.ColumnsPerSeries) + c, columns[c] = new long[_block.Count]);
+            columns[c] = new long[_block.Count];
+            if (!extremaOnly || c < SumColumn || (c == LastColumn && isCounter))
+            {
+                _block.ReadColumn((series * RollupCodec.ColumnsPerSeries) + c, columns[c]);
+            }
         }
 
-        var isCounter = RollupCodec.IsCounter(Layout, series);
         var buckets = new Rollup[_block.Count];
         var previousLast = MetricValue.Missing;
         for (var i = 0; i < buckets.Length; i++)
         {
             var count = columns[0][i];
             var min = columns[1][i];
-            var last = columns[4][i];
+            var last = columns[LastColumn][i];
             if (count is < 0 or > int.MaxValue)
             {
                 throw new InvalidDataException($"invalid rollup sample count {count}");
@@ -163,7 +177,7 @@ internal sealed class RollupRunReader
             {
                 bucket.Min = min;
                 bucket.Max = unchecked(min + columns[2][i]);
-                bucket.Sum = unchecked(RollupCodec.PredictSum(_formatVersion, isCounter, bucket, previousLast) + columns[3][i]);
+                bucket.Sum = unchecked(RollupCodec.PredictSum(_formatVersion, isCounter, bucket, previousLast) + columns[SumColumn][i]);
             }
 
             previousLast = bucket.Last;

@@ -88,7 +88,7 @@ internal sealed class ExtremaReader(
             var source = reader.Layout.GetMetric(column);
             var isCounter = source.Kind == MetricKind.Counter;
             var divisor = isCounter ? 1000 : 1; // Rollups store rates in thousandths.
-            var rollups = reader.Read(column);
+            var rollups = reader.ReadExtrema(column);
             foreach (var (step, index, _) in _slices)
             {
                 ref readonly var rollup = ref rollups[index];

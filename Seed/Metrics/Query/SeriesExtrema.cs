@@ -22,8 +22,9 @@ internal sealed class SeriesExtrema(MetricDescriptor metric, HistoryRange range)
 
     public void Add(int step, double min, double max)
     {
-        Min[step] = double.MinNumber(Min[step], min);
-        Max[step] = double.MaxNumber(Max[step], max);
+        // Both comparisons are false for an empty step. They are faster than double.MinNumber on this hot path.
+        Min[step] = Min[step] <= min ? Min[step] : min;
+        Max[step] = Max[step] >= max ? Max[step] : max;
     }
 
     /// <param name="source">This series, or its rate column if it is a slow counter.</param>
