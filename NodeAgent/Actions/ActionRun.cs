@@ -68,11 +68,11 @@ internal sealed class ActionRun(DoAction action, TimeProvider timeProvider)
         }
     }
 
-    public void Complete(int exitCode, string text)
+    public void Complete(int exitCode, string text, bool isRejected = false)
     {
         lock (_lock)
         {
-            _result ??= new ActionEnd { ExitCode = exitCode, Text = text };
+            _result ??= new ActionEnd { ExitCode = exitCode, Text = text, Rejected = isRejected };
             _completed.TrySetResult();
             NotifyReaders();
         }

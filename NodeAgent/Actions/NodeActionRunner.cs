@@ -227,7 +227,7 @@ internal sealed class NodeActionRunner(HelperClient helper, TimeProvider timePro
         }
         catch (IOException e)
         {
-            run.Complete(1, (e as HelperException)?.Reason ?? e.Message);
+            run.Complete(1, (e as HelperException)?.Reason ?? e.Message, e is HelperException { IsRejection: true });
         }
 
         lock (_runs)

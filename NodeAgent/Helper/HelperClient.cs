@@ -74,4 +74,6 @@ internal sealed class HelperClient(string root, TimeProvider time)
 internal sealed class HelperException(string responseLine) : IOException($"the helper {responseLine}")
 {
     public string Reason { get; } = responseLine[(responseLine.IndexOf(':', StringComparison.Ordinal) + 1)..].TrimStart();
+
+    public bool IsRejection { get; } = responseLine.StartsWith(HelperServer.RefusedPrefix, StringComparison.Ordinal);
 }

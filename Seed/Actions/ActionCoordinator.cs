@@ -139,10 +139,10 @@ internal sealed class ActionCoordinator : ReceiveActor
         switch (response)
         {
             case QueryRefused rejection:
-                await CompleteAsync(auditEntry, 1, rejection.Text).ConfigureAwait(false);
+                await CompleteAsync(auditEntry, 1, rejection.Text, isRejected: true).ConfigureAwait(false);
                 break;
             case ActionOutput { End: { } end }:
-                await CompleteAsync(auditEntry, end.ExitCode, end.Text).ConfigureAwait(false);
+                await CompleteAsync(auditEntry, end.ExitCode, end.Text, end.Rejected).ConfigureAwait(false);
                 break;
             default:
                 _ = WaitForCompletionAsync(auditEntry);
@@ -203,7 +203,7 @@ internal sealed class ActionCoordinator : ReceiveActor
             switch (response)
             {
                 case ActionOutput { End: { } end }:
-                    await CompleteAsync(action, end.ExitCode, end.Text).ConfigureAwait(false);
+                    await CompleteAsync(action, end.ExitCode, end.Text, end.Rejected).ConfigureAwait(false);
                     return;
                 case ActionOutput:
                     lastResponseTimestamp = _dependencies.Clock.GetTimestamp();
@@ -220,9 +220,9 @@ internal sealed class ActionCoordinator : ReceiveActor
         }
     }
 
-    private async Task CompleteAsync(MachineAction action, int exitCode, string outcome)
+    private async Task CompleteAsync(MachineAction action, int exitCode, string outcome, bool isRejected = false)
     {
-        var ended = new MachineAction(action) { EndedMs = NowMs, ExitCode = exitCode, Outcome = outcome };
+        var ended = new MachineAction(action) { EndedMs = NowMs, ExitCode = exitCode, Outcome = outcome, Rejected = isRejected };
         _trackedActions.TryUpdate(action.Id, ended, action);
         await WriteAuditEntryAsync(ended).ConfigureAwait(false);
     }
