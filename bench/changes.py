@@ -1,7 +1,10 @@
 #!/usr/bin/env python3
 """Measures the ranking quality and the latency of "what changed".
 
-usage: bench/changes.py [DATA] [--built Release]
+usage: bench/changes.py [DATA] [--nodes 100] [--built Release | --no-publish]
+
+The latency is measured in process and over HTTP. For HTTP, a seed monitors one real agent and a synthetic fleet. Every node gets a copy of
+the same history of 1,000 series, which takes about 5 MB of temporary disk space per node.
 
 Without DATA, only the latency is measured. DATA contains NAME.csv.xz (one row per time, one column per metric) and NAME.labels (lines of
 FROM-TO:COLUMN,... with columns counted from 1) for two data sets, both under the MIT license:
@@ -12,18 +15,36 @@ FROM-TO:COLUMN,... with columns counted from 1) for two data sets, both under th
 The data and labels are the work of those authors and their domain experts. No constant of the score was fitted to them.
 """
 import argparse
+import json
 import lzma
+import sqlite3
 import subprocess
 import tempfile
+import time
+import urllib.request
 from collections.abc import Iterator
+from contextlib import closing
 from pathlib import Path
-from statistics import fmean
+from statistics import fmean, median
 from typing import NamedTuple
 
-from cluster import ROOT
+from cluster import ROOT, Cluster, free_port, percentile, program, publish, until
 
 BASELINE_ROWS = 240
 MIN_BASELINE_ROWS = 30
+REQUESTS = 60
+
+# Tier 2 contains the per-minute rollups, and manifest j8 is a sample block.
+COPY_HISTORY = """
+CREATE TEMP TABLE node AS SELECT persistence_id, substr(persistence_id, 6) AS id, max(sequence_number) AS last
+  FROM main.journal WHERE persistence_id LIKE 'node-%' GROUP BY 1;
+INSERT INTO main.history_schema SELECT * FROM template.history_schema;
+INSERT INTO main.history_node_schema SELECT id, hash, last_ms FROM node, template.history_node_schema;
+INSERT INTO main.history_row SELECT id, tier, start_ms, samples, data FROM node, template.history_row WHERE tier = 2;
+INSERT INTO main.journal(created, deleted, persistence_id, sequence_number, message, manifest, identifier, writer_uuid)
+  SELECT created, deleted, node.persistence_id, last + sequence_number - compacted_to, message, manifest, identifier, writer_uuid
+  FROM template.history_node CROSS JOIN template.journal CROSS JOIN node WHERE manifest = 'j8' AND sequence_number > compacted_to;
+"""
 
 
 class Incident(NamedTuple):
@@ -56,31 +77,74 @@ def relative_change(values: list[float], baseline_rows: int) -> float:
     return abs(fmean(values[baseline_rows:]) - before) / (abs(before) + 1e-12)
 
 
-def measure_ranking(program: Path, name: str, incidents: list[Incident]) -> None:
+def measure_ranking(benchmark: Path, name: str, incidents: list[Incident]) -> None:
     if not incidents:
         raise SystemExit(f"no incidents of {name} found; see --help for the expected files")
     lines = "".join(f"{i.baseline_rows} {' '.join(map(str, column))}\n" for i in incidents for column in i.columns)
-    scores = map(float, subprocess.check_output([program, "change-scores"], input=lines, text=True).split())
+    scores = map(float, subprocess.check_output([benchmark, "change-scores"], input=lines, text=True).split())
     product = fmean(share_found([next(scores) for _ in i.columns], i.labelled) for i in incidents)
     percent = fmean(share_found([relative_change(c, i.baseline_rows) for c in i.columns], i.labelled) for i in incidents)
     chance = fmean(len(i.labelled) / len(i.columns) for i in incidents)
     print(f"{name}, {len(incidents)} incidents: found {product:.2f}; change of the mean {percent:.2f}; chance {chance:.2f}", flush=True)
 
 
+def start_fleet(cluster: Cluster, config: Path, nodes: int) -> None:
+    cluster.start_seed("--no-agent", "--config", str(config))
+    until("the seed to start", cluster.status, 120, 1)
+    cluster.agent("target")
+    cluster.load("--nodes", str(nodes - 1))
+    until("all nodes to be up", lambda: list(cluster.states().values()).count("up") == nodes, 400, 2)
+
+
+def measure_http(template: Path, nodes: int) -> None:
+    with Cluster() as cluster:
+        port, config = free_port(), Path(cluster.dir, "seed.conf")
+
+        # Delaying compaction keeps the last 65 minutes of the copied history in the journal.
+        config.write_text(f"monitor.seed {{ history.compact-after = 4h, web {{ enabled = on, port = {port} }} }}", encoding="utf-8")
+        start_fleet(cluster, config, nodes)
+        until("a stored block from each node", lambda: len({node for node, _ in cluster.blocks()}) == nodes, 120, 1)
+        cluster.end()
+        with closing(sqlite3.connect(Path(cluster.data, "seed/journal.db"))) as database:
+            database.execute("ATTACH ? AS template", [str(template)])
+            database.executescript(COPY_HISTORY)
+            last_archived_hour = database.execute("SELECT max(start_ms) / 1000 FROM template.history_row WHERE tier = 1").fetchone()[0]
+        start_fleet(cluster, config, nodes)
+        token = subprocess.check_output([program("Seed"), "web", "token", "bench", "--data", cluster.data], text=True).strip()
+        at = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(last_archived_hour + (60 + 65) * 60))
+        request = urllib.request.Request(
+            f"http://127.0.0.1:{port}/api/v1/nodes/target/changes?at={at}", headers={"Authorization": f"Bearer {token}"})
+        elapsed_ms, compared = [], []
+        for _ in range(REQUESTS):
+            time.sleep(0.3)
+            start = time.perf_counter()
+            with urllib.request.urlopen(request, timeout=30) as response:
+                changes = json.load(response)
+            elapsed_ms.append((time.perf_counter() - start) * 1000)
+            compared.append(changes["metrics"][0]["other_nodes"]["compared"])
+        print(f"HTTP (baseline {changes['baseline_seconds']} s): median {median(elapsed_ms):.0f} ms, "
+              f"p95 {percentile(elapsed_ms, 95):.0f} ms, first {elapsed_ms[0]:.0f} ms; "
+              f"median {median(compared):.0f} of {nodes - 1} other nodes compared")
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("data", nargs="?", type=Path)
     parser.add_argument("--built", metavar="CONFIGURATION")
+    parser.add_argument("--no-publish", action="store_true")
+    parser.add_argument("--nodes", type=int, default=100)
     arguments = parser.parse_args()
+    publish()
     project = Path(ROOT, "tests/Benchmarks")
     if not arguments.built:
         subprocess.run(["dotnet", "build", project, "-c", "Release", "-v", "q", "--nologo"], check=True)
-    program = project / f"bin/{arguments.built or 'Release'}/net10.0/Benchmarks"
+    benchmark = project / f"bin/{arguments.built or 'Release'}/net10.0/Benchmarks"
     if arguments.data:
-        measure_ranking(program, "SMD", list(read_incidents(arguments.data, "machine")))
-        measure_ranking(program, "ASD", list(read_incidents(arguments.data, "omi")))
+        measure_ranking(benchmark, "SMD", list(read_incidents(arguments.data, "machine")))
+        measure_ranking(benchmark, "ASD", list(read_incidents(arguments.data, "omi")))
     with tempfile.TemporaryDirectory() as folder:
-        subprocess.run([program, "changes", Path(folder, "journal.db")], check=True)
+        subprocess.run([benchmark, "changes", Path(folder, "journal.db")], check=True)
+        measure_http(Path(folder, "journal.db"), arguments.nodes)
 
 
 if __name__ == "__main__":

@@ -16,9 +16,9 @@ internal static class ChangesFormatter
     public static string FormatPeriod(NodeChanges changes, Clock clock) =>
         $"{FormatTime(changes.FromMs, clock)} to {FormatTime(changes.ToMs, clock)}";
 
-    public static string FormatComparison(NodeComparison nodes) =>
-        $"same change on {nodes.Changed} of {Quantity.FormatCount(nodes.Compared, "other node")}"
-            + (nodes.Compared < nodes.Total ? $" (sampled from {nodes.Total:N0})" : "");
+    public static string FormatComparison(NodeComparison nodes) => nodes.Compared < nodes.Total
+        ? $"same change on {Quantity.FormatCount(nodes.Changed, "other node")} ({nodes.Compared:N0} of {nodes.Total:N0} compared)"
+        : $"same change on {nodes.Changed} of {Quantity.FormatCount(nodes.Total, "other node")}";
 
     /// <param name="glyphs">The chart characters, from lowest to highest.</param>
     public static List<ChangesLine> GetLines(NodeChanges changes, Clock clock, string glyphs, int chartWidth)

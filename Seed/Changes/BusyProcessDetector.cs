@@ -10,8 +10,12 @@ internal static class BusyProcessDetector
     private const long StepMs = 10_000;
     private const double MinChangeInCores = 0.2;
 
+    /// <summary>Keeps the threshold at 5% of a core or more, because lower values report routine background work.</summary>
+    private const double MaxLoadPerCore = 4;
+
     /// <summary>Returns the processes with the highest usage first, or null if the baseline or the window has no process data.</summary>
-    public static List<BusyWorkload>? Detect(IEnumerable<SampleColumns> runs, long fromMs, long toMs)
+    /// <param name="loadPerCore">Scales the threshold, because a busy process gets only a share of a core on an overloaded node.</param>
+    public static List<BusyWorkload>? Detect(IEnumerable<SampleColumns> runs, long fromMs, long toMs, double loadPerCore)
     {
         const int WindowStart = (int)(BaselineMs / StepMs);
         var sampleCounts = new int[WindowStart + ((toMs - fromMs) / StepMs) + 1];
@@ -39,7 +43,7 @@ internal static class BusyProcessDetector
         return
         [
             .. usageByName.Select(pair => (Name: pair.Key, Score: Score(pair.Value)))
-                .Where(p => p.Score.IsIncrease && p.Score.IsSignificant(MinChangeInCores))
+                .Where(p => p.Score.IsIncrease && p.Score.IsSignificant(MinChangeInCores / Math.Clamp(loadPerCore, 1, MaxLoadPerCore)))
                 .OrderByDescending(p => p.Score.Value)
                 .Select(p => new BusyWorkload { Kind = "process", Name = p.Name, Text = Format(p.Name, p.Score) }),
         ];

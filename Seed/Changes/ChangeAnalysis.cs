@@ -35,12 +35,17 @@ internal sealed class ChangeAnalysis
 
     public static long GetEventsFromMs(long fromMs, long atMs) => Math.Min(fromMs, atMs - EventPeriodMs);
 
-    public static ChangeAnalysis Read(NodeHistoryReader reader, long fromMs, long atMs, long bootedMs, CancellationToken cancellationToken)
+    public static ChangeAnalysis Read(
+        NodeHistoryReader reader, long fromMs, long atMs, NodeIdentity? node, CancellationToken cancellationToken)
     {
         var window = ChangeWindow.Read(reader, fromMs, atMs, cancellationToken);
         var samples = reader.ReadProcesses(window.FromMs - BusyProcessDetector.BaselineMs, atMs + 1, cancellationToken);
-        var processes = window.CanCompare ? BusyProcessDetector.Detect(samples, window.FromMs, atMs) : [];
-        return new ChangeAnalysis(window, processes, atMs, bootedMs);
+        var load = window.History.Series.Where(s => s.Metric.Name == "system.cpu.load_average.1m")
+            .SelectMany(s => s.Max.Skip(window.FirstStep))
+            .Aggregate(0.0, double.MaxNumber);
+        var loadPerCore = node is { Cores: > 0 } ? load / node.Cores : 0;
+        var processes = window.CanCompare ? BusyProcessDetector.Detect(samples, window.FromMs, atMs, loadPerCore) : [];
+        return new ChangeAnalysis(window, processes, atMs, node?.BootedMs ?? 0);
     }
 
     /// <summary>Creates the response. Its summary is empty if there are no findings.</summary>
@@ -107,7 +112,7 @@ internal sealed class ChangeAnalysis
 
         if (_hasRebooted)
         {
-            yield return "Metrics that a reboot resets are not listed.";
+            yield return "Metrics that were reset by the reboot are not listed.";
         }
 
         if (Metrics.Count > MaxMetrics)

@@ -63,6 +63,7 @@ internal static class ChangeEvents
     }
 
     private static string FormatResult(MachineAction action) => action.ExitCode == 0 ? ""
+        : action.Rejected ? " (rejected)"
         : action.Outcome.StartsWith(ActionCoordinator.UnknownResult, StringComparison.Ordinal) ? $" ({ActionCoordinator.UnknownResult})"
         : " (failed)";
 

@@ -24,27 +24,31 @@ internal sealed class ChangesReader(
     /// <exception cref="QueryRefusedException">The query is invalid, or the history cannot be read.</exception>
     public async Task<NodeChanges> ReadAsync(ChangesQuery query, CancellationToken cancellationToken)
     {
-        var (node, analysis, changes) = await AnalyzeAsync(query, forNotification: false, cancellationToken).ConfigureAwait(false);
+        var startTimestamp = clock.GetTimestamp();
+        var (node, analysis, pendingChanges) = await AnalyzeAsync(query, forNotification: false, cancellationToken).ConfigureAwait(false);
+        List<NodeComparison> comparisons = [];
+        if (analysis.Metrics.Count > 0)
+        {
+            var visibleNodes = query.Scope?.Nodes
+                ?? (await fleet.Ask<ScopeMatches>(AllNodes, SourceTimeout, cancellationToken).ConfigureAwait(false)).NamesById;
+            comparisons = await new NodeComparer(history, clock, startTimestamp)
+                .CompareAsync(analysis, [.. visibleNodes.Keys.Where(id => id != node.NodeId)], cancellationToken).ConfigureAwait(false);
+        }
+
+        var changes = await pendingChanges.ConfigureAwait(false);
         if (changes.Summary.Count == 0)
         {
             changes.Summary.Add(analysis.Window.CanCompare ? "Nothing unusual happened." : "Not enough data to tell what changed.");
         }
 
-        if (changes.Metrics.Count > 0)
+        foreach (var (metric, comparison) in changes.Metrics.Zip(comparisons))
         {
-            var visibleNodes = query.Scope?.Nodes
-                ?? (await fleet.Ask<ScopeMatches>(AllNodes, SourceTimeout, cancellationToken).ConfigureAwait(false)).NamesById;
-            var comparisons = await new NodeComparer(history, clock)
-                .CompareAsync(analysis, [.. visibleNodes.Keys.Where(id => id != node.NodeId)], cancellationToken).ConfigureAwait(false);
-            foreach (var (metric, comparison) in changes.Metrics.Zip(comparisons))
-            {
-                metric.OtherNodes = comparison;
-            }
+            metric.OtherNodes = comparison;
         }
 
         if (Math.Abs(node.Standing?.ClockSkewMs ?? 0) is > MaxClockSkewMs and var skewMs)
         {
-            changes.Notes.Add($"The node's clock is off by {Durations.Say(skewMs)}, which shifts its metrics and events.");
+            changes.Notes.Add($"The node and seed clocks differ by {Durations.Say(skewMs)}, so metrics and events are shifted in time.");
         }
 
         return changes;
@@ -52,9 +56,10 @@ internal sealed class ChangesReader(
 
     /// <summary>Skips the comparison with other nodes and omits state changes, which the notification already reports.</summary>
     public async Task<NodeChanges> ReadForNotificationAsync(ChangesQuery query, CancellationToken cancellationToken) =>
-        (await AnalyzeAsync(query, forNotification: true, cancellationToken).ConfigureAwait(false)).Changes;
+        await (await AnalyzeAsync(query, forNotification: true, cancellationToken).ConfigureAwait(false)).Changes.ConfigureAwait(false);
 
-    private async Task<(FleetNode Node, ChangeAnalysis Analysis, NodeChanges Changes)> AnalyzeAsync(
+    /// <summary>Returns before the agent has responded, so that other nodes can be compared in the meantime.</summary>
+    private async Task<(FleetNode Node, ChangeAnalysis Analysis, Task<NodeChanges> Changes)> AnalyzeAsync(
         ChangesQuery query, bool forNotification, CancellationToken cancellationToken)
     {
         var (fromMs, atMs) = GetWindow(query);
@@ -69,21 +74,25 @@ internal sealed class ChangesReader(
             [node.NodeId],
             range.FromMs,
             range.ToMs,
-            reader => ChangeAnalysis.Read(reader, fromMs, atMs, bootedMs, cancellationToken),
+            reader => ChangeAnalysis.Read(reader, fromMs, atMs, node.Identity, cancellationToken),
             cancellationToken).ConfigureAwait(false);
         var analysis = results.GetValueOrDefault(node.NodeId)
             ?? new ChangeAnalysis(new ChangeWindow(new NodeExtrema(range, [], IsTruncated: false), fromMs), [], atMs, bootedMs);
+        return (node, analysis, AddEventsAsync());
 
-        await Task.WhenAny(Task.WhenAll(sources), gracePeriod).ConfigureAwait(false);
-        var reports = await Task.WhenAll(sources.Where(source => !forNotification || source.IsCompleted)).ConfigureAwait(false);
-        var changes = analysis.ToMessage(
-            node.Identity?.Name ?? node.NodeId,
-            reports.SelectMany(r => r.Events).Where(e => !forNotification || e.Kind != ChangeEventKind.State));
+        async Task<NodeChanges> AddEventsAsync()
+        {
+            await Task.WhenAny(Task.WhenAll(sources), gracePeriod).ConfigureAwait(false);
+            var reports = await Task.WhenAll(sources.Where(source => !forNotification || source.IsCompleted)).ConfigureAwait(false);
+            var changes = analysis.ToMessage(
+                node.Identity?.Name ?? node.NodeId,
+                reports.SelectMany(r => r.Events).Where(e => !forNotification || e.Kind != ChangeEventKind.State));
 
-        // The window is shortened only to make room for a baseline.
-        changes.FromMs = analysis.Window.CanCompare ? changes.FromMs : fromMs;
-        changes.Notes.Add(reports.SelectMany(r => r.Notes));
-        return (node, analysis, changes);
+            // The window is shortened only to make room for a baseline.
+            changes.FromMs = analysis.Window.CanCompare ? changes.FromMs : fromMs;
+            changes.Notes.Add(reports.SelectMany(r => r.Notes));
+            return changes;
+        }
     }
 
     private (long FromMs, long AtMs) GetWindow(ChangesQuery query)

@@ -44,7 +44,7 @@ internal static class SeriesEventDetector
 
         // Agents add these series at the first failure, so a new series starts from 0.
         IEnumerable<ChangeEvent> OnIncrease(double[] values, string verb) =>
-            GetDeltas(values, HasAppeared(history, series) ? 0 : double.NaN)
+            GetDeltas(values, HasAppeared(history, series) || IsNewUnitFailure(history, series) ? 0 : double.NaN)
                 .Where(d => d.Delta > 0)
                 .Select(d => Create(d.Step, workloadKind, $"{noun} {subject} {verb}"));
 
@@ -69,6 +69,11 @@ internal static class SeriesEventDetector
         ChangeEvent Create(int step, ChangeEventKind kind, string text) =>
             new() { TimeMs = history.GetTimeMs(step), Kind = kind, Subject = subject, Text = text };
     }
+
+    /// <summary>Existing failures are first reported together with the number of failed units, so no discovery delay applies.</summary>
+    private static bool IsNewUnitFailure(NodeExtrema history, SeriesExtrema series) =>
+        series.Metric.Name is "systemd.unit.failed" or "systemd.unit.crashes"
+            && history.Series.Any(count => count.Metric.Name == "systemd.units.failed" && count.FirstStep < series.FirstStep);
 
     private static IEnumerable<ChangeEvent> FindReboots(NodeExtrema history, SeriesExtrema uptime, long bootedMs)
     {

@@ -16,11 +16,14 @@ internal static class ChangesBenchmark
     private const string NodeId = "node-1";
     private const int SeriesCount = 1_000;
     private const int Rounds = 30;
-    private const long StartMs = 1_800_000_000_000;
-    private const long ArchivedUntilMs = StartMs + (4 * ArchiveIntervals.HourMs);
+
+    private static readonly long ArchivedUntilMs =
+        ArchiveIntervals.Floor(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), ArchiveIntervals.HourMs) - (2 * ArchiveIntervals.HourMs);
+
+    private static readonly long StartMs = ArchivedUntilMs - (4 * ArchiveIntervals.HourMs);
 
     /// <summary>Five minutes past the hour is just before compaction, when the journal is largest.</summary>
-    private const long EndMs = ArchivedUntilMs + (65 * ArchiveIntervals.MinuteMs);
+    private static readonly long EndMs = ArchivedUntilMs + (65 * ArchiveIntervals.MinuteMs);
 
     /// <summary>Prints one score for each input line, which contains the length of the baseline followed by the values.</summary>
     public static void Score()
@@ -45,11 +48,11 @@ internal static class ChangesBenchmark
         await WaitForCompactionAsync(seed);
         await SendAsync(seed, source, schema, ArchivedUntilMs, EndMs);
 
-        const long FromMs = EndMs - (10 * ArchiveIntervals.MinuteMs);
-        var range = ChangeWindow.GetRange(FromMs, EndMs);
+        var fromMs = EndMs - (10 * ArchiveIntervals.MinuteMs);
+        var range = ChangeWindow.GetRange(fromMs, EndMs);
         await MeasureAsync("what changed", reader =>
         {
-            var analysis = ChangeAnalysis.Read(reader, FromMs, EndMs, 0, CancellationToken.None);
+            var analysis = ChangeAnalysis.Read(reader, fromMs, EndMs, node: null, CancellationToken.None);
             return $"{analysis.Window.History.Series.Count} series, baseline {Durations.Say(analysis.ToMessage(NodeId, []).BaselineMs)}, "
                 + $"{reader.GetUnarchivedHours(range.FromMs, range.ToMs).Count} hours not archived";
         });
@@ -84,7 +87,7 @@ internal static class ChangesBenchmark
         {
             var samples = Enumerable.Range(0, 10).Select(second => new Sample(
                 blockMs + (second * 1000),
-                [.. source.Collect().Values],
+                [.. source.Collect().Values.Select((value, column) => value + GetIncidentOffset(blockMs, column))],
                 [.. Enumerable.Range(1, 5).Select(pid => new ProcessSample(pid, $"app{pid}", pid * second * 100, 1 << 20, 1))])).ToList();
             var block = new BlockOffered
             {
@@ -101,6 +104,10 @@ internal static class ChangesBenchmark
             await seed.Send([new AgentBatch([], block)]);
         }
     }
+
+    /// <summary>Raises three series in the last five minutes, because other nodes are compared only if a metric has changed.</summary>
+    private static long GetIncidentOffset(long timeMs, int column) =>
+        timeMs >= EndMs - (5 * ArchiveIntervals.MinuteMs) && column % 333 == 332 ? 1_000_000_000 : 0;
 
     private static async Task WaitForCompactionAsync(InProcessSeed seed)
     {

@@ -82,6 +82,10 @@ public sealed class ActionTests : WebUiTestBase
         await AssertActionFailsAsync(5, "Unit gone.service not found", "restart", "gone");
         await AssertActionFailsAsync(1, "unit app@root.service not found on this node", "restart", "app@root");
         await AssertActionFailsAsync(1, "terminating process 1 is not allowed", "end", "1");
+        var changes = await Fleet.Start(
+            Programs.Seed, "--unified-cli", "node", "changes", Node, "--seed", Fleet.Address, "--data", Fleet.Data).WaitForExitAsync();
+        Assert.Contains("restart dbus (rejected)", changes.Out);
+        Assert.Contains("restart gone (failed)", changes.Out);
 
         // A concurrent action is rejected, and the running command survives a dropped connection.
         var first = StartAction("run", "count");

@@ -98,9 +98,11 @@ public sealed class ChangeAnalysisTests
 
     [Theory]
     [InlineData(0, "output", "")]
+    [InlineData(1, "not allowed", " (rejected)", true)]
     [InlineData(2, "output", " (failed)")]
     [InlineData(1, "result unknown: the agent restarted", " (result unknown)")]
-    public void An_action_is_listed_with_its_result_but_without_its_output(int exitCode, string outcome, string suffix)
+    public void An_action_is_listed_with_its_result_but_without_its_output(
+        int exitCode, string outcome, string suffix, bool isRejected = false)
     {
         var action = new MachineAction
         {
@@ -109,6 +111,7 @@ public sealed class ChangeAnalysisTests
             Target = "reboot",
             ExitCode = exitCode,
             Outcome = outcome,
+            Rejected = isRejected,
         };
         var events = ChangeEvents.FromActions(new AlertsAnswer { Deeds = { new AlertDeed { Action = action } } });
         Assert.Equal([$"action by ann: run reboot{suffix}"], Analyze([.. events]).Summary);
@@ -134,10 +137,31 @@ public sealed class ChangeAnalysisTests
     }
 
     [Fact]
-    public void A_large_fleet_is_sampled_evenly()
+    public void A_unit_that_fails_soon_after_the_first_sample_is_listed()
     {
-        var sample = NodeComparer.Sample(Enumerable.Range(0, 10_000).Select(i => $"{i:0000}"));
-        Assert.Equal((NodeComparer.MaxNodes, "0000", "9800"), (sample.Distinct().Count(), sample[0], sample[^1]));
+        AddGauge("systemd.units.failed", "{unit}", m => m < 246 ? None : m < 248 ? 1 : 2);
+        AddGauge("systemd.unit.failed", "1", m => m < 246 ? None : 1, ("unit", "old.service"));
+        AddGauge("systemd.unit.failed", "1", m => m < 248 ? None : 1, ("unit", "run-u7.service"));
+        Assert.Equal("unit run-u7.service failed", Assert.Single(Analyze().Events).Text);
+    }
+
+    [Theory]
+    [InlineData(0.5, 0)]
+    [InlineData(8, 1)]
+    public void A_process_with_a_small_cpu_share_is_listed_only_on_an_overloaded_node(double loadPerCore, int expectedCount)
+    {
+        var samples = Enumerable.Range(0, 120)
+            .Select(second => new Sample(StartMs + (second * 1000), [], [new(1, "miner", second < 60 ? 0 : 1200, 0, 1)]));
+        Assert.Equal(expectedCount, BusyProcessDetector.Detect([SampleColumns.Of(0, [.. samples])], At(1), At(2), loadPerCore)!.Count);
+    }
+
+    [Fact]
+    public void The_usual_range_is_interpolated_and_ignores_gaps()
+    {
+        double[] values = [None, .. Enumerable.Range(0, 251).Select(i => i * 37.0 % 251), 900];
+        var score = ChangeScore.Calculate(values, values, values.Length - 1);
+        Assert.Equal(2.5, score.Low, 9);
+        Assert.Equal(247.5, score.High, 9);
     }
 
     private static long At(int minute) => StartMs + (minute * 60_000L);

@@ -36,10 +36,10 @@ public sealed class ChangesReaderTests : ArchiveTestBase
     }
 
     [Fact]
-    public async Task Other_nodes_are_counted_within_the_scope()
+    public async Task Other_nodes_are_counted_within_the_scope_and_the_time_budget()
     {
         var query = StoreBurstInLastMinute(4);
-        Assert.Equal(new NodeComparison { Changed = 50, Compared = 50, Total = 9_999 }, (await ReadAsync(query)).Metrics[0].OtherNodes);
+        Assert.Equal(new NodeComparison { Changed = 36, Compared = 36, Total = 9_999 }, (await ReadAsync(query)).Metrics[0].OtherNodes);
         query.Scope = new ResolvedScope { Nodes = { ["n1"] = "n1", ["n2"] = "n2" } };
         Assert.Equal(new NodeComparison { Changed = 1, Compared = 1, Total = 1 }, (await ReadAsync(query)).Metrics[0].OtherNodes);
     }
@@ -78,8 +78,8 @@ public sealed class ChangesReaderTests : ArchiveTestBase
     private Task<NodeChanges> ReadAsync(ChangesQuery query)
     {
         var seed = Harness.Agent.Sys.ActorOf(Props.Create(() => new FakeSeed()));
-        var history = new IdenticalNodesHistory(new NodeHistory(Harness.Registry, History, Warnings.Add));
         var clock = new ManualTimeProvider(DateTimeOffset.FromUnixTimeMilliseconds(NextDayMs));
+        var history = new IdenticalNodesHistory(new NodeHistory(Harness.Registry, History, Warnings.Add), clock);
         return new ChangesReader(history, seed, Harness.Registry, seed, seed, clock).ReadAsync(query, CancellationToken.None);
     }
 
@@ -94,8 +94,8 @@ public sealed class ChangesReaderTests : ArchiveTestBase
         }
     }
 
-    /// <summary>Returns the history of n1 for every node.</summary>
-    private sealed class IdenticalNodesHistory(INodeHistory inner) : INodeHistory
+    /// <summary>Returns the history of n1 for every node. Each batch advances the clock by 100 ms.</summary>
+    private sealed class IdenticalNodesHistory(INodeHistory inner, ManualTimeProvider clock) : INodeHistory
     {
         public IAsyncEnumerable<HistoryAnswer> ReadAsync(HistoryQuery query, CancellationToken cancellationToken = default) =>
             throw new NotSupportedException();
@@ -113,6 +113,7 @@ public sealed class ChangesReaderTests : ArchiveTestBase
             where T : class
         {
             var result = await inner.ReadManyAsync(["n1"], fromMs, toMs, read, cancellationToken);
+            clock.Advance(TimeSpan.FromMilliseconds(100));
             return nodeIds.ToDictionary(id => id, _ => result["n1"]);
         }
     }
