@@ -6,7 +6,7 @@ namespace ClusterMonitor.Hosting;
 /// <summary>Tracks follow-mode searches by cursor, repeats the last response for a retried poll, and expires idle searches.</summary>
 public sealed class LogFollowRegistry(TimeProvider time, TimeSpan idleTimeout)
 {
-    private readonly List<FollowedSearch> _searches = [];
+    private readonly List<Subscription> _searches = [];
 
     /// <summary>Gets the number of searches that have not expired.</summary>
     public int Count
@@ -23,9 +23,9 @@ public sealed class LogFollowRegistry(TimeProvider time, TimeSpan idleTimeout)
     /// <summary>Registers a search and returns its first cursor.</summary>
     /// <param name="read">Returns the new results, and whether more can follow. Calls never overlap.</param>
     /// <param name="onExpired">Called when the search has not been polled within the idle timeout.</param>
-    public string Add(Func<Task<(LogResults Results, bool HasMore)>> read, Action? onExpired = null)
+    public string Add(Func<LogPoll, Task<(LogResults Results, bool HasMore)>> read, Action? onExpired = null)
     {
-        var search = new FollowedSearch(read);
+        var search = new Subscription(read);
         lock (_searches)
         {
             _searches.Add(search);
@@ -46,20 +46,20 @@ public sealed class LogFollowRegistry(TimeProvider time, TimeSpan idleTimeout)
     }
 
     /// <summary>Returns the results that follow a cursor, or null if the cursor is unknown or has expired.</summary>
-    public async Task<LogResults?> PollAsync(string cursor)
+    public async Task<LogResults?> PollAsync(LogPoll poll)
     {
         Task<LogResults>? response;
         lock (_searches)
         {
-            var search = _searches.Find(s => s.Cursor == cursor || s.PreviousCursor == cursor);
+            var search = _searches.Find(s => s.Cursor == poll.Cursor || s.PreviousCursor == poll.Cursor);
             search?.Timer?.Change(idleTimeout, Timeout.InfiniteTimeSpan);
-            response = search?.PollAsync(cursor);
+            response = search?.PollAsync(poll);
         }
 
         return response is null ? null : await response.ConfigureAwait(false);
     }
 
-    private sealed class FollowedSearch(Func<Task<(LogResults Results, bool HasMore)>> read)
+    private sealed class Subscription(Func<LogPoll, Task<(LogResults Results, bool HasMore)>> read)
     {
         private Task<LogResults>? _lastResponse;
 
@@ -67,15 +67,15 @@ public sealed class LogFollowRegistry(TimeProvider time, TimeSpan idleTimeout)
         public string? PreviousCursor { get; private set; }
         public ITimer? Timer { get; set; }
 
-        public Task<LogResults> PollAsync(string cursor) => cursor == Cursor ? _lastResponse = AdvanceAsync() : _lastResponse!;
+        public Task<LogResults> PollAsync(LogPoll poll) => poll.Cursor == Cursor ? _lastResponse = AdvanceAsync(poll) : _lastResponse!;
 
         private static string CreateCursor() => RandomNumberGenerator.GetHexString(32, lowercase: true);
 
-        private async Task<LogResults> AdvanceAsync()
+        private async Task<LogResults> AdvanceAsync(LogPoll poll)
         {
             PreviousCursor = Cursor;
             Cursor = CreateCursor();
-            var (results, hasMore) = await read().ConfigureAwait(false);
+            var (results, hasMore) = await read(poll).ConfigureAwait(false);
             results.Cursor = hasMore ? Cursor : "";
             return results;
         }

@@ -80,6 +80,20 @@ public sealed class LogResultBuilder(int maxLines, int maxBytes, string overflow
         }
     }
 
+    /// <summary>Drops all lines before a time, including lines that are added later.</summary>
+    public void DropBefore(long timeUs)
+    {
+        lock (_lock)
+        {
+            _newestDropped = timeUs > _newestDropped.TimeUs ? (timeUs, long.MinValue) : _newestDropped;
+            while (_lines.TryPeek(out var oldest, out _) && oldest.TimeUs < timeUs)
+            {
+                _bytes -= _lines.Dequeue().CalculateSize();
+                Warn(LogWarningKinds.Truncated, overflowMessage, oldest.Node);
+            }
+        }
+    }
+
     /// <summary>Adds a warning. Nodes with the same warning are listed together.</summary>
     public void Warn(string kind, string message, string node = "")
     {

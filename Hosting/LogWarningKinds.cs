@@ -9,7 +9,7 @@ public static class LogWarningKinds
     /// <summary>The agent is not connected or did not respond.</summary>
     public const string Offline = "offline";
 
-    /// <summary>The agent is too old or has no helper.</summary>
+    /// <summary>The agent is too old.</summary>
     public const string Unsupported = "unsupported";
 
     /// <summary>A log could not be read.</summary>

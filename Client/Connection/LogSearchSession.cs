@@ -14,6 +14,8 @@ internal sealed class LogSearchSession(LogSearch search)
     private const int MaxLines = 5_000;
     private const int MaxWarnings = 200;
 
+    private readonly LogDeduplicator _deduplicator = new();
+
     public LogSearch Search { get; } = search;
 
     public object? NextMessage { get; private set; } = search;
@@ -21,12 +23,19 @@ internal sealed class LogSearchSession(LogSearch search)
     /// <summary>Gets the most recent lines, in the order in which they were received.</summary>
     public List<LogLine> Lines { get; } = [];
 
-    /// <summary>Gets the distinct warnings of all responses.</summary>
+    /// <summary>Gets the distinct warnings of all responses, except for nodes that are no longer offline.</summary>
     public List<LogWarning> Warnings { get; } = [];
 
     public int SearchedNodes { get; private set; }
 
     public string Error { get; private set; } = "";
+
+    /// <summary>
+    /// Gets whether all requested logs were searched. Log access is disabled by default, so a refusal is expected unless the user selected
+    /// nodes or sources.
+    /// </summary>
+    public bool IsComplete => SearchedNodes > 0
+        && Warnings.TrueForAll(w => w.Kind == LogWarningKinds.Refused && Search is { Nodes.Count: 0, Sources.Count: 0 });
 
     public string Summary => string.Create(
         CultureInfo.InvariantCulture,
@@ -44,6 +53,21 @@ internal sealed class LogSearchSession(LogSearch search)
     /// <returns>The lines and warnings that are new.</returns>
     public LogResults HandleResponse(object response)
     {
+        if (NextMessage is LogPoll && response is QueryRefused { Reason: QueryRefusal.NotFound })
+        {
+            // Cursors do not survive a seed restart or failover.
+            var warning = new LogWarning
+            {
+                Kind = LogWarningKinds.Incomplete,
+                Nodes = { "all nodes" },
+                Message = "lines may be missing because the log stream was interrupted",
+            };
+            var interruption = HandleResponse(new LogResults { Warnings = { warning } });
+            _deduplicator.Restart();
+            NextMessage = Search;
+            return interruption;
+        }
+
         if (response is not LogResults results)
         {
             Error = (response as QueryRefused)?.Text ?? "no response from the seed; check that it is reachable and supports log search";
@@ -53,12 +77,13 @@ internal sealed class LogSearchSession(LogSearch search)
             return new LogResults();
         }
 
-        var added = new LogResults { Lines = { results.Lines }, Warnings = { results.Warnings.Except(Warnings) } };
+        var added = new LogResults { Lines = { _deduplicator.Filter(results.Lines) }, Warnings = { results.Warnings.Except(Warnings) } };
         Lines.AddRange(added.Lines);
         Lines.RemoveRange(0, Math.Max(0, Lines.Count - MaxLines));
+        Warnings.RemoveAll(w => w.Kind == LogWarningKinds.Offline && !results.Warnings.Contains(w));
         Warnings.AddRange(added.Warnings);
         Warnings.RemoveRange(0, Math.Max(0, Warnings.Count - MaxWarnings));
-        SearchedNodes += results.SearchedNodes;
+        SearchedNodes = results.SearchedNodes;
         Error = "";
         NextMessage = results.Cursor.Length > 0 ? new LogPoll { Cursor = results.Cursor } : null;
         return added;

@@ -1,4 +1,5 @@
 using ClusterMonitor.NodeAgent.Helper;
+using ClusterMonitor.NodeAgent.Helper.Actions;
 using ClusterMonitor.NodeAgent.Helper.Logs;
 using Google.Protobuf;
 
@@ -20,7 +21,9 @@ internal sealed class LogSearchRunner(HelperClient helper, TimeProvider time)
     {
         if (!helper.IsAvailable)
         {
-            return Task.FromResult(CreateWarning(LogWarningKinds.Unsupported, "log search requires the Linux agent package"));
+            return Task.FromResult(CreateWarning(
+                LogWarningKinds.Refused,
+                $"no logs are allowed; install the Linux agent package and set {ActionPermissions.LogConfigKey} in agent.conf"));
         }
 
         var response = new TaskCompletionSource<LogResults>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -28,8 +31,8 @@ internal sealed class LogSearchRunner(HelperClient helper, TimeProvider time)
         return response.Task;
     }
 
-    public async Task<LogResults> PollAsync(LogPoll poll) => await _followed.PollAsync(poll.Cursor).ConfigureAwait(false)
-        ?? CreateWarning(LogWarningKinds.Incomplete, "following stopped because the agent restarted or was disconnected; search again");
+    public async Task<LogResults> PollAsync(LogPoll poll) => await _followed.PollAsync(poll).ConfigureAwait(false)
+        ?? CreateWarning(LogWarningKinds.Incomplete, "lines may be missing because the agent restarted or was disconnected");
 
     private static LogResults CreateWarning(string kind, string message) =>
         new() { Warnings = { new LogWarning { Kind = kind, Message = message } } };
@@ -59,7 +62,7 @@ internal sealed class LogSearchRunner(HelperClient helper, TimeProvider time)
                 if (search.Follow && results.SearchedNodes > 0)
                 {
                     stopSource.CancelAfter(Timeout.InfiniteTimeSpan);
-                    results.Cursor = _followed.Add(ReadPendingAsync, stopSource.Cancel);
+                    results.Cursor = _followed.Add(_ => ReadPendingAsync(), stopSource.Cancel);
                 }
 
                 response.SetResult(results);

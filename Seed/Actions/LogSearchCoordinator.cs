@@ -1,4 +1,4 @@
-using System.Collections.Concurrent;
+using ClusterMonitor.Seed.Fleet;
 using ClusterMonitor.Seed.Nodes;
 
 namespace ClusterMonitor.Seed.Actions;
@@ -8,8 +8,10 @@ internal sealed class LogSearchCoordinator(ICanTell nodes, ICanTell fleet, TimeP
 {
     private const int MaxConcurrentNodes = 100;
     private const int MaxFollowedNodes = 200;
-    private const int MaxFollowedSearches = 50;
+    private const int MaxSubscriptions = 50;
     private const int MaxResponseBytes = 1 << 20;
+    private const long MaxClockSkewMs = 60_000;
+    private const string DeviceError = "log search is not available for SNMP devices";
 
     // With these limits, an encoded search fits in a helper request of 4096 bytes.
     private const int MaxTextLength = 500;
@@ -17,15 +19,13 @@ internal sealed class LogSearchCoordinator(ICanTell nodes, ICanTell fleet, TimeP
     private const int MaxSourceBytes = 1_000;
     private const int MaxUserLength = 100;
 
-    /// <summary>The node's 5-second search timeout, plus the time to start the helper under load.</summary>
-    private static readonly TimeSpan NodeTimeout = TimeSpan.FromSeconds(12);
-
-    private static readonly TimeSpan PollTimeout = TimeSpan.FromSeconds(3);
+    /// <summary>How often the node selector is evaluated in follow mode. Each evaluation scans the whole fleet.</summary>
+    private static readonly TimeSpan SelectionInterval = TimeSpan.FromSeconds(5);
 
     /// <summary>No more nodes are queried after this time, so that the response arrives within the client timeout.</summary>
     private static readonly TimeSpan DispatchTimeout = TimeSpan.FromSeconds(30);
 
-    private readonly LogFollowRegistry _followed = new(time, TimeSpan.FromSeconds(30));
+    private readonly LogFollowRegistry _subscriptions = new(time, TimeSpan.FromSeconds(30));
 
     public async Task<IMessage> SearchAsync(LogSearch search)
     {
@@ -34,46 +34,59 @@ internal sealed class LogSearchCoordinator(ICanTell nodes, ICanTell fleet, TimeP
             return new QueryRefused { Text = error };
         }
 
-        var names = await SelectNodesAsync(search).ConfigureAwait(false);
+        var matches = await SelectNodesAsync(search, search.Scope).ConfigureAwait(false);
+        var names = ExcludeDevices(matches);
         if (names.Count == 0)
         {
             var selector = search.Nodes.Count == 0 ? "*" : FreeTextTruncator.Truncate(string.Join(',', search.Nodes));
-            return new QueryRefused { Reason = QueryRefusal.UnknownNode, Text = $"no node with an agent matches \"{selector}\"" };
+            var text = matches.Count > 0
+                ? $"{DeviceError}, and \"{selector}\" matches no other nodes"
+                : $"no node matches \"{selector}\"; for a check, specify the node that hosts its target";
+            return new QueryRefused { Reason = QueryRefusal.UnknownNode, Text = text };
         }
 
-        if (search.Follow && (names.Count > MaxFollowedNodes || _followed.Count >= MaxFollowedSearches))
+        if (search.Follow && (names.Count > MaxFollowedNodes || _subscriptions.Count >= MaxSubscriptions))
         {
             return names.Count > MaxFollowedNodes
-                ? new QueryRefused { Text = $"cannot follow {names.Count} nodes; select at most {MaxFollowedNodes}" }
-                : new QueryRefused { Reason = QueryRefusal.Unavailable, Text = $"too many live searches (limit {MaxFollowedSearches})" };
+                ? new QueryRefused { Text = $"cannot follow logs on {names.Count} nodes; select at most {MaxFollowedNodes}" }
+                : new QueryRefused { Reason = QueryRefusal.Unavailable, Text = $"too many open log streams (limit {MaxSubscriptions})" };
+        }
+
+        var builder = LogResultBuilder.ForSearch(search.Limit, MaxResponseBytes);
+        foreach (var pattern in NodeSelector.Parse(search.Nodes).Name.Included.Where(pattern => !MatchesAny(pattern, names)))
+        {
+            builder.Warn(
+                LogWarningKinds.Failed,
+                MatchesAny(pattern, matches) ? DeviceError : "node not found",
+                FreeTextTruncator.Truncate(ControlCharEscaper.Escape(pattern)));
         }
 
         var agentSearch = new LogSearch(search) { Scope = null, Who = search.Who[..Math.Min(search.Who.Length, MaxUserLength)] };
         agentSearch.Nodes.Clear();
-        var cursors = new ConcurrentDictionary<string, string>(StringComparer.Ordinal);
-        var builder = LogResultBuilder.ForSearch(search.Limit, MaxResponseBytes);
-        foreach (var pattern in FindUnmatchedPatterns(search, names))
-        {
-            builder.Warn(LogWarningKinds.Failed, "no matching node with an agent", pattern);
-        }
-
-        var results = await QueryAsync(names, _ => new ActionAsked { LogSearch = agentSearch }, NodeTimeout, builder, cursors)
-            .ConfigureAwait(false);
-        results.Cursor = !search.Follow || cursors.IsEmpty ? "" : _followed.Add(async () =>
-        {
-            var batch = await QueryAsync(
-                names.Where(node => cursors.ContainsKey(node.Key)),
-                id => new ActionAsked { LogPoll = new LogPoll { Cursor = cursors[id] } },
-                PollTimeout,
-                LogResultBuilder.ForFollow(MaxResponseBytes),
-                cursors).ConfigureAwait(false);
-            return (batch, !cursors.IsEmpty);
-        });
+        var searches = names.Keys.ToDictionary(id => id, CreateNodeSearch);
+        var results = await SearchNodesAsync(searches, names, builder).ConfigureAwait(false);
+        var selectionTimestamp = time.GetTimestamp();
+        results.Cursor = search.Follow && searches.Values.Any(s => s.IsFollowing || s.IsOffline) ? _subscriptions.Add(ReadAsync) : "";
         return results;
+
+        NodeLogSearch CreateNodeSearch(string id) => new(nodes, id, agentSearch, time);
+
+        async Task<(LogResults, bool)> ReadAsync(LogPoll poll)
+        {
+            if (time.GetElapsedTime(selectionTimestamp) >= SelectionInterval)
+            {
+                selectionTimestamp = time.GetTimestamp();
+                names = ExcludeDevices(await SelectNodesAsync(search, poll.Scope).ConfigureAwait(false));
+                searches = names.Keys.OrderByDescending(searches.ContainsKey).Take(MaxFollowedNodes)
+                    .ToDictionary(id => id, id => searches.GetValueOrDefault(id) ?? CreateNodeSearch(id));
+            }
+
+            return (await PollNodesAsync(searches, names, new ScopeMatcher(poll.Scope)).ConfigureAwait(false), true);
+        }
     }
 
-    public async Task<IMessage> PollAsync(LogPoll poll) => (IMessage?)await _followed.PollAsync(poll.Cursor).ConfigureAwait(false)
-        ?? new QueryRefused { Reason = QueryRefusal.NotFound, Text = "the followed search has expired; search again" };
+    public async Task<IMessage> PollAsync(LogPoll poll) => (IMessage?)await _subscriptions.PollAsync(poll).ConfigureAwait(false)
+        ?? new QueryRefused { Reason = QueryRefusal.NotFound, Text = "the cursor is invalid or has expired; start a new search" };
 
     private static string? Validate(LogSearch search) => search switch
     {
@@ -82,65 +95,78 @@ internal sealed class LogSearchCoordinator(ICanTell nodes, ICanTell fleet, TimeP
         { FromMs: < 0 } => "the time range must not start before 1970",
         { Follow: false } when search.FromMs > search.ToMs => "the start of the time range must not be after its end",
         _ when search.Sources.Count > MaxSources || search.Sources.Sum(Encoding.UTF8.GetByteCount) > MaxSourceBytes =>
-            $"specify at most {MaxSources} sources with a total of {MaxSourceBytes} bytes; use a wildcard for more",
+            $"specify at most {MaxSources} sources with a total of {MaxSourceBytes} bytes, or use a wildcard",
         _ when search.Sources.Any(source => source.Any(char.IsControl)) => "a source must not contain control characters",
         _ when search.Sources.FirstOrDefault(source => source.StartsWith('/')) is { } path => $"to search a file, specify file:{path}",
         _ => null,
     };
 
-    private static IEnumerable<string> FindUnmatchedPatterns(LogSearch search, Dictionary<string, string> namesById) =>
-        NodeSelector.Parse(search.Nodes).Name.Included
-            .Where(pattern => !namesById.ContainsKey(pattern) && !namesById.Values.Any(name => NamePattern.MatchesHost(pattern, name)))
-            .Select(pattern => FreeTextTruncator.Truncate(ControlCharEscaper.Escape(pattern)));
+    private static bool MatchesAny(string pattern, Dictionary<string, string> namesById) =>
+        namesById.ContainsKey(pattern) || namesById.Values.Any(name => NamePattern.MatchesHost(pattern, name));
 
-    private async Task<Dictionary<string, string>> SelectNodesAsync(LogSearch search)
+    private static Dictionary<string, string> ExcludeDevices(Dictionary<string, string> namesById) =>
+        namesById.Where(node => !DeviceNode.IsDeviceId(node.Key)).ToDictionary();
+
+    private static async Task<LogResults> PollNodesAsync(
+        Dictionary<string, NodeLogSearch> searches, Dictionary<string, string> namesById, ScopeMatcher scope)
     {
-        var scope = new ScopeMatcher(search.Scope);
+        var builder = LogResultBuilder.ForFollow(MaxResponseBytes);
+        foreach (var (_, name) in namesById.Where(node => !searches.ContainsKey(node.Key)))
+        {
+            builder.Warn(LogWarningKinds.Incomplete, $"skipped because follow mode is limited to {MaxFollowedNodes} nodes", name);
+        }
+
+        await Parallel.ForEachAsync(
+            searches,
+            new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentNodes },
+            async (node, _) => builder.Add(await node.Value.PollAsync().ConfigureAwait(false), namesById[node.Key])).ConfigureAwait(false);
+        var results = builder.Drain();
+        results.SearchedNodes = searches.Count(node => node.Value.IsFollowing && scope.ContainsNode(node.Key));
+        return results;
+    }
+
+    private async Task<Dictionary<string, string>> SelectNodesAsync(LogSearch search, ResolvedScope? scope)
+    {
+        var matcher = new ScopeMatcher(scope);
         var selected = await MatchAsync(NodeSelector.Parse(search.Nodes)).ConfigureAwait(false);
         return selected.Count == 0 && search.Nodes is [var id]
             ? (await MatchAsync(NodeSelector.All).ConfigureAwait(false)).Where(node => node.Key == id).ToDictionary()
             : selected;
 
         async Task<Dictionary<string, string>> MatchAsync(NodeSelector selector) =>
-            (await fleet.Ask<ScopeMatches>(new ScopeMatchQuery("", selector.Matches), NodeTimeout).ConfigureAwait(false)).NamesById
-                .Where(node => scope.ContainsNode(node.Key) && !DeviceNode.IsDeviceId(node.Key))
-                .ToDictionary();
+            (await fleet.Ask<ScopeMatches>(new ScopeMatchQuery("", selector.Matches), NodeLogSearch.SearchTimeout).ConfigureAwait(false))
+                .NamesById.Where(node => matcher.ContainsNode(node.Key)).ToDictionary();
     }
 
-    /// <param name="cursors">The cursor of each followed node. An offline node keeps its cursor, so the next poll is a retry.</param>
-    private async Task<LogResults> QueryAsync(
-        IEnumerable<KeyValuePair<string, string>> namesById,
-        Func<string, ActionAsked> createRequest,
-        TimeSpan timeout,
-        LogResultBuilder builder,
-        ConcurrentDictionary<string, string> cursors)
+    private async Task<LogResults> SearchNodesAsync(
+        Dictionary<string, NodeLogSearch> searches, Dictionary<string, string> namesById, LogResultBuilder builder)
     {
         var startTimestamp = time.GetTimestamp();
         var searchedCount = 0;
-        await Parallel.ForEachAsync(namesById, new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentNodes }, async (node, _) =>
+        var options = new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentNodes };
+        await Parallel.ForEachAsync(namesById, options, async (node, cancellationToken) =>
         {
             var (id, name) = node;
             if (time.GetElapsedTime(startTimestamp) > DispatchTimeout)
             {
-                builder.Warn(LogWarningKinds.Incomplete, "not searched because the search timed out; select fewer nodes", name);
+                builder.Warn(LogWarningKinds.Incomplete, "skipped because the search timed out; select fewer nodes", name);
                 return;
             }
 
-            switch (await ActionCoordinator.SendToAgentAsync(nodes, id, createRequest(id), timeout).ConfigureAwait(false))
+            var response = await searches[id].SearchAsync().ConfigureAwait(false);
+            builder.Add(response, name);
+            Interlocked.Add(ref searchedCount, response.SearchedNodes > 0 ? 1 : 0);
+            if (response.SearchedNodes > 0
+                && await fleet.Ask<object>(new FleetNodeQuery(id), NodeLogSearch.SearchTimeout, cancellationToken).ConfigureAwait(false)
+                    is FleetNode { Standing.ClockSkewMs: > MaxClockSkewMs or < -MaxClockSkewMs })
             {
-                case LogResults response:
-                    builder.Add(response, name);
-                    Interlocked.Add(ref searchedCount, response.SearchedNodes > 0 ? 1 : 0);
-                    cursors[id] = response.Cursor;
-                    cursors.TryRemove(KeyValuePair.Create(id, ""));
-                    break;
-                case QueryRefused { Reason: not QueryRefusal.Unspecified }:
-                    builder.Warn(LogWarningKinds.Offline, "the agent is not connected or did not respond", name);
-                    break;
-                default:
-                    // Agents that support log search report every error in LogResults.
-                    builder.Warn(LogWarningKinds.Unsupported, "the agent is too old for log search; upgrade it", name);
-                    break;
+                builder.Warn(LogWarningKinds.Incomplete, "clock skew exceeds one minute, so matches may be outside the time range", name);
+            }
+
+            if (response.Lines is [var oldest, ..] && response.Warnings.Any(w => w.Kind == LogWarningKinds.Truncated))
+            {
+                // Clients page back from the oldest line, so older lines from other nodes would hide the lines that this node omitted.
+                builder.DropBefore(oldest.TimeUs);
             }
         }).ConfigureAwait(false);
         var results = builder.Drain();

@@ -61,15 +61,12 @@ internal static class LogSearchCommand
         await using var link = SeedLink.OpenAsOperator(run);
         while (session.NextMessage is { } request)
         {
-            if (request is LogPoll)
+            var added = session.HandleResponse(await SendAsync(link, request, run.Context.Time).ConfigureAwait(false));
+            if (session.Error.Length > 0)
             {
-                await Task.Delay(LogSearchSession.PollInterval, run.Context.Time).ConfigureAwait(false);
+                throw new UserError(session.Error);
             }
 
-            var added = session.HandleResponse(await link.AskAsync<LogResults>(
-                request,
-                LogSearchSession.RequestTimeout,
-                refusal => refusal.Reason == QueryRefusal.Unspecified ? new UsageError(refusal.Text) : null).ConfigureAwait(false));
             foreach (var line in added.Lines.Select(line => new LogLineDto(line)))
             {
                 await run.PrintAsync(asJson ? Json.Serialize(line) : Format(line)).ConfigureAwait(false);
@@ -88,10 +85,26 @@ internal static class LogSearchCommand
 
         if (session.Search.Follow || session.Lines.Count == 0)
         {
-            run.Context.WriteError(session.Search.Follow ? "no logs are left to follow" : session.Summary + session.NoMatchHint);
+            run.Context.WriteError(session.Search.Follow ? "no logs are available to follow" : session.Summary + session.NoMatchHint);
         }
 
-        return session.Search.Follow || (session.Lines.Count == 0 && session.Warnings.Count > 0) ? ExitCodes.Failure : ExitCodes.Success;
+        return session.Search.Follow || (session.Lines.Count == 0 && !session.IsComplete) ? ExitCodes.Failure : ExitCodes.Success;
+    }
+
+    private static async Task<object> SendAsync(SeedLink link, object request, TimeProvider time)
+    {
+        if (request is LogPoll)
+        {
+            await Task.Delay(LogSearchSession.PollInterval, time).ConfigureAwait(false);
+
+            // Rejections are returned instead of thrown, because the session recovers from an expired cursor.
+            return await link.AskAsync<object>(request, LogSearchSession.RequestTimeout).ConfigureAwait(false);
+        }
+
+        return await link.AskAsync<LogResults>(
+            request,
+            LogSearchSession.RequestTimeout,
+            refusal => refusal.Reason == QueryRefusal.Unspecified ? new UsageError(refusal.Text) : null).ConfigureAwait(false);
     }
 
     private static string Format(LogLineDto line) => string.Create(

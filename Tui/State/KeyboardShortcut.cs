@@ -23,6 +23,9 @@ internal sealed record KeyboardShortcut(string Name, string Label, int Position,
     /// <summary>Gets whether the key is hidden and disabled for viewers.</summary>
     public bool RequiresOperator { get; init; }
 
+    /// <summary>Gets a predicate that hides the footer hint when the key does not apply to the selection.</summary>
+    public Func<AppState, bool> IsVisible { get; init; } = static _ => true;
+
     /// <summary>Gets the label for narrow footers, or null to use <see cref="Label"/>.</summary>
     public string? ShortLabel { get; init; }
 

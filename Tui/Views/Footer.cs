@@ -60,7 +60,7 @@ internal static class Footer
             right = x - Gap;
         }
 
-        foreach (var shortcut in OperatorKeyFilter.GetAvailableKeys(state))
+        foreach (var shortcut in OperatorKeyFilter.GetAvailableKeys(state).Where(k => k.IsVisible(state)))
         {
             var key = width < MinWidthForFullLabels && shortcut.ShortLabel is { } label ? shortcut with { Label = label } : shortcut;
             if (left + MeasureWidth(key, theme) > right)

@@ -1,7 +1,6 @@
 using ClusterMonitor.Tui.Forms;
 using ClusterMonitor.Tui.TimeTravel;
 using ClusterMonitor.Tui.Views.Alerts;
-using ClusterMonitor.Tui.Views.Changes;
 using ClusterMonitor.Tui.Views.Help;
 using ClusterMonitor.Tui.Views.Logs;
 using ClusterMonitor.Tui.Views.NodeDetails;
@@ -143,8 +142,13 @@ internal static class InputDispatcher
         }
         else if (view is LogsView logs && view != state.View)
         {
-            var alert = (state.View as AlertsView)?.SelectedAlert ?? (state.View as ChangesView)?.GetAlert(state);
-            logs.Open(state, alert, state.View is NodeView or ChangesView ? state.Fleet.Find(state.Node.Id) : null);
+            if (LogsView.GetUnavailableReason(state) is { } reason)
+            {
+                state.Notice = (reason, false);
+                return;
+            }
+
+            logs.Open(state);
         }
 
         state.Show(view);

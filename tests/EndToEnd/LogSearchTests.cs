@@ -12,13 +12,16 @@ public sealed class LogSearchTests : WebUiTestBase
         var stopped = Fleet.StartAgent("web-2");
         await using var machine = await SystemdContainer.JoinAsync(Fleet, "web-3", """log = ["sh*", "file:/var/log/*.txt"]""", Fleet.Port);
         await Fleet.WaitForStateAsync("web-2", "up");
+        var noMatches = await SearchAsync("no such text");
+        Assert.Equal("", noMatches.GetOutputOrThrow());
+        Assert.Matches("refused: .*web-2.*install the Linux agent package", noMatches.Error);
+        Assert.Equal(1, (await SearchAsync("no such text", "--nodes", "web-2,web-3")).ExitCode);
         await stopped.StopAsync();
         await machine.RunAsync($"printf '{Error}\\033[2J\\nall is well\\n' >/tmp/out; echo query timed out >/var/log/app.txt");
         await machine.StartServiceAsync("shop", "ExecStart=tail -f /tmp/out");
         await Wait.ForAsync("the error is logged", () => machine.RunAsync("journalctl --all -u shop"), log => log.Contains(Error));
 
-        var cli = await Fleet.Start(
-            Programs.Seed, "--unified-cli", "log", "search", "TIMED OUT", "--seed", Fleet.Address, "--data", Fleet.Data).WaitForExitAsync();
+        var cli = await SearchAsync("TIMED OUT");
         Assert.Contains($"web-3 shop.service: {Error}\n", cli.GetOutputOrThrow());
         Assert.Contains("web-3 file:/var/log/app.txt: query timed out", cli.Out);
         Assert.Contains("offline: web-2", cli.Error);
@@ -57,6 +60,18 @@ public sealed class LogSearchTests : WebUiTestBase
         await WaitForTextAsync("main .empty", "Wildcards");
         await NavigateAsync("logs");
         await WaitForExpressionAsync("document.activeElement.name === 'text'");
+        Assert.Equal("true,true,false,false,false", await Page.EvaluateFunctionAsync<string>("""
+            async () => {
+              const { renderLogsLink } = await import(new URL('../logs/alert-link.js', document.querySelector('[src$="/logs.js"]').src));
+              const device = 'snmp-' + '0'.repeat(24);
+              return [['n1', null], ['service:a', 'n1'], [device, null], ['service:a', null], ['service:a', device]].map(
+                ([node_id, machine_id]) => renderLogsLink({ node_id, machine_id, attributes: {}, since: '2026-01-01' }) !== null).join();
+            }
+            """));
         Assert.Empty(BrowserErrors);
     }
+
+    private Task<ProgramResult> SearchAsync(params string[] arguments) => Fleet
+        .Start(Programs.Seed, ["--unified-cli", "log", "search", .. arguments, "--seed", Fleet.Address, "--data", Fleet.Data])
+        .WaitForExitAsync();
 }

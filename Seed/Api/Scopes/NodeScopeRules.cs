@@ -125,7 +125,10 @@ internal static class NodeScopeRules
         context.SendAsync(new LogSearch(search) { Scope = context.Resolved });
 
     /// <summary>Filters each response, because a node can leave the scope while its logs are being followed.</summary>
-    public static Task<IMessage> ApplyAsync(LogPoll poll, ScopeContext context) => context.SendAsync<LogResults>(poll, results =>
+    public static Task<IMessage> ApplyAsync(LogPoll poll, ScopeContext context) =>
+        context.SendAsync<LogResults>(new LogPoll(poll) { Scope = context.Resolved }, results => FilterLogs(results, context));
+
+    private static LogResults FilterLogs(LogResults results, ScopeContext context)
     {
         var warnings = results.Warnings.Select(
             w => new LogWarning { Kind = w.Kind, Message = w.Message, Nodes = { w.Nodes.Where(context.Matcher.ContainsNodeName) } });
@@ -133,9 +136,10 @@ internal static class NodeScopeRules
         {
             Lines = { results.Lines.Where(line => context.Matcher.ContainsNodeName(line.Node)) },
             Warnings = { warnings.Where(w => w.Nodes.Count > 0) },
+            SearchedNodes = results.SearchedNodes,
             Cursor = results.Cursor,
         };
-    });
+    }
 
     private static Task<IMessage> RejectUnknownCheckAsync(string name) =>
         ScopeContext.RejectAsync(QueryRefusal.UnknownNode, $"check \"{name}\" not found");

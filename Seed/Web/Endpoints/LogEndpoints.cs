@@ -22,7 +22,7 @@ internal static class LogEndpoints
         routes.Get(
             Permission.RunActions,
             "/logs/follow",
-            "Get the new lines of a followed search. The search expires if it is not polled for 30 seconds",
+            "Poll for new log lines in follow mode. The cursor expires after 30 seconds of inactivity",
             request => AskAsync(request, new LogPoll { Cursor = request.GetQueryValue("cursor") }),
             ("cursor", "The value of \"cursor\" from the previous response"));
     }

@@ -70,7 +70,7 @@ internal sealed class AlertsView : IView
             },
             { "", new KeyboardShortcut('A', "ack group", 8, state => Acknowledge(state, includeGroup: true)) { RequiresOperator = true } },
             { "run an action; show the log", ActionKeys.CreateActionKey(GetActionTarget, 3), ActionKeys.CreateLogKey(GetActionTarget, 8) },
-            { "search the logs around the alert", new KeyboardShortcut('L', "logs", 3) { RequiresOperator = true } },
+            { "search the logs around the alert", Logs.LogsView.CreateKey(3) },
             { "", KeyboardShortcut.ForRowSelection(_ => _list) },
             { "", new KeyboardShortcut(Key.Esc, "", 0, _ => _list.Filter = "") },
         };

@@ -20,7 +20,7 @@ internal sealed class ChangesView : IView
         { "", new KeyboardShortcut(Key.Esc, "back", 1, GoBack) },
         { "", KeyboardShortcut.ForScrolling(Scroll, () => _height, 2) },
         { "", new(Key.Enter, "node", 3, static state => state.ShowView<NodeView>()), CommonKeys.TimeNavigation.WithPosition(4) },
-        { "", new KeyboardShortcut('L', "logs", 5) { RequiresOperator = true } },
+        { "", Logs.LogsView.CreateKey(5) },
     };
 
     public string Name => "changes";

@@ -48,7 +48,7 @@ internal sealed class LogsPanel
         if (rows.Count == 0 && session is { NextMessage: not LogSearch, Error: "" })
         {
             var message = ShowsAllWarnings ? "no warnings"
-                : session.SearchedNodes == 0 ? "no node could be searched"
+                : session.SearchedNodes == 0 ? "no nodes were searched"
                 : $"no matching lines in the searched logs{session.NoMatchHint}";
             rows.AddRange(TextWrapper.Wrap(message, width).Select(text => new Row(text, theme.Muted)).Reverse());
         }

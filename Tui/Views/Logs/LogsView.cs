@@ -1,4 +1,7 @@
 using ClusterMonitor.Tui.Views.Actions;
+using ClusterMonitor.Tui.Views.Alerts;
+using ClusterMonitor.Tui.Views.Changes;
+using ClusterMonitor.Tui.Views.NodeDetails;
 using Hocon;
 
 namespace ClusterMonitor.Tui.Views.Logs;
@@ -51,10 +54,22 @@ internal sealed class LogsView : IView
         return null;
     }
 
-    /// <summary>Prepares the view for the selected alert or the open node. Both may be null.</summary>
-    public void Open(AppState state, AlertInfo? alert, FleetRow? node)
+    public static KeyboardShortcut CreateKey(int position) =>
+        new('L', "logs", position) { RequiresOperator = true, IsVisible = static state => GetUnavailableReason(state) is null };
+
+    /// <summary>Returns why the selected alert or the open node has no logs, or null if logs can be searched.</summary>
+    public static string? GetUnavailableReason(AppState state) => GetSelection(state) switch
+    {
+        (_, { Identity.IsDevice: true }) => "log search is not available for SNMP devices",
+        ({ NodeId: not "seed" }, null) => "no logs to search: this alert does not belong to a monitored node",
+        _ => null,
+    };
+
+    /// <summary>Prepares the view for the selected alert or the open node, if any.</summary>
+    public void Open(AppState state)
     {
         _previousView = state.View;
+        var (alert, node) = GetSelection(state);
         var target = alert is null ? null : ActionTarget.From(alert, state);
         if (alert is null && node is null)
         {
@@ -72,7 +87,7 @@ internal sealed class LogsView : IView
         _search = new LogSearch
         {
             Text = rule.GetValueOrDefault("pattern", ""),
-            Nodes = { LogSearchSession.SplitList((target?.Node ?? node)?.Name ?? "") },
+            Nodes = { LogSearchSession.SplitList(node?.Name ?? "") },
             Sources = { LogSearchSession.SplitList(rule.GetValueOrDefault("source", target?.Target ?? "")) },
         };
         var windowMs = HoconUnits.TryDuration(rule.GetValueOrDefault("window", ""), out var window) ? (long)window.TotalMilliseconds : 0;
@@ -108,6 +123,11 @@ internal sealed class LogsView : IView
         var message = state.IsOperator ? "press / to search the logs of all nodes" : OperatorKeyFilter.AccessDeniedMessage;
         Panel.DrawMessage(screen, Panel.Draw(screen, area, theme, Name), message, theme);
     }
+
+    private static (AlertInfo? Alert, FleetRow? Node) GetSelection(AppState state) =>
+        ((state.View as AlertsView)?.SelectedAlert ?? (state.View as ChangesView)?.GetAlert(state)) is { } alert
+            ? (alert, ActionTarget.From(alert, state)?.Node)
+            : (null, state.View is NodeView or ChangesView ? state.Fleet.Find(state.Node.Id) : null);
 
     private void Reset()
     {

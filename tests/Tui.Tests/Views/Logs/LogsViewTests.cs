@@ -34,18 +34,24 @@ public sealed class LogsViewTests() : WindowTestBase(80, 24)
     [Fact]
     public void Keeps_the_scroll_position_while_following_and_lists_all_warnings()
     {
+        var offline = new LogWarning { Kind = "offline", Nodes = { Enumerable.Range(0, 60).Select(i => $"far-{i}") } };
         Type("Lf");
         Respond(GetActiveRequest<LogSearch>(), new LogResults
         {
             Cursor = "next",
             Lines = { Enumerable.Range(0, 50).Select(i => new LogLine { Text = $"line {i}." }) },
-            Warnings = { new LogWarning { Kind = "offline", Nodes = { Enumerable.Range(0, 60).Select(i => $"far-{i}") } } },
+            Warnings = { offline },
         });
         Assert.Contains("line 49.", ScreenText);
         Type("g");
         Assert.Contains("line 0.", ScreenText);
 
-        Respond(GetActiveRequest<LogPoll>(), new LogResults { Cursor = "last", Lines = { new LogLine { Text = "new line" } } });
+        Respond(GetActiveRequest<LogPoll>(), new LogResults
+        {
+            Cursor = "last",
+            Lines = { new LogLine { Text = "new line" } },
+            Warnings = { offline },
+        });
 
         Assert.Contains("line 0.", ScreenText);
         Assert.DoesNotContain("far-59", ScreenText);
@@ -53,6 +59,39 @@ public sealed class LogsViewTests() : WindowTestBase(80, 24)
         Assert.Contains("far-59", ScreenText);
         _window.NewKeyDownEvent(Key.Esc);
         Assert.Contains("new line", ScreenText);
+    }
+
+    [Fact]
+    public void Resumes_following_after_a_failover_without_repeating_lines()
+    {
+        var first = new LogLine { TimeUs = 1, Text = "first line" };
+        var offline = new LogWarning { Kind = "offline", Nodes = { "far-1" } };
+        Type("Lf");
+        Respond(GetActiveRequest<LogSearch>(), new LogResults { Cursor = "a", Lines = { first }, Warnings = { offline } });
+
+        Respond(GetActiveRequest<LogPoll>(), new QueryRefused { Reason = QueryRefusal.NotFound });
+        Respond(GetActiveRequest<LogSearch>(), new LogResults { Cursor = "b", Lines = { first, new LogLine(first) { Text = "second" } } });
+
+        Assert.Matches("(?s)live, 2 lines.*lines may be missing.*first line.*second", ScreenText);
+        Assert.DoesNotContain("far-1", ScreenText);
+    }
+
+    [Theory]
+    [InlineData(true, "not available for SNMP devices")]
+    [InlineData(false, "does not belong to a monitored node")]
+    public void Does_not_offer_logs_for_a_device_or_an_external_check(bool isDevice, string expected)
+    {
+        var node = _state.Fleet.Rows.First();
+        node.Identity.IsDevice = isDevice;
+        var alert = new AlertInfo { Id = "a70", NodeId = isDevice ? node.Id : "service:shop", State = AlertState.Firing };
+        _window.Post(s => s.Alerts.Apply(new AlertsFrame { SeedIncarnation = 77, Version = 1, Full = true, Alerts = { alert } }));
+        Type("6");
+        Assert.DoesNotContain("L logs", ScreenText);
+
+        Type("L");
+
+        Assert.Equal("alerts", _state.View.Name);
+        Assert.Contains(expected, ScreenText);
     }
 
     [Fact]
@@ -65,7 +104,7 @@ public sealed class LogsViewTests() : WindowTestBase(80, 24)
     }
 
     [Theory]
-    [InlineData(0, "no node could be searched")]
+    [InlineData(0, "no nodes were searched")]
     [InlineData(1, "wildcards")]
     public void Explains_an_empty_result(int searchedNodes, string expected)
     {

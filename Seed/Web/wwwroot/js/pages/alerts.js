@@ -140,8 +140,8 @@ function handleShortcut(event) {
   } else if (event.key === 'w') {
     findAll('#alerts tr:focus-within [data-changes]')[0]?.click();
   } else if (event.key.toLowerCase() === 'l') {
-    ['tr:focus-within', 'tr:has(:checked)', 'tr'].flatMap(row => findAll(`#alerts ${row} [data-logs]`))
-      .find(link => link.checkVisibility())?.click();
+    const row = ['tr:focus-within', 'tr:has(:checked)'].find(selector => findAll(`#alerts ${selector}`).length > 0) ?? 'tr';
+    findAll(`#alerts ${row} [data-logs]`).find(link => link.checkVisibility())?.click();
   } else if (event.key === 'x') {
     findAll('#alerts tr:focus-within input').find(input => input.checkVisibility())?.click();
   } else if (event.key === 'a' && COMMANDS.acknowledge.appliesTo(selected) && find('.bulk').checkVisibility()) {

@@ -18,8 +18,8 @@ const form = /** @type {HTMLFormElement} */ (find('#log-search'));
 const list = find('#lines');
 const getField = (/** @type {string} */ name) => /** @type {HTMLInputElement} */ (find(`[name=${name}]`, form));
 
-/** @type {Set<string>} */
-const shownWarnings = new Set();
+/** @type {Map<string, { kind: string, element: HTMLElement }>} */
+const shownWarnings = new Map();
 let current = new AbortController();
 
 /**
@@ -70,22 +70,33 @@ function showError(message) {
   find('#search-error').hidden = !message;
 }
 
-/**
- * @param {LogResults} results
- * @param {number} nodeCount
- */
-function addResults({ lines, warnings, cursor }, nodeCount) {
+/** @param {LogResults['warnings']} warnings */
+function updateWarnings(warnings) {
+  const received = new Map(warnings.map(warning => [JSON.stringify(warning), warning]));
+  for (const [key, { kind, element }] of shownWarnings) {
+    // Every response lists all nodes that are still offline.
+    if (kind === 'offline' && !received.has(key)) {
+      element.remove();
+      shownWarnings.delete(key);
+    }
+  }
+  for (const [key, warning] of received) {
+    if (!shownWarnings.has(key)) {
+      shownWarnings.set(key, { kind: warning.kind, element: find('#warnings').appendChild(renderWarning(warning)) });
+    }
+  }
+}
+
+/** @param {LogResults} results */
+function addResults({ lines, warnings, cursor, searched_nodes: nodeCount }) {
   const term = getParam('text');
   list.prepend(...lines.toReversed().map(line => renderLine(line, term)));
   [...list.children].slice(MAX_LINES).forEach(line => line.remove());
-  for (const warning of warnings.filter(candidate => !shownWarnings.has(JSON.stringify(candidate)))) {
-    shownWarnings.add(JSON.stringify(warning));
-    find('#warnings').append(renderWarning(warning));
-  }
+  updateWarnings(warnings);
   const nodes = pluralize(nodeCount, 'node');
   setText(find('#summary'), cursor ? `Following ${nodes}` : `${pluralize(list.childElementCount, 'line')}, ${nodes} searched`);
   const hint = /[*|^\\]/.test(term) ? ' Wildcards and regular expressions are not supported.' : '';
-  setText(find('.empty'), nodeCount === 0 ? 'No node could be searched.'
+  setText(find('.empty'), nodeCount === 0 ? 'No nodes were searched.'
     : `No matching lines${shownWarnings.size ? ', but some logs were not searched' : ''}.${hint}`);
   find('.empty').hidden = list.childElementCount > 0;
   getField('follow').checked = cursor !== null;
@@ -96,14 +107,14 @@ function addResults({ lines, warnings, cursor }, nodeCount) {
  * @param {LogResults} first
  * @param {AbortSignal} signal
  */
-async function follow({ cursor, searched_nodes: nodeCount }, signal) {
+async function follow({ cursor }, signal) {
   while (cursor) {
     await new Promise(resolve => {
       setTimeout(resolve, POLL_INTERVAL_MS);
     });
     try {
       const results = await get('logs/follow', { cursor }, signal);
-      addResults(results, nodeCount);
+      addResults(results);
       cursor = results.cursor;
     } catch (error) {
       if (error instanceof ApiError && error.status === 404) {
@@ -132,12 +143,12 @@ async function search() {
   [list, find('#warnings')].forEach(element => element.replaceChildren());
   find('#older').hidden = true;
   find('.empty').hidden = false;
-  setText(find('#summary'), 'Search the logs that your nodes allow');
-  setText(find('.empty'), hasQuery ? 'Searching…' : 'Enter the text to find, or search without text to see the latest lines.');
+  setText(find('#summary'), 'Search logs across all nodes');
+  setText(find('.empty'), hasQuery ? 'Searching…' : 'Enter a search term, or leave the field empty to see the latest lines.');
   try {
     if (hasQuery) {
       const results = /** @type {LogResults} */ (await get('logs', query, signal));
-      addResults(results, results.searched_nodes);
+      addResults(results);
       find('#older').hidden = !results.warnings.some(warning => warning.kind === 'truncated');
       await follow(results, signal);
     }

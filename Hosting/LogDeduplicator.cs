@@ -1,0 +1,43 @@
+using ClusterMonitor.Messages;
+
+namespace ClusterMonitor.Hosting;
+
+/// <summary>Removes the lines that a restarted search returns again. This type is not thread-safe.</summary>
+public sealed class LogDeduplicator
+{
+    // Many logs have a resolution of one second, so a position includes the number of lines with the newest timestamp.
+    private readonly Dictionary<(string Node, string Source), (long TimeUs, int Count)> _positions = [];
+    private Dictionary<(string Node, string Source), (long TimeUs, int Count)> _skipUntil = [];
+
+    /// <summary>Indicates that the next batch from each node can repeat earlier lines.</summary>
+    public void Restart() => _skipUntil = new(_positions);
+
+    /// <summary>Returns the new lines of a batch that is sorted by time.</summary>
+    public IReadOnlyList<LogLine> Filter(IReadOnlyList<LogLine> batch)
+    {
+        var added = new List<LogLine>();
+        foreach (var line in batch)
+        {
+            var key = (line.Node, line.Source);
+            if (_skipUntil.TryGetValue(key, out var skip)
+                && (line.TimeEstimated || line.TimeUs < skip.TimeUs || (line.TimeUs == skip.TimeUs && skip.Count > 0)))
+            {
+                _skipUntil[key] = (skip.TimeUs, line.TimeUs == skip.TimeUs ? skip.Count - 1 : skip.Count);
+                continue;
+            }
+
+            var (newestUs, count) = _positions.GetValueOrDefault(key);
+            if (line.TimeUs >= newestUs)
+            {
+                _positions[key] = (line.TimeUs, line.TimeUs == newestUs ? count + 1 : 1);
+            }
+
+            added.Add(line);
+        }
+
+        // Later batches contain only new lines, even if a node's clock moves backward.
+        var nodes = batch.Select(line => line.Node).ToHashSet(StringComparer.Ordinal);
+        _skipUntil = _skipUntil.Where(entry => !nodes.Contains(entry.Key.Node)).ToDictionary();
+        return added;
+    }
+}
