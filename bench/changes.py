@@ -34,6 +34,9 @@ BASELINE_ROWS = 240
 MIN_BASELINE_ROWS = 30
 REQUESTS = 60
 
+# After a restart, the seed and the agents are busy with recovery and JIT compilation.
+SETTLE_SECONDS = 20
+
 # Tier 2 contains the per-minute rollups, and manifest j8 is a sample block.
 COPY_HISTORY = """
 CREATE TEMP TABLE node AS SELECT persistence_id, substr(persistence_id, 6) AS id, max(sequence_number) AS last
@@ -114,6 +117,7 @@ def measure_http(template: Path, nodes: int) -> None:
         at = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(last_archived_hour + (60 + 65) * 60))
         request = urllib.request.Request(
             f"http://127.0.0.1:{port}/api/v1/nodes/target/changes?at={at}", headers={"Authorization": f"Bearer {token}"})
+        time.sleep(SETTLE_SECONDS)
         elapsed_ms, compared = [], []
         for _ in range(REQUESTS):
             time.sleep(0.3)
