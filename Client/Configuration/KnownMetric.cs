@@ -82,6 +82,7 @@ internal sealed record KnownMetric(string Name, string Unit, params string[] Att
         new("job.overdue", "s", "job"),
         new("job.share_of_usual", "1", "job"),
         CreateRatio("application.up", "application", "type"),
+        new(ApplicationErrorMetric.Name, "", "application", "type"),
         CreateRatio("exporter.target.up", "application"),
         new("postgresql.connections.count", "{connection}", "application", "state"),
         CreateRatio("postgresql.connections.utilization", "application"),

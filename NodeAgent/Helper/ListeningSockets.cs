@@ -2,7 +2,14 @@ namespace ClusterMonitor.NodeAgent.Helper;
 
 /// <summary>A listening socket, which has either a TCP endpoint or a Unix socket path.</summary>
 /// <param name="Inode">The inode number, which is unique across network namespaces.</param>
-internal sealed record ListeningSocket(long Inode, IPEndPoint? EndPoint, string? Path);
+internal sealed record ListeningSocket(long Inode, IPEndPoint? EndPoint, string? Path)
+{
+    /// <summary>Gets the user who created a TCP socket, or null for a Unix socket.</summary>
+    public long? UserId { get; init; }
+
+    /// <summary>Gets the number of TCP connections that are waiting to be accepted.</summary>
+    public long QueueLength { get; init; }
+}
 
 /// <summary>Reads listening sockets from /proc. See proc_pid_net(5).</summary>
 internal static class ListeningSockets
@@ -15,12 +22,14 @@ internal static class ListeningSockets
     /// <summary>Returns the sockets in the network namespace of a process. Any user can read them.</summary>
     public static List<ListeningSocket> ReadNamespace(string processDirectory) =>
     [
-        .. ReadTcp($"{processDirectory}/net/tcp"),
-        .. ReadTcp($"{processDirectory}/net/tcp6"),
+        .. ReadTcp(processDirectory),
         .. ReadRows($"{processDirectory}/net/unix")
             .Where(row => row is [_, _, _, UnixListenFlags, _, _, _, ['/', ..]])
             .Select(row => new ListeningSocket(long.Parse(row[6], CultureInfo.InvariantCulture), null, row[7])),
     ];
+
+    public static List<ListeningSocket> ReadTcp(string processDirectory) =>
+        [.. ReadTcpTable($"{processDirectory}/net/tcp"), .. ReadTcpTable($"{processDirectory}/net/tcp6")];
 
     /// <summary>Returns the inodes of the sockets that a process has open, or an empty set if it has exited.</summary>
     /// <exception cref="UnauthorizedAccessException">The process belongs to another user.</exception>
@@ -70,10 +79,14 @@ internal static class ListeningSockets
     }
 
     // The kernel lists listening sockets first, so stop early to avoid reading every connection on a busy server.
-    private static IEnumerable<ListeningSocket> ReadTcp(string path) => ReadRows(path)
+    private static IEnumerable<ListeningSocket> ReadTcpTable(string path) => ReadRows(path)
         .Skip(1)
         .TakeWhile(row => row is [_, _, _, TcpListenState, _, _, _, _, _, _, ..])
-        .Select(row => new ListeningSocket(long.Parse(row[9], CultureInfo.InvariantCulture), ParseEndPoint(row[1]), null));
+        .Select(row => new ListeningSocket(long.Parse(row[9], CultureInfo.InvariantCulture), ParseEndPoint(row[1]), null)
+        {
+            UserId = long.Parse(row[7], CultureInfo.InvariantCulture),
+            QueueLength = Convert.ToInt64(row[4].Split(':')[1], 16),
+        });
 
     /// <summary>Parses a value such as 0100007F:18EB, whose address consists of 32-bit words in host byte order.</summary>
     private static IPEndPoint ParseEndPoint(string text)

@@ -42,7 +42,7 @@ internal static class ReadHaproxyStatsTask
         var fileSystemRoot = isContainer ? $"{processDirectory}/root" : root;
         if (isContainer && !Directory.Exists(fileSystemRoot))
         {
-            throw new UnauthorizedAccessException("permission denied for the files of the container");
+            throw new UnauthorizedAccessException("cannot access the container's file system");
         }
 
         // The config path may be a FIFO, which can block indefinitely.

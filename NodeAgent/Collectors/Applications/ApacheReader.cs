@@ -65,7 +65,7 @@ internal sealed class ApacheReader : IApplicationReader
         if (double.IsNaN(requests))
         {
             reading.Status = ApplicationStatus.NeedsSetup(
-                "request totals are disabled; add the snippet to the config and reload Apache", "ExtendedStatus On");
+                "request metrics require ExtendedStatus; add the snippet to the config and reload Apache", "ExtendedStatus On");
             return;
         }
 

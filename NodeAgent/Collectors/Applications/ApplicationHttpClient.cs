@@ -82,8 +82,9 @@ internal sealed class ApplicationHttpClient : IDisposable
             401 or 403 => ApplicationStatus.NeedsSetup(
                 $"{reason}; add the credentials to agent.conf and restart the agent",
                 _target.FormatConfig($"{response.RequestMessage?.RequestUri}", "user = USER", "password = \"file:/PATH\"")),
-            >= 300 and < 400 => ApplicationStatus.InvalidResponse($"{reason}; redirects are not followed"),
-            _ => ApplicationStatus.InvalidResponse(reason),
+            >= 300 and < 400 => ApplicationStatus.InvalidResponse($"{reason}; redirects are not followed", (ApplicationError)code),
+            < 100 => ApplicationStatus.InvalidResponse(reason),
+            _ => ApplicationStatus.InvalidResponse(reason, (ApplicationError)code),
         });
     }
 

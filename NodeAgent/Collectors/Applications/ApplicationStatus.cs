@@ -13,6 +13,8 @@ internal sealed record ApplicationStatus(ApplicationState State, string Message 
     /// <summary>Gets whether the server responded although it provided no metrics, for example by requesting a password.</summary>
     public bool HasResponded { get; init; }
 
+    public ApplicationError Error { get; private init; }
+
     /// <summary>Gets whether a secret was unreadable, in which case the server was not contacted.</summary>
     public bool IsSecretError { get; private init; }
 
@@ -28,12 +30,20 @@ internal sealed record ApplicationStatus(ApplicationState State, string Message 
     public static ApplicationStatus LoginRefused(string message, string setup = "") =>
         new(ApplicationState.ApplicationLoginRefused, message, setup);
 
-    public static ApplicationStatus Unreachable(string message) => new(ApplicationState.ApplicationUnreachable, message);
+    public static ApplicationStatus Unreachable(string message, ApplicationError error = ApplicationError.ConnectionFailed) =>
+        new(ApplicationState.ApplicationUnreachable, message) { Error = error };
 
     public static ApplicationStatus TimedOut(TimeSpan timeout) =>
-        new(ApplicationState.ApplicationTimedOut, $"no response within {ConfigBlock.FormatDuration(timeout)}");
+        new(ApplicationState.ApplicationTimedOut, $"no response within {ConfigBlock.FormatDuration(timeout)}")
+        {
+            Error = ApplicationError.Timeout,
+        };
 
-    public static ApplicationStatus InvalidResponse(string message) => new(ApplicationState.ApplicationInvalidResponse, message);
+    public static ApplicationStatus InvalidResponse(string message, ApplicationError error = ApplicationError.InvalidResponse) =>
+        new(ApplicationState.ApplicationInvalidResponse, message) { Error = error };
+
+    public static ApplicationStatus Exited(int pid) =>
+        new(ApplicationState.ApplicationStopped, $"process {pid} exited and has not restarted") { Error = ApplicationError.ProcessExited };
 
     /// <summary>Converts a reader's exception. Any error that is not a connection error counts as an invalid response.</summary>
     public static ApplicationStatus FromException(Exception exception)
@@ -47,29 +57,32 @@ internal sealed record ApplicationStatus(ApplicationState State, string Message 
         return causes.OfType<ApplicationStatusException>().FirstOrDefault()?.Status ?? causes[^1] switch
         {
             SecretException e => LoginRefused(e.Message) with { IsSecretError = true },
-            var e when causes.Exists(c => c is AuthenticationException) => Unreachable($"TLS handshake failed: {e.Message}"),
+            var e when causes.Exists(c => c is AuthenticationException) =>
+                Unreachable($"TLS handshake failed: {e.Message}", ApplicationError.Tls),
 
             // In TLS 1.3, the client learns that its certificate was rejected only when it reads the response.
             CryptographicException e when causes.Exists(c => c is IOException) =>
-                Unreachable($"TLS error; check whether the server requires tls-certificate: {e.Message}"),
-            SocketException e => Unreachable(DescribeSocketError(e)),
+                Unreachable($"TLS error; check whether the server requires tls-certificate: {e.Message}", ApplicationError.Tls),
+            SocketException e => FromSocketError(e),
             EndOfStreamException or HttpIOException { HttpRequestError: HttpRequestError.ResponseEnded } =>
-                Unreachable("the server closed the connection"),
+                Unreachable("the server closed the connection", ApplicationError.ConnectionClosed),
             IOException e and not HttpIOException => Unreachable(e.Message),
             var e => InvalidResponse(e.Message),
         };
     }
 
-    private static string DescribeSocketError(SocketException exception) => exception.SocketErrorCode switch
+    private static ApplicationStatus FromSocketError(SocketException exception) => exception.SocketErrorCode switch
     {
-        SocketError.ConnectionRefused => "connection refused",
-        SocketError.ConnectionReset or SocketError.Shutdown => "the server closed the connection",
-        SocketError.HostNotFound or SocketError.NoData or SocketError.TryAgain => "cannot resolve the host name",
-        SocketError.AccessDenied => "permission denied",
+        SocketError.ConnectionRefused => Unreachable("connection refused", ApplicationError.ConnectionRefused),
+        SocketError.ConnectionReset or SocketError.Shutdown =>
+            Unreachable("the server closed the connection", ApplicationError.ConnectionClosed),
+        SocketError.HostNotFound or SocketError.NoData or SocketError.TryAgain =>
+            Unreachable("cannot resolve the host name", ApplicationError.Dns),
+        SocketError.AccessDenied => Unreachable("permission denied"),
 
         // .NET reports ENOENT for a Unix socket with this code.
-        SocketError.AddressNotAvailable => "the socket or address does not exist",
-        _ => exception.Message,
+        SocketError.AddressNotAvailable => Unreachable("the socket or address does not exist"),
+        _ => Unreachable(exception.Message),
     };
 }
 

@@ -70,6 +70,9 @@ internal sealed record DiscoveredProcess(int Pid, string Program, long StartTick
 
     /// <summary>Gets the address resolution error, or null if the process has an address or is not listening.</summary>
     public string? AddressError { get; init; }
+
+    /// <summary>Gets the inodes of the listening sockets in ascending order, including sockets that the agent cannot reach.</summary>
+    public ImmutableArray<long> SocketInodes { get; init; } = [];
 }
 
 /// <param name="CaFile">A PEM file with the trusted CAs, or null to use the system's trusted roots.</param>
@@ -100,7 +103,8 @@ internal sealed record ApplicationTls(string? CaFile = null, bool SkipVerify = f
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException)
         {
-            throw new ApplicationStatusException(ApplicationStatus.Unreachable($"cannot load the TLS files: {e.Message}"));
+            throw new ApplicationStatusException(
+                ApplicationStatus.Unreachable($"cannot load the TLS certificate or key: {e.Message}", ApplicationError.Tls));
         }
     }
 
@@ -120,7 +124,7 @@ internal sealed record ApplicationTls(string? CaFile = null, bool SkipVerify = f
             || (errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors) && !roots.VerifyWithAllRoots(chain, leaf)))
         {
             throw new AuthenticationException(
-                "the server certificate has expired or is not trusted; set tls-ca to the certificate of its CA");
+                "the server certificate has expired or is not trusted; set tls-ca to the issuing CA certificate");
         }
 
         return errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch)

@@ -37,6 +37,9 @@ internal sealed record ApplicationType(
     /// <summary>Gets whether the reader can work with a discovered process that has no reachable address.</summary>
     public bool IsAddressOptional { get; init; }
 
+    /// <summary>Gets whether the main process closes its listening sockets after passing them to its workers.</summary>
+    public bool ListensInWorkers { get; init; }
+
     /// <summary>Gets a parser for additional config keys. The result is available as <see cref="ApplicationTarget.Options"/>.</summary>
     public Func<ConfigBlock, object>? ReadOptions { get; init; }
 }

@@ -142,7 +142,8 @@ internal abstract class DatabaseReader(ApplicationTarget target, ApplicationCont
 
             if (e is DbException error && Classify(error) == DatabaseError.Unavailable)
             {
-                throw new ApplicationStatusException(ApplicationStatus.Unreachable(error.Message));
+                throw new ApplicationStatusException(
+                    ApplicationStatus.Unreachable(error.Message, ApplicationError.NotAcceptingConnections));
             }
 
             throw;
@@ -181,7 +182,7 @@ internal abstract class DatabaseReader(ApplicationTarget target, ApplicationCont
         // Do not report the server as down at its connection limit. The connection utilization rule covers this case.
         reading.Status = _setupStatus ?? ApplicationStatus.Ok with
         {
-            Message = "the server has reached max_connections; the other metrics are missing until the agent can connect",
+            Message = "the server has reached max_connections; other metrics are unavailable until the agent can connect",
         };
         ReadMetricsWithoutLogin(reading, isFull);
         return false;
@@ -192,7 +193,7 @@ internal abstract class DatabaseReader(ApplicationTarget target, ApplicationCont
         if (CanCreateSocketAccount)
         {
             return ApplicationStatus.NeedsSetup(
-                $"create a monitoring account with `{AdminCommand}`, then restart the agent or wait up to 5 minutes ({reason})",
+                $"login failed; run the snippet in `{AdminCommand}`, then restart the agent or wait up to 5 minutes ({reason})",
                 FormatCreateUser(User, password: null));
         }
 

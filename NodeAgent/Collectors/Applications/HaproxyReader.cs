@@ -23,6 +23,7 @@ internal sealed class HaproxyReader(ApplicationTarget target, ApplicationContext
     {
         MatchesProgram = name => name == "haproxy",
         IsAddressOptional = true,
+        ListensInWorkers = true,
     };
 
     public async Task ReadAsync(ApplicationReading reading, CancellationToken cancellationToken)
@@ -76,6 +77,19 @@ internal sealed class HaproxyReader(ApplicationTarget target, ApplicationContext
 
     private async Task<string> ReadDiscoveredAsync(DiscoveredProcess process, ApplicationReading reading, CancellationToken token)
     {
+        try
+        {
+            return await ReadStatsSocketAsync(process, reading, token).ConfigureAwait(false);
+        }
+        catch (ApplicationStatusException e) when (e.Status.State == ApplicationState.ApplicationNeedsSetup)
+        {
+            var failure = await PassiveLivenessCheck.RunAsync(process, context, token).ConfigureAwait(false);
+            throw new ApplicationStatusException(failure ?? e.Status with { HasResponded = true });
+        }
+    }
+
+    private async Task<string> ReadStatsSocketAsync(DiscoveredProcess process, ApplicationReading reading, CancellationToken token)
+    {
         reading.Address = "stats socket";
         string? response;
         try
@@ -112,13 +126,14 @@ internal sealed class HaproxyReader(ApplicationTarget target, ApplicationContext
         }
         catch (IOException e) when (!helper.IsAvailable || e.Message.Contains(HelperServer.RefusedPrefix, StringComparison.Ordinal))
         {
-            // The agent's group does not exist in a container, and HAProxy rejects a config that names an unknown group.
-            var message = $"{accessError.TrimEnd('.')}; enable the helper's haproxy task";
+            // The agent's user does not exist in a container, and HAProxy rejects a config that names an unknown user.
+            var fix = helper.IsAvailable ? "enable the helper's haproxy task" : "install the agent package";
+            var message = $"{accessError.TrimEnd('.')}; {fix}";
             throw new ApplicationStatusException(process.Container is not null
                 ? ApplicationStatus.NeedsSetup(message)
                 : ApplicationStatus.NeedsSetup(
                     $"{message}, or add the snippet to haproxy.cfg and reload HAProxy",
-                    "global\n    stats socket /run/haproxy-monitor.sock mode 660 group clustermonitor level user"));
+                    $"global\n    stats socket /run/haproxy-monitor.sock mode 600 user {Environment.UserName} level user"));
         }
     }
 

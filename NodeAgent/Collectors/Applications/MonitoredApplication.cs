@@ -14,6 +14,7 @@ internal sealed class MonitoredApplication : IDisposable
     private readonly ApplicationContext _context;
     private readonly CustomSeriesSet _series = new() { Capacity = MinSeriesCapacity };
     private readonly MetricDescriptor _upMetric;
+    private readonly MetricDescriptor _errorMetric;
     private CancellationTokenSource _stopSource = new();
     private ApplicationPoller? _poller;
     private Task<PollResult>? _poll;
@@ -26,6 +27,7 @@ internal sealed class MonitoredApplication : IDisposable
         _context = context;
         _upMetric = MetricDescriptor.Of(
             "application.up", "1", MetricKind.Gauge, 0, (ApplicationReading.ApplicationAttribute, target.Name), ("type", target.Type.Name));
+        _errorMetric = _upMetric with { Name = ApplicationErrorMetric.Name, Unit = "" };
         Target = target;
         Line = CreateLine(target.Addresses.FirstOrDefault()?.ToString() ?? "", "", context.Time.GetUtcNow().ToUnixTimeMilliseconds());
     }
@@ -80,7 +82,8 @@ internal sealed class MonitoredApplication : IDisposable
         var current = Target.Process!;
         var updated = target.Process!;
         if (_hasExited || (current.Pid, current.StartTicks, current.AddressError) != (updated.Pid, updated.StartTicks, updated.AddressError)
-            || current.Labels.Count != updated.Labels.Count || !Target.Addresses.SequenceEqual(target.Addresses))
+            || current.Labels.Count != updated.Labels.Count || !Target.Addresses.SequenceEqual(target.Addresses)
+            || !current.SocketInodes.SequenceEqual(updated.SocketInodes))
         {
             Dispose();
             Target = target with { HasResponded = HasResponded };
@@ -93,8 +96,7 @@ internal sealed class MonitoredApplication : IDisposable
     {
         Dispose();
         _hasExited = true;
-        var status = new ApplicationStatus(
-            ApplicationState.ApplicationStopped, $"process {Target.Process!.Pid} has exited and was not restarted");
+        var status = ApplicationStatus.Exited(Target.Process!.Pid);
         Apply(new PollResult(status, [], null, null, TimeSpan.Zero), tick);
     }
 
@@ -145,10 +147,11 @@ internal sealed class MonitoredApplication : IDisposable
         Status = result.Status;
         var isUnknown = Status.IsSecretError || (!HasResponded && Target.Process is not null);
         var up = new CustomMetricValue(_upMetric, isUnknown ? double.NaN : IsDown ? 0 : 1);
+        var errorCode = new CustomMetricValue(_errorMetric, isUnknown ? double.NaN : (int)Status.Error);
 
         // Bound the capacity so that label churn does not fill the schema with stale series.
         _series.Capacity = Math.Max(_series.Capacity, 2 * result.Values.Length);
-        var errors = _series.ApplyValues(tick, [new CustomMetricSource(Target.Name, [up, .. result.Values])]);
+        var errors = _series.ApplyValues(tick, [new CustomMetricSource(Target.Name, [up, errorCode, .. result.Values])]);
         if (string.Join("; ", errors.Take(1).Prepend(Status.Message).Where(text => text.Length > 0)) is { Length: > 0 } message)
         {
             Status = Status with

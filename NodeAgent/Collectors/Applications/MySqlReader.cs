@@ -134,7 +134,7 @@ internal sealed class MySqlReader(ApplicationTarget target, ApplicationContext c
             var account = server.GetText("account") ?? "@";
             var separator = account.LastIndexOf('@');
             reading.Status = ApplicationStatus.NeedsSetup(
-                "the user cannot read the replication status; grant it the privilege",
+                "the user is not allowed to read the replication status; run the snippet to grant access",
                 FormatGrant(FormatAccount(account[..separator], account[(separator + 1)..]), isMariaDb));
 
             // A global privilege applies only to connections that are opened after it was granted.

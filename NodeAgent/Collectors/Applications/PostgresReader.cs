@@ -40,12 +40,12 @@ internal sealed class PostgresReader(ApplicationTarget target, ApplicationContex
 
     // The receive LSN is null until the standby first tries to stream, so it stays null if the standby only restores from an archive.
     // Report zero lag if there is nothing to replay yet. Otherwise, the lag would include the time for which the primary was idle.
-    // A delayed standby does not reconnect until it has replayed the WAL that it already has.
+    // The receive LSN is also null while a restarted standby delays its local WAL. Without an archive, it receives no WAL in that time.
     private const string StandbyQuery = """
-        SELECT
+        SELECT is_delaying::int,
           CASE WHEN is_delaying OR received <= pg_last_wal_replay_lsn() THEN 0
             WHEN received IS NOT NULL THEN extract(epoch FROM now() - pg_last_xact_replay_timestamp() - delay) END::float8 AS lag,
-          CASE WHEN is_delaying OR received IS NULL THEN false
+          CASE WHEN received IS NULL AND NOT (is_delaying AND coalesce(current_setting('restore_command', true) = '', false)) THEN false
             ELSE NOT EXISTS (SELECT FROM pg_stat_wal_receiver WHERE coalesce(status, 'streaming') = 'streaming') END::int AS link_down
         FROM (
           SELECT pg_last_wal_receive_lsn() AS received,
@@ -168,10 +168,18 @@ internal sealed class PostgresReader(ApplicationTarget target, ApplicationContex
         reading.AddFlag("postgresql.archive.failed", row.GetNumber("archive_failed") == 1);
         reading.AddGauge("postgresql.replication.lag", "s", Math.Max(0, standby?.GetNumber("lag") ?? 0));
         reading.AddFlag("postgresql.replication.link_down", standby?.GetNumber("link_down") == 1);
+        if (standby?.GetNumber("link_down") == 1 && standby.GetNumber("is_delaying") == 1)
+        {
+            reading.Status = ApplicationStatus.Ok with
+            {
+                Message = "the standby is not streaming and will not reconnect until it has replayed its delayed WAL",
+            };
+        }
+
         if (!canReadStats)
         {
             reading.Status = ApplicationStatus.NeedsSetup(
-                "the role cannot see the sessions of other users; grant it pg_monitor", $"GRANT pg_monitor TO {Quote(User)};");
+                "the role cannot view other users' sessions; grant pg_monitor to the role", $"GRANT pg_monitor TO {Quote(User)};");
             return;
         }
 
@@ -200,7 +208,7 @@ internal sealed class PostgresReader(ApplicationTarget target, ApplicationContex
         }
     }
 
-    private static int? GetSocketPort(string path) =>
+    public static int? GetSocketPort(string path) =>
         Path.GetFileName(path) is var name && name.StartsWith(SocketPrefix, StringComparison.Ordinal)
             && ushort.TryParse(name.AsSpan(SocketPrefix.Length), NumberStyles.None, CultureInfo.InvariantCulture, out var port)
             ? port

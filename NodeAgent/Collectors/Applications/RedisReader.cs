@@ -215,7 +215,7 @@ internal sealed class RedisReader(ApplicationTarget target, ApplicationContext c
         return code switch
         {
             _ when error.StartsWith("ERR max number of clients", StringComparison.Ordinal) =>
-                ApplicationStatus.Unreachable("the server has reached its client limit (maxclients)"),
+                ApplicationStatus.Unreachable("the server has reached its client limit (maxclients)", ApplicationError.ConnectionLimit),
             "DENIED" => ApplicationStatus.NeedsSetup(
                 "protected mode blocks the agent; set a password on the server, add it to agent.conf and restart the agent", config),
             "NOAUTH" or "NOPERM" when isDiscovered =>
@@ -223,7 +223,7 @@ internal sealed class RedisReader(ApplicationTarget target, ApplicationContext c
             "NOAUTH" => ApplicationStatus.LoginRefused("the server requires a password; add it to agent.conf", config),
             "NOPERM" => ApplicationStatus.LoginRefused(
                 "the user is not allowed to run INFO", $"ACL SETUSER {target.User ?? "default"} +info"),
-            "WRONGPASS" => ApplicationStatus.LoginRefused("the user or password is incorrect, or the user is disabled"),
+            "WRONGPASS" => ApplicationStatus.LoginRefused("invalid user name or password, or the user is disabled"),
 
             // The error is omitted because an "unknown command" error repeats the arguments, including the password.
             "ERR" when command == "AUTH" =>

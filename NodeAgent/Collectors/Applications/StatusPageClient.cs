@@ -53,7 +53,7 @@ internal sealed class StatusPageClient(
             if (target.Process is null || response.StatusCode >= HttpStatusCode.InternalServerError)
             {
                 _client.EnsureSuccess(response);
-                throw new InvalidDataException($"the response is not a status page of {target.Type.Name}; check the URL");
+                throw new InvalidDataException($"the response is not a valid {target.Type.Name} status page; check the URL");
             }
 
             _page = null;

@@ -14,6 +14,8 @@ internal static class AlertTemplateValues
         "state" => node.State.Word(),
         "reason" when instance?.Target.Attributes is [{ Key: LogRuleMetrics.FailingRuleAttribute, Value: var rule }] =>
             node.LogRules?.GetError(rule),
+        "reason" when instance?.Target is { Condition.Metric: "application.up", Attributes: var attributes } =>
+            ApplicationErrorMetric.Format(node.AgentMetricsEvaluator.GetLatestValue(ApplicationErrorMetric.Name, attributes)),
         "reason" => node.Reason,
         "warning" when node.IsUnassigned => node.Reason,
         "warning" when node.Warning is { Text.Length: > 0 } warning => warning.Text,

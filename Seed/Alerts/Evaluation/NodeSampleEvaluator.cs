@@ -26,7 +26,7 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
 
     // Input columns, indexed like _activeInstances. Evaluation is skipped while they are unchanged; null disables skipping.
     private int[]?[] _idleInputs = [];
-    private Sample? _previousSample;
+    private Sample? _latestSample;
 
     public bool IsDerived => isDerived;
 
@@ -49,7 +49,7 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
         if (CompiledSchema?.Schema.Hash != compiled.Schema.Hash)
         {
             // Convert the previous sample so that counter increases are not lost across a schema change.
-            _previousSample = _previousSample is null ? null : compiled.Schema.Convert(_previousSample, CompiledSchema!.Schema);
+            _latestSample = _latestSample is null ? null : compiled.Schema.Convert(_latestSample, CompiledSchema!.Schema);
         }
 
         CompiledSchema = compiled;
@@ -109,16 +109,18 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
     /// </summary>
     public void Evaluate(Sample sample, long nowMs, Action<RuleInstance, ConditionTransition> onTransition)
     {
+        var previous = _latestSample;
+        _latestSample = sample;
         for (var i = 0; i < _activeInstances.Length; i++)
         {
-            if (_idleInputs[i] is { } inputs && !HasAnyChanged(inputs, sample.Values, _previousSample!.Values))
+            if (_idleInputs[i] is { } inputs && !HasAnyChanged(inputs, sample.Values, previous!.Values))
             {
                 continue;
             }
 
             var instance = _activeInstances[i];
             var state = instance.State;
-            var value = ReadValue(instance.Target, sample);
+            var value = ReadValue(instance.Target, sample, previous);
             state.Value = value;
             var hasTrendChanged = instance.Trend?.Add(sample.TimeMs, value) ?? false;
             var isPresent = !double.IsNaN(value) || HasAnyValue(instance.Target.Columns, sample.Values);
@@ -132,8 +134,20 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
                 onTransition(instance, isLogUnavailable ? state.MarkUnknown(nowMs) : state.Observe(isTrue, nowMs));
             }
         }
+    }
 
-        _previousSample = sample;
+    /// <summary>Returns the value of a gauge in the latest sample, or NaN if it is missing.</summary>
+    public double GetLatestValue(string name, ImmutableArray<KeyValuePair<string, string>> attributes)
+    {
+        foreach (var (column, metric) in (CompiledSchema?.Schema.Descriptors ?? []).Index())
+        {
+            if (_latestSample is not null && metric.Name == name && metric.Attributes.SequenceEqual(attributes))
+            {
+                return metric.ToDouble(_latestSample.Values[column]);
+            }
+        }
+
+        return double.NaN;
     }
 
     public static long GetTrendWindowMs(Rule rule) => rule.TrendWindowMs ?? 3_600_000;
@@ -153,12 +167,12 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
         return false;
     }
 
-    private double ReadValue(RuleTarget target, Sample sample)
+    private double ReadValue(RuleTarget target, Sample sample, Sample? previous)
     {
         var schema = CompiledSchema!.Schema;
         if (target.Columns is [var singleColumn])
         {
-            return CounterRate.GetDisplayValue(schema, singleColumn, sample, _previousSample);
+            return CounterRate.GetDisplayValue(schema, singleColumn, sample, previous);
         }
 
         var gauges = new GaugeSum();
@@ -174,7 +188,7 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
             else
             {
                 hasCounters = true;
-                rates.Add(CounterRate.GetDisplayValue(schema, column, sample, _previousSample));
+                rates.Add(CounterRate.GetDisplayValue(schema, column, sample, previous));
             }
         }
 

@@ -128,10 +128,12 @@ internal sealed class AlertScenario
 
     /// <summary>Marks the given collectors as failed on every node in subsequent samples.</summary>
     /// <summary>Replaces the node's simulated metrics with a single series.</summary>
-    public AlertScenario SetOnlyMetric(string name, MetricDescriptor metric, long value)
+    public AlertScenario SetOnlyMetric(string name, MetricDescriptor metric, long value) => SetMetrics(name, (metric, value));
+
+    public AlertScenario SetMetrics(string name, params (MetricDescriptor Metric, long Value)[] series)
     {
-        _customSchemas[name] = new MetricSchema([metric]);
-        _values[name] = [value];
+        _customSchemas[name] = new MetricSchema([.. series.Select(s => s.Metric)]);
+        _values[name] = [.. series.Select(s => s.Value)];
         return this;
     }
 

@@ -4,7 +4,10 @@ namespace ClusterMonitor.NodeAgent.Collectors.Applications.Discovery;
 
 /// <summary>The addresses of a process.</summary>
 /// <param name="Error">The error message if the process may be listening but has no reachable address.</param>
-internal readonly record struct ResolvedAddresses(ImmutableArray<ApplicationAddress> Addresses, string? Error = null);
+internal readonly record struct ResolvedAddresses(ImmutableArray<ApplicationAddress> Addresses, string? Error = null)
+{
+    public ImmutableArray<long> SocketInodes { get; init; } = [];
+}
 
 /// <summary>
 /// Resolves the addresses at which the agent can reach a process. Ports are selected by socket ownership, not by well-known port number.
@@ -24,26 +27,36 @@ internal sealed class AddressResolver(string root, HelperClient helper, Func<str
         var results = new List<ResolvedAddresses>();
         var ownership = new Dictionary<(int, long), Ownership>();
         var localInodes = processes.Count == 0 ? [] : ListeningSockets.ReadNamespace(_selfDirectory).Select(s => s.Inode).ToHashSet();
-        foreach (var process in processes)
+        var socketsByProcess = processes.ConvertAll(p => ListeningSockets.ReadNamespace($"{root}/proc/{p.Process.Pid}"));
+        SocketOwnerMatcher? matcher = null;
+        foreach (var (process, sockets) in processes.Zip(socketsByProcess))
         {
+            var key = (process.Process.Pid, process.Process.StartTicks);
+            var cached = _ownership.GetValueOrDefault(key);
+            string? error = null;
             try
             {
-                var sockets = ListeningSockets.ReadNamespace($"{root}/proc/{process.Process.Pid}");
-                var key = (process.Process.Pid, process.Process.StartTicks);
-
                 // Ownership lookups may invoke the helper, so the result is cached until a new listener appears in the namespace.
-                var owned = ownership[key] = _ownership.GetValueOrDefault(key) is { } cached && sockets.TrueForAll(cached.WasChecked)
+                ownership[key] = cached is not null && sockets.TrueForAll(cached.WasChecked)
                     ? cached
                     : new Ownership([.. sockets.Select(s => s.Inode)], await ReadInodesAsync(process.Pids).ConfigureAwait(false));
-                sockets.RemoveAll(s => !owned.OwnedInodes.Contains(s.Inode));
-                results.Add(sockets.TrueForAll(s => localInodes.Contains(s.Inode))
-                    ? new ResolvedAddresses(Order(GetLocalAddresses(process, sockets)))
-                    : GetNamespaceAddresses(process, sockets));
             }
             catch (IOException e)
             {
-                results.Add(new ResolvedAddresses([], $"cannot determine the ports of process {process.Process.Pid} ({e.Message})"));
+                // Keep earlier matches, so that a process that starts later as the same user does not interrupt monitoring.
+                matcher ??= new SocketOwnerMatcher(root);
+                var matches = matcher.FindOwnedSockets(process, sockets)
+                    .Concat(sockets.Where(s => cached?.OwnedInodes.Contains(s.Inode) == true));
+                ownership[key] = new Ownership([], [.. matches.Select(s => s.Inode)]);
+                error = $"cannot determine the ports of process {process.Process.Pid} "
+                    + (helper.IsAvailable ? $"({e.Message})" : "without root privileges");
             }
+
+            sockets.RemoveAll(s => !ownership[key].OwnedInodes.Contains(s.Inode));
+            var resolved = sockets.TrueForAll(s => localInodes.Contains(s.Inode))
+                ? new ResolvedAddresses(Order(GetLocalAddresses(process, sockets)), sockets.Count == 0 ? error : null)
+                : GetNamespaceAddresses(process, sockets);
+            results.Add(resolved with { SocketInodes = [.. sockets.Select(s => s.Inode).Order()] });
         }
 
         _ownership = ownership;

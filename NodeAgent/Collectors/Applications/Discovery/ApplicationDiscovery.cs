@@ -73,7 +73,7 @@ internal sealed class ApplicationDiscovery(ProcessFinder finder, AddressResolver
         var instance = application.Instance;
         return new ApplicationTarget(application.Name, instance.Type, instance.Addresses)
         {
-            Process = instance.Found.Process with { AddressError = instance.Resolved.Error },
+            Process = instance.Found.Process with { AddressError = instance.Resolved.Error, SocketInodes = instance.Resolved.SocketInodes },
         };
     }
 

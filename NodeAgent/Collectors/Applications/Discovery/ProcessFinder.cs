@@ -23,7 +23,7 @@ internal sealed class ProcessFinder(string root, ImmutableArray<ApplicationType>
 {
     // TASK_COMM_LEN without the terminator. The kernel truncates longer names.
     private const int MaxNameLength = 15;
-    private const int MaxPidsPerContainer = 32;
+    private const int MaxPidsPerApplication = 32;
     private const int MaxCommandLineLength = 32;
 
     private static readonly TimeSpan EngineTimeout = TimeSpan.FromSeconds(10);
@@ -38,7 +38,7 @@ internal sealed class ProcessFinder(string root, ImmutableArray<ApplicationType>
     /// <summary>Returns the applications in the order in which they started.</summary>
     public async Task<List<RecognizedProcess>> FindAsync()
     {
-        var pids = ListPids();
+        var pids = ListPids(_procPath);
         var matches = new Dictionary<int, ApplicationType>();
         foreach (var pid in pids)
         {
@@ -53,17 +53,21 @@ internal sealed class ProcessFinder(string root, ImmutableArray<ApplicationType>
             .ToList();
         await RefreshContainersAsync([.. mainProcesses.Select(p => p.Cgroup.Container).OfType<CgroupName>()]).ConfigureAwait(false);
 
-        var results = mainProcesses.Select(p => Describe(p.Type, [p.Pid], p.Cgroup)).OfType<RecognizedProcess>().ToList();
+        var results = mainProcesses.Select(p => Describe(p.Type, GetPids(p.Type, p.Pid), p.Cgroup)).OfType<RecognizedProcess>().ToList();
         var labeled = FindLabeledContainers(pids)
             .Where(l => !results.Exists(r => r.Type == l.Type && r.Process.Container == l.Process.Container))
             .ToList();
         return [.. results.Concat(labeled).OrderBy(r => r.Process.StartTicks)];
+
+        ImmutableArray<int> GetPids(ApplicationType type, int mainPid) => type.ListensInWorkers
+            ? [mainPid, .. matches.Keys.Where(pid => GetParentPid(pid) == mainPid).TakeLast(MaxPidsPerApplication - 1)]
+            : [mainPid];
     }
 
-    private List<int> ListPids()
+    public static List<int> ListPids(string procPath)
     {
         var pids = new List<int>();
-        foreach (var directory in Directory.EnumerateDirectories(_procPath))
+        foreach (var directory in Directory.EnumerateDirectories(procPath))
         {
             if (int.TryParse(Path.GetFileName(directory.AsSpan()), NumberStyles.None, CultureInfo.InvariantCulture, out var pid))
             {
@@ -159,7 +163,7 @@ internal sealed class ProcessFinder(string root, ImmutableArray<ApplicationType>
                 .Where(p => p.Cgroup.Container is { } container && typesById.ContainsKey(container.Id))
                 .OrderBy(p => ReadStat(p.Pid)?.StartTicks ?? long.MaxValue)
                 .GroupBy(p => p.Cgroup.Container!.Value.Id)
-                .Select(g => Describe(typesById[g.Key], [.. g.Take(MaxPidsPerContainer).Select(p => p.Pid)], g.First().Cgroup))
+                .Select(g => Describe(typesById[g.Key], [.. g.Take(MaxPidsPerApplication).Select(p => p.Pid)], g.First().Cgroup))
                 .OfType<RecognizedProcess>();
     }
 

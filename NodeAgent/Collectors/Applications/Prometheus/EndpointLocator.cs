@@ -55,7 +55,7 @@ internal static class EndpointLocator
         {
             [] => throw CreateSetupError("the process has no reachable TCP listener"),
             [_, _, ..] when !IsExporter(process.Program) =>
-                throw CreateSetupError($"the container listens on several ports; select one with the label {LabelPrefix}port"),
+                throw CreateSetupError($"the container listens on multiple ports; set the {LabelPrefix}port label"),
             [var lowest, ..] => lowest,
         };
     }

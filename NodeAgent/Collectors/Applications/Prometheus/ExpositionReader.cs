@@ -59,7 +59,7 @@ internal sealed class ExpositionReader
                 length -= end;
                 if (length == MaxLineBytes)
                 {
-                    throw new InvalidDataException($"the response has a line longer than {MaxLineBytes >> 10} KiB");
+                    throw new InvalidDataException($"the response contains a line longer than {MaxLineBytes >> 10} KiB");
                 }
             }
 

@@ -54,7 +54,7 @@ internal sealed class PrometheusReader(ApplicationTarget target, ApplicationCont
             {
                 throw new ApplicationStatusException(ApplicationStatus.NeedsSetup(
                     $"no metrics found ({(e is OperationCanceledException ? "no response" : status.Message)}); "
-                        + "set the URL in agent.conf, or set the application to off",
+                        + "configure the URL or disable the application in agent.conf",
                     target.FormatConfig(address)));
             }
 
@@ -70,7 +70,8 @@ internal sealed class PrometheusReader(ApplicationTarget target, ApplicationCont
             reading.Add(value.Metric, value.Value);
         }
 
-        reading.UptimeSeconds = (context.Time.GetUtcNow() - DateTimeOffset.UnixEpoch).TotalSeconds - result.StartTime;
+        // Only a decrease in uptime matters, so use the monotonic clock. Otherwise, a clock adjustment would look like a restart.
+        reading.UptimeSeconds = context.Time.GetElapsedTime(0).TotalSeconds - result.StartTime;
         reading.Status = Describe(result, limit, url.Query.Length == 0 ? address : address + "?QUERY");
     }
 
@@ -86,7 +87,7 @@ internal sealed class PrometheusReader(ApplicationTarget target, ApplicationCont
         {
             var emptyMessage = target.Options is FamilyFilter { HasPatterns: true }
                 ? "no metrics match the keep patterns"
-                : "the endpoint has no application metrics";
+                : "the endpoint exposes no application metrics";
             return ApplicationStatus.Ok with { Message = result.InvalidLines ?? (result.Values.IsEmpty ? emptyMessage : "") };
         }
 

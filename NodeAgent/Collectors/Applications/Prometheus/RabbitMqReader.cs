@@ -41,7 +41,7 @@ internal sealed class RabbitMqReader(ApplicationTarget target, ApplicationContex
         var totals = new MetricTotals();
         await _client.ScrapeAsync(_url, totals, cancellationToken).ConfigureAwait(false);
         reading.Version = totals.Version
-            ?? throw new InvalidDataException($"the response has no RabbitMQ metrics; the plugin's default port is {MetricsPort}");
+            ?? throw new InvalidDataException($"the response contains no RabbitMQ metrics; the plugin's default port is {MetricsPort}");
 
         // rabbitmq_erlang_uptime_seconds is not used because it is updated only once per statistics interval.
         reading.UptimeSeconds = (context.Time.GetUtcNow() - DateTimeOffset.UnixEpoch).TotalSeconds - totals[ScrapeParser.StartTimeMetric];
@@ -100,7 +100,8 @@ internal sealed class RabbitMqReader(ApplicationTarget target, ApplicationContex
 
         if (listeners is [{ ListenPort: DistributionPort }])
         {
-            throw new ApplicationStatusException(ApplicationStatus.Unreachable("the node is starting, or it was stopped with stop_app"));
+            throw new ApplicationStatusException(ApplicationStatus.Unreachable(
+                "the node is starting or was stopped with `rabbitmqctl stop_app`", ApplicationError.NotAcceptingConnections));
         }
 
         var candidates = listeners

@@ -35,7 +35,33 @@ public sealed class ApplicationCollectorTests
         using var agent = new ApplicationHarness(
             $"app {{ {address.Replace("PORT", $"{server.Port}", StringComparison.Ordinal)}, timeout = 200ms }}");
         await agent.TickAsync(2);
-        Assert.Equal(ApplicationTimedOut, agent.Info.State);
+        Assert.Equal((ApplicationTimedOut, "timed out"), (agent.Info.State, agent.Reason));
+    }
+
+    [Theory]
+    [InlineData("500 Secret", "HTTP 500")]
+    [InlineData("302 Found", "HTTP 302")]
+    [InlineData("200 OK", "invalid response")]
+    public async Task Reason_contains_no_text_from_the_server(string status, string reason)
+    {
+        await using var server = FakeHttpServer.WithResponse(status, "secret");
+        using var agent = new ApplicationHarness($"app.nginx = \"{server.Url}\"");
+        await agent.TickAsync(2);
+        Assert.Equal(reason, agent.Reason);
+    }
+
+    [Theory]
+    [InlineData(-1)]
+    [InlineData(1)]
+    public async Task Clock_adjustment_does_not_affect_rates(int hours)
+    {
+        var total = 0;
+        await using var server = new FakeHttpServer((_, _) => ("200 OK", $"orders_total {total += 30}\nprocess_start_time_seconds 9\n"));
+        using var agent = new ApplicationHarness($"app = \"{server.Url}\"");
+        await agent.TickAsync(2);
+        agent.Clock.AdjustWallClock(TimeSpan.FromHours(hours));
+        await agent.TickAsync(15);
+        Assert.Equal(2, agent.GetValue("orders_total.rate"));
     }
 
     [Fact]

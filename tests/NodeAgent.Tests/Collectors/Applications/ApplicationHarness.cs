@@ -29,6 +29,11 @@ internal sealed class ApplicationHarness : IDisposable
     /// <summary>Gets the status of the only application.</summary>
     public ApplicationInfo Info => Assert.Single(Lines).Application;
 
+    /// <summary>Gets the reason that an alert would show for the only application.</summary>
+    public string Reason => ApplicationErrorMetric.Format(GetValue(ApplicationErrorMetric.Name));
+
+    public ManualTimeProvider Clock => _clock;
+
     public MetricSchema Schema => _sample.Schema;
 
     /// <param name="value">The value of <c>monitor.agent.applications</c>.</param>

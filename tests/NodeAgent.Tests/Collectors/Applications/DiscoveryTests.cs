@@ -179,6 +179,7 @@ public sealed class DiscoveryTests : IDisposable
         using var agent = await StartAgentAsync();
         await ExitAsync(agent, 20);
         Assert.Equal((ApplicationStopped, 0), (agent.Info.State, agent.GetValue("application.up")));
+        Assert.Equal("process exited", agent.Reason);
         _polledAddresses.Clear();
         await agent.TickAsync(30);
         Assert.Empty(_polledAddresses);

@@ -102,11 +102,7 @@ public sealed class PostgresReaderTests() : DatabaseReaderTestBase("postgresql")
         Assert.Equal(0, agent.GetValue(LinkDownMetric));
 
         standby.Reconfigure("recovery_min_apply_delay = '1h'");
-        WaitUntil(() =>
-        {
-            Query("INSERT INTO replayed DEFAULT VALUES");
-            return standby.Query("SELECT wait_event FROM pg_stat_activity WHERE backend_type = 'startup'") == "RecoveryApplyDelay";
-        });
+        WaitUntil(WriteAndCheckDelay);
         await agent.TickAsync(5);
         Assert.Equal((0, 0), (agent.GetValue(LinkDownMetric), agent.GetValue("postgresql.replication.lag")));
 
@@ -118,15 +114,24 @@ public sealed class PostgresReaderTests() : DatabaseReaderTestBase("postgresql")
         await agent.TickAsync(5);
         Assert.InRange(agent.GetValue("postgresql.replication.lag"), 0.001, 600);
 
+        standby.Reconfigure("recovery_min_apply_delay = '1h'");
         standby.Query("SELECT pg_wal_replay_resume()");
+        WaitUntil(WriteAndCheckDelay);
         Server.Kill();
         WaitUntil(() => standby.Query("SELECT count(*) FROM pg_stat_wal_receiver") == "0");
         await agent.TickAsync(5);
         Assert.Equal(1, agent.GetValue(LinkDownMetric));
+        Assert.Contains("delayed WAL", agent.Info.Message, StringComparison.Ordinal);
 
         standby.Query("SELECT pg_promote()");
         await agent.TickAsync(5);
         Assert.Equal(0, agent.GetValue(LinkDownMetric));
+
+        bool WriteAndCheckDelay()
+        {
+            Query("INSERT INTO replayed DEFAULT VALUES");
+            return standby.Query("SELECT wait_event FROM pg_stat_activity WHERE backend_type = 'startup'") == "RecoveryApplyDelay";
+        }
     }
 
     [Fact]

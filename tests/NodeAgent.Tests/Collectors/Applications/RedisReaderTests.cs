@@ -96,7 +96,7 @@ public sealed class RedisReaderTests : IDisposable
         using var agent = CreateAgent($"password = \"file:{_folder.File("password")}\"");
         await agent.TickAsync(170);
         Assert.Equal((ApplicationLoginRefused, 1), (agent.Info.State, agent.GetValue("application.up")));
-        Assert.StartsWith("cache (login refused: the user or password", Assert.Single(agent.Collector.Errors), StringComparison.Ordinal);
+        Assert.StartsWith("cache (login refused: invalid user name", Assert.Single(agent.Collector.Errors), StringComparison.Ordinal);
         Assert.Contains("WRONGPASS:count=2\r", RunClient("-a", "correct", "info", "errorstats"), StringComparison.Ordinal);
 
         File.WriteAllText(_folder.File("password"), "correct\n");

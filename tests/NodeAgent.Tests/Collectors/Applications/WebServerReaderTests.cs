@@ -144,6 +144,32 @@ public sealed class WebServerReaderTests : IDisposable
         Assert.Empty(backend.Requests);
     }
 
+    [FactRequires("haproxy kill")]
+    public async Task Haproxy_without_a_stats_socket_is_down_while_its_worker_is_suspended_or_not_accepting()
+    {
+        await using var backend = FakeHttpServer.WithResponse("200 OK");
+        using var server = StartHaproxy("master-worker", new Uri(backend.Url).Port, maxConnections: 1);
+        await SendRequestsAsync(1);
+        var worker = File.ReadAllText($"/proc/{server.Pid}/task/{server.Pid}/children").Trim();
+        Directory.CreateSymbolicLink($"{_host.Root}/proc/{worker}", $"/proc/{worker}");
+        using var agent = await DiscoverAsync(server);
+        Assert.Equal((ApplicationNeedsSetup, 1), (agent.Info.State, agent.GetValue("application.up")));
+
+        ServerProcess.Run("kill", "-STOP", worker);
+        Assert.True(SpinWait.SpinUntil(
+            () => File.ReadAllText($"/proc/{worker}/status").Contains("(stopped)", StringComparison.Ordinal), TimeSpan.FromSeconds(30)));
+        await agent.TickUntilAsync(ApplicationUnreachable, maxSeconds: 62);
+        Assert.Equal((0, "process suspended"), (agent.GetValue("application.up"), agent.Reason));
+        ServerProcess.Run("kill", "-CONT", worker);
+        await agent.TickUntilAsync(ApplicationNeedsSetup, maxSeconds: 6);
+
+        using var accepted = new TcpClient("127.0.0.1", _port);
+        using var queued = new TcpClient("127.0.0.1", _port);
+        await agent.TickUntilAsync(ApplicationUnreachable, maxSeconds: 122);
+        Assert.Equal((0, "not accepting connections"), (agent.GetValue("application.up"), agent.Reason));
+        Assert.Single(backend.Requests);
+    }
+
     [FactRequires("haproxy")]
     public async Task Haproxy_backend_is_down_on_a_page_that_hides_servers_in_maintenance()
     {
@@ -185,12 +211,12 @@ public sealed class WebServerReaderTests : IDisposable
     }
 
     [Theory]
-    [InlineData("nginx", "200 OK", "<html>Welcome</html>", ApplicationInvalidResponse, "is not a status page of nginx")]
+    [InlineData("nginx", "200 OK", "<html>Welcome</html>", ApplicationInvalidResponse, "is not a valid nginx status page")]
     [InlineData("nginx", "200 OK", "Active connections: 1", ApplicationInvalidResponse, "incomplete")]
     [InlineData("nginx", "302 Found", "", ApplicationInvalidResponse, "redirects are not followed")]
     [InlineData("apache", "503 Service Unavailable", "", ApplicationInvalidResponse, "HTTP 503")]
     [InlineData("apache", "403 Forbidden", "", ApplicationLoginRefused, "HTTP 403")]
-    [InlineData("apache", "200 OK", "BusyWorkers: 1\nScoreboard: W_", ApplicationNeedsSetup, "request totals are disabled")]
+    [InlineData("apache", "200 OK", "BusyWorkers: 1\nScoreboard: W_", ApplicationNeedsSetup, "request metrics require ExtendedStatus")]
     [InlineData("haproxy", "200 OK", "a,b,c", ApplicationInvalidResponse, "does not contain HAProxy statistics")]
     [InlineData("haproxy", "garbage", "", ApplicationInvalidResponse, "invalid status")]
     public async Task Unexpected_response_is_described_in_the_status(
@@ -280,9 +306,10 @@ public sealed class WebServerReaderTests : IDisposable
         {directives}
         """), "-d", _folder.Path);
 
-    private ServerProcess StartHaproxy(string global, int backendPort) => new(_port, "haproxy", "-db", "-f", WriteConfig("haproxy.cfg", $"""
+    private ServerProcess StartHaproxy(string global, int backendPort, int maxConnections = 100) => new(
+        _port, "haproxy", "-db", "-f", WriteConfig("haproxy.cfg", $"""
         global
-            maxconn 100
+            maxconn {maxConnections}
             {global}
         defaults
             mode http

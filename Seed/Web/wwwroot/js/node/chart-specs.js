@@ -183,14 +183,14 @@ export function getNetworkCharts(all) {
 }
 
 /**
- * Returns one chart for each metric of each application.
+ * Returns one chart for each application metric, except for the error code, which cannot be averaged.
  * @param {MetricIndex} all
  * @returns {ChartSpec[]}
  */
 export function getApplicationCharts(all) {
   const names = getApplicationNames(findSeries(all, 'application.up'));
   return splitByDevice(all, '', 'application').filter(([application]) => names.has(application)).flatMap(([application, index]) =>
-    [...index.keys()].sort(compareNames).map(metric => {
+    [...index.keys()].filter(metric => metric !== 'application.error_code').sort(compareNames).map(metric => {
       const { subtitle, series, ruleMetric } = getAddedChart(index, formatSelector(metric, { application }));
       return { title: metric, subtitle: [application, subtitle].filter(Boolean).join(' · '), series, ruleMetric };
     }));

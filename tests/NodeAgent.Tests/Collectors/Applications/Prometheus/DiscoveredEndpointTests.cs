@@ -31,7 +31,7 @@ public sealed class DiscoveredEndpointTests
         Assert.Equal(url, EndpointLocator.GetUrl(CreateTarget(PrometheusReader.Type, commandLine, labels, 9102, 9125)).ToString());
 
     [Theory]
-    [InlineData("scrape=true", "the container listens on several ports; select one with the label prometheus.io/port")]
+    [InlineData("scrape=true", "the container listens on multiple ports; set the prometheus.io/port label")]
     [InlineData("port=http", "the label prometheus.io/port must be a port number")]
     [InlineData("port=80", "the container has no reachable listener on port 80 (label prometheus.io/port)")]
     [InlineData("scheme=ftp", "the label prometheus.io/scheme must be http or https")]
@@ -111,7 +111,7 @@ public sealed class DiscoveredEndpointTests
 
         await harness.TickAsync(2);
 
-        Assert.Equal("the response has no RabbitMQ metrics; the plugin's default port is 15692", harness.Info.Message);
+        Assert.Equal("the response contains no RabbitMQ metrics; the plugin's default port is 15692", harness.Info.Message);
     }
 
     private static ApplicationPoller CreatePoller(ApplicationTarget target) => new(

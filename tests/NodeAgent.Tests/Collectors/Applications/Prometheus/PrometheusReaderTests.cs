@@ -97,7 +97,7 @@ public sealed class PrometheusReaderTests
 
     [Theory]
     [InlineData("# A comment that repeats until the size limit is reached.\n", "the response exceeds 16 MiB")]
-    [InlineData("x", "the response has a line longer than 32 KiB")]
+    [InlineData("x", "the response contains a line longer than 32 KiB")]
     [InlineData("<p>text</p>\n", "the response is not in the Prometheus text format; check the path")]
     public async Task Endless_response_is_rejected(string text, string message)
     {
@@ -134,7 +134,7 @@ public sealed class PrometheusReaderTests
         await harness.TickAsync(2);
 
         Assert.Equal("the server closed the connection", harness.Info.Message);
-        Assert.Equal("application.up", Assert.Single(harness.Schema.Descriptors).Name);
+        Assert.Equal([ApplicationErrorMetric.Name, "application.up"], harness.Schema.Descriptors.Select(d => d.Name));
     }
 
     [Theory]
@@ -179,12 +179,12 @@ public sealed class PrometheusReaderTests
             "# Omitted metrics and their series counts:\n# by_user (1200)\n"
                 + $"monitor.agent.applications.shop {{\n  prometheus = \"{server.Url}/metrics\"\n  keep = [\"PREFIX_*\"]\n}}",
             harness.Info.Setup);
-        Assert.Equal((ApplicationState.ApplicationOk, 4), (harness.Info.State, harness.Schema.Count));
+        Assert.Equal((ApplicationState.ApplicationOk, 5), (harness.Info.State, harness.Schema.Count));
     }
 
     [Theory]
-    [InlineData("[\"ord*\"]", 4, "")]
-    [InlineData("typo", 1, "no metrics match the keep patterns")]
+    [InlineData("[\"ord*\"]", 5, "")]
+    [InlineData("typo", 2, "no metrics match the keep patterns")]
     public async Task Keep_selects_families(string keep, int columns, string message)
     {
         await using var server = FakeHttpServer.WithResponse("200 OK", Family("orders", 3) + Family("users", 5));
