@@ -372,6 +372,13 @@ command_on_an_agent() {
     not on agent test -e /usr/share/doc/clustermonitor-agent/images
 }
 
+seed_host_logs() {
+    on seed dpkg -i "/packages/$(package agent)"
+    on seed sh -c 'echo "monitor.agent.actions.log = [clustermonitor-seed.service]" >>/etc/clustermonitor/agent.conf'
+    on seed clustermonitor log search 'Web UI at' --nodes seed | grep 'Web UI at http'
+    on seed dpkg --purge clustermonitor-agent
+}
+
 job_listed() { on seed clustermonitor job list | grep nightly; }
 
 # join_command ROLE: the line to paste, from the seed.
@@ -510,6 +517,7 @@ check "the dashboard shows both" shown
 check "the command finds the seed's service" command_finds_the_service
 check "the agent's package provides the clustermonitor command" has_command agent NodeAgent
 check "the command samples and runs jobs on an agent" command_on_an_agent
+check "the agent package enables log search on the seed host" seed_host_logs
 check "a login takes precedence over the service" login_overrides_the_service
 check "removing the agent leaves configuration and state" removed agent agent
 check "purging the agent leaves nothing" purged agent clustermonitor-agent
