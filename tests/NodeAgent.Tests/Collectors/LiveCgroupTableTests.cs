@@ -27,6 +27,14 @@ public sealed class LiveCgroupTableTests : IDisposable
     }
 
     [Fact]
+    public void Duplicate_unit_of_a_nested_systemd_instance_does_not_fail_the_list()
+    {
+        AddCgroup("system.slice/dbus.service", "usage_usec 7\n");
+        AddCgroup("nested/payload/system.slice/dbus.service", "usage_usec 8\n");
+        Assert.Equal(["dbus.service", "dbus.service"], GetWorkloadNames(units: true));
+    }
+
+    [Fact]
     public void Container_list_includes_rootless_containers_and_excludes_services()
     {
         AddCgroup("system.slice/dbus.service", "usage_usec 7\n");
