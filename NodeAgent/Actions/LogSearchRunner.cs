@@ -46,7 +46,7 @@ internal sealed class LogSearchRunner(HelperClient helper, TimeProvider time)
         {
             if (Interlocked.Increment(ref _activeCount) > MaxConcurrentSearches)
             {
-                throw new IOException($"too many concurrent log searches (limit {MaxConcurrentSearches}); try again shortly");
+                throw new IOException($"too many concurrent log searches (limit {MaxConcurrentSearches}); try again later");
             }
 
             await foreach (var line in helper.StreamAsync(SearchLogsTask.Name, [search.ToByteString().ToBase64()], stopSource.Token)

@@ -16,7 +16,7 @@ internal sealed record LogAccessGrant(string Path, string Text)
         if (!OperatingSystem.IsLinux() || settings.GetOptionalString(SettingsLoader.ConfigKey) is not { } path)
         {
             throw new UserError(
-                "--allow-logs changes the agent.conf of the Linux agent package; run this command with sudo, or specify --config");
+                "--allow-logs requires agent.conf from the Linux agent package; run this command with sudo or specify --config");
         }
 
         var actions = settings.GetObject(ActionPermissions.ConfigKey);
@@ -38,7 +38,8 @@ internal sealed record LogAccessGrant(string Path, string Text)
                 .FirstOrDefault(line => line is not ([] or ['#', ..] or ['/', '/', ..]));
             return firstLine is ['{', ..]
                 ? throw new UserError(
-                    $"--allow-logs cannot append to {path} because it is enclosed in braces; set {ActionPermissions.LogConfigKey} there")
+                    $"--allow-logs cannot append to {path} because its contents are enclosed in braces; "
+                        + $"set {ActionPermissions.LogConfigKey} manually")
                 : new LogAccessGrant(path, text);
         }
         catch (HoconException e)
@@ -47,7 +48,7 @@ internal sealed record LogAccessGrant(string Path, string Text)
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new UserError($"--allow-logs cannot change {path}; run this command with sudo: {e.Message}", e);
+            throw new UserError($"--allow-logs cannot write to {path} ({e.Message}); run this command with sudo", e);
         }
     }
 

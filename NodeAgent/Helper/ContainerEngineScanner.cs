@@ -8,7 +8,7 @@ namespace ClusterMonitor.NodeAgent.Helper;
 /// </summary>
 internal static class ContainerEngineScanner
 {
-    private const string PodmanContainersUrl = "http://engine/v4.0.0/libpod/containers";
+    public const string PodmanContainersUrl = "http://engine/v4.0.0/libpod/containers";
 
     /// <summary>Podman includes container health in the response to this URL. Other engines return 404.</summary>
     private const string PodmanListUrl = $"{PodmanContainersUrl}/json?all=true";
@@ -29,29 +29,14 @@ internal static class ContainerEngineScanner
         (await QueryAllAsync(FindSockets(root), window: null, cancellationToken).ConfigureAwait(false)).Containers;
 
     /// <summary>Returns the containers without starting a stopped Docker daemon, which makes it safe for polling.</summary>
-    /// <returns>The containers, and an error for each engine whose containers are missing.</returns>
+    /// <returns>The containers, and an error for each engine that failed to respond.</returns>
     public static async Task<(List<ContainerInfo> Containers, List<string> Errors)> ListActiveAsync(
         string root, CancellationToken cancellationToken)
     {
         var sockets = FindSockets(root).Where(socket => !IsDockerDaemonStopped(root, socket)).ToList();
         var results = await Task.WhenAll(sockets.Select(s => TryQueryAsync(s, window: null, cancellationToken))).ConfigureAwait(false);
         var errors = results.Select(r => r.Error?.Message).OfType<string>().ToList();
-        var dockerSocket = $"{root}/run/docker.sock";
-        if (!sockets.Contains(dockerSocket) && (File.Exists(dockerSocket) || HasContainers("docker/containers")))
-        {
-            errors.Add("Docker is not running; start docker.service");
-        }
-
-        if (!sockets.Contains($"{root}/run/podman/podman.sock") && File.Exists($"{root}/usr/bin/podman")
-            && HasContainers("containers/storage/overlay-containers"))
-        {
-            errors.Add("the Podman API is not available; start podman.socket");
-        }
-
         return ([.. results.SelectMany(r => r.Report?.Containers ?? []).DistinctBy(c => c.Id)], errors);
-
-        bool HasContainers(string path) =>
-            new DirectoryInfo($"{root}/var/lib/{path}") is { Exists: true } directory && directory.EnumerateDirectories().Any();
     }
 
     /// <summary>Returns the containers with their restart counts, the events in the window, and the Proxmox guest names.</summary>
@@ -77,7 +62,7 @@ internal static class ContainerEngineScanner
     /// <summary>
     /// After <c>systemctl stop docker</c>, docker.socket remains active, and polling would restart Docker through socket activation.
     /// </summary>
-    private static bool IsDockerDaemonStopped(string root, string socket) =>
+    public static bool IsDockerDaemonStopped(string root, string socket) =>
         socket == $"{root}/run/docker.sock"
         && (File.Exists($"{root}/usr/lib/systemd/system/docker.socket") || File.Exists($"{root}/lib/systemd/system/docker.socket"))
         && !File.Exists($"{root}/run/docker.pid")
@@ -179,9 +164,7 @@ internal static class ContainerEngineScanner
         HttpClient client, ContainerInfo container, string? podmanVersion, CancellationToken cancellationToken)
     {
         // Use the native API for Podman, because its Docker-compatible endpoint omits StoppedByUser.
-        var url = podmanVersion is null
-            ? EngineClient.GetContainerUrl(container)
-            : $"{PodmanContainersUrl}/{Uri.EscapeDataString(container.Id)}";
+        var url = podmanVersion is null ? EngineClient.GetContainerUrl(container) : EngineClient.GetPodmanContainerUrl(container);
         using var details = await InspectAsync(client, url, cancellationToken).ConfigureAwait(false);
         return details is not null && (podmanVersion is null
             ? ContainerExitClassifier.IsDockerServiceFailure(details.RootElement)

@@ -38,6 +38,9 @@ internal static class EngineClient
     public static string GetContainerUrl(ContainerInfo container) =>
         $"http://engine/{container.ApiPrefix}containers/{Uri.EscapeDataString(container.Id)}";
 
+    public static string GetPodmanContainerUrl(ContainerInfo container) =>
+        $"{ContainerEngineScanner.PodmanContainersUrl}/{Uri.EscapeDataString(container.Id)}";
+
     /// <param name="action">The action to perform: restart, start or stop.</param>
     /// <exception cref="IOException">The request failed. The message contains the error returned by the engine.</exception>
     public static async Task RunActionAsync(ContainerInfo container, string action, CancellationToken cancellationToken)
@@ -69,17 +72,27 @@ internal static class EngineClient
 
     /// <param name="query">Additional query parameters of the log request.</param>
     /// <param name="read">Reads the merged standard output and standard error.</param>
+    /// <param name="timeout">Overrides the timeout for the response headers. There is no timeout in follow mode.</param>
     public static async Task ReadLogStreamAsync(
-        ContainerInfo container, string query, bool follow, bool timestamps, Func<Stream, Task> read, CancellationToken cancellationToken)
+        ContainerInfo container,
+        string query,
+        bool follow,
+        bool timestamps,
+        Func<Stream, Task> read,
+        CancellationToken cancellationToken,
+        TimeSpan? timeout = null)
     {
-        var hasTty = await HasTtyAsync().ConfigureAwait(false);
+        // Unlike the Docker API, Podman's native API also frames TTY output, which preserves the boundaries of partial lines.
+        var isPodman = container.Engine == "podman";
+        var url = isPodman ? GetPodmanContainerUrl(container) : GetContainerUrl(container);
+        var isMultiplexed = isPodman || !await HasTtyAsync().ConfigureAwait(false);
 
         // Podman 4 and Docker 25.0 do not send the response headers until the container logs a line.
-        using var logClient = Create(container.Socket, follow ? Timeout.InfiniteTimeSpan : RequestTimeout, MaxResponseBytes);
+        using var logClient = Create(container.Socket, follow ? Timeout.InfiniteTimeSpan : timeout ?? RequestTimeout, MaxResponseBytes);
         var logPath = $"logs?stdout=1&stderr=1&{query}&follow={(follow ? 1 : 0)}{(timestamps ? "&timestamps=1" : "")}";
         using var response = await GetAsync(logClient, logPath, HttpCompletionOption.ResponseHeadersRead).ConfigureAwait(false);
         await using var body = await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false);
-        await using var logStream = hasTty ? body : new MultiplexedLogStream(body, timestamps);
+        await using var logStream = isMultiplexed ? new MultiplexedLogStream(body, timestamps) : body;
         await read(logStream).ConfigureAwait(false);
 
         async Task<bool> HasTtyAsync()
@@ -92,8 +105,7 @@ internal static class EngineClient
 
         async Task<HttpResponseMessage> GetAsync(HttpClient client, string path, HttpCompletionOption completion)
         {
-            var result = await SendAsync(() => client.GetAsync($"{GetContainerUrl(container)}/{path}", completion, cancellationToken))
-                .ConfigureAwait(false);
+            var result = await SendAsync(() => client.GetAsync($"{url}/{path}", completion, cancellationToken)).ConfigureAwait(false);
             return result.IsSuccessStatusCode
                 ? result
                 : throw new IOException(ParseErrorMessage(await result.Content.ReadAsStringAsync(cancellationToken).ConfigureAwait(false)));

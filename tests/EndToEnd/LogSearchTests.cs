@@ -18,8 +18,8 @@ public sealed class LogSearchTests : WebUiTestBase
         Assert.Equal(1, (await SearchAsync("no such text", "--nodes", "web-2,web-3")).ExitCode);
         await stopped.StopAsync();
         await machine.RunAsync($"printf '{Error}\\033[2J\\nall is well\\n' >/tmp/out; echo query timed out >/var/log/app.txt");
-        await machine.StartServiceAsync("shop", "ExecStart=tail -f /tmp/out");
-        await Wait.ForAsync("the error is logged", () => machine.RunAsync("journalctl --all -u shop"), log => log.Contains(Error));
+        await machine.StartServiceAsync("shop", "ExecStart=tail -f /tmp/out\nLogNamespace=shop");
+        await Wait.ForAsync("the error is logged", () => machine.RunAsync("journalctl --all --namespace=shop"), log => log.Contains(Error));
 
         var cli = await SearchAsync("TIMED OUT");
         Assert.Contains($"web-3 shop.service: {Error}\n", cli.GetOutputOrThrow());

@@ -53,6 +53,19 @@ internal sealed class LogMatchWindow(int windowSeconds)
         return _dropReason.Length == 0 ? (_total, null) : (_total > 0 ? _total : MetricValue.Missing, _dropReason);
     }
 
+    /// <summary>Adjusts all times after a step of the system clock, so that matches keep their age.</summary>
+    public void Shift(long seconds)
+    {
+        var buckets = _buckets.ToArray();
+        _buckets.Clear();
+        foreach (var (second, count) in buckets)
+        {
+            _buckets.Add(second + seconds, count);
+        }
+
+        _dropSecond += seconds;
+    }
+
     /// <summary>Serializes the state as a report, followed by a line with the time of the last drop.</summary>
     public string ToCheckpoint() => $"{new LogCountReport(Position, _buckets, _dropReason, "").Format()}\n{_dropSecond}";
 

@@ -9,6 +9,7 @@ internal sealed class LogRuleWatcher : IDisposable
     private static readonly TimeSpan MinRetryDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan CheckpointRetryDelay = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ClockStepThreshold = TimeSpan.FromSeconds(2);
 
     // Applies only if there are no new matches, because lines that did not match are safe to read again after a crash.
     private static readonly TimeSpan CheckpointInterval = TimeSpan.FromMinutes(1);
@@ -22,6 +23,8 @@ internal sealed class LogRuleWatcher : IDisposable
     private readonly TimeProvider _time;
     private readonly LogMatchWindow _window;
     private readonly Task _runTask;
+    private CancellationTokenSource? _requestSource;
+    private (DateTimeOffset Time, long Timestamp) _lastClockReading;
     private bool _isCounting;
     private string? _error;
     private volatile string? _checkpointError;
@@ -32,6 +35,7 @@ internal sealed class LogRuleWatcher : IDisposable
         _watch = watch;
         _helper = helper;
         _time = time;
+        _lastClockReading = (time.GetUtcNow(), time.GetTimestamp());
         _window = new LogMatchWindow(watch.WindowSeconds);
         CheckpointPath = Path.Combine(directory, $"{new MetricSchema([LogRuleMetrics.Describe(watch)]).Hash:x16}");
         _checkpointRetryTimer = time.CreateTimer(_ => SaveCheckpoint(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
@@ -47,6 +51,7 @@ internal sealed class LogRuleWatcher : IDisposable
     {
         lock (_lock)
         {
+            HandleClockStep();
             var (count, dropReason) = _window.Read(Now);
             return _runTask.IsFaulted ? (MetricValue.Missing, _runTask.Exception.GetBaseException().Message)
                 : _isCounting ? (count, dropReason ?? _checkpointError)
@@ -61,6 +66,30 @@ internal sealed class LogRuleWatcher : IDisposable
         _checkpointRetryTimer.Dispose();
     }
 
+    /// <summary>Must be called while holding <see cref="_lock"/>.</summary>
+    private void HandleClockStep()
+    {
+        var previous = _lastClockReading;
+        _lastClockReading = (_time.GetUtcNow(), _time.GetTimestamp());
+        var step = _lastClockReading.Time - previous.Time - _time.GetElapsedTime(previous.Timestamp, _lastClockReading.Timestamp);
+        if (step.Duration() < ClockStepThreshold)
+        {
+            return;
+        }
+
+        _window.Shift((long)Math.Round(step.TotalSeconds));
+        if (_isCounting)
+        {
+            _checkpointRetryTimer.Change(TimeSpan.Zero, Timeout.InfiniteTimeSpan);
+        }
+
+        if (step < TimeSpan.Zero)
+        {
+            // Restart the request, because journalctl and the container engines filter out lines that are older than its start time.
+            _ = _requestSource?.CancelAsync();
+        }
+    }
+
     private async Task RunAsync(CancellationToken cancellationToken)
     {
         LoadCheckpoint();
@@ -68,7 +97,10 @@ internal sealed class LogRuleWatcher : IDisposable
         while (true)
         {
             var startTimestamp = _time.GetTimestamp();
-            var error = await FollowAsync(cancellationToken).ConfigureAwait(false);
+            if (await FollowAsync(cancellationToken).ConfigureAwait(false) is not { } error)
+            {
+                continue;
+            }
 
             // The helper ends each request after a day, so report an error only if the retry fails too.
             var wasStable = _time.GetElapsedTime(startTimestamp) > MaxRetryDelay;
@@ -84,18 +116,24 @@ internal sealed class LogRuleWatcher : IDisposable
         }
     }
 
-    /// <summary>Processes reports until the request ends, and returns the reason.</summary>
-    private async Task<string> FollowAsync(CancellationToken cancellationToken)
+    /// <summary>Processes reports until the request ends. Returns the error, or null if a clock step canceled the request.</summary>
+    private async Task<string?> FollowAsync(CancellationToken cancellationToken)
     {
         if (!_helper.IsAvailable)
         {
             return "log rules require the helper, which is included in the Linux agent package";
         }
 
+        using var requestSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        lock (_lock)
+        {
+            _requestSource = requestSource;
+        }
+
         try
         {
             string[] arguments = [_watch.Source, _watch.Pattern, $"{_watch.WindowSeconds}", _window.Position];
-            await foreach (var line in _helper.StreamAsync(CountLogTask.Name, arguments, cancellationToken).ConfigureAwait(false))
+            await foreach (var line in _helper.StreamAsync(CountLogTask.Name, arguments, requestSource.Token).ConfigureAwait(false))
             {
                 Apply(LogCountReport.Parse(line));
             }
@@ -106,6 +144,17 @@ internal sealed class LogRuleWatcher : IDisposable
         {
             return (e as HelperException)?.Reason ?? e.Message;
         }
+        catch (OperationCanceledException) when (requestSource.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+        {
+            return null;
+        }
+        finally
+        {
+            lock (_lock)
+            {
+                _requestSource = null;
+            }
+        }
     }
 
     private void Apply(LogCountReport report)
@@ -114,6 +163,7 @@ internal sealed class LogRuleWatcher : IDisposable
             || _checkpointTimestamp is not { } timestamp || _time.GetElapsedTime(timestamp) > CheckpointInterval;
         lock (_lock)
         {
+            HandleClockStep();
             _window.Add(report, Now);
         }
 

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using ClusterMonitor.NodeAgent.Helper.Logs;
 
 namespace ClusterMonitor.NodeAgent.Helper.Actions;
 
@@ -59,8 +60,9 @@ internal static partial class UnitActionHandler
         var unit = await GetAuthorizedUnitAsync(actionRequest, request, new SystemctlClient(request)).ConfigureAwait(false);
         var journalctl = SystemTool.Find(request.Root, "journalctl") ?? throw new IOException("journalctl not found on this node");
         string[] follow = actionRequest.Follow ? ["--follow"] : [];
+        var namespaces = JournalDirectories.GetNamespaceArguments(request.Root);
         await journalctl.RunStreamingAsync(
-            ["--no-pager", "--quiet", "--output=short-iso", $"--lines={actionRequest.Lines}", $"--unit={unit}", .. follow],
+            ["--no-pager", "--quiet", "--output=short-iso", $"--lines={actionRequest.Lines}", $"--unit={unit}", .. namespaces, .. follow],
             writeLine,
             request.CancellationToken).ConfigureAwait(false);
     }

@@ -1,3 +1,5 @@
+using System.Buffers;
+
 namespace ClusterMonitor.NodeAgent.Helper.Logs;
 
 /// <summary>
@@ -6,6 +8,9 @@ namespace ClusterMonitor.NodeAgent.Helper.Logs;
 /// </summary>
 internal sealed class ContainerLogCursor(LogMatcher matcher, DateTimeOffset time, long matchesAtTime = 0)
 {
+    private const int DockerFragmentBytes = 16 * 1024;
+    private const int DockerTimestampLength = 30;
+
     private DateTimeOffset _resumeTime;
     private long _matchesToSkip;
 
@@ -20,7 +25,8 @@ internal sealed class ContainerLogCursor(LogMatcher matcher, DateTimeOffset time
 
     /// <summary>Returns true if the line is a new match.</summary>
     /// <param name="text">The line without its timestamp.</param>
-    public bool Advance(ReadOnlySpan<byte> line, out ReadOnlySpan<byte> text)
+    /// <param name="maxTime">Lines with a later timestamp are ignored.</param>
+    public bool Advance(ReadOnlySpan<byte> line, out ReadOnlySpan<byte> text, DateTimeOffset? maxTime = null)
     {
         // The engine prefixes each message with an RFC 3339 timestamp and a space. Further lines of a message have no prefix.
         text = line;
@@ -29,9 +35,13 @@ internal sealed class ContainerLogCursor(LogMatcher matcher, DateTimeOffset time
         {
             LineTime = timestamp;
             text = line[(length + 1)..];
+            if (length == DockerTimestampLength && text.Length > DockerFragmentBytes)
+            {
+                text = JoinFragments(text, line[..(length + 1)]);
+            }
         }
 
-        if (LineTime < _resumeTime || !matcher.IsMatch(text) || (LineTime == _resumeTime && _matchesToSkip-- > 0))
+        if (LineTime < _resumeTime || LineTime > maxTime || !matcher.IsMatch(text) || (LineTime == _resumeTime && _matchesToSkip-- > 0))
         {
             return false;
         }
@@ -44,5 +54,20 @@ internal sealed class ContainerLogCursor(LogMatcher matcher, DateTimeOffset time
         }
 
         return true;
+    }
+
+    /// <summary>
+    /// Docker does not frame TTY output, and repeats the timestamp of a long line before each fragment (daemon/logger/copier.go). The
+    /// offsets vary, because the json-file driver replaces invalid UTF-8.
+    /// </summary>
+    private static ReadOnlySpan<byte> JoinFragments(ReadOnlySpan<byte> text, ReadOnlySpan<byte> prefix)
+    {
+        var joined = new ArrayBufferWriter<byte>(text.Length);
+        foreach (var range in text.Split(prefix))
+        {
+            joined.Write(text[range]);
+        }
+
+        return joined.WrittenSpan;
     }
 }

@@ -46,7 +46,8 @@ internal sealed class ContainerLogSearcher(LogQuery query, HelperRequest request
 
                 if (followers.Values.Count(f => !f.Reader.IsCompleted) >= MaxFollowedContainers)
                 {
-                    results.Warn(LogWarningKinds.Incomplete, $"only {MaxFollowedContainers} containers are followed; narrow the sources");
+                    results.Warn(
+                        LogWarningKinds.Incomplete, $"cannot follow more than {MaxFollowedContainers} containers; select fewer sources");
                     break;
                 }
 
@@ -71,6 +72,7 @@ internal sealed class ContainerLogSearcher(LogQuery query, HelperRequest request
         // An unavailable engine is irrelevant if every source names a container that belongs to another engine.
         if (query.Sources.Where(s => s.Kind == LogSourceKind.Container).Except(containers.Select(GetSource)).Any())
         {
+            errors.AddRange(await StoppedEngineDetector.GetErrorsAsync(request.Root, cancellationToken).ConfigureAwait(false));
             errors.ForEach(error => WarnOnce(results, $"container logs were skipped: {error}"));
         }
 
@@ -89,7 +91,10 @@ internal sealed class ContainerLogSearcher(LogQuery query, HelperRequest request
         ContainerInfo container, ContainerLogCursor cursor, bool follow, LogResultBuilder results, CancellationToken cancellationToken)
     {
         var source = GetSource(container);
-        var range = $"since={cursor.Time.ToUnixTimeSeconds()}{(follow ? "" : $"&until={EndSeconds + 1}")}";
+
+        // The engine stops at the first line after "until", which would hide the lines that were logged since the clock was set back.
+        var readsToEnd = follow || EndSeconds >= request.Time.GetUtcNow().AddMinutes(-1).ToUnixTimeSeconds();
+        var range = $"since={cursor.Time.ToUnixTimeSeconds()}{(readsToEnd ? "" : $"&until={EndSeconds + 1}")}";
         try
         {
             await EngineClient.ReadLogStreamAsync(

@@ -23,9 +23,18 @@ internal sealed class FileLogSearcher(LogQuery query, HelperRequest request) : I
     {
         var sources = OpenFiles(results, isInitial: true);
         query.ReportMissing(LogSourceKind.File, sources, results);
-        foreach (var log in _logs.Values.Where(log => LogTimestamp.ToMicroseconds(log.Modified) + MaxDisorderUs >= query.FromUs))
+
+        // Compressed and rotated files come last, so that a timeout does not hide the newest lines.
+        foreach (var log in _logs.Values.Where(log => LogTimestamp.ToMicroseconds(log.Modified) + MaxDisorderUs >= query.FromUs)
+            .OrderBy(log => log.IsCompressed).ThenByDescending(log => log.IsCompressed ? log.Modified : default))
         {
             await results.ReportErrorsAsync(() => SearchFileAsync(log, results, cancellationToken)).ConfigureAwait(false);
+        }
+
+        // Includes unmodified logs, because a program that does not reopen its log keeps writing to the rotated file.
+        foreach (var log in _logs.Values.Where(log => !log.IsCompressed))
+        {
+            cancellationToken.ThrowIfCancellationRequested();
             await results.ReportErrorsAsync(() => SearchRotatedFilesAsync(log, results, cancellationToken)).ConfigureAwait(false);
         }
     }
@@ -100,7 +109,7 @@ internal sealed class FileLogSearcher(LogQuery query, HelperRequest request) : I
     /// <summary>Searches the rotated files that overlap the time range and that the sources do not already select.</summary>
     private async Task SearchRotatedFilesAsync(OpenLog log, LogResultBuilder results, CancellationToken cancellationToken)
     {
-        foreach (var rotated in RotatedLogFile.Find(request, log.Source.Name))
+        foreach (var rotated in Enumerable.Reverse(RotatedLogFile.Find(request, log.Source.Name)))
         {
             var source = new LogSource(LogSourceKind.File, rotated.FullPath);
             var modifiedUs = LogTimestamp.ToMicroseconds(new DateTimeOffset(rotated.ModifiedTicks, TimeSpan.Zero));
@@ -111,7 +120,7 @@ internal sealed class FileLogSearcher(LogQuery query, HelperRequest request) : I
 
             if (!request.Permissions.IsLogAllowed(source))
             {
-                results.Warn(LogWarningKinds.Incomplete, $"{log.Source} was rotated; allow {log.Source}* to search the older lines");
+                results.Warn(LogWarningKinds.Incomplete, $"{log.Source} was rotated; allow {log.Source}* to search its rotated files");
                 continue;
             }
 
@@ -131,37 +140,97 @@ internal sealed class FileLogSearcher(LogQuery query, HelperRequest request) : I
             return;
         }
 
-        if (log.IsCompressed)
+        if (log.IsCompressed && !log.Source.Name.EndsWith(RotatedLogFile.GzipSuffix, StringComparison.Ordinal))
         {
-            results.Warn(LogWarningKinds.Incomplete, $"{log.Source} was skipped because it is compressed");
+            results.Warn(LogWarningKinds.Incomplete, $"{log.Source} was skipped because only gzip compression is supported");
             return;
         }
 
-        var isUtf16 = log.File.HasUtf16ByteOrderMark();
-        if (isUtf16 || log.File.IsBinary())
+        try
         {
-            // Patterns such as /var/log/* match binary files on every node, so a warning would appear in every search.
-            if (isUtf16 || query.Sources.Contains(log.Source))
+            if (IsUtf8Text(log, results, cancellationToken))
             {
-                results.Warn(LogWarningKinds.Incomplete, $"{log.Source} was skipped because it is not UTF-8 text");
+                await (log.IsCompressed
+                    ? SearchGzipAsync(log, results, cancellationToken)
+                    : SearchTextAsync(log, results, cancellationToken)).ConfigureAwait(false);
+            }
+        }
+        catch (InvalidDataException)
+        {
+            results.Warn(LogWarningKinds.Incomplete, $"{log.Source} is not a valid gzip file");
+        }
+    }
+
+    private bool IsUtf8Text(OpenLog log, LogResultBuilder results, CancellationToken cancellationToken)
+    {
+        var head = FileMatchScanner.ReadHead(log.File, log.IsCompressed, cancellationToken);
+        var isUtf16 = head is [0xff, 0xfe, ..] or [0xfe, 0xff, ..];
+        var isBinary = log.IsCompressed ? head.Take(LogFile.BinaryProbeBytes).Contains((byte)0) : log.File.IsBinary();
+
+        // Patterns such as /var/log/* match binary files on every node, so a warning would appear in every search.
+        if (isUtf16 || (isBinary && query.Sources.Contains(log.Source)))
+        {
+            results.Warn(LogWarningKinds.Incomplete, $"{log.Source} was skipped because it is not UTF-8 text");
+        }
+
+        return !isUtf16 && !isBinary;
+    }
+
+    /// <summary>A gzip file is not seekable, so it is read from the start until the time range ends or the search times out.</summary>
+    private async Task SearchGzipAsync(OpenLog log, LogResultBuilder results, CancellationToken cancellationToken)
+    {
+        await using var gzip = log.File.OpenGzip(out var skippedBytes, cancellationToken);
+        var reader = new LogLineReader(gzip);
+        var nextProbeOffset = (long)ProbeBytes;
+        var isPastRange = false;
+        await ScanAsync(log, reader, IsPastRange, results, cancellationToken).ConfigureAwait(false);
+        if (!isPastRange && !log.File.MatchesGzipTrailer(skippedBytes + reader.BytesConsumed))
+        {
+            results.Warn(LogWarningKinds.Incomplete, $"{log.Source} may be truncated; verify it with `gzip --test`");
+        }
+
+        bool IsPastRange(LineTimeTracker times)
+        {
+            if (reader.BytesConsumed >= nextProbeOffset)
+            {
+                // A time after the last write is part of a message, such as an expiration date.
+                nextProbeOffset = reader.BytesConsumed + ProbeBytes;
+                isPastRange = times.Resolve() is { } timeUs && timeUs > query.ToUs + MaxDisorderUs
+                    && timeUs <= LogTimestamp.ToMicroseconds(log.Modified);
             }
 
-            return;
+            return isPastRange;
         }
+    }
 
-        var (start, _) = await BisectAsync(log, query.FromUs - MaxDisorderUs, cancellationToken).ConfigureAwait(false);
-        var (_, end) = await BisectAsync(log, query.ToUs + MaxDisorderUs, cancellationToken).ConfigureAwait(false);
+    private async Task SearchTextAsync(OpenLog log, LogResultBuilder results, CancellationToken cancellationToken)
+    {
+        var textStart = log.File.FindTextStart(cancellationToken);
+        var (start, _) = await BisectAsync(log, textStart, query.FromUs - MaxDisorderUs, cancellationToken).ConfigureAwait(false);
+        var (_, end) = await BisectAsync(log, textStart, query.ToUs + MaxDisorderUs, cancellationToken).ConfigureAwait(false);
         if (end - start > MaxSearchedBytes)
         {
             start = end - MaxSearchedBytes;
             results.Warn(LogWarningKinds.Incomplete, $"{log.Source}: only the newest {MaxSearchedBytes >> 20} MiB were searched");
         }
 
-        var reader = await SeekLineAsync(log, start, cancellationToken).ConfigureAwait(false);
+        log.File.Stream.Position = start;
+        var reader = new LogLineReader(log.File.Stream);
+        if (start > textStart)
+        {
+            await reader.ReadLineAsync(cancellationToken).ConfigureAwait(false); // The first line is partial.
+        }
+
+        await ScanAsync(log, reader, _ => start + reader.BytesConsumed >= end, results, cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task ScanAsync(
+        OpenLog log, LogLineReader reader, Predicate<LineTimeTracker> isDone, LogResultBuilder results, CancellationToken cancellationToken)
+    {
         var modifiedUs = LogTimestamp.ToMicroseconds(log.Modified);
         var times = new LineTimeTracker(request.Time.LocalTimeZone, log.Modified);
         var undated = new List<LogLine>();
-        while (start + reader.BytesConsumed < end && await reader.ReadLineAsync(cancellationToken).ConfigureAwait(false) is { } line)
+        while (!isDone(times) && await reader.ReadLineAsync(cancellationToken).ConfigureAwait(false) is { } line)
         {
             times.Add(line.Span);
             var isMatch = query.Matcher.IsMatch(line.Span);
@@ -210,9 +279,9 @@ internal sealed class FileLogSearcher(LogQuery query, HelperRequest request) : I
     }
 
     /// <summary>Returns offsets that enclose the position of a time. Stops early if a part of the file has no timestamps.</summary>
-    private async Task<(long Before, long After)> BisectAsync(OpenLog log, long targetUs, CancellationToken cancellationToken)
+    private async Task<(long Before, long After)> BisectAsync(OpenLog log, long start, long targetUs, CancellationToken cancellationToken)
     {
-        var (before, after) = (0L, log.Offset);
+        var (before, after) = (start, log.Offset);
         var buffer = new byte[ProbeBytes];
         while (after - before > 4 * ProbeBytes)
         {
@@ -245,18 +314,6 @@ internal sealed class FileLogSearcher(LogQuery query, HelperRequest request) : I
 
     private long? FindTime(OpenLog log, ReadOnlySpan<byte> line) => LogTimestamp.Find(line, request.Time.LocalTimeZone, log.Modified);
 
-    private static async Task<LogLineReader> SeekLineAsync(OpenLog log, long offset, CancellationToken cancellationToken)
-    {
-        log.File.Stream.Position = offset;
-        var reader = new LogLineReader(log.File.Stream);
-        if (offset > 0)
-        {
-            await reader.ReadLineAsync(cancellationToken).ConfigureAwait(false);
-        }
-
-        return reader;
-    }
-
     private async Task ReadNewLinesAsync(OpenLog log, LogResultBuilder results, CancellationToken cancellationToken)
     {
         var length = log.File.Stream.Length;
@@ -265,11 +322,11 @@ internal sealed class FileLogSearcher(LogQuery query, HelperRequest request) : I
             return;
         }
 
-        var start = length < log.Offset ? 0 : log.Offset;
+        var start = Math.Max(log.File.FindTextStart(cancellationToken), length < log.Offset ? 0 : log.Offset);
         if (length - start > MaxBytesPerPoll)
         {
             start = length - ProbeBytes;
-            results.Warn(LogWarningKinds.Incomplete, $"{log.Source}: lines were skipped because the file grows too quickly");
+            results.Warn(LogWarningKinds.Incomplete, $"{log.Source}: lines were skipped because the file is growing too quickly");
         }
 
         log.File.Stream.Position = start;
@@ -293,7 +350,7 @@ internal sealed class FileLogSearcher(LogQuery query, HelperRequest request) : I
         public LogFile File { get; } = file;
         public LogSource Source => source;
         public DateTimeOffset Modified { get; } = System.IO.File.GetLastWriteTimeUtc(file.Stream.SafeFileHandle);
-        public bool IsCompressed => Path.GetExtension(source.Name) is ".gz" or ".xz" or ".zst" or ".bz2" or ".lz4" or ".zip";
+        public bool IsCompressed => RotatedLogFile.GetCompressionExtension(source.Name).Length > 0;
 
         /// <summary>Gets whether copytruncate created the file in follow mode, in which case its lines have already been read.</summary>
         public bool IsCopy { get; init; }

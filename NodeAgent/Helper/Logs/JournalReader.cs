@@ -11,8 +11,6 @@ internal sealed record JournalEntry(long TimeUs, string Cursor, IReadOnlyList<Lo
 /// <summary>Runs journalctl(1) and parses the Journal Export Format in constant memory.</summary>
 internal static class JournalReader
 {
-    private static readonly string[] JournalDirectories = ["/run/log/journal", "/var/log/journal"];
-
     /// <summary>Returns true if journalctl rejected <c>--grep</c>. PCRE2 is an optional dependency of systemd.</summary>
     public static bool IsGrepUnsupported(IOException error) => error.Message.Contains("pattern matching support", StringComparison.Ordinal)
         || error.Message.Contains("PCRE2", StringComparison.OrdinalIgnoreCase);
@@ -29,16 +27,23 @@ internal static class JournalReader
         var journalctl = SystemTool.Find(root, "journalctl") ?? throw new IOException("journalctl not found on this node");
 
         // In export mode, journalctl reports a missing journal as an empty result.
-        if (!JournalDirectories.Any(directory => HasJournalFiles(root + directory)))
+        if (!JournalDirectories.HasJournalFiles(root))
         {
             throw new IOException("no journal files found on this node; check Storage= in journald.conf");
+        }
+
+        var namespaces = JournalDirectories.GetNamespaceArguments(root);
+        if (namespaces.Length > 0 && root.Length > 0)
+        {
+            // journalctl ignores --namespace if --root is specified.
+            onSkippedFile?.Invoke("journal namespaces were skipped because monitor.agent.root is set");
         }
 
         string[] rootArguments = root.Length > 0 ? [$"--root={root}"] : [];
         string[] command =
         [
             journalctl.Path, "--no-pager", "--quiet", "--output=export",
-            "--output-fields=MESSAGE,UNIT,_PID,_SYSTEMD_UNIT,_SYSTEMD_SLICE,_TRANSPORT", .. rootArguments, .. arguments,
+            "--output-fields=MESSAGE,UNIT,_PID,_SYSTEMD_UNIT,_SYSTEMD_SLICE,_TRANSPORT", .. rootArguments, .. namespaces, .. arguments,
         ];
         using var process = ChildProcess.Start(
             ChildStartInfo.Create(command, [new("LC_ALL", "C")]) with { Output = ChildStreamMode.Pipe, Error = ChildStreamMode.Pipe });
@@ -68,9 +73,9 @@ internal static class JournalReader
         }
     }
 
-    private static bool HasJournalFiles(string directory) => Directory.Exists(directory)
-        && Directory.EnumerateFiles(directory, "*.journal*", new EnumerationOptions { RecurseSubdirectories = true, MaxRecursionDepth = 1 })
-            .Any();
+    public static ValueTask<bool> HasEntriesAsync(string root, LogSource source, CancellationToken cancellationToken) =>
+        ReadAsync(root, ["--lines=1", .. JournalArguments.ForSources([source])], onSkippedFile: null, cancellationToken)
+            .AnyAsync(cancellationToken);
 
     private static async ValueTask<bool> ReadFieldsAsync(
         LogLineReader reader, Dictionary<string, string> fields, CancellationToken cancellationToken)

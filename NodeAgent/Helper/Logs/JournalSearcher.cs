@@ -8,11 +8,7 @@ internal sealed class JournalSearcher(LogQuery query, HelperRequest request) : I
     /// <summary>journalctl evaluates every field match for each entry. Above this limit, a full scan is cheaper.</summary>
     private const int MaxMatchedSources = 4;
 
-    private static readonly TimeSpan LoadedUnitsMaxAge = TimeSpan.FromSeconds(5);
     private static readonly string[] UnitDirectories = ["/etc/systemd/system", "/usr/lib/systemd/system", "/lib/systemd/system"];
-
-    private readonly HashSet<string> _existingUnits = new(StringComparer.Ordinal);
-    private long? _loadedUnitsTimestamp;
 
     public async Task SearchAsync(LogResultBuilder results, CancellationToken cancellationToken)
     {
@@ -35,9 +31,11 @@ internal sealed class JournalSearcher(LogQuery query, HelperRequest request) : I
 
     public async Task FollowAsync(LogResultBuilder results, CancellationToken cancellationToken)
     {
-        await ReadAsync(["--follow", "--no-tail", $"--since={FormatTime(query.ToUs + 1)}"], Add, onSkippedFile: null, cancellationToken)
-            .ConfigureAwait(false);
-        results.Warn(LogWarningKinds.Incomplete, "following stopped because journalctl exited; search again");
+        string[] options = ["--follow", "--no-tail", $"--since={FormatTime(query.ToUs + 1)}"];
+        var isNamespaceCreated = await JournalDirectories.RunUntilNamespaceCreatedAsync(
+            request, token => ReadAsync(options, Add, onSkippedFile: null, token), cancellationToken).ConfigureAwait(false);
+        var reason = isNamespaceCreated ? "a journal namespace was created" : "journalctl exited";
+        results.Warn(LogWarningKinds.Incomplete, $"stopped following the journal because {reason}; restart the search");
 
         bool Add(LogLine line)
         {
@@ -76,7 +74,7 @@ internal sealed class JournalSearcher(LogQuery query, HelperRequest request) : I
                 .ConfigureAwait(false))
             {
                 if ((useGrep || query.Matcher.IsMatch(entry.Message))
-                    && await FindSourceAsync(entry, cancellationToken).ConfigureAwait(false) is { } source
+                    && entry.Sources.FirstOrDefault(query.Includes) is { } source
                     && !onLine(query.CreateLine(entry.TimeUs, source, entry.Message)))
                 {
                     return;
@@ -85,41 +83,12 @@ internal sealed class JournalSearcher(LogQuery query, HelperRequest request) : I
         }
     }
 
-    private async ValueTask<LogSource?> FindSourceAsync(JournalEntry entry, CancellationToken cancellationToken)
-    {
-        foreach (var source in entry.Sources.Where(query.Includes))
-        {
-            if (await ExistsAsync(source, cancellationToken).ConfigureAwait(false))
-            {
-                return source;
-            }
-        }
-
-        return null;
-    }
-
-    /// <summary>
-    /// As with actions, a wildcard allows only existing units. Looks for a unit file first, because systemctl is slow.
-    /// </summary>
-    private async ValueTask<bool> ExistsAsync(LogSource unit, CancellationToken cancellationToken)
-    {
-        if (request.Permissions.LogSources.Contains(unit) || _existingUnits.Contains(unit.Name))
-        {
-            return true;
-        }
-
-        if (!unit.Name.Contains('/', StringComparison.Ordinal) && UnitDirectories.Any(d => File.Exists($"{request.Root}{d}/{unit.Name}")))
-        {
-            _existingUnits.Add(unit.Name);
-        }
-        else if ((_loadedUnitsTimestamp is not { } timestamp || request.Time.GetElapsedTime(timestamp) > LoadedUnitsMaxAge)
-            && SystemctlClient.IsInstalled(request))
-        {
-            var systemctl = new SystemctlClient(request with { CancellationToken = cancellationToken });
-            _existingUnits.UnionWith(await systemctl.FindUnitsAsync(["*"], loadedOnly: true).ConfigureAwait(false));
-            _loadedUnitsTimestamp = request.Time.GetTimestamp();
-        }
-
-        return _existingUnits.Contains(unit.Name);
-    }
+    /// <summary>Runs the cheapest checks first. An unloaded template instance or transient unit exists only in the journal.</summary>
+    private async ValueTask<bool> ExistsAsync(LogSource unit, CancellationToken cancellationToken) =>
+        request.Permissions.LogSources.Contains(unit)
+        || (!unit.Name.Contains('/', StringComparison.Ordinal) && UnitDirectories.Any(d => File.Exists($"{request.Root}{d}/{unit.Name}")))
+        || await JournalReader.HasEntriesAsync(request.Root, unit, cancellationToken).ConfigureAwait(false)
+        || (SystemctlClient.IsInstalled(request)
+            && (await new SystemctlClient(request with { CancellationToken = cancellationToken })
+                .FindUnitsAsync([unit.Name], loadedOnly: true).ConfigureAwait(false)).Contains(unit.Name));
 }

@@ -1,3 +1,5 @@
+using System.Buffers.Binary;
+using System.IO.Compression;
 using System.Runtime.InteropServices;
 using ClusterMonitor.NodeAgent.Helper.Actions;
 using Microsoft.Win32.SafeHandles;
@@ -8,8 +10,10 @@ namespace ClusterMonitor.NodeAgent.Helper.Logs;
 internal sealed partial class LogFile : IDisposable
 {
     public const int MaxFiles = 1_000;
+    public const int BinaryProbeBytes = 32;
 
     private const int NotFoundErrno = 2; // ENOENT
+    private const int NoDataErrno = 6; // ENXIO
     private const int NonBlocking = 0x800; // O_NONBLOCK
     private const int CloseOnExec = 0x80000; // O_CLOEXEC
     private const int PathOnly = 0x200000; // O_PATH
@@ -17,6 +21,8 @@ internal sealed partial class LogFile : IDisposable
     private const uint TypeAndInodeMask = 0x101; // STATX_TYPE | STATX_INO
     private const int FileTypeMask = 0xf000; // S_IFMT
     private const int RegularFileType = 0x8000; // S_IFREG
+    private const int SeekData = 3; // SEEK_DATA
+    private const int SkipBufferBytes = 8192;
 
     private LogFile(SafeFileHandle handle, (ulong Device, ulong Inode) id) => (Stream, Id) = (new(handle, FileAccess.Read, 0), id);
 
@@ -25,6 +31,8 @@ internal sealed partial class LogFile : IDisposable
 
     /// <summary>Gets the identity of the file, which does not change when log rotation renames it.</summary>
     public (ulong Device, ulong Inode) Id { get; }
+
+    public bool IsDeleted => ResolvePath(Stream.SafeFileHandle).EndsWith(" (deleted)", StringComparison.Ordinal);
 
     /// <summary>Returns the existing paths that match a pattern, without the root prefix. Does not check permissions.</summary>
     /// <exception cref="IOException">The pattern matches more than <see cref="MaxFiles"/> paths.</exception>
@@ -74,7 +82,7 @@ internal sealed partial class LogFile : IDisposable
     public bool IsBinary()
     {
         Span<byte> buffer = stackalloc byte[1024];
-        if (!buffer[..RandomAccess.Read(Stream.SafeFileHandle, buffer[..32], 0)].Contains((byte)0))
+        if (!buffer[..RandomAccess.Read(Stream.SafeFileHandle, buffer[..BinaryProbeBytes], 0)].Contains((byte)0))
         {
             return false;
         }
@@ -83,13 +91,75 @@ internal sealed partial class LogFile : IDisposable
         return tail.Contains((byte)0) && tail[^1] != '\n';
     }
 
-    public bool HasUtf16ByteOrderMark()
+    /// <summary>
+    /// Returns the offset of the first byte that is not NUL. A program that writes without O_APPEND keeps its offset after copytruncate,
+    /// which leaves a hole at the start of the file.
+    /// </summary>
+    public long FindTextStart(CancellationToken cancellationToken = default)
     {
-        Span<byte> buffer = stackalloc byte[2];
-        return buffer[..RandomAccess.Read(Stream.SafeFileHandle, buffer, 0)] is [0xff, 0xfe] or [0xfe, 0xff];
+        var length = Stream.Length;
+        long start = lseek((int)Stream.SafeFileHandle.DangerousGetHandle(), 0, SeekData);
+        if (start < 0 && Marshal.GetLastPInvokeError() == NoDataErrno)
+        {
+            return length;
+        }
+
+        Stream.Position = start = Math.Max(0, start);
+        return start + CountLeadingNulBytes(Stream, cancellationToken);
+    }
+
+    /// <summary>Returns the decompressed contents of a gzip file, without leading NUL bytes.</summary>
+    /// <exception cref="InvalidDataException">The file is corrupt.</exception>
+    public GZipStream OpenGzip(out long skippedBytes, CancellationToken cancellationToken)
+    {
+        using (var probe = Decompress())
+        {
+            skippedBytes = CountLeadingNulBytes(probe, cancellationToken);
+        }
+
+        var gzip = Decompress();
+        Span<byte> buffer = stackalloc byte[SkipBufferBytes];
+        for (var remaining = skippedBytes; remaining > 0 && !cancellationToken.IsCancellationRequested; remaining -= buffer.Length)
+        {
+            gzip.ReadExactly(buffer[..(int)Math.Min(remaining, buffer.Length)]);
+        }
+
+        return gzip;
+
+        GZipStream Decompress()
+        {
+            Stream.Position = 0;
+            return new GZipStream(Stream, CompressionMode.Decompress, leaveOpen: true);
+        }
+    }
+
+    /// <summary>Checks the ISIZE field of RFC 1952, because <see cref="GZipStream"/> does not report truncated input.</summary>
+    public bool MatchesGzipTrailer(long decompressedBytes)
+    {
+        Span<byte> size = stackalloc byte[sizeof(uint)];
+        RandomAccess.Read(Stream.SafeFileHandle, size, Math.Max(0, Stream.Length - size.Length));
+        return BinaryPrimitives.ReadUInt32LittleEndian(size) == unchecked((uint)decompressedBytes);
     }
 
     public void Dispose() => Stream.Dispose();
+
+    private static long CountLeadingNulBytes(Stream stream, CancellationToken cancellationToken)
+    {
+        Span<byte> buffer = stackalloc byte[SkipBufferBytes];
+        var count = 0L;
+        while (stream.Read(buffer) is > 0 and var length)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            if (buffer[..length].IndexOfAnyExcept((byte)0) is >= 0 and var index)
+            {
+                return count + index;
+            }
+
+            count += length;
+        }
+
+        return count;
+    }
 
     private static IEnumerable<string> FindNames(string directory, string pattern) => !Directory.Exists(directory) ? []
         : !ActionPermissions.HasWildcard(pattern) ? [pattern]
@@ -109,6 +179,9 @@ internal sealed partial class LogFile : IDisposable
 
     [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int open(string path, int flags);
+
+    [LibraryImport("libc", SetLastError = true)]
+    private static partial nint lseek(int descriptor, nint offset, int whence);
 
     [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
     private static partial int statx(int descriptor, string path, int flags, uint mask, out StatxResult status);

@@ -62,7 +62,7 @@ internal static partial class LogTimestamp
             + "|(?<name>" + Months + @")  ?(?<day>\d\d?)(,? (?<year>2\d{3}))? "
             + @"|^[IWEF](?<year>2\d{3})?(?<month>\d\d)(?<day>\d\d) )"
             + @"(?<hour>[01]?\d|2[0-3]):(?<minute>[0-5]\d):(?<second>[0-5]\d)([.,](?<fraction>\d{1,6})\d*)?( ((?<am>AM)|(?<pm>PM))\b(?!:))?"
-            + @"((?<utc>Z| UTC| GMT)| ?(?<sign>[-+])(?<zoneHour>[01]\d)(:?(?<zoneMinute>[0-5]\d))?\b)?"
+            + @"(( UTC| GMT| )?(?<sign>[-+])(?<zoneHour>[01]\d)(:?(?<zoneMinute>[0-5]\d))?\b|(?<utc>Z| UTC| GMT))?"
             + @"|^(?<unix>[12]\d{9})\.(?<fraction>\d{3}) "
             + @"|(audit\(|""(ts|time|timestamp)"": ?)(?<unix>[12]\d{9})\.?(?<fraction>\d{0,6})",
         RegexOptions.ExplicitCapture)]

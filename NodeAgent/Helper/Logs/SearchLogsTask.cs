@@ -28,7 +28,7 @@ internal static class SearchLogsTask
     {
         var search = request.Arguments is [var argument]
             ? LogSearch.Parser.ParseFrom(ByteString.FromBase64(argument))
-            : throw new IOException("invalid log search; check that the agent and helper versions match");
+            : throw new IOException("invalid log search request; check that the agent and helper versions match");
 
         // The search text is omitted because this message would match the search.
         request.Log($"Log search requested by {ControlCharEscaper.Escape(search.Who)}");
@@ -55,7 +55,7 @@ internal static class SearchLogsTask
         await WriteAsync(response, request).ConfigureAwait(false);
         if (search.Follow && searchers.Count > 0)
         {
-            await FollowAsync(searchers, request).ConfigureAwait(false);
+            await FollowAsync(searchers, query, request).ConfigureAwait(false);
         }
     }
 
@@ -93,11 +93,12 @@ internal static class SearchLogsTask
         catch (OperationCanceledException) when (!request.CancellationToken.IsCancellationRequested)
         {
             results.Warn(
-                LogWarningKinds.Incomplete, $"the search timed out after {SearchTimeout.TotalSeconds}s; narrow the time range or sources");
+                LogWarningKinds.Incomplete,
+                $"the search timed out after {SearchTimeout.TotalSeconds}s; use a shorter time range or fewer sources");
         }
     }
 
-    private static async Task FollowAsync(List<ILogSearcher> searchers, HelperRequest request)
+    private static async Task FollowAsync(List<ILogSearcher> searchers, LogQuery query, HelperRequest request)
     {
         var results = LogResultBuilder.ForFollow();
         using var stopSource = CancellationTokenSource.CreateLinkedTokenSource(request.CancellationToken);
@@ -109,10 +110,17 @@ internal static class SearchLogsTask
             {
                 await Task.Delay(FlushInterval, request.Time, token).ConfigureAwait(false);
                 isDone = readers.IsCompleted;
+                if (LogTimestamp.ToMicroseconds(request.Time.GetUtcNow()) < query.ToUs)
+                {
+                    // journalctl and the container engines would filter out new lines until the clock reaches the start time again.
+                    results.Warn(LogWarningKinds.Incomplete, "stopped following because the system clock was set back");
+                    isDone = true;
+                }
+
                 var batch = results.Drain();
                 if (request.Permissions.LogSources.Except(request.ReloadPermissions().LogSources).Any())
                 {
-                    var message = $"following stopped because {ActionPermissions.LogConfigKey} changed; search again";
+                    var message = $"stopped following because {ActionPermissions.LogConfigKey} changed";
                     batch = new LogResults { Warnings = { new LogWarning { Kind = LogWarningKinds.Refused, Message = message } } };
                     isDone = true;
                 }

@@ -8,14 +8,13 @@ namespace ClusterMonitor.NodeAgent.Tests.Helper;
 internal sealed class FakeHelperHost : IDisposable
 {
     private readonly Socket _listener = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-    private readonly HelperServer _server;
+    private readonly Func<HelperConfig> _loadConfig;
 
     /// <summary>Starts listening on the helper socket.</summary>
     /// <param name="root">The root directory that contains the socket and the host tools.</param>
     public FakeHelperHost(string root, params string[] allowedTasks)
     {
-        _server = new HelperServer(
-            () => LoadConfig?.Invoke() ?? new HelperConfig(allowedTasks, root, () => Rights), TimeProvider.System, _ => { });
+        _loadConfig = () => LoadConfig?.Invoke() ?? new HelperConfig(allowedTasks, root, () => Rights);
         Directory.CreateDirectory(Path.Combine(root, "run"));
         _listener.Bind(new UnixDomainSocketEndPoint(Path.Combine(root, "run/clustermonitor-helper")));
         _listener.Listen();
@@ -23,6 +22,8 @@ internal sealed class FakeHelperHost : IDisposable
     }
 
     public ActionPermissions Rights { get; set; } = ActionPermissions.None;
+
+    public TimeProvider Time { get; set; } = TimeProvider.System;
 
     /// <summary>Gets or sets a config loader that overrides the default config.</summary>
     public Func<HelperConfig>? LoadConfig { get; set; }
@@ -52,7 +53,7 @@ internal sealed class FakeHelperHost : IDisposable
     private async Task HandleConnectionAsync(Socket agent)
     {
         await using var stream = new NetworkStream(agent, ownsSocket: true);
-        await _server.HandleRequestAsync(stream, CancellationToken.None);
+        await new HelperServer(_loadConfig, Time, _ => { }).HandleRequestAsync(stream, CancellationToken.None);
         ResponseCount++;
     }
 }

@@ -7,7 +7,7 @@ using ClusterMonitor.NodeAgent.Helper.Logs;
 namespace ClusterMonitor.NodeAgent.Tests.Helper;
 
 /// <summary>Searches real journals and files through the helper socket.</summary>
-public sealed class LogSearchTests : IDisposable
+public sealed partial class LogSearchTests : IDisposable
 {
     private const string Web = "_SYSTEMD_UNIT=web.service";
     private const string Kernel = "_TRANSPORT=kernel";
@@ -52,15 +52,17 @@ public sealed class LogSearchTests : IDisposable
     }
 
     [FactRequires(TestJournal.Requirements)]
-    public async Task A_wildcard_allows_only_existing_services_and_the_default_allows_nothing()
+    public async Task A_wildcard_allows_only_services_and_the_default_allows_nothing()
     {
-        new TestJournal(_root.Path).AddBoot((Ago(3), Kernel, "a"), (Ago(2), Web, "b"), (Ago(1), "_SYSTEMD_UNIT=removed.service", "c"));
+        new TestJournal(_root.Path).AddBoot((Ago(3), Kernel, "a"), (Ago(2), Web, "b"), (Ago(1), "_SYSTEMD_UNIT=job@1.service", "c"));
         Append("etc/systemd/system/web.service", "");
         Assert.Equal("refused", Assert.Single((await SearchAsync("")).Warnings).Kind);
 
         Allow("*");
 
-        Assert.Equal("b", Assert.Single((await SearchAsync("")).Lines).Text);
+        Assert.Equal(["b", "c"], (await SearchAsync("")).Lines.Select(l => l.Text));
+        var unloaded = await SearchAsync("", "job@1");
+        Assert.Equal(("c", 0), (Assert.Single(unloaded.Lines).Text, unloaded.Warnings.Count));
         Assert.Equal("removed.service not found", Assert.Single((await SearchAsync("", "removed")).Warnings).Message);
         Assert.Equal(0, (await SearchAsync("", "removed")).SearchedNodes);
         Assert.Equal(1, (await SearchAsync("", "removed", "web")).SearchedNodes);
@@ -139,6 +141,7 @@ public sealed class LogSearchTests : IDisposable
         noise[^1] = (byte)'\n';
         await using (var file = File.Create(_root.File("a.log")))
         {
+            file.WriteByte((byte)'a');
             file.Position = 1L << 30;
             await file.WriteAsync(noise);
         }
@@ -177,14 +180,9 @@ public sealed class LogSearchTests : IDisposable
     [Fact]
     public async Task Searches_the_text_of_allowed_containers()
     {
-        var list = $$"""
-            [{"Id": "{{new string('a', 64)}}", "Names": ["/shop"], "State": "running"},
-             {"Id": "{{new string('b', 64)}}", "Names": ["/vault"], "State": "running"}]
-            """;
+        var list = $"{Container("shop", "running")},{Container("vault", "running")}";
         var log = $"{Ago(2).UtcDateTime:O} fine\r\n{Ago(1).UtcDateTime:O} zero results\r\n";
-        using var engine = new FakeContainerEngine(
-            url => url.Contains("/logs?") ? log : url.Contains("containers/json") ? list : """{"Config": {"Tty": true}}""",
-            _root.File("run/docker.sock"));
+        using var engine = StartEngine(() => list, () => log, hasTty: true);
         Allow("container:s*");
 
         var results = await SearchAsync("z");
@@ -315,6 +313,7 @@ public sealed class LogSearchTests : IDisposable
     [InlineData("2025.12.31 11:00:00.000000 [ 7 ] {} <Error>", true)]
     [InlineData("Dec 31, 2025 11:00:00 AM org.example.Main run", true)]
     [InlineData("2025-12-31 1:00:00 PM +03:00 started", true)]
+    [InlineData("Wed Dec 31 2025 15:30:00 GMT+0530 (India Standard Time)", true)]
     [InlineData("1767175200 bytes written", false)]
     [InlineData("2025-02-30 11:00:00 no such day", false)]
     public void Parses_common_timestamps(string line, bool isValid)
@@ -341,9 +340,12 @@ public sealed class LogSearchTests : IDisposable
 
     private static string Container(string name, string state) => $$"""{"Id": "{{name}}", "Names": ["/{{name}}"], "State": "{{state}}"}""";
 
-    private FakeContainerEngine StartEngine(Func<string> list, Func<string> log) => new(
-        url => url.Contains("/logs?") ? log() : url.Contains("containers/json") ? $"[{list()}]" : """{"Config": {"Tty": false}}""",
-        _root.File("run/docker.sock"));
+    private FakeContainerEngine StartEngine(Func<string> list, Func<string> log, bool hasTty = false) => new(
+        url => url.Contains("/logs?") ? log()
+            : url.Contains("containers/json") ? $"[{list()}]"
+            : $$"""{"Config": {"Tty": {{(hasTty ? "true" : "false")}} } }""",
+        _root.File("run/docker.sock"),
+        "Api-Version: 1.43\r\n");
 
     private async Task<LogResults> FollowAsync() => (await _runner.SearchAsync(new LogSearch { Limit = 10, Follow = true })).Clone();
 

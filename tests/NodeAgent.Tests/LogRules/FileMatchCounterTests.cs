@@ -100,6 +100,7 @@ public sealed class FileMatchCounterTests : LogRuleTestBase
         await PollAsync(counter);
         using (var stream = File.OpenWrite(Root + LogPath))
         {
+            stream.WriteByte(1);
             stream.Position = 4 * FileMatchScanner.MaxBacklogBytes;
             stream.Write([0xff, 0xc3, .. Encoding.UTF8.GetBytes(Pattern), 0xfe]);
         }
@@ -157,11 +158,72 @@ public sealed class FileMatchCounterTests : LogRuleTestBase
         Assert.Contains("timed out", (await _buffer.TakeAsync(default)).DropReason);
     }
 
-    private FileMatchCounter Start()
+    [FactRequires("logrotate")]
+    public async Task Counts_each_line_once_if_the_program_keeps_its_offset_after_copytruncate()
+    {
+        using var counter = Start();
+        await PollAsync(counter);
+        var offset = 0L;
+        foreach (var mode in new[] { "copytruncate\ncompress", "copytruncate\ncompress", "copytruncate", "copytruncate" })
+        {
+            WriteMatch();
+            Rotate(mode);
+            WriteMatch();
+            Assert.Equal((2, ""), (await PollAsync(counter), _report!.DropReason));
+        }
+
+        void WriteMatch()
+        {
+            using var stream = File.OpenWrite(Root + LogPath);
+            stream.Position = offset;
+            stream.Write(Encoding.UTF8.GetBytes($"{offset} {Pattern,10_000}\n"));
+            offset = stream.Position;
+        }
+    }
+
+    [Fact]
+    public async Task Does_not_recount_a_short_file_that_an_editor_replaced()
+    {
+        const string Line = $"2025-12-31 10:00:00 {Pattern}\n";
+        File.WriteAllText(Root + LogPath, Line);
+        using var counter = Start();
+        await PollAsync(counter);
+        File.WriteAllText($"{Root}/edited", Line + Line);
+        File.Move($"{Root}/edited", Root + LogPath, overwrite: true);
+        Assert.Equal(1, await PollAsync(counter));
+    }
+
+    [Fact]
+    public async Task Closes_a_deleted_file_when_it_is_idle()
+    {
+        var clock = new ManualTimeProvider(DateTimeOffset.UtcNow);
+        using var counter = Start(clock);
+        await PollAsync(counter);
+        AppendMatches(2);
+        File.Delete(Root + LogPath);
+        Assert.Equal((2, ""), (await PollAsync(counter), _report!.Error));
+        clock.Advance(TimeSpan.FromSeconds(15));
+        await PollAsync(counter);
+        Assert.Contains("not found", _report.Error);
+    }
+
+    [FactRequires("logrotate")]
+    public async Task Reads_the_rotated_copy_after_the_clock_is_set_back()
+    {
+        AppendMatches(1);
+        File.SetLastWriteTimeUtc(Root + LogPath, DateTime.UtcNow.AddHours(1));
+        using var counter = Start();
+        await PollAsync(counter);
+        AppendMatches(2);
+        Rotate("copytruncate");
+        Assert.Equal(2, await PollAsync(counter));
+    }
+
+    private FileMatchCounter Start(TimeProvider? time = null)
     {
         var request = new HelperRequest([], Root, _ => Task.CompletedTask, default)
         {
-            Time = TimeProvider.System,
+            Time = time ?? TimeProvider.System,
             Permissions = Allow($"file:{LogPath}"),
         };
         return new FileMatchCounter(request, LogPath, Pattern, _report?.Position ?? "", _buffer);

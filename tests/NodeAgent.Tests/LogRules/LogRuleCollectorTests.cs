@@ -1,6 +1,8 @@
 using System.Diagnostics;
+using ClusterMonitor.NodeAgent.Collectors;
 using ClusterMonitor.NodeAgent.Collectors.Logs;
 using ClusterMonitor.NodeAgent.Helper;
+using ClusterMonitor.NodeAgent.Helper.Logs;
 using ClusterMonitor.NodeAgent.Helper.Logs.Counting;
 using ClusterMonitor.NodeAgent.Tests.Helper;
 
@@ -157,7 +159,10 @@ public sealed class LogRuleCollectorTests : LogRuleTestBase
                 Run([.. engine, "restart", "--time=0", "shop"]);
                 await AssertCountAsync(collector, 4);
                 Run([.. engine, "rm", "--force", "--time=0", "shop"]);
-                Run(run);
+
+                // Podman splits a line into fragments if it is long or written in parts.
+                var command = $"printf '%s%9000s\\n' '{Pattern}' '{Pattern}'; printf '[error] ti'; sleep 0.1; echo med out; sleep 600";
+                Run([.. run[..^4], "--tty", .. run[^4..^1], command]);
                 await AssertCountAsync(collector, 6);
             }
 
@@ -168,6 +173,71 @@ public sealed class LogRuleCollectorTests : LogRuleTestBase
         {
             service.Kill();
             Run(script, "stop", $"{Root}/e");
+        }
+    }
+
+    [Fact]
+    public async Task An_undeletable_checkpoint_does_not_disable_the_rules_and_is_deleted_later()
+    {
+        // Permissions do not restrict root, but procfs does not support deleting files.
+        var link = Directory.CreateSymbolicLink($"{Root}/checkpoints", "/proc/self");
+        using var helper = new FakeHelperHost(Root) { Rights = Allow(FileSource) };
+        using var collector = Start(FileSource);
+        await AssertCountAsync(collector, 0);
+        collector.Read(new CollectorTick(120, default));
+        await AssertCountAsync(collector, 0);
+
+        link.Delete();
+        var unused = $"{Directory.CreateDirectory($"{Root}/checkpoints").FullName}/unused";
+        await File.WriteAllTextAsync(unused, "");
+        collector.Read(new CollectorTick(240, default));
+        Assert.False(File.Exists(unused));
+    }
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(-2)]
+    public async Task Container_matches_are_counted_once_and_keep_their_age_across_a_clock_step(int hours)
+    {
+        var clock = new ManualTimeProvider(DateTimeOffset.UtcNow);
+        var log = CreateLine();
+        using var engine = new FakeContainerEngine(
+            url => url.Contains("/logs?") ? log
+                : url.Contains("containers/json") ? """[{"Id": "a", "Names": ["/shop"], "State": "exited"}]"""
+                : """{"Config": {"Tty": true}}""",
+            $"{Root}/run/docker.sock",
+            "Api-Version: 1.43\r\n");
+        using var helper = new FakeHelperHost(Root) { Rights = Allow("container:shop"), Time = clock };
+        using var collector = Start("container:shop", clock);
+        await AssertCountAsync(collector, 1);
+
+        clock.Advance(TimeSpan.FromMinutes(40));
+        clock.AdjustWallClock(TimeSpan.FromHours(hours));
+        log += CreateLine();
+        await AssertCountAsync(collector, 2);
+
+        clock.Advance(TimeSpan.FromMinutes(40));
+        await AssertCountAsync(collector, 1);
+
+        string CreateLine() => $"{clock.GetUtcNow().UtcDateTime:O} {Pattern}\n";
+    }
+
+    [Fact]
+    public async Task A_new_journal_namespace_cancels_the_reader()
+    {
+        var request = new HelperRequest([], Root, _ => Task.CompletedTask, default) { Time = TimeProvider.System };
+        var directory = Directory.CreateDirectory($"{Root}/var/log/journal/{1:x32}").FullName;
+        Assert.Empty(JournalDirectories.GetNamespaceArguments(Root));
+
+        Assert.True(await JournalDirectories.RunUntilNamespaceCreatedAsync(request, ReadAsync, default));
+
+        Assert.Equal(["--namespace=*"], JournalDirectories.GetNamespaceArguments(Root));
+        Assert.False(await JournalDirectories.RunUntilNamespaceCreatedAsync(request, _ => Task.CompletedTask, default));
+
+        Task ReadAsync(CancellationToken cancellationToken)
+        {
+            Directory.CreateDirectory($"{directory}.shop");
+            return new TaskCompletionSource().Task.WaitAsync(cancellationToken);
         }
     }
 
@@ -196,9 +266,10 @@ public sealed class LogRuleCollectorTests : LogRuleTestBase
         return values[0];
     }
 
-    private LogRuleCollector Start(string source)
+    private LogRuleCollector Start(string source, TimeProvider? time = null)
     {
-        var collector = new LogRuleCollector(new HelperClient(Root, TimeProvider.System), $"{Root}/checkpoints", TimeProvider.System);
+        time ??= TimeProvider.System;
+        var collector = new LogRuleCollector(new HelperClient(Root, time), $"{Root}/checkpoints", time);
         collector.Assign("a", [CreateWatch(source)]);
         return collector;
     }

@@ -14,9 +14,16 @@ internal sealed class ContainerMatchCounter(HelperRequest request, string name, 
     public async Task RunAsync(string position)
     {
         if (position.Split(' ') is [var time, var matches] && long.TryParse(time, CultureInfo.InvariantCulture, out var ticks)
-            && ticks <= request.Time.GetUtcNow().UtcTicks && long.TryParse(matches, CultureInfo.InvariantCulture, out var count))
+            && long.TryParse(matches, CultureInfo.InvariantCulture, out var count))
         {
-            _cursor = new ContainerLogCursor(new LogMatcher(pattern), new DateTimeOffset(ticks, TimeSpan.Zero), count);
+            if (ticks <= request.Time.GetUtcNow().UtcTicks)
+            {
+                _cursor = new ContainerLogCursor(new LogMatcher(pattern), new DateTimeOffset(ticks, TimeSpan.Zero), count);
+            }
+            else
+            {
+                buffer.ReportDrop(LogCountBuffer.ClockSetBackReason);
+            }
         }
 
         buffer.Advance(Position);
@@ -29,6 +36,10 @@ internal sealed class ContainerMatchCounter(HelperRequest request, string name, 
             if (container is not null)
             {
                 await ReadAsync(container, follow: false).ConfigureAwait(false);
+            }
+            else
+            {
+                errors.AddRange(await StoppedEngineDetector.GetErrorsAsync(request.Root, request.CancellationToken).ConfigureAwait(false));
             }
 
             buffer.SetStatus(container is null ? string.Join("; ", errors.Prepend($"container {name} not found on this node")) : "");
@@ -60,18 +71,19 @@ internal sealed class ContainerMatchCounter(HelperRequest request, string name, 
         _cursor.BeginResponse();
         while (await reader.ReadLineAsync(request.CancellationToken).ConfigureAwait(false) is { } line)
         {
-            if (_cursor.Advance(line.Span, out _))
+            // Lines with a future timestamp were logged before the clock was set back and have already been counted.
+            var now = request.Time.GetUtcNow();
+            if (_cursor.Advance(line.Span, out _, maxTime: now))
             {
                 buffer.Advance(Position, (_cursor.LineTime, 1));
             }
 
             // A line that is written slowly, such as a progress bar, has an old timestamp but does not indicate a backlog.
-            var now = request.Time.GetUtcNow();
             startTime = now - lastReadTime > MaxLag ? now : startTime;
             lastReadTime = now;
             if (now - (_cursor.LineTime > startTime ? _cursor.LineTime : startTime) > MaxLag)
             {
-                buffer.ReportDrop("lines were skipped because the container logs faster than they can be read; reduce the log volume");
+                buffer.ReportDrop("lines were skipped because the container is logging too quickly; reduce the log volume");
                 _cursor = CreateCursorAtEnd(pattern, request.Time);
                 buffer.Advance(Position);
                 return;

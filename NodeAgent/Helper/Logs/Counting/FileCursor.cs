@@ -1,6 +1,7 @@
 namespace ClusterMonitor.NodeAgent.Helper.Logs.Counting;
 
 /// <summary>A read position in a log file. A fingerprint of the first bytes identifies the file after it is copied or compressed.</summary>
+/// <param name="Offset">The position relative to <see cref="LogFile.FindTextStart"/>.</param>
 /// <param name="IsLineCounted">Whether the unterminated line at the offset has already matched.</param>
 internal readonly record struct FileCursor(ulong Inode, long Offset, ulong Fingerprint, bool IsLineCounted)
 {

@@ -9,8 +9,10 @@ internal sealed class FileMatchCounter : IDisposable
     // Polling also works on network file systems, where inotify misses writes.
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);
 
-    // An open handle keeps the disk space of a deleted file allocated.
     private static readonly TimeSpan RotatedFileIdleTimeout = TimeSpan.FromMinutes(5);
+
+    // An open handle keeps the disk space of a deleted file allocated.
+    private static readonly TimeSpan DeletedFileIdleTimeout = TimeSpan.FromSeconds(10);
 
     private readonly HelperRequest _request;
     private readonly string _path;
@@ -43,6 +45,8 @@ internal sealed class FileMatchCounter : IDisposable
             _previousCursor = previousCursor;
         }
     }
+
+    private DateTimeOffset Now => _request.Time.GetUtcNow();
 
     /// <summary>Polls on a dedicated thread, which needs one wakeup per poll. A timer would also wake the thread pool.</summary>
     public static Task RunAsync(HelperRequest request, string path, string pattern, string position, LogCountBuffer buffer) =>
@@ -97,7 +101,8 @@ internal sealed class FileMatchCounter : IDisposable
         _previousFile?.Dispose();
     }
 
-    private List<RotatedLogFile> FindRotated() => RotatedLogFile.Find(_request, _path);
+    private List<RotatedLogFile> FindRotated() =>
+        RotatedLogFile.Find(_request, _path).FindAll(file => file.Extension is "" or RotatedLogFile.GzipSuffix);
 
     private void ReadNewLines(bool isResuming)
     {
@@ -111,7 +116,7 @@ internal sealed class FileMatchCounter : IDisposable
             _file = null;
         }
 
-        var length = _file?.Stream.Length ?? 0;
+        var length = _file is null ? 0 : Math.Max(0, _file.Stream.Length - _file.FindTextStart());
         var head = _file is null ? [] : FileMatchScanner.ReadHead(_file);
         if (_lastModifiedTicks is null)
         {
@@ -122,9 +127,10 @@ internal sealed class FileMatchCounter : IDisposable
         var sinceTicks = _lastModifiedTicks.Value;
         ReadPreviousFile();
 
-        // An editor or `sed -i` replaces the inode but keeps the contents. A short prefix can match by chance.
+        // An editor or `sed -i` replaces the inode but keeps the contents. A short prefix without a timestamp can match by chance.
         var isSameLog = length >= _cursor.Offset && _cursor.MatchesHead(head)
-            && (_file?.Id.Inode == _cursor.Inode || _cursor.Offset >= FileCursor.FingerprintBytes);
+            && (_file?.Id.Inode == _cursor.Inode || _cursor.Offset >= FileCursor.FingerprintBytes
+                || LogTimestamp.Find(head.AsSpan(0, (int)Math.Min(_cursor.Offset, head.Length)), TimeZoneInfo.Utc, Now) is not null);
         var isRenamed = oldFile is not null && oldFile.Id != _file?.Id && !isSameLog;
         if (isRenamed)
         {
@@ -169,7 +175,8 @@ internal sealed class FileMatchCounter : IDisposable
         {
             _previousActivityTimestamp = _request.Time.GetTimestamp();
         }
-        else if (_request.Time.GetElapsedTime(_previousActivityTimestamp) > RotatedFileIdleTimeout)
+        else if (_request.Time.GetElapsedTime(_previousActivityTimestamp)
+            > (_previousFile.IsDeleted ? DeletedFileIdleTimeout : RotatedFileIdleTimeout))
         {
             SetPreviousFile(null, _previousCursor);
         }
@@ -181,9 +188,10 @@ internal sealed class FileMatchCounter : IDisposable
         var previous = _previousCursor;
         var isFound = false;
         var files = FindRotated();
+        var nowTicks = Now.UtcTicks;
 
         // Include the newest unmodified file, because renaming does not change the modification time.
-        foreach (var rotated in files.Skip(files.FindLastIndex(f => f.ModifiedTicks <= sinceTicks)))
+        foreach (var rotated in files.Skip(files.FindLastIndex(f => f.ModifiedTicks <= Math.Min(sinceTicks, nowTicks))))
         {
             var file = rotated.Open(_request, out var isCompressed);
             if (file is null)
@@ -205,7 +213,9 @@ internal sealed class FileMatchCounter : IDisposable
                 }
 
                 var cursor = isCurrent ? _cursor : isPrevious ? previous : default;
-                if (rotated.ModifiedTicks >= sinceTicks)
+
+                // After the clock is set back, a file with unread lines can have an earlier modification time.
+                if (rotated.ModifiedTicks >= sinceTicks || (isCurrent && sinceTicks > nowTicks))
                 {
                     Read(file, ref cursor, isCompressed);
                 }
@@ -249,7 +259,7 @@ internal sealed class FileMatchCounter : IDisposable
         {
             // Use the modification time only for the backlog, because the clock of a file server can lag. That time is queried again,
             // because lines can be appended before the scan.
-            _matches.Add((_lastStatus is null ? File.GetLastWriteTimeUtc(file.Stream.SafeFileHandle) : _request.Time.GetUtcNow(), count));
+            _matches.Add((_lastStatus is null ? File.GetLastWriteTimeUtc(file.Stream.SafeFileHandle) : Now, count));
         }
     }
 }

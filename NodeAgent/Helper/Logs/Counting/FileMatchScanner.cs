@@ -1,5 +1,3 @@
-using System.IO.Compression;
-
 namespace ClusterMonitor.NodeAgent.Helper.Logs.Counting;
 
 /// <summary>
@@ -11,15 +9,15 @@ internal sealed class FileMatchScanner(string pattern, Action<string> reportDrop
     public const long MaxBacklogBytes = 256 * 1024 * 1024;
 
     private const int MaxUtf8BytesPerChar = 3;
-    private const string BacklogError = "lines were skipped because more than 256 MiB were unread; reduce the log volume";
+    private const string BacklogError = "lines were skipped because the backlog exceeded 256 MiB; reduce the log volume";
 
     private readonly LogMatcher _matcher = new(pattern);
     private readonly byte[] _buffer = new byte[64 * 1024];
 
-    public static byte[] ReadHead(LogFile file, bool isCompressed = false)
+    public static byte[] ReadHead(LogFile file, bool isCompressed = false, CancellationToken cancellationToken = default)
     {
-        file.Stream.Position = 0;
-        using var gzip = isCompressed ? new GZipStream(file.Stream, CompressionMode.Decompress, leaveOpen: true) : null;
+        file.Stream.Position = isCompressed ? 0 : file.FindTextStart(cancellationToken);
+        using var gzip = isCompressed ? file.OpenGzip(out _, cancellationToken) : null;
         var head = new byte[FileCursor.FingerprintBytes];
         return head[..((Stream?)gzip ?? file.Stream).ReadAtLeast(head, head.Length, throwOnEndOfStream: false)];
     }
@@ -29,18 +27,19 @@ internal sealed class FileMatchScanner(string pattern, Action<string> reportDrop
     {
         // Read the length first, so that the head covers the final offset even if the file is growing.
         var length = file.Stream.Length;
+        var start = isCompressed ? 0 : file.FindTextStart();
         var head = ReadHead(file, isCompressed);
         if (!isCompressed && cursor.Offset > 0 && !cursor.MatchesHead(head))
         {
             return 0; // The file was just truncated. Keep the cursor, which identifies the rotated copy.
         }
 
-        var count = isCompressed ? ScanCompressed(file, ref cursor) : ScanPlain(file, length, ref cursor);
+        var count = isCompressed ? ScanCompressed(file, ref cursor) : ScanPlain(file, start, length - start, ref cursor);
         cursor = cursor.WithFingerprint(head) with { Inode = file.Id.Inode };
         return count;
     }
 
-    private long ScanPlain(LogFile file, long length, ref FileCursor cursor)
+    private long ScanPlain(LogFile file, long start, long length, ref FileCursor cursor)
     {
         if (length - cursor.Offset > MaxBacklogBytes)
         {
@@ -48,14 +47,13 @@ internal sealed class FileMatchScanner(string pattern, Action<string> reportDrop
             cursor = cursor with { Offset = length - MaxBacklogBytes, IsLineCounted = false };
         }
 
-        file.Stream.Position = cursor.Offset;
+        file.Stream.Position = start + cursor.Offset;
         return CountLines(file.Stream, length - cursor.Offset, ref cursor);
     }
 
     private long ScanCompressed(LogFile file, ref FileCursor cursor)
     {
-        file.Stream.Position = 0;
-        using var gzip = new GZipStream(file.Stream, CompressionMode.Decompress, leaveOpen: true);
+        using var gzip = file.OpenGzip(out _, CancellationToken.None);
         var remaining = cursor.Offset;
         while (Read(gzip, 0, remaining) is > 0 and var skipped)
         {

@@ -19,12 +19,19 @@ internal sealed class JournalMatchCounter(HelperRequest request, LogSource sourc
     private string _cursor = "";
 
     private string Position => $"{_timeUs} {_cursor}";
+    private long NowUs => LogTimestamp.ToMicroseconds(request.Time.GetUtcNow());
 
     public async Task RunAsync(string position)
     {
         (_timeUs, _cursor) = position.Split(' ') is [var time, var cursor] && long.TryParse(time, CultureInfo.InvariantCulture, out var us)
             ? (us, cursor)
-            : (ToMicroseconds(request.Time.GetUtcNow()), "");
+            : (NowUs, "");
+        if (_cursor.Length == 0 && _timeUs > NowUs)
+        {
+            _timeUs = NowUs;
+            buffer.ReportDrop(LogCountBuffer.ClockSetBackReason);
+        }
+
         buffer.Advance(Position);
         while (await IsUnknownUnitAsync().ConfigureAwait(false))
         {
@@ -34,42 +41,43 @@ internal sealed class JournalMatchCounter(HelperRequest request, LogSource sourc
 
         try
         {
-            await ReadAsync([]).ConfigureAwait(false);
+            await ReadAsync([], request.CancellationToken).ConfigureAwait(false);
         }
         catch (IOException e) when (JournalReader.IsGrepUnsupported(e))
         {
             _useGrep = false;
-            await ReadAsync([]).ConfigureAwait(false);
+            await ReadAsync([], request.CancellationToken).ConfigureAwait(false);
         }
 
         buffer.SetStatus();
-        await ReadAsync(["--follow", "--no-tail"]).ConfigureAwait(false);
+        while (await JournalDirectories.RunUntilNamespaceCreatedAsync(
+            request, token => ReadAsync(["--follow", "--no-tail"], token), request.CancellationToken).ConfigureAwait(false))
+        {
+            request.Log("Restarting journalctl to include a new journal namespace");
+        }
+
         throw new IOException("journalctl exited unexpectedly");
     }
 
-    private static long ToMicroseconds(DateTimeOffset time) => (time - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
-
     // A transient unit is unknown to systemd between runs, but it has journal entries.
     private async Task<bool> IsUnknownUnitAsync() => source.Kind == LogSourceKind.Unit && SystemctlClient.IsInstalled(request)
-        && !await ReadEntriesAsync(["--lines=1", .. JournalArguments.ForSources([source])])
-            .AnyAsync(request.CancellationToken).ConfigureAwait(false)
+        && !await JournalReader.HasEntriesAsync(request.Root, source, request.CancellationToken).ConfigureAwait(false)
         && await new SystemctlClient(request).GetStatesAsync([source.Name]).ConfigureAwait(false) is [SystemctlClient.NotFoundState];
 
-    // A damaged file does not affect new entries, because journald replaces it. It can remain on disk for months.
-    private IAsyncEnumerable<JournalEntry> ReadEntriesAsync(string[] arguments) =>
-        JournalReader.ReadAsync(request.Root, arguments, onSkippedFile: null, request.CancellationToken);
-
-    private async Task ReadAsync(string[] options)
+    private async Task ReadAsync(string[] options, CancellationToken cancellationToken)
     {
         // --after-cursor would skip an unread entry if the cursor's entry has been vacuumed.
         var startCursor = _cursor;
-        var sinceUs = Math.Clamp(_timeUs, ToMicroseconds(buffer.WindowStart), ToMicroseconds(request.Time.GetUtcNow()));
+        var sinceUs = Math.Clamp(_timeUs, LogTimestamp.ToMicroseconds(buffer.WindowStart), NowUs);
         var start = startCursor.Length > 0 && _timeUs >= sinceUs
             ? $"--cursor={startCursor}"
             : $"--since=@{sinceUs / 1_000_000}.{sinceUs % 1_000_000:D6}";
         var grep = _useGrep ? JournalArguments.ForAnyText(pattern, $" messages from {source}") : [];
         string[] arguments = [start, .. options, .. grep, .. JournalArguments.ForSources([source]), .. GetDropNoticeMatches()];
-        await foreach (var entry in ReadEntriesAsync(arguments).ConfigureAwait(false))
+
+        // A corrupt file does not affect new entries, because journald replaces it. It can remain on disk for months.
+        await foreach (var entry in JournalReader.ReadAsync(request.Root, arguments, onSkippedFile: null, cancellationToken)
+            .ConfigureAwait(false))
         {
             var isDropNotice = !entry.Sources.Contains(source);
             if (entry.Cursor == startCursor || !(isDropNotice || _matcher.IsMatch(entry.Message)))
@@ -79,12 +87,14 @@ internal sealed class JournalMatchCounter(HelperRequest request, LogSource sourc
 
             if (isDropNotice)
             {
-                buffer.ReportDrop("journald dropped lines; reduce the log volume or raise LogRateLimitBurst for the unit");
+                buffer.ReportDrop("journald dropped lines; reduce the log volume or increase LogRateLimitBurst for the unit");
             }
 
+            // After the clock is set back, --since also selects entries that were logged before the rule started.
+            var predatesRule = startCursor.Length == 0 && entry.TimeUs > NowUs;
             _timeUs = entry.TimeUs;
             _cursor = entry.Cursor;
-            buffer.Advance(Position, (DateTimeOffset.FromUnixTimeMilliseconds(entry.TimeUs / 1000), isDropNotice ? 0 : 1));
+            buffer.Advance(Position, (DateTimeOffset.FromUnixTimeMilliseconds(entry.TimeUs / 1000), isDropNotice || predatesRule ? 0 : 1));
         }
     }
 

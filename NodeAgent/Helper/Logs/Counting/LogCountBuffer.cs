@@ -5,6 +5,8 @@ namespace ClusterMonitor.NodeAgent.Helper.Logs.Counting;
 /// <summary>Accumulates matches between reports in bounded memory. This class is thread-safe.</summary>
 internal sealed class LogCountBuffer(string initialPosition, int windowSeconds, TimeProvider time)
 {
+    public const string ClockSetBackReason = "lines may be missing because the system clock was set back";
+
     private const int BucketsPerWindow = 300;
 
     private readonly Lock _lock = new();

@@ -1,12 +1,18 @@
 namespace ClusterMonitor.NodeAgent.Helper.Logs.Counting;
 
 /// <summary>A rotated copy in the directory of a log, such as <c>app.log.1</c> or <c>app.log-20260131.gz</c>.</summary>
-/// <param name="Suffix">The text that rotation appended to the file name, without <c>.gz</c>.</param>
-internal sealed record RotatedLogFile(string LogPath, string Suffix, bool IsCompressed, long ModifiedTicks)
+/// <param name="Suffix">The text that rotation appended to the file name, without the compression extension.</param>
+/// <param name="Extension">The compression extension, or an empty string.</param>
+internal sealed record RotatedLogFile(string LogPath, string Suffix, string Extension, long ModifiedTicks)
 {
-    private const string GzipSuffix = ".gz";
+    public const string GzipSuffix = ".gz";
 
-    public string FullPath => LogPath + Suffix + (IsCompressed ? GzipSuffix : "");
+    public string FullPath => LogPath + Suffix + Extension;
+
+    private bool IsCompressed => Extension.Length > 0;
+
+    public static string GetCompressionExtension(string path) =>
+        Path.GetExtension(path) is (GzipSuffix or ".xz" or ".zst" or ".bz2" or ".lz4" or ".zip") and var extension ? extension : "";
 
     public static bool IsRotationSuffix(string suffix) =>
         suffix is ['.' or '-', _, ..] && suffix.All(c => char.IsAsciiDigit(c) || c is '.' or '-' or '_');
@@ -20,14 +26,14 @@ internal sealed record RotatedLogFile(string LogPath, string Suffix, bool IsComp
             .. from file in directory.EnumerateFiles(log.Name + "*")
                where file.Name.StartsWith(log.Name, StringComparison.Ordinal) && file.LinkTarget is null
                let fullSuffix = file.Name[log.Name.Length..]
-               let isCompressed = fullSuffix.EndsWith(GzipSuffix, StringComparison.Ordinal)
-               let suffix = isCompressed ? fullSuffix[..^GzipSuffix.Length] : fullSuffix
+               let extension = GetCompressionExtension(fullSuffix)
+               let suffix = fullSuffix[..^extension.Length]
                where IsRotationSuffix(suffix)
                orderby file.LastWriteTimeUtc.Ticks
-               select new RotatedLogFile(path, suffix, isCompressed, file.LastWriteTimeUtc.Ticks),
+               select new RotatedLogFile(path, suffix, extension, file.LastWriteTimeUtc.Ticks),
         ];
         var uncompressed = files.Where(f => !f.IsCompressed).Select(f => f.Suffix).ToHashSet(StringComparer.Ordinal);
-        return files.FindAll(f => !f.IsCompressed || !uncompressed.Contains(f.Suffix) || !f.IsBeingCompressed(request));
+        return files.FindAll(f => f.Extension != GzipSuffix || !uncompressed.Contains(f.Suffix) || !f.IsBeingCompressed(request));
     }
 
     /// <summary>Opens the file, even if it was compressed after it was found. Returns null if it no longer exists.</summary>
