@@ -29,7 +29,7 @@ internal static class ReadHaproxyStatsTask
         }
     }
 
-    /// <summary>Returns the response of the first accessible stats socket in the process's config, or null if it has none.</summary>
+    /// <summary>Returns the response of the first accessible stats socket in the process's config, or null if none exists.</summary>
     /// <exception cref="UnauthorizedAccessException">The current user cannot access the config or any of the sockets.</exception>
     public static async Task<string?> ReadAsync(string root, int pid, bool isContainer, CancellationToken cancellationToken)
     {
@@ -48,6 +48,7 @@ internal static class ReadHaproxyStatsTask
         // The config path may be a FIFO, which can block indefinitely.
         var paths = await Task.Run(() => FindSockets(processDirectory, fileSystemRoot), cancellationToken).WaitAsync(cancellationToken)
             .ConfigureAwait(false);
+        string? deniedPath = null;
         foreach (var path in paths)
         {
             using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
@@ -57,6 +58,12 @@ internal static class ReadHaproxyStatsTask
             }
             catch (SocketException e) when (e.SocketErrorCode == SocketError.AccessDenied)
             {
+                deniedPath ??= path;
+                continue;
+            }
+            catch (SocketException e) when (e.SocketErrorCode == SocketError.AddressNotAvailable)
+            {
+                // ENOENT: a socket that was added to the config does not exist until HAProxy is reloaded.
                 continue;
             }
 
@@ -65,7 +72,7 @@ internal static class ReadHaproxyStatsTask
             return await QueryAsync(stream, cancellationToken).ConfigureAwait(false);
         }
 
-        return paths.Count == 0 ? null : throw new UnauthorizedAccessException($"permission denied for {paths[0]}");
+        return deniedPath is null ? null : throw new UnauthorizedAccessException($"permission denied for {deniedPath}");
     }
 
     /// <summary>Returns the output of <c>show info</c> followed by that of <c>show stat</c>.</summary>

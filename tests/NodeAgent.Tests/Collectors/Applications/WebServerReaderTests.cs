@@ -144,6 +144,28 @@ public sealed class WebServerReaderTests : IDisposable
         Assert.Empty(backend.Requests);
     }
 
+    [FactRequires("haproxy")]
+    public async Task Haproxy_is_up_while_a_new_stats_socket_awaits_a_reload()
+    {
+        await using var backend = FakeHttpServer.WithResponse("200 OK");
+        using var server = StartHaproxy("", new Uri(backend.Url).Port);
+        await File.AppendAllTextAsync(_folder.File("haproxy.cfg"), $"global\n    stats socket {_folder.File("new.sock")}\n");
+        using var agent = await DiscoverAsync(server);
+        Assert.Equal((ApplicationNeedsSetup, 1), (agent.Info.State, agent.GetValue("application.up")));
+        Assert.Contains("reload HAProxy", agent.Info.Message, StringComparison.Ordinal);
+    }
+
+    [FactRequires("haproxy")]
+    public async Task Haproxy_is_read_from_the_first_stats_socket_that_exists()
+    {
+        await using var backend = FakeHttpServer.WithResponse("200 OK");
+        using var server = StartHaproxy($"stats socket {_folder.File("admin.sock")}", new Uri(backend.Url).Port);
+        var config = await File.ReadAllTextAsync(_folder.File("haproxy.cfg"));
+        WriteConfig("haproxy.cfg", $"global\n    stats socket {_folder.File("new.sock")}\n{config}");
+        using var agent = await DiscoverAsync(server);
+        Assert.Equal(ApplicationOk, agent.Info.State);
+    }
+
     [FactRequires("haproxy kill")]
     public async Task Haproxy_without_a_stats_socket_is_down_while_its_worker_is_suspended_or_not_accepting()
     {
