@@ -20,6 +20,9 @@ public abstract class SampleBlockReader
 
     public ReadOnlySpan<SampleFlags> Flags => _flags.Length == Count ? _flags : _flags = new SampleFlags[Count];
 
+    /// <summary>Gets a value indicating whether reading the columns from last to first is faster.</summary>
+    private protected virtual bool PrefersDescendingOrder => false;
+
     /// <summary>Decodes one column into <see cref="Count"/> stored integers.</summary>
     /// <exception cref="InvalidDataException">The column is malformed.</exception>
     public abstract void ReadColumn(int column, Span<long> into);
@@ -39,8 +42,9 @@ public abstract class SampleBlockReader
     public SampleColumns ReadColumns(int[]? columns, bool withProcesses)
     {
         var values = new long[columns?.Length ?? Columns][];
-        for (var c = 0; c < values.Length; c++)
+        for (var i = 0; i < values.Length; i++)
         {
+            var c = PrefersDescendingOrder ? values.Length - 1 - i : i;
             ReadColumn(columns?[c] ?? c, values[c] = new long[Count]);
         }
 

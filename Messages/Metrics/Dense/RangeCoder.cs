@@ -146,16 +146,18 @@ internal ref struct RangeDecoder : ISymbolCoder
     public readonly bool IsExhausted => _offset > _source.Length + MaxOverreadBytes;
 
     /// <inheritdoc/>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public int Code(int symbol, ReadOnlySpan<short> cdf) => Code(Vector256.Create(cdf));
 
     /// <inheritdoc/>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public int Code(int symbol, ReadOnlySpan<short> primary, ReadOnlySpan<short> secondary, int weight)
     {
-        var (primaryLow, primaryHigh) = Vector256.Widen(Vector256.Create(primary));
-        var (secondaryLow, secondaryHigh) = Vector256.Widen(Vector256.Create(secondary));
-        return Code(Vector256.Narrow(
-            secondaryLow + Vector256.ShiftRightArithmetic((primaryLow - secondaryLow) * weight, 8),
-            secondaryHigh + Vector256.ShiftRightArithmetic((primaryHigh - secondaryHigh) * weight, 8)));
+        // Multiplying the two bytes of each difference separately gives the result of RangeCode.Interpolate within 16 bits.
+        var start = Vector256.Create(secondary);
+        var difference = Vector256.Create(primary) - start;
+        var weights = Vector256.Create((short)weight);
+        return Code(start + ((difference >> 8) * weights) + (((difference & Vector256.Create((short)byte.MaxValue)) * weights) >>> 8));
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -175,11 +177,14 @@ internal ref struct RangeDecoder : ISymbolCoder
     {
         var unit = _range >> RangeCode.PrecisionBits;
         var decoded = _code >= unit * (uint)boundary ? 1 : 0;
-        NarrowRange(unit, decoded == 0 ? 0 : boundary, decoded == 0 ? boundary : RangeCode.TotalFrequency);
+
+        // The bit is nearly random, so arithmetic is faster than a branch.
+        NarrowRange(unit, decoded * boundary, boundary + (decoded * (RangeCode.TotalFrequency - boundary)));
         return decoded;
     }
 
     /// <inheritdoc/>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public ulong CodeRawBits(ulong bits, int count) => _rawBits.Read(count);
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

@@ -83,15 +83,18 @@ internal sealed class ResidualModel
     /// <param name="coder">The encoder or decoder.</param>
     /// <param name="companionTrace">The companion's trace for this row, or -1 if there is no companion.</param>
     /// <param name="trace">Receives the trace for this row, for use by columns that reference this one.</param>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public long Code<T>(ref T coder, long residual, int companionTrace, out byte trace)
         where T : struct, ISymbolCoder, allows ref struct
     {
+        // Signs and classes are hard to predict, so contexts and results are computed with arithmetic instead of branches.
         var magnitude = GetMagnitude(residual);
         var lastNegative = _lastTrace >= NegativeFlag ? 1 : 0;
+        var lastNonzero = (_lastTrace & EscapeClass) != 0 ? 1 : 0;
         var context = Math.Min(31, _level >> 3) + (32 * lastNegative);
         var magnitudeClass = companionTrace < 0
             ? _classModel.Code(ref coder, context, GetClass(magnitude))
-            : CodeMixed(ref coder, context, companionTrace + ((_lastTrace & EscapeClass) != 0 ? 32 : 0), GetClass(magnitude));
+            : CodeMixed(ref coder, context, companionTrace + (32 * lastNonzero), GetClass(magnitude));
         _level += ((16 * magnitudeClass) - _level) >> 2;
         if (magnitudeClass == 0)
         {
@@ -99,29 +102,27 @@ internal sealed class ResidualModel
             return 0;
         }
 
-        var companionState = companionTrace switch
+        var negative = 0;
+        if (_isSigned)
         {
-            < 0 => 0,
-            0 => 3,
-            >= NegativeFlag => 2,
-            _ => 1,
-        };
-        var isNegative = _isSigned
-            && _signModel.Code(
-                ref coder,
-                lastNegative + ((_lastTrace & EscapeClass) != 0 ? 2 : 0) + (4 * Math.Min(7, magnitudeClass)) + (32 * companionState),
-                residual < 0 ? 1 : 0) != 0;
+            var companionState = companionTrace < 0 ? 0 : 1 + (companionTrace / NegativeFlag) + (2 * (companionTrace == 0 ? 1 : 0));
+            var signContext = lastNegative + (2 * lastNonzero) + (4 * Math.Min(7, magnitudeClass)) + (32 * companionState);
+            negative = _signModel.Code(ref coder, signContext, residual < 0 ? 1 : 0);
+        }
+
         magnitude = CodeMagnitude(ref coder, magnitudeClass, magnitude);
-        trace = _lastTrace = (byte)(magnitudeClass + (isNegative ? NegativeFlag : 0));
-        return unchecked(isNegative ? -(long)magnitude : (long)magnitude);
+        trace = _lastTrace = (byte)(magnitudeClass + (negative * NegativeFlag));
+        return unchecked((long)magnitude * (1 - (2 * negative)));
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private int GetClass(ulong magnitude)
     {
         var length = GetBitLength(magnitude);
         return length == 0 ? 0 : Math.Clamp(length - _baseBits, 1, EscapeClass);
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private int CodeMixed<T>(ref T coder, int primaryContext, int companionContext, int symbol)
         where T : struct, ISymbolCoder, allows ref struct
     {
@@ -129,12 +130,13 @@ internal sealed class ResidualModel
         var companionCdf = _companionModel.GetCdf(companionContext);
         symbol = coder.Code(symbol, primaryCdf, companionCdf, _weight >> 8);
         var frequencyDifference = GetFrequency(primaryCdf, symbol) - GetFrequency(companionCdf, symbol);
-        _weight += frequencyDifference > 0 ? (65536 - _weight) >> 5 : frequencyDifference < 0 ? -(_weight >> 5) : 0;
+        _weight += (((65536 - _weight) >> 5) * (frequencyDifference > 0 ? 1 : 0)) - ((_weight >> 5) * (frequencyDifference < 0 ? 1 : 0));
         _classModel.Update(primaryContext, symbol);
         _companionModel.Update(companionContext, symbol);
         return symbol;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static int GetFrequency(ReadOnlySpan<short> cdf, int symbol) =>
         (symbol + 1 < cdf.Length ? cdf[symbol + 1] : RangeCode.TotalFrequency) - cdf[symbol];
 

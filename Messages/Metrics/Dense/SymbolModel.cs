@@ -84,7 +84,7 @@ internal sealed class BitModel(int contextCount, int shift)
     {
         ref var zeroProbability = ref _zeroProbabilities[context];
         bit = coder.CodeBit(bit, zeroProbability >> 1);
-        zeroProbability += ((bit == 0 ? 65504 : 32) - zeroProbability) >> shift;
+        zeroProbability += (65504 - (bit * (65504 - 32)) - zeroProbability) >> shift;
         return bit;
     }
 }
