@@ -28,12 +28,25 @@ internal sealed class SeriesPointsConverter : JsonConverter<SeriesPointsDto>
     public override void Write(Utf8JsonWriter writer, SeriesPointsDto value, JsonSerializerOptions options)
     {
         var series = value.Series;
+        var hasSpread = series.Spread.Count > 0;
         Span<byte> batch = stackalloc byte[BatchBytes];
-        var length = 0;
+        Span<byte> values = stackalloc byte[MaxPointBytes];
+        var (length, valuesLength, previousBits) = (0, 0, 0L);
         writer.WriteStartArray();
         for (var i = 0; i < series.TimeMs.Count; i++)
         {
-            length += FormatPoint(series.TimeMs[i], series.MinOf(i), series.Avg[i], series.MaxOf(i), batch[length..]);
+            // At one-second resolution, many points repeat the previous value, so its text is reused.
+            var mean = series.Avg[i];
+            if (i == 0 || hasSpread || BitConverter.DoubleToInt64Bits(mean) != previousBits)
+            {
+                valuesLength = FormatValues(hasSpread ? series.MinOf(i) : mean, mean, hasSpread ? series.MaxOf(i) : mean, values);
+                previousBits = BitConverter.DoubleToInt64Bits(mean);
+            }
+
+            batch[length++] = (byte)'[';
+            length += FormatInteger(series.TimeMs[i], batch[length..]);
+            values[..valuesLength].CopyTo(batch[length..]);
+            length += valuesLength;
             if (length > BatchBytes - MaxPointBytes || i == series.TimeMs.Count - 1)
             {
                 // The writer adds the comma between batches.
@@ -45,15 +58,13 @@ internal sealed class SeriesPointsConverter : JsonConverter<SeriesPointsDto>
         writer.WriteEndArray();
     }
 
-    /// <returns>The number of bytes written, including a trailing comma.</returns>
-    private static int FormatPoint(long timeMs, double min, double mean, double max, Span<byte> text)
+    /// <summary>Writes the part of a point that follows its time, including a trailing comma.</summary>
+    /// <returns>The number of bytes written.</returns>
+    private static int FormatValues(double min, double mean, double max, Span<byte> text)
     {
-        text[0] = (byte)'[';
-        var length = 1 + FormatInteger(timeMs, text[1..]);
-        var field = text[length..];
-        field[0] = (byte)',';
-        field = field[..(1 + FormatNumber(min, field[1..]))];
-        length += field.Length;
+        text[0] = (byte)',';
+        var length = 1 + FormatNumber(min, text[1..]);
+        var field = text[..length];
         foreach (var number in (ReadOnlySpan<double>)[mean, max])
         {
             if (BitConverter.DoubleToInt64Bits(number) == BitConverter.DoubleToInt64Bits(min))

@@ -75,6 +75,24 @@ public sealed class JsonOutputTests
     }
 
     [Fact]
+    public void History_JSON_points_with_repeated_values_are_written_in_full()
+    {
+        var random = new Random(1);
+        double[] values = [0, -0.0, 1, 0.1 + 0.2, double.MinValue];
+        var series = new HistorySeries();
+        var expected = new List<double[]>();
+        for (var time = 0; time < 2_000; time++)
+        {
+            var value = time == 0 ? 0 : values[random.Next(values.Length)];
+            series.Add(time, value, value, value);
+            expected.Add([time, value, value, value]);
+        }
+
+        Assert.Empty(series.Spread);
+        Assert.Equal(JsonSerializer.Serialize(expected), Json.Serialize(new SeriesPointsDto(series)));
+    }
+
+    [Fact]
     public void Top_results_serialize_as_one_JSON_object()
     {
         var query = new TopQuery { Selector = CreateSeries().Selector, By = TopBy.Max };
