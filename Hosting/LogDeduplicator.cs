@@ -1,9 +1,10 @@
+using System.Text.RegularExpressions;
 using ClusterMonitor.Messages;
 
 namespace ClusterMonitor.Hosting;
 
 /// <summary>Removes the lines that a restarted search returns again. This type is not thread-safe.</summary>
-public sealed class LogDeduplicator
+public sealed partial class LogDeduplicator
 {
     // Many logs have a resolution of one second, so a position includes the number of lines with the newest timestamp.
     private readonly Dictionary<(string Node, string Source), (long TimeUs, int Count)> _positions = [];
@@ -18,7 +19,7 @@ public sealed class LogDeduplicator
         var added = new List<LogLine>();
         foreach (var line in batch)
         {
-            var key = (line.Node, line.Source);
+            var key = (line.Node, GetSourceBeforeRotation(line.Source));
             if (_skipUntil.TryGetValue(key, out var skip)
                 && (line.TimeEstimated || line.TimeUs < skip.TimeUs || (line.TimeUs == skip.TimeUs && skip.Count > 0)))
             {
@@ -40,4 +41,12 @@ public sealed class LogDeduplicator
         _skipUntil = _skipUntil.Where(entry => !nodes.Contains(entry.Key.Node)).ToDictionary();
         return added;
     }
+
+    // Lines that were followed in app.log are returned from app.log.1 if the file was rotated before the restart.
+    private static string GetSourceBeforeRotation(string source) =>
+        source.StartsWith("file:", StringComparison.Ordinal) ? RotationSuffixRegex.Replace(source, "") : source;
+
+    // The suffixes of logrotate. The lookbehind excludes files that are named after an IP address.
+    [GeneratedRegex(@"((?<!\d)\.\d{1,3}|[-.]\d{4}-?\d\d-?\d\d[-_\d]*)(\.gz)?$", RegexOptions.ExplicitCapture)]
+    private static partial Regex RotationSuffixRegex { get; }
 }
