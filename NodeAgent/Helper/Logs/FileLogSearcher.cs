@@ -205,6 +205,15 @@ internal sealed class FileLogSearcher(LogQuery query, HelperRequest request) : I
 
     private async Task SearchTextAsync(OpenLog log, LogResultBuilder results, CancellationToken cancellationToken)
     {
+        // A copy that copytruncate created has the time of the rotation as its modification time.
+        if (TimeZoneMismatch.Detect(log.File, log.Offset, request.Time.LocalTimeZone, log.Modified) is { } mismatch
+            && !HasRotatedName(log.Source.Name))
+        {
+            results.Warn(
+                LogWarningKinds.Incomplete,
+                $"{log.Source}: timestamps are {mismatch} the node's time zone; adjust the time range, or log the UTC offset");
+        }
+
         var textStart = log.File.FindTextStart(cancellationToken);
         var (start, _) = await BisectAsync(log, textStart, query.FromUs - MaxDisorderUs, cancellationToken).ConfigureAwait(false);
         var (_, end) = await BisectAsync(log, textStart, query.ToUs + MaxDisorderUs, cancellationToken).ConfigureAwait(false);

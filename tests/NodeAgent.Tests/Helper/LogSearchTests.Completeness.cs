@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.IO.Compression;
 using ClusterMonitor.NodeAgent.Helper;
 
@@ -41,6 +42,34 @@ public sealed partial class LogSearchTests
             message => Assert.Contains("only gzip", message),
             message => Assert.Contains("not a valid gzip file", message),
             message => Assert.Contains("may be truncated", message));
+    }
+
+    [Theory]
+    [InlineData("a.log", 120, "", "2h ahead of")]
+    [InlineData("a.log", -330, "", "5.5h behind")]
+    [InlineData("a.log", 0, "", null)]
+    [InlineData("a.log", -127, "", null)]
+    [InlineData("a.log", -120, "zzz", null)]
+    [InlineData("a.log.1", -120, "", null)]
+    public async Task Warns_about_timestamps_in_another_time_zone(string path, int minutes, string offsetFormat, string? expected)
+    {
+        var modified = Ago(1).ToLocalTime();
+        var timestamp = modified.AddMinutes(minutes).ToString("yyyy-MM-dd HH:mm:ss" + offsetFormat, CultureInfo.InvariantCulture);
+        Append("a.log", "");
+        Append(path, $"first line\n{timestamp} failed\n");
+        File.SetLastWriteTimeUtc(_root.File(path), modified.UtcDateTime);
+        Allow("file:/a.log*");
+
+        var results = await SearchAsync("failed");
+
+        if (expected is null)
+        {
+            Assert.Empty(results.Warnings);
+        }
+        else
+        {
+            Assert.Contains($"timestamps are {expected} the node's time zone", Assert.Single(results.Warnings).Message);
+        }
     }
 
     [Fact]
