@@ -7,33 +7,48 @@ from collections import Counter
 from cluster import free_port
 
 STATUS_LINE = re.compile(rb"HTTP/1\.1 (\d{3}) ")
+WEBSOCKET_TEXT_FRAME = 0x81
 
 
 class MirrorProxy:
-    """The client receives the responses of the first connection. Responses on the other connections are counted and discarded."""
+    """The client receives the responses of the first connection. Responses on the other connections are counted and discarded.
+
+    `copies` may change between requests, but must not exceed the value that it had when an open WebSocket was established.
+    """
 
     def __init__(self, server_port: int, copies: int) -> None:
         self.port = free_port()
+        self.copies = copies
+        self.client_messages = 0
         self.received_bytes = 0
         self.statuses: Counter[int] = Counter()
         self.open_websockets = 0
         self._server_port = server_port
-        self._copies = copies
         loop = asyncio.new_event_loop()
         loop.run_until_complete(asyncio.start_server(self._handle_client, "127.0.0.1", self.port))
         threading.Thread(target=loop.run_forever, daemon=True).start()
 
     async def _handle_client(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        upstreams = [await asyncio.open_connection("127.0.0.1", self._server_port) for _ in range(self._copies)]
-        receivers = asyncio.gather(*(self._receive(source, None if index else writer) for index, (source, _) in enumerate(upstreams)))
-        while data := await read(reader):
-            for _, upstream in upstreams:
-                upstream.write(data)
-        for _, upstream in upstreams:
-            upstream.close()
-        await receivers
+        upstreams: dict[int, asyncio.StreamWriter] = {}
+        previous_copies = self.copies
+        async with asyncio.TaskGroup() as receivers:
+            while data := await read(reader):
+                self.client_messages += 1
+                copies = self.copies
+                for index in range(copies):
+                    if index not in upstreams or upstreams[index].is_closing():
+                        source, upstreams[index] = await asyncio.open_connection("127.0.0.1", self._server_port)
+                        receivers.create_task(self._receive(source, upstreams[index], None if index else writer))
 
-    async def _receive(self, source: asyncio.StreamReader, client: asyncio.StreamWriter | None) -> None:
+                    # After a pause, the seed answers the first message with the frame that the client already has. Without a second
+                    # message, the copy would stay one frame behind and receive only empty updates.
+                    is_resumed = index >= previous_copies and data[0] == WEBSOCKET_TEXT_FRAME
+                    upstreams[index].write(data * 2 if is_resumed else data)
+                previous_copies = copies
+            for upstream in upstreams.values():
+                upstream.close()
+
+    async def _receive(self, source: asyncio.StreamReader, upstream: asyncio.StreamWriter, client: asyncio.StreamWriter | None) -> None:
         upgrades = 0
         while data := await read(source):
             statuses = [int(status) for status in STATUS_LINE.findall(data)]
@@ -44,6 +59,7 @@ class MirrorProxy:
             if client:
                 client.write(data)
         self.open_websockets -= upgrades
+        upstream.close()
         if client:
             client.close()
 
