@@ -46,7 +46,7 @@ public sealed partial class LogDeduplicator
     private static string GetSourceBeforeRotation(string source) =>
         source.StartsWith("file:", StringComparison.Ordinal) ? RotationSuffixRegex.Replace(source, "") : source;
 
-    // The suffixes of logrotate. The lookbehind excludes files that are named after an IP address.
+    // Matches logrotate suffixes. The lookbehind excludes files that are named after an IP address.
     [GeneratedRegex(@"((?<!\d)\.\d{1,3}|[-.]\d{4}-?\d\d-?\d\d[-_\d]*)(\.gz)?$", RegexOptions.ExplicitCapture)]
     private static partial Regex RotationSuffixRegex { get; }
 }

@@ -13,7 +13,7 @@ WEBSOCKET_TEXT_FRAME = 0x81
 class MirrorProxy:
     """The client receives the responses of the first connection. Responses on the other connections are counted and discarded.
 
-    `copies` may change between requests, but must not exceed the value that it had when an open WebSocket was established.
+    `copies` may change between requests, but must not exceed its value at the time any open WebSocket was established.
     """
 
     def __init__(self, server_port: int, copies: int) -> None:
@@ -40,8 +40,8 @@ class MirrorProxy:
                         source, upstreams[index] = await asyncio.open_connection("127.0.0.1", self._server_port)
                         receivers.create_task(self._receive(source, upstreams[index], None if index else writer))
 
-                    # After a pause, the seed answers the first message with the frame that the client already has. Without a second
-                    # message, the copy would stay one frame behind and receive only empty updates.
+                    # After a pause, the seed responds to the first message with a frame that the client already has. Send the message
+                    # twice so that the duplicate connection does not stay one frame behind and receive only empty updates.
                     is_resumed = index >= previous_copies and data[0] == WEBSOCKET_TEXT_FRAME
                     upstreams[index].write(data * 2 if is_resumed else data)
                 previous_copies = copies

@@ -2,7 +2,7 @@
 """Measures the seed's CPU time and the traffic per open page of the web UI, optionally beside an earlier release. Requires Chromium.
 
 A proxy duplicates the requests of a real page, because the cost of one page is smaller than the variation in the cost of ingestion.
-Windows with and without the duplicates alternate, so that changes in the speed of the machine cancel out.
+Measurement windows alternate between duplicated and single requests to cancel out drift in machine performance.
 """
 import argparse
 import json
@@ -19,11 +19,11 @@ from mirror import MirrorProxy
 
 PAGES = {"overview": "", "node": "node?name=probe", "alerts": "alerts"}
 
-# Twelve windows cover the slowest frequent poll of a page. A window must be shorter than the seed's WebSocket ping interval.
+# Twelve windows span the longest interval of a page's frequent polls. Each must be shorter than the seed's WebSocket ping interval.
 WINDOWS = 12
 WINDOW_SECONDS = 5
 
-# The seed answers a WebSocket request with its next frame, so the start of a window still belongs to the previous one.
+# The seed defers WebSocket responses until its next frame, so the start of a window includes load from the previous window.
 SETTLE_SECONDS = 1
 
 # Excludes the page load and most tiered compilation.
@@ -49,8 +49,8 @@ def measure_page(pid: int, page: Page, proxy: MirrorProxy, path: str, viewers: i
     time.sleep(WARMUP_SECONDS)
     start_messages, start_statuses = proxy.client_messages, proxy.statuses.copy()
 
-    # The second pass inverts the first, so that periodic work of the seed is counted equally with and without the duplicates.
-    # Two consecutive windows without duplicates would let the duplicated WebSockets time out.
+    # The second pass swaps the window order so that the seed's periodic work is counted equally with and without duplicates.
+    # Two consecutive windows without duplicates would cause the duplicated WebSockets to time out.
     first = [measure_window(pid, proxy, viewers if window % 2 else 1) for window in range(WINDOWS)]
     second = [measure_window(pid, proxy, 1 if window % 2 else viewers) for window in range(WINDOWS)]
     statuses = proxy.statuses - start_statuses

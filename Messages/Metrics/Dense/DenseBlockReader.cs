@@ -45,7 +45,7 @@ internal sealed class DenseBlockReader : SampleBlockReader
         _hasProcesses = (bytes[1] & SampleBlock.HasProcesses) != 0;
     }
 
-    // A column can reference preceding columns. They are cached when it is decoded, so reading them afterward avoids decoding them twice.
+    // Decoding a column caches the preceding columns that it references, so descending order avoids decoding them twice.
     private protected override bool PrefersDescendingOrder => true;
 
     /// <inheritdoc/>

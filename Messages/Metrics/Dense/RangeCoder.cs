@@ -153,7 +153,7 @@ internal ref struct RangeDecoder : ISymbolCoder
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public int Code(int symbol, ReadOnlySpan<short> primary, ReadOnlySpan<short> secondary, int weight)
     {
-        // Multiplying the two bytes of each difference separately gives the result of RangeCode.Interpolate within 16 bits.
+        // Equivalent to RangeCode.Interpolate. The high and low bytes of each difference are multiplied separately to fit in 16 bits.
         var start = Vector256.Create(secondary);
         var difference = Vector256.Create(primary) - start;
         var weights = Vector256.Create((short)weight);

@@ -205,7 +205,7 @@ internal sealed class FileLogSearcher(LogQuery query, HelperRequest request) : I
 
     private async Task SearchTextAsync(OpenLog log, LogResultBuilder results, CancellationToken cancellationToken)
     {
-        // A copy that copytruncate created has the time of the rotation as its modification time.
+        // Rotated files are excluded because the modification time of a copytruncate copy is the rotation time.
         if (TimeZoneMismatch.Detect(log.File, log.Offset, request.Time.LocalTimeZone, log.Modified) is { } mismatch
             && !HasRotatedName(log.Source.Name))
         {

@@ -8,13 +8,14 @@ internal static class TimeZoneMismatch
     /// <summary>The difference between UTC-12 and UTC+14.</summary>
     private const int MaxDifferenceMinutes = 26 * 60;
 
-    /// <summary>Allows for buffered writes. A larger value would match more files that were modified without adding a line.</summary>
+    /// <summary>Tolerance for buffered writes. Larger values cause more false positives for files modified without a new line.</summary>
     private const int ToleranceSeconds = 10;
 
-    /// <summary>Differs from every real time zone, so it changes exactly those timestamps that have no offset.</summary>
+    /// <summary>A time zone with an offset that no real zone uses. Only timestamps without an offset parse differently in it.</summary>
     private static readonly TimeZoneInfo ProbeZone = TimeZoneInfo.CreateCustomTimeZone("probe", TimeSpan.FromMinutes(1), null, null);
 
-    /// <summary>Compares the last line with the modification time. Returns a phrase such as "2h ahead of", or null.</summary>
+    /// <summary>Compares the timestamp of the last line with the file's modification time.</summary>
+    /// <returns>A description of the mismatch, such as "2h ahead of", or <see langword="null"/> if none is detected.</returns>
     public static string? Detect(LogFile file, long length, TimeZoneInfo zone, DateTimeOffset modified)
     {
         Span<byte> buffer = stackalloc byte[(int)Math.Min(length, TailBytes)];
