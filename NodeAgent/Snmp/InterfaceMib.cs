@@ -44,6 +44,7 @@ internal sealed class InterfaceMib(TimeProvider timeProvider)
 
     // Ports are identified by name, because devices renumber them when they restart.
     private readonly Dictionary<string, Port> _ports = new(StringComparer.Ordinal);
+    private readonly StaleInterfaceFilter _staleFilter = new();
 
     public static IReadOnlyList<SnmpOid> Columns { get; } =
     [
@@ -55,7 +56,9 @@ internal sealed class InterfaceMib(TimeProvider timeProvider)
     /// <param name="uptimeTicks">The device's uptime in hundredths of a second, or null if it is unknown.</param>
     public PortStates AddSeries(SnmpTable table, int restartCount, long? uptimeTicks, List<SnmpSeries> series, ICollection<string> warnings)
     {
-        var namedRows = GetNamedRows(table, warnings);
+        var interfaces = ReadRows(table, uptimeTicks);
+        _staleFilter.RemoveStaleRows(interfaces, restartCount);
+        var namedRows = GetNamedRows(table, interfaces, warnings);
         var rowsByUse = namedRows.ToLookup(row => _ports.ContainsKey(row.Name) || HasBeenUp(table, row.Index));
         var rows = rowsByUse[true].ToList();
         SnmpWarnings.ApplyLimit(rows, MaxPorts, "ports", row => row.Name, warnings);
@@ -67,7 +70,7 @@ internal sealed class InterfaceMib(TimeProvider timeProvider)
             if (!_ports.TryGetValue(name, out var port))
             {
                 _ports[name] = port = new Port(name) { Index = index, Timestamp = timestamp };
-                port.ExpectsLink = HasChangedRecently(table, index, uptimeTicks);
+                port.ExpectsLink = GetLastChangeAge(table, index, uptimeTicks) <= RecentChangeTicks;
             }
 
             var seconds = timeProvider.GetElapsedTime(port.Timestamp, timestamp).TotalSeconds;
@@ -160,9 +163,8 @@ internal sealed class InterfaceMib(TimeProvider timeProvider)
         MetricDescriptor.Of(LinkStateMetric, "1", MetricKind.Gauge, 0, ("device", port));
 
     // ifLastChange is the value of sysUpTime at the last change, or 0 if that was before the SNMP service started.
-    private static bool HasChangedRecently(SnmpTable table, SnmpOid index, long? uptimeTicks) =>
-        table.Get(LastChange, index).Number is > 0 and { } changed && uptimeTicks is { } now
-            && unchecked((uint)(now - changed)) <= RecentChangeTicks;
+    private static uint? GetLastChangeAge(SnmpTable table, SnmpOid index, long? uptimeTicks) =>
+        table.Get(LastChange, index).Number is > 0 and { } changed && uptimeTicks is { } now ? unchecked((uint)(now - changed)) : null;
 
     // Some devices have 64-bit counters for only some ports, or leave them at zero.
     private static SnmpValue GetOctets(SnmpTable table, SnmpOid index, SnmpOid column64, SnmpOid column32)
@@ -185,29 +187,39 @@ internal sealed class InterfaceMib(TimeProvider timeProvider)
     private static bool HasBeenUp(SnmpTable table, SnmpOid index) =>
         table.Get(OperStatus, index).Number == StatusUp || GetOctets(table, index, HCInOctets, InOctets).Bits > 0;
 
-    // Names are assigned before unused ports are removed, so that a suffix does not change when a port comes up.
-    private static List<(SnmpOid Index, string Name)> GetNamedRows(SnmpTable table, ICollection<string> warnings)
-    {
-        var rows = new[] { OperStatus, Descr, Name, InOctets }.SelectMany(table.GetRows)
+    private static List<InterfaceRow> ReadRows(SnmpTable table, long? uptimeTicks) =>
+    [
+        .. new[] { OperStatus, Descr, Name, InOctets }.SelectMany(table.GetRows)
             .Where(index => index.Parts.Length == 1)
             .DistinctBy(index => index.Parts[0])
             .OrderBy(index => index.Parts[0])
             .Where(index => table.Get(Type, index).Number != SoftwareLoopbackType)
-            .Select(index => (Index: index, Name: table.Get(Name, index).GetText(MaxNameChars)))
-            .ToList();
-        var nameCounts = rows.CountBy(row => row.Name).ToDictionary();
+            .Select(index => new InterfaceRow(
+                index,
+                table.Get(Name, index).GetText(MaxNameChars),
+                table.Get(Descr, index).GetText(MaxNameChars),
+                IsUp: table.Get(OperStatus, index).Number == StatusUp,
+                IsDisabled(table, index),
+                HasTraffic: GetOctets(table, index, HCInOctets, InOctets).Bits > 0
+                    || GetOctets(table, index, HCOutOctets, OutOctets).Bits > 0,
+                GetLastChangeAge(table, index, uptimeTicks))),
+    ];
+
+    // Names are assigned before unused ports are removed, so that a suffix does not change when a port comes up.
+    private static List<(SnmpOid Index, string Name)> GetNamedRows(SnmpTable table, List<InterfaceRow> rows, ICollection<string> warnings)
+    {
+        var nameCounts = rows.CountBy(row => row.IfName).ToDictionary();
         var names = new SnmpNameSet();
         var namedRows = new List<(SnmpOid, string)>();
         var unnamedCount = 0;
-        foreach (var (index, ifName) in rows)
+        foreach (var row in rows)
         {
-            var description = ifName == "" || nameCounts[ifName] > 1 ? table.Get(Descr, index).GetText(MaxNameChars) : "";
-            var name = description == "" ? ifName : description;
+            var name = (row.IfName == "" || nameCounts[row.IfName] > 1) && row.Description != "" ? row.Description : row.IfName;
             if (name != "")
             {
-                namedRows.Add((index, names.AddUnique(name)));
+                namedRows.Add((row.Index, names.AddUnique(name)));
             }
-            else if (HasBeenUp(table, index))
+            else if (HasBeenUp(table, row.Index))
             {
                 unnamedCount++;
             }
