@@ -106,7 +106,7 @@ internal sealed class HaproxyReader(ApplicationTarget target, ApplicationContext
         // The official image runs as an unprivileged user, and HAProxy does not start if it cannot create the socket.
         var directory = process.Container is null ? "/run" : "/var/lib/haproxy";
         return response is { Length: > 0 } ? response : throw new ApplicationStatusException(ApplicationStatus.NeedsSetup(
-            "no stats socket found; add the snippet if haproxy.cfg does not define one, and reload HAProxy",
+            "no stats socket found; add the snippet to haproxy.cfg if none is configured, then reload HAProxy",
             $"global\n    stats socket {directory}/haproxy.sock mode 600 level user"));
     }
 

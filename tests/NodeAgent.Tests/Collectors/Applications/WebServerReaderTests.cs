@@ -152,7 +152,8 @@ public sealed class WebServerReaderTests : IDisposable
         await File.AppendAllTextAsync(_folder.File("haproxy.cfg"), $"global\n    stats socket {_folder.File("new.sock")}\n");
         using var agent = await DiscoverAsync(server);
         Assert.Equal((ApplicationNeedsSetup, 1), (agent.Info.State, agent.GetValue("application.up")));
-        Assert.Contains("reload HAProxy", agent.Info.Message, StringComparison.Ordinal);
+        Assert.Equal(
+            "no stats socket found; add the snippet to haproxy.cfg if none is configured, then reload HAProxy", agent.Info.Message);
     }
 
     [FactRequires("haproxy")]
