@@ -130,7 +130,7 @@ internal sealed class ApplicationCollector(ApplicationSettings settings, Applica
                 application.UpdateTarget(match.Target);
                 found.Remove(match);
             }
-            else if (match is { State: ProcessState.Exited } && application.HasResponded)
+            else if (match is { State: ProcessState.Exited } && application.IsAvailabilityKnown)
             {
                 application.MarkExited(tick);
             }

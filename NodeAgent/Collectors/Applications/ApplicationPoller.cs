@@ -18,6 +18,7 @@ internal sealed class ApplicationPoller(ApplicationTarget target, ApplicationCon
     private readonly RetryBackoff _loginBackoff = new(TimeSpan.FromMinutes(1), TimeSpan.FromHours(1));
     private readonly RetryBackoff _setupBackoff = new(TimeSpan.FromSeconds(15), TimeSpan.FromMinutes(1));
     private IApplicationReader? _reader;
+    private bool _hasResponded = target.HasResponded;
     private double _uptimeSeconds = double.NaN;
 
     // Changes on a possible counter reset. Seeded from the clock so that a replacement poller starts with a different generation.
@@ -29,6 +30,12 @@ internal sealed class ApplicationPoller(ApplicationTarget target, ApplicationCon
         if (await ReadAsync(reading, cancellationToken).ConfigureAwait(false) is { } failure)
         {
             _generation++;
+            _hasResponded |= failure.HasResponded;
+            if (!_hasResponded && target.Process is { } process)
+            {
+                failure = await ConfirmHangAsync(failure, process, reading).ConfigureAwait(false);
+            }
+
             var retryDelay = failure.State switch
             {
                 ApplicationState.ApplicationLoginRefused when !failure.IsSecretError => _loginBackoff.GetNextDelay(),
@@ -38,6 +45,7 @@ internal sealed class ApplicationPoller(ApplicationTarget target, ApplicationCon
             return new PollResult(failure, [], reading.Address, reading.Version, GetDelay(reading, retryDelay));
         }
 
+        _hasResponded = true;
         _loginBackoff.Reset();
         _setupBackoff.Reset();
         if (reading.UptimeSeconds < _uptimeSeconds)
@@ -65,14 +73,32 @@ internal sealed class ApplicationPoller(ApplicationTarget target, ApplicationCon
     private TimeSpan GetDelay(ApplicationReading reading, TimeSpan retryDelay) =>
         TimeSpan.FromTicks(Math.Max(target.Interval.Ticks, Math.Max(reading.MinInterval.Ticks, retryDelay.Ticks)));
 
+    /// <summary>Checks /proc if the failure of a server that has never responded does not show whether the server is hung.</summary>
+    private async Task<ApplicationStatus> ConfirmHangAsync(ApplicationStatus failure, DiscoveredProcess process, ApplicationReading reading)
+    {
+        var mayBeWrongPort = failure.Error == ApplicationError.Timeout && reading.IsPortGuessed;
+        if (!mayBeWrongPort && failure is not { Error: ApplicationError.NotAcceptingConnections, IsHung: false })
+        {
+            return failure;
+        }
+
+        // The check takes at most a second. It is not canceled, because a poll must not throw.
+        return await PassiveLivenessCheck.RunAsync(process, context, CancellationToken.None).ConfigureAwait(false)
+            ?? (mayBeWrongPort
+                ? CreateAddressSetupStatus($"{failure.Message}, possibly because the port uses another protocol")
+                : failure);
+    }
+
+    private ApplicationStatus CreateAddressSetupStatus(string? reason) => ApplicationStatus.NeedsSetup(
+        $"{reason}; add the address to agent.conf and restart the agent",
+        target.FormatConfig(target.Type.AddressFormats == AddressFormats.Url ? "http://HOST:PORT/PATH" : "HOST:PORT"));
+
     /// <summary>Returns the status of a failed read, or null on success.</summary>
     private async Task<ApplicationStatus?> ReadAsync(ApplicationReading reading, CancellationToken cancellationToken)
     {
         if (target is { Addresses.IsEmpty: true, Type.IsAddressOptional: false })
         {
-            return ApplicationStatus.NeedsSetup(
-                $"{target.Process?.AddressError}; add the address to agent.conf and restart the agent",
-                target.FormatConfig(target.Type.AddressFormats == AddressFormats.Url ? "http://HOST:PORT/PATH" : "HOST:PORT"));
+            return CreateAddressSetupStatus(target.Process?.AddressError);
         }
 
         using var timeout = new CancellationTokenSource(target.Timeout, context.Time);

@@ -20,6 +20,9 @@ internal sealed class ApplicationReading(string application)
     /// <summary>Gets or sets the address in use. Set it before connecting so that it is also reported if the poll fails.</summary>
     public string? Address { get; set; }
 
+    /// <summary>Gets or sets whether the port may use another protocol, in which case a timeout does not prove a hang.</summary>
+    public bool IsPortGuessed { get; set; }
+
     public string? Version { get; set; }
 
     /// <summary>Gets or sets the server's uptime in seconds, which is used to detect counter resets.</summary>

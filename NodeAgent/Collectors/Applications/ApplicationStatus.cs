@@ -13,6 +13,9 @@ internal sealed record ApplicationStatus(ApplicationState State, string Message 
     /// <summary>Gets whether the server responded although it provided no metrics, for example by requesting a password.</summary>
     public bool HasResponded { get; init; }
 
+    /// <summary>Gets whether the server is unresponsive. Unlike other errors, this is an outage even if it has never responded.</summary>
+    public bool IsHung { get; private init; }
+
     public ApplicationError Error { get; private init; }
 
     /// <summary>Gets whether a secret was unreadable, in which case the server was not contacted.</summary>
@@ -37,7 +40,10 @@ internal sealed record ApplicationStatus(ApplicationState State, string Message 
         new(ApplicationState.ApplicationTimedOut, $"no response within {ConfigBlock.FormatDuration(timeout)}")
         {
             Error = ApplicationError.Timeout,
+            IsHung = true,
         };
+
+    public static ApplicationStatus Hung(string message, ApplicationError error) => Unreachable(message, error) with { IsHung = true };
 
     public static ApplicationStatus InvalidResponse(string message, ApplicationError error = ApplicationError.InvalidResponse) =>
         new(ApplicationState.ApplicationInvalidResponse, message) { Error = error };
@@ -79,6 +85,10 @@ internal sealed record ApplicationStatus(ApplicationState State, string Message 
         SocketError.HostNotFound or SocketError.NoData or SocketError.TryAgain =>
             Unreachable("cannot resolve the host name", ApplicationError.Dns),
         SocketError.AccessDenied => Unreachable("permission denied"),
+
+        // Connecting to a Unix socket fails with EAGAIN if its listen queue is full.
+        SocketError.WouldBlock =>
+            Hung("the server is not accepting connections; its listen queue is full", ApplicationError.NotAcceptingConnections),
 
         // .NET reports ENOENT for a Unix socket with this code.
         SocketError.AddressNotAvailable => Unreachable("the socket or address does not exist"),

@@ -34,6 +34,11 @@ internal sealed record ApplicationTarget(string Name, ApplicationType Type, Immu
     /// <summary>Gets the result of <see cref="ApplicationType.ReadOptions"/>, or null for a discovered application.</summary>
     public object? Options { get; init; }
 
+    /// <summary>Gets whether the process listens on several TCP ports, none of which is the default port.</summary>
+    public bool HasAmbiguousPort =>
+        Addresses.Where(a => a.SocketPath is null).Select(a => a.ListenPort).Distinct().ToList() is { Count: > 1 } ports
+            && !ports.Exists(port => port == Type.DefaultPort);
+
     /// <summary>Gets the path that setup snippets suggest for the password.</summary>
     public string PasswordFile => $"/etc/clustermonitor/{string.Concat(Name.Select(c => char.IsAsciiLetterOrDigit(c) ? c : '-'))}-password";
 

@@ -49,6 +49,7 @@ internal abstract class DatabaseReader(ApplicationTarget target, ApplicationCont
     public async Task ReadAsync(ApplicationReading reading, CancellationToken cancellationToken)
     {
         reading.Address = Address.ToString();
+        reading.IsPortGuessed = Address.SocketPath is null && target.HasAmbiguousPort;
         await _poll.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellationToken.ThrowIfCancellationRequested();
         if (Now < _nextLoginTime)

@@ -21,6 +21,8 @@ internal sealed class MonitoredApplication : IDisposable
     private long _pollStartTick;
     private long _nextPollTick;
     private bool _hasExited;
+    private bool _hasResponded;
+    private bool _hasHung;
 
     public MonitoredApplication(ApplicationTarget target, ApplicationContext context)
     {
@@ -36,11 +38,12 @@ internal sealed class MonitoredApplication : IDisposable
 
     public ApplicationStatus Status { get; private set; } = new(ApplicationState.ApplicationPending);
 
-    /// <summary>Gets whether the server has responded to any poll.</summary>
-    public bool HasResponded { get; private set; }
+    /// <summary>
+    /// Gets whether <c>application.up</c> is reported. Until a discovered server responds or hangs, an error can be a setup problem.
+    /// </summary>
+    public bool IsAvailabilityKnown => Target.Process is null || _hasResponded || _hasHung;
 
-    /// <summary>Gets whether the application is down. Always false for a discovered application that has never responded.</summary>
-    public bool IsDown => Status.IsDown && (HasResponded || Target.Process is null);
+    public bool IsDown => Status.IsDown && IsAvailabilityKnown;
 
     /// <summary>Gets the entry for the application list. The instance is replaced instead of modified.</summary>
     public WorkloadLine Line { get; private set; }
@@ -86,7 +89,7 @@ internal sealed class MonitoredApplication : IDisposable
             || !current.SocketInodes.SequenceEqual(updated.SocketInodes))
         {
             Dispose();
-            Target = target with { HasResponded = HasResponded };
+            Target = target with { HasResponded = _hasResponded };
             _hasExited = false;
         }
     }
@@ -143,9 +146,10 @@ internal sealed class MonitoredApplication : IDisposable
     private void Apply(PollResult result, long tick)
     {
         var sinceMs = result.Status.State == Status.State ? Line.Application.SinceMs : _context.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        HasResponded |= !result.Values.IsEmpty || result.Status.HasResponded;
+        _hasResponded |= !result.Values.IsEmpty || result.Status.HasResponded;
+        _hasHung |= result.Status.IsHung;
         Status = result.Status;
-        var isUnknown = Status.IsSecretError || (!HasResponded && Target.Process is not null);
+        var isUnknown = Status.IsSecretError || !IsAvailabilityKnown;
         var up = new CustomMetricValue(_upMetric, isUnknown ? double.NaN : IsDown ? 0 : 1);
         var errorCode = new CustomMetricValue(_errorMetric, isUnknown ? double.NaN : (int)Status.Error);
 

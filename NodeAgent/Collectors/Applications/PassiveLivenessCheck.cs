@@ -4,7 +4,7 @@ using ClusterMonitor.NodeAgent.Helper;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Applications;
 
-/// <summary>Detects a hung proxy through /proc, because even an empty connection can be logged or forwarded to a backend.</summary>
+/// <summary>Detects a hung server through /proc, for cases in which a connection would be inconclusive or have side effects.</summary>
 internal static class PassiveLivenessCheck
 {
     // A busy server often has queued connections, but its queue also shrinks between some of the samples.
@@ -16,7 +16,7 @@ internal static class PassiveLivenessCheck
     {
         if (FindActiveWorker(new CgroupProcessReader($"{context.Root}/proc"), process.Pid) is { IsSuspended: true } worker)
         {
-            return ApplicationStatus.Unreachable($"process {worker.Pid} is suspended", ApplicationError.ProcessSuspended);
+            return ApplicationStatus.Hung($"process {worker.Pid} is suspended", ApplicationError.ProcessSuspended);
         }
 
         var directory = $"{context.Root}/proc/{process.Pid}";
@@ -30,7 +30,7 @@ internal static class PassiveLivenessCheck
         }
 
         return stalled is [var socket, ..]
-            ? ApplicationStatus.Unreachable(
+            ? ApplicationStatus.Hung(
                 $"the server is not accepting connections on {socket.EndPoint} ({socket.QueueLength} queued); "
                     + "it may be hung or at its connection limit",
                 ApplicationError.NotAcceptingConnections)

@@ -13,6 +13,7 @@ internal sealed class RedisReader(ApplicationTarget target, ApplicationContext c
     private byte[] _buffer = new byte[8192];
     private Stream? _connection;
     private ApplicationAddress? _address;
+    private bool _isPortGuessed;
     private bool _hasReplied;
 
     public static ApplicationType Type { get; } =
@@ -116,7 +117,14 @@ internal sealed class RedisReader(ApplicationTarget target, ApplicationContext c
         var isReused = _connection is not null;
         try
         {
-            _address ??= SelectAddress();
+            if (_address is null)
+            {
+                var clientAddress = FindClientAddress();
+                _address = clientAddress ?? target.Addresses[0];
+                _isPortGuessed = clientAddress is null && target.HasAmbiguousPort;
+            }
+
+            reading.IsPortGuessed = _isPortGuessed;
             reading.Address = _address.ToString();
             if (!isReused)
             {
@@ -152,10 +160,10 @@ internal sealed class RedisReader(ApplicationTarget target, ApplicationContext c
     }
 
     // The process title, such as "redis-server *:6379 [cluster]", identifies the client port. A cluster node also listens on a bus port.
-    private ApplicationAddress SelectAddress()
+    private ApplicationAddress? FindClientAddress()
     {
         var title = string.Join(' ', target.Process?.CommandLine ?? []) + " ";
-        return target.Addresses.FirstOrDefault(a => title.Contains($":{a.ListenPort} ", StringComparison.Ordinal)) ?? target.Addresses[0];
+        return target.Addresses.FirstOrDefault(a => title.Contains($":{a.ListenPort} ", StringComparison.Ordinal));
     }
 
     private async Task ConnectAsync(ApplicationAddress address, CancellationToken cancellationToken)

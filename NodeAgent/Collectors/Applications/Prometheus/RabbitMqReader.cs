@@ -122,6 +122,10 @@ internal sealed class RabbitMqReader(ApplicationTarget target, ApplicationContex
         {
             await amqp.ProbeAsync(cancellationToken).ConfigureAwait(false);
         }
+        else if (await PassiveLivenessCheck.RunAsync(target.Process, context, cancellationToken).ConfigureAwait(false) is { } failure)
+        {
+            throw new ApplicationStatusException(failure);
+        }
 
         var status = ApplicationStatus.NeedsSetup(
             "no metrics endpoint found; enable the rabbitmq_prometheus plugin", "rabbitmq-plugins enable rabbitmq_prometheus");

@@ -45,6 +45,18 @@ internal sealed class ApplicationHarness : IDisposable
         return ApplicationSettings.FromSettings(SettingsLoader.Load(environment, HoconObject.Empty), types ?? ApplicationCatalog.Types);
     }
 
+    /// <summary>Starts an agent while the server is suspended, and verifies that the server is down until it resumes.</summary>
+    public static async Task VerifyHangAtStartupAsync(ServerProcess server, DiscoveryHost host, ApplicationState resumedState)
+    {
+        ServerProcess.Run("kill", "-STOP", $"{server.Pid}");
+        using var agent = new ApplicationHarness("", host: host);
+        await agent.TickAsync(3);
+        Assert.Equal((ApplicationState.ApplicationTimedOut, 0), (agent.Info.State, agent.GetValue("application.up")));
+        ServerProcess.Run("kill", "-CONT", $"{server.Pid}");
+        await agent.TickUntilAsync(resumedState, maxSeconds: 15);
+        Assert.Equal(1, agent.GetValue("application.up"));
+    }
+
     /// <summary>Collects one sample without waiting for background work.</summary>
     public void Sample()
     {

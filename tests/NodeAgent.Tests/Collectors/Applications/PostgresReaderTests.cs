@@ -90,6 +90,15 @@ public sealed class PostgresReaderTests() : DatabaseReaderTestBase("postgresql")
     }
 
     [FactRequires(Tools)]
+    public async Task Discovered_server_that_is_hung_at_startup_is_down()
+    {
+        CreateServer();
+        using var host = new DiscoveryHost();
+        host.Expose(Server, Folder.Path);
+        await ApplicationHarness.VerifyHangAtStartupAsync(Server, host, ApplicationNeedsSetup);
+    }
+
+    [FactRequires(Tools)]
     public async Task Standby_reports_a_lost_primary_but_not_its_configured_delay()
     {
         CreateServer();
