@@ -48,7 +48,9 @@ internal sealed class AddressResolver(string root, HelperClient helper, Func<str
                 var matches = matcher.FindOwnedSockets(process, sockets)
                     .Concat(sockets.Where(s => cached?.OwnedInodes.Contains(s.Inode) == true));
                 ownership[key] = new Ownership([], [.. matches.Select(s => s.Inode)]);
-                error = $"cannot determine the ports of process {process.Process.Pid} "
+
+                // A process that has closed all of its known sockets is exiting.
+                error = cached?.OwnedInodes.Count > 0 ? null : $"cannot determine the ports of process {process.Process.Pid} "
                     + (helper.IsAvailable ? $"({e.Message})" : "without root privileges");
             }
 

@@ -52,17 +52,18 @@ internal sealed class ApplicationDiscovery(ProcessFinder finder, AddressResolver
         OmittedCount = Math.Max(0, processes.Count - MaxApplications);
         processes.RemoveRange(processes.Count - OmittedCount, OmittedCount);
         var addresses = await resolver.ResolveAsync(processes).ConfigureAwait(false);
-        Update(
-        [
-            .. processes.Zip(addresses, (process, resolved) => new Instance(process, resolved))
-                .Where(i => !i.Addresses.IsEmpty || i.Resolved.Error is not null || i.Type.IsAddressOptional),
-        ]);
+        Update([.. processes.Zip(addresses, (process, resolved) => new Instance(process, resolved)).Where(IsServer)]);
         return
         [
             .. _tracked.Where(t => !settings.IgnoredNames.Contains(t.Name) && !settings.Targets.Any(target => IsConfiguredAs(t, target)))
                 .Select(t => new DiscoveredApplication(CreateTarget(t), t.State)),
         ];
     }
+
+    // A new process without an address may be a short-lived command, such as `postgres -V` or `haproxy -c`. The sockets of a starting
+    // server also cannot be attributed without privileges while its launcher, such as pg_ctl, is running.
+    private static bool IsServer(Instance instance) => !instance.Addresses.IsEmpty
+        || (!instance.Found.IsStarting && (instance.Resolved.Error is not null || instance.Type.IsAddressOptional));
 
     private static string GetBaseName(RecognizedProcess found) => NameSanitizer.Sanitize(
         found.Process.Container ?? (found.Type.IsNamedAfterProgram ? found.Process.Program : found.Type.Name),
@@ -80,7 +81,7 @@ internal sealed class ApplicationDiscovery(ProcessFinder finder, AddressResolver
     private static bool IsConfiguredAs(TrackedApplication application, ApplicationTarget target)
     {
         var configured = target.Addresses[0];
-        return target.Type == application.Instance.Type && (target.Name == application.Name || application.Instance.Addresses.Any(
+        return target.Type == application.Instance.Type && (target.Name == application.Name || application.LastKnownAddresses.Any(
             a => IsSame(a) || (a.Published is { } published && IsSame(published))));
 
         bool IsSame(ApplicationAddress a) => a.SocketPath == configured.SocketPath && a.Port == configured.Port
@@ -124,9 +125,7 @@ internal sealed class ApplicationDiscovery(ProcessFinder finder, AddressResolver
             {
                 if (unmatched.Find(t => t.Instance.IsSameKind(instance) && isSame(t.Instance, instance)) is { } application)
                 {
-                    application.Instance = instance;
-                    application.State = ProcessState.Running;
-                    application.ExitTimestamp = null;
+                    application.MarkRunning(instance);
                     unmatched.Remove(application);
                     instances.Remove(instance);
                 }
@@ -168,10 +167,21 @@ internal sealed class ApplicationDiscovery(ProcessFinder finder, AddressResolver
     {
         public string Name => name;
 
-        public Instance Instance { get; set; } = instance;
+        public Instance Instance { get; private set; } = instance;
+
+        /// <summary>Gets the latest known addresses, because the sockets of a restarted process cannot always be attributed.</summary>
+        public ImmutableArray<ApplicationAddress> LastKnownAddresses { get; private set; } = instance.Addresses;
 
         public ProcessState State { get; set; }
 
         public long? ExitTimestamp { get; set; }
+
+        public void MarkRunning(Instance current)
+        {
+            Instance = current;
+            LastKnownAddresses = current.Addresses.IsEmpty ? LastKnownAddresses : current.Addresses;
+            State = ProcessState.Running;
+            ExitTimestamp = null;
+        }
     }
 }

@@ -14,6 +14,9 @@ internal sealed record RecognizedProcess(ApplicationType Type, DiscoveredProcess
     /// <summary>Gets whether the process has a controlling terminal, which indicates that it was started manually.</summary>
     public bool IsInteractive { get; init; }
 
+    /// <summary>Gets whether the process started so recently that it may not have opened its sockets yet.</summary>
+    public bool IsStarting { get; init; }
+
     public ImmutableArray<PublishedPort> PublishedPorts { get; init; } = [];
 }
 
@@ -25,6 +28,8 @@ internal sealed class ProcessFinder(string root, ImmutableArray<ApplicationType>
     private const int MaxNameLength = 15;
     private const int MaxPidsPerApplication = 32;
     private const int MaxCommandLineLength = 32;
+    private const double ClockTicksPerSecond = 100;
+    private const double StartupSeconds = 10;
 
     private static readonly TimeSpan EngineTimeout = TimeSpan.FromSeconds(10);
 
@@ -57,7 +62,13 @@ internal sealed class ProcessFinder(string root, ImmutableArray<ApplicationType>
         var labeled = FindLabeledContainers(pids)
             .Where(l => !results.Exists(r => r.Type == l.Type && r.Process.Container == l.Process.Container))
             .ToList();
-        return [.. results.Concat(labeled).OrderBy(r => r.Process.StartTicks)];
+        var uptimeSeconds = StatusFields.ParseNumber(ListeningSockets.ReadRows($"{_procPath}/uptime").FirstOrDefault()?[0]);
+        return
+        [
+            .. results.Concat(labeled)
+                .Select(r => r with { IsStarting = uptimeSeconds - (r.Process.StartTicks / ClockTicksPerSecond) < StartupSeconds })
+                .OrderBy(r => r.Process.StartTicks),
+        ];
 
         ImmutableArray<int> GetPids(ApplicationType type, int mainPid) => type.ListensInWorkers
             ? [mainPid, .. matches.Keys.Where(pid => GetParentPid(pid) == mainPid).TakeLast(MaxPidsPerApplication - 1)]

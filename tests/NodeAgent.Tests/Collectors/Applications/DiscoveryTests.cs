@@ -93,6 +93,48 @@ public sealed class DiscoveryTests : IDisposable
     }
 
     [Fact]
+    public async Task Process_without_a_known_port_is_ignored_while_it_is_starting()
+    {
+        // The start time of a fake process is its PID, in hundredths of a second.
+        _host.IsPrivileged = false;
+        _host.AddProcess(20, "cache-server", "127.0.0.1:7001");
+        _host.AddProcess(9_999, "cache-server", "");
+        _host.Tree.WithFile("proc/uptime", "100.00 0.00\n");
+        using var agent = await StartAgentAsync();
+        Assert.Equal("cache", Assert.Single(agent.Lines).Name);
+
+        _host.Tree.WithFile("proc/uptime", "160.00 0.00\n");
+        await agent.TickAsync(60);
+        Assert.Equal(2, agent.Lines.Count);
+    }
+
+    [Fact]
+    public async Task Config_entry_still_replaces_a_server_whose_port_is_unknown_after_a_restart()
+    {
+        _host.AddProcess(20, "cache-server", "127.0.0.1:7001");
+        _host.AddProcess(21, "cache-server", "127.0.0.1:7002");
+        using var agent = await StartAgentAsync("sessions.cache = \"localhost:7002\"");
+        _host.IsPrivileged = false;
+        _host.RemoveProcess(21);
+        _host.AddProcess(22, "cache-server", "127.0.0.1:7002");
+        await agent.TickAsync(130);
+        Assert.Equal(["cache-7001 127.0.0.1:7001", "sessions localhost:7002"], Describe(agent));
+    }
+
+    [Fact]
+    public async Task Server_that_has_closed_its_ports_to_exit_does_not_need_setup()
+    {
+        _host.AddProcess(20, "cache-server", "127.0.0.1:7001");
+        using var agent = await StartAgentAsync();
+        _host.IsPrivileged = false;
+        _host.RemoveProcess(20);
+        _host.AddProcess(20, "cache-server", "");
+        _host.AddProcess(10, "cupsd", "0.0.0.0:631");
+        await agent.TickAsync(60);
+        Assert.Equal(ApplicationStopped, agent.Info.State);
+    }
+
+    [Fact]
     public async Task Container_is_reached_at_its_bridge_address_or_published_port()
     {
         _host.AddContainer(20, "cache-server", "0.0.0.0:6379", "172.17.0.5", CreateContainer('a', "bridged"));
@@ -211,7 +253,7 @@ public sealed class DiscoveryTests : IDisposable
     }
 
     [Fact]
-    public async Task Application_is_down_only_after_it_has_responded()
+    public async Task Connection_error_is_an_outage_only_after_the_application_has_responded()
     {
         _isResponding = false;
         _host.AddProcess(20, "cache-server", "127.0.0.1:7001");
