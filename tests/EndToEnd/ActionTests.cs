@@ -51,7 +51,7 @@ public sealed class ActionTests : WebUiTestBase
         await NavigateAsync("events");
         await WaitForExpressionAsync(
             "[...document.querySelectorAll('tbody tr')].filter(event => /restart/.test(event.textContent)).length === 2");
-        Assert.Empty(BrowserErrors);
+        AssertNoBrowserErrors();
 
         // With a longer wait, the manual restart above would count as the remediation attempt.
         await WriteConfigAsync(

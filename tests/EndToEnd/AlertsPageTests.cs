@@ -73,6 +73,6 @@ public sealed class AlertsPageTests : WebUiTestBase
         await WaitForTextAsync("h1", "2 checks were down");
         await WaitForTextAsync("tbody", "moving <b>the</b> rack");
         await AssertAccessibleAsync();
-        Assert.All(BrowserErrors, error => Assert.Contains("400", error, StringComparison.Ordinal));
+        Assert.All(BrowserErrors, error => Assert.Contains("status of 400", error, StringComparison.Ordinal));
     }
 }

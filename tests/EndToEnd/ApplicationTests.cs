@@ -68,7 +68,7 @@ public sealed class ApplicationTests : WebUiTestBase
         var unknown = await RunAsync("show", "cahce");
         Assert.Equal(1, unknown.ExitCode);
         Assert.Contains("application \"cahce\" not found; did you mean cache?", unknown.Error, StringComparison.Ordinal);
-        Assert.Empty(BrowserErrors);
+        AssertNoBrowserErrors();
     }
 
     private async Task<string> StartRedisAsync()

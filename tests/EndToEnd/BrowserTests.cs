@@ -112,7 +112,7 @@ public sealed class BrowserTests : WebUiTestBase
         await WaitForExpressionAsync("fetch('status.json').then(response => response.text()).then(text => text.includes('\"down\"'))");
         await NavigateAsync("status");
         await VerifyPageAsync();
-        Assert.Empty(BrowserErrors);
+        AssertNoBrowserErrors();
 
         async Task VerifyPageAsync()
         {

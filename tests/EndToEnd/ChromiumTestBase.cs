@@ -76,12 +76,15 @@ public abstract class ChromiumTestBase : IAsyncLifetime
         {
             if (e.Message.Type == ConsoleType.Error)
             {
-                BrowserErrors.Enqueue(e.Message.Text);
+                BrowserErrors.Enqueue($"{e.Message.Text} ({e.Message.Location?.URL})");
             }
         };
         await page.EvaluateExpressionOnNewDocumentAsync(initScript);
         return page;
     }
+
+    // Assert.Empty would truncate the messages.
+    protected void AssertNoBrowserErrors() => Assert.True(BrowserErrors.IsEmpty, string.Join('\n', BrowserErrors));
 
     /// <summary>Navigates to a path relative to the current page.</summary>
     protected Task NavigateAsync(string path) => Page.GoToAsync(new Uri(new Uri(Page.Url), path).ToString());

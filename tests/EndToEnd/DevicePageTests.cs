@@ -30,6 +30,6 @@ public sealed class DevicePageTests : WebUiTestBase
         await NavigateAsync("./");
         await WaitForTextAsync("#stat-checks", "1 down");
         await WaitForExpressionAsync("/^1 node down(?!.*check)/.test(document.querySelector('#headline').textContent)");
-        Assert.Empty(BrowserErrors);
+        AssertNoBrowserErrors();
     }
 }

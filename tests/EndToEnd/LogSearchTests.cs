@@ -68,7 +68,7 @@ public sealed class LogSearchTests : WebUiTestBase
                 ([node_id, machine_id]) => renderLogsLink({ node_id, machine_id, attributes: {}, since: '2026-01-01' }) !== null).join();
             }
             """));
-        Assert.Empty(BrowserErrors);
+        AssertNoBrowserErrors();
     }
 
     private Task<ProgramResult> SearchAsync(params string[] arguments) => Fleet

@@ -34,7 +34,7 @@ public sealed class NodePageTests : ChromiumTestBase
 
         await agent.KillAsync();
         await WaitForExpressionAsync("/stale, .* ago/.test(document.querySelector('#processes.stale header')?.textContent)");
-        Assert.Empty(BrowserErrors);
+        AssertNoBrowserErrors();
     }
 
     private async Task VerifyZoomAsync()

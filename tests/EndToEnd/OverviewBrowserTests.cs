@@ -65,7 +65,7 @@ public sealed class OverviewBrowserTests : WebUiTestBase
         await ClickButtonAsync("Remove node");
         await WaitForExpressionAsync($"{Names}.length === 1");
         Assert.Contains("revoked", await Fleet.RunSeedCommandAsync("cert", "list"), StringComparison.Ordinal);
-        Assert.Empty(BrowserErrors);
+        AssertNoBrowserErrors();
     }
 
     private async Task OpenDialogAsync(string function)

@@ -25,7 +25,7 @@ public sealed class RulesBrowserTests : WebUiTestBase
         await WaitForBacktestToFireAsync();
         await Page.WaitForSelectorAsync("#backtest .band");
         await AssertAccessibleAsync();
-        Assert.Empty(BrowserErrors);
+        AssertNoBrowserErrors();
 
         await FillAsync(("clear", "50"));
         await WaitForTextAsync(".field:has([name=clear]) .error", "Resolve below must be at or below the threshold");

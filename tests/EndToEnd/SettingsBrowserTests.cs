@@ -75,7 +75,7 @@ public sealed class SettingsBrowserTests : WebUiTestBase
         await WaitForTextAsync("#summary", "1 entry");
         await WaitForTextAsync("tbody", "Tested receiver chat");
         await AssertAccessibleAsync();
-        Assert.Empty(BrowserErrors);
+        AssertNoBrowserErrors();
     }
 
     private async Task AddRouteAsync(params (string Name, string Value)[] values)

@@ -65,7 +65,7 @@ public sealed class StatusPageBrowserTests : WebUiTestBase
         await NavigateAsync("account/");
         await WaitForTextAsync("h1", "Account");
         await AssertAccessibleAsync();
-        Assert.Empty(BrowserErrors);
+        AssertNoBrowserErrors();
 
         await Page.EvaluateExpressionAsync("localStorage.setItem('theme', 'dark')");
         await NavigateAsync("no/such/page");

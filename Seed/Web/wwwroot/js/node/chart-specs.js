@@ -1,6 +1,7 @@
 // Selects the charts to show for a node, based on the series that it reports.
 import { formatSelector, parseSelector } from '../charts/history.js';
 import { formatSize, pluralize } from '../lib/format.js';
+import { isReporting } from '../lib/states.js';
 import { CPU, compareNames, findSeries, getApplicationNames, getSelector, groupBy, indexMetrics } from './metrics.js';
 
 /** The number of series colors. */
@@ -80,11 +81,13 @@ function getHighest(index, metric, key, superlative) {
 
 /**
  * @param {MetricIndex} reported
- * @param {{ cores: number, memory_bytes: number }} node
+ * @param {{ state: string, cores: number, memory_bytes: number }} node
  * @returns {ChartSpec[]}
  */
-export function getOverviewCharts(reported, { cores, memory_bytes: hostMemory }) {
-  const index = reported.size > 0 ? reported : FALLBACK_INDEX;
+export function getOverviewCharts(reported, { state, cores, memory_bytes: hostMemory }) {
+  // A device is up as soon as it responds to a ping, which can precede its first sample. It may never report the default series.
+  const isSampleExpected = isReporting(state) || state === 'joining';
+  const index = reported.size > 0 || isSampleExpected ? reported : FALLBACK_INDEX;
   // SNMP devices report their memory size only as a metric, and have no core count.
   const memory = hostMemory || (findSeries(index, 'system.memory.limit')[0]?.value ?? 0);
   const hasSwap = findSeries(index, 'system.paging.usage').some(metric => metric.value);
