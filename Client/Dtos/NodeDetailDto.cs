@@ -4,7 +4,8 @@ using ClusterMonitor.Client.Fleet;
 namespace ClusterMonitor.Client.Dtos;
 
 /// <param name="firingCount">The number of firing alerts shown in the web UI menu, or null if unknown.</param>
-internal readonly struct NodeDetailDto(NodeDetail detail, int? firingCount = null)
+/// <param name="includeMetrics">False to leave <see cref="Metrics"/> empty.</param>
+internal readonly struct NodeDetailDto(NodeDetail detail, int? firingCount = null, bool includeMetrics = true)
 {
     private readonly FleetRow _row = FleetRow.From(detail.Node);
 
@@ -34,7 +35,7 @@ internal readonly struct NodeDetailDto(NodeDetail detail, int? firingCount = nul
     public IEnumerable<string> CollectorWarnings => detail.CollectorWarnings;
     public IEnumerable<OutageDto> Outages => detail.Outages.Select(o => new OutageDto(o));
     public IEnumerable<ProcessDto> Processes => detail.Processes.Select(p => new ProcessDto(p));
-    public IEnumerable<MetricDto> Metrics => MetricDto.From(detail);
+    public IEnumerable<MetricDto> Metrics => includeMetrics ? MetricDto.From(detail) : [];
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public int? Firing => firingCount;
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Seed { get; init; }
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public int? NodesDown { get; init; }

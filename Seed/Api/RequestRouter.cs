@@ -220,7 +220,7 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
         }
 
         // A node that has never sent a sample has a status and availability history but no metric values.
-        var detail = await aggregateTask.ConfigureAwait(false) is NodeDetail aggregate ? aggregate.Clone() : new NodeDetail();
+        var detail = await aggregateTask.ConfigureAwait(false) as NodeDetail ?? new NodeDetail();
         detail.Node = fleetNode;
         detail.Evidence = availability.Evidence;
         detail.FirstSeenMs = availability.FirstSeenMs;

@@ -93,6 +93,42 @@ internal sealed class LiveFeed(IActorRef router, TimeProvider time, Caller? call
         return CompressedResponse.CreateLiveMessage(node);
     }
 
+    /// <summary>
+    /// Returns the node details for a client that already has the metric descriptors. The <c>values</c> and <c>totals</c> arrays replace
+    /// the metrics and have the same order.
+    /// </summary>
+    public byte[] GetNodeValuesMessage(NodeDetail detail) => CompressedResponse.CreateLiveMessage(writer =>
+    {
+        writer.WriteStartObject();
+        lock (_stateLock)
+        {
+            ColumnarFleetSerializer.WriteHeader(writer, _fleet, _alertTracker.State, _checks);
+        }
+
+        Json.Write(writer, "detail", new NodeDetailDto(detail, includeMetrics: false));
+        WriteNumbers(writer, "values", detail.Current);
+        WriteNumbers(writer, "totals", detail.Totals);
+        writer.WriteEndObject();
+    });
+
+    private static void WriteNumbers(Utf8JsonWriter writer, string name, IEnumerable<double> numbers)
+    {
+        writer.WriteStartArray(name);
+        foreach (var number in numbers)
+        {
+            if (double.IsFinite(number))
+            {
+                writer.WriteNumberValue(number);
+            }
+            else
+            {
+                writer.WriteNullValue();
+            }
+        }
+
+        writer.WriteEndArray();
+    }
+
     private static object WithCaller(Caller? caller, IMessage request) => caller is null ? request : new CallerRequest(caller, request);
 
     private byte[] GetOrCreateMessage(string kind, long sinceFrame, Action<Utf8JsonWriter> write)

@@ -9,9 +9,10 @@ namespace ClusterMonitor.Seed.Web.Live;
 
 /// <summary>
 /// Serves live updates over one WebSocket per page. The client sends <c>fleet FRAME</c>, <c>numbers FRAME</c> (the fleet with all numeric
-/// columns), <c>past MS</c>, <c>node NAME</c>, <c>node-at MS NAME</c>, <c>alerts FRAME</c> or <c>time</c>, where FRAME is the last frame
-/// received. Each request gets one binary gzip-compressed JSON response when new data is available, and the client sends the next request
-/// after rendering. The first request can be passed as <c>?ask=</c> to save a round trip.
+/// columns), <c>past MS</c>, <c>node NAME</c>, <c>node-values NAME</c> (without the metric descriptors if they match those last sent on
+/// this connection), <c>node-at MS NAME</c>, <c>alerts FRAME</c> or <c>time</c>, where FRAME is the last frame received. Each request gets
+/// one binary gzip-compressed JSON response when new data is available, and the client sends the next request after rendering. The first
+/// request can be passed as <c>?ask=</c> to save a round trip.
 /// </summary>
 /// <param name="isAuthenticated">Returns true if the client is still signed in with the same rights.</param>
 internal sealed class LiveWebSocketHandler(
@@ -67,6 +68,7 @@ internal sealed class LiveWebSocketHandler(
         var caller = context.Features.GetRequiredFeature<Caller>();
         using var lease = feeds.Acquire(caller.Scope);
         LiveFrame? lastFrame = null;
+        var sentMetrics = new List<MetricDescriptorProto>();
         var request = context.Request.Query["ask"].ToString() is { Length: > 0 } initialRequest
             ? initialRequest
             : await ReceiveRequestAsync(context, socket, evicted).ConfigureAwait(false);
@@ -76,9 +78,8 @@ internal sealed class LiveWebSocketHandler(
             lease.Feed.RefreshCheckCounts();
             var (command, argument) = SplitFirstWord(request);
             lastFrame = await WaitForUpdateAsync(lease.Feed, command, argument, lastFrame, context.RequestAborted).ConfigureAwait(false);
-            var response =
-                await CreateResponseAsync(lease.Feed, caller, command, argument, context.RequestAborted)
-                    .ConfigureAwait(false);
+            var response = await CreateResponseAsync(lease.Feed, caller, command, argument, sentMetrics, context.RequestAborted)
+                .ConfigureAwait(false);
             await socket.SendAsync(response, WebSocketMessageType.Binary, endOfMessage: true, context.RequestAborted).ConfigureAwait(false);
             request = await ReceiveRequestAsync(context, socket, evicted).ConfigureAwait(false);
         }
@@ -126,13 +127,20 @@ internal sealed class LiveWebSocketHandler(
         bool HasUpdate() => command switch
         {
             "fleet" or "numbers" => true,
-            "node" => frame.UpdatedNodes.Contains(argument) || Math.Abs(frame.TimeMs - lastFrame.TimeMs) > MaxNodeUpdateIntervalMs,
+            "node" or "node-values" =>
+                frame.UpdatedNodes.Contains(argument) || Math.Abs(frame.TimeMs - lastFrame.TimeMs) > MaxNodeUpdateIntervalMs,
             _ => frame.TimeMs / 1_000 != lastFrame.TimeMs / 1_000,
         };
     }
 
+    /// <param name="sentMetrics">The metric descriptors in the last full node response on this connection. Updated in place.</param>
     private async Task<byte[]> CreateResponseAsync(
-        LiveFeed feed, Caller caller, string command, string argument, CancellationToken cancellationToken)
+        LiveFeed feed,
+        Caller caller,
+        string command,
+        string argument,
+        List<MetricDescriptorProto> sentMetrics,
+        CancellationToken cancellationToken)
     {
         try
         {
@@ -149,10 +157,17 @@ internal sealed class LiveWebSocketHandler(
                         new CallerRequest(caller, new FleetAtQuery { TimeMs = ParseInt64OrZero(argument) }), cancellationToken)
                         .ConfigureAwait(false);
                     return CompressedResponse.CreateLiveMessage(writer => WriteSnapshot(writer, snapshot));
-                case "node":
-                    return feed.GetNodeMessage(
-                        await router.AskAsync<NodeDetail>(new CallerRequest(caller, new NodeQuery { Node = argument }), cancellationToken)
-                            .ConfigureAwait(false));
+                case "node" or "node-values":
+                    var detail = await router.AskAsync<NodeDetail>(
+                        new CallerRequest(caller, new NodeQuery { Node = argument }), cancellationToken).ConfigureAwait(false);
+                    if (command == "node-values" && sentMetrics.SequenceEqual(detail.Metrics))
+                    {
+                        return feed.GetNodeValuesMessage(detail);
+                    }
+
+                    sentMetrics.Clear();
+                    sentMetrics.AddRange(detail.Metrics);
+                    return feed.GetNodeMessage(detail);
                 case "node-at":
                     var (at, name) = SplitFirstWord(argument);
                     return CompressedResponse.CreateLiveMessage(new NodeDetailDto(

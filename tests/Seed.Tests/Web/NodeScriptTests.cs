@@ -6,7 +6,7 @@ public sealed class NodeScriptTests
         import { getAddedChart, getOverviewCharts, getStorageCharts } from './js/node/chart-specs.js';
         import { describeUpdates, getComponents, getPorts } from './js/node/hardware.js';
         import { append, estimateTimeToFull, slide } from './js/node/live-history.js';
-        import { getCustomMetrics, getSelector, getValue, indexMetrics } from './js/node/metrics.js';
+        import { getCustomMetrics, getSelector, getValue, indexMetrics, mergeValues } from './js/node/metrics.js';
         import { getPeriods, getWorstState } from './js/charts/periods.js';
         const metric = (name, unit, value, attributes = {}) => ({ name, unit, value, attributes });
         const raid = { type: 'raid', device: 'md0' };
@@ -65,10 +65,22 @@ public sealed class NodeScriptTests
         "8 highest of 12: sd4,sd5,sd6,sd7,sd8,sd9,sd10,sd11",
         Evaluate("[getAddedChart(index, 'system.disk.io')].map(chart => `${chart.subtitle}: ${chart.series.map(s => s.name)}`)"));
 
+    [Theory]
+    [InlineData("down", "CPU,Memory,Disk I/O,Disk space,Network")]
+    [InlineData("up", "")]
+    [InlineData("joining", "")]
+    public void A_node_without_current_series_has_the_default_charts_unless_a_sample_is_expected(string state, string expected) =>
+        Assert.Equal(
+            expected, Evaluate($"getOverviewCharts(new Map(), {{ state: '{state}', cores: 2, memory_bytes: 1 }}).map(c => c.title)"));
+
     [Fact]
-    public void A_node_without_current_series_still_has_the_basic_charts() => Assert.Equal(
-        "CPU,Memory,Disk I/O,Disk space,Network",
-        Evaluate("getOverviewCharts(indexMetrics([]), { cores: 2, memory_bytes: 1024 }).map(chart => chart.title)"));
+    public void A_values_update_replaces_the_values_and_totals_of_the_known_metrics() => Assert.Equal(
+        """{"name":"web-1","metrics":[{"name":"a","value":2,"total":7},{"name":"b","value":null}]}""",
+        Evaluate("""
+            JSON.stringify(mergeValues(
+              [{ name: 'a', value: null }, { name: 'b', value: 1, total: 5 }],
+              { detail: { name: 'web-1', metrics: [] }, values: [2, null], totals: [7, null] }))
+            """));
 
     [Fact]
     public void Every_disk_has_a_chart() => Assert.Equal("12", Evaluate("getStorageCharts(index).length"));

@@ -1,4 +1,3 @@
-using System.IO.Compression;
 using System.Net.Http.Json;
 using System.Net.WebSockets;
 using ClusterMonitor.Seed.Api;
@@ -398,24 +397,5 @@ public sealed class WebServerTests : WebTestKit
             new Dictionary<string, string>(StringComparer.Ordinal) { ["MONITOR_SEED_WEB_HOST"] = host }, Hocon.HoconObject.Empty);
         var error = Assert.Throws<UserError>(void () => WebSettings.From(settings));
         Assert.Contains("monitor.seed.web.certificate", error.Message, StringComparison.Ordinal);
-    }
-
-    private Uri GetLiveUrl() => new UriBuilder(GetUrl("/live")) { Scheme = "ws" }.Uri;
-
-    private static async Task<JsonElement> RequestFrameAsync(ClientWebSocket socket, string request)
-    {
-        await socket.SendAsync(Encoding.UTF8.GetBytes(request), WebSocketMessageType.Text, endOfMessage: true, CancellationToken.None);
-        using var message = new MemoryStream();
-        var buffer = new byte[4096];
-        ValueWebSocketReceiveResult result;
-        do
-        {
-            result = await socket.ReceiveAsync(buffer.AsMemory(), CancellationToken.None);
-            message.Write(buffer, 0, result.Count);
-        }
-        while (!result.EndOfMessage);
-        message.Position = 0;
-        await using var decompressed = new GZipStream(message, CompressionMode.Decompress);
-        return await JsonSerializer.DeserializeAsync<JsonElement>(decompressed);
     }
 }

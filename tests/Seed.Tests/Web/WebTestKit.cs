@@ -1,4 +1,6 @@
+using System.IO.Compression;
 using System.Net.Http.Headers;
+using System.Net.WebSockets;
 using ClusterMonitor.Seed.Api;
 using ClusterMonitor.Seed.Audit;
 using ClusterMonitor.Seed.Auth;
@@ -101,6 +103,25 @@ public abstract class WebTestKit : AkkaTestKit, IAsyncLifetime
     }
 
     protected Uri GetUrl(string path) => new(Server!.Address, path);
+
+    protected Uri GetLiveUrl() => new UriBuilder(GetUrl("/live")) { Scheme = "ws" }.Uri;
+
+    protected static async Task<JsonElement> RequestFrameAsync(ClientWebSocket socket, string request)
+    {
+        await socket.SendAsync(Encoding.UTF8.GetBytes(request), WebSocketMessageType.Text, endOfMessage: true, CancellationToken.None);
+        using var message = new MemoryStream();
+        var buffer = new byte[4096];
+        ValueWebSocketReceiveResult result;
+        do
+        {
+            result = await socket.ReceiveAsync(buffer.AsMemory(), CancellationToken.None);
+            message.Write(buffer, 0, result.Count);
+        }
+        while (!result.EndOfMessage);
+        message.Position = 0;
+        await using var decompressed = new GZipStream(message, CompressionMode.Decompress);
+        return await JsonSerializer.DeserializeAsync<JsonElement>(decompressed);
+    }
 
     /// <summary>Adds a user who can sign in once with the secret <c>link</c>.</summary>
     private protected static void Invite(AccountStore accounts)

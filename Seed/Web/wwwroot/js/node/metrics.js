@@ -40,6 +40,18 @@ export const CPU = 'system.cpu.utilization';
  * @property {Metric[]} metrics
  */
 
+/** @typedef {{ detail: NodeDetail, values: (number | null)[], totals: (number | null)[] }} NodeValues */
+
+/**
+ * Combines a `node-values` response with the metric descriptors of the last full response.
+ * @param {Metric[]} metrics
+ * @param {NodeValues} update
+ * @returns {NodeDetail}
+ */
+export function mergeValues(metrics, { detail, values, totals }) {
+  return { ...detail, metrics: values.map((value, index) => ({ ...metrics[index], value, total: totals[index] ?? undefined })) };
+}
+
 /**
  * @template T
  * @param {T[]} items

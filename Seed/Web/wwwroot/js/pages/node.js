@@ -13,7 +13,7 @@ import { createChartGrid } from '../node/chart-grid.js';
 import { getAddedChart, getApplicationCharts, getNetworkCharts, getOverviewCharts, getStorageCharts } from '../node/chart-specs.js';
 import { initDetails, renderHeader } from '../node/details.js';
 import { initDevice, isDevice } from '../node/device.js';
-import { findSeries, indexMetrics } from '../node/metrics.js';
+import { findSeries, indexMetrics, mergeValues } from '../node/metrics.js';
 import { getTab, initTabs, setTabCount } from '../node/tabs.js';
 
 /** @typedef {import('../node/metrics.js').NodeDetail} NodeDetail */
@@ -31,6 +31,9 @@ const nodePath = `nodes/${encodeURIComponent(requestedName)}`;
 
 /** @type {ReturnType<typeof createView> | undefined} */
 let view;
+
+/** @type {NodeDetail['metrics']} The metrics in the last full WebSocket response. */
+let knownMetrics = [];
 
 function getAddedSelectors() {
   return [...new Set(new URLSearchParams(location.search).getAll('chart'))].filter(Boolean);
@@ -232,13 +235,24 @@ async function handleMessage(message) {
   }
 }
 
+/** @param {NodeDetail | import('../node/metrics.js').NodeValues | { error: string }} response */
+function expandResponse(response) {
+  if ('values' in response) {
+    return mergeValues(knownMetrics, response);
+  }
+  if ('metrics' in response) {
+    knownMetrics = response.metrics;
+  }
+  return response;
+}
+
 initShell('nodes', { title: requestedName || 'Node', pinnable: true });
 if (requestedName) {
   setText(find('#name'), requestedName);
   find('#toolbar').prepend(createRangePicker());
   bindParam('q');
-  subscribe(() => getPinnedTime() === null ? `node ${requestedName}` : `node-at ${getPinnedTime()} ${requestedName}`,
-    message => handleMessage(message).catch(showError));
+  subscribe(() => getPinnedTime() === null ? `node-values ${requestedName}` : `node-at ${getPinnedTime()} ${requestedName}`,
+    response => handleMessage(expandResponse(response)).catch(showError));
 } else {
   setUnknown('The URL does not specify a node name.');
   subscribe(() => 'time', () => {});
