@@ -10,6 +10,9 @@ public static class Quantity
     /// <summary>The buffer size that is sufficient for every method in this class.</summary>
     public const int BufferSize = 40;
 
+    /// <summary>The unit that formats a flag as 0 or 1, and its mean as a fraction. In UCUM, an empty annotation equals 1.</summary>
+    public const string FlagUnit = "{}";
+
     private static readonly string[] DecimalUnits = ["B", "kB", "MB", "GB", "TB", "PB", "EB"];
     private static readonly string[] BinaryUnits = ["B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"];
 
@@ -60,6 +63,7 @@ public static class Quantity
     public static ReadOnlySpan<char> Measure(double value, string unit, Span<char> buffer) => unit switch
     {
         "1" when value is >= 0 and <= 1.0001 => AppendSuffix('%', WriteNumber(value * 100, "F1", buffer), buffer),
+        FlagUnit when double.IsFinite(value) => buffer[..WriteNumber(value, "0.###", buffer)],
         "By" => Size(value, buffer),
         "By/s" => Rate(value, buffer),
         _ => Number(value, buffer),

@@ -10,6 +10,9 @@ internal sealed record KnownMetric(string Name, string Unit, params string[] Att
     public double MinValue { get; private init; }
     public double MaxValue { get; private init; } = double.PositiveInfinity;
 
+    /// <summary>Gets whether the value is either 0 or 1. Keep in sync with <c>FLAG_METRICS</c> in format.js.</summary>
+    public bool IsFlag { get; private init; }
+
     public static FrozenDictionary<string, KnownMetric> All { get; } = ((KnownMetric[])
     [
         CreateRatio("system.cpu.utilization", "cpu", "state"),
@@ -50,20 +53,20 @@ internal sealed record KnownMetric(string Name, string Unit, params string[] Att
         new("system.network.dropped", "{packet}/s", "device", "direction"),
         CreateRatio("system.linux.psi.time", "resource", "type"),
         new("system.uptime", "s"),
-        CreateRatio("system.reboot.required"),
+        CreateFlag("system.reboot.required"),
         new("system.updates.waiting", "{update}"),
         new("system.updates.security", "{update}"),
         new("system.updates.age", "s"),
         new("hw.temperature", "Cel", "sensor") { MinValue = -273.15 },
         .. CreateWorkloadMetrics("container", "container"),
-        CreateRatio("container.crashed", "container"),
-        CreateRatio("container.unhealthy", "container"),
+        CreateFlag("container.crashed", "container"),
+        CreateFlag("container.unhealthy", "container"),
         .. CreateWorkloadMetrics("systemd.unit", "unit"),
-        CreateRatio("hw.status", "device", "serial", "state", "type"),
+        CreateFlag("hw.status", "device", "serial", "state", "type"),
         new("hw.errors", "{error}/s", "device", "serial", "type"),
         CreateRatio("hw.physical_disk.endurance_utilization", "device", "serial", "state"),
         new("hw.fan.speed", "rpm", "device", "type"),
-        CreateRatio("hw.network.up", "device"),
+        CreateFlag("hw.network.up", "device"),
         new("hw.network.bandwidth.limit", "By/s", "device"),
         new("hw.power", "W", "device", "type"),
         CreateRatio("hw.battery.charge", "device", "type"),
@@ -74,16 +77,16 @@ internal sealed record KnownMetric(string Name, string Unit, params string[] Att
         new("hw.gpu.memory.usage", "By", "device"),
         new("hw.gpu.memory.limit", "By", "device"),
         new("systemd.units.failed", "{unit}"),
-        CreateRatio("systemd.unit.failed", "unit"),
+        CreateFlag("systemd.unit.failed", "unit"),
         new("systemd.unit.crashes", "{restart}", "unit"),
-        CreateRatio("systemd.unit.active", "unit"),
+        CreateFlag("systemd.unit.active", "unit"),
         new("job.exit_code", "", "job"),
         new("job.duration", "s", "job"),
         new("job.overdue", "s", "job"),
         new("job.share_of_usual", "1", "job"),
-        CreateRatio("application.up", "application", "type"),
+        CreateFlag("application.up", "application", "type"),
         new(ApplicationErrorMetric.Name, "", "application", "type"),
-        CreateRatio("exporter.target.up", "application"),
+        CreateFlag("exporter.target.up", "application"),
         new("postgresql.connections.count", "{connection}", "application", "state"),
         CreateRatio("postgresql.connections.utilization", "application"),
         new("postgresql.commits", "{transaction}/s", "application"),
@@ -94,9 +97,9 @@ internal sealed record KnownMetric(string Name, string Unit, params string[] Att
         new("postgresql.transactions.longest", "s", "application"),
         new("postgresql.transactions.id_age", "{transaction}", "application"),
         new("postgresql.replication.lag", "s", "application"),
-        CreateRatio("postgresql.replication.link_down", "application"),
+        CreateFlag("postgresql.replication.link_down", "application"),
         new("postgresql.replication.retained_wal", "By", "application"),
-        CreateRatio("postgresql.archive.failed", "application"),
+        CreateFlag("postgresql.archive.failed", "application"),
         new("postgresql.databases.size", "By", "application"),
         new("mysql.connections.count", "{connection}", "application"),
         CreateRatio("mysql.connections.utilization", "application"),
@@ -108,7 +111,7 @@ internal sealed record KnownMetric(string Name, string Unit, params string[] Att
         new("mysql.row_lock.waits", "{wait}/s", "application"),
         new("mysql.temp.disk_tables", "{table}/s", "application"),
         new("mysql.io", "By/s", "application", "direction"),
-        CreateRatio("mysql.replication.stopped", "application"),
+        CreateFlag("mysql.replication.stopped", "application"),
         new("mysql.replication.lag", "s", "application"),
         new("redis.clients.connected", "{client}", "application"),
         new("redis.clients.blocked", "{client}", "application"),
@@ -122,9 +125,9 @@ internal sealed record KnownMetric(string Name, string Unit, params string[] Att
         new("redis.keys.evicted", "{key}/s", "application"),
         new("redis.keys.expired", "{key}/s", "application"),
         CreateRatio("redis.keyspace.hit_ratio", "application"),
-        CreateRatio("redis.persistence.failed", "application"),
-        CreateRatio("redis.replication.link_down", "application"),
-        CreateRatio("redis.cluster.failed", "application"),
+        CreateFlag("redis.persistence.failed", "application"),
+        CreateFlag("redis.replication.link_down", "application"),
+        CreateFlag("redis.cluster.failed", "application"),
         new("nginx.requests", "{request}/s", "application"),
         new("nginx.connections.accepted", "{connection}/s", "application"),
         new("nginx.connections.dropped", "{connection}/s", "application"),
@@ -140,7 +143,7 @@ internal sealed record KnownMetric(string Name, string Unit, params string[] Att
         new("haproxy.requests", "{request}/s", "application"),
         new("haproxy.connections.count", "{connection}", "application"),
         new("haproxy.connections.utilization", "1", "application"),
-        CreateRatio("haproxy.backend.up", "application", "backend"),
+        CreateFlag("haproxy.backend.up", "application", "backend"),
         new("haproxy.backend.servers", "{server}", "application", "backend", "state"),
         new("haproxy.backend.sessions", "{session}", "application", "backend"),
         new("haproxy.backend.queued", "{request}", "application", "backend"),
@@ -161,8 +164,8 @@ internal sealed record KnownMetric(string Name, string Unit, params string[] Att
         new("rabbitmq.queues.count", "{queue}", "application"),
         new("rabbitmq.memory.utilization", "1", "application"),
         CreateRatio("rabbitmq.file_descriptors.utilization", "application"),
-        CreateRatio("rabbitmq.alarm", "application", "resource"),
-        CreateRatio("check.good", "check"),
+        CreateFlag("rabbitmq.alarm", "application", "resource"),
+        CreateFlag("check.good", "check"),
         new("check.duration", "s", "check", "phase"),
         new("actor.remote.links", "{link}"),
         new("actor.remote.round_trip", "s", "seed"),
@@ -178,7 +181,13 @@ internal sealed record KnownMetric(string Name, string Unit, params string[] Att
         new("monitor.seed.config.failing", "{seed}"),
     ]).ToFrozenDictionary(m => m.Name, StringComparer.Ordinal);
 
+    /// <summary>Returns the unit to pass to <see cref="Quantity"/>. Flags and ratios are both reported with the unit 1.</summary>
+    public static string GetFormatUnit(string? name, string unit) =>
+        unit == "1" && name is not null && All.GetValueOrDefault(name) is { IsFlag: true } ? Quantity.FlagUnit : unit;
+
     private static KnownMetric CreateRatio(string name, params string[] attributes) => new(name, "1", attributes) { MaxValue = 1 };
+
+    private static KnownMetric CreateFlag(string name, params string[] attributes) => CreateRatio(name, attributes) with { IsFlag = true };
 
     private static IEnumerable<KnownMetric> CreateWorkloadMetrics(string prefix, string attribute) =>
     [

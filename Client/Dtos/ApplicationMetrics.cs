@@ -1,3 +1,4 @@
+using ClusterMonitor.Client.Configuration;
 using ClusterMonitor.Client.Formatting;
 
 namespace ClusterMonitor.Client.Dtos;
@@ -21,7 +22,9 @@ internal static class ApplicationMetrics
             return "-";
         }
 
-        var unit = metric.Total is null ? metric.Unit : metric.Unit == "s" ? "1" : $"{metric.Unit}/s";
+        var unit = metric.Total is null ? KnownMetric.GetFormatUnit(metric.Name, metric.Unit)
+            : metric.Unit == "s" ? "1"
+            : $"{metric.Unit}/s";
         var text = unit is not ("1" or "By" or "By/s") && double.IsInteger(value) && Math.Abs(value) < 1e15
             ? value.ToString("F0", CultureInfo.InvariantCulture)
             : Quantity.Measure(value, unit, new char[Quantity.BufferSize]).ToString();

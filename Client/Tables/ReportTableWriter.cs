@@ -1,3 +1,4 @@
+using ClusterMonitor.Client.Configuration;
 using ClusterMonitor.Client.Fleet;
 using ClusterMonitor.Client.Formatting;
 using Spectre.Console;
@@ -64,7 +65,7 @@ internal static class ReportTableWriter
             $"{response.Node}  {series.Selector?.Metric}  {attributes}  {unit}step {response.StepMs / 1000.0:0.###} s"));
 
         string FormatNumber(double value) =>
-            series.Unit == "1"
+            KnownMetric.GetFormatUnit(series.Selector?.Metric, series.Unit) == "1"
                 ? Quantity.Measure(value, series.Unit, buffer).ToString()
                 : value.ToString(Math.Abs(value) is >= 1e5 and < 1e15 ? "F0" : "G6", CultureInfo.InvariantCulture);
     }
@@ -92,7 +93,8 @@ internal static class ReportTableWriter
                 + $"{response.Entries.Count} {(hasAttributes ? "series on" : "of")} {response.Nodes} "
                 + $"{(response.Nodes == 1 ? "node" : "nodes")}{noDataText}{failedText}"));
 
-        string FormatValue(double value) => Quantity.Measure(value, response.Unit, buffer).ToString();
+        string FormatValue(double value) =>
+            Quantity.Measure(value, KnownMetric.GetFormatUnit(query.Selector.Metric, response.Unit), buffer).ToString();
     }
 
     public static void WriteEvents(ProgramContext context, IEnumerable<EventLine> lines, Clock clock)

@@ -76,7 +76,7 @@ internal sealed class MetricColumn(MetricSelection metric) : NodeColumn(metric.T
     {
         if (response is TopAnswer top)
         {
-            _unit = top.Unit;
+            _unit = KnownMetric.GetFormatUnit(metric.GetSelector().Metric, top.Unit);
             Error = "";
             _values.Clear();
             foreach (var entry in top.Entries)

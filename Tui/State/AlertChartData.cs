@@ -56,7 +56,7 @@ internal sealed class AlertChartData
         if (response.Series.Count > 0)
         {
             _series.Load(response.Series[0], keepLivePoints: false);
-            Unit = response.Series[0].Unit;
+            Unit = KnownMetric.GetFormatUnit(response.Series[0].Selector?.Metric, response.Series[0].Unit);
         }
 
         Span = TimeSpan.FromMilliseconds(response.ToMs - response.FromMs);

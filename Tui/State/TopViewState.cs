@@ -36,6 +36,7 @@ internal sealed class TopViewState
     public bool LowestFirst { get; private set; }
     public TopAnswer? Response { get; private set; }
     public TopSelection ResponseSelection { get; private set; }
+    public string FormatUnit { get; private set; } = "";
     public string Error { get; private set; } = "";
     public RowList<TopEntry> Entries { get; } = new(static (a, b) => a.NodeId == b.NodeId && a.Attributes.Equals(b.Attributes))
     {
@@ -92,6 +93,7 @@ internal sealed class TopViewState
 
         ResponseSelection = selection;
         Response = response;
+        FormatUnit = KnownMetric.GetFormatUnit(selection.Metric.GetSelector().Metric, response.Unit);
         Error = "";
         Entries.SetRows(response.Entries);
     }

@@ -8,6 +8,9 @@ internal enum ChartUnit
     /// <summary>Bytes per second.</summary>
     Rate,
 
+    /// <summary>A value that is 0 or 1, or the mean of such values.</summary>
+    Flag,
+
     /// <summary>A plain number, used for all other units.</summary>
     Number,
 }
@@ -25,6 +28,7 @@ internal static class AreaChart
     {
         "1" => ChartUnit.Percent,
         "By/s" => ChartUnit.Rate,
+        Quantity.FlagUnit => ChartUnit.Flag,
         _ => ChartUnit.Number,
     };
 
@@ -42,6 +46,7 @@ internal static class AreaChart
         {
             ChartUnit.Percent => Quantity.Percent(currentValue, buffer),
             ChartUnit.Rate => Quantity.Rate(currentValue, buffer),
+            ChartUnit.Flag => Quantity.Measure(currentValue, Quantity.FlagUnit, buffer),
             _ => Quantity.Number(currentValue, buffer),
         };
         Span<char> noteBuffer = stackalloc char[Quantity.BufferSize];

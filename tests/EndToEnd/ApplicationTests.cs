@@ -59,7 +59,9 @@ public sealed class ApplicationTests : WebUiTestBase
         Assert.DoesNotContain("redis_", await FetchAsync("metrics"), StringComparison.Ordinal);
 
         Assert.Matches($@"db-1 +cache +redis +ok +{cache}\n2 applications", (await RunAsync("list")).GetOutputOrThrow());
-        Assert.Matches(@"redis.clients.connected +1\n", (await RunAsync("show", "cache")).GetOutputOrThrow());
+        var details = (await RunAsync("show", "cache")).GetOutputOrThrow();
+        Assert.Matches(@"redis.clients.connected +1\n", details);
+        Assert.Matches(@"application.up type=redis +1\n", details);
         Assert.Contains(setup, (await RunAsync("show", "locked")).GetOutputOrThrow(), StringComparison.Ordinal);
         var json = (await RunAsync("show", "cache", "--json")).GetOutputOrThrow();
         var series = JsonNode.Parse(json)!["metrics"]!.AsArray();

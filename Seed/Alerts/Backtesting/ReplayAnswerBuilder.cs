@@ -76,6 +76,6 @@ internal static class ReplayAnswerBuilder
             FromMs = f.FromMs,
             ToMs = f.ToMs ?? 0,
             Value = f.Value,
-            Unit = result.Unit,
+            Unit = KnownMetric.GetFormatUnit(result.Metrics.FirstOrDefault()?.Name, result.Unit),
         });
 }

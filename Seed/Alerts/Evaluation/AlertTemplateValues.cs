@@ -23,9 +23,9 @@ internal static class AlertTemplateValues
             ? node.State.Word()
             : $"{node.State.Word()}: {node.Reason}",
         "collectors" => string.Join(", ", node.FailedCollectors.Take(MaxListedCollectors)),
-        "value" => Quantity.Say(state.Value, instance?.Target.Unit ?? ""),
-        "limit" => state.Rule.Condition.ThresholdValue is { } threshold ? Quantity.Say(threshold, instance?.Target.Unit ?? "") : null,
-        "trend" => instance?.Trend?.Format(state.Value, state.Rule.Condition.TrendTarget, instance.Target.Unit),
+        "value" => Quantity.Say(state.Value, instance?.Target.FormatUnit ?? ""),
+        "limit" => state.Rule.Condition.ThresholdValue is { } limit ? Quantity.Say(limit, instance?.Target.FormatUnit ?? "") : null,
+        "trend" => instance?.Trend?.Format(state.Value, state.Rule.Condition.TrendTarget, instance.Target.FormatUnit),
         _ => instance?.Target.Attributes.FirstOrDefault(a => a.Key == name).Value
             ?? state.Rule.Labels.GetValueOrDefault(name) ?? node.Subject.Labels.GetValueOrDefault(name),
     };

@@ -90,8 +90,9 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState)
         var notes = alert.Text.StartsWith(previous, StringComparison.Ordinal) ? alert.Text[previous.Length..] : "";
         return (Render(state.Value) + notes, state.Value);
 
-        string Render(double value) => state.Rule.Text.Render(name =>
-            name == "value" ? Quantity.Say(value, instance.Target.Unit) : AlertTemplateValues.Resolve(name, node, instance, state));
+        string Render(double value) => state.Rule.Text.Render(name => name == "value"
+            ? Quantity.Say(value, instance.Target.FormatUnit)
+            : AlertTemplateValues.Resolve(name, node, instance, state));
     }
 
     /// <summary>Returns the name of a node, or null if its identity is unknown.</summary>

@@ -124,17 +124,18 @@ internal static class RuleLinter
 
         // A sum across cores or mount points can exceed 100%.
         var maxValue = condition.Sum && condition.Attributes.Find("cpu") is not { All: [""] } ? double.PositiveInfinity : metric.MaxValue;
-        var suggestion = threshold is > 1 and <= 100 && metric.Unit == "1" && ThresholdParser.GetUnit(text) is null
+        var unit = KnownMetric.GetFormatUnit(metric.Name, metric.Unit);
+        var suggestion = threshold is > 1 and <= 100 && unit == "1" && ThresholdParser.GetUnit(text) is null
             ? $"; did you mean {threshold:0.##}%?"
             : $", so the rule {(key == "below" ? "always" : "never")} fires";
         return key switch
         {
-            "above" when threshold >= maxValue => $"but {metric.Name} never exceeds {Quantity.Say(maxValue, metric.Unit)}{suggestion}",
-            "reaches" when threshold > maxValue => $"but {metric.Name} never exceeds {Quantity.Say(maxValue, metric.Unit)}{suggestion}",
+            "above" when threshold >= maxValue => $"but {metric.Name} never exceeds {Quantity.Say(maxValue, unit)}{suggestion}",
+            "reaches" when threshold > maxValue => $"but {metric.Name} never exceeds {Quantity.Say(maxValue, unit)}{suggestion}",
             "below" when threshold > maxValue =>
-                $"but {metric.Name} is always below this threshold (max {Quantity.Say(maxValue, metric.Unit)}){suggestion}",
+                $"but {metric.Name} is always below this threshold (max {Quantity.Say(maxValue, unit)}){suggestion}",
             "below" when threshold <= metric.MinValue =>
-                $"but {metric.Name} is never less than {Quantity.Say(metric.MinValue, metric.Unit)}",
+                $"but {metric.Name} is never less than {Quantity.Say(metric.MinValue, unit)}",
             "above" when threshold < metric.MinValue => $"but {metric.Name} is always above this threshold",
             _ => null,
         };

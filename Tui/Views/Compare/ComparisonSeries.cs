@@ -51,7 +51,7 @@ internal sealed class ComparisonSeries
         }
 
         var series = response is HistoryAnswer { Series: [var first, ..] } ? first : new HistorySeries();
-        Unit = series.Unit.Length > 0 ? series.Unit : Unit;
+        Unit = series.Unit.Length > 0 ? KnownMetric.GetFormatUnit(series.Selector?.Metric, series.Unit) : Unit;
         _series.Load(series, keepLivePoints: atMs is null);
     }
 }

@@ -116,7 +116,7 @@ internal sealed class TopView : IView
     };
 
     private static void DrawValue(TableCell cell, double value, TopViewState top, Style style) =>
-        cell.DrawNumber(Quantity.Measure(value, top.Response!.Unit, cell.Buffer), style);
+        cell.DrawNumber(Quantity.Measure(value, top.FormatUnit, cell.Buffer), style);
 
     /// <summary>Ratios are drawn on a scale of 0 to 100%. Other values are scaled to the largest entry in the list.</summary>
     private static void DrawBar(TableCell cell, TopEntry entry, TopViewState top)

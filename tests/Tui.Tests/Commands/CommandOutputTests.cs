@@ -52,6 +52,24 @@ public sealed class CommandOutputTests
         Assert.Matches("1000000 +1003660 +1250000000", output.ToString());
     }
 
+    [Theory]
+    [InlineData("application.up", @" 0 +0\.75 +1\s")]
+    [InlineData("system.memory.utilization", @" 0\.0% +75\.0% +100\.0%\s")]
+    public void History_and_top_tables_print_only_ratios_as_percentages(string metric, string minMeanMax)
+    {
+        using var output = new StringWriter();
+        var context = CreateContext(output);
+        var series = new HistorySeries { Selector = new MetricSelector { Metric = metric }, Unit = "1" };
+        series.Add(1000, 0, 0.75, 1);
+        ReportTableWriter.WriteHistory(context, new HistoryAnswer(), series, new Clock(context.Time));
+        Assert.Matches(minMeanMax, output.ToString());
+
+        output.GetStringBuilder().Clear();
+        var top = new TopAnswer { Unit = "1", Entries = { new TopEntry { Mean = 0.75, Max = 1, Last = 1 } } };
+        ReportTableWriter.WriteTop(context, new TopQuery { Selector = series.Selector }, top, new Clock(context.Time));
+        Assert.Equal(minMeanMax.Contains('%'), output.ToString().Contains('%'));
+    }
+
     [Fact]
     public void An_oversized_table_is_rejected_with_a_hint_to_use_CSV()
     {

@@ -1,4 +1,5 @@
 import { ApiError, get } from '../lib/api.js';
+import { getFormatUnit } from '../lib/format.js';
 
 /** The limit enforced by the history endpoint. */
 const MAX_SELECTORS_PER_REQUEST = 64;
@@ -106,7 +107,8 @@ export async function loadHistory(node, selectors, range, signal) {
         [min[index], values[index], max[index]] = point;
       }
     }
-    return { name: selectors[seriesIndex], unit, values, min, max, error };
+    const name = selectors[seriesIndex];
+    return { name, unit: getFormatUnit(parseSelector(name).name, unit), values, min, max, error };
   });
   return { from: range.from, to: range.to, start, step, series };
 }

@@ -64,6 +64,23 @@ function formatSeconds(value) {
   return `${Math.round(value / seconds)} ${unit}`;
 }
 
+/** The metrics whose value is either 0 or 1. Keep in sync with `KnownMetric.IsFlag`. */
+export const FLAG_METRICS = new Set([
+  'application.up', 'check.good', 'container.crashed', 'container.unhealthy', 'exporter.target.up', 'haproxy.backend.up', 'hw.network.up',
+  'hw.status', 'mysql.replication.stopped', 'postgresql.archive.failed', 'postgresql.replication.link_down', 'rabbitmq.alarm',
+  'redis.cluster.failed', 'redis.persistence.failed', 'redis.replication.link_down', 'system.reboot.required', 'systemd.unit.active',
+  'systemd.unit.failed',
+]);
+
+/**
+ * Returns the unit to pass to `getFormatter`. Flags and ratios are both reported with the unit `1`.
+ * @param {string} name The metric name.
+ * @param {string} unit
+ */
+export function getFormatUnit(name, unit) {
+  return unit === '1' && FLAG_METRICS.has(name) ? '' : unit;
+}
+
 /**
  * @param {string} unit A UCUM unit, where `1` is a ratio.
  * @returns {Formatter}

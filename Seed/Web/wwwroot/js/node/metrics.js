@@ -1,5 +1,6 @@
 // Helpers for querying the latest metric values of a node.
 import { formatSelector, parseSelector } from '../charts/history.js';
+import { getFormatUnit } from '../lib/format.js';
 
 export const CPU = 'system.cpu.utilization';
 
@@ -118,8 +119,8 @@ function sum(metrics) {
  * Returns the unit of the value, which is a rate for counters.
  * @param {Metric} metric
  */
-export function getDisplayUnit({ unit, total }) {
-  return total === undefined ? unit : unit === 's' ? '1' : `${unit}/s`;
+export function getDisplayUnit({ name, unit, total }) {
+  return total === undefined ? getFormatUnit(name, unit) : unit === 's' ? '1' : `${unit}/s`;
 }
 
 /** @param {Metric} metric */

@@ -5,7 +5,7 @@ import { find, findAll, h, setText } from '../lib/dom.js';
 import { NAME_FIELD, confirmDelete, createSaver, renderReadOnlyNotice } from '../lib/editor.js';
 import { FieldError } from '../lib/fields.js';
 import { bindForm, clearFormErrors, openDialog, showFormError } from '../lib/form.js';
-import { getFormatter, pluralize } from '../lib/format.js';
+import { getFormatUnit, getFormatter, pluralize } from '../lib/format.js';
 import { subscribe } from '../lib/live.js';
 import { showPageNotice } from '../lib/notices.js';
 import { initShell } from '../lib/shell.js';
@@ -75,7 +75,7 @@ function getSummaryHint(template, series) {
   if (!template || !series) {
     return PLACEHOLDER_HINT;
   }
-  const limit = getFormatter(series.unit)(series.threshold);
+  const limit = getFormatter(getFormatUnit(series.metrics[0]?.name, series.unit))(series.threshold);
   const values = new Map(Object.entries({ ...series.metrics[0]?.attributes, node: series.node, instance: series.instance,
     ...series.threshold !== null && { value: limit, limit } }));
   return `Preview: ${template.replace(/\{([^{}]+)\}/g, (placeholder, key) => values.get(key) ?? placeholder)}`;

@@ -1,7 +1,8 @@
+import { parseSelector } from '../charts/history.js';
 import { createRangePicker, getRange } from '../charts/range.js';
 import { ApiError, get } from '../lib/api.js';
 import { find, findAll, h, setText } from '../lib/dom.js';
-import { getFormatter, pluralize } from '../lib/format.js';
+import { getFormatUnit, getFormatter, pluralize } from '../lib/format.js';
 import { subscribe } from '../lib/live.js';
 import { poll } from '../lib/poll.js';
 import { initShell } from '../lib/shell.js';
@@ -61,7 +62,7 @@ async function offerMetricsOf(node) {
  * @param {string} metric
  */
 function render({ entries, unit, by, lowest, nodes, nodes_without: withoutData, nodes_failed: failed }, metric) {
-  const format = getFormatter(unit);
+  const format = getFormatter(getFormatUnit(parseSelector(metric).name, unit));
   const highest = Math.max(...entries.map(entry => Math.abs(entry[by])));
   const renderValue = (/** @type {RankedNode} */ entry, /** @type {Aggregation} */ column) =>
     h('td', { class: column === by ? 'num name ranked' : 'num', 'data-by': column }, format(entry[column]));

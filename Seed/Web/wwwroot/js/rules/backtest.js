@@ -3,7 +3,7 @@ import { createChart } from '../charts/chart.js';
 import { formatSelector, loadHistory } from '../charts/history.js';
 import { getErrorMessage, request } from '../lib/api.js';
 import { find, h, setText } from '../lib/dom.js';
-import { formatNumber, getFormatter, pluralize } from '../lib/format.js';
+import { formatNumber, getFormatUnit, getFormatter, pluralize } from '../lib/format.js';
 import { HOUR, MINUTE, SECOND, formatDateTime, formatDuration } from '../lib/time.js';
 import { getPageUrl } from '../lib/url.js';
 
@@ -176,7 +176,8 @@ export class Backtest {
    * @param {string} since
    */
   async #renderChart(series, result, since) {
-    const { node, instance, unit, threshold, clear } = series;
+    const { node, instance, threshold, clear } = series;
+    const unit = getFormatUnit(series.metrics[0]?.name, series.unit);
     const from = Date.parse(result.from);
     const to = Date.parse(result.to);
     const step = STEPS_MS.find(candidate => (to - from) / candidate <= MAX_POINTS) ?? HOUR;

@@ -1,6 +1,7 @@
 // Suggests metrics, targets and the initial values of a new rule.
 import { parseSelector } from '../charts/history.js';
 import { get } from '../lib/api.js';
+import { FLAG_METRICS, getFormatUnit } from '../lib/format.js';
 import { isReporting } from '../lib/states.js';
 import { formatQuantity, getThresholdKey, groupBy } from './model.js';
 
@@ -34,13 +35,13 @@ export function getMetricNames({ metrics, rules }) {
 }
 
 /**
- * Returns the UCUM unit of a metric, or an empty string if it is unknown.
+ * Returns the UCUM unit of a metric, or an empty string if it is unknown or the metric is a flag.
  * @param {Catalog} catalog
  * @param {string} name
  */
 export function getMetricUnit({ metrics, rules }, name) {
-  return metrics.find(metric => metric.name === name)?.unit
-    ?? (rules.some(rule => rule.metric === name && String(rule[getThresholdKey(rule)]).endsWith('%')) ? '1' : '');
+  return getFormatUnit(name, metrics.find(metric => metric.name === name)?.unit
+    ?? (rules.some(rule => rule.metric === name && String(rule[getThresholdKey(rule)]).endsWith('%')) ? '1' : ''));
 }
 
 /**
@@ -84,7 +85,7 @@ export function createRuleForMetric(catalog, selector, node, defaultRules) {
   const rule = { metric: name, attributes, ...implied, for: '5m', nodes: node || undefined };
   const series = catalog.metrics.filter(metric => metric.name === name
     && Object.entries(rule.attributes ?? {}).every(([key, value]) => Array.isArray(value) || (metric.attributes[key] ?? '') === value));
-  return { ...rule, above: suggestThreshold(series, getMetricUnit(catalog, name)) };
+  return { ...rule, above: FLAG_METRICS.has(name) ? '0' : suggestThreshold(series, getMetricUnit(catalog, name)) };
 }
 
 /**
