@@ -66,9 +66,13 @@ internal sealed class ProcessFinder(string root, ImmutableArray<ApplicationType>
         return
         [
             .. results.Concat(labeled)
-                .Select(r => r with { IsStarting = uptimeSeconds - (r.Process.StartTicks / ClockTicksPerSecond) < StartupSeconds })
+                .Select(r => r with { IsStarting = IsStarting(r.Process) })
                 .OrderBy(r => r.Process.StartTicks),
         ];
+
+        // The age is negative under LXCFS, which reports the container's uptime while start times are relative to the host's boot.
+        bool IsStarting(DiscoveredProcess process) =>
+            uptimeSeconds - (process.StartTicks / ClockTicksPerSecond) is >= 0 and < StartupSeconds;
 
         ImmutableArray<int> GetPids(ApplicationType type, int mainPid) => type.ListensInWorkers
             ? [mainPid, .. matches.Keys.Where(pid => GetParentPid(pid) == mainPid).TakeLast(MaxPidsPerApplication - 1)]

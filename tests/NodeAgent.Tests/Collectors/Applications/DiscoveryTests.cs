@@ -109,6 +109,17 @@ public sealed class DiscoveryTests : IDisposable
     }
 
     [Fact]
+    public async Task Process_without_a_known_port_is_listed_if_the_uptime_is_virtualized()
+    {
+        _host.IsPrivileged = false;
+        _host.AddProcess(20, "cache-server", "127.0.0.1:7001");
+        _host.AddProcess(9_999, "cache-server", "");
+        _host.Tree.WithFile("proc/uptime", "50.00 0.00\n");
+        using var agent = await StartAgentAsync();
+        Assert.Equal(2, agent.Lines.Count);
+    }
+
+    [Fact]
     public async Task Config_entry_still_replaces_a_server_whose_port_is_unknown_after_a_restart()
     {
         _host.AddProcess(20, "cache-server", "127.0.0.1:7001");
