@@ -21,11 +21,12 @@ public sealed class LogFollowRegistry(TimeProvider time, TimeSpan idleTimeout)
     }
 
     /// <summary>Registers a search and returns its first cursor.</summary>
+    /// <param name="owner">The <see cref="LogPoll.Owner"/> that every poll must have.</param>
     /// <param name="read">Returns the new results, and whether more can follow. Calls never overlap.</param>
     /// <param name="onExpired">Called when the search has not been polled within the idle timeout.</param>
-    public string Add(Func<LogPoll, Task<(LogResults Results, bool HasMore)>> read, Action? onExpired = null)
+    public string Add(string owner, Func<LogPoll, Task<(LogResults Results, bool HasMore)>> read, Action? onExpired = null)
     {
-        var search = new Subscription(read);
+        var search = new Subscription(owner, read);
         lock (_searches)
         {
             _searches.Add(search);
@@ -45,13 +46,13 @@ public sealed class LogFollowRegistry(TimeProvider time, TimeSpan idleTimeout)
         }
     }
 
-    /// <summary>Returns the results that follow a cursor, or null if the cursor is unknown or has expired.</summary>
+    /// <summary>Returns the results that follow a cursor, or null if the cursor is unknown, has expired or has another owner.</summary>
     public async Task<LogResults?> PollAsync(LogPoll poll)
     {
         Task<LogResults>? response;
         lock (_searches)
         {
-            var search = _searches.Find(s => s.Cursor == poll.Cursor || s.PreviousCursor == poll.Cursor);
+            var search = _searches.Find(s => s.Owner == poll.Owner && (s.Cursor == poll.Cursor || s.PreviousCursor == poll.Cursor));
             search?.Timer?.Change(idleTimeout, Timeout.InfiniteTimeSpan);
             response = search?.PollAsync(poll);
         }
@@ -59,10 +60,11 @@ public sealed class LogFollowRegistry(TimeProvider time, TimeSpan idleTimeout)
         return response is null ? null : await response.ConfigureAwait(false);
     }
 
-    private sealed class Subscription(Func<LogPoll, Task<(LogResults Results, bool HasMore)>> read)
+    private sealed class Subscription(string owner, Func<LogPoll, Task<(LogResults Results, bool HasMore)>> read)
     {
         private Task<LogResults>? _lastResponse;
 
+        public string Owner => owner;
         public string Cursor { get; private set; } = CreateCursor();
         public string? PreviousCursor { get; private set; }
         public ITimer? Timer { get; set; }

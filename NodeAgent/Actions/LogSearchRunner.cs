@@ -62,7 +62,7 @@ internal sealed class LogSearchRunner(HelperClient helper, TimeProvider time)
                 if (search.Follow && results.SearchedNodes > 0)
                 {
                     stopSource.CancelAfter(Timeout.InfiniteTimeSpan);
-                    results.Cursor = _followed.Add(_ => ReadPendingAsync(), stopSource.Cancel);
+                    results.Cursor = _followed.Add(search.Owner, _ => ReadPendingAsync(), stopSource.Cancel);
                 }
 
                 response.SetResult(results);

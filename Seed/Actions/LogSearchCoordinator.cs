@@ -61,12 +61,15 @@ internal sealed class LogSearchCoordinator(ICanTell nodes, ICanTell fleet, TimeP
                 FreeTextTruncator.Truncate(ControlCharEscaper.Escape(pattern)));
         }
 
-        var agentSearch = new LogSearch(search) { Scope = null, Who = search.Who[..Math.Min(search.Who.Length, MaxUserLength)] };
+        var who = search.Who[..Math.Min(search.Who.Length, MaxUserLength)];
+        var agentSearch = new LogSearch(search) { Scope = null, Owner = "", Who = who };
         agentSearch.Nodes.Clear();
         var searches = names.Keys.ToDictionary(id => id, CreateNodeSearch);
         var results = await SearchNodesAsync(searches, names, builder).ConfigureAwait(false);
         var selectionTimestamp = time.GetTimestamp();
-        results.Cursor = search.Follow && searches.Values.Any(s => s.IsFollowing || s.IsOffline) ? _subscriptions.Add(ReadAsync) : "";
+        results.Cursor = search.Follow && searches.Values.Any(s => s.IsFollowing || s.IsOffline)
+            ? _subscriptions.Add(search.Owner, ReadAsync)
+            : "";
         return results;
 
         NodeLogSearch CreateNodeSearch(string id) => new(nodes, id, agentSearch, time);

@@ -82,6 +82,14 @@ internal sealed class RequestPipeline : ReceiveActor
         return (copy, remark);
     }
 
+    /// <summary>Binds a log cursor to the caller who started the search, because polls consume lines and are not audited.</summary>
+    private static IMessage ApplyOwner(IMessage request, Caller caller) => request switch
+    {
+        LogSearch search => new LogSearch(search) { Owner = caller.Id },
+        LogPoll poll => new LogPoll(poll) { Owner = caller.Id },
+        _ => request,
+    };
+
     private static string FormatUser(Caller caller, string remark) =>
         remark.Length == 0 || $"{caller.Name} " == AlertsState.RuleUserPrefix ? caller.Name
 
@@ -102,7 +110,7 @@ internal sealed class RequestPipeline : ReceiveActor
             return;
         }
 
-        var request = (IMessage)message;
+        var request = ApplyOwner((IMessage)message, caller);
         definition = definition.ApplyConfigKind(request, _dependencies.FindConfigKind);
         if (definition.GetDenialReason(caller, request) is { } denialReason)
         {

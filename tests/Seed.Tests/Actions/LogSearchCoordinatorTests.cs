@@ -108,7 +108,7 @@ public sealed class LogSearchCoordinatorTests : AkkaTestKit
     {
         var registry = new LogFollowRegistry(TimeProvider.System, TimeSpan.FromMilliseconds(1));
         var expired = new TaskCompletionSource();
-        var cursor = registry.Add(_ => Task.FromResult((new LogResults(), true)), expired.SetResult);
+        var cursor = registry.Add("", _ => Task.FromResult((new LogResults(), true)), expired.SetResult);
 
         await expired.Task.WaitAsync(TimeSpan.FromSeconds(60));
 

@@ -190,7 +190,19 @@ public sealed class ScopeTests : DataFolderTestBase
         await using var seed = await StartAsync();
         var unscoped = await GetAsync(_operator, "logs?text=needle&follow=true");
         Assert.Contains("error on zebra-1", unscoped.ToJsonString());
-        foreach (var path in new[] { "logs", $"logs/follow?cursor={unscoped["cursor"]}" })
+        var unknown = await SendAsync(_operator, HttpMethod.Get, "logs/follow?cursor=unknown");
+        Assert.Equal(404, unknown.Status);
+        for (var i = 0; i < 2; i++)
+        {
+            // After the first poll, the cursor remains valid for a retry.
+            var path = $"logs/follow?cursor={unscoped["cursor"]}";
+            Assert.Equal(unknown, await SendAsync(_admin, HttpMethod.Get, path));
+            Assert.Equal(unknown, await SendAsync(_scopedOperator, HttpMethod.Get, path));
+            Assert.Contains("error on zebra-1", (await GetAsync(_operator, path)).ToJsonString());
+        }
+
+        var cursor = (await GetAsync(_scopedOperator, "logs?follow=true"))["cursor"];
+        foreach (var path in new[] { "logs", $"logs/follow?cursor={cursor}" })
         {
             Assert.Equal(403, (await SendAsync(_viewer, HttpMethod.Get, path)).Status);
             var scoped = (await GetAsync(_scopedOperator, path)).ToJsonString();
