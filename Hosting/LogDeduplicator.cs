@@ -1,10 +1,9 @@
-using System.Text.RegularExpressions;
 using ClusterMonitor.Messages;
 
 namespace ClusterMonitor.Hosting;
 
 /// <summary>Removes the lines that a restarted search returns again. This type is not thread-safe.</summary>
-public sealed partial class LogDeduplicator
+public sealed class LogDeduplicator
 {
     // Many logs have a resolution of one second, so a position includes the number of lines with the newest timestamp.
     private readonly Dictionary<(string Node, string Source), (long TimeUs, int Count)> _positions = [];
@@ -19,7 +18,7 @@ public sealed partial class LogDeduplicator
         var added = new List<LogLine>();
         foreach (var line in batch)
         {
-            var key = (line.Node, GetSourceBeforeRotation(line.Source));
+            var key = (line.Node, GetSourceBeforeRotation(line));
             if (_skipUntil.TryGetValue(key, out var skip)
                 && (line.TimeEstimated || line.TimeUs < skip.TimeUs || (line.TimeUs == skip.TimeUs && skip.Count > 0)))
             {
@@ -43,10 +42,23 @@ public sealed partial class LogDeduplicator
     }
 
     // Lines that were followed in app.log are returned from app.log.1 if the file was rotated before the restart.
-    private static string GetSourceBeforeRotation(string source) =>
-        source.StartsWith("file:", StringComparison.Ordinal) ? RotationSuffixRegex.Replace(source, "") : source;
+    // The original file must be known, because a name such as worker-1 does not show whether the file was rotated.
+    private string GetSourceBeforeRotation(LogLine line)
+    {
+        if (!line.Source.StartsWith("file:", StringComparison.Ordinal))
+        {
+            return line.Source;
+        }
 
-    // Matches logrotate suffixes. The lookbehind excludes files that are named after an IP address.
-    [GeneratedRegex(@"((?<!\d)\.\d{1,3}|[-.]\d{4}-?\d\d-?\d\d[-_\d]*)(\.gz)?$", RegexOptions.ExplicitCapture)]
-    private static partial Regex RotationSuffixRegex { get; }
+        var name = line.Source[..^RotatedLogName.GetCompressionExtension(line.Source).Length];
+        for (var i = name.LastIndexOf('/') + 1; i < name.Length; i++)
+        {
+            if (RotatedLogName.IsRotationSuffix(name[i..]) && _positions.ContainsKey((line.Node, name[..i])))
+            {
+                return name[..i];
+            }
+        }
+
+        return name;
+    }
 }

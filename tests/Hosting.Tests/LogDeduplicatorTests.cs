@@ -9,14 +9,15 @@ public sealed class LogDeduplicatorTests
     [InlineData("file:/app.log.2.gz")]
     [InlineData("file:/app.log-20260131.gz")]
     [InlineData("file:/app.log.2026-01-31")]
-    public void Skips_lines_that_moved_to_a_rotated_file_before_the_restart(string rotated)
+    [InlineData("file:/app.log-1")]
+    [InlineData("file:/app2.1", "file:/app2")]
+    public void Skips_lines_that_moved_to_a_rotated_file_before_the_restart(string rotated, string log = "file:/app.log")
     {
         var deduplicator = new LogDeduplicator();
-        deduplicator.Filter([CreateLine("file:/app.log", 1), CreateLine("file:/app.log", 2)]);
+        deduplicator.Filter([CreateLine(log, 1), CreateLine(log, 2)]);
         deduplicator.Restart();
 
-        var added = deduplicator.Filter(
-            [CreateLine(rotated, 1), CreateLine(rotated, 2), CreateLine(rotated, 3), CreateLine("file:/app.log", 4)]);
+        var added = deduplicator.Filter([CreateLine(rotated, 1), CreateLine(rotated, 2), CreateLine(rotated, 3), CreateLine(log, 4)]);
 
         Assert.Equal([3L, 4L], added.Select(line => line.TimeUs));
     }
@@ -24,6 +25,8 @@ public sealed class LogDeduplicatorTests
     [Theory]
     [InlineData("file:/hosts/10.0.0.1", "file:/hosts/10.0.0.2")]
     [InlineData("file:/worker-1", "file:/worker-2")]
+    [InlineData("file:/worker.1", "file:/worker.2")]
+    [InlineData("container:web", "container:web.2")]
     [InlineData("container:web.1", "container:web.2")]
     public void Tracks_numbered_sources_separately(string first, string second)
     {

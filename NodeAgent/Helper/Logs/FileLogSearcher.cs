@@ -104,7 +104,7 @@ internal sealed class FileLogSearcher(LogQuery query, HelperRequest request) : I
     }
 
     private bool HasRotatedName(string path) => _logs.Values.Any(log =>
-        path.StartsWith(log.Source.Name, StringComparison.Ordinal) && RotatedLogFile.IsRotationSuffix(path[log.Source.Name.Length..]));
+        path.StartsWith(log.Source.Name, StringComparison.Ordinal) && RotatedLogName.IsRotationSuffix(path[log.Source.Name.Length..]));
 
     /// <summary>Searches the rotated files that overlap the time range and that the sources do not already select.</summary>
     private async Task SearchRotatedFilesAsync(OpenLog log, LogResultBuilder results, CancellationToken cancellationToken)
@@ -140,7 +140,7 @@ internal sealed class FileLogSearcher(LogQuery query, HelperRequest request) : I
             return;
         }
 
-        if (log.IsCompressed && !log.Source.Name.EndsWith(RotatedLogFile.GzipSuffix, StringComparison.Ordinal))
+        if (log.IsCompressed && !log.Source.Name.EndsWith(RotatedLogName.GzipExtension, StringComparison.Ordinal))
         {
             results.Warn(LogWarningKinds.Incomplete, $"{log.Source} was skipped because only gzip compression is supported");
             return;
@@ -211,7 +211,8 @@ internal sealed class FileLogSearcher(LogQuery query, HelperRequest request) : I
         {
             results.Warn(
                 LogWarningKinds.Incomplete,
-                $"{log.Source}: timestamps are {mismatch} the node's time zone; adjust the time range, or log the UTC offset");
+                $"{log.Source}: timestamps are {mismatch} the node's time zone; "
+                    + "adjust the time range, or include the UTC offset in log timestamps");
         }
 
         var textStart = log.File.FindTextStart(cancellationToken);
@@ -359,7 +360,7 @@ internal sealed class FileLogSearcher(LogQuery query, HelperRequest request) : I
         public LogFile File { get; } = file;
         public LogSource Source => source;
         public DateTimeOffset Modified { get; } = System.IO.File.GetLastWriteTimeUtc(file.Stream.SafeFileHandle);
-        public bool IsCompressed => RotatedLogFile.GetCompressionExtension(source.Name).Length > 0;
+        public bool IsCompressed => RotatedLogName.GetCompressionExtension(source.Name).Length > 0;
 
         /// <summary>Gets whether copytruncate created the file in follow mode, in which case its lines have already been read.</summary>
         public bool IsCopy { get; init; }

@@ -102,7 +102,7 @@ internal sealed class FileMatchCounter : IDisposable
     }
 
     private List<RotatedLogFile> FindRotated() =>
-        RotatedLogFile.Find(_request, _path).FindAll(file => file.Extension is "" or RotatedLogFile.GzipSuffix);
+        RotatedLogFile.Find(_request, _path).FindAll(file => file.Extension is "" or RotatedLogName.GzipExtension);
 
     private void ReadNewLines(bool isResuming)
     {

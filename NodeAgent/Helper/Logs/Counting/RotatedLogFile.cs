@@ -1,3 +1,5 @@
+using static ClusterMonitor.Hosting.RotatedLogName;
+
 namespace ClusterMonitor.NodeAgent.Helper.Logs.Counting;
 
 /// <summary>A rotated copy in the directory of a log, such as <c>app.log.1</c> or <c>app.log-20260131.gz</c>.</summary>
@@ -5,17 +7,9 @@ namespace ClusterMonitor.NodeAgent.Helper.Logs.Counting;
 /// <param name="Extension">The compression extension, or an empty string.</param>
 internal sealed record RotatedLogFile(string LogPath, string Suffix, string Extension, long ModifiedTicks)
 {
-    public const string GzipSuffix = ".gz";
-
     public string FullPath => LogPath + Suffix + Extension;
 
     private bool IsCompressed => Extension.Length > 0;
-
-    public static string GetCompressionExtension(string path) =>
-        Path.GetExtension(path) is (GzipSuffix or ".xz" or ".zst" or ".bz2" or ".lz4" or ".zip") and var extension ? extension : "";
-
-    public static bool IsRotationSuffix(string suffix) =>
-        suffix is ['.' or '-', _, ..] && suffix.All(c => char.IsAsciiDigit(c) || c is '.' or '-' or '_');
 
     /// <summary>Returns the rotated copies of a log, oldest first.</summary>
     public static List<RotatedLogFile> Find(HelperRequest request, string path)
@@ -33,7 +27,7 @@ internal sealed record RotatedLogFile(string LogPath, string Suffix, string Exte
                select new RotatedLogFile(path, suffix, extension, file.LastWriteTimeUtc.Ticks),
         ];
         var uncompressed = files.Where(f => !f.IsCompressed).Select(f => f.Suffix).ToHashSet(StringComparer.Ordinal);
-        return files.FindAll(f => f.Extension != GzipSuffix || !uncompressed.Contains(f.Suffix) || !f.IsBeingCompressed(request));
+        return files.FindAll(f => f.Extension != GzipExtension || !uncompressed.Contains(f.Suffix) || !f.IsBeingCompressed(request));
     }
 
     /// <summary>Opens the file, even if it was compressed after it was found. Returns null if it no longer exists.</summary>
@@ -41,14 +35,14 @@ internal sealed record RotatedLogFile(string LogPath, string Suffix, string Exte
     {
         var file = IsCompressed ? null : TryOpen(request, Suffix);
         isCompressed = file is null;
-        return file ?? TryOpen(request, Suffix + GzipSuffix);
+        return file ?? TryOpen(request, Suffix + GzipExtension);
     }
 
     // Compares the contents, because an uncompressed file with the same number can also be left over from before compression was enabled.
     private bool IsBeingCompressed(HelperRequest request)
     {
         using var original = TryOpen(request, Suffix);
-        using var compressed = TryOpen(request, Suffix + GzipSuffix);
+        using var compressed = TryOpen(request, Suffix + GzipExtension);
         return original is null || compressed is null
             || FileMatchScanner.ReadHead(original).AsSpan().StartsWith(FileMatchScanner.ReadHead(compressed, isCompressed: true));
     }
