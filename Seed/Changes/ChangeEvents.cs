@@ -9,7 +9,7 @@ internal static class ChangeEvents
     private const long BootDurationMs = 5 * 60_000;
 
     /// <summary>A container appears in the metrics with a delay, because agents skip containers less than a minute old.</summary>
-    private const long DuplicateToleranceMs = 2 * 60_000;
+    public const long DuplicateToleranceMs = 2 * 60_000;
 
     /// <summary>Returns outages and recoveries. Reasons are omitted because they can name nodes outside the caller's scope.</summary>
     public static IEnumerable<ChangeEvent> FromTransitions(IEnumerable<StateChanged> transitions)
@@ -21,7 +21,7 @@ internal static class ChangeEvents
             if (IsOffline(transition.To) || (wasOffline && transition.To == AvailabilityState.AvailabilityUp))
             {
                 wasOffline = false;
-                yield return new ChangeEvent { TimeMs = transition.TimeMs, Text = $"node state changed to {transition.To.Word()}" };
+                yield return new ChangeEvent { TimeMs = transition.TimeMs, Text = FormatState(transition.To) };
             }
         }
 
@@ -62,11 +62,16 @@ internal static class ChangeEvents
         ];
     }
 
+    public static bool IsStart(ChangeEvent e) =>
+        e.Kind is ChangeEventKind.Unit or ChangeEventKind.Container && e.Text.Split(' ')[^1] is "started" or "restarted" or "appeared";
+
+    public static bool IsRecovery(ChangeEvent e) =>
+        IsStart(e) || (e.Kind == ChangeEventKind.State && e.Text == FormatState(AvailabilityState.AvailabilityUp));
+
+    private static string FormatState(AvailabilityState state) => $"node state changed to {state.Word()}";
+
     private static string FormatResult(MachineAction action) => action.ExitCode == 0 ? ""
         : action.Rejected ? " (rejected)"
         : action.Outcome.StartsWith(ActionCoordinator.UnknownResult, StringComparison.Ordinal) ? $" ({ActionCoordinator.UnknownResult})"
         : " (failed)";
-
-    private static bool IsStart(ChangeEvent e) =>
-        e.Kind is ChangeEventKind.Unit or ChangeEventKind.Container && e.Text.Split(' ')[^1] is "started" or "restarted" or "appeared";
 }

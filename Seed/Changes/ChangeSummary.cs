@@ -17,15 +17,52 @@ internal static class ChangeSummary
     {
         // A successful job is routine unless something else changed at the same time.
         var hasActivity = changes.Metrics.Count + changes.Workloads.Count > 0;
-        var ranked = CombinePackages([.. events.Where(e => e.Kind != ChangeEventKind.Job || (hasActivity && e.TimeMs >= changes.FromMs))])
-            .OrderBy(e => (Array.IndexOf(EventPriority, e.Kind), e.Subject.Length == 0))
-            .ToList();
+        var candidates = events.Where(e => e.Kind != ChangeEventKind.Job || (hasActivity && e.TimeMs >= changes.FromMs)).ToList();
+        var ranked = CombinePackages(RemoveDuplicates(candidates, changes.FromMs)).OrderBy(GetRank).ToList();
         var topEvent = ranked.Where(e => e.TimeMs >= changes.FromMs && e.Kind != ChangeEventKind.State).Take(1).Select(e => e.Text);
         var workloads = changes.Workloads.Select(w => w.Text).ToList();
-        IEnumerable<string>[] sources =
-            [topEvent, workloads, changes.Metrics.Select(m => m.Text).Except(workloads), ranked.Select(e => e.Text).Except(topEvent)];
+        var metrics = changes.Metrics.Where(m => !candidates.Exists(e => Explains(e, m.Selector, changes.FromMs))).Select(m => m.Text);
+        IEnumerable<string>[] sources = [topEvent, workloads, metrics.Except(workloads), ranked.Select(e => e.Text).Except(topEvent)];
         return [.. sources.SelectMany(lines => lines.Index()).OrderBy(line => line.Index).Select(line => line.Item).Take(MaxLines)];
     }
+
+    private static (int, bool) GetRank(ChangeEvent e) => (Array.IndexOf(EventPriority, e.Kind), e.Subject.Length == 0);
+
+    /// <summary>Keeps one event per topic, and removes the workload events that an OOM kill or an action caused.</summary>
+    private static List<ChangeEvent> RemoveDuplicates(List<ChangeEvent> events, long fromMs)
+    {
+        var distinct = events.GroupBy(GetTopic)
+            .Select(topic => topic.MinBy(e => (e.TimeMs < fromMs, ChangeEvents.IsRecovery(e), GetRank(e)))!)
+            .OrderByDescending(e => e.TimeMs)
+            .ToList();
+        return distinct.FindAll(e => !distinct.Exists(cause => IsCausedBy(e, cause)));
+    }
+
+    private static (ChangeEventKind, string) GetTopic(ChangeEvent e) => e.Kind switch
+    {
+        ChangeEventKind.OomKill => (ChangeEventKind.OomKill, ""),
+        ChangeEventKind.Reboot or ChangeEventKind.State => (ChangeEventKind.State, ""),
+        ChangeEventKind.Unit or ChangeEventKind.Job or ChangeEventKind.JobFailure => (ChangeEventKind.Unit, GetWorkloadName(e)),
+        ChangeEventKind.Container or ChangeEventKind.Mount => (e.Kind, e.Subject),
+        _ => (e.Kind, e.Text),
+    };
+
+    private static bool IsCausedBy(ChangeEvent e, ChangeEvent cause) => e.Kind is ChangeEventKind.Unit or ChangeEventKind.Container
+        && (cause.Kind == ChangeEventKind.OomKill || (cause.Kind == ChangeEventKind.Action && ChangeEvents.IsStart(e)))
+        && Math.Abs(e.TimeMs - cause.TimeMs) <= ChangeEvents.DuplicateToleranceMs
+        && GetWorkloadName(e) == GetWorkloadName(cause);
+
+    // Jobs omit the unit suffix, and the target of an action can omit it or have a container prefix.
+    private static string GetWorkloadName(ChangeEvent e) =>
+        e.Subject.Replace("container:", "", StringComparison.Ordinal).Replace(".service", "", StringComparison.Ordinal);
+
+    /// <summary>Returns true if a metric only repeats a failure event in the window.</summary>
+    private static bool Explains(ChangeEvent e, MetricSelector metric, long fromMs) => e.TimeMs >= fromMs && metric.Metric switch
+    {
+        "systemd.units.failed" => e.Kind == ChangeEventKind.Unit && !ChangeEvents.IsStart(e),
+        "job.exit_code" => e.Kind == ChangeEventKind.JobFailure && metric.Attributes.GetValueOrDefault("job") == e.Subject,
+        _ => false,
+    };
 
     /// <summary>Combines all package changes and a subsequent unit event, because a system upgrade would fill every line.</summary>
     private static IEnumerable<ChangeEvent> CombinePackages(List<ChangeEvent> events)

@@ -73,6 +73,53 @@ public sealed class ChangeAnalysisTests
     }
 
     [Fact]
+    public void Oom_kills_and_the_resulting_restart_take_one_summary_line()
+    {
+        AddCounter("system.linux.memory.oom_kills", "{process}", m => m == 244 ? 2 : m == 247 ? 1 : 0);
+        AddCounter("container.oom_kills", "{process}", m => m == 244 ? 2 : m == 247 ? 1 : 0, ("container", "db"));
+        AddCounter("container.restarts", "{restart}", m => m == 247 ? 1 : 0, ("container", "db"));
+        AddGauge("container.memory.working_set", "By", m => m < 243 ? 1 << 28 : 1 << 30, ("container", "db"));
+        AddGauge("container.memory.working_set", "By", m => m < 243 ? 1 << 28 : 3 << 28, ("container", "web"));
+        var changes = Analyze();
+        Assert.Equal(["out of memory: 1 process killed in container db", .. changes.Workloads.Select(w => w.Text)], changes.Summary);
+        Assert.Equal((2, 5), (changes.Workloads.Count, changes.Events.Count));
+    }
+
+    [Fact]
+    public void A_failed_job_takes_one_summary_line()
+    {
+        AddGauge("systemd.units.failed", "{unit}", m => m < 246 ? 0 : 1);
+        AddGauge("systemd.unit.failed", "1", m => m < 246 ? None : 1, ("unit", "backup.service"));
+        AddGauge("job.exit_code", "", m => m < 246 ? 0 : 2, ("job", "backup"));
+        var changes = Analyze(
+            Event(246, ChangeEventKind.JobFailure, "backup", "job backup failed with exit code 2"),
+            Event(243, ChangeEventKind.JobFailure, "backup", "job backup failed with exit code 1"));
+        Assert.Equal(["job backup failed with exit code 2"], changes.Summary);
+    }
+
+    [Fact]
+    public void The_summary_omits_the_recovery_that_follows_a_crash_an_action_or_a_reboot()
+    {
+        AddGauge("system.uptime", "s", m => m < 230 ? 1e6 + (m * 60) : (m - 230) * 60);
+        AddGauge("container.crashed", "1", m => m == 244 ? 1 : 0, ("container", "db"));
+        ChangeEvent[] events =
+        [
+            Event(229, ChangeEventKind.State, "", "node state changed to down"),
+            Event(231, ChangeEventKind.State, "", "node state changed to up"),
+            Event(245, ChangeEventKind.Container, "db", "container db started"),
+        ];
+        Assert.Equal(["container db crashed", "node rebooted"], Analyze(events).Summary);
+        Assert.Equal(
+            ["restart web", "node rebooted", "container db crashed"],
+            Analyze(
+            [
+                .. events,
+                Event(247, ChangeEventKind.Action, "container:web", "restart web"),
+                Event(247, ChangeEventKind.Container, "web", "container web started"),
+            ]).Summary);
+    }
+
+    [Fact]
     public void A_large_upgrade_leaves_room_for_a_container_and_a_metric()
     {
         AddGauge("container.memory.working_set", "By", m => m < 245 ? 1 << 28 : 1 << 30, ("container", "web"));
