@@ -12,6 +12,9 @@ public static class LogRuleMetrics
     /// <summary>The start of a collector error about a log rule. The format is <c>log rule NAME (REASON)</c>.</summary>
     public const string ErrorPrefix = "log rule ";
 
+    /// <summary>The reason that an agent reports if a rule has never run because the helper is not installed.</summary>
+    public const string NoHelperReason = "log rules require the helper, which is included in the Linux agent package";
+
     /// <summary>The maximum number of log rules that an agent evaluates.</summary>
     public const int MaxRulesPerNode = 32;
 

@@ -121,7 +121,10 @@ internal sealed class LogRuleWatcher : IDisposable
     {
         if (!_helper.IsAvailable)
         {
-            return "log rules require the helper, which is included in the Linux agent package";
+            // The seed can skip a node that never had the helper, but it must report a rule that has stopped working.
+            return _window.Position.Length == 0
+                ? LogRuleMetrics.NoHelperReason
+                : "the helper is no longer available; check clustermonitor-helper.socket";
         }
 
         using var requestSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);

@@ -9,31 +9,37 @@ internal sealed class LogRuleHealth
     public const string FailingMetric = "monitor.log_rule.failing";
 
     private readonly LogCondition[] _conditions;
+    private readonly bool[] _isExplicitTarget;
     private readonly string?[] _errors;
     private int[] _columns = [];
     private ulong? _agentSchemaHash;
     private bool _isAtLimit;
 
-    private LogRuleHealth(LogCondition[] conditions)
+    private LogRuleHealth(Rule[] rules, AlertSubject subject)
     {
-        _conditions = conditions;
-        _errors = new string?[conditions.Length];
-        Schema = new MetricSchema(SeedMetrics.NodeSchema.Descriptors.Concat(conditions.Select(
+        _conditions = Array.ConvertAll(rules, r => (LogCondition)r.Condition);
+        _isExplicitTarget = Array.ConvertAll(
+            rules, r => r.Nodes.HasIncludes || r.Overrides.Any(o => o.Nodes.HasIncludes && o.Nodes.Matches(subject.Name, subject.Labels)));
+        _errors = new string?[rules.Length];
+        Schema = new MetricSchema(SeedMetrics.NodeSchema.Descriptors.Concat(_conditions.Select(
             c => MetricDescriptor.Of(FailingMetric, "{rule}", MetricKind.Gauge, 0, (LogRuleMetrics.FailingRuleAttribute, c.Watch.Rule)))));
     }
 
     /// <summary>The columns of <see cref="SeedMetrics.NodeSchema"/>, followed by one column per log rule.</summary>
     public MetricSchema Schema { get; }
 
+    public bool HasSample => _agentSchemaHash is not null;
+
+    /// <summary>The names of the node's log rules, except those for which the agent has reported that it has no helper.</summary>
+    public IEnumerable<string> SupportedRules =>
+        _conditions.Where((_, i) => _errors[i] != LogRuleMetrics.NoHelperReason).Select(c => c.Watch.Rule);
+
     /// <summary>Returns null if no log rule applies to the subject.</summary>
     public static LogRuleHealth? Create(RuleSet rules, AlertSubject subject)
     {
-        LogCondition[] conditions =
-        [
-            .. rules.Rules.Where(r => r.Condition is LogCondition && r.ResolveFor(subject.Name, subject.Labels) is not null)
-                .Select(r => (LogCondition)r.Condition),
-        ];
-        return conditions.Length == 0 || subject.IsCheck || DeviceNode.IsDeviceId(subject.Id) ? null : new LogRuleHealth(conditions);
+        var logRules = rules.Rules.Where(r => r.Condition is LogCondition && r.ResolveFor(subject.Name, subject.Labels) is not null)
+            .ToArray();
+        return logRules.Length == 0 || subject.IsCheck || DeviceNode.IsDeviceId(subject.Id) ? null : new LogRuleHealth(logRules, subject);
     }
 
     public static IReadOnlyList<string> ExcludeLogRuleErrors(IReadOnlyList<string> errors) =>
@@ -42,7 +48,7 @@ internal sealed class LogRuleHealth
     public string? GetError(string rule) => Array.FindIndex(_conditions, c => c.Watch.Rule == rule) is >= 0 and var i ? _errors[i] : null;
 
     /// <summary>Updates the errors and returns <paramref name="derivedSample"/> extended to <see cref="Schema"/>.</summary>
-    public Sample Update(NodeSampleReceived sampled, Sample derivedSample)
+    public Sample Update(NodeSampleReceived sampled, Sample derivedSample, LogRuleCoverage coverage, ClockReading now)
     {
         if (_agentSchemaHash != sampled.Schema.Hash)
         {
@@ -63,7 +69,12 @@ internal sealed class LogRuleHealth
             };
         }
 
-        return new Sample(derivedSample.TimeMs, [.. derivedSample.Values, .. _errors.Select(error => error is null ? 0L : 1L)], []);
+        var failing = _errors.Select((error, i) => error is null || IsSkipped(i) ? 0L : 1L);
+        return new Sample(derivedSample.TimeMs, [.. derivedSample.Values, .. failing], []);
+
+        // A fleet-wide rule also matches nodes that cannot have the helper, such as Windows nodes and seeds without the agent package.
+        bool IsSkipped(int i) =>
+            _errors[i] == LogRuleMetrics.NoHelperReason && !_isExplicitTarget[i] && coverage.Contains(_conditions[i].Watch.Rule, now);
     }
 
     private static string? FindReportedError(IReadOnlyList<string> errors, string rule)

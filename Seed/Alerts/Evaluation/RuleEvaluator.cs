@@ -32,6 +32,8 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState)
     private readonly BackfillQueue _backfillQueue = new();
     private List<AlertSubject> _pausedChecks = [];
 
+    private LogRuleCoverage LogRuleCoverage => field ??= new LogRuleCoverage(_nodes.Values);
+
     public RuleSet Rules { get; private set; } = RuleSet.Empty;
 
     public IEnumerable<ConditionResult> PendingResults => _scheduledConditions.Values
@@ -188,7 +190,7 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState)
         node.FailedCollectors = LogRuleHealth.ExcludeLogRuleErrors(sampled.FailedCollectors);
         EvaluateSource(node, node.AgentMetricsEvaluator, sampled.Schema, sampled.Sample, now);
         var derivedSample = SeedMetrics.CreateNodeSample(sampled.Sample.TimeMs, sampled.ClockSkewMs, node.FailedCollectors.Count);
-        derivedSample = node.LogRules?.Update(sampled, derivedSample) ?? derivedSample;
+        derivedSample = node.LogRules?.Update(sampled, derivedSample, LogRuleCoverage, now) ?? derivedSample;
         EvaluateSource(node, node.DerivedMetricsEvaluator, node.LogRules?.Schema ?? SeedMetrics.NodeSchema, derivedSample, now);
     }
 

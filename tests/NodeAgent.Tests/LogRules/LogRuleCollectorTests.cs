@@ -42,6 +42,21 @@ public sealed class LogRuleCollectorTests : LogRuleTestBase
     }
 
     [Fact]
+    public async Task Distinguishes_a_helper_that_disappeared_from_one_that_was_never_installed()
+    {
+        using (new FakeHelperHost(Root) { Rights = Allow(FileSource) })
+        using (var collector = Start(FileSource))
+        {
+            await AssertCountAsync(collector, 0);
+        }
+
+        File.Delete($"{Root}/run/clustermonitor-helper");
+        using var restarted = Start(FileSource);
+        await WaitAsync(restarted, _ => restarted.Errors.Count > 0);
+        Assert.Contains("the helper is no longer available", Assert.Single(restarted.Errors));
+    }
+
+    [Fact]
     public void Counts_a_rule_once_while_any_seed_requests_it()
     {
         using var collector = Start("kernel");

@@ -29,6 +29,7 @@ internal sealed class AlertScenario
     private readonly Dictionary<string, long[]> _values = [];
     private readonly Dictionary<string, (AvailabilityState State, long SinceMs, long MaintenanceMs)> _statuses = [];
     private readonly Dictionary<string, Dictionary<string, string>> _labels = [];
+    private readonly Dictionary<string, IReadOnlyList<string>> _failingCollectorsByNode = [];
     private IReadOnlyList<string> _failingCollectors = [];
     private AlertEngine _engine;
 
@@ -140,6 +141,12 @@ internal sealed class AlertScenario
     public AlertScenario SetFailingCollectors(params string[] collectors)
     {
         _failingCollectors = collectors;
+        return this;
+    }
+
+    public AlertScenario SetNodeFailingCollectors(string name, params string[] collectors)
+    {
+        _failingCollectorsByNode[name] = collectors;
         return this;
     }
 
@@ -275,8 +282,8 @@ internal sealed class AlertScenario
                 var (schema, sampleValues) = _unmounted.Contains(name)
                     ? (SchemaWithoutVarMount, new[] { values[0], values[2] })
                     : (_customSchemas.GetValueOrDefault(name, Schema), [.. values]);
-                _engine.Apply(
-                    NodeSampledFactory.Create(name, schema, new Sample(WallMs, sampleValues, []), _failingCollectors, WallMs), Now);
+                var failing = _failingCollectorsByNode.GetValueOrDefault(name, _failingCollectors);
+                _engine.Apply(NodeSampledFactory.Create(name, schema, new Sample(WallMs, sampleValues, []), failing, WallMs), Now);
             }
         }
     }

@@ -3,7 +3,9 @@ namespace ClusterMonitor.Seed.Tests.Alerts;
 public sealed class LogRuleTests
 {
     private const string Upstream = "\nrules.upstream { log = \"!timed out\", in = nginx.service, more-than = 10 }\n";
+    private const string NoHelper = "log rule upstream (log rules require the helper, which is included in the Linux agent package)";
 
+    private static readonly string DefaultRules = File.ReadAllText(Path.Combine(RepositoryPaths.Root, "hocon/rules.conf"));
     private static readonly MetricDescriptor Uptime = MetricDescriptor.Of("system.uptime", "s", MetricKind.Gauge, 0);
 
     private static readonly MetricDescriptor Matches = LogRuleMetrics.Describe(
@@ -43,13 +45,39 @@ public sealed class LogRuleTests
     [InlineData(false, "the agent has not started the rule; upgrade the agent if this persists")]
     public void A_rule_that_cannot_be_evaluated_raises_one_alert_with_the_reason(bool isSupported, string reason)
     {
-        var scenario = new AlertScenario(File.ReadAllText(Path.Combine(RepositoryPaths.Root, "hocon/rules.conf")) + Upstream).AddNodes("a");
+        var scenario = new AlertScenario(DefaultRules + Upstream).AddNodes("a");
         scenario.SetOnlyMetric("a", isSupported ? Matches : Uptime, MetricValue.Missing)
             .SetFailingCollectors(isSupported ? ["log rule upstream (not allowed)"] : []).Advance(40);
         Assert.Equal($"a: log rule upstream cannot be evaluated: {reason}", Assert.Single(scenario.EngineState.OpenAlerts.Values).Text);
 
         scenario.SetOnlyMetric("a", Matches, 0).SetFailingCollectors().Advance(20);
         Assert.Empty(scenario.EngineState.OpenAlerts);
+    }
+
+    [Theory]
+    [InlineData("", new string[0])]
+    [InlineData("nodes = \"!db-*\"", new string[0])]
+    [InlineData("nodes = [seed-1, web-1]", new[] { "seed-1" })]
+    [InlineData("overrides.seed-1.more-than = 5", new[] { "seed-1" })]
+    [InlineData("nodes = \"!web-*\"", new[] { "seed-1" })]
+    public void A_node_without_the_helper_is_reported_if_it_is_selected_or_no_other_node_has_the_helper(string settings, string[] expected)
+    {
+        var scenario = CreateFleet(settings).SetOnlyMetric("web-1", Matches, 0).Advance(60);
+
+        Assert.Equal(expected, scenario.EngineState.OpenAlerts.Values.Select(alert => alert.Node));
+    }
+
+    [Fact]
+    public void A_skipped_node_is_reported_when_the_rule_no_longer_runs_on_any_node()
+    {
+        var scenario = CreateFleet("").SetOnlyMetric("web-1", Matches, 0).Advance(60);
+        Assert.Empty(scenario.EngineState.OpenAlerts);
+
+        scenario.SetNodeFailingCollectors("web-1", NoHelper).SetOnlyMetric("web-1", Matches, MetricValue.Missing).Advance(60);
+        Assert.Equal(["seed-1", "web-1"], scenario.EngineState.OpenAlerts.Values.Select(alert => alert.Node).Order());
+
+        scenario.SetNodeFailingCollectors("web-1", "log rule upstream (not allowed)").Advance(60);
+        Assert.Equal("web-1", Assert.Single(scenario.EngineState.OpenAlerts.Values).Node);
     }
 
     [Theory]
@@ -63,4 +91,10 @@ public sealed class LogRuleTests
     [InlineData("log = x, in = kernel, more-than = -1", "rules.r.more-than")]
     public void Rejects_an_invalid_rule(string body, string message) =>
         Assert.Contains(message, Assert.Throws<HoconException>(() => AlertScenario.ParseRules($"rules.r {{ {body} }}")).Message);
+
+    private static AlertScenario CreateFleet(string settings) =>
+        new AlertScenario($"{DefaultRules}{Upstream}rules.upstream {{ {settings} }}")
+            .AddNodes("seed-1", "web-1")
+            .SetOnlyMetric("seed-1", Matches, MetricValue.Missing)
+            .SetNodeFailingCollectors("seed-1", NoHelper);
 }
