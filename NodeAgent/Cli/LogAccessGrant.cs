@@ -7,7 +7,7 @@ namespace ClusterMonitor.NodeAgent.Cli;
 /// <param name="Text">The text to append. Empty if the logs are already allowed.</param>
 internal sealed record LogAccessGrant(string Path, string Text)
 {
-    private static readonly string[] Sources = ["*", "kernel", "container:*", "file:/var/log/*", "file:/var/log/*/*"];
+    private static readonly string[] Sources = ["*", "kernel", "journald", "container:*", "file:/var/log/*", "file:/var/log/*/*"];
 
     /// <summary>Validates the change without applying it, so that a failure does not use up the join token.</summary>
     /// <exception cref="UserError">There is no config file, or it cannot be changed.</exception>

@@ -22,7 +22,7 @@ internal static class LogSearchCommand
         var sources = new Option<string[]>("--source")
         {
             HelpName = "SOURCE",
-            Description = "Units, kernel, container:NAME or file:/PATH, separated by commas [default: all allowed logs]",
+            Description = "Units, kernel, journald, container:NAME or file:/PATH, separated by commas [default: all allowed logs]",
         };
         var since = new Option<string>("--since")
         {

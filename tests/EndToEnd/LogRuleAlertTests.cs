@@ -61,6 +61,38 @@ public sealed class LogRuleAlertTests
         }
     }
 
+    [FactRequires(SystemdContainer.Requirements + " logger")]
+    public async Task Lines_from_logger_are_found_and_counted_and_a_seed_without_the_helper_is_skipped()
+    {
+        await using var fleet = new MonitoredFleet();
+        await File.WriteAllTextAsync(Path.Combine(Directory.CreateDirectory(fleet.Data).FullName, "rules.conf"), """
+            rules.greeting { log = hello, in = journald, within = 1h }
+            rules.log-rule-failing { for = 3s, clear-for = 1s }
+            """);
+        fleet.LaunchSeed();
+        await WaitForAlertsAsync("the rule works on no node", alerts => alerts.Contains("log rules require the helper"));
+        await using var machine = await SystemdContainer.JoinAsync(fleet, "web-1", """log = ["*", journald]""", fleet.Port);
+        await Wait.ForAsync("the rule has started", ReadCountsAsync, counts => counts.MeansByTimestamp.Count > 0);
+
+        await machine.RunAsync("""
+            logger hello
+            systemd-run --quiet --scope --unit session-9 --description Session sh -c 'logger hello; journalctl --sync; true'
+            """);
+
+        await Wait.ForAsync("both lines are counted", ReadCountsAsync, counts => counts.MeansByTimestamp.Values.Any(count => count == 2));
+        await WaitForAlertsAsync("only the rule fires", alerts => alerts.Contains("matching") && !alerts.Contains("cannot be evaluated"));
+        var search = await fleet
+            .Start(Programs.Seed, ["--unified-cli", "log", "search", "hello", "--seed", fleet.Address, "--data", fleet.Data])
+            .WaitForExitAsync();
+        Assert.Equal(2, search.GetOutputOrThrow().Split('\n').Count(line => line.EndsWith(": hello", StringComparison.Ordinal)));
+
+        Task WaitForAlertsAsync(string description, Func<string, bool> predicate) =>
+            Wait.ForAsync(description, () => fleet.RunTuiAsync("alerts", "--json"), result => predicate(result.Out));
+
+        Task<ProgramResult> ReadCountsAsync() =>
+            fleet.RunTuiAsync("history", "web-1", "log.matches", "--since", "1m", "--step", "1s", "--json");
+    }
+
     // The writer stays alive until its lines are stored, because journald looks up the unit of the sending process.
     private static Task<string> LogAsync(SystemdContainer machine, string text, int count) => machine.RunAsync($"""
         echo 'for i in $(seq {count}); do echo {text}; done; journalctl --sync; true' >/run/shop.sh

@@ -11,13 +11,31 @@ public sealed class TestJournal
     private const string Writer = "/lib/systemd/systemd-journal-remote";
 
     private readonly string _directory;
+    private readonly string _journalctl;
     private int _fileCount;
 
     public TestJournal(string root)
     {
         _directory = Directory.CreateDirectory($"{root}/var/log/journal/{new string('a', 32)}").FullName;
         Directory.CreateDirectory($"{root}/usr/bin");
-        File.CreateSymbolicLink($"{root}/usr/bin/journalctl", FactRequiresAttribute.FindExecutable("journalctl")!);
+        _journalctl = $"{root}/usr/bin/journalctl";
+        File.CreateSymbolicLink(_journalctl, FactRequiresAttribute.FindExecutable("journalctl")!);
+    }
+
+    /// <summary>Lowers the memory limit of journalctl to 16 MiB. journalctl fails if the caller has not set a limit.</summary>
+    public void LowerMemoryLimit()
+    {
+        File.Delete(_journalctl);
+        File.WriteAllText($"{_journalctl}.sh", $"""
+            #!/bin/sh
+            [ "$(ulimit -d)" != unlimited ] || exit 137
+            ulimit -d 16384
+            exec {FactRequiresAttribute.FindExecutable("journalctl")} "$@"
+            """);
+
+        // Executing a file that this process wrote can fail with ETXTBSY if another test forks at the same time.
+        using var install = Process.Start("install", [$"{_journalctl}.sh", _journalctl]);
+        install.WaitForExit();
     }
 
     /// <summary>Adds a truncated copy of the last file, as a power failure can leave behind.</summary>

@@ -4,8 +4,8 @@ namespace ClusterMonitor.NodeAgent.Helper.Logs;
 internal static class JournalArguments
 {
     /// <summary>
-    /// Returns the field matches for units and the kernel log. The matches only reduce the output, and there are none if a source has a
-    /// wildcard, so callers must check the permission for each <see cref="JournalEntry"/>.
+    /// Returns the field matches for units and the kernel log. The matches only reduce the output, and there are none for a wildcard or
+    /// the whole journal, so callers must check the permission for each <see cref="JournalEntry"/>.
     /// </summary>
     /// <remarks>
     /// <c>--dmesg</c> is limited to the current boot. <c>--unit</c> cannot be combined with the kernel log, and it expands a wildcard once,
@@ -13,7 +13,7 @@ internal static class JournalArguments
     /// </remarks>
     public static IEnumerable<string> ForSources(IReadOnlyCollection<LogSource> sources)
     {
-        if (sources.Any(s => s.IsJournal && s.HasWildcard))
+        if (sources.Any(s => s == LogSource.Journald || (s.IsJournal && s.HasWildcard)))
         {
             return [];
         }
@@ -29,6 +29,10 @@ internal static class JournalArguments
         ];
         return groups.Where(group => group.Length > 0).SelectMany(group => group.Prepend("+")).Skip(1);
     }
+
+    /// <summary>Formats Unix microseconds for <c>--since</c> and <c>--until</c>.</summary>
+    public static string FormatTime(long timeUs) =>
+        string.Create(CultureInfo.InvariantCulture, $"@{timeUs / 1_000_000}.{timeUs % 1_000_000:D6}");
 
     /// <summary>Returns the arguments that match literal text, ignoring case.</summary>
     public static IEnumerable<string> ForText(string text) => text.Length == 0 ? [] : ForAnyText(text);

@@ -4,13 +4,33 @@ using System.Runtime.CompilerServices;
 namespace ClusterMonitor.NodeAgent.Helper.Logs;
 
 /// <param name="TimeUs">The time in Unix microseconds.</param>
-/// <param name="Sources">The logs that contain the entry, most specific first. Derived only from fields that senders cannot forge.</param>
+/// <param name="Sources">The logs that contain the entry, most specific first. Senders cannot forge the fields that add a log.</param>
 /// <param name="Message">The unsanitized message, limited to <see cref="LogLineReader.MaxLineBytes"/>.</param>
-internal sealed record JournalEntry(long TimeUs, string Cursor, IReadOnlyList<LogSource> Sources, string Message);
+internal sealed record JournalEntry(long TimeUs, string Cursor, IReadOnlyList<LogSource> Sources, string Message)
+{
+    /// <summary>Gets whether this is a notice from journald that its rate limit dropped entries.</summary>
+    public bool IsDropNotice { get; init; }
+}
+
+/// <summary>The exception that is thrown when journalctl exceeds its memory limit while it loads an entry.</summary>
+internal sealed class JournalEntryTooLargeException() : IOException("journalctl ran out of memory");
 
 /// <summary>Runs journalctl(1) and parses the Journal Export Format in constant memory.</summary>
 internal static class JournalReader
 {
+    /// <summary>SD_MESSAGE_JOURNAL_DROPPED in sd-messages.h.</summary>
+    public const string DroppedMessageId = "a596d6fe7bfa4994828e72309e95d61e";
+
+    /// <summary>
+    /// journalctl decompresses every field in full, regardless of the output options. With this RLIMIT_DATA, a huge entry causes ENOMEM
+    /// instead of an OOM kill at the helper's limit of 512 MiB. journalctl allocates twice the size of the field.
+    /// </summary>
+    private const int MemoryLimitKiB = 384 * 1024;
+
+    private const string OutputFields = "MESSAGE,MESSAGE_ID,UNIT,CONTAINER_ID,_PID,_SYSTEMD_UNIT,_SYSTEMD_SLICE,_TRANSPORT";
+
+    private static readonly string[] ContainerScopePrefixes = ["docker-", "nerdctl-", "libpod-", "cri-containerd-", "crio-"];
+
     /// <summary>Returns true if journalctl rejected <c>--grep</c>. PCRE2 is an optional dependency of systemd.</summary>
     public static bool IsGrepUnsupported(IOException error) => error.Message.Contains("pattern matching support", StringComparison.Ordinal)
         || error.Message.Contains("PCRE2", StringComparison.OrdinalIgnoreCase);
@@ -42,8 +62,9 @@ internal static class JournalReader
         string[] rootArguments = root.Length > 0 ? [$"--root={root}"] : [];
         string[] command =
         [
-            journalctl.Path, "--no-pager", "--quiet", "--output=export",
-            "--output-fields=MESSAGE,UNIT,_PID,_SYSTEMD_UNIT,_SYSTEMD_SLICE,_TRANSPORT", .. rootArguments, .. namespaces, .. arguments,
+            "/bin/sh", "-c", $"ulimit -d {MemoryLimitKiB} && exec \"$@\"", "sh",
+            journalctl.Path, "--no-pager", "--quiet", "--output=export", $"--output-fields={OutputFields}",
+            .. rootArguments, .. namespaces, .. arguments,
         ];
         using var process = ChildProcess.Start(
             ChildStartInfo.Create(command, [new("LC_ALL", "C")]) with { Output = ChildStreamMode.Pipe, Error = ChildStreamMode.Pipe });
@@ -57,9 +78,16 @@ internal static class JournalReader
                 yield return ToEntry(fields);
             }
 
-            // With --grep, exit code 1 without an error message means that nothing matched.
             var exitCode = (await process.Exited.WaitAsync(cancellationToken).ConfigureAwait(false)).Code;
             var error = await errorTask.ConfigureAwait(false);
+
+            // journalctl prints no error message if it fails in the middle of an entry.
+            if (exitCode == 1 && (error.EndsWith("Cannot allocate memory", StringComparison.Ordinal) || (error, fields.Count) is ("", > 0)))
+            {
+                throw new JournalEntryTooLargeException();
+            }
+
+            // With --grep, exit code 1 without an error message means that nothing matched.
             if (exitCode is not (0 or 1) || (exitCode == 1 && error.Length > 0))
             {
                 throw new IOException($"journalctl failed: {(error.Length > 0 ? error : $"exit code {exitCode}")}");
@@ -73,9 +101,18 @@ internal static class JournalReader
         }
     }
 
-    public static ValueTask<bool> HasEntriesAsync(string root, LogSource source, CancellationToken cancellationToken) =>
-        ReadAsync(root, ["--lines=1", .. JournalArguments.ForSources([source])], onSkippedFile: null, cancellationToken)
-            .AnyAsync(cancellationToken);
+    public static async ValueTask<bool> HasEntriesAsync(string root, LogSource source, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await ReadAsync(root, ["--lines=1", .. JournalArguments.ForSources([source])], onSkippedFile: null, cancellationToken)
+                .AnyAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (JournalEntryTooLargeException)
+        {
+            return true;
+        }
+    }
 
     private static async ValueTask<bool> ReadFieldsAsync(
         LogLineReader reader, Dictionary<string, string> fields, CancellationToken cancellationToken)
@@ -114,14 +151,29 @@ internal static class JournalReader
             fields.GetValueOrDefault("_SYSTEMD_UNIT"),
             fields.GetValueOrDefault("_SYSTEMD_SLICE"),
         ];
+        var transport = fields.GetValueOrDefault("_TRANSPORT");
+        List<LogSource> sources = transport == "kernel"
+            ? [LogSource.Kernel]
+            : [.. units.OfType<string>().Select(unit => new LogSource(LogSourceKind.Unit, unit))];
+
+        // Container output is read from the engine and has its own permission. The journald log drivers set CONTAINER_ID.
+        if (!fields.ContainsKey("CONTAINER_ID") && !IsContainerScope(fields.GetValueOrDefault("_SYSTEMD_UNIT", "")))
+        {
+            sources.Add(LogSource.Journald);
+        }
+
         return new JournalEntry(
             long.Parse(fields.GetValueOrDefault("__REALTIME_TIMESTAMP", "0"), CultureInfo.InvariantCulture),
             fields.GetValueOrDefault("__CURSOR", ""),
-            fields.GetValueOrDefault("_TRANSPORT") == "kernel"
-                ? [LogSource.Kernel]
-                : [.. units.OfType<string>().Select(unit => new LogSource(LogSourceKind.Unit, unit))],
-            fields.GetValueOrDefault("MESSAGE", ""));
+            sources,
+            fields.GetValueOrDefault("MESSAGE", ""))
+        {
+            IsDropNotice = transport == "driver" && fields.GetValueOrDefault("MESSAGE_ID") == DroppedMessageId,
+        };
     }
+
+    private static bool IsContainerScope(string unit) => unit.EndsWith(".scope", StringComparison.Ordinal)
+        && Array.Exists(ContainerScopePrefixes, prefix => unit.StartsWith(prefix, StringComparison.Ordinal));
 
     private static async Task<string> ReadErrorAsync(Stream stream, Action<string>? onSkippedFile, CancellationToken cancellationToken)
     {

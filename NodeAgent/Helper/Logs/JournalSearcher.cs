@@ -2,7 +2,7 @@ using ClusterMonitor.NodeAgent.Helper.Actions;
 
 namespace ClusterMonitor.NodeAgent.Helper.Logs;
 
-/// <summary>Searches the logs of units and the kernel, across boots, with a single journalctl process.</summary>
+/// <summary>Searches the journal, across boots, with a single journalctl process.</summary>
 internal sealed class JournalSearcher(LogQuery query, HelperRequest request) : ILogSearcher
 {
     /// <summary>journalctl evaluates every field match for each entry. Above this limit, a full scan is cheaper.</summary>
@@ -23,17 +23,18 @@ internal sealed class JournalSearcher(LogQuery query, HelperRequest request) : I
 
         query.ReportMissing(LogSourceKind.Unit, existing, results);
         await ReadAsync(
-            ["--reverse", $"--since={FormatTime(query.FromUs)}", $"--until={FormatTime(query.ToUs)}"],
+            reader => reader.ReadBackwardAsync(query.FromUs, query.ToUs, cancellationToken),
+            results,
             line => !query.IsInRange(line.TimeUs) || results.Add(line, isReversed: true),
-            warning => results.Warn(LogWarningKinds.Incomplete, warning),
-            cancellationToken).ConfigureAwait(false);
+            warning => results.Warn(LogWarningKinds.Incomplete, warning)).ConfigureAwait(false);
     }
 
     public async Task FollowAsync(LogResultBuilder results, CancellationToken cancellationToken)
     {
-        string[] options = ["--follow", "--no-tail", $"--since={FormatTime(query.ToUs + 1)}"];
         var isNamespaceCreated = await JournalDirectories.RunUntilNamespaceCreatedAsync(
-            request, token => ReadAsync(options, Add, onSkippedFile: null, token), cancellationToken).ConfigureAwait(false);
+            request,
+            token => ReadAsync(r => r.ReadForwardAsync(query.ToUs + 1, cursor: "", follow: true, token), results, Add, onSkippedFile: null),
+            cancellationToken).ConfigureAwait(false);
         var reason = isNamespaceCreated ? "a journal namespace was created" : "journalctl exited";
         results.Warn(LogWarningKinds.Incomplete, $"stopped following the journal because {reason}; restart the search");
 
@@ -48,38 +49,33 @@ internal sealed class JournalSearcher(LogQuery query, HelperRequest request) : I
         }
     }
 
-    private static string FormatTime(long timeUs) =>
-        string.Create(CultureInfo.InvariantCulture, $"@{timeUs / 1_000_000}.{timeUs % 1_000_000:D6}");
-
     /// <param name="onLine">Returns false to stop reading.</param>
     private async Task ReadAsync(
-        string[] options, Func<LogLine, bool> onLine, Action<string>? onSkippedFile, CancellationToken cancellationToken)
+        Func<JournalRangeReader, Task> read, LogResultBuilder results, Func<LogLine, bool> onLine, Action<string>? onSkippedFile)
     {
         try
         {
-            await ReadEntriesAsync(useGrep: true).ConfigureAwait(false);
+            await read(CreateReader(useGrep: true)).ConfigureAwait(false);
         }
         catch (IOException e) when (JournalReader.IsGrepUnsupported(e))
         {
-            await ReadEntriesAsync(useGrep: false).ConfigureAwait(false);
+            await read(CreateReader(useGrep: false)).ConfigureAwait(false);
         }
 
-        async Task ReadEntriesAsync(bool useGrep)
+        JournalRangeReader CreateReader(bool useGrep)
         {
             var text = useGrep ? query.Text : "";
             var useMatches = text.Length == 0 || query.Sources.Count(source => source.IsJournal) <= MaxMatchedSources;
-            string[] arguments =
-                [.. options, .. JournalArguments.ForText(text), .. JournalArguments.ForSources(useMatches ? query.Sources : [])];
-            await foreach (var entry in JournalReader.ReadAsync(request.Root, arguments, onSkippedFile, cancellationToken)
-                .ConfigureAwait(false))
+            return new JournalRangeReader(
+                request,
+                [.. JournalArguments.ForText(text), .. JournalArguments.ForSources(useMatches ? query.Sources : [])],
+                entry => !(useGrep || query.Matcher.IsMatch(entry.Message))
+                    || entry.Sources.FirstOrDefault(query.Includes) is not { } source
+                    || onLine(query.CreateLine(entry.TimeUs, source, entry.Message)),
+                _ => results.Warn(LogWarningKinds.Incomplete, JournalRangeReader.SkippedEntryWarning))
             {
-                if ((useGrep || query.Matcher.IsMatch(entry.Message))
-                    && entry.Sources.FirstOrDefault(query.Includes) is { } source
-                    && !onLine(query.CreateLine(entry.TimeUs, source, entry.Message)))
-                {
-                    return;
-                }
-            }
+                OnSkippedFile = onSkippedFile,
+            };
         }
     }
 

@@ -6,24 +6,30 @@ internal enum LogSourceKind
 {
     Unit,
     Kernel,
+
+    /// <summary>All journal entries except container output, including those that have no unit.</summary>
+    Journald,
+
     Container,
     File,
 }
 
 /// <summary>Identifies a log, or a set of logs if the name contains <c>*</c> or <c>?</c>.</summary>
-/// <param name="Name">The unit name with its suffix, the container name or the absolute path. Empty for the kernel log.</param>
+/// <param name="Name">The unit name with its suffix, the container name or the absolute path. Empty for other kinds of log.</param>
 internal sealed record LogSource(LogSourceKind Kind, string Name)
 {
     public const string KernelName = "kernel";
+    public const string JournaldName = "journald";
     public const string FilePrefix = "file:";
 
     public static readonly LogSource Kernel = new(LogSourceKind.Kernel, "");
+    public static readonly LogSource Journald = new(LogSourceKind.Journald, "");
 
-    public bool IsJournal => Kind is LogSourceKind.Unit or LogSourceKind.Kernel;
+    public bool IsJournal => Kind is LogSourceKind.Unit or LogSourceKind.Kernel or LogSourceKind.Journald;
 
     public bool HasWildcard => ActionPermissions.HasWildcard(Name);
 
-    /// <summary>Parses a unit name, <c>kernel</c>, <c>container:NAME</c> or <c>file:/PATH</c>.</summary>
+    /// <summary>Parses a unit name, <c>kernel</c>, <c>journald</c>, <c>container:NAME</c> or <c>file:/PATH</c>.</summary>
     /// <exception cref="FormatException">A file path is not absolute and normalized.</exception>
     public static LogSource Parse(string text)
     {
@@ -37,6 +43,7 @@ internal sealed record LogSource(LogSourceKind Kind, string Name)
         }
 
         return text == KernelName ? Kernel
+            : text == JournaldName ? Journald
             : ActionPermissions.IsContainer(text) ? new LogSource(LogSourceKind.Container, text[ActionPermissions.ContainerPrefix.Length..])
             : new LogSource(LogSourceKind.Unit, ActionPermissions.NormalizeUnitName(text));
     }
@@ -44,7 +51,7 @@ internal sealed record LogSource(LogSourceKind Kind, string Name)
     /// <summary>Returns true if this pattern matches a log. In a file pattern, wildcards do not match <c>/</c>.</summary>
     public bool Matches(LogSource log) => Kind == log.Kind && Kind switch
     {
-        LogSourceKind.Kernel => true,
+        LogSourceKind.Kernel or LogSourceKind.Journald => true,
         LogSourceKind.File when Name.AsSpan().Count('/') != log.Name.AsSpan().Count('/') => false,
         _ => ActionPermissions.MatchesPattern(Name, log.Name),
     };
@@ -52,6 +59,7 @@ internal sealed record LogSource(LogSourceKind Kind, string Name)
     public override string ToString() => Kind switch
     {
         LogSourceKind.Kernel => KernelName,
+        LogSourceKind.Journald => JournaldName,
         LogSourceKind.Container => ActionPermissions.ContainerPrefix + Name,
         LogSourceKind.File => FilePrefix + Name,
         _ => Name,

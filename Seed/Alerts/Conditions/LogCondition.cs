@@ -33,7 +33,7 @@ internal sealed record LogCondition(LogWatch Watch, int Count)
 
     private static string ReadSource(ConfigBlock fields)
     {
-        const string Expected = "a unit such as nginx.service, kernel, \"container:NAME\" or \"file:/PATH\"";
+        const string Expected = "a unit such as nginx.service, kernel, journald, \"container:NAME\" or \"file:/PATH\"";
         var source = fields.GetOptionalString("in") ?? throw fields.CreateMissingKeyError("in", Expected);
         if (source.AsSpan().ContainsAny('*', '?'))
         {

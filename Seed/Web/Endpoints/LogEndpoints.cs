@@ -14,7 +14,7 @@ internal static class LogEndpoints
             request => AskAsync(request, ParseSearch(request)),
             ("text", "Literal, case-insensitive text. Defaults to all lines"),
             ("nodes", "Comma-separated name patterns and LABEL=PATTERN terms. Defaults to all nodes"),
-            ("source", "Comma-separated units, kernel, container:NAME or file:/PATH. Defaults to all allowed logs"),
+            ("source", "Comma-separated units, kernel, journald, container:NAME or file:/PATH. Defaults to all allowed logs"),
             ("since", "Start of the time range, as an absolute time or a duration before now. Defaults to 1h before the end"),
             ("until", "End of the time range"),
             ("limit", "Maximum number of lines, from 1 to 2000. Defaults to 200"),

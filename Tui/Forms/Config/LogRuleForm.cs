@@ -7,7 +7,7 @@ internal sealed class LogRuleForm : ConfigChangeForm
 {
     private readonly FormField _name = new("name", "", "Letters, digits, '.', '-' and '_'");
     private readonly FormField _pattern = new("log", "", "Text that a line must contain, ignoring case");
-    private readonly FormField _source = new("in", "", "nginx.service, kernel, container:NAME or file:/PATH");
+    private readonly FormField _source = new("in", "", "unit, kernel, journald, container:NAME or file:/PATH");
 
     public LogRuleForm()
     {

@@ -13,6 +13,8 @@ internal sealed class LogsView : IView
     private const long BeforeAlertMs = 9 * 60_000;
     private const long AfterAlertMs = 60_000;
 
+    private const string SourceHint = "unit, kernel, journald, container:NAME or file:/PATH";
+
     private readonly LogsPanel _panel = new();
     private LogSearch _search = new();
     private long _rangeMs = LogSearchSession.DefaultRangeMs;
@@ -30,7 +32,7 @@ internal sealed class LogsView : IView
         {
             "select the nodes, sources or time range",
             new('N', "nodes", 4, state => EditList(state, "nodes", "such as web-*,rack=a7; empty for all", _search.Nodes)),
-            new('s', "source", 5, state => EditList(state, "source", "unit, kernel, container:NAME or file:/PATH", _search.Sources)),
+            new('s', "source", 5, state => EditList(state, "source", SourceHint, _search.Sources)),
             new('r', "range", 6, EditRange)
         },
         { "show older lines", new KeyboardShortcut('o', "older", 7, ShowOlder) },

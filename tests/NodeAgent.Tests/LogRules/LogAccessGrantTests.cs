@@ -19,6 +19,7 @@ public sealed class LogAccessGrantTests : LogRuleTestBase
         Assert.All(
             ["nginx", "kernel", "container:shop", "file:/var/log/syslog", "file:/var/log/nginx/error.log", "file:/srv/a.log"],
             source => Assert.True(permissions.IsLogAllowed(LogSource.Parse(source))));
+        Assert.Contains("journald", permissions.LogSources.Select(source => source.ToString()));
         Assert.False(permissions.IsLogAllowed(LogSource.Parse("file:/srv/b.log")));
         Assert.True(permissions.IsAllowed("restart", "nginx"));
         Assert.Empty(LogAccessGrant.Prepare(LoadSettings()).Text);

@@ -151,6 +151,49 @@ public sealed class LogRuleCollectorTests : LogRuleTestBase
         await AssertCountAsync(restarted, 1);
     }
 
+    [FactRequires(TestJournal.Requirements)]
+    public async Task Counts_all_journal_entries_except_those_of_containers_and_the_monitor()
+    {
+        var journal = new TestJournal(Root);
+        journal.AddBoot((DateTimeOffset.UtcNow, "_TRANSPORT=kernel", "started"));
+        using var helper = new FakeHelperHost(Root) { Rights = Allow("journald") };
+        using (var collector = Start("journald"))
+        {
+            await AssertCountAsync(collector, 0);
+        }
+
+        string[] units = ["clustermonitor-seed.service", "docker-4f2a.scope", "session-3.scope", "cron.service"];
+        journal.AddBoot(units.Select(unit => (DateTimeOffset.UtcNow, $"_SYSTEMD_UNIT={unit}", Pattern))
+            .Append((DateTimeOffset.UtcNow, "_TRANSPORT=syslog", Pattern)));
+        const string DropNotice = "_TRANSPORT=driver\nMESSAGE_ID=a596d6fe7bfa4994828e72309e95d61e";
+        journal.AddBoot((DateTimeOffset.UtcNow, DropNotice, "Suppressed 9 messages from a.scope"));
+
+        using var restarted = Start("journald");
+        Assert.Equal(3, await WaitForErrorAsync(restarted, "journald dropped lines"));
+    }
+
+    [FactRequires(TestJournal.Requirements)]
+    public async Task Continues_after_a_journal_entry_that_exceeds_the_memory_limit()
+    {
+        var journal = new TestJournal(Root);
+        journal.AddBoot((DateTimeOffset.UtcNow, "_TRANSPORT=kernel", "started"));
+        journal.LowerMemoryLimit();
+        using var helper = new FakeHelperHost(Root) { Rights = Allow("kernel") };
+        using (var collector = Start("kernel"))
+        {
+            await AssertCountAsync(collector, 0);
+        }
+
+        var padding = new string('x', 20 << 20);
+        string[] messages = [Pattern, padding, Pattern, Pattern + padding];
+        var start = DateTimeOffset.UtcNow;
+        journal.AddBoot(messages.Select((message, i) => (start.AddMilliseconds(2 * i), "_TRANSPORT=kernel", message)));
+        using var restarted = Start("kernel");
+        Assert.Equal(2, await WaitForErrorAsync(restarted, "too large"));
+        WriteJournal(boot: 2, "kernel", Pattern);
+        await AssertCountAsync(restarted, 3);
+    }
+
     [FactRequires("root own-mounts podman runc busybox")]
     public async Task Counts_container_lines_once_across_a_restart_and_a_replacement()
     {

@@ -3,13 +3,13 @@ using ClusterMonitor.NodeAgent.Helper.Actions;
 namespace ClusterMonitor.NodeAgent.Helper.Logs.Counting;
 
 /// <summary>
-/// Counts matching journal entries of a unit or the kernel. The position is the timestamp and cursor of the last match. Before the first
-/// match, it is the start time of the rule.
+/// Counts matching journal entries. The position is the timestamp and cursor of the last match. Before the first match and after a
+/// skipped entry, it is the time from which to read.
 /// </summary>
 internal sealed class JournalMatchCounter(HelperRequest request, LogSource source, string pattern, LogCountBuffer buffer)
 {
-    // SD_MESSAGE_JOURNAL_DROPPED in sd-messages.h.
-    private const string DroppedMessageId = "a596d6fe7bfa4994828e72309e95d61e";
+    // The messages of the agent, the helper and the seed can quote the rule.
+    private static readonly LogSource OwnUnits = new(LogSourceKind.Unit, "clustermonitor-*.service");
 
     private static readonly TimeSpan UnitPollInterval = TimeSpan.FromSeconds(10);
 
@@ -41,17 +41,17 @@ internal sealed class JournalMatchCounter(HelperRequest request, LogSource sourc
 
         try
         {
-            await ReadAsync([], request.CancellationToken).ConfigureAwait(false);
+            await ReadAsync(follow: false, request.CancellationToken).ConfigureAwait(false);
         }
         catch (IOException e) when (JournalReader.IsGrepUnsupported(e))
         {
             _useGrep = false;
-            await ReadAsync([], request.CancellationToken).ConfigureAwait(false);
+            await ReadAsync(follow: false, request.CancellationToken).ConfigureAwait(false);
         }
 
         buffer.SetStatus();
         while (await JournalDirectories.RunUntilNamespaceCreatedAsync(
-            request, token => ReadAsync(["--follow", "--no-tail"], token), request.CancellationToken).ConfigureAwait(false))
+            request, token => ReadAsync(follow: true, token), request.CancellationToken).ConfigureAwait(false))
         {
             request.Log("Restarting journalctl to include a new journal namespace");
         }
@@ -64,25 +64,25 @@ internal sealed class JournalMatchCounter(HelperRequest request, LogSource sourc
         && !await JournalReader.HasEntriesAsync(request.Root, source, request.CancellationToken).ConfigureAwait(false)
         && await new SystemctlClient(request).GetStatesAsync([source.Name]).ConfigureAwait(false) is [SystemctlClient.NotFoundState];
 
-    private async Task ReadAsync(string[] options, CancellationToken cancellationToken)
+    private Task ReadAsync(bool follow, CancellationToken cancellationToken)
     {
-        // --after-cursor would skip an unread entry if the cursor's entry has been vacuumed.
+        // The entry at the cursor is read again, because --after-cursor would skip an unread entry if that entry has been vacuumed.
         var startCursor = _cursor;
         var sinceUs = Math.Clamp(_timeUs, LogTimestamp.ToMicroseconds(buffer.WindowStart), NowUs);
-        var start = startCursor.Length > 0 && _timeUs >= sinceUs
-            ? $"--cursor={startCursor}"
-            : $"--since=@{sinceUs / 1_000_000}.{sinceUs % 1_000_000:D6}";
-        var grep = _useGrep ? JournalArguments.ForAnyText(pattern, $" messages from {source}") : [];
-        string[] arguments = [start, .. options, .. grep, .. JournalArguments.ForSources([source]), .. GetDropNoticeMatches()];
+        var dropNoticeText = source == LogSource.Journald ? " messages from " : $" messages from {source}";
+        var grep = _useGrep ? JournalArguments.ForAnyText(pattern, dropNoticeText) : [];
+        string[] filters = [.. grep, .. JournalArguments.ForSources([source]), .. GetDropNoticeMatches()];
 
-        // A corrupt file does not affect new entries, because journald replaces it. It can remain on disk for months.
-        await foreach (var entry in JournalReader.ReadAsync(request.Root, arguments, onSkippedFile: null, cancellationToken)
-            .ConfigureAwait(false))
+        // Corrupt files are not reported. journald replaces them, so they do not affect new entries, and they can remain for months.
+        return new JournalRangeReader(request, filters, Count, OnSkippedEntry)
+            .ReadForwardAsync(sinceUs, _timeUs >= sinceUs ? startCursor : "", follow, cancellationToken);
+
+        bool Count(JournalEntry entry)
         {
-            var isDropNotice = !entry.Sources.Contains(source);
-            if (entry.Cursor == startCursor || !(isDropNotice || _matcher.IsMatch(entry.Message)))
+            var isDropNotice = source == LogSource.Journald ? entry.IsDropNotice : !entry.Sources.Contains(source);
+            if (entry.Cursor == startCursor || !(isDropNotice || IsMatch(entry)))
             {
-                continue;
+                return true;
             }
 
             if (isDropNotice)
@@ -95,11 +95,24 @@ internal sealed class JournalMatchCounter(HelperRequest request, LogSource sourc
             _timeUs = entry.TimeUs;
             _cursor = entry.Cursor;
             buffer.Advance(Position, (DateTimeOffset.FromUnixTimeMilliseconds(entry.TimeUs / 1000), isDropNotice || predatesRule ? 0 : 1));
+            return true;
         }
     }
 
+    private void OnSkippedEntry(long nextUs)
+    {
+        _timeUs = nextUs;
+        _cursor = "";
+        buffer.ReportDrop(JournalRangeReader.SkippedEntryWarning);
+        buffer.Advance(Position);
+    }
+
+    private bool IsMatch(JournalEntry entry) => entry.Sources.Contains(source)
+        && !(source == LogSource.Journald && entry.Sources.Any(OwnUnits.Matches))
+        && _matcher.IsMatch(entry.Message);
+
     /// <summary>Selects journald's rate limit notices for the unit.</summary>
-    private string[] GetDropNoticeMatches() => source.Kind == LogSourceKind.Kernel
+    private string[] GetDropNoticeMatches() => source.Kind != LogSourceKind.Unit
         ? []
-        : ["+", "_TRANSPORT=driver", $"MESSAGE_ID={DroppedMessageId}", $"OBJECT_SYSTEMD_UNIT={source.Name}"];
+        : ["+", "_TRANSPORT=driver", $"MESSAGE_ID={JournalReader.DroppedMessageId}", $"OBJECT_SYSTEMD_UNIT={source.Name}"];
 }

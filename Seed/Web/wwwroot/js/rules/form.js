@@ -54,7 +54,7 @@ function renderCondition(values, metricNames) {
       field({ when: 'log', path: 'log', label: 'Text', required: true, hint: 'Counts the lines that contain this text, ignoring case' }),
       field({ when: 'unit', path: 'unit', label: 'Unit name', required: true, hint: 'Fires while this unit or service is not running' })),
     field({ when: 'log', path: 'in', label: 'Log', required: true,
-      hint: 'A unit such as "nginx.service", "kernel", "container:NAME" or "file:/PATH". The node must allow reading this log' }),
+      hint: 'A unit such as "nginx.service", "kernel", "journald", "container:NAME" or "file:/PATH". The node must allow access' }),
     h('div', { class: 'fields' },
       field({ when: 'metric', path: '$comparison', label: 'Fire when', type: 'select',
         options: ['above', 'below', ['reaches', 'forecast reaches'], ['absent', 'missing']] }),

@@ -1,0 +1,79 @@
+using ClusterMonitor.NodeAgent.Actions;
+using ClusterMonitor.NodeAgent.Helper;
+using ClusterMonitor.NodeAgent.Helper.Actions;
+
+namespace ClusterMonitor.NodeAgent.Tests.Helper;
+
+public sealed class JournalSearchTests : IDisposable
+{
+    private const string Web = "_SYSTEMD_UNIT=web.service";
+
+    private readonly DateTimeOffset _now = TimeProvider.System.GetUtcNow();
+    private readonly TemporaryFolder _root = new();
+    private readonly FakeHelperHost _helper;
+
+    public JournalSearchTests() => _helper = new FakeHelperHost(_root.Path);
+
+    public void Dispose()
+    {
+        _helper.Dispose();
+        _root.Dispose();
+    }
+
+    [FactRequires(TestJournal.Requirements)]
+    public async Task The_journald_source_includes_lines_from_outside_services_but_not_from_containers()
+    {
+        new TestJournal(_root.Path).AddBoot(
+            (Ago(6), "_TRANSPORT=syslog", "no unit"),
+            (Ago(5), "_SYSTEMD_UNIT=session-3.scope\n_SYSTEMD_SLICE=user-1000.slice", "session"),
+            (Ago(4), "_SYSTEMD_UNIT=libpod-conmon-4f2a.scope", "container scope"),
+            (Ago(3), "_SYSTEMD_UNIT=session-3.scope\nCONTAINER_ID=4f2a", "container in a session"),
+            (Ago(2), Web, "service"));
+        Allow("*", "kernel");
+        Assert.Equal(["service"], (await SearchAsync("")).Lines.Select(l => l.Text));
+        Assert.Equal("refused", Assert.Single((await SearchAsync("", "journald")).Warnings).Kind);
+
+        Allow("web", "journald");
+
+        Assert.Equal(
+            ["journald: no unit", "journald: session", "web.service: service"],
+            (await SearchAsync("")).Lines.Select(l => $"{l.Source}: {l.Text}"));
+        Assert.Equal(["session", "service"], (await SearchAsync("se", "journald")).Lines.Select(l => l.Text));
+        Assert.Equal(["service"], (await SearchAsync("", "web")).Lines.Select(l => l.Text));
+    }
+
+    [FactRequires(TestJournal.Requirements)]
+    public async Task Skips_and_reports_a_journal_entry_that_exceeds_the_memory_limit()
+    {
+        var journal = new TestJournal(_root.Path);
+        journal.AddBoot((Ago(3), Web, "line 1"), (Ago(2), Web, "huge line" + new string('x', 20 << 20)), (Ago(1), Web, "line 2"));
+        journal.LowerMemoryLimit();
+        Allow("web");
+
+        foreach (var text in new[] { "", "line", "line " })
+        {
+            var results = await SearchAsync(text);
+            Assert.Equal(["line 1", "line 2"], results.Lines.Select(l => l.Text));
+            Assert.Equal("incomplete", Assert.Single(results.Warnings).Kind);
+        }
+    }
+
+    private DateTimeOffset Ago(int minutes) => _now.AddMinutes(-minutes);
+
+    private Task<LogResults> SearchAsync(string text, params string[] sources) =>
+        new LogSearchRunner(new HelperClient(_root.Path, TimeProvider.System), TimeProvider.System).SearchAsync(new LogSearch
+        {
+            Text = text,
+            Sources = { sources },
+            FromMs = Ago(60).ToUnixTimeMilliseconds(),
+            ToMs = _now.ToUnixTimeMilliseconds(),
+            Limit = 200,
+        });
+
+    private void Allow(params string[] logs)
+    {
+        File.WriteAllText(_root.File("agent.conf"), $"monitor.agent.actions.log = [{string.Join(',', logs.Select(log => $"\"{log}\""))}]");
+        var environment = new Dictionary<string, string> { ["MONITOR_CONFIG"] = _root.File("agent.conf") };
+        _helper.Rights = ActionPermissions.FromSettings(SettingsLoader.Load(environment, Hocon.HoconObject.Empty));
+    }
+}
