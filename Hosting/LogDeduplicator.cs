@@ -42,7 +42,7 @@ public sealed class LogDeduplicator
     }
 
     // Lines that were followed in app.log are returned from app.log.1 if the file was rotated before the restart.
-    // The original file must be known, because a name such as worker-1 does not show whether the file was rotated.
+    // A name such as worker-1 is ambiguous, so it is treated as a rotated file only if lines from the original file have been seen.
     private string GetSourceBeforeRotation(LogLine line)
     {
         if (!line.Source.StartsWith("file:", StringComparison.Ordinal))
@@ -53,7 +53,8 @@ public sealed class LogDeduplicator
         var name = line.Source[..^RotatedLogName.GetCompressionExtension(line.Source).Length];
         for (var i = name.LastIndexOf('/') + 1; i < name.Length; i++)
         {
-            if (RotatedLogName.IsRotationSuffix(name[i..]) && _positions.ContainsKey((line.Node, name[..i])))
+            if (RotatedLogName.IsRotationSuffix(name[i..])
+                && (name.AsSpan(0, i).EndsWith(".log", StringComparison.Ordinal) || _positions.ContainsKey((line.Node, name[..i]))))
             {
                 return name[..i];
             }

@@ -11,6 +11,7 @@ public sealed class LogDeduplicatorTests
     [InlineData("file:/app.log.2026-01-31")]
     [InlineData("file:/app.log-1")]
     [InlineData("file:/app2.1", "file:/app2")]
+    [InlineData("file:/app.log.2", "file:/app.log.1")]
     public void Skips_lines_that_moved_to_a_rotated_file_before_the_restart(string rotated, string log = "file:/app.log")
     {
         var deduplicator = new LogDeduplicator();
