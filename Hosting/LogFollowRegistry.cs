@@ -21,7 +21,7 @@ public sealed class LogFollowRegistry(TimeProvider time, TimeSpan idleTimeout)
     }
 
     /// <summary>Registers a search and returns its first cursor.</summary>
-    /// <param name="owner">The <see cref="LogPoll.Owner"/> that every poll must have.</param>
+    /// <param name="owner">The caller who started the search. Must match <see cref="LogPoll.Owner"/> in every poll.</param>
     /// <param name="read">Returns the new results, and whether more can follow. Calls never overlap.</param>
     /// <param name="onExpired">Called when the search has not been polled within the idle timeout.</param>
     public string Add(string owner, Func<LogPoll, Task<(LogResults Results, bool HasMore)>> read, Action? onExpired = null)
@@ -46,7 +46,7 @@ public sealed class LogFollowRegistry(TimeProvider time, TimeSpan idleTimeout)
         }
     }
 
-    /// <summary>Returns the results that follow a cursor, or null if the cursor is unknown, has expired or has another owner.</summary>
+    /// <summary>Returns the results that follow a cursor, or null if the cursor is unknown, expired or owned by another caller.</summary>
     public async Task<LogResults?> PollAsync(LogPoll poll)
     {
         Task<LogResults>? response;

@@ -9,7 +9,7 @@ public static class RotatedLogName
     public static string GetCompressionExtension(string path) =>
         Path.GetExtension(path) is (GzipExtension or ".xz" or ".zst" or ".bz2" or ".lz4" or ".zip") and var extension ? extension : "";
 
-    /// <summary>Returns true for a suffix that rotation appends to a file name, without the compression extension.</summary>
+    /// <summary>Returns true for a rotation suffix such as <c>.1</c>. The suffix must not include the compression extension.</summary>
     public static bool IsRotationSuffix(string suffix) =>
         suffix is ['.' or '-', _, ..] && suffix.All(c => char.IsAsciiDigit(c) || c is '.' or '-' or '_');
 }

@@ -1,4 +1,4 @@
-"""A TCP proxy that sends a client's traffic to the server on many connections, so that one browser creates the load of many."""
+"""A TCP proxy that duplicates a client's traffic across many server connections, so that one browser generates the load of many."""
 import asyncio
 import re
 import threading

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures the seed's CPU time and the traffic per open page of the web UI, optionally beside an earlier release. Requires Chromium.
+"""Measures the seed's CPU time and the traffic per open page of the web UI, optionally against a baseline build. Requires Chromium.
 
 A proxy duplicates the requests of a real page, because the cost of one page is smaller than the variation in the cost of ingestion.
 Measurement windows alternate between duplicated and single requests to cancel out drift in machine performance.
@@ -19,7 +19,8 @@ from mirror import MirrorProxy
 
 PAGES = {"overview": "", "node": "node?name=probe", "alerts": "alerts"}
 
-# Twelve windows span the longest interval of a page's frequent polls. Each must be shorter than the seed's WebSocket ping interval.
+# The windows add up to one minute, so that they include requests that a page sends once a minute. Each window must be shorter than the
+# seed's WebSocket ping interval.
 WINDOWS = 12
 WINDOW_SECONDS = 5
 

@@ -23,7 +23,7 @@ internal sealed class LogSearchSession(LogSearch search)
     /// <summary>Gets the most recent lines, in the order in which they were received.</summary>
     public List<LogLine> Lines { get; } = [];
 
-    /// <summary>Gets the distinct warnings of all responses, except for nodes that are no longer offline.</summary>
+    /// <summary>Gets the distinct warnings from all responses. An offline warning is removed when the node is back online.</summary>
     public List<LogWarning> Warnings { get; } = [];
 
     public int SearchedNodes { get; private set; }

@@ -8,7 +8,7 @@ internal sealed class NodeLogSearch(ICanTell nodes, string nodeId, LogSearch sea
 
     private static readonly TimeSpan PollTimeout = TimeSpan.FromSeconds(3);
 
-    /// <summary>Applies only to connected nodes, where every attempt starts a helper process.</summary>
+    /// <summary>Throttles retries on connected nodes, where each attempt starts a helper process. Offline nodes are exempt.</summary>
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMinutes(1);
 
     private readonly LogDeduplicator _deduplicator = new();

@@ -12,7 +12,7 @@ namespace ClusterMonitor.Seed.Alerts;
 /// </summary>
 internal sealed class AlertEngine
 {
-    // Each update is written to the journal, so the interval grows to keep the average below 50 updates per second.
+    // Each update is written to the journal, so the interval grows with the number of updates to stay below 50 per second on average.
     private const long LogCountIntervalMs = 10_000;
     private const long LogCountIntervalPerAlertMs = 20;
 
@@ -276,7 +276,7 @@ internal sealed class AlertEngine
         return response;
     }
 
-    /// <summary>A log alert fires as soon as its count exceeds the threshold, so the initial count does not show the impact.</summary>
+    /// <summary>A log alert fires as soon as its count exceeds the threshold, so the initial count can be far too low.</summary>
     private void UpdateLogCounts(ClockReading now)
     {
         _nextLogCountUpdateMs = now.MonotonicMs + LogCountIntervalMs;

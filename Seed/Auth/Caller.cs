@@ -14,7 +14,7 @@ internal sealed record Caller(string Name, Role Role, string Credential)
     /// <summary>Gets a value indicating whether the caller is a dashboard or command rather than a client of the web server.</summary>
     public bool HasCertificate => Credential is "certificate" or "local";
 
-    /// <summary>Gets a value that distinguishes a user, a token and a certificate with the same name.</summary>
+    /// <summary>Gets an ID that is unique even if a user, a token and a certificate have the same name.</summary>
     public string Id => $"{Credential}:{Name}";
 
     public bool Has(Permission permission) => (Permissions & permission) == permission;

@@ -34,7 +34,7 @@ internal readonly record struct ChangeScore(double Score, double Value, double L
     /// <summary>Interpolates linearly between the closest ranks, ignoring NaN.</summary>
     private static double? GetPercentile(ReadOnlySpan<double> values, double fraction)
     {
-        // Only the few values at the nearer end are kept in order, which is much faster than sorting all of them.
+        // Sort only the tail that contains the percentile, which is much faster than sorting all values.
         var sign = fraction > 0.5 ? -1 : 1;
         var tailFraction = Math.Min(fraction, 1 - fraction);
         var tail = new double[(int)(tailFraction * values.Length) + 2];

@@ -52,11 +52,11 @@ internal static class ChangeSummary
         && Math.Abs(e.TimeMs - cause.TimeMs) <= ChangeEvents.DuplicateToleranceMs
         && GetWorkloadName(e) == GetWorkloadName(cause);
 
-    // Jobs omit the unit suffix, and the target of an action can omit it or have a container prefix.
+    // Job names have no unit suffix. Action targets may omit the suffix or have a container prefix.
     private static string GetWorkloadName(ChangeEvent e) =>
         e.Subject.Replace("container:", "", StringComparison.Ordinal).Replace(".service", "", StringComparison.Ordinal);
 
-    /// <summary>Returns true if a metric only repeats a failure event in the window.</summary>
+    /// <summary>Returns true if the event is a failure in the window that makes the metric change redundant.</summary>
     private static bool Explains(ChangeEvent e, MetricSelector metric, long fromMs) => e.TimeMs >= fromMs && metric.Metric switch
     {
         "systemd.units.failed" => e.Kind == ChangeEventKind.Unit && !ChangeEvents.IsStart(e),

@@ -70,7 +70,10 @@ internal static class SeriesEventDetector
             new() { TimeMs = history.GetTimeMs(step), Kind = kind, Subject = subject, Text = text };
     }
 
-    /// <summary>Existing failures are first reported together with the number of failed units, so no discovery delay applies.</summary>
+    /// <summary>
+    /// Agents report preexisting failures in the same sample as the first count of failed units. A series that starts later is a new
+    /// failure, even within the discovery delay.
+    /// </summary>
     private static bool IsNewUnitFailure(NodeExtrema history, SeriesExtrema series) =>
         series.Metric.Name is "systemd.unit.failed" or "systemd.unit.crashes"
             && history.Series.Any(count => count.Metric.Name == "systemd.units.failed" && count.FirstStep < series.FirstStep);

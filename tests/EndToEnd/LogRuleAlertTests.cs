@@ -70,7 +70,7 @@ public sealed class LogRuleAlertTests
             rules.log-rule-failing { for = 3s, clear-for = 1s }
             """);
         fleet.LaunchSeed();
-        await WaitForAlertsAsync("the rule works on no node", alerts => alerts.Contains("log rules require the helper"));
+        await WaitForAlertsAsync("the missing helper is reported", alerts => alerts.Contains("log rules require the helper"));
         await using var machine = await SystemdContainer.JoinAsync(fleet, "web-1", """log = ["*", journald]""", fleet.Port);
         await Wait.ForAsync("the rule has started", ReadCountsAsync, counts => counts.MeansByTimestamp.Count > 0);
 

@@ -73,7 +73,7 @@ internal sealed class ApplicationPoller(ApplicationTarget target, ApplicationCon
     private TimeSpan GetDelay(ApplicationReading reading, TimeSpan retryDelay) =>
         TimeSpan.FromTicks(Math.Max(target.Interval.Ticks, Math.Max(reading.MinInterval.Ticks, retryDelay.Ticks)));
 
-    /// <summary>Checks /proc if the failure of a server that has never responded does not show whether the server is hung.</summary>
+    /// <summary>Uses /proc to determine whether a server that has never responded is hung, if the error is inconclusive.</summary>
     private async Task<ApplicationStatus> ConfirmHangAsync(ApplicationStatus failure, DiscoveredProcess process, ApplicationReading reading)
     {
         var mayBeWrongPort = failure.Error == ApplicationError.Timeout && reading.IsPortGuessed;

@@ -20,7 +20,7 @@ internal sealed class ApplicationReading(string application)
     /// <summary>Gets or sets the address in use. Set it before connecting so that it is also reported if the poll fails.</summary>
     public string? Address { get; set; }
 
-    /// <summary>Gets or sets whether the port may use another protocol, in which case a timeout does not prove a hang.</summary>
+    /// <summary>Gets or sets whether the port may use another protocol, in which case a timeout does not imply a hang.</summary>
     public bool IsPortGuessed { get; set; }
 
     public string? Version { get; set; }

@@ -68,7 +68,7 @@ internal sealed class NginxReader(ApplicationTarget target, ApplicationContext c
                 "stub_status is disabled or access is denied; save the snippet as /etc/nginx/conf.d/status.conf and reload nginx",
                 target.Process?.Container is null ? HostSetup : ContainerSetup));
 
-        // A port of nginx can belong to a stream or mail proxy.
+        // On ports other than 80 and 443, nginx may be a stream or mail proxy.
         reading.IsPortGuessed = !target.Addresses.Any(a => a.ListenPort is 80 or 443);
         try
         {

@@ -7,7 +7,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Applications;
 /// <summary>Detects a hung server through /proc, for cases in which a connection would be inconclusive or have side effects.</summary>
 internal static class PassiveLivenessCheck
 {
-    // A busy server often has queued connections, but its queue also shrinks between some of the samples.
+    // A busy server often has queued connections, so a queue counts as stalled only if it never shrinks between samples.
     private const int QueueSampleCount = 10;
     private static readonly TimeSpan QueueSampleInterval = TimeSpan.FromMilliseconds(100);
 

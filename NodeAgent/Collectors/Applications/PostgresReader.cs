@@ -40,7 +40,7 @@ internal sealed class PostgresReader(ApplicationTarget target, ApplicationContex
 
     // The receive LSN is null until the standby first tries to stream, so it stays null if the standby only restores from an archive.
     // Report zero lag if there is nothing to replay yet. Otherwise, the lag would include the time for which the primary was idle.
-    // The receive LSN is also null while a restarted standby delays its local WAL. Without an archive, it receives no WAL in that time.
+    // The receive LSN is also null while a restarted standby waits to replay delayed WAL. Without an archive, it gets no new WAL.
     private const string StandbyQuery = """
         SELECT is_delaying::int,
           CASE WHEN is_delaying OR received <= pg_last_wal_replay_lsn() THEN 0

@@ -58,7 +58,7 @@ internal sealed class ContainerLogCursor(LogMatcher matcher, DateTimeOffset time
 
     /// <summary>
     /// Docker does not frame TTY output, and repeats the timestamp of a long line before each fragment (daemon/logger/copier.go). The
-    /// offsets vary, because the json-file driver replaces invalid UTF-8.
+    /// fragment length varies because the json-file driver replaces invalid UTF-8.
     /// </summary>
     private static ReadOnlySpan<byte> JoinFragments(ReadOnlySpan<byte> text, ReadOnlySpan<byte> prefix)
     {

@@ -193,7 +193,7 @@ internal sealed class FileLogSearcher(LogQuery query, HelperRequest request) : I
         {
             if (reader.BytesConsumed >= nextProbeOffset)
             {
-                // A time after the last write is part of a message, such as an expiration date.
+                // A timestamp later than the file's modification time is message content, such as an expiration date.
                 nextProbeOffset = reader.BytesConsumed + ProbeBytes;
                 isPastRange = times.Resolve() is { } timeUs && timeUs > query.ToUs + MaxDisorderUs
                     && timeUs <= LogTimestamp.ToMicroseconds(log.Modified);

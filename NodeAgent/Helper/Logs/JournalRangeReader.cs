@@ -16,7 +16,7 @@ internal sealed class JournalRangeReader(
 
     private const long ResolutionUs = 1_000;
 
-    /// <summary>Ends the read if journalctl runs out of memory regardless of the entry.</summary>
+    /// <summary>Prevents endless retries if journalctl runs out of memory for a reason other than a large entry.</summary>
     private const int MaxSkippedEntries = 100;
 
     private int _direction;
@@ -54,7 +54,7 @@ internal sealed class JournalRangeReader(
         }
     }
 
-    /// <summary>Reads up to the first entry that is too large, which is not beyond <paramref name="endUs"/>, and moves past it.</summary>
+    /// <summary>Reads up to the first oversized entry and skips it. <paramref name="endUs"/> bounds the search for that entry.</summary>
     private async Task SkipEntryAsync(long endUs, int skippedCount, CancellationToken cancellationToken)
     {
         if (skippedCount == MaxSkippedEntries)

@@ -4,7 +4,7 @@ using System.Runtime.CompilerServices;
 namespace ClusterMonitor.NodeAgent.Helper.Logs;
 
 /// <param name="TimeUs">The time in Unix microseconds.</param>
-/// <param name="Sources">The logs that contain the entry, most specific first. Senders cannot forge the fields that add a log.</param>
+/// <param name="Sources">The logs that contain the entry, most specific first. A sender cannot spoof a unit or the kernel.</param>
 /// <param name="Message">The unsanitized message, limited to <see cref="LogLineReader.MaxLineBytes"/>.</param>
 internal sealed record JournalEntry(long TimeUs, string Cursor, IReadOnlyList<LogSource> Sources, string Message)
 {

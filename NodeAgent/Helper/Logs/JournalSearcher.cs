@@ -2,7 +2,7 @@ using ClusterMonitor.NodeAgent.Helper.Actions;
 
 namespace ClusterMonitor.NodeAgent.Helper.Logs;
 
-/// <summary>Searches the journal, across boots, with a single journalctl process.</summary>
+/// <summary>Searches all journal sources, across boots, with one journalctl process at a time.</summary>
 internal sealed class JournalSearcher(LogQuery query, HelperRequest request) : ILogSearcher
 {
     /// <summary>journalctl evaluates every field match for each entry. Above this limit, a full scan is cheaper.</summary>

@@ -92,7 +92,7 @@ internal sealed partial class LogFile : IDisposable
     }
 
     /// <summary>
-    /// Returns the offset of the first byte that is not NUL. A program that writes without O_APPEND keeps its offset after copytruncate,
+    /// Returns the offset of the first non-NUL byte. A program that writes without O_APPEND keeps its offset after copytruncate,
     /// which leaves a hole at the start of the file.
     /// </summary>
     public long FindTextStart(CancellationToken cancellationToken = default)

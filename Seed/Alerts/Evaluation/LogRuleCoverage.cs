@@ -2,7 +2,7 @@ using static ClusterMonitor.Messages.AvailabilityState;
 
 namespace ClusterMonitor.Seed.Alerts.Evaluation;
 
-/// <summary>Tracks the log rules that apply to a node with the helper, which either evaluates them or reports a failure.</summary>
+/// <summary>Tracks which log rules apply to at least one node that has the helper, even if the rule is failing there.</summary>
 /// <param name="nodes">A live view of all nodes.</param>
 internal sealed class LogRuleCoverage(IEnumerable<NodeEvaluationState> nodes)
 {

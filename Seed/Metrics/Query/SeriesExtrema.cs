@@ -22,7 +22,7 @@ internal sealed class SeriesExtrema(MetricDescriptor metric, HistoryRange range)
 
     public void Add(int step, double min, double max)
     {
-        // Both comparisons are false for an empty step. They are faster than double.MinNumber on this hot path.
+        // An empty step is NaN, so both comparisons are false. This is faster than double.MinNumber on this hot path.
         Min[step] = Min[step] <= min ? Min[step] : min;
         Max[step] = Max[step] >= max ? Max[step] : max;
     }

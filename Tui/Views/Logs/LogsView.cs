@@ -59,7 +59,7 @@ internal sealed class LogsView : IView
     public static KeyboardShortcut CreateKey(int position) =>
         new('L', "logs", position) { RequiresOperator = true, IsVisible = static state => GetUnavailableReason(state) is null };
 
-    /// <summary>Returns why the selected alert or the open node has no logs, or null if logs can be searched.</summary>
+    /// <summary>Returns the reason that log search is unavailable for the selected alert or open node, or null.</summary>
     public static string? GetUnavailableReason(AppState state) => GetSelection(state) switch
     {
         (_, { Identity.IsDevice: true }) => "log search is not available for SNMP devices",

@@ -3,7 +3,7 @@ namespace ClusterMonitor.Tui.Views.NodeDetails;
 /// <summary>Lists the current collector errors and warnings of a node.</summary>
 internal static class CollectorErrorLines
 {
-    /// <summary>Limits the list to one line per this many rows, to leave room for the charts.</summary>
+    /// <summary>Limits the list to a quarter of the height, to leave room for the charts.</summary>
     private const int RowsPerLine = 4;
 
     /// <summary>Draws the list at the top of the area and returns the number of lines used.</summary>

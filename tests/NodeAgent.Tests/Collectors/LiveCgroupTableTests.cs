@@ -27,7 +27,7 @@ public sealed class LiveCgroupTableTests : IDisposable
     }
 
     [Fact]
-    public void Duplicate_unit_of_a_nested_systemd_instance_does_not_fail_the_list()
+    public void Unit_list_allows_a_duplicate_name_from_a_nested_systemd_instance()
     {
         AddCgroup("system.slice/dbus.service", "usage_usec 7\n");
         AddCgroup("nested/payload/system.slice/dbus.service", "usage_usec 8\n");

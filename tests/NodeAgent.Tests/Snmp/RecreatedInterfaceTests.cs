@@ -16,7 +16,7 @@ public sealed class RecreatedInterfaceTests : SnmpTestBase
     [InlineData(Down, Down, 9)] // Net-SNMP
     [InlineData(Up, Down, 9)]
     [InlineData(Up, NotPresent, 2)]
-    public async Task Recreated_interface_continues_under_its_name(int staleAdminStatus, int staleOperStatus, int newIndex)
+    public async Task Recreated_interface_keeps_its_name(int staleAdminStatus, int staleOperStatus, int newIndex)
     {
         SetRow(5, Up, Up, octets: 1000);
         await PollAsync();

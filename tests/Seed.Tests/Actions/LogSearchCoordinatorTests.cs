@@ -54,7 +54,7 @@ public sealed class LogSearchCoordinatorTests : AkkaTestKit
     }
 
     [Fact]
-    public async Task A_truncated_node_does_not_leave_a_gap_in_the_merged_results()
+    public async Task A_truncated_response_does_not_leave_a_gap_in_the_merged_results()
     {
         var responses = new Dictionary<string, object>
         {

@@ -73,7 +73,7 @@ public sealed class ChangeAnalysisTests
     }
 
     [Fact]
-    public void Oom_kills_and_the_resulting_restart_take_one_summary_line()
+    public void Oom_kills_and_the_resulting_restart_are_summarized_in_one_line()
     {
         AddCounter("system.linux.memory.oom_kills", "{process}", m => m == 244 ? 2 : m == 247 ? 1 : 0);
         AddCounter("container.oom_kills", "{process}", m => m == 244 ? 2 : m == 247 ? 1 : 0, ("container", "db"));
@@ -86,7 +86,7 @@ public sealed class ChangeAnalysisTests
     }
 
     [Fact]
-    public void A_failed_job_takes_one_summary_line()
+    public void A_failed_job_is_summarized_in_one_line()
     {
         AddGauge("systemd.units.failed", "{unit}", m => m < 246 ? 0 : 1);
         AddGauge("systemd.unit.failed", "1", m => m < 246 ? None : 1, ("unit", "backup.service"));

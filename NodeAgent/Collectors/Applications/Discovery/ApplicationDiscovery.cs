@@ -60,8 +60,8 @@ internal sealed class ApplicationDiscovery(ProcessFinder finder, AddressResolver
         ];
     }
 
-    // A new process without an address may be a short-lived command, such as `postgres -V` or `haproxy -c`. The sockets of a starting
-    // server also cannot be attributed without privileges while its launcher, such as pg_ctl, is running.
+    // A new process without an address may be a short-lived command, such as `postgres -V` or `haproxy -c`. In addition, an
+    // unprivileged agent cannot identify the sockets of a server while its launcher, such as pg_ctl, is still running.
     private static bool IsServer(Instance instance) => !instance.Addresses.IsEmpty
         || (!instance.Found.IsStarting && (instance.Resolved.Error is not null || instance.Type.IsAddressOptional));
 
@@ -169,7 +169,7 @@ internal sealed class ApplicationDiscovery(ProcessFinder finder, AddressResolver
 
         public Instance Instance { get; private set; } = instance;
 
-        /// <summary>Gets the latest known addresses, because the sockets of a restarted process cannot always be attributed.</summary>
+        /// <summary>Gets the addresses to fall back on when the sockets of a restarted process cannot be identified.</summary>
         public ImmutableArray<ApplicationAddress> LastKnownAddresses { get; private set; } = instance.Addresses;
 
         public ProcessState State { get; set; }

@@ -8,7 +8,7 @@ namespace ClusterMonitor.NodeAgent.Helper.Logs.Counting;
 /// </summary>
 internal sealed class JournalMatchCounter(HelperRequest request, LogSource source, string pattern, LogCountBuffer buffer)
 {
-    // The messages of the agent, the helper and the seed can quote the rule.
+    // Excluded because log messages from the agent, the helper and the seed can contain the rule's pattern.
     private static readonly LogSource OwnUnits = new(LogSourceKind.Unit, "clustermonitor-*.service");
 
     private static readonly TimeSpan UnitPollInterval = TimeSpan.FromSeconds(10);
@@ -66,7 +66,7 @@ internal sealed class JournalMatchCounter(HelperRequest request, LogSource sourc
 
     private Task ReadAsync(bool follow, CancellationToken cancellationToken)
     {
-        // The entry at the cursor is read again, because --after-cursor would skip an unread entry if that entry has been vacuumed.
+        // Read the entry at the cursor again. If it has been vacuumed, --after-cursor would skip the first unread entry instead.
         var startCursor = _cursor;
         var sinceUs = Math.Clamp(_timeUs, LogTimestamp.ToMicroseconds(buffer.WindowStart), NowUs);
         var dropNoticeText = source == LogSource.Journald ? " messages from " : $" messages from {source}";

@@ -41,7 +41,7 @@ public sealed class HungAtStartupTests : IDisposable
     [InlineData("beam.smp", 1, false, ApplicationNeedsSetup, double.NaN)]
     [InlineData("beam.smp", 1, true, ApplicationUnreachable, 0)]
     [InlineData("pdf-exporter", 1, false, ApplicationNeedsSetup, double.NaN)]
-    public async Task Silent_server_is_down_unless_the_port_may_be_wrong(
+    public async Task Unresponsive_server_is_down_unless_the_port_may_be_wrong(
         string program, int portCount, bool isSuspended, ApplicationState state, double up)
     {
         using var first = new TcpListener(IPAddress.Loopback, 0);
@@ -62,7 +62,7 @@ public sealed class HungAtStartupTests : IDisposable
     }
 
     [Fact]
-    public async Task Alert_outlasts_the_hung_process_and_resolves_when_the_server_only_needs_setup()
+    public async Task Hung_server_stays_down_after_it_exits_and_is_up_after_a_restart_even_if_it_needs_setup()
     {
         var status = ApplicationStatus.TimedOut(TimeSpan.FromSeconds(5));
         _host.AddProcess(Pid, "cache-server", "127.0.0.1:7001");

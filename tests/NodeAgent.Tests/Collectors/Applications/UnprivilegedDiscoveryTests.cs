@@ -27,7 +27,7 @@ public sealed class UnprivilegedDiscoveryTests : IDisposable
     }
 
     [FactRequires(Tools)]
-    public async Task User_identifies_a_server_unless_it_was_already_shared()
+    public async Task Server_is_identified_by_user_ID_unless_another_process_already_runs_as_that_user()
     {
         var port = StartServer(UserId, socketName: "first.sock");
         using var agent = await StartAgentAsync();

@@ -17,7 +17,7 @@ const BAR_MS = 15 * MINUTE;
 /** How far the bars extend past the pinned time. */
 const LOOKAHEAD_MS = 6 * HOUR;
 
-/** A state change can be dated earlier than it is detected and stored. */
+/** Allows for the delay between a state change's timestamp and the time it is detected and stored. */
 const EVENT_DELAY_MS = 2 * MINUTE;
 
 /** Worst first. */

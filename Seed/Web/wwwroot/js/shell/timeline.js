@@ -15,7 +15,7 @@ const BAR_COUNT = HOUR / MINUTE;
 /** The maximum value of `--alerts`, which sets the bar height in look.css. */
 const MAX_BAR_LEVEL = 10;
 
-/** Limits the delay for changes that do not affect the number of firing alerts. */
+/** The cache lifetime. A change in the number of firing alerts invalidates the cache earlier. */
 const MAX_AGE_MS = 5 * MINUTE;
 
 /**
