@@ -18,15 +18,20 @@ internal static class ChangeSummary
         // A successful job is routine unless something else changed at the same time.
         var hasActivity = changes.Metrics.Count + changes.Workloads.Count > 0;
         var candidates = events.Where(e => e.Kind != ChangeEventKind.Job || (hasActivity && e.TimeMs >= changes.FromMs)).ToList();
-        var ranked = CombinePackages(RemoveDuplicates(candidates, changes.FromMs)).OrderBy(GetRank).ToList();
+        var ranked = CombinePackages(CombineOomKill(RemoveDuplicates(candidates, changes.FromMs))).OrderBy(GetRank).ToList();
         var topEvent = ranked.Where(e => e.TimeMs >= changes.FromMs && e.Kind != ChangeEventKind.State).Take(1).Select(e => e.Text);
         var workloads = changes.Workloads.Select(w => w.Text).ToList();
         var metrics = changes.Metrics.Where(m => !candidates.Exists(e => Explains(e, m.Selector, changes.FromMs))).Select(m => m.Text);
-        IEnumerable<string>[] sources = [topEvent, workloads, metrics.Except(workloads), ranked.Select(e => e.Text).Except(topEvent)];
+        var otherEvents = ranked.OrderByDescending(e => e.TimeMs >= changes.FromMs && IsFailure(e)).Select(e => e.Text).Except(topEvent);
+        IEnumerable<string>[] sources = [topEvent, workloads, metrics.Except(workloads), otherEvents];
         return [.. sources.SelectMany(lines => lines.Index()).OrderBy(line => line.Index).Select(line => line.Item).Take(MaxLines)];
     }
 
     private static (int, bool) GetRank(ChangeEvent e) => (Array.IndexOf(EventPriority, e.Kind), e.Subject.Length == 0);
+
+    private static bool IsFailure(ChangeEvent e) => e.Kind is ChangeEventKind.OomKill or ChangeEventKind.JobFailure
+        || (e.Kind is ChangeEventKind.Unit or ChangeEventKind.Container
+            && e.Text.Split(' ').Any(word => word is "crashed" or "failed" or "unhealthy"));
 
     /// <summary>Keeps one event per topic, and removes the workload events that an OOM kill or an action caused.</summary>
     private static List<ChangeEvent> RemoveDuplicates(List<ChangeEvent> events, long fromMs)
@@ -63,6 +68,28 @@ internal static class ChangeSummary
         "job.exit_code" => e.Kind == ChangeEventKind.JobFailure && metric.Attributes.GetValueOrDefault("job") == e.Subject,
         _ => false,
     };
+
+    /// <summary>Appends a concurrent unit failure to a node-level OOM kill, because most units have no OOM kill metric.</summary>
+    private static List<ChangeEvent> CombineOomKill(List<ChangeEvent> events)
+    {
+        if (events.Find(e => e is { Kind: ChangeEventKind.OomKill, Subject: "" }) is not { } kill)
+        {
+            return events;
+        }
+
+        var failure = events
+            .Where(e => e.Kind == ChangeEventKind.Unit && IsFailure(e) && GetDistanceMs(e) <= ChangeEvents.DuplicateToleranceMs)
+            .MinBy(GetDistanceMs);
+        if (failure is null)
+        {
+            return events;
+        }
+
+        var combined = new ChangeEvent(kill) { TimeMs = Math.Max(kill.TimeMs, failure.TimeMs), Text = $"{kill.Text}; {failure.Text}" };
+        return [.. events.Where(e => !ReferenceEquals(e, failure)).Select(e => ReferenceEquals(e, kill) ? combined : e)];
+
+        long GetDistanceMs(ChangeEvent e) => Math.Abs(e.TimeMs - kill.TimeMs);
+    }
 
     /// <summary>Combines all package changes and a subsequent unit event, because a system upgrade would fill every line.</summary>
     private static IEnumerable<ChangeEvent> CombinePackages(List<ChangeEvent> events)

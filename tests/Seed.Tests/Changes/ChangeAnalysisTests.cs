@@ -85,6 +85,19 @@ public sealed class ChangeAnalysisTests
         Assert.Equal((2, 5), (changes.Workloads.Count, changes.Events.Count));
     }
 
+    [Theory]
+    [InlineData(247, "out of memory: 1 process killed (repeatedly); unit leak.service crashed", "node rebooted")]
+    [InlineData(242, "out of memory: 1 process killed (repeatedly)", "unit leak.service crashed")]
+    public void A_crashed_unit_is_named_after_a_node_level_oom_kill(int crashMinute, string firstLine, string lastLine)
+    {
+        AddGauge("system.uptime", "s", m => m < 230 ? 1e6 + (m * 60) : (m - 230) * 60);
+        AddCounter("system.linux.memory.oom_kills", "{process}", m => m is 246 or 247 ? 1 : 0);
+        AddGauge("systemd.unit.crashes", "{restart}", m => m < crashMinute ? None : 1, ("unit", "leak.service"));
+        AddCounter("system.disk.io", "By", m => m == 247 ? 180e6 : 0, ("device", "sda"), ("direction", "read"));
+        var changes = Analyze(Event(247, ChangeEventKind.Unit, "cron.service", "unit cron.service started"));
+        Assert.Equal([firstLine, Assert.Single(changes.Metrics).Text, lastLine], changes.Summary);
+    }
+
     [Fact]
     public void A_failed_job_is_summarized_in_one_line()
     {
@@ -110,7 +123,7 @@ public sealed class ChangeAnalysisTests
         ];
         Assert.Equal(["container db crashed", "node rebooted"], Analyze(events).Summary);
         Assert.Equal(
-            ["restart web", "node rebooted", "container db crashed"],
+            ["restart web", "container db crashed", "node rebooted"],
             Analyze(
             [
                 .. events,
