@@ -82,6 +82,21 @@ public sealed class FileMatchCounterTests : LogRuleTestBase
         Assert.Equal(5, await PollAsync(counter));
     }
 
+    [FactRequires("logrotate")]
+    public async Task Counts_an_unread_renamed_file_that_is_identical_to_the_new_file()
+    {
+        File.WriteAllText(Root + LogPath, "started\n");
+        using var counter = Start();
+        await PollAsync(counter);
+        for (var i = 0; i < 2; i++)
+        {
+            Rotate("create");
+            File.AppendAllText(Root + LogPath, $"{Pattern}\n");
+        }
+
+        Assert.Equal(2, await PollAsync(counter));
+    }
+
     [Fact]
     public async Task Counts_a_line_once_if_it_is_written_in_parts()
     {

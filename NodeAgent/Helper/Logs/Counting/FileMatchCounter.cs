@@ -190,6 +190,9 @@ internal sealed class FileMatchCounter : IDisposable
         var files = FindRotated();
         var nowTicks = Now.UtcTicks;
 
+        // copytruncate keeps the inode. The cursor has no inode if the log did not exist at the last poll.
+        var canBeCopied = _cursor.Inode == 0 || _cursor.Inode == _file?.Id.Inode;
+
         // Include the newest unmodified file, because renaming does not change the modification time.
         foreach (var rotated in files.Skip(files.FindLastIndex(f => f.ModifiedTicks <= Math.Min(sinceTicks, nowTicks))))
         {
@@ -206,7 +209,8 @@ internal sealed class FileMatchCounter : IDisposable
                 var isCurrent = !isSameLog && !isFound && _cursor.MatchesHead(head) && !(isPrevious && previous.Inode == file.Id.Inode);
 
                 // Between the two steps of copytruncate, the copy and the log contain the same lines.
-                var isNew = !isSameLog && rotated.ModifiedTicks > sinceTicks && !currentHead.AsSpan().StartsWith(head);
+                var isCopy = (canBeCopied || head.Length == 0) && currentHead.AsSpan().StartsWith(head);
+                var isNew = !isSameLog && rotated.ModifiedTicks > sinceTicks && !isCopy;
                 if (!isCurrent && !isPrevious && !isNew)
                 {
                     continue;
