@@ -5,7 +5,7 @@ Each agent has its own root directory and a helper that is started per request, 
 agents, the helpers and journalctl, but not the unit that systemd creates for each helper. With --built, the helper is compiled just in
 time on every start, so the goals apply only to the default, NativeAOT build. Requires root and systemd-journal-remote.
 
-usage: bench/log-search.py [--nodes 20] [--entries 21000] [--rounds 7] [--no-publish | --built Release]
+usage: bench/log-search.py [--nodes 20] [--entries 21000] [--rounds 21] [--no-publish | --built Release]
 """
 import argparse
 import http.client
@@ -24,6 +24,9 @@ from cluster import Cluster, cpu_seconds, free_port, program, publish, until
 JOURNALCTL = "/usr/bin/journalctl"
 UNITS = [f"app-{number}.service" for number in range(20)]
 MATCHES_PER_NODE = 5
+
+# The journal sources that `agent join --allow-logs` allows.
+ALLOWED_SOURCES = ["*", "kernel", "journald"]
 
 
 def write_journal(path: Path, entries_per_hour: int, end: int) -> None:
@@ -66,16 +69,15 @@ def create_root(root: Path, journal: Path, helper_cpu: queue.Queue[float]) -> Pa
         (root / path[1:]).symlink_to(path)
     config = root / "agent.conf"
     config.write_text(f'monitor.agent {{ root = "{root}", helper = off, metrics-socket = "", jobs-socket = "", '
-                      f"actions.log = {json.dumps(UNITS)} }}")
+                      f"actions.log = {json.dumps(ALLOWED_SOURCES)} }}")
     listener = socket.create_server(str(root / "run/clustermonitor-helper"), family=socket.AF_UNIX)
     threading.Thread(target=serve_helper, args=(listener, config, helper_cpu), daemon=True).start()
     return config
 
 
-def run_journalctl(roots: list[Path], end: int, units: list[str]) -> float:
+def run_journalctl(roots: list[Path], end: int) -> float:
     processes = [subprocess.Popen([JOURNALCTL, f"--root={root}", "--quiet", "--reverse", "--lines=200", f"--since=@{end - 3600}",
-                                   "--case-sensitive=false", "--grep=timed out", *[f"--unit={unit}" for unit in units]],
-                                  stdout=subprocess.PIPE) for root in roots]
+                                   "--case-sensitive=false", "--grep=timed out"], stdout=subprocess.PIPE) for root in roots]
     if any(not process.stdout or len(process.stdout.readlines()) != MATCHES_PER_NODE for process in processes):
         raise RuntimeError("journalctl returned an unexpected number of lines")
     return sum(map(wait_for_cpu, processes))
@@ -95,7 +97,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--nodes", type=int, default=20)
     parser.add_argument("--entries", type=int, default=21_000, help="journal entries per node and hour")
-    parser.add_argument("--rounds", type=int, default=7)
+    parser.add_argument("--rounds", type=int, default=21)
     parser.add_argument("--built")
     parser.add_argument("--no-publish", action="store_true")
     options = parser.parse_args()
@@ -118,15 +120,14 @@ def main() -> None:
             search(port, token.strip(), end, len(roots))
             elapsed, services = time.monotonic() - start, sum(cpu_seconds(process.pid) for process in cluster.started) - cpu_before
             helpers = sum(helper_cpu.get(timeout=30) for _ in roots)
-            rounds.append((elapsed, services, helpers, run_journalctl(roots, end, UNITS), run_journalctl(roots, end, [])))
+            rounds.append((elapsed, services, helpers, run_journalctl(roots, end)))
 
-    elapsed, services, helpers, same, unfiltered = map(statistics.median, zip(*rounds[1:], strict=True))
+    elapsed, services, helpers, journalctl = map(statistics.median, zip(*rounds[1:], strict=True))
     total = services + helpers
     print(f"{len(roots)} nodes, {options.entries} entries per node and hour, median of {options.rounds} rounds")
     print(f"search time: {elapsed:.2f} s, first search {rounds[0][0]:.2f} s (goal: under 2 s)")
     print(f"search CPU: {total:.3f} s (helpers with journalctl {helpers:.3f} s, seed and agents {services:.3f} s)")
-    print(f"journalctl --grep CPU for the same units: {same:.3f} s, ratio {total / same:.2f} (goal: at most 1.5)")
-    print(f"journalctl --grep CPU without --unit: {unfiltered:.3f} s, ratio {total / unfiltered:.2f}")
+    print(f"journalctl --grep CPU: {journalctl:.3f} s, ratio {total / journalctl:.2f} (goal: at most 1.5)")
 
 
 if __name__ == "__main__":
