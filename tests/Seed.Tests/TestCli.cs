@@ -30,7 +30,7 @@ internal static class TestCli
         Func<ProgramContext, ProgramRunner> build, string[] args, Queue<string>? terminalInput, Dictionary<string, string>? environment)
     {
         using var output = new StringWriter { NewLine = "\n" };
-        using var error = new StringWriter { NewLine = "\n" };
+        using var error = new ConcurrentStringWriter { NewLine = "\n" };
         var terminals = TerminalStatus.None with { IsInputTerminal = terminalInput?.Count > 0 };
         var context = new ProgramContext(
             "Seed", output, error, TimeProvider.System, new Random(1), DiscoveryOptOut.CreateEnvironment(environment), terminals)
@@ -42,7 +42,7 @@ internal static class TestCli
 
     public static async Task<(int Code, string Error)> RunAgentAsync(params string[] args)
     {
-        using var error = new StringWriter();
+        using var error = new ConcurrentStringWriter();
         var code = await AgentCommand.Build(CreateContext("NodeAgent", error)).RunAsync(args);
         return (code, error.ToString());
     }

@@ -23,9 +23,7 @@ internal static class TestJournal
         akka.loggers = []
         akka.stdout-loglevel = OFF
         akka.loglevel = INFO
-
-        # A busy machine takes seconds to read a journal.
-        akka.test.single-expect-default = 20s
+        {{AkkaTestKit.Timeouts}}
         akka.persistence {
           journal.plugin = "akka.persistence.journal.sql"
           snapshot-store.plugin = "akka.persistence.snapshot-store.sql"

@@ -45,17 +45,6 @@ public sealed class HttpCompatibilityTests
         }).AssertPassedAsync();
     }
 
-    [Fact]
-    public async Task Reads_only_the_first_4_MiB_of_a_decompression_bomb()
-    {
-        var bomb = Compress(Compress(new byte[200_000_000], "gzip"), "gzip");
-        await using var server = CreateServer("HTTP/1.1 200 OK\r\nContent-Encoding: gzip, gzip\r\n", bomb);
-        var before = GC.GetTotalAllocatedBytes();
-        await ProbeHelpers.ProbeHttpAsync(server.Url, e => e.Text = "hello")
-            .AssertFailedAsync("\"hello\" not found in the first 4 MiB of the response body");
-        Assert.InRange(GC.GetTotalAllocatedBytes() - before, 0, 50_000_000);
-    }
-
     [Theory]
     [InlineData("text/html; charset=windows-1252", "", "5 € für Žluťoučký", "windows-1252", "5 € für")]
     [InlineData("text/html; charset=ISO-8859-1", "", "5 €", "windows-1252", "5 €")]
@@ -175,5 +164,22 @@ public sealed class HttpCompatibilityTests
         }
 
         return compressed.ToArray();
+    }
+
+    /// <summary>Runs after the parallel tests, because it measures the allocations of the whole process.</summary>
+    [Collection(nameof(MemoryTests))]
+    [CollectionDefinition(nameof(MemoryTests), DisableParallelization = true)]
+    public sealed class MemoryTests
+    {
+        [Fact]
+        public async Task Reads_only_the_first_4_MiB_of_a_decompression_bomb()
+        {
+            var bomb = Compress(Compress(new byte[200_000_000], "gzip"), "gzip");
+            await using var server = CreateServer("HTTP/1.1 200 OK\r\nContent-Encoding: gzip, gzip\r\n", bomb);
+            var before = GC.GetTotalAllocatedBytes();
+            await ProbeHelpers.ProbeHttpAsync(server.Url, e => e.Text = "hello")
+                .AssertFailedAsync("\"hello\" not found in the first 4 MiB of the response body");
+            Assert.InRange(GC.GetTotalAllocatedBytes() - before, 0, 50_000_000);
+        }
     }
 }

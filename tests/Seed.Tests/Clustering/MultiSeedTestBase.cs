@@ -17,10 +17,7 @@ public abstract class MultiSeedTestBase : DataFolderTestBase
 
     private protected static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
-    private readonly StringWriter _log = new();
-    private readonly TextWriter _writer;
-
-    protected MultiSeedTestBase() => _writer = TextWriter.Synchronized(_log);
+    private readonly ConcurrentStringWriter _log = new();
 
     private static ProgramRunner CreateQueryRunner(ProgramContext context)
     {
@@ -31,14 +28,7 @@ public abstract class MultiSeedTestBase : DataFolderTestBase
         return runner;
     }
 
-    private protected string GetLog()
-    {
-        // A synchronized TextWriter uses itself as the lock object.
-        lock (_writer)
-        {
-            return _log.ToString();
-        }
-    }
+    private protected string GetLog() => _log.ToString();
 
     private protected DataFolder GetDataFolder(string name) => new(Path.Combine(Folder.Path, name));
 
@@ -59,10 +49,7 @@ public abstract class MultiSeedTestBase : DataFolderTestBase
         catch (UserError e)
         {
             // Some startup errors only refer to the log, so attach it to the test failure.
-            lock (_writer)
-            {
-                throw new UserError(e.Message, new InvalidOperationException($"Seed log:\n{_log}", e)) { ExitCode = e.ExitCode };
-            }
+            throw new UserError(e.Message, new InvalidOperationException($"Seed log:\n{_log}", e)) { ExitCode = e.ExitCode };
         }
     }
 
@@ -104,7 +91,7 @@ public abstract class MultiSeedTestBase : DataFolderTestBase
     }
 
     private protected ProgramContext CreateContext(TextWriter output) => new(
-        "test", output, _writer, TimeProvider.System, new Random(4), new Dictionary<string, string>(), TerminalStatus.None);
+        "test", output, _log, TimeProvider.System, new Random(4), new Dictionary<string, string>(), TerminalStatus.None);
 
     private static MonitorSettings LoadSettings(params (string Key, string Value)[] environment) =>
         TestSeed.WithoutDiscovery(SettingsLoader.Load(environment.ToDictionary(e => e.Key, e => e.Value), HoconObject.Empty));

@@ -2,7 +2,7 @@ using ClusterMonitor.Seed.Clustering.Sharding;
 
 namespace ClusterMonitor.Seed.Tests.Clustering;
 
-public sealed class SampleSenderTests() : AkkaTestKit("akka.test.single-expect-default = 20s")
+public sealed class SampleSenderTests : AkkaTestKit
 {
     [Fact]
     public void Forwards_samples_and_round_trip_times_to_their_readers_in_the_singleton()

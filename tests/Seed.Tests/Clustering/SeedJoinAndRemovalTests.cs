@@ -52,7 +52,7 @@ public sealed class SeedJoinAndRemovalTests : MultiSeedTestBase
         await JoinAsync("c", a);
         await Task.WhenAll(a.StopAsync(), b.StopAsync());
 
-        using var error = new StringWriter();
+        using var error = new ConcurrentStringWriter();
         await SeedCommand.Build(CreateContext(TextWriter.Null) with { Error = error })
             .RunAsync(["token", "create", "--data", GetDataFolder("c").Path]);
 

@@ -11,7 +11,7 @@ public sealed class SeedHostTests : DataFolderTestBase
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
-    private readonly StringWriter _log = new();
+    private readonly ConcurrentStringWriter _log = new();
     private int _startCount;
 
     private async Task<SeedHost> StartAsync(int port = 0, string connection = "")
@@ -30,7 +30,7 @@ public sealed class SeedHostTests : DataFolderTestBase
 
         var settings = SettingsLoader.Load(environment, HoconObject.Empty);
         var options = TestSeed.CreateOptions(settings, Folder, "seed-1", TimeProvider.System, new Random(++_startCount));
-        var context = TestCli.CreateContext(error: TextWriter.Synchronized(_log));
+        var context = TestCli.CreateContext(error: _log);
         return await TestSeed.StartAsync(options, ProgramLog.CreateForStandardError(context, settings));
     }
 

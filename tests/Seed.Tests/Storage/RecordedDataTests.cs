@@ -17,7 +17,7 @@ public sealed partial class RecordedDataTests : IDisposable
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(90);
 
     private readonly RecordedData _data = new("data-0.1.0.tar.gz");
-    private readonly StringWriter _log = new();
+    private readonly ConcurrentStringWriter _log = new();
     private string _store = "";
 
     public void Dispose() => _data.Dispose();
@@ -161,7 +161,7 @@ public sealed partial class RecordedDataTests : IDisposable
     }
 
     private ProgramContext CreateContext(TextWriter output) =>
-        new("test", output, TextWriter.Synchronized(_log), _data, new Random(4), Environment, TerminalStatus.None);
+        new("test", output, _log, _data, new Random(4), Environment, TerminalStatus.None);
 
     private Dictionary<string, string> Environment => _store.Length == 0 ? [] : new() { ["MONITOR_SEED_STORE"] = _store };
 

@@ -13,7 +13,7 @@ internal sealed class ServerProcess : IDisposable
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(60);
 
     private readonly Process _process;
-    private readonly StringBuilder _output = new();
+    private readonly ConcurrentStringWriter _output = new();
 
     /// <summary>Starts the server and waits until it listens on the port.</summary>
     public ServerProcess(int port, string program, params string[] arguments)
@@ -91,11 +91,5 @@ internal sealed class ServerProcess : IDisposable
             RedirectStandardError = true,
         };
 
-    private void AppendOutput(object sender, DataReceivedEventArgs line)
-    {
-        lock (_output)
-        {
-            _output.AppendLine(line.Data);
-        }
-    }
+    private void AppendOutput(object sender, DataReceivedEventArgs line) => _output.WriteLine(line.Data);
 }

@@ -27,7 +27,7 @@ public sealed class ScopeTests : DataFolderTestBase
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
     private static readonly ClusterMonitor.Seed.Auth.Scope Apple = new(["team=apple"], ["team=apple"]);
 
-    private readonly StringWriter _log = new();
+    private readonly ConcurrentStringWriter _log = new();
     private readonly Dictionary<string, IActorRef> _agents = [];
     private Uri _address = null!;
     private string _viewer = "";
@@ -260,8 +260,7 @@ public sealed class ScopeTests : DataFolderTestBase
             ["MONITOR_SEED_AGENT"] = "off",
         };
         var settings = SettingsLoader.Load(environment, HoconObject.Empty);
-        var log = TextWriter.Synchronized(_log);
-        var context = TestCli.CreateContext(error: log);
+        var context = TestCli.CreateContext(error: _log);
         var seed = await TestSeed.StartAsync(
             SeedOptions.Load(context, settings, Folder), ProgramLog.CreateForStandardError(context, settings));
         await WaitUntilAsync(() => Task.FromResult(FindAddress().Success));
@@ -283,13 +282,7 @@ public sealed class ScopeTests : DataFolderTestBase
             && JsonNode.Parse(body)!["alerts"]!.AsArray().Count(a => (string?)a!["state"] == "firing") >= 10);
         return seed;
 
-        Match FindAddress()
-        {
-            lock (log)
-            {
-                return Regex.Match(_log.ToString(), "Web UI at ([^;]+);");
-            }
-        }
+        Match FindAddress() => Regex.Match(_log.ToString(), "Web UI at ([^;]+);");
     }
 
     private async Task<string> FindAlertAsync(string node) => (string)(await GetAsync(_viewer, "alerts"))["alerts"]!.AsArray()
