@@ -40,6 +40,12 @@ public enum ApplicationError
 
     /// <summary>The server rejected the agent because it has too many clients.</summary>
     ConnectionLimit = 11,
+
+    /// <summary>The server is not a working member of a cluster that has a quorum.</summary>
+    NoQuorum = 12,
+
+    /// <summary>The server rejects commands until it has loaded its data.</summary>
+    Loading = 13,
 }
 
 /// <summary>
@@ -65,6 +71,8 @@ public static class ApplicationErrorMetric
         ApplicationError.ProcessSuspended => "process suspended",
         ApplicationError.NotAcceptingConnections => "not accepting connections",
         ApplicationError.ConnectionLimit => "connection limit reached",
+        ApplicationError.NoQuorum => "not in a cluster with quorum",
+        ApplicationError.Loading => "loading data",
         _ => value is >= 100 and <= 999 ? $"HTTP {(int)value}" : "unknown reason",
     };
 }

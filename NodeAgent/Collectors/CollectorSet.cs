@@ -23,10 +23,11 @@ internal sealed class CollectorSet(IEnumerable<ICollector> collectors, TimeProvi
     private long _lastTimestamp;
     private TimeSpan _uptime;
     private RateColumnState[] _rateColumns = [];
+    private string[] _schemaErrors = [];
 
     public MetricSchema Schema { get; private set; } = MetricSchema.Empty;
 
-    public IReadOnlyList<string> Failures => [.. _collectorStates.SelectMany(s => s.Errors)];
+    public IReadOnlyList<string> Failures => [.. _collectorStates.SelectMany(s => s.Errors), .. _schemaErrors];
 
     public CollectedValues Collect()
     {
@@ -165,7 +166,11 @@ internal sealed class CollectorSet(IEnumerable<ICollector> collectors, TimeProvi
             nextColumn += slot.Columns.Length;
         }
 
-        _rateColumns = [.. FindSlowCounters().Take(MetricSchema.MaxColumns - nextColumn)];
+        var counters = FindSlowCounters().ToList();
+        _rateColumns = [.. counters.Take(MetricSchema.MaxColumns - nextColumn)];
+        _schemaErrors = counters.Count == _rateColumns.Length
+            ? []
+            : [$"counter rates ({counters.Count - _rateColumns.Length} omitted: a node is limited to {MetricSchema.MaxColumns} series)"];
         Schema = new MetricSchema(_collectorStates.SelectMany(s => s.Columns).Concat(_rateColumns.Select(r => r.State.Rate)));
     }
 

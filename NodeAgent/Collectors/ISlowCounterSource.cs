@@ -6,7 +6,11 @@ namespace ClusterMonitor.NodeAgent.Collectors;
 /// </param>
 /// <param name="IsPushed">True if the source pushes values through a file or socket, so the next reading may never arrive.</param>
 /// <param name="Generation">Changes when the source restarts, which resets the counter even if its value has not decreased.</param>
-internal readonly record struct ReadingTime(long TimestampMs, bool IsPushed = false, int Generation = 0);
+/// <param name="StartTimestampMs">
+/// The time of the last reading that did not contain the counter yet, or null if it is unknown. Client libraries expose a labeled counter
+/// only after its first increment, so the counter was 0 at that time.
+/// </param>
+internal readonly record struct ReadingTime(long TimestampMs, bool IsPushed = false, int Generation = 0, long? StartTimestampMs = null);
 
 /// <summary>
 /// A collector with counters that are read less often than once per tick. The collector keeps writing the last total, and

@@ -25,13 +25,22 @@ internal sealed class SlowCounter(MetricDescriptor counter)
     public MetricDescriptor Rate { get; } = RateColumns.Describe(counter);
 
     /// <summary>
-    /// Returns the value of the rate column. The value is missing until the second reading. After a counter reset, it is missing until the
-    /// next reading.
+    /// Returns the value of the rate column. The value is missing until the second reading, and after a counter reset until the next
+    /// reading, unless the start time of the counter is known.
     /// </summary>
     /// <param name="total">The counter value in this sample, which must not be missing.</param>
     /// <param name="nowMs">The agent's monotonic time.</param>
     public long Update(long total, ReadingTime readAt, long nowMs)
     {
+        // A counter that was only absent from some readings continues from its last total.
+        if (readAt.StartTimestampMs is { } startMs && (_lastTotal == MetricValue.Missing
+            || (startMs > _readAtMs && (total < _lastTotal || readAt.Generation != _generation))))
+        {
+            _lastTotal = 0;
+            _readAtMs = startMs;
+            _generation = readAt.Generation;
+        }
+
         if (total != _lastTotal || readAt.TimestampMs != _readAtMs)
         {
             // A file's modification time can stay the same or move backward.

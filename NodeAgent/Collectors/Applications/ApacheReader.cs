@@ -8,6 +8,7 @@ internal sealed class ApacheReader : IApplicationReader
     private readonly StatusPageClient _client;
     private readonly CounterDelta _requests = new();
     private readonly CounterDelta _durationMs = new();
+    private int _workerLimit;
 
     private ApacheReader(ApplicationTarget target, ApplicationContext context)
     {
@@ -41,12 +42,13 @@ internal sealed class ApacheReader : IApplicationReader
         reading.Version = status.GetText("ServerVersion")?.Split('/', ' ').ElementAtOrDefault(1);
         reading.UptimeSeconds = status.GetNumber("ServerUptimeSeconds");
 
-        var busy = status.GetNumber("BusyWorkers");
+        // BusyWorkers omits the workers that are finishing their requests after a graceful reload.
+        var scoreboard = status.GetText("Scoreboard")!;
+        var busy = scoreboard.Count(slot => slot is not ('.' or '_' or 'S' or 'I' or ' '));
+        var limit = UpdateWorkerLimit(status, scoreboard);
         reading.AddGauge("apache.workers.count", "{worker}", busy, ("state", "busy"));
         reading.AddGauge("apache.workers.count", "{worker}", status.GetNumber("IdleWorkers"), ("state", "idle"));
-
-        // The scoreboard has one character for each worker that MaxRequestWorkers allows.
-        reading.AddRatio("apache.workers.utilization", busy, status.GetText("Scoreboard")!.Length);
+        reading.AddRatio("apache.workers.utilization", Math.Min(busy, limit), limit);
         AddRequestMetrics(reading, status);
         if (status.GetNumber("ConnsTotal") is >= 0 and var connections)
         {
@@ -58,6 +60,17 @@ internal sealed class ApacheReader : IApplicationReader
     }
 
     public void Dispose() => _client.Dispose();
+
+    /// <summary>
+    /// Estimates MaxRequestWorkers. The scoreboard lists that many slots, followed by any higher slots that are in use, which the event MPM
+    /// fills after a graceful reload. Therefore, the last open slot is within the limit, as is the number of active workers.
+    /// </summary>
+    private int UpdateWorkerLimit(StatusFields status, string scoreboard)
+    {
+        var active = (int)(status.GetNumber("BusyWorkers") + status.GetNumber("IdleWorkers"));
+        var lowerBound = status.GetText("ServerMPM") == "event" ? Math.Max(scoreboard.LastIndexOf('.') + 1, active) : scoreboard.Length;
+        return _workerLimit = Math.Min(Math.Max(_workerLimit, lowerBound), scoreboard.Length);
+    }
 
     private void AddRequestMetrics(ApplicationReading reading, StatusFields status)
     {

@@ -3,11 +3,13 @@ using System.Net.Http.Headers;
 namespace ClusterMonitor.NodeAgent.Collectors.Applications;
 
 /// <summary>
-/// Sends GET requests with the credentials and TLS settings of an application. Proxies are not used and redirects are not followed, so that
-/// a request can only reach the application itself.
+/// Sends GET requests with the credentials and TLS settings of an application. Proxies are not used and redirects must have the same
+/// origin, so that a request and its credentials can only reach the application itself.
 /// </summary>
 internal sealed class ApplicationHttpClient : IDisposable
 {
+    private const int MaxRedirects = 5;
+
     private readonly ApplicationTarget _target;
     private readonly ApplicationContext _context;
     private readonly HttpClient _client;
@@ -16,6 +18,7 @@ internal sealed class ApplicationHttpClient : IDisposable
     {
         _target = target;
         _context = context;
+        FollowsRedirects = target.Process is null;
         var handler = new SocketsHttpHandler
         {
             UseProxy = false,
@@ -23,10 +26,16 @@ internal sealed class ApplicationHttpClient : IDisposable
             AllowAutoRedirect = false,
             ConnectCallback = ConnectAsync,
             ConnectTimeout = target.Timeout,
+
+            // A server that is shutting down can keep serving an open connection, and wait for it, while it refuses new ones.
+            PooledConnectionLifetime = ApplicationTarget.NewConnectionInterval,
         };
         _client = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan, MaxResponseContentBufferSize = maxResponseBytes };
         _client.DefaultRequestHeaders.TryAddWithoutValidation("User-Agent", "clustermonitor");
     }
+
+    /// <summary>Gets whether redirects are followed. By default, they are not for a discovered server, whose URLs are guessed.</summary>
+    public bool FollowsRedirects { get; init; }
 
     /// <summary>Gets the headers that are sent with every request.</summary>
     public HttpRequestHeaders Headers => _client.DefaultRequestHeaders;
@@ -47,6 +56,39 @@ internal sealed class ApplicationHttpClient : IDisposable
     /// <inheritdoc cref="SendAsync(Uri, HttpCompletionOption, CancellationToken)"/>
     /// <param name="host">The Host header, or null to use the host of the URL.</param>
     public async Task<HttpResponseMessage> SendAsync(
+        Uri url, string? host, HttpCompletionOption completion, CancellationToken cancellationToken)
+    {
+        for (var redirects = 0; ; redirects++)
+        {
+            var response = await SendOnceAsync(url, host, completion, cancellationToken).ConfigureAwait(false);
+            if (!FollowsRedirects || redirects == MaxRedirects || GetRedirect(response) is not { } next || !IsSameOrigin(url, next))
+            {
+                return response;
+            }
+
+            response.Dispose();
+            url = next;
+        }
+    }
+
+    private static Uri? GetRedirect(HttpResponseMessage response) =>
+        (int)response.StatusCode is 301 or 302 or 303 or 307 or 308 && response.Headers.Location is { } location
+            && Uri.TryCreate(response.RequestMessage!.RequestUri, location, out var url)
+            ? url
+            : null;
+
+    private static bool IsSameOrigin(Uri a, Uri b) => (a.Scheme, a.IdnHost, a.Port) == (b.Scheme, b.IdnHost, b.Port);
+
+    // The credentials and the query of the location are omitted because they can contain secrets.
+    private static string DescribeRedirect(HttpResponseMessage response) => GetRedirect(response) switch
+    {
+        null => "the response has no valid redirect location",
+        var url when IsSameOrigin(response.RequestMessage!.RequestUri!, url) => $"too many redirects, the last to {url.AbsolutePath}",
+        var url => $"redirected to {url.GetComponents(UriComponents.SchemeAndServer | UriComponents.Path, UriFormat.UriEscaped)}, "
+            + "which is another origin; configure that URL if it is correct",
+    };
+
+    private async Task<HttpResponseMessage> SendOnceAsync(
         Uri url, string? host, HttpCompletionOption completion, CancellationToken cancellationToken)
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, url) { Headers = { Host = host } };
@@ -82,7 +124,7 @@ internal sealed class ApplicationHttpClient : IDisposable
             401 or 403 => ApplicationStatus.NeedsSetup(
                 $"{reason}; add the credentials to agent.conf and restart the agent",
                 _target.FormatConfig($"{response.RequestMessage?.RequestUri}", "user = USER", "password = \"file:/PATH\"")),
-            >= 300 and < 400 => ApplicationStatus.InvalidResponse($"{reason}; redirects are not followed", (ApplicationError)code),
+            >= 300 and < 400 => ApplicationStatus.InvalidResponse($"{reason}; {DescribeRedirect(response)}", (ApplicationError)code),
             < 100 => ApplicationStatus.InvalidResponse(reason),
             _ => ApplicationStatus.InvalidResponse(reason, (ApplicationError)code),
         });

@@ -54,14 +54,12 @@ internal sealed class ApplicationPoller(ApplicationTarget target, ApplicationCon
         }
 
         _uptimeSeconds = reading.UptimeSeconds;
-        ExporterTarget.AddUpMetric(reading);
-        var readAt = new ReadingTime((long)context.Time.GetElapsedTime(0).TotalMilliseconds, Generation: _generation);
-        var source = new CustomMetricSource(target.Name, [.. reading.Values.Select(v => v with { ReadAt = readAt })]);
-        var limited = SeriesBudget.Enforce([source], SeriesBudget.Max)[0];
-        var status = limited.DroppedCount == 0
-            ? reading.Status
-            : reading.Status with { Message = $"{limited.DroppedCount} series omitted because the series limit was exceeded" };
-        return new PollResult(status, limited.Values, reading.Address, reading.Version, GetDelay(reading, TimeSpan.Zero));
+        var pollTime = new ReadingTime((long)context.Time.GetElapsedTime(0).TotalMilliseconds);
+        var values = reading.Values.Select(v => v with
+        {
+            ReadAt = (v.ReadAt == default ? pollTime : v.ReadAt) with { Generation = _generation },
+        });
+        return new PollResult(reading.Status, [.. values], reading.Address, reading.Version, GetDelay(reading, TimeSpan.Zero));
     }
 
     public void Dispose()

@@ -46,12 +46,16 @@ internal sealed class ApplicationReading(string application)
     public void AddFlag(string name, bool? value, params ReadOnlySpan<(string Key, string Value)> attributes) =>
         Add(name, "1", MetricKind.Gauge, 0, value switch { true => 1, false => 0, null => double.NaN }, attributes);
 
+    /// <summary>Reports how many series are not collected because of a limit. Call this method even if there are none.</summary>
+    public void AddOmittedSeries(int count) => AddGauge("application.series.omitted", "{series}", count);
+
     /// <param name="metric">
     /// A descriptor that already has the <c>application</c> attribute. Its scale is <see cref="FractionScale"/>, or 0 to derive the scale
     /// from the value.
     /// </param>
-    public void Add(MetricDescriptor metric, double value) =>
-        _values.Add(new CustomMetricValue(metric, metric.Scale == FractionScale ? Math.Round(value, -FractionScale) : value));
+    /// <param name="readAt">The time of the value, or the default to use the time of the poll.</param>
+    public void Add(MetricDescriptor metric, double value, ReadingTime readAt = default) =>
+        _values.Add(new CustomMetricValue(metric, metric.Scale == FractionScale ? Math.Round(value, -FractionScale) : value, readAt));
 
     private void Add(
         string name, string unit, MetricKind kind, int scale, double value, ReadOnlySpan<(string Key, string Value)> attributes) =>

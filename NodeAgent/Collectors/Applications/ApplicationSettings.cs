@@ -9,6 +9,12 @@ internal sealed record ApplicationSettings(bool IsEnabled, ImmutableArray<Applic
     public const string ConfigKey = "monitor.agent.applications";
     public const int MaxNameLength = 100;
 
+    private const string MaxSeriesKey = "max-series";
+    private const int MinSeriesLimit = 2_000;
+
+    // A counter takes two of the 20,000 columns that a schema can have.
+    private const int MaxTotalSeriesLimit = 8_000;
+
     /// <summary>The type of an entry that consists only of a URL.</summary>
     private const string UrlTypeName = "prometheus";
 
@@ -33,6 +39,11 @@ internal sealed record ApplicationSettings(bool IsEnabled, ImmutableArray<Applic
             if (entries.IsBlock(name))
             {
                 targets.Add(ReadTarget(name, entries.GetSection(name)!, types));
+                if (targets.Sum(t => t.MaxSeries) is > MaxTotalSeriesLimit and var total)
+                {
+                    throw entries.GetSection(name)!.CreateError(
+                        MaxSeriesKey, $"raises the total of all applications to {total}; the maximum is {MaxTotalSeriesLimit}");
+                }
             }
             else if (HoconUnits.TryBoolean(entries.GetString(name), out var isEnabled))
             {
@@ -68,6 +79,9 @@ internal sealed record ApplicationSettings(bool IsEnabled, ImmutableArray<Applic
             Tls = ReadTls(block, address),
             Interval = block.GetDuration("interval", type.Interval, TimeSpan.FromSeconds(1), TimeSpan.FromHours(1)),
             Timeout = block.GetDuration("timeout", type.Timeout, TimeSpan.FromMilliseconds(100), TimeSpan.FromMinutes(1)),
+            MaxSeries = type.HasSeriesLimit && block.Contains(MaxSeriesKey)
+                ? block.GetInt32(MaxSeriesKey, MinSeriesLimit, MinSeriesLimit, MaxTotalSeriesLimit)
+                : null,
             Options = type.ReadOptions?.Invoke(block),
         };
         block.RejectUnknownKeys();

@@ -11,6 +11,9 @@ namespace ClusterMonitor.NodeAgent.Collectors.Applications;
 /// </param>
 internal sealed record ApplicationTarget(string Name, ApplicationType Type, ImmutableArray<ApplicationAddress> Addresses)
 {
+    /// <summary>How often a reader with a persistent connection verifies that the server also accepts a new one.</summary>
+    public static readonly TimeSpan NewConnectionInterval = TimeSpan.FromSeconds(15);
+
     /// <summary>Gets the discovered process, or null if the application is configured. Discovered targets have no credentials.</summary>
     public DiscoveredProcess? Process { get; init; }
 
@@ -30,6 +33,9 @@ internal sealed record ApplicationTarget(string Name, ApplicationType Type, Immu
     public TimeSpan Interval { get; init; } = Type.Interval;
 
     public TimeSpan Timeout { get; init; } = Type.Timeout;
+
+    /// <summary>Gets the configured series limit, or null to use the default.</summary>
+    public int? MaxSeries { get; init; }
 
     /// <summary>Gets the result of <see cref="ApplicationType.ReadOptions"/>, or null for a discovered application.</summary>
     public object? Options { get; init; }

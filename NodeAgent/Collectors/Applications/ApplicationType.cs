@@ -40,6 +40,9 @@ internal sealed record ApplicationType(
     /// <summary>Gets whether the main process closes its listening sockets after passing them to its workers.</summary>
     public bool ListensInWorkers { get; init; }
 
+    /// <summary>Gets whether the number of series depends on the server, in which case <c>max-series</c> sets the limit.</summary>
+    public bool HasSeriesLimit { get; init; }
+
     /// <summary>Gets a parser for additional config keys. The result is available as <see cref="ApplicationTarget.Options"/>.</summary>
     public Func<ConfigBlock, object>? ReadOptions { get; init; }
 }

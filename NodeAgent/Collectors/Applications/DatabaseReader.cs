@@ -8,14 +8,26 @@ internal enum DatabaseError
     LoginRefused,
     TooManyConnections,
 
-    /// <summary>The server is starting or shutting down.</summary>
+    /// <summary>The agent's account or database has reached its own connection limit.</summary>
+    AccountLimit,
+
+    /// <summary>The server is starting, shutting down or otherwise unable to serve any client.</summary>
     Unavailable,
 }
 
-/// <summary>Polls a SQL server over a persistent connection, so that polling continues at the connection limit.</summary>
+/// <summary>
+/// Polls a SQL server over a persistent connection, so that polling continues at the connection limit. The connection is closed if the
+/// server refuses new clients for another reason, because PostgreSQL's smart shutdown waits for all sessions to end.
+/// </summary>
 internal abstract class DatabaseReader(ApplicationTarget target, ApplicationContext context) : IApplicationReader
 {
     private const string DefaultTcpUser = "clustermonitor";
+
+    // Servers log every connection that they reject at a limit.
+    private static readonly TimeSpan NewConnectionIntervalAtLimit = TimeSpan.FromMinutes(1);
+
+    // A shutdown is detected only during a poll, so this limits how long the connection can delay it.
+    private static readonly TimeSpan MaxIdleTime = TimeSpan.FromMinutes(1);
 
     // Servers log every refused login. The maximum delay limits how long a hung server can go undetected.
     private readonly RetryBackoff _loginBackoff = new(TimeSpan.FromMinutes(1), TimeSpan.FromMinutes(5));
@@ -23,6 +35,7 @@ internal abstract class DatabaseReader(ApplicationTarget target, ApplicationCont
     private DbConnection? _connection;
     private ApplicationStatus? _setupStatus;
     private TimeSpan _nextLoginTime;
+    private TimeSpan _nextNewConnectionTime;
 
     protected ApplicationTarget Target => target;
 
@@ -69,6 +82,7 @@ internal abstract class DatabaseReader(ApplicationTarget target, ApplicationCont
 
     protected abstract bool IsClientSocket(string path);
 
+    /// <summary>Classifies an error during login. An error from the server is a refused login unless it is known to be an outage.</summary>
     protected abstract DatabaseError Classify(DbException exception);
 
     /// <summary>Returns the statements that create a monitoring account.</summary>
@@ -126,6 +140,12 @@ internal abstract class DatabaseReader(ApplicationTarget target, ApplicationCont
             if (isReused || await TryConnectAsync(reading).ConfigureAwait(false))
             {
                 await ReadMetricsAsync(reading).ConfigureAwait(false);
+                if (target.Interval > MaxIdleTime)
+                {
+                    Disconnect();
+                }
+
+                await VerifyNewConnectionAsync().ConfigureAwait(false);
             }
         }
         catch (DbException) when (isReused && _connection?.State != System.Data.ConnectionState.Open && reading.Values.Count == 0)
@@ -151,6 +171,72 @@ internal abstract class DatabaseReader(ApplicationTarget target, ApplicationCont
         }
     }
 
+    private async Task<DbConnection> OpenAsync()
+    {
+        _nextNewConnectionTime = Now + ApplicationTarget.NewConnectionInterval;
+        var connection = CreateConnection(context.ReadSecret(target.Password));
+        try
+        {
+            await connection.OpenAsync().ConfigureAwait(false);
+            return connection;
+        }
+        catch
+        {
+            await connection.DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
+    }
+
+    private async Task VerifyNewConnectionAsync()
+    {
+        if (_connection is null || Now < _nextNewConnectionTime)
+        {
+            return;
+        }
+
+        try
+        {
+            var connection = await OpenAsync().ConfigureAwait(false);
+            await connection.DisposeAsync().ConfigureAwait(false);
+        }
+        catch (DbException e) when (Classify(e) is DatabaseError.TooManyConnections or DatabaseError.AccountLimit)
+        {
+            _nextNewConnectionTime = Now + NewConnectionIntervalAtLimit;
+        }
+        catch (Exception e) when (GetLoginRefusal(e) is { } reason)
+        {
+            Disconnect();
+            throw new ApplicationStatusException(HandleRefusedLogin(reason));
+        }
+        catch
+        {
+            Disconnect();
+            throw;
+        }
+    }
+
+    /// <summary>Returns the reason if the error concerns only the agent's account, or null if it can affect other clients.</summary>
+    private string? GetLoginRefusal(Exception exception) => exception switch
+    {
+        // The drivers' messages advise developers to install or enable a plugin.
+        NotSupportedException or { InnerException: NotSupportedException } =>
+            "the account uses an unsupported authentication method, such as ed25519 or GSSAPI; "
+                + "use the server's default password method or socket authentication",
+        DbException e when Classify(e) is DatabaseError.LoginRefused or DatabaseError.AccountLimit => e.GetBaseException().Message,
+        _ => null,
+    };
+
+    private ApplicationStatus HandleRefusedLogin(string reason)
+    {
+        if (target.Process is null)
+        {
+            throw new ApplicationStatusException(ApplicationStatus.LoginRefused(reason));
+        }
+
+        _nextLoginTime = Now + _loginBackoff.GetNextDelay();
+        return _setupStatus = CreateSetupStatus(reason) with { HasResponded = true };
+    }
+
     private async Task<bool> TryConnectAsync(ApplicationReading reading)
     {
         var isFull = false;
@@ -158,8 +244,7 @@ internal abstract class DatabaseReader(ApplicationTarget target, ApplicationCont
         {
             try
             {
-                _connection = CreateConnection(context.ReadSecret(target.Password));
-                await _connection.OpenAsync().ConfigureAwait(false);
+                _connection = await OpenAsync().ConfigureAwait(false);
                 _setupStatus = null;
                 _loginBackoff.Reset();
                 return true;
@@ -168,13 +253,9 @@ internal abstract class DatabaseReader(ApplicationTarget target, ApplicationCont
             {
                 isFull = true;
             }
-            catch (DbException e) when (Classify(e) == DatabaseError.LoginRefused)
+            catch (Exception e) when (GetLoginRefusal(e) is { } reason)
             {
-                var reason = e.GetBaseException().Message;
-                _setupStatus = target.Process is null
-                    ? throw new ApplicationStatusException(ApplicationStatus.LoginRefused(reason))
-                    : CreateSetupStatus(reason) with { HasResponded = true };
-                _nextLoginTime = Now + _loginBackoff.GetNextDelay();
+                HandleRefusedLogin(reason);
             }
 
             Disconnect();

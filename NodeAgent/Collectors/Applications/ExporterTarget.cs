@@ -8,7 +8,8 @@ internal static class ExporterTarget
 {
     private const string Suffix = "_up";
 
-    public static void AddUpMetric(ApplicationReading reading)
+    /// <returns>False if the exporter cannot reach its target.</returns>
+    public static bool AddUpMetric(ApplicationReading reading)
     {
         // A metric with several series describes components, such as ports, that can be down intentionally.
         var gauges = reading.Values
@@ -18,7 +19,7 @@ internal static class ExporterTarget
             .ToList();
         if (gauges.Count == 0)
         {
-            return;
+            return true;
         }
 
         var failed = gauges.Find(series => series.Single() == 0);
@@ -28,6 +29,8 @@ internal static class ExporterTarget
             var warnings = reading.Status.Message.Length == 0 ? "" : $"; {reading.Status.Message}";
             reading.Status = reading.Status with { Message = $"the exporter cannot reach its target ({failed.Key} is 0){warnings}" };
         }
+
+        return failed is null;
     }
 
     private static bool IsUpMetric(string name) =>

@@ -1,3 +1,4 @@
+using ClusterMonitor.NodeAgent.Collectors.Applications.Prometheus;
 using ClusterMonitor.NodeAgent.Helper;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Applications;
@@ -7,13 +8,13 @@ namespace ClusterMonitor.NodeAgent.Collectors.Applications;
 /// </summary>
 internal sealed class HaproxyReader(ApplicationTarget target, ApplicationContext context) : IApplicationReader
 {
-    /// <summary>Limits cardinality. Each backend adds 15 series, including rates.</summary>
-    public const int MaxBackends = 60;
+    private const int SeriesPerBackend = 11;
 
     /// <summary>The minimum poll interval when using the helper, which spawns a process per request.</summary>
     private static readonly TimeSpan HelperInterval = TimeSpan.FromSeconds(30);
 
-    private Dictionary<string, (CounterDelta Responses, CounterDelta Errors)> _totals = [];
+    private Dictionary<string, BackendState> _backends = [];
+    private double _uptimeSeconds;
     private ApplicationHttpClient? _httpClient;
 
     public static ApplicationType Type { get; } = new(
@@ -24,6 +25,7 @@ internal sealed class HaproxyReader(ApplicationTarget target, ApplicationContext
         MatchesProgram = name => name == "haproxy",
         IsAddressOptional = true,
         ListensInWorkers = true,
+        HasSeriesLimit = true,
     };
 
     public async Task ReadAsync(ApplicationReading reading, CancellationToken cancellationToken)
@@ -40,6 +42,12 @@ internal sealed class HaproxyReader(ApplicationTarget target, ApplicationContext
         var info = StatusFields.Parse(response.AsSpan(0, headerIndex));
         reading.Version = info.GetText("Version");
         reading.UptimeSeconds = info.GetNumber("Uptime_sec");
+        if (reading.UptimeSeconds < _uptimeSeconds)
+        {
+            _backends.Clear();
+        }
+
+        _uptimeSeconds = reading.UptimeSeconds;
         if (info.GetNumber("CurrConns") is >= 0 and var connections)
         {
             reading.AddGauge("haproxy.connections.count", "{connection}", connections);
@@ -143,30 +151,39 @@ internal sealed class HaproxyReader(ApplicationTarget target, ApplicationContext
 
         // Skip backends without servers, which only serve a stats page or static responses.
         var backends = rows.Where(r => r.GetText("type") == "1" && servers.Contains(r.GetText("pxname"))).ToList();
-        var previousTotals = _totals;
-        _totals = [];
-        foreach (var backend in backends.Take(MaxBackends))
+        var maxBackends = (target.MaxSeries ?? ScrapeBudget.MaxPerEndpoint.SeriesCount) / SeriesPerBackend;
+        var previous = _backends;
+        _backends = [];
+        foreach (var backend in backends.Take(maxBackends))
         {
             var name = NameSanitizer.Sanitize(backend.GetText("pxname"), ApplicationSettings.MaxNameLength);
-            _totals[name] = previousTotals.TryGetValue(name, out var totals) ? totals : (new CounterDelta(), new CounterDelta());
-            AddBackend(reading, name, backend, [.. servers[backend.GetText("pxname")].Select(s => s.GetState())]);
+            _backends[name] = previous.GetValueOrDefault(name) ?? new BackendState();
+            AddBackend(reading, name, backend, [.. servers[backend.GetText("pxname")]]);
         }
 
-        if (backends.Count > MaxBackends)
+        reading.AddOmittedSeries(Math.Max(0, backends.Count - maxBackends) * SeriesPerBackend);
+        if (backends.Count > maxBackends)
         {
-            var omitted = string.Join(", ", backends.Skip(MaxBackends).Select(b => b.GetText("pxname")));
-            reading.Status = ApplicationStatus.Ok with { Message = $"only {MaxBackends} backends are reported; omitted: {omitted}" };
+            var omitted = string.Join(", ", backends.Skip(maxBackends).Select(b => b.GetText("pxname")));
+            reading.Status = ApplicationStatus.Ok with
+            {
+                Message = $"only {maxBackends} of {backends.Count} backends are reported; raise max-series. Omitted: {omitted}",
+            };
         }
     }
 
-    /// <param name="serverStates">The first word of each server's status. "no" stands for "no check".</param>
-    private void AddBackend(ApplicationReading reading, string name, Row row, string[] serverStates)
+    private void AddBackend(ApplicationReading reading, string name, Row row, Row[] servers)
     {
+        var state = _backends[name];
+
+        // "no" is the first word of "no check".
+        var up = servers.Count(s => s.GetState() is "UP" or "no");
+        var down = servers.Count(s => s.GetState() == "DOWN") + state.CountServersLostInDns(row, servers);
         var backend = ("backend", name);
         var requests = row.GetNumber("req_tot") is >= 0 and var httpRequests ? httpRequests : row.GetNumber("stot");
         reading.AddFlag("haproxy.backend.up", row.GetState() != "DOWN", backend);
-        reading.AddGauge("haproxy.backend.servers", "{server}", serverStates.Count(s => s is "UP" or "no"), backend, ("state", "up"));
-        reading.AddGauge("haproxy.backend.servers", "{server}", serverStates.Count(s => s == "DOWN"), backend, ("state", "down"));
+        reading.AddGauge("haproxy.backend.servers", "{server}", up, backend, ("state", "up"));
+        reading.AddGauge("haproxy.backend.servers", "{server}", down, backend, ("state", "down"));
         reading.AddGauge("haproxy.backend.sessions", "{session}", row.GetNumber("scur"), backend);
         reading.AddGauge("haproxy.backend.queued", "{request}", row.GetNumber("qcur"), backend);
         reading.AddCounter("haproxy.backend.requests", "{request}", requests, backend);
@@ -178,9 +195,36 @@ internal sealed class HaproxyReader(ApplicationTarget target, ApplicationContext
             // Use responses as the denominator, because the request count includes in-flight requests.
             string[] statusClasses = ["1xx", "2xx", "3xx", "4xx", "5xx", "other"];
             var responses = statusClasses.Sum(statusClass => row.GetNumber($"hrsp_{statusClass}"));
-            var totals = _totals[name];
-            reading.AddRatio("haproxy.backend.error_ratio", totals.Errors.Update(errors), totals.Responses.Update(responses), backend);
+            reading.AddRatio("haproxy.backend.error_ratio", state.Errors.Update(errors), state.Responses.Update(responses), backend);
             reading.AddGauge("haproxy.backend.response_time", "s", row.GetNumber("rtime") / 1000, backend);
+        }
+    }
+
+    private sealed class BackendState
+    {
+        private int? _maxResolved;
+        private double _sessions;
+
+        public CounterDelta Responses { get; } = new();
+
+        public CounterDelta Errors { get; } = new();
+
+        /// <summary>
+        /// Returns how many fewer servers have an address than before. Unused server-template slots have the same status as a server whose
+        /// name no longer resolves, and a replacement can take another slot, so individual servers are not tracked.
+        /// </summary>
+        public int CountServersLostInDns(Row backend, Row[] servers)
+        {
+            var unresolved = Array.FindAll(servers, s => s.GetText("status") == "MAINT (resolution)");
+            var resolved = servers.Length - unresolved.Length;
+
+            // A stats page has no uptime, but a reload also resets the session count.
+            var hasReloaded = backend.GetNumber("stot") < _sessions;
+            _sessions = backend.GetNumber("stot");
+            _maxResolved = _maxResolved is { } max && !hasReloaded
+                ? Math.Clamp(max, resolved, servers.Length)
+                : resolved + unresolved.Count(s => s.GetNumber("stot") > 0);
+            return _maxResolved.Value - resolved;
         }
     }
 

@@ -10,6 +10,8 @@ internal sealed class MonitoredApplication : IDisposable
     private const int MaxMessageLength = 500;
     private const int MaxVersionLength = 60;
     private const int MinSeriesCapacity = 100;
+    private const int MaxStaleSeries = 1_000;
+    private const int RemovedObjectRetentionTicks = 300;
 
     private readonly ApplicationContext _context;
     private readonly CustomSeriesSet _series = new() { Capacity = MinSeriesCapacity };
@@ -154,7 +156,12 @@ internal sealed class MonitoredApplication : IDisposable
         var errorCode = new CustomMetricValue(_errorMetric, isUnknown ? double.NaN : (int)Status.Error);
 
         // Bound the capacity so that label churn does not fill the schema with stale series.
-        _series.Capacity = Math.Max(_series.Capacity, 2 * result.Values.Length);
+        _series.Capacity = Math.Max(_series.Capacity, result.Values.Length + Math.Min(result.Values.Length, MaxStaleSeries));
+
+        // The seed resolves the alerts of a series that leaves the schema, which is right only if a complete poll no longer contains it.
+        _series.GaugeRetentionTicks = result.Values.IsEmpty ? int.MaxValue
+            : Status == ApplicationStatus.Ok ? RemovedObjectRetentionTicks
+            : CustomSeriesSet.RetentionTicks;
         var errors = _series.ApplyValues(tick, [new CustomMetricSource(Target.Name, [up, errorCode, .. result.Values])]);
         if (string.Join("; ", errors.Take(1).Prepend(Status.Message).Where(text => text.Length > 0)) is { Length: > 0 } message)
         {

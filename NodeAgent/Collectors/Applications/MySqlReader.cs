@@ -16,14 +16,20 @@ internal sealed class MySqlReader(ApplicationTarget target, ApplicationContext c
         SELECT VERSION() AS version, CURRENT_USER() AS account, @@max_connections AS max_connections;
         SHOW GLOBAL STATUS WHERE Variable_name IN (
           'Uptime', 'Threads_connected', 'Threads_running', 'Questions', 'Slow_queries', 'Aborted_connects', 'Bytes_received', 'Bytes_sent',
-          'Innodb_buffer_pool_read_requests', 'Innodb_buffer_pool_reads', 'Innodb_row_lock_waits', 'Created_tmp_disk_tables')
+          'Innodb_buffer_pool_read_requests', 'Innodb_buffer_pool_reads', 'Innodb_row_lock_waits', 'Created_tmp_disk_tables',
+          'wsrep_ready', 'wsrep_cluster_status');
+        SHOW GLOBAL VARIABLES WHERE Variable_name IN (
+          'wsrep_on', 'wsrep_provider', 'wsrep_reject_queries', 'group_replication_group_name', 'super_read_only')
         """;
+
+    private const MySqlErrorCode OfflineModeError = (MySqlErrorCode)3032;
+    private const string GroupMembersTable = "performance_schema.replication_group_members";
 
     private static readonly TimeSpan ReconnectInterval = TimeSpan.FromMinutes(1);
 
     private readonly CounterDelta _pageRequests = new();
     private readonly CounterDelta _diskReads = new();
-    private TimeSpan _connectTime;
+    private TimeSpan? _connectTime;
 
     public static ApplicationType Type { get; } =
         new("mysql", AddressFormats.HostPort | AddressFormats.SocketPath, (target, context) => new MySqlReader(target, context))
@@ -48,7 +54,7 @@ internal sealed class MySqlReader(ApplicationTarget target, ApplicationContext c
 
     protected override DbConnection CreateConnection(string? password)
     {
-        _connectTime = Now;
+        _connectTime ??= Now;
         var tls = Target.Tls?.CreateOptions(Address.Host, Context);
         var settings = new MySqlConnectionStringBuilder
         {
@@ -83,17 +89,28 @@ internal sealed class MySqlReader(ApplicationTarget target, ApplicationContext c
         };
     }
 
-    // The driver wraps an error that the server sends instead of its handshake.
-    protected override DatabaseError Classify(DbException exception) => (exception.GetBaseException() as MySqlException)?.ErrorCode switch
+    protected override void Disconnect()
     {
-        MySqlErrorCode.ConnectionCountError => DatabaseError.TooManyConnections,
-        MySqlErrorCode.ServerShutdown or MySqlErrorCode.UnableToConnectToHost => DatabaseError.Unavailable,
-        MySqlErrorCode.AccessDenied or MySqlErrorCode.HostNotPrivileged or MySqlErrorCode.HostIsBlocked
-            or MySqlErrorCode.TooManyUserConnections or MySqlErrorCode.UserLimitReached => DatabaseError.LoginRefused,
+        base.Disconnect();
+        _connectTime = null;
+    }
 
-        // Socket authentication failed (1698), the password has expired (1820, 1862), the account is locked (3118, 3955, 4151), TLS is
-        // required (3159), or the authentication plugin is not loaded (1524).
-        { } code when (int)code is 1698 or 1820 or 1862 or 3118 or 3955 or 4151 or 3159 or 1524 => DatabaseError.LoginRefused,
+    // The driver wraps an error that the server sends instead of its handshake.
+    protected override DatabaseError Classify(DbException exception) => exception.GetBaseException() switch
+    {
+        MySqlException { ErrorCode: MySqlErrorCode.ConnectionCountError } => DatabaseError.TooManyConnections,
+        MySqlException { ErrorCode: MySqlErrorCode.TooManyUserConnections or MySqlErrorCode.UserLimitReached } =>
+            DatabaseError.AccountLimit,
+
+        // The driver refuses to send a cleartext password, as PAM and LDAP require, without TLS.
+        MySqlException e when e.Message.StartsWith("Authentication method", StringComparison.Ordinal) => DatabaseError.LoginRefused,
+
+        MySqlException { ErrorCode: MySqlErrorCode.ServerShutdown or MySqlErrorCode.UnableToConnectToHost or OfflineModeError } =>
+            DatabaseError.Unavailable,
+
+        // Out of memory (1037, 1038, 1041), Galera is not ready (1047), out of threads (1135), or a network error (1158 to 1161).
+        MySqlException { Number: 1037 or 1038 or 1041 or 1047 or 1135 or (>= 1158 and <= 1161) } => DatabaseError.Other,
+        MySqlException { Number: > 0 } => DatabaseError.LoginRefused,
         _ => DatabaseError.Other,
     };
 
@@ -131,17 +148,18 @@ internal sealed class MySqlReader(ApplicationTarget target, ApplicationContext c
         }
         catch (MySqlException e) when (e.ErrorCode == MySqlErrorCode.SpecifiedAccessDeniedError)
         {
-            var account = server.GetText("account") ?? "@";
-            var separator = account.LastIndexOf('@');
             reading.Status = ApplicationStatus.NeedsSetup(
                 "the user is not allowed to read the replication status; run the snippet to grant access",
-                FormatGrant(FormatAccount(account[..separator], account[(separator + 1)..]), isMariaDb));
+                FormatGrant(GetAccount(server), isMariaDb));
+        }
 
-            // A global privilege applies only to connections that are opened after it was granted.
-            if (Now - _connectTime >= ReconnectInterval && connections < MaxReconnectUtilization * limit)
-            {
-                Disconnect();
-            }
+        var needsGlobalPrivilege = reading.Status.State == ApplicationState.ApplicationNeedsSetup;
+        reading.Status = GetGaleraFailure(status) ?? await ReadGroupFailureAsync(server, status).ConfigureAwait(false) ?? reading.Status;
+
+        // A global privilege applies only to connections that are opened after it was granted.
+        if (needsGlobalPrivilege && Now - _connectTime >= ReconnectInterval && connections < MaxReconnectUtilization * limit)
+        {
+            Disconnect();
         }
     }
 
@@ -167,6 +185,33 @@ internal sealed class MySqlReader(ApplicationTarget target, ApplicationContext c
     private static string FormatAccount(string user, string host) =>
         $"'{MySqlHelper.EscapeString(user)}'@'{MySqlHelper.EscapeString(host)}'";
 
+    private static string GetAccount(StatusFields server)
+    {
+        var account = server.GetText("account") ?? "@";
+        var separator = account.LastIndexOf('@');
+        return FormatAccount(account[..separator], account[(separator + 1)..]);
+    }
+
+    // A node in these states still answers SHOW, but rejects every query on a table with error 1047.
+    private static ApplicationStatus? GetGaleraFailure(StatusFields status)
+    {
+        if (status.GetText("wsrep_on") != "ON" || status.GetText("wsrep_provider") is null or "" or "none")
+        {
+            return null;
+        }
+
+        var (cluster, ready) = (status.GetText("wsrep_cluster_status"), status.GetText("wsrep_ready"));
+        if (!"Primary".Equals(cluster, StringComparison.OrdinalIgnoreCase) || ready != "ON")
+        {
+            return ApplicationStatus.Unreachable(
+                $"the Galera node rejects queries (wsrep_cluster_status is {cluster}, wsrep_ready is {ready})", ApplicationError.NoQuorum);
+        }
+
+        return status.GetText("wsrep_reject_queries") is null or "NONE"
+            ? null
+            : ApplicationStatus.Unreachable("wsrep_reject_queries is set", ApplicationError.NotAcceptingConnections);
+    }
+
     private static string FormatGrant(string account, bool isMariaDb) =>
         $"GRANT {(isMariaDb ? "REPLICA MONITOR" : "REPLICATION CLIENT")} ON *.* TO {account};";
 
@@ -186,6 +231,44 @@ internal sealed class MySqlReader(ApplicationTarget target, ApplicationContext c
 
         static bool IsRunning(StatusFields channel, string thread) =>
             (channel.GetText($"Replica_{thread}_Running") ?? channel.GetText($"Slave_{thread}_Running")) == "Yes";
+    }
+
+    private async Task<ApplicationStatus?> ReadGroupFailureAsync(StatusFields server, StatusFields status)
+    {
+        if (status.GetText("group_replication_group_name") is null or "")
+        {
+            return null;
+        }
+
+        List<StatusFields> members;
+        try
+        {
+            members = await QueryAsync($"SELECT MEMBER_STATE AS state, MEMBER_ID = @@server_uuid AS is_self FROM {GroupMembersTable}")
+                .ConfigureAwait(false);
+        }
+        catch (MySqlException e) when (e.ErrorCode == MySqlErrorCode.TableAccessDenied)
+        {
+            return ApplicationStatus.NeedsSetup(
+                "the user is not allowed to read the Group Replication status; run the snippet to grant access",
+                $"GRANT SELECT ON {GroupMembersTable} TO {GetAccount(server)};");
+        }
+
+        return GetGroupFailure(members, isReadOnly: status.GetText("super_read_only") == "ON");
+    }
+
+    // A member in a minority partition stays ONLINE, but all writes block. See "Handling a Network Partition" in the MySQL manual.
+    internal static ApplicationStatus? GetGroupFailure(List<StatusFields> members, bool isReadOnly)
+    {
+        var state = members.Find(m => m.GetNumber("is_self") == 1)?.GetText("state") ?? "OFFLINE";
+        var reachable = members.Count(m => m.GetText("state") != "UNREACHABLE");
+        var failure = state switch
+        {
+            // A server that was taken out of its group and made writable keeps the group name.
+            "OFFLINE" when !isReadOnly => null,
+            not "ONLINE" => $"the Group Replication member is {state}",
+            _ => 2 * reachable > members.Count ? null : $"only {reachable} of {members.Count} Group Replication members are reachable",
+        };
+        return failure is null ? null : ApplicationStatus.Unreachable(failure, ApplicationError.NoQuorum);
     }
 
     private void AddStatusMetrics(ApplicationReading reading, StatusFields status)

@@ -1,4 +1,5 @@
 using System.Data.Common;
+using System.Net.Security;
 using System.Security.Authentication;
 using Npgsql;
 
@@ -23,8 +24,11 @@ internal sealed class PostgresReader(ApplicationTarget target, ApplicationContex
           pg_is_in_recovery()::int AS is_standby,
           (SELECT coalesce(max(CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END - restart_lsn), 0)
             FROM pg_replication_slots)::float8 AS slot_bytes,
-          (SELECT current_setting('archive_mode') <> 'off' AND last_failed_time > coalesce(last_archived_time, '-infinity')
-            FROM pg_stat_archiver)::int AS archive_failed
+          (current_setting('archive_mode') <> 'off'
+            AND last_failed_time > coalesce(last_archived_time, '-infinity'))::int AS archive_failed,
+          ((current_setting('archive_mode') = 'always' OR current_setting('archive_mode') = 'on' AND NOT pg_is_in_recovery())
+            AND coalesce(last_archived_time, '-infinity') < now() - interval '1 minute'
+            AND has_function_privilege(to_regprocedure('pg_ls_archive_statusdir()'), 'EXECUTE'))::int AS is_archiver_idle
         FROM (
           SELECT count(*) AS connections,
             count(*) FILTER (WHERE state = 'idle') AS idle,
@@ -35,16 +39,24 @@ internal sealed class PostgresReader(ApplicationTarget target, ApplicationContex
           WHERE datid IS NOT NULL AND usesysid IS NOT NULL AND coalesce(backend_type, 'client backend') = 'client backend') a, (
           SELECT sum(xact_commit)::float8 AS commits, sum(xact_rollback)::float8 AS rollbacks, sum(deadlocks)::float8 AS deadlocks,
             sum(blks_hit)::float8 AS hits, sum(blks_read)::float8 AS misses, sum(temp_bytes)::float8 AS temp_bytes
-          FROM pg_stat_database) d
+          FROM pg_stat_database) d, pg_stat_archiver
+        """;
+
+    // pg_stat_archiver records nothing if archive_command hangs, is killed or exits with a status above 125. Requires PostgreSQL 12.
+    private const string ArchiveBacklogQuery = """
+        SELECT EXISTS (
+          SELECT FROM pg_ls_archive_statusdir() WHERE name LIKE '%.ready' AND modification < now() - interval '1 minute')::int AS is_waiting
         """;
 
     // The receive LSN is null until the standby first tries to stream, so it stays null if the standby only restores from an archive.
-    // Report zero lag if there is nothing to replay yet. Otherwise, the lag would include the time for which the primary was idle.
     // The receive LSN is also null while a restarted standby waits to replay delayed WAL. Without an archive, it gets no new WAL.
+    // The received WAL can end with a partial record, so a standby that is waiting for WAL has caught up even if the LSNs differ.
     private const string StandbyQuery = """
-        SELECT is_delaying::int,
-          CASE WHEN is_delaying OR received <= pg_last_wal_replay_lsn() THEN 0
-            WHEN received IS NOT NULL THEN extract(epoch FROM now() - pg_last_xact_replay_timestamp() - delay) END::float8 AS lag,
+        SELECT is_delaying::int, extract(epoch FROM delay)::float8 AS delay,
+          (received - '0/0')::float8 AS received, (pg_last_wal_replay_lsn() - '0/0')::float8 AS replayed,
+          extract(epoch FROM now())::float8 AS time, extract(epoch FROM pg_last_xact_replay_timestamp())::float8 AS commit_time,
+          EXISTS (SELECT FROM pg_stat_activity
+            WHERE wait_event IN ('RecoveryWalStream', 'RecoveryWalAll', 'RecoveryRetrieveRetryInterval'))::int AS is_waiting,
           CASE WHEN received IS NULL AND NOT (is_delaying AND coalesce(current_setting('restore_command', true) = '', false)) THEN false
             ELSE NOT EXISTS (SELECT FROM pg_stat_wal_receiver WHERE coalesce(status, 'streaming') = 'streaming') END::int AS link_down
         FROM (
@@ -59,10 +71,21 @@ internal sealed class PostgresReader(ApplicationTarget target, ApplicationContex
     // pg_database_size reads the metadata of every file in a database.
     private static readonly TimeSpan SizeInterval = TimeSpan.FromMinutes(10);
 
+    // pg_ls_archive_statusdir reads the metadata of every waiting segment.
+    private static readonly TimeSpan ArchiveBacklogInterval = TimeSpan.FromSeconds(30);
+
+    // PgBouncer uses SQLSTATE 08P01 for all of its own errors. These words occur in those that are not about the account.
+    private static readonly string[] PoolerOutageWords = ["server", "timeout", "cannot connect", "shutting down", "is disabled"];
+
+    private readonly ReplayLagTracker _replayLag = new();
     private readonly CounterDelta _hits = new();
     private readonly CounterDelta _misses = new();
     private DbDataSource? _dataSource;
+    private string? _password;
+    private SslClientAuthenticationOptions? _tls;
     private PostgresProcesses? _processes;
+    private TimeSpan _nextArchiveBacklogTime;
+    private bool _hasArchiveBacklog;
     private TimeSpan _nextProbeTime;
     private TimeSpan _nextSizeTime;
     private double _size = double.NaN;
@@ -84,6 +107,13 @@ internal sealed class PostgresReader(ApplicationTarget target, ApplicationContex
     protected override bool IsClientSocket(string path) => GetSocketPort(path) is not null;
 
     protected override DbConnection CreateConnection(string? password)
+    {
+        _password = password;
+        _tls = Target.Tls?.CreateOptions(Address.Host, Context);
+        return (_dataSource ??= CreateDataSource()).CreateConnection();
+    }
+
+    private NpgsqlDataSource CreateDataSource()
     {
         var (host, port) = Address.SocketPath is not { } path ? (Address.Host, Address.Port)
             : GetSocketPort(path) is { } socketPort ? (Path.GetDirectoryName(path), socketPort)
@@ -107,20 +137,19 @@ internal sealed class PostgresReader(ApplicationTarget target, ApplicationContex
 
         // Without a provider, Npgsql would send a password from PGPASSWORD or ~/.pgpass to any process that looks like a server.
         builder.UsePasswordProvider(_ => GetPassword(), (_, _) => ValueTask.FromResult(GetPassword()));
-        if (Target.Tls?.CreateOptions(Address.Host, Context) is { } tls)
+        if (Target.Tls is not null)
         {
             builder.EnableTransportSecurity().UseSslClientAuthenticationOptionsCallback(options =>
             {
-                options.CertificateChainPolicy = tls.CertificateChainPolicy;
-                options.ClientCertificates = tls.ClientCertificates;
-                options.RemoteCertificateValidationCallback = tls.RemoteCertificateValidationCallback;
+                options.CertificateChainPolicy = _tls!.CertificateChainPolicy;
+                options.ClientCertificates = _tls.ClientCertificates;
+                options.RemoteCertificateValidationCallback = _tls.RemoteCertificateValidationCallback;
             });
         }
 
-        _dataSource = builder.Build();
-        return _dataSource.CreateConnection();
+        return builder.Build();
 
-        string GetPassword() => password ?? throw new InvalidCredentialException("the server requires a password");
+        string GetPassword() => _password ?? throw new InvalidCredentialException("the server requires a password");
     }
 
     protected override void Disconnect()
@@ -134,12 +163,13 @@ internal sealed class PostgresReader(ApplicationTarget target, ApplicationContex
     {
         // These routines enforce the CONNECTION LIMIT of a role or database. Unlike the message, their names are not localized.
         PostgresException { SqlState: PostgresErrorCodes.TooManyConnections } e =>
-            e.Routine is "InitializeSessionUserId" or "CheckMyDatabase" ? DatabaseError.LoginRefused : DatabaseError.TooManyConnections,
+            e.Routine is "InitializeSessionUserId" or "CheckMyDatabase" ? DatabaseError.AccountLimit : DatabaseError.TooManyConnections,
         { SqlState: PostgresErrorCodes.CannotConnectNow or PostgresErrorCodes.AdminShutdown } => DatabaseError.Unavailable,
-        { InnerException: InvalidCredentialException }
-            or { SqlState: PostgresErrorCodes.InvalidPassword or PostgresErrorCodes.InvalidAuthorizationSpecification }
-            or { SqlState: PostgresErrorCodes.InvalidCatalogName or PostgresErrorCodes.InsufficientPrivilege } =>
-            DatabaseError.LoginRefused,
+        PostgresException { SqlState: PostgresErrorCodes.ProtocolViolation } e => ClassifyPoolerError(e.MessageText),
+
+        // Connection exception, insufficient resources, operator intervention, system error and internal error.
+        { SqlState: ['0', '8', ..] or ['5', '3' or '7' or '8', ..] or ['X', 'X', ..] } => DatabaseError.Other,
+        PostgresException or { InnerException: InvalidCredentialException } => DatabaseError.LoginRefused,
         _ => DatabaseError.Other,
     };
 
@@ -165,8 +195,8 @@ internal sealed class PostgresReader(ApplicationTarget target, ApplicationContex
         AddUtilization(reading, row.GetNumber("connections"), row.GetNumber("connection_limit"));
         AddTransactionMetrics(reading, row);
         reading.AddGauge("postgresql.replication.retained_wal", "By", Math.Max(0, row.GetNumber("slot_bytes")));
-        reading.AddFlag("postgresql.archive.failed", row.GetNumber("archive_failed") == 1);
-        reading.AddGauge("postgresql.replication.lag", "s", Math.Max(0, standby?.GetNumber("lag") ?? 0));
+        reading.AddFlag("postgresql.archive.failed", await HasArchivingFailedAsync(row).ConfigureAwait(false));
+        reading.AddGauge("postgresql.replication.lag", "s", standby is null ? 0 : GetLag(standby));
         reading.AddFlag("postgresql.replication.link_down", standby?.GetNumber("link_down") == 1);
         if (standby?.GetNumber("link_down") == 1 && standby.GetNumber("is_delaying") == 1)
         {
@@ -214,6 +244,16 @@ internal sealed class PostgresReader(ApplicationTarget target, ApplicationContex
             ? port
             : null;
 
+    private static DatabaseError ClassifyPoolerError(string message) => message switch
+    {
+        _ when message.Contains("max_client_conn", StringComparison.Ordinal) => DatabaseError.TooManyConnections,
+
+        // The name of a missing database or user can contain any word.
+        _ when message.StartsWith("no such ", StringComparison.Ordinal) => DatabaseError.LoginRefused,
+        _ when Array.Exists(PoolerOutageWords, word => message.Contains(word, StringComparison.Ordinal)) => DatabaseError.Unavailable,
+        _ => DatabaseError.LoginRefused,
+    };
+
     private static string Quote(string role) => $"\"{role.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
 
     // Superusers can exceed the limit by using the reserved connections.
@@ -240,6 +280,29 @@ internal sealed class PostgresReader(ApplicationTarget target, ApplicationContex
         reading.AddGauge("postgresql.transactions.id_age", "{transaction}", row.GetNumber("xid_age"));
         var hits = _hits.Update(row.GetNumber("hits"));
         reading.AddRatio("postgresql.cache.hit_ratio", hits, hits + _misses.Update(row.GetNumber("misses")));
+    }
+
+    private double GetLag(StatusFields standby)
+    {
+        var received = standby.GetNumber("received");
+        var replayed = standby.GetNumber("is_waiting") == 1 ? received : standby.GetNumber("replayed");
+        var lag = _replayLag.Update(Now.TotalSeconds, received, replayed, standby.GetNumber("time"), standby.GetNumber("commit_time"));
+        return standby.GetNumber("is_delaying") == 1 ? 0 : Math.Max(0, lag - standby.GetNumber("delay"));
+    }
+
+    private async Task<bool> HasArchivingFailedAsync(StatusFields row)
+    {
+        if (row.GetNumber("is_archiver_idle") != 1)
+        {
+            _hasArchiveBacklog = false;
+        }
+        else if (Now >= _nextArchiveBacklogTime)
+        {
+            _nextArchiveBacklogTime = Now + ArchiveBacklogInterval;
+            _hasArchiveBacklog = (await QueryAsync(ArchiveBacklogQuery).ConfigureAwait(false)).Single().GetNumber("is_waiting") == 1;
+        }
+
+        return _hasArchiveBacklog || row.GetNumber("archive_failed") == 1;
     }
 
     private async Task<double> ReadSizeAsync()

@@ -8,11 +8,14 @@ internal sealed class RedisReader(ApplicationTarget target, ApplicationContext c
     // The default sections of INFO take about 5 KiB.
     private const int MaxReplyBytes = 1024 * 1024;
 
+    private const int MaxSentinelPrimaries = 1_000;
+
     private readonly CounterDelta _hits = new();
     private readonly CounterDelta _misses = new();
     private byte[] _buffer = new byte[8192];
     private Stream? _connection;
     private ApplicationAddress? _address;
+    private TimeSpan _nextNewConnectionTime;
     private bool _isPortGuessed;
     private bool _hasReplied;
 
@@ -33,11 +36,23 @@ internal sealed class RedisReader(ApplicationTarget target, ApplicationContext c
         reading.Version = info.GetText("valkey_version") is { } valkeyVersion ? $"Valkey {valkeyVersion}" : version;
         reading.UptimeSeconds = info.GetNumber("uptime_in_seconds");
         AddClientMetrics(reading, info);
+        await VerifyNewConnectionAsync(info, cancellationToken).ConfigureAwait(false);
+        if ((info.GetText("redis_mode") ?? info.GetText("server_mode")) == "sentinel")
+        {
+            AddSentinelMetrics(reading, info);
+            return;
+        }
+
         AddMemoryMetrics(reading, info);
         AddKeyspaceMetrics(reading, info);
-        reading.AddFlag(
-            "redis.persistence.failed", info.GetText("rdb_last_bgsave_status") == "err" || info.GetText("aof_last_write_status") == "err");
+        string[] saveResults = ["rdb_last_bgsave_status", "aof_last_write_status", "aof_last_bgrewrite_status"];
+        reading.AddFlag("redis.persistence.failed", Array.Exists(saveResults, key => info.GetText(key) == "err"));
         reading.AddFlag("redis.replication.link_down", info.GetText("master_link_status") == "down");
+        if (info.GetNumber("loading") == 1)
+        {
+            reading.Status = ApplicationStatus.Unreachable(
+                "the server is loading its data and rejects commands until it has finished", ApplicationError.Loading);
+        }
     }
 
     public void Dispose()
@@ -48,15 +63,34 @@ internal sealed class RedisReader(ApplicationTarget target, ApplicationContext c
 
     private static double GetOrZero(StatusFields info, string key) => info.GetNumber(key) is > 0 and var value ? value : 0;
 
+    // connected_clients excludes replicas and the cluster bus, but both count toward maxclients.
+    private static double CountConnections(StatusFields info) =>
+        info.GetNumber("connected_clients") + GetOrZero(info, "connected_slaves") + GetOrZero(info, "cluster_connections");
+
+    // The field is "errorstat_CODE:count=N", and is absent until the first error.
+    private static double CountErrors(StatusFields info, string code) =>
+        info.GetText($"errorstat_{code}") is { } errors ? StatusFields.ParseNumber(errors.Split('=', ',').ElementAtOrDefault(1)) : 0;
+
+    // Each primary is listed as "master0:name=shop,status=ok,address=10.0.0.1:6379,slaves=2,sentinels=3".
+    private static void AddSentinelMetrics(ApplicationReading reading, StatusFields info)
+    {
+        var count = (int)GetOrZero(info, "sentinel_masters");
+        reading.AddOmittedSeries(Math.Max(0, count - MaxSentinelPrimaries));
+        for (var i = 0; i < Math.Min(count, MaxSentinelPrimaries); i++)
+        {
+            if (info.GetText($"master{i}")?.Split(",status=") is [var name, var status])
+            {
+                var primary = NameSanitizer.Sanitize(name.Split('=', 2)[^1], ApplicationSettings.MaxNameLength);
+                reading.AddFlag("redis.sentinel.primary.up", status.StartsWith("ok", StringComparison.Ordinal), ("primary", primary));
+            }
+        }
+    }
+
     private static void AddClientMetrics(ApplicationReading reading, StatusFields info)
     {
-        var clients = info.GetNumber("connected_clients");
-        reading.AddGauge("redis.clients.connected", "{client}", clients);
+        reading.AddGauge("redis.clients.connected", "{client}", info.GetNumber("connected_clients"));
         reading.AddGauge("redis.clients.blocked", "{client}", info.GetNumber("blocked_clients"));
-
-        // connected_clients excludes replicas and the cluster bus, but both count toward maxclients.
-        var connections = clients + GetOrZero(info, "connected_slaves") + GetOrZero(info, "cluster_connections");
-        reading.AddRatio("redis.clients.utilization", connections, info.GetNumber("maxclients"));
+        reading.AddRatio("redis.clients.utilization", CountConnections(info), info.GetNumber("maxclients"));
         reading.AddCounter("redis.connections.rejected", "{connection}", info.GetNumber("rejected_connections"));
         reading.AddCounter("redis.commands.processed", "{command}", info.GetNumber("total_commands_processed"));
     }
@@ -65,12 +99,7 @@ internal sealed class RedisReader(ApplicationTarget target, ApplicationContext c
     {
         var used = info.GetNumber("used_memory");
         reading.AddGauge("redis.memory.used", "By", used);
-
-        // The field is "errorstat_OOM:count=N", and is absent until the first error.
-        var rejected = info.GetText("errorstat_OOM") is { } errors
-            ? StatusFields.ParseNumber(errors.Split('=', ',').ElementAtOrDefault(1))
-            : 0;
-        reading.AddCounter("redis.writes.rejected", "{command}", rejected);
+        reading.AddCounter("redis.writes.rejected", "{command}", CountErrors(info, "OOM") + CountErrors(info, "NOREPLICAS"));
         if (info.GetNumber("maxmemory") is > 0 and var limit)
         {
             // Replication and AOF buffers do not count toward maxmemory.
@@ -131,10 +160,11 @@ internal sealed class RedisReader(ApplicationTarget target, ApplicationContext c
                 await ConnectAsync(_address, cancellationToken).ConfigureAwait(false);
             }
 
-            var info = StatusFields.Parse(await SendAsync(["INFO"], cancellationToken).ConfigureAwait(false));
+            var info = StatusFields.Parse(await SendAsync(_connection!, ["INFO"], cancellationToken).ConfigureAwait(false));
             if (info.GetNumber("cluster_enabled") == 1)
             {
-                AddClusterState(reading, await SendAsync(["CLUSTER", "INFO"], cancellationToken, allowError: true).ConfigureAwait(false));
+                var reply = await SendAsync(_connection!, ["CLUSTER", "INFO"], cancellationToken, allowError: true).ConfigureAwait(false);
+                AddClusterState(reading, reply);
             }
 
             return info;
@@ -169,19 +199,45 @@ internal sealed class RedisReader(ApplicationTarget target, ApplicationContext c
     private async Task ConnectAsync(ApplicationAddress address, CancellationToken cancellationToken)
     {
         var password = context.ReadSecret(target.Password);
-        _connection = await address.ConnectAsync(target.Tls?.CreateOptions(address.Host, context), cancellationToken).ConfigureAwait(false);
+        _connection = await OpenAsync(address, cancellationToken).ConfigureAwait(false);
         if (target.User is not null || password is not null)
         {
-            await SendAsync(target.User is { } user ? ["AUTH", user, password ?? ""] : ["AUTH", password!], cancellationToken)
-                .ConfigureAwait(false);
+            string[] command = target.User is { } user ? ["AUTH", user, password ?? ""] : ["AUTH", password!];
+            await SendAsync(_connection, command, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private Task<Stream> OpenAsync(ApplicationAddress address, CancellationToken cancellationToken)
+    {
+        _nextNewConnectionTime = context.Time.GetElapsedTime(0) + ApplicationTarget.NewConnectionInterval;
+        return address.ConnectAsync(target.Tls?.CreateOptions(address.Host, context), cancellationToken);
+    }
+
+    // At maxclients, the attempt would count as a rejected connection and raise an alert although no client was affected.
+    private async Task VerifyNewConnectionAsync(StatusFields info, CancellationToken cancellationToken)
+    {
+        if (context.Time.GetElapsedTime(0) < _nextNewConnectionTime || CountConnections(info) >= info.GetNumber("maxclients"))
+        {
+            return;
+        }
+
+        try
+        {
+            // Any reply, including NOAUTH, shows that the server accepts connections.
+            using var connection = await OpenAsync(_address!, cancellationToken).ConfigureAwait(false);
+            await SendAsync(connection, ["PING"], cancellationToken, allowError: true).ConfigureAwait(false);
+        }
+        catch
+        {
+            Dispose();
+            throw;
         }
     }
 
     /// <summary>Sends a command and returns its string reply. See https://redis.io/docs/latest/develop/reference/protocol-spec/.</summary>
     /// <param name="allowError">True to return the text of an error reply instead of throwing.</param>
-    private async Task<string> SendAsync(string[] command, CancellationToken cancellationToken, bool allowError = false)
+    private async Task<string> SendAsync(Stream connection, string[] command, CancellationToken cancellationToken, bool allowError = false)
     {
-        var connection = _connection!;
         var request = $"*{command.Length}\r\n{string.Concat(command.Select(a => $"${Encoding.UTF8.GetByteCount(a)}\r\n{a}\r\n"))}";
         await connection.WriteAsync(Encoding.UTF8.GetBytes(request), cancellationToken).ConfigureAwait(false);
         var received = 0;

@@ -6,7 +6,10 @@ namespace ClusterMonitor.NodeAgent.Collectors.Custom;
 /// </param>
 /// <param name="Value">The value, or NaN if there is no current value.</param>
 /// <param name="ReadAt">The measurement time, used to compute counter rates.</param>
-internal readonly record struct CustomMetricValue(MetricDescriptor Metric, double Value, ReadingTime ReadAt = default);
+internal readonly record struct CustomMetricValue(MetricDescriptor Metric, double Value, ReadingTime ReadAt = default)
+{
+    public CustomMetricValue WithStartTime(long? timestampMs) => this with { ReadAt = ReadAt with { StartTimestampMs = timestampMs } };
+}
 
 /// <summary>The metrics reported by one program, file or socket client.</summary>
 /// <param name="Error">A human-readable error message, or null if there is no error.</param>
@@ -20,6 +23,17 @@ internal sealed record CustomMetricSource(string Name, ImmutableArray<CustomMetr
 
     /// <summary>Gets the modification time of the source file, or null if the source is not a file.</summary>
     public DateTimeOffset? LastWriteTime { get; init; }
+
+    /// <summary>Gets the time at which the source was read, or null if it could not be read.</summary>
+    public long? TimestampMs { get; init; }
+
+    /// <summary>Sets the start time of the counters that the previous reading of the same source did not contain.</summary>
+    public CustomMetricSource WithCounterStartTimes(CustomMetricSource previous)
+    {
+        var startMs = previous is { Error: null, DroppedCount: 0 } ? previous.TimestampMs : null;
+        var known = previous.Values.ToDictionary(v => v.Metric, v => v.ReadAt.StartTimestampMs, SeriesIdentityComparer.Instance);
+        return this with { Values = [.. Values.Select(v => v.WithStartTime(known.GetValueOrDefault(v.Metric, startMs)))] };
+    }
 
     /// <summary>Formats an error with the source name for the node view and the log.</summary>
     public string FormatError(string error) => $"{NameSanitizer.Sanitize(Name, 60)} ({error})";

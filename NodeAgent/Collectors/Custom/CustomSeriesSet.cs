@@ -6,8 +6,10 @@ namespace ClusterMonitor.NodeAgent.Collectors.Custom;
 /// </summary>
 internal sealed class CustomSeriesSet
 {
-    // One tick is one second. Changes within the batch interval are coalesced, for example when several programs start together.
-    private const int RetentionTicks = 3600;
+    // One tick is one second.
+    public const int RetentionTicks = 3600;
+
+    // Changes within the batch interval are coalesced, for example when several programs start together.
     private const int BatchIntervalTicks = 5;
     private const int CleanupIntervalTicks = 600;
 
@@ -25,14 +27,17 @@ internal sealed class CustomSeriesSet
     /// <summary>Gets or sets the series count above which series without a current value are removed early.</summary>
     public int Capacity { get; set; } = SeriesBudget.Max.SeriesCount;
 
+    /// <summary>
+    /// Gets or sets how long a gauge is retained after its last value. A counter is retained for at least <see cref="RetentionTicks"/>, so
+    /// that it is not mistaken for a new counter if it returns.
+    /// </summary>
+    public int GaugeRetentionTicks { get; set; } = RetentionTicks;
+
     /// <summary>Gets a value indicating whether series are waiting to be created by a later call to <see cref="ApplyValues"/>.</summary>
     public bool HasPendingSeries { get; private set; }
 
     /// <summary>Applies the latest values and returns any errors. Series that are not included have no value.</summary>
-    /// <param name="sources">
-    /// The sources, whose combined size must not exceed <see cref="SeriesBudget.Max"/>. If a series is duplicated, the first occurrence is
-    /// used.
-    /// </param>
+    /// <param name="sources">The sources, which the caller has limited. If a series is duplicated, the first occurrence is used.</param>
     public List<string> ApplyValues(long tick, IReadOnlyList<CustomMetricSource> sources)
     {
         _orderedSeries.ForEach(series => series.Value = double.NaN);
@@ -125,7 +130,10 @@ internal sealed class CustomSeriesSet
             && waitingSources.Exists(s => PerSourceLimit.HasToken(_refillTickBySource.GetValueOrDefault(s.Name), tick));
 
     private bool IsCleanupDue(long tick) =>
-        tick - _lastChangeTick >= CleanupIntervalTicks && _orderedSeries.Exists(c => tick - c.LastSeenTick > RetentionTicks);
+        tick - _lastChangeTick >= CleanupIntervalTicks && _orderedSeries.Exists(series => HasExpired(series, tick));
+
+    private bool HasExpired(SeriesState series, long tick) => tick - series.LastSeenTick
+        > (series.Metric.Kind == MetricKind.Counter ? Math.Max(RetentionTicks, GaugeRetentionTicks) : GaugeRetentionTicks);
 
     /// <summary>
     /// Consumes a token from every waiting source. Sources that change frequently then share one update instead of triggering updates in
@@ -159,7 +167,7 @@ internal sealed class CustomSeriesSet
         var size = SeriesSize.Sum(_seriesByMetric.Keys.Select(SeriesSize.Measure));
         foreach (var series in _seriesByMetric.Values.Where(c => c.LastSeenTick < tick).OrderBy(c => c.LastSeenTick).ToList())
         {
-            if (tick - series.LastSeenTick > RetentionTicks || size.SeriesCount > Capacity || !size.FitsIn(SeriesBudget.Max))
+            if (HasExpired(series, tick) || size.SeriesCount > Capacity || !size.FitsIn(SeriesBudget.Max))
             {
                 _seriesByMetric.Remove(series.Metric);
                 size -= SeriesSize.Measure(series.Metric);

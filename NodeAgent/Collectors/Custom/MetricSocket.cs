@@ -78,21 +78,25 @@ internal sealed class MetricSocket : IDisposable
             var sender = GetOrAddSender(uid);
             sender.RecordDropped(parsed.DroppedCount, now);
             sender.Error = parsed.Error is { } error ? (error, now) : sender.Error;
+            var previousMs = parsed.Values.Max(v => _series.TryGetValue(v.Metric, out var s) ? s.Value.ReadAt.TimestampMs : (long?)null);
             foreach (var value in parsed.Values)
             {
                 if (_series.TryGetValue(value.Metric, out var existing))
                 {
                     // Reuse the existing descriptor to avoid retaining duplicate strings.
                     var metric = existing.Value.Metric == value.Metric ? existing.Value.Metric : value.Metric;
-                    _series[metric] = new Series(value with { Metric = metric }, sender, now, existing.Sequence);
+                    var updated = value.WithStartTime(existing.Value.ReadAt.StartTimestampMs) with { Metric = metric };
+                    _series[metric] = new Series(updated, sender, now, existing.Sequence);
                 }
                 else
                 {
-                    _series.Add(value.Metric, new Series(value, sender, now, _sequence++));
+                    _series.Add(value.Metric, new Series(
+                        value.WithStartTime(sender.GetStartTime(value, previousMs)), sender, now, _sequence++));
                     _size += SeriesSize.Measure(value.Metric);
                 }
             }
 
+            sender.RecordMessage(readAt.TimestampMs);
             _hasChanged = true;
             if (!_size.FitsIn(TrimThreshold))
             {
@@ -152,6 +156,11 @@ internal sealed class MetricSocket : IDisposable
 
     private sealed class Sender(string name)
     {
+        // Messages within this time of a sender's first one are assumed to report its existing totals.
+        private const long InitialMessagesMs = 5_000;
+
+        private long? _firstMessageMs;
+        private long _lastMessageMs;
         private int _droppedCount;
         private long _lastDropTimestamp;
 
@@ -164,6 +173,21 @@ internal sealed class MetricSocket : IDisposable
         /// every change to an error message is logged.
         /// </summary>
         public int ReportedDroppedCount { get; private set; }
+
+        public void RecordMessage(long timestampMs)
+        {
+            _firstMessageMs ??= timestampMs;
+            _lastMessageMs = timestampMs;
+        }
+
+        /// <summary>
+        /// Returns the time at which a counter that is new to the agent was 0, or null if its total can predate the agent. A counter is
+        /// taken to be new if it arrives with known series, or if a known sender reports its first increment.
+        /// </summary>
+        /// <param name="previousMs">The last time that another series in the same message was received.</param>
+        public long? GetStartTime(CustomMetricValue value, long? previousMs) => _droppedCount > 0 || Error is not null
+            ? null
+            : previousMs ?? (value.Value == 1 && value.ReadAt.TimestampMs - _firstMessageMs >= InitialMessagesMs ? _lastMessageMs : null);
 
         public void RecordDropped(int count, long now)
         {

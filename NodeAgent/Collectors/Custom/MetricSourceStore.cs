@@ -18,7 +18,8 @@ internal sealed class MetricSourceStore
         var size = SeriesSize.Measure(source);
         lock (_entries)
         {
-            _entries[(folder, name)] = new Entry(source, size);
+            var previous = _entries.GetValueOrDefault((folder, name))?.Source;
+            _entries[(folder, name)] = new Entry(previous is null ? source : source.WithCounterStartTimes(previous), size);
             Rebalance();
         }
     }

@@ -89,7 +89,11 @@ internal static partial class OpenMetricsParser
             1 => firstError,
             _ => string.Create(CultureInfo.InvariantCulture, $"{errorCount} invalid lines; first error on {firstError}"),
         };
-        return new CustomMetricSource(source, values.ToImmutable(), error) { DroppedCount = droppedCount };
+        return new CustomMetricSource(source, values.ToImmutable(), error)
+        {
+            DroppedCount = droppedCount,
+            TimestampMs = readAt.TimestampMs,
+        };
 
         string? AddValue(CustomMetricValue value)
         {
@@ -233,14 +237,15 @@ internal static partial class OpenMetricsParser
 
     /// <summary>
     /// Reads a plain or quoted name. Characters that are invalid in a plain name are replaced with underscores, which keeps dotted names
-    /// reserved for built-in metrics.
+    /// reserved for built-in metrics. Non-ASCII characters become <c>_HEX_</c>, so that names in other scripts remain distinct.
     /// </summary>
     private static string? ReadName(ref ReadOnlySpan<char> remaining, bool isMetric)
     {
         if (remaining is ['"', ..])
         {
             var quoted = ReadQuoted(ref remaining);
-            return string.IsNullOrEmpty(quoted) ? null : new string([.. quoted.Select((c, i) => IsNameChar(c, i) ? c : '_')]);
+            return string.IsNullOrEmpty(quoted) ? null : string.Concat(quoted.EnumerateRunes().Select(
+                (c, i) => !c.IsAscii ? $"_{c.Value:x}_" : IsNameChar((char)c.Value, i) ? c.ToString() : "_"));
         }
 
         var length = 0;
@@ -304,21 +309,28 @@ internal static partial class OpenMetricsParser
             return number;
         }
 
-        var unsigned = text is ['+' or '-', .. var rest] ? rest : text;
-        return text.Equals("NaN", StringComparison.OrdinalIgnoreCase) || unsigned.Equals("Inf", StringComparison.OrdinalIgnoreCase)
+        return text.Equals("NaN", StringComparison.OrdinalIgnoreCase) || IsInfinity(text is ['-', .. var rest] ? rest : text)
             ? double.NaN
             : null;
     }
 
+    /// <summary>Determines whether the text is positive infinity.</summary>
+    public static bool IsInfinity(ReadOnlySpan<char> text)
+    {
+        text = text is ['+', .. var rest] ? rest : text;
+        return text.Equals("Inf", StringComparison.OrdinalIgnoreCase) || text.Equals("Infinity", StringComparison.OrdinalIgnoreCase);
+    }
+
     public static MetricDescriptor CreateDescriptor(string name, List<(string, string)> labels, Dictionary<string, MetricFamily> families)
     {
-        // Counter samples use the suffix _total. Histogram samples use _bucket, _count and _sum.
+        // Only the suffixes that OpenMetrics reserves make a sample part of the family with the base name.
         var suffix = name.LastIndexOf('_') is > 0 and var last ? name[last..] : "";
         var baseName = name[..^suffix.Length];
-        var family = families.GetValueOrDefault(name) ?? families.GetValueOrDefault(baseName) ?? new MetricFamily();
+        var isReserved = suffix is "_total" or "_created" or "_bucket" or "_count" or "_sum" or "_gcount" or "_gsum" or "_info";
+        var family = families.GetValueOrDefault(name) ?? (isReserved ? families.GetValueOrDefault(baseName) : null) ?? new MetricFamily();
         var isCounter = family.Type switch
         {
-            "counter" => suffix != "_created",
+            "counter" => suffix == "_total" || families.ContainsKey(name),
             "histogram" or "summary" => suffix is "_bucket" or "_count" or "_sum",
             null => suffix == "_total",
             _ => false,

@@ -10,6 +10,9 @@ internal sealed class FamilyFilter(ImmutableArray<string> keep)
     // Alerts commonly use these settings.
     private static readonly string[] IncludedSettings = ["mysql_global_variables_max_connections", "mysql_global_variables_read_only"];
 
+    /// <summary>Gets the patterns for <see cref="LabelFilter"/>.</summary>
+    public ImmutableArray<string> KeepLabels { get; init; } = [];
+
     public bool HasPatterns => !keep.IsEmpty;
 
     public bool Includes(string family) => keep.IsEmpty

@@ -12,6 +12,7 @@ internal sealed class PrometheusReader(ApplicationTarget target, ApplicationCont
     private readonly ScrapeParser _parser = new(target.Name, target.Options as FamilyFilter ?? new FamilyFilter([]));
     private bool _hasSucceeded;
     private bool _hasLastScrapeFailed;
+    private bool _hasBaseline;
 
     public static ApplicationType Type { get; } =
         new("prometheus", AddressFormats.Url, (target, context) => new PrometheusReader(target, context))
@@ -21,7 +22,8 @@ internal sealed class PrometheusReader(ApplicationTarget target, ApplicationCont
             MatchesProgram = EndpointLocator.IsExporter,
             MatchesLabels = EndpointLocator.HasScrapeLabel,
             IsNamedAfterProgram = true,
-            ReadOptions = block => new FamilyFilter([.. block.GetStrings("keep")]),
+            HasSeriesLimit = true,
+            ReadOptions = block => new FamilyFilter(block.GetStrings("keep")) { KeepLabels = block.GetStrings("keep-labels") },
         };
 
     /// <summary>
@@ -34,9 +36,10 @@ internal sealed class PrometheusReader(ApplicationTarget target, ApplicationCont
     {
         var url = EndpointLocator.GetUrl(target);
         var address = reading.Address = url.GetLeftPart(UriPartial.Path);
-        var limit = context.ScrapeBudget.GetLimit(this);
+        var limit = context.ScrapeBudget.GetLimit(this, target.MaxSeries);
         var followsFailure = _hasLastScrapeFailed;
-        _parser.Begin(limit);
+        _parser.Begin(limit, (long)context.Time.GetElapsedTime(0).TotalMilliseconds, _hasBaseline);
+        _hasBaseline = false;
         try
         {
             await _client.ScrapeAsync(url, _parser, cancellationToken).ConfigureAwait(false);
@@ -67,12 +70,17 @@ internal sealed class PrometheusReader(ApplicationTarget target, ApplicationCont
         context.ScrapeBudget.SetDemand(this, result.Demand);
         foreach (var value in result.Values)
         {
-            reading.Add(value.Metric, value.Value);
+            reading.Add(value.Metric, value.Value, value.ReadAt);
         }
+
+        reading.AddOmittedSeries(result.OmittedCount);
 
         // Only a decrease in uptime matters, so use the monotonic clock. Otherwise, a clock adjustment would look like a restart.
         reading.UptimeSeconds = context.Time.GetElapsedTime(0).TotalSeconds - result.StartTime;
         reading.Status = Describe(result, limit, url.Query.Length == 0 ? address : address + "?QUERY");
+
+        // While its target is down, an exporter omits counters that already exist.
+        _hasBaseline = ExporterTarget.AddUpMetric(reading);
     }
 
     public void Dispose()
@@ -97,7 +105,8 @@ internal sealed class PrometheusReader(ApplicationTarget target, ApplicationCont
         return new ApplicationStatus(
             ApplicationState.ApplicationOk,
             $"{result.Omitted.Sum(f => f.SeriesCount)} series omitted (limit: {limit.SeriesCount} series, {limit.Bytes >> 10} KiB of names "
-                + $"and labels); select metrics with keep. Omitted: {string.Join(", ", Truncate(families, MaxFamiliesInMessage))}"
+                + $"and labels); set max-series or select metrics with keep. "
+                + $"Omitted: {string.Join(", ", Truncate(families, MaxFamiliesInMessage))}"
                 + (result.InvalidLines is null ? "" : $"; {result.InvalidLines}"),
             string.Concat(Truncate(families, listedCount).Prepend("Omitted metrics and their series counts:").Select(f => $"# {f}\n"))
                 + target.FormatConfig(address, "keep = [\"PREFIX_*\"]"));

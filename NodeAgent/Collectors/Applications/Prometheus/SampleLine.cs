@@ -20,6 +20,9 @@ internal readonly ref struct SampleLine
 
     public double Value { get; private init; }
 
+    /// <summary>Gets the Unix time of the sample in milliseconds, or null if the line has no valid timestamp.</summary>
+    public long? TimestampMs { get; private init; }
+
     public static bool TryParse(ReadOnlySpan<char> line, out SampleLine sample)
     {
         sample = default;
@@ -34,14 +37,28 @@ internal readonly ref struct SampleLine
         var isValid = remaining.TrimStart() is ['{', ..]
             ? TrySkipLabels(ref remaining, out upperBound)
             : nameLength > 0 && char.IsWhiteSpace(remaining[0]);
-        if (!isValid || OpenMetricsParser.ParseNumber(OpenMetricsParser.GetFirstToken(remaining)) is not { } value)
+        var valueText = OpenMetricsParser.GetFirstToken(remaining);
+        if (!isValid || OpenMetricsParser.ParseNumber(valueText) is not { } value)
         {
             return false;
         }
 
-        sample = new SampleLine { Name = line[..nameLength], Key = line[..^remaining.Length], UpperBound = upperBound, Value = value };
+        sample = new SampleLine
+        {
+            Name = line[..nameLength],
+            Key = line[..^remaining.Length],
+            UpperBound = upperBound,
+            Value = value,
+            TimestampMs = ParseTimestamp(OpenMetricsParser.GetFirstToken(remaining.TrimStart()[valueText.Length..])),
+        };
         return true;
     }
+
+    // The Prometheus format uses milliseconds and OpenMetrics uses seconds. 1e11 is the year 1973 in the former and 5138 in the latter.
+    private static long? ParseTimestamp(ReadOnlySpan<char> text) =>
+        !text.IsEmpty && OpenMetricsParser.ParseNumber(text) is >= 0 and < 1e15 and var time
+            ? (long)(time < 1e11 ? time * 1000 : time)
+            : null;
 
     private static bool TrySkipLabels(scoped ref ReadOnlySpan<char> remaining, out ReadOnlySpan<char> upperBound)
     {
@@ -69,7 +86,7 @@ internal readonly ref struct SampleLine
         return false;
     }
 
-    private static int FindClosingQuote(ReadOnlySpan<char> text)
+    public static int FindClosingQuote(ReadOnlySpan<char> text)
     {
         var position = 0;
         while (position < text.Length && text[position..].IndexOfAny('"', '\\') is >= 0 and var offset)

@@ -10,11 +10,20 @@ internal sealed class ScrapeBudget
     public static readonly SeriesSize MaxPerEndpoint = new(1_000, 256 << 10);
     public static readonly SeriesSize MaxPerNode = new(2_000, 512 << 10);
 
+    // Keeps the schema of a node within the default frame size of 4 MiB.
+    private const int BytesPerConfiguredSeries = 128;
+
     private readonly Dictionary<object, SeriesSize> _demands = [];
 
     /// <summary>Returns the limit for the next scrape. An endpoint that has not been scraped yet is assumed to need the maximum.</summary>
-    public SeriesSize GetLimit(object endpoint)
+    /// <param name="maxSeries">The configured limit. An endpoint that has one does not share the per-node limit.</param>
+    public SeriesSize GetLimit(object endpoint, int? maxSeries)
     {
+        if (maxSeries is { } count)
+        {
+            return new SeriesSize(count, count * BytesPerConfiguredSeries);
+        }
+
         lock (_demands)
         {
             _demands.TryAdd(endpoint, MaxPerEndpoint);

@@ -9,7 +9,7 @@ internal sealed class ScrapeClient : IDisposable
 
     public ScrapeClient(ApplicationTarget target, ApplicationContext context)
     {
-        _http = new ApplicationHttpClient(target, context);
+        _http = new ApplicationHttpClient(target, context) { FollowsRedirects = true };
         _http.Headers.TryAddWithoutValidation("Accept", "text/plain;version=0.0.4,application/openmetrics-text;q=0.5,*/*;q=0.1");
 
         // Exporters use this header to limit the time that they spend on a slow backend.

@@ -6,12 +6,14 @@ namespace ClusterMonitor.NodeAgent.Collectors.Applications.Prometheus;
 /// <param name="StartTime">The start time of the process in Unix seconds, or NaN if it is not exposed.</param>
 /// <param name="Demand">The size of all selected families, including the omitted ones.</param>
 /// <param name="Omitted">The families that exceed the limit and their series counts, largest first.</param>
+/// <param name="OmittedCount">The number of series in the omitted families, plus those that were skipped because of their labels.</param>
 /// <param name="InvalidLines">A description of the lines that were skipped, or null if there are none.</param>
 internal sealed record ScrapeResult(
     ImmutableArray<CustomMetricValue> Values,
     double StartTime,
     SeriesSize Demand,
     ImmutableArray<(string Family, int SeriesCount)> Omitted,
+    int OmittedCount,
     string? InvalidLines);
 
 /// <summary>
@@ -38,25 +40,38 @@ internal sealed class ScrapeParser(string application, FamilyFilter filter) : IE
     private readonly Dictionary<string, ScrapedFamily> _families = new(StringComparer.Ordinal);
     private readonly List<ScrapedFamily> _keptFamilies = [];
     private readonly int _applicationLabelBytes = ApplicationLabel.Length + Encoding.UTF8.GetByteCount(application);
+    private readonly LabelFilter _labelFilter = new(filter.KeepLabels);
     private string _lastExcludedFamily = "";
     private SeriesSize _limit;
     private SeriesSize _keptSize;
     private int _untrackedSeriesCount;
+    private int _skippedSeriesCount;
+    private long _timestampMs;
+    private long? _baselineTimestampMs;
     private int _invalidCount;
     private string? _firstError;
     private double? _startTime;
     private double? _previousStartTime;
 
     /// <summary>Starts a scrape. The previous scrape does not need to be complete.</summary>
-    public void Begin(SeriesSize limit)
+    /// <param name="timestampMs">The monotonic time of this scrape.</param>
+    /// <param name="hasBaseline">True if the previous scrape contained every counter that existed, so that new ones started at 0.</param>
+    public void Begin(SeriesSize limit, long timestampMs = 0, bool hasBaseline = false)
     {
+        _baselineTimestampMs = hasBaseline && _untrackedSeriesCount == 0 ? _timestampMs : null;
+        _timestampMs = timestampMs;
         _limit = limit;
         _keptSize = default;
-        _untrackedSeriesCount = _invalidCount = 0;
+        _untrackedSeriesCount = _skippedSeriesCount = _invalidCount = 0;
         _firstError = null;
         _startTime = null;
         _metadata.Clear();
         _keptFamilies.Clear();
+
+        foreach (var family in _families.Values)
+        {
+            family.WasOmitted = family.IsOmitted;
+        }
 
         // Prefer families that are already included, to keep the schema stable.
         var size = SeriesSize.Sum(_families.Values.Where(f => !f.IsOmitted).Select(f => f.Size));
@@ -97,7 +112,7 @@ internal sealed class ScrapeParser(string application, FamilyFilter filter) : IE
         var name = sample.Name;
         if (name.IsEmpty)
         {
-            if (ParseDescriptor(sample.Key, out var error) is not { } metric)
+            if (ParseDescriptor(_labelFilter.Apply(sample.Key), out var error) is not { } metric)
             {
                 AddError(error);
                 return;
@@ -148,12 +163,21 @@ internal sealed class ScrapeParser(string application, FamilyFilter filter) : IE
         var values = ImmutableArray.CreateBuilder<CustomMetricValue>(_keptSize.SeriesCount);
         foreach (var family in _keptFamilies)
         {
+            var firstIndex = values.Count;
             family.Histogram?.CompleteScrape(values, hasRestarted);
+            for (var i = firstIndex; i < values.Count; i++)
+            {
+                values[i] = values[i] with { ReadAt = new ReadingTime(_timestampMs, StartTimestampMs: family.StartTimestampMs) };
+            }
+
             foreach (var series in family.Series)
             {
                 if (series is { Metric: { } metric, Value: { } value })
                 {
-                    values.Add(new CustomMetricValue(metric, value));
+                    // An endpoint that serves cached values may stop updating them.
+                    var isCached = series.TimestampMs is not null;
+                    var readAt = new ReadingTime(series.TimestampMs ?? _timestampMs, isCached, StartTimestampMs: series.StartTimestampMs);
+                    values.Add(new CustomMetricValue(metric, value, readAt));
                 }
             }
         }
@@ -167,6 +191,7 @@ internal sealed class ScrapeParser(string application, FamilyFilter filter) : IE
                 .. omitted.OrderByDescending(f => f.SeriesCount),
                 .. _untrackedSeriesCount == 0 ? [] : new[] { ("other families", _untrackedSeriesCount) },
             ],
+            omitted.Sum(f => f.SeriesCount) + _untrackedSeriesCount + _skippedSeriesCount,
             _invalidCount == 0 ? null : $"{Quantity.FormatCount(_invalidCount, "invalid line")} skipped: {_firstError}");
     }
 
@@ -199,7 +224,7 @@ internal sealed class ScrapeParser(string application, FamilyFilter filter) : IE
                     break;
             }
         }
-        else if (IsCreationTime(name))
+        else if (metadata?.Type != "counter" && IsCreationTime(name))
         {
             return null;
         }
@@ -229,7 +254,11 @@ internal sealed class ScrapeParser(string application, FamilyFilter filter) : IE
             return null;
         }
 
-        return _families[familyName] = new ScrapedFamily(familyName, metadata);
+        return _families[familyName] = new ScrapedFamily(familyName, metadata)
+        {
+            WasOmitted = family is not null,
+            StartTimestampMs = family is null ? _baselineTimestampMs : null,
+        };
     }
 
     /// <summary>In the Prometheus text format, the Python client exposes the creation time of each series as a separate gauge.</summary>
@@ -248,15 +277,26 @@ internal sealed class ScrapeParser(string application, FamilyFilter filter) : IE
 
     private void AddSeries(ScrapedFamily family, in SampleLine sample)
     {
-        var series = family.FindSeries(sample.Key);
+        var key = _labelFilter.Apply(sample.Key);
+        var series = family.FindSeries(key);
         if (series?.Value is not null)
         {
-            AddError($"duplicate series in {family.Name}");
+            // OpenMetrics allows several points of one series if they have timestamps.
+            if (sample.TimestampMs is null || series.TimestampMs is null)
+            {
+                AddError($"duplicate series in {family.Name}");
+            }
+            else if (sample.TimestampMs >= series.TimestampMs)
+            {
+                series.Value = sample.Value;
+                series.TimestampMs = sample.TimestampMs;
+            }
+
             return;
         }
 
         // The key includes punctuation, so its size is an upper bound for the size of the descriptor without its unit.
-        family.Size += new SeriesSize(1, Encoding.UTF8.GetByteCount(sample.Key) + _applicationLabelBytes);
+        family.Size += new SeriesSize(1, Encoding.UTF8.GetByteCount(key) + _applicationLabelBytes);
         if (family.IsOmitted)
         {
             return;
@@ -264,13 +304,18 @@ internal sealed class ScrapeParser(string application, FamilyFilter filter) : IE
 
         if (series is null)
         {
-            series = new ScrapedSeries(ParseDescriptor(sample.Key, out var error), error is null ? null : $"{family.Name}: {error}");
-            family.AddSeries(sample.Key.ToString(), series);
+            series = new ScrapedSeries(ParseDescriptor(key, out var error), error is null ? null : $"{family.Name}: {error}")
+            {
+                StartTimestampMs = family.WasOmitted ? null : (sample.TimestampMs ?? _timestampMs) - (_timestampMs - _baselineTimestampMs),
+            };
+            family.AddSeries(key.ToString(), series);
         }
 
         series.Value = sample.Value;
+        series.TimestampMs = sample.TimestampMs;
         if (series.Error is not null)
         {
+            _skippedSeriesCount++;
             AddError(series.Error);
         }
     }
@@ -293,7 +338,8 @@ internal sealed class ScrapeParser(string application, FamilyFilter filter) : IE
         {
             histogram.AddSum(sample.Value);
         }
-        else if (OpenMetricsParser.ParseNumber(sample.UpperBound) is { } bound && (!double.IsNaN(bound) || IsInfinity(sample.UpperBound)))
+        else if (OpenMetricsParser.ParseNumber(sample.UpperBound) is { } bound
+            && (!double.IsNaN(bound) || OpenMetricsParser.IsInfinity(sample.UpperBound)))
         {
             histogram.AddBucket(double.IsNaN(bound) ? double.PositiveInfinity : bound, sample.Value);
         }
@@ -301,8 +347,6 @@ internal sealed class ScrapeParser(string application, FamilyFilter filter) : IE
         {
             AddError($"{family.Name}: histogram bucket without a valid le label");
         }
-
-        static bool IsInfinity(ReadOnlySpan<char> text) => text.TrimStart('+').Equals("Inf", StringComparison.OrdinalIgnoreCase);
     }
 
     private FoldedHistogram CreateHistogram(ScrapedFamily family)

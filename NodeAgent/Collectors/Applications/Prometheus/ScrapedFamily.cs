@@ -20,6 +20,12 @@ internal sealed class ScrapedFamily(string name, OpenMetricsParser.MetricFamily 
 
     public bool IsOmitted { get; set; }
 
+    /// <summary>Gets or sets whether the previous scrape may have contained series of this family that were not kept.</summary>
+    public bool WasOmitted { get; set; }
+
+    /// <summary>Gets or sets the time of the last scrape without this family, or null if it is unknown. Used for histograms.</summary>
+    public long? StartTimestampMs { get; init; }
+
     public IEnumerable<ScrapedSeries> Series => _seriesByKey?.Values ?? Enumerable.Empty<ScrapedSeries>();
 
     public ScrapedSeries? FindSeries(ReadOnlySpan<char> key) =>
@@ -67,4 +73,10 @@ internal sealed class ScrapedSeries(MetricDescriptor? metric, string? error)
 
     /// <summary>Gets or sets the value, or null if the current scrape does not contain the series.</summary>
     public double? Value { get; set; }
+
+    /// <summary>Gets or sets the timestamp of the value, or null if the endpoint does not provide one.</summary>
+    public long? TimestampMs { get; set; }
+
+    /// <summary>Gets the time of the last scrape without this series on the clock of its values, or null if it is unknown.</summary>
+    public long? StartTimestampMs { get; init; }
 }

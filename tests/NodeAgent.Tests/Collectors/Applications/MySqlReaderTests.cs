@@ -9,6 +9,8 @@ public sealed class MySqlReaderTests() : DatabaseReaderTestBase("mysql")
 {
     private const string Tools = "root kill mariadbd mariadb mariadb-install-db";
 
+    private string[] _extraOptions = [];
+
     private string[] ServerOptions =>
         ["--no-defaults", "--user=root", $"--datadir={Folder.File("data")}", "--innodb-log-file-size=4M", "--innodb-buffer-pool-size=16M"];
 
@@ -82,6 +84,58 @@ public sealed class MySqlReaderTests() : DatabaseReaderTestBase("mysql")
         Assert.Equal((0, 0), (agent.GetValue("mysql.replication.stopped"), agent.GetValue("mysql.replication.lag")));
     }
 
+    [FactRequires(Tools)]
+    public async Task Login_that_fails_for_the_agent_only_is_not_an_outage()
+    {
+        _extraOptions = ["--plugin-load-add=auth_ed25519"];
+        CreateServer();
+        Query("CREATE USER ed@localhost IDENTIFIED VIA ed25519 USING PASSWORD('secret')");
+        using var unsupported = CreateAgent("user = ed, password = secret");
+        await unsupported.TickAsync(2);
+        Assert.Equal((ApplicationLoginRefused, 1), (unsupported.Info.State, unsupported.GetValue("application.up")));
+        Assert.Contains("unsupported authentication method", unsupported.Info.Message, StringComparison.Ordinal);
+
+        using var agent = CreateAgent();
+        await agent.TickAsync(2);
+        Query("ALTER USER monitor@localhost ACCOUNT LOCK");
+        await agent.TickUntilAsync(ApplicationLoginRefused, maxSeconds: 20);
+        Assert.Equal(1, agent.GetValue("application.up"));
+        WaitForNoClients();
+    }
+
+    // Debian's mariadb-server depends on galera-4.
+    [FactRequires(Tools)]
+    public async Task Galera_node_outside_a_primary_component_is_down()
+    {
+        _extraOptions =
+        [
+            "--binlog-format=row", "--wsrep-on=ON", "--wsrep-provider=/usr/lib/galera/libgalera_smm.so", "--wsrep-cluster-address=gcomm://",
+            "--wsrep-node-address=127.0.0.1",
+            $"--wsrep-provider-options=gcache.size=4M;gmcast.listen_addr=tcp://127.0.0.1:{ServerProcess.GetFreePort()}",
+        ];
+        CreateServer();
+        WaitUntil(() => Query("SHOW STATUS LIKE 'wsrep_ready'").EndsWith("ON", StringComparison.Ordinal));
+        using var agent = CreateAgent();
+        await agent.TickAsync(2);
+        Assert.Equal(ApplicationOk, agent.Info.State);
+
+        Query("SET GLOBAL wsrep_cluster_address = ''");
+        await agent.TickAsync(5);
+        Assert.Equal((0, "not in a cluster with quorum"), (agent.GetValue("application.up"), agent.Reason));
+    }
+
+    [Theory]
+    [InlineData("ONLINE ONLINE UNREACHABLE", true, null)]
+    [InlineData("ONLINE UNREACHABLE", false, "only 1 of 2 Group Replication members are reachable")]
+    [InlineData("ERROR", true, "the Group Replication member is ERROR")]
+    [InlineData("OFFLINE", true, "the Group Replication member is OFFLINE")]
+    [InlineData("OFFLINE", false, null)]
+    public void Group_Replication_member_needs_a_majority(string states, bool isReadOnly, string? message)
+    {
+        var members = states.Split(' ').Select((state, i) => StatusFields.Parse($"state:{state}\nis_self:{(i == 0 ? 1 : 0)}"));
+        Assert.Equal(message, MySqlReader.GetGroupFailure([.. members], isReadOnly)?.Message);
+    }
+
     [Fact]
     public Task Server_with_another_protocol_is_down() => VerifyOtherProtocolAsync();
 
@@ -89,7 +143,7 @@ public sealed class MySqlReaderTests() : DatabaseReaderTestBase("mysql")
     [
         .. ServerOptions, $"--socket={Folder.File("mysqld.sock")}", "--bind-address=127.0.0.1", $"--port={Port}", "--max-connections=10",
         $"--ssl-cert={Folder.File("cert.pem")}", $"--ssl-key={Folder.File("key.pem")}", $"--init-file={Folder.File("init.sql")}",
-        "--log-bin=binlog", $"--server-id={Port}",
+        "--log-bin=binlog", $"--server-id={Port}", .. _extraOptions,
     ]);
 
     private protected override void RequestShutdown() => Query("SHUTDOWN");

@@ -47,7 +47,95 @@ public sealed class PostgresReaderTests() : DatabaseReaderTestBase("postgresql")
         WaitForNoClients();
         await VerifyFullServerAsync();
         WaitForNoClients();
-        await VerifyHangAndRestartAsync(() => Query("SELECT pid FROM pg_stat_activity WHERE usename = 'monitor'"), "postgresql.commits");
+        await VerifyHangAndRestartAsync(
+            () => Query("SELECT pid FROM pg_stat_activity WHERE usename = 'monitor' ORDER BY backend_start LIMIT 1"), "postgresql.commits");
+    }
+
+    [FactRequires(Tools)]
+    public async Task Smart_shutdown_is_an_outage_and_does_not_wait_for_the_agent()
+    {
+        CreateServer();
+        Query("ALTER ROLE monitor CONNECTION LIMIT 1");
+        using var hourly = CreateAgent($"{Login}, interval = 1h");
+        await hourly.TickAsync(2);
+        WaitForNoClients();
+        using var agent = CreateAgent();
+        await agent.TickAsync(20);
+        Assert.Equal(ApplicationOk, agent.Info.State);
+
+        OpenClient();
+        ServerProcess.Run("kill", "-TERM", $"{Server.Pid}");
+        WaitUntil(() => File.ReadAllText(Folder.File("data/postmaster.pid")).Contains("stopping", StringComparison.Ordinal));
+        await agent.TickUntilAsync(ApplicationUnreachable, maxSeconds: 65);
+        Assert.Equal((0, "not accepting connections"), (agent.GetValue("application.up"), agent.Reason));
+        CloseClients();
+        WaitUntil(() => !Directory.Exists($"/proc/{Server.Pid}"));
+    }
+
+    [FactRequires(Tools)]
+    public async Task Archiver_that_aborts_without_recording_an_error_has_failed()
+    {
+        CreateServer();
+        Reconfigure("archive_command = 'exit 127'");
+        WaitUntil(() => Query("SHOW archive_command") == "exit 127");
+        Query("CREATE TABLE t (); SELECT pg_switch_wal()");
+        using var agent = CreateAgent();
+        await agent.TickAsync(2);
+        var segment = Assert.Single(Directory.GetFiles(Folder.File("data/pg_wal/archive_status"), "*.ready"));
+        File.SetLastWriteTimeUtc(segment, File.GetLastWriteTimeUtc(segment).AddHours(-1));
+        await agent.TickAsync(35);
+        Assert.Equal(("0", 1), (Query("SELECT failed_count FROM pg_stat_archiver"), agent.GetValue("postgresql.archive.failed")));
+    }
+
+    [FactRequires(Tools + " pgbouncer")]
+    public async Task Login_errors_from_PgBouncer_are_not_an_outage_but_a_lost_server_is()
+    {
+        CreateServer();
+        var port = ServerProcess.GetFreePort();
+        File.WriteAllText(Folder.File("users"), "\"monitor\" \"secret\"\n");
+        File.WriteAllText(Folder.File("pool.ini"), $"""
+            [databases]
+            shop = host=127.0.0.1 port={Port} dbname=postgres
+            lost = host={Folder.Path} port=1
+            [pgbouncer]
+            listen_addr = 127.0.0.1
+            listen_port = {port}
+            unix_socket_dir =
+            auth_type = scram-sha-256
+            auth_file = {Folder.File("users")}
+            """);
+        using var pooler = new ServerProcess(port, "pgbouncer", "-u", "postgres", Folder.File("pool.ini"));
+        var address = $"postgresql = \"127.0.0.1:{port}\"";
+        using var agent = new ApplicationHarness($$"""
+            correct { {{address}}, {{Login}}, database = shop, timeout = 30s }
+            lost { {{address}}, {{Login}}, database = lost, timeout = 1s }
+            no-database { {{address}}, {{Login}}, timeout = 30s }
+            wrong-password { {{address}}, user = monitor, password = old, database = shop, timeout = 30s }
+            """);
+        await agent.TickAsync(2);
+        var states = agent.Lines.ToDictionary(line => line.Name, line => line.State);
+        Assert.Equal(("ok", "login refused", "login refused"), (states["correct"], states["no-database"], states["wrong-password"]));
+        Assert.Equal(0, agent.GetValue("application.up", "lost"));
+    }
+
+    [Fact]
+    public void Replay_lag_excludes_the_time_without_commits()
+    {
+        var tracker = new ReplayLagTracker();
+        Assert.Equal(0, tracker.Update(now: 0, receivedLsn: 10, replayedLsn: 10, serverTime: 1000, commitTime: 500));
+        Assert.Equal(0, tracker.Update(5, 30, 20, 1005, 500));
+        Assert.Equal(0, tracker.Update(10, 50, 40, 1010, 500));
+        Assert.Equal(5, tracker.Update(15, 70, 40, 1015, 500));
+        Assert.Equal(5, tracker.Update(20, 90, 60, 1020, 500));
+    }
+
+    [Fact]
+    public void Replay_lag_includes_a_backlog_that_predates_the_agent()
+    {
+        var tracker = new ReplayLagTracker();
+        Assert.Equal(500, tracker.Update(now: 0, receivedLsn: 90, replayedLsn: 10, serverTime: 1000, commitTime: 500));
+        Assert.Equal(505, tracker.Update(5, 95, 10, 1005, 500));
+        Assert.Equal(0, tracker.Update(10, 95, 95, 1010, 1009));
     }
 
     [FactRequires(Tools)]
@@ -120,8 +208,8 @@ public sealed class PostgresReaderTests() : DatabaseReaderTestBase("postgresql")
         Query("INSERT INTO replayed DEFAULT VALUES");
         WaitUntil(() => standby.Query(
             "SELECT pg_last_wal_receive_lsn() > pg_last_wal_replay_lsn() FROM pg_stat_activity WHERE wait_event = 'RecoveryPause'") == "t");
-        await agent.TickAsync(5);
-        Assert.InRange(agent.GetValue("postgresql.replication.lag"), 0.001, 600);
+        await agent.TickAsync(10);
+        Assert.InRange(agent.GetValue("postgresql.replication.lag"), 5, 600);
 
         standby.Reconfigure("recovery_min_apply_delay = '1h'");
         standby.Query("SELECT pg_wal_replay_resume()");

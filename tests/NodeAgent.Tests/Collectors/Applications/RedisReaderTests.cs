@@ -56,6 +56,62 @@ public sealed class RedisReaderTests : IDisposable
     }
 
     [FactRequires(Tools)]
+    public async Task Writes_rejected_for_lack_of_replicas_are_counted()
+    {
+        using var server = StartServer("--min-replicas-to-write", "1");
+        using var agent = CreateAgent();
+        await agent.TickAsync(2);
+        RunClient("set", "a", "1");
+        await agent.TickAsync(5);
+        Assert.Equal(0.2, agent.GetValue("redis.writes.rejected.rate"));
+    }
+
+    [FactRequires(Tools)]
+    public async Task Server_that_is_loading_is_down()
+    {
+        using (StartServer())
+        {
+            RunClient("eval", "for i = 1, 30000 do redis.call('set', i, 'value') end", "0");
+            RunClient("save");
+        }
+
+        using var server = StartServer("--key-load-delay", "10000", "--loading-process-events-interval-bytes", "1024");
+        using var agent = CreateAgent("timeout = 30s");
+        await agent.TickAsync(2);
+        Assert.Equal((0, "loading data"), (agent.GetValue("application.up"), agent.Reason));
+    }
+
+    [FactRequires(Tools)]
+    public async Task Server_that_serves_only_existing_connections_is_down()
+    {
+        using var server = StartServer();
+        using var agent = CreateAgent();
+        await agent.TickAsync(2);
+        RunClient("config", "set", "port", $"{ServerProcess.GetFreePort()}");
+        await agent.TickUntilAsync(ApplicationUnreachable, maxSeconds: 20);
+        Assert.Equal("connection refused", agent.Reason);
+    }
+
+    [FactRequires(Tools)]
+    public async Task Sentinel_reports_a_primary_that_is_down()
+    {
+        using var primary = new RedisReaderTests();
+        using var primaryServer = primary.StartServer();
+        File.WriteAllText(
+            _folder.File("sentinel.conf"), $"bind 127.0.0.1\nport {Port}\nsentinel monitor shop 127.0.0.1 {primary.Port} 1\n");
+        using var sentinel = new ServerProcess(_port, "redis-server", _folder.File("sentinel.conf"), "--sentinel");
+        using var agent = CreateAgent();
+        await agent.TickAsync(2);
+        Assert.Equal(1, agent.GetValue("redis.sentinel.primary.up", "shop"));
+
+        primaryServer.Kill();
+        RunClient("sentinel", "set", "shop", "down-after-milliseconds", "100");
+        Assert.True(SpinWait.SpinUntil(() => RunClient("info").Contains("=odown", StringComparison.Ordinal), TimeSpan.FromSeconds(60)));
+        await agent.TickAsync(5);
+        Assert.Equal((1, 0), (agent.GetValue("application.up"), agent.GetValue("redis.sentinel.primary.up", "shop")));
+    }
+
+    [FactRequires(Tools)]
     public async Task Server_that_stops_is_unreachable_and_recovers_with_the_same_schema()
     {
         using var server = StartServer();

@@ -236,7 +236,7 @@ public sealed class WebServerReaderTests : IDisposable
     [Theory]
     [InlineData("nginx", "200 OK", "<html>Welcome</html>", ApplicationInvalidResponse, "is not a valid nginx status page")]
     [InlineData("nginx", "200 OK", "Active connections: 1", ApplicationInvalidResponse, "incomplete")]
-    [InlineData("nginx", "302 Found", "", ApplicationInvalidResponse, "redirects are not followed")]
+    [InlineData("nginx", "302 Found", "", ApplicationInvalidResponse, "no valid redirect location")]
     [InlineData("apache", "503 Service Unavailable", "", ApplicationInvalidResponse, "HTTP 503")]
     [InlineData("apache", "403 Forbidden", "", ApplicationLoginRefused, "HTTP 403")]
     [InlineData("apache", "200 OK", "BusyWorkers: 1\nScoreboard: W_", ApplicationNeedsSetup, "request metrics require ExtendedStatus")]

@@ -68,8 +68,8 @@ function formatSeconds(value) {
 export const FLAG_METRICS = new Set([
   'application.up', 'check.good', 'container.crashed', 'container.unhealthy', 'exporter.target.up', 'haproxy.backend.up', 'hw.network.up',
   'hw.status', 'mysql.replication.stopped', 'postgresql.archive.failed', 'postgresql.replication.link_down', 'rabbitmq.alarm',
-  'redis.cluster.failed', 'redis.persistence.failed', 'redis.replication.link_down', 'system.reboot.required', 'systemd.unit.active',
-  'systemd.unit.failed',
+  'redis.cluster.failed', 'redis.persistence.failed', 'redis.replication.link_down', 'redis.sentinel.primary.up', 'system.reboot.required',
+  'systemd.unit.active', 'systemd.unit.failed',
 ]);
 
 /**

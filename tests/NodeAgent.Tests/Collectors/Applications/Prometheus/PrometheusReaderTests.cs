@@ -173,18 +173,103 @@ public sealed class PrometheusReaderTests
         await harness.TickAsync(2);
 
         Assert.Equal(
-            "1200 series omitted (limit: 1000 series, 256 KiB of names and labels); select metrics with keep. Omitted: by_user (1200)",
+            "1200 series omitted (limit: 1000 series, 256 KiB of names and labels); set max-series or select metrics with keep. "
+                + "Omitted: by_user (1200)",
             harness.Info.Message);
         Assert.Equal(
             "# Omitted metrics and their series counts:\n# by_user (1200)\n"
                 + $"monitor.agent.applications.shop {{\n  prometheus = \"{server.Url}/metrics\"\n  keep = [\"PREFIX_*\"]\n}}",
             harness.Info.Setup);
-        Assert.Equal((ApplicationState.ApplicationOk, 5), (harness.Info.State, harness.Schema.Count));
+        Assert.Equal((ApplicationState.ApplicationOk, 6), (harness.Info.State, harness.Schema.Count));
+        Assert.Equal(1200, harness.GetValue("application.series.omitted"));
+    }
+
+    [Fact]
+    public async Task Series_limit_can_be_raised_to_8000_counters()
+    {
+        await using var server = FakeHttpServer.WithResponse("200 OK", Family("jobs_total", 8000));
+        using var harness = new ApplicationHarness($"shop {{ prometheus = \"{server.Url}\", max-series = 8000 }}");
+
+        await harness.TickAsync(Interval + 2);
+
+        Assert.Equal((0, 0), (harness.GetValue("application.series.omitted"), harness.GetValue("jobs_total.rate", "7999")));
     }
 
     [Theory]
-    [InlineData("[\"ord*\"]", 5, "")]
-    [InlineData("typo", 2, "no metrics match the keep patterns")]
+    [InlineData("ok_total 5", "failed_total 30", 2)]
+    [InlineData("failed_total{id=\"a\"} 0", "failed_total{id=\"b\"} 30", 2)]
+    [InlineData(null, "failed_total 30", double.NaN)]
+    [InlineData("pg_up 0", "failed_total 30", double.NaN)]
+    public async Task New_counter_starts_at_zero_if_the_previous_scrape_was_complete(string? first, string second, double rate)
+    {
+        var body = first;
+        await using var server = new FakeHttpServer((_, _) => body is null ? ("500 Error", "") : ("200 OK", body));
+        using var harness = new ApplicationHarness($"shop = \"{server.Url}\"");
+        await harness.TickAsync(Interval);
+        body = second;
+
+        await harness.TickAsync(2);
+
+        Assert.Equal(rate, harness.GetValue("failed_total.rate", second.Contains('{', StringComparison.Ordinal) ? "b" : "shop"));
+    }
+
+    [Fact]
+    public async Task Counter_that_was_absent_or_omitted_does_not_start_at_zero()
+    {
+        var body = "";
+        await using var server = new FakeHttpServer((_, _) => ("200 OK", body));
+        using var harness = new ApplicationHarness($"shop = \"{server.Url}\"");
+        var small = Family("jobs_total", 10);
+        foreach (var text in new[] { "flaky_total 900\n" + Family("jobs_total", 1200), small, small + "flaky_total 930\n" })
+        {
+            body = text;
+            await harness.TickAsync(Interval);
+        }
+
+        Assert.Equal((1, double.NaN), (harness.GetValue("flaky_total.rate"), harness.GetValue("jobs_total.rate", "9")));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(1000)]
+    public async Task Rate_of_a_cached_counter_uses_its_timestamps(long unitsPerSecond)
+    {
+        var seconds = 0L;
+        await using var server = new FakeHttpServer(
+            (_, _) => ("200 OK", $"cpu_total {seconds} {(1_700_000_000 + seconds) * unitsPerSecond}\n"));
+        using var harness = new ApplicationHarness($"shop = \"{server.Url}\"");
+        await harness.TickAsync(Interval);
+        foreach (var cachedAt in new[] { 10, 30, 30, 60 })
+        {
+            seconds = cachedAt;
+            await harness.TickAsync(Interval);
+            Assert.Equal(1, harness.GetValue("cpu_total.rate"));
+        }
+    }
+
+    [Theory]
+    [InlineData("/metrics/", "", 2)]
+    [InlineData("/metrics", "too many redirects, the last to /metrics", 6)]
+    [InlineData("https://u:secret@127.0.0.1:PORT/m?secret", "redirected to https://127.0.0.1:PORT/m, which is another origin", 1)]
+    public async Task Redirect_is_followed_only_on_the_same_origin(string location, string message, int requests)
+    {
+        await using var server = new FakeHttpServer((request, _) => request.Target == "/metrics/"
+            ? ("200 OK", "a 1")
+            : ($"307 Moved\r\nLocation: {location.Replace("127.0.0.1:PORT", request.Headers["Host"], StringComparison.Ordinal)}", ""));
+        using var harness = new ApplicationHarness($"shop = \"{server.Url}\"");
+
+        await harness.TickAsync(2);
+
+        Assert.Equal((message.Length == 0 ? 1 : 0, requests), (harness.GetValue("application.up"), server.Requests.Count));
+        Assert.Contains(
+            message.Replace("PORT", $"{new Uri(server.Url).Port}", StringComparison.Ordinal),
+            harness.Info.Message,
+            StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("[\"ord*\"]", 6, "")]
+    [InlineData("typo", 3, "no metrics match the keep patterns")]
     public async Task Keep_selects_families(string keep, int columns, string message)
     {
         await using var server = FakeHttpServer.WithResponse("200 OK", Family("orders", 3) + Family("users", 5));
@@ -222,7 +307,7 @@ public sealed class PrometheusReaderTests
 
         await harness.TickAsync(5 * Interval);
 
-        Assert.Equal((400, 7), (harness.Schema.Count, harness.GetValue("run4", "7")));
+        Assert.Equal((402, 7), (harness.Schema.Count, harness.GetValue("run4", "7")));
     }
 
     private static string Family(string name, int count) =>

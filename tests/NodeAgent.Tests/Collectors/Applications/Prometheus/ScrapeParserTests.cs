@@ -170,6 +170,46 @@ public sealed class ScrapeParserTests
     }
 
     [Fact]
+    public async Task Type_applies_only_to_the_declared_family()
+    {
+        var result = await ScrapeAsync("""
+            # TYPE jobs counter
+            jobs_total 3
+            jobs_running 7
+            # TYPE threads_total counter
+            threads_total 1
+            # TYPE threads_created counter
+            threads_created 2
+            """);
+
+        Assert.Equal(
+            [MetricKind.Counter, MetricKind.Gauge, MetricKind.Counter, MetricKind.Counter], result.Values.Select(v => v.Metric.Kind));
+    }
+
+    [Fact]
+    public async Task OpenMetrics_infinity_names_and_repeated_points_are_valid()
+    {
+        var result = await ScrapeAsync("a -Infinity\n{\"温\"} 1\n{\"湿\"} 2\nb 3 10.5\nb 4 11\n");
+
+        Assert.Equal([("a", double.NaN), ("_6e29_", 1), ("_6e7f_", 2), ("b", 4)], result.Values.Select(v => (v.Metric.Name, v.Value)));
+        Assert.Null(result.InvalidLines);
+    }
+
+    [Fact]
+    public async Task Container_labels_are_dropped_unless_they_are_kept()
+    {
+        var labels = string.Concat(Enumerable.Range(0, 20).Select(i => $"container_label_{i}=\"{{a,\\\"b\","));
+        var text = $"memory{{{labels}name=\"container_label_\"}} 1";
+        _parser = new ScrapeParser("shop", new FamilyFilter([]) { KeepLabels = ["*_7"] });
+        var filtered = await ScrapeAsync(text);
+        _parser = new ScrapeParser("shop", new FamilyFilter([]) { KeepLabels = ["*"] });
+        var unfiltered = await ScrapeAsync(text);
+
+        Assert.Equal("memory{application=shop,container_label_7={a,\"b,name=container_label_}", $"{Assert.Single(filtered.Values).Metric}");
+        Assert.Equal((0, 1), (filtered.OmittedCount, unfiltered.OmittedCount));
+    }
+
+    [Fact]
     public async Task Series_and_types_follow_the_latest_response()
     {
         await ScrapeAsync("# TYPE a gauge\na{id=\"1\"} 1\nb 1\n");
