@@ -11,8 +11,17 @@ public static partial class HiddenLogin
     public static string In(string text)
     {
         text = text.Contains("password=", StringComparison.OrdinalIgnoreCase) ? PasswordParameterRegex().Replace(text, "***") : text;
-        return text.Contains('@', StringComparison.Ordinal) ? UserInfoRegex().Replace(text, "***@") : text;
+        return text.Contains('@', StringComparison.Ordinal)
+            ? UpToLastAtSignRegex().Replace(text, word => UserInfoRegex().Replace(word.Value, "***@"))
+            : text;
     }
+
+    /// <summary>
+    /// Matches a word up to its last @, including the preceding delimiter. <see cref="UserInfoRegex"/> takes quadratic time unless its
+    /// input ends with an @.
+    /// </summary>
+    [GeneratedRegex("""(^|[\s"])[^\s"]*@""")]
+    private static partial Regex UpToLastAtSignRegex();
 
     /// <summary>
     /// Matches user info after <c>//</c> or at the start of a quoted value, up to the last @. A password can contain any character except

@@ -41,7 +41,7 @@ internal readonly partial record struct CheckTarget(CheckKind Kind, string Text,
     /// <summary>
     /// Masks the secrets in a valid target. A valid target has no user info, but its query string can contain a URL with user info.
     /// </summary>
-    public static string Redact(string target) => target.IndexOf('?', StringComparison.Ordinal) is var query and >= 0
+    public static string Redact(string target) => target.AsSpan().IndexOfAny('?', ';') is var query and >= 0
         ? target[..query] + HiddenLogin.In(RedactTokens(target[query..]))
         : target;
 
@@ -114,12 +114,14 @@ internal readonly partial record struct CheckTarget(CheckKind Kind, string Text,
         : Kind == CheckKind.Ping ? $"Added a ping check. For HTTP, use https://{Host}/; for TCP, use {Host}:PORT"
         : null;
 
-    [GeneratedRegex("(?<name>[?&][^=&?]*(token|key|secret|pass|pwd|auth|sig|credential)[^=&?]*=)[^&]+", RegexOptions.IgnoreCase)]
+    /// <summary>The lookahead prevents quadratic backtracking. A value ends only at "&amp;", because it can contain ";".</summary>
+    [GeneratedRegex(
+        "(?<name>[?&;](?=[^=&?;]*=[^&])[^=&?;]*(token|key|secret|pass|pwd|auth|sig|credential)[^=&?;]*=)[^&]+", RegexOptions.IgnoreCase)]
     private static partial Regex TokenParameterRegex();
 
     [GeneratedRegex(@"^(?<scheme>[a-z]+://)?.*@", RegexOptions.IgnoreCase | RegexOptions.Singleline)]
     private static partial Regex UserInfoRegex();
 
-    [GeneratedRegex("""\?[^\s"]+""")]
+    [GeneratedRegex("""[?;][^\s"]+""")]
     private static partial Regex QuotedQueryRegex();
 }

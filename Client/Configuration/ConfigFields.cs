@@ -7,6 +7,21 @@ namespace ClusterMonitor.Client.Configuration;
 /// <summary>Provides access to the values in an entry body by key path. List items are keyed by index.</summary>
 internal static partial class ConfigFields
 {
+    /// <summary>The value that replaces a secret in API responses and exports.</summary>
+    public const string SecretPlaceholder = "<secret>";
+
+    /// <exception cref="HoconException">The entry contains <see cref="SecretPlaceholder"/>.</exception>
+    public static void RejectSecretPlaceholders(this HoconObject entry, params string[] entryPath)
+    {
+        if (entry.GetDescendants().FirstOrDefault(field => field.Value is HoconScalar { Text: SecretPlaceholder }) is (var path, { } value))
+        {
+            throw new HoconException(
+                value.Origin,
+                $"{HoconPath.Render([.. entryPath, .. path])} is the placeholder {SecretPlaceholder} from an export; "
+                    + "replace it with the actual value");
+        }
+    }
+
     public static HoconValue? FindAt(this HoconValue value, ImmutableArray<string> path) =>
         path.Aggregate((HoconValue?)value, (parent, key) => GetChildren(parent).FirstOrDefault(child => child.Key == key).Value);
 

@@ -24,7 +24,7 @@ internal sealed record AlertDependencies(
     /// <summary>Provides the changes that notifications include, or null if there is no history.</summary>
     public required AlertChangesCache? Changes { get; init; }
 
-    /// <summary>Returns one description for each seed that has a problem with its config files.</summary>
+    /// <summary>Returns one description for each seed that has a problem with its config files, if there are several seeds.</summary>
     public required Func<IReadOnlyList<string>> GetConfigProblems { get; init; }
 
     /// <summary>The actor that generates scheduled reports.</summary>

@@ -8,6 +8,7 @@ namespace ClusterMonitor.Seed.Alerts;
 internal sealed partial class AlertsActor
 {
     private string _configWarning = "";
+    private IReadOnlyList<string> _checkConfigProblems = [];
 
     private void RunScheduledTasks(ClockReading now)
     {
@@ -21,9 +22,12 @@ internal sealed partial class AlertsActor
 
     private void RecordSeedMetrics()
     {
-        var problems = _dependencies.GetConfigProblems();
+        var seedProblems = _dependencies.GetConfigProblems();
+        IReadOnlyList<string> problems = [.. seedProblems, .. _dependencies.RulesFile.Problems, .. _checkConfigProblems];
         _engine.RecordSeedMetrics(_dependencies.GetDiskUsage(), Now, isDatabaseUp: !_dependencies.Journal.IsFailing, problems);
-        if (string.Join("; ", problems) is var warning && warning != _configWarning)
+
+        // The problems with rules and checks have their own dashboard warnings.
+        if (string.Join("; ", seedProblems) is var warning && warning != _configWarning)
         {
             _configWarning = warning;
             _dependencies.Fleet.Tell(new WarningRaised("seed-config", warning), Self);

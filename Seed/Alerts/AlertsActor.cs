@@ -173,6 +173,7 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
         RegisterJournalHandlers();
         Receive<PeerConnected>(peer => SendSnapshot(peer.Name), _ => !IsFollower);
         Receive<LeaderElected>(HandleLeaderElected);
+        Receive<CheckConfigProblems>(checks => _checkConfigProblems = checks.Problems);
         Receive<AlertsPull>(
             pull => pull.Scope is not null, pull => Sender.Tell(_table.CreateScopedFrame(_engine.Suppressions, pull.Scope, Now.WallMs)));
         Receive<AlertsPull>(

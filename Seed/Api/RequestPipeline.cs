@@ -162,11 +162,11 @@ internal sealed class RequestPipeline : ReceiveActor
         RequestDefinition definition, Caller caller, IMessage request, TimeSpan timeout)
     {
         IMessage response;
+        ConfigItem? unfilteredItem = null;
         try
         {
             response = await (caller.Scope is { } scope
-                ? ScopeContext.ExecuteAsync(
-                    scope, inner => SendScopedAsync(inner, caller, timeout), context => definition.ScopeFilter!(request, context))
+                ? ScopeContext.ExecuteAsync(scope, SendInnerAsync, context => definition.ScopeFilter!(request, context))
                 : SendAsync(request, caller, timeout)).ConfigureAwait(false);
         }
         catch (AskTimeoutException)
@@ -188,7 +188,15 @@ internal sealed class RequestPipeline : ReceiveActor
             QueryRefused => AuditOutcome.Failed,
             _ => AuditOutcome.Succeeded,
         };
-        return (response, outcome, (response as ConfigResult)?.Item);
+        return (response, outcome, unfilteredItem ?? (response as ConfigResult)?.Item);
+
+        // The audit log records the whole entry, including the keys that are hidden from a scoped caller.
+        async Task<IMessage> SendInnerAsync(IMessage inner)
+        {
+            var result = await SendScopedAsync(inner, caller, timeout).ConfigureAwait(false);
+            unfilteredItem = (result as ConfigResult)?.Item ?? unfilteredItem;
+            return result;
+        }
     }
 
     /// <summary>Converts exceptions from local handlers to error responses so that the scope filter can inspect or replace them.</summary>

@@ -5,6 +5,9 @@ namespace ClusterMonitor.Seed.Auth;
 /// <param name="Checks">The terms that select checks. If empty, no check is in scope.</param>
 internal sealed record Scope(ImmutableArray<string> Nodes, ImmutableArray<string> Checks)
 {
+    /// <summary>Used for every kind of name conflict, so that the error does not reveal what uses the name.</summary>
+    public const string NameInUseError = "the name is in use outside your scope or has history there; choose a different name";
+
     private readonly NodeSelector _nodes = NodeSelector.Parse(Nodes);
     private readonly NodeSelector _checks = NodeSelector.Parse(Checks);
 

@@ -184,6 +184,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
                 _dependencies.Alerts.Tell(known, Self);
             }
 
+            PublishProblems();
             PublishStatuses(_engine.Services.Values);
         });
     }
@@ -196,6 +197,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
             return new QueryRefused { Reason = QueryRefusal.BadRange, Text = "invalid time range: the end is before the start" };
         }
 
+        ApplyStoredChanges();
         var scope = new ScopeMatcher(query.Scope);
         var histories = State.Services
             .Where(s => (query.Node.Length == 0 || s.Key == query.Node) && scope.ContainsCheck(s.Key))
@@ -262,14 +264,17 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
         catch (HoconException e)
         {
             _configError = e.Message;
-            _log.Error("Failed to load checks; keeping the previous configuration: {Error}", e.Message);
+            _log.Error("Failed to load the checks file; {Effect}: {Error}", _dependencies.File.Effect, e.Message);
         }
 
         _dependencies.Fleet.Tell(
             new WarningRaised(SeedPaths.Checks + "-file", _configError.Length == 0 ? "" : "invalid checks file: " + _configError), Self);
+        PublishProblems();
         _engine.IncrementVersion();
         OnTick();
     }
+
+    private void PublishProblems() => _dependencies.Alerts.Tell(new CheckConfigProblems(_dependencies.File.Problems), Self);
 
     private void ReportStoredCheckWarnings(IReadOnlyList<string> warnings)
     {
@@ -357,8 +362,9 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
 
         _engine.ApplyMaintenance(service, request, Now);
         var replyTo = Sender;
-        var text = MembershipQueries.FormatMaintenanceResult(service.Check.Name, request, Now.WallMs);
-        Commit(_engine.DrainEvents(), () => replyTo.Tell(new OperatorDone { Text = text }));
+        var name = service.Check.Name;
+        var text = MembershipQueries.FormatMaintenanceResult(name, request, Now.WallMs);
+        Commit(_engine.DrainEvents(), () => replyTo.Tell(new OperatorDone { Text = text, Node = name, Check = name }));
         PublishChanges();
     }
 

@@ -53,7 +53,7 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
 
     /// <summary>Replaces the configured checks. A check whose name is unchanged keeps its state.</summary>
     /// <param name="isComplete">
-    /// False if the checks file could not be loaded, in which case checks from an earlier run are retained.
+    /// False if the checks file could not be loaded completely, in which case checks from an earlier run are retained.
     /// </param>
     /// <returns>The names of the checks that still exist.</returns>
     public IReadOnlySet<string> UpdateChecks(
@@ -81,7 +81,12 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
                     c => !_services.ContainsKey(c.Name) && c.Task.Kind == task?.Kind && c.Task.Target == task.Target);
                 var reason = isPaused ? ChecksConfigured.PausedReason
                     : renamed is null ? ChecksConfigured.RemovedReason : $"check renamed to {renamed.Name}";
-                RecordTransition(name, AvailabilityState.AvailabilityLeft, reason, "", now.WallMs, renamed?.Name);
+                var change = CreateTransition(name, AvailabilityState.AvailabilityLeft, reason, "", now.WallMs);
+                change.RenamedTo = renamed?.Name ?? "";
+                change.Labels.Add(_services.TryGetValue(name, out var removed)
+                    ? removed.Check.Labels
+                    : history.Transitions is [.., var last] ? last.Labels : ImmutableDictionary<string, string>.Empty);
+                RaiseEvent(change, now);
             }
         }
 
@@ -402,12 +407,15 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
         IncrementVersion(service);
     }
 
-    private void RecordTransition(string name, AvailabilityState to, string reason, string evidence, long timeMs, string? renamedTo = null)
+    private void RecordTransition(string name, AvailabilityState to, string reason, string evidence, long timeMs) =>
+        RaiseEvent(CreateTransition(name, to, reason, evidence, timeMs), default);
+
+    private StateChanged CreateTransition(string name, AvailabilityState to, string reason, string evidence, long timeMs)
     {
         // Keep transition times monotonic even if the system clock moves backward.
         var history = state.GetOrCreateHistory(name);
         var lastTimeMs = history.Transitions is [.., var latest] ? latest.TimeMs : 0;
-        var change = new StateChanged
+        return new StateChanged
         {
             NodeId = name,
             Name = name,
@@ -416,9 +424,7 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
             To = to,
             Reason = reason,
             Evidence = new Evidence { Observer = seedName, Detail = evidence },
-            RenamedTo = renamedTo ?? "",
         };
-        RaiseEvent(change, default);
     }
 
     private void RaiseEvent(IMessage e, ClockReading now)

@@ -208,3 +208,6 @@ internal sealed record CheckStatusChanged(string Name, IReadOnlyDictionary<strin
 /// Indicates that a rule has started a remediation action. Unlike operator actions, the action has already been recorded in the audit log.
 /// </summary>
 internal sealed record RemediationStarted(MachineAction Action);
+
+/// <summary>Lists the configuration errors that prevent checks from running. Replaces the previous list.</summary>
+internal sealed record CheckConfigProblems(IReadOnlyList<string> Problems);

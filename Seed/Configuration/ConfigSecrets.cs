@@ -6,7 +6,7 @@ namespace ClusterMonitor.Seed.Configuration;
 internal static class ConfigSecrets
 {
     /// <summary>The value returned in place of a secret. Sending this value in a request leaves the stored secret unchanged.</summary>
-    public const string Placeholder = "<secret>";
+    public const string Placeholder = ConfigFields.SecretPlaceholder;
 
     /// <summary>Shorter secrets are removed from messages only if they are quoted, because they could match unrelated text.</summary>
     private const int MinUnquotedLength = 8;

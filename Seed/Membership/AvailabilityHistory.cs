@@ -39,6 +39,12 @@ internal sealed class AvailabilityHistory
 
     private readonly List<StateChanged> _transitions = [];
 
+    /// <summary>
+    /// Whether the history belongs to a check or a device. A check is <c>Joining</c> only between being enabled and its first result, so
+    /// that time is not an outage.
+    /// </summary>
+    public bool IsCheck { get; init; }
+
     public IReadOnlyList<StateChanged> Transitions => _transitions;
 
     public AvailabilityState State => _transitions.Count == 0 ? AvailabilityState.AvailabilityUnspecified : _transitions[^1].To;
@@ -200,7 +206,9 @@ internal sealed class AvailabilityHistory
             var to = i + 1 < _transitions.Count ? Math.Min(toMs, _transitions[i + 1].TimeMs) : toMs;
             if (to > from)
             {
-                yield return new StateInterval(_transitions[i].To, from, to, _transitions[i].Reason);
+                var isResuming = IsCheck && _transitions[i].To == AvailabilityState.AvailabilityJoining;
+                yield return new StateInterval(
+                    isResuming ? AvailabilityState.AvailabilityLeft : _transitions[i].To, from, to, _transitions[i].Reason);
             }
         }
     }

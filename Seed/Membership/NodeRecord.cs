@@ -11,6 +11,7 @@ internal sealed class NodeRecord
         Hello = hello;
         Address = ParseAddress(hello);
         FirstSeenMs = firstSeenMs;
+        History = new AvailabilityHistory { IsCheck = IsDevice };
         Observations = new NodeObservations { NodeId = hello.NodeId, Name = hello.Name, IsDevice = IsDevice };
     }
 
@@ -51,7 +52,7 @@ internal sealed class NodeRecord
     /// <summary>The Unix time in milliseconds at which the record was retired, or 0 if the record is current.</summary>
     public long RetiredAtMs { get; init; }
 
-    public AvailabilityHistory History { get; } = new();
+    public AvailabilityHistory History { get; }
 
     public NodeObservations Observations { get; set; }
 

@@ -58,6 +58,7 @@ internal sealed record Output(string Name, IOutput Destination)
         }
 
         var output = new Output(name, factory(fields, dependencies));
+        block.RejectSecretPlaceholders("outputs", name);
         fields.RejectUnknownKeys();
         return output;
     }

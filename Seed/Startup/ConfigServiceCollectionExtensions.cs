@@ -23,18 +23,18 @@ internal static class ConfigServiceCollectionExtensions
                     options.RulesFile,
                     config,
                     () => new RulesFile(options.RulesFile, environment, CreateChannels(), config).ReadDocument(),
-                    () => new RulesFile(options.RulesFile, environment, CreateChannels(), config).ReadLastValidDocument(),
+                    () => new RulesFile(options.RulesFile, environment, CreateChannels(), config).ReadFallbackDocument(),
                     () => RulesDocument.Default);
             })
             .AddSingleton(provider => new ConfigFileCache<Dictionary<string, HoconObject>>(
                 options.Folder.ChecksFile,
                 provider.GetRequiredService<IConfigSource>(),
                 () => ChecksFile.Parse(options.Folder.ChecksFile, environment).Entries,
-                () => SharedFile.ReadLastValid(
+                () => FileFallback.Find(
                     provider.GetRequiredService<IConfigSource>().Current,
                     SharedFile.ChecksName,
                     options.Folder.ChecksFile,
-                    getOverride => ChecksFile.Parse(options.Folder.ChecksFile, environment, getOverride).Entries),
+                    (getOverride, filter) => ChecksFile.Parse(options.Folder.ChecksFile, environment, getOverride, filter))?.Content.Entries,
                 () => []))
             .AddSingleton(provider => new RoutesKind(GetRulesFile(provider), CreateChannels()))
             .AddSingleton<IConfigKind>(provider => provider.GetRequiredService<RoutesKind>())

@@ -83,7 +83,7 @@ internal static class MonitoringServiceCollectionExtensions
             {
                 Peers = context.Peers,
                 Journal = provider.GetRequiredService<JournalHealth>(),
-                GetConfigProblems = () => ConfigProblems.GetAll(
+                GetConfigProblems = () => !options.HasPeers ? [] : ConfigProblems.GetAll(
                     provider.GetRequiredService<IConfigSource>().Current, options.Time.GetUtcNow().ToUnixTimeMilliseconds()),
                 Checks = context.SelectActor(SeedPaths.Checks),
                 Reports = context.SelectActor(SeedPaths.Reports),

@@ -17,4 +17,12 @@ public sealed class HiddenLoginTests
         "to is \"ops@example.org\"; at 20:15 from https://example.org:8065/a")]
     public void Redacts_credentials_and_leaves_other_text_unchanged(string text, string expected) =>
         Assert.Equal(expected, HiddenLogin.In(text));
+
+    /// <summary>With quadratic backtracking, this input takes minutes instead of milliseconds.</summary>
+    [Fact]
+    public async Task Redacts_a_long_value_in_linear_time()
+    {
+        var text = "@" + string.Concat(Enumerable.Repeat("//a:", 500_000));
+        Assert.Equal(text, await Task.Run(() => HiddenLogin.In(text)).WaitAsync(TimeSpan.FromSeconds(60)));
+    }
 }

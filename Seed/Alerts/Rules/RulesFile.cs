@@ -17,13 +17,20 @@ internal interface IRulesFile
     /// <summary>Gets whether stored entries have changed since the last reload. Does not access the file.</summary>
     bool HasStoredChanges => false;
 
+    /// <summary>Gets a description of what is used in place of the file while it is invalid.</summary>
+    string Effect => FileFallback.LastValidEffect;
+
+    /// <summary>Gets the errors that disable configured rules, receivers, routes or maintenance schedules.</summary>
+    IReadOnlyList<string> Problems => [];
+
     /// <summary>Gets the rules that apply if the file is missing or fails to load.</summary>
     RuleSet Default { get; }
 }
 
 /// <summary>
 /// Combines the default rules, the user's rules file and the stored entries. The file is optional and can be created or deleted at runtime.
-/// If the file is invalid, the last valid version is used and changes to stored entries are still applied.
+/// If the file is invalid, the last valid version or a <see cref="FileFallback"/> is used, and changes to stored entries are still
+/// applied.
 /// </summary>
 /// <param name="environment">Resolves <c>${?…}</c> substitutions, which are used for secrets.</param>
 internal sealed class RulesFile(string path, Func<string, string?> environment, ChannelDependencies channels, IConfigSource config)
@@ -32,11 +39,19 @@ internal sealed class RulesFile(string path, Func<string, string?> environment, 
     private readonly FileChangeDetector _changeDetector = new(path);
     private readonly StoredRuleMerger _merger = new(channels);
     private IReadOnlyDictionary<string, FileStamp> _secretFileStamps = new Dictionary<string, FileStamp>();
-    private (RuleSet Rules, RulesDocument Document)? _file;
+    private FileContent? _file;
+    private FileFallback<FileContent>? _fallback;
+    private bool _hasUnappliedFallback;
     private string _fileError = "";
     private ConfigSnapshot _appliedSnapshot = ConfigSnapshot.Empty;
 
-    public RuleSet Default => _merger.Merge(_file?.Rules ?? DefaultRules.RuleSet, _file?.Document ?? RulesDocument.Default, config.Current);
+    public RuleSet Default => _merger.Merge(Content.Rules, Content.Document, config.Current);
+
+    public string Effect => _fallback?.Effect ?? (_file is null ? FileFallback.NoEffect : FileFallback.LastValidEffect);
+
+    public IReadOnlyList<string> Problems => ConfigProblems.Describe(SharedFile.RulesName, _fileError, Effect, _merger.Skipped);
+
+    private FileContent Content => _file ?? _fallback?.Content ?? new FileContent(DefaultRules.RuleSet, RulesDocument.Default);
 
     public bool HasStoredChanges => !StoredRuleMerger.HasSameEntries(config.Current, _appliedSnapshot);
 
@@ -44,7 +59,7 @@ internal sealed class RulesFile(string path, Func<string, string?> environment, 
     {
         var snapshot = config.Current;
         var hasFileChanged = HasFileChanged();
-        if (!hasFileChanged && StoredRuleMerger.HasSameEntries(snapshot, _appliedSnapshot))
+        if (!hasFileChanged && !_hasUnappliedFallback && StoredRuleMerger.HasSameEntries(snapshot, _appliedSnapshot))
         {
             return null;
         }
@@ -56,8 +71,8 @@ internal sealed class RulesFile(string path, Func<string, string?> environment, 
         }
 
         _appliedSnapshot = snapshot;
-        var (rules, document) = _file ?? (DefaultRules.RuleSet, RulesDocument.Default);
-        return _merger.Merge(rules, document, snapshot) with { FileError = _fileError };
+        _hasUnappliedFallback = false;
+        return _merger.Merge(Content.Rules, Content.Document, snapshot) with { FileError = _fileError };
     }
 
     public void Reset()
@@ -79,8 +94,8 @@ internal sealed class RulesFile(string path, Func<string, string?> environment, 
     /// <exception cref="HoconException">The file is invalid.</exception>
     public RulesDocument ReadDocument() => ReadFile(config.Current).Document;
 
-    /// <summary>Returns the syntax tree of the last valid version in the store, or null if there is none.</summary>
-    public RulesDocument? ReadLastValidDocument() => ReadLastValid(config.Current)?.Document;
+    /// <summary>Returns the syntax tree that is used in place of an invalid file at startup, or null if there is none.</summary>
+    public RulesDocument? ReadFallbackDocument() => FindFallback(config.Current)?.Content.Document;
 
     /// <summary>Like <see cref="Read"/>, but treats a missing file as empty.</summary>
     public RuleSet ReadOrDefault() => File.Exists(path) ? Read() : Default;
@@ -128,12 +143,14 @@ internal sealed class RulesFile(string path, Func<string, string?> environment, 
         try
         {
             _file = _changeDetector.Exists ? ReadFile(snapshot) : null;
+            _fallback = null;
             _fileError = "";
         }
         catch (HoconException e)
         {
             _fileError = e.Message;
-            _file ??= ReadLastValid(snapshot);
+            _fallback = _file is null ? FindFallback(snapshot) ?? _fallback : null;
+            _hasUnappliedFallback = _fallback is not null;
             if (shouldThrow)
             {
                 throw;
@@ -141,26 +158,37 @@ internal sealed class RulesFile(string path, Func<string, string?> environment, 
         }
 
         // Track secret files so that a receiver with invalid credentials is retried as soon as they change.
-        _secretFileStamps = (_file?.Rules.Channels ?? ReceiverSet.Empty).ByName.Values
+        _secretFileStamps = Content.Rules.Channels.ByName.Values
             .SelectMany(r => r.SecretFiles)
             .Distinct(StringComparer.Ordinal)
             .ToDictionary(f => f, FileStamp.FromPath, StringComparer.Ordinal);
     }
 
-    private (RuleSet Rules, RulesDocument Document)? ReadLastValid(ConfigSnapshot snapshot) =>
-        SharedFile.ReadLastValid<(RuleSet, RulesDocument)?>(snapshot, SharedFile.RulesName, path, text => ReadFile(snapshot, text));
+    private FileFallback<FileContent>? FindFallback(ConfigSnapshot snapshot) =>
+        FileFallback.Find(snapshot, SharedFile.RulesName, path, (getOverride, filter) => ReadFile(snapshot, getOverride, filter));
 
-    private (RuleSet Rules, RulesDocument Document) ReadFile(ConfigSnapshot snapshot, Func<string, string?>? getOverride = null)
+    private FileContent ReadFile(ConfigSnapshot snapshot, Func<string, string?>? getOverride = null, InvalidEntryFilter? filter = null)
     {
-        var document = RulesDocument.Read(path, environment, getOverride);
-        var file = DefaultRules.AdjustInheritedClearThresholds(document.Root);
-        var rules = RuleSetReader.Read(file, snapshot.GetAll(RulesDocument.ReceiversKey).Keys);
-        rules = rules with
+        var storedReceivers = snapshot.GetAll(RulesDocument.ReceiversKey).Keys;
+        var document = filter is null
+            ? RulesDocument.Read(path, environment, getOverride)
+            : new RulesDocumentFilter(filter, (entry, receivers) => ReadRules(entry, storedReceivers.Union(receivers)))
+                .Apply(InvalidEntryFilter.Parse(environment, variables => RulesDocument.Read(path, variables, getOverride)));
+        return new FileContent(ReadRules(document.Root, storedReceivers), document);
+    }
+
+    /// <param name="otherReceivers">The names of the receivers that are defined outside the document.</param>
+    private RuleSet ReadRules(HoconObject root, IEnumerable<string> otherReceivers)
+    {
+        var file = DefaultRules.AdjustInheritedClearThresholds(root);
+        var rules = RuleSetReader.Read(file, otherReceivers);
+        return rules with
         {
             Channels = new ReceiverSet(ReceiverSet.Read(file.Find(["receivers"]), channels).ByName.RemoveRange(rules.PausedReceivers)),
             Heartbeat = DeadMansSwitchConfig.Read(file.Find([DeadMansSwitchConfig.Key]), channels),
             Warnings = [.. DefaultRules.GetWarnings(file, rules), .. RuleLinter.LintValues(file, rules.Rules)],
         };
-        return (rules, document);
     }
+
+    private sealed record FileContent(RuleSet Rules, RulesDocument Document);
 }

@@ -16,6 +16,9 @@ internal sealed class StoredRuleMerger(ChannelDependencies channels)
     private readonly ParsedEntryCache<StoredReceiver> _receivers =
         new(RulesDocument.ReceiversKey, (name, body) => StoredRuleReader.ReadReceiver(name, body, channels));
 
+    /// <summary>Gets a warning for each invalid entry that the last merge skipped.</summary>
+    public IReadOnlyList<string> Skipped => [.. _rules.Skipped, .. _receivers.Skipped, .. _routes.Skipped, .. _maintenance.Skipped];
+
     public static bool HasSameEntries(ConfigSnapshot first, ConfigSnapshot second) =>
         Kinds.All(kind => ReferenceEquals(first.GetAll(kind), second.GetAll(kind)));
 
@@ -75,7 +78,7 @@ internal sealed class StoredRuleMerger(ChannelDependencies channels)
             }
             catch (HoconException e)
             {
-                warnings.Add(_routes.FormatSkipped(name, e.Problem));
+                warnings.Add(_routes.Skip(name, e.Problem));
             }
         }
 

@@ -22,6 +22,7 @@ internal static class AuditScopeRules
         var alertsById = alerts.Alerts.ToLookup(a => a.Id, StringComparer.Ordinal);
         var limit = query.Limit == 0 ? Audit.AuditStore.MaxPageSize : query.Limit;
         var newestFirst = new List<AuditEntry>();
+        var deviceStartTimes = new Dictionary<string, long>(StringComparer.Ordinal);
         var cursor = query.Cursor;
         do
         {
@@ -31,7 +32,15 @@ internal static class AuditScopeRules
                 return response;
             }
 
-            newestFirst.AddRange(page.Entries.Reverse().Where(e => IsVisible(e, alertsById, context)));
+            foreach (var entry in page.Entries.Reverse().Where(e => IsVisible(e, alertsById, context)))
+            {
+                if (!await PredatesDeviceAsync(entry, deviceStartTimes, context).ConfigureAwait(false)
+                    && Filter(entry, context) is { } visible)
+                {
+                    newestFirst.Add(visible);
+                }
+            }
+
             cursor = page.Next;
         }
         while (cursor.Length > 0 && newestFirst.Count <= limit);
@@ -51,13 +60,42 @@ internal static class AuditScopeRules
         {
             // Check the alert itself, because the series of an alert on an in-scope node can refer to an out-of-scope node.
             "alert" or "silence" when alertsById[entry.Target].FirstOrDefault() is { } alert => context.Matcher.ContainsAlert(alert),
-            "alert" or "silence" =>
-                context.FindNodeId(entry.Node) is not null
-                    || context.Matcher.ContainsCheck(entry.Check.Length > 0 ? entry.Check : entry.Node),
+            "alert" or "silence" or "maintenance" =>
+                entry.Check.Length > 0 ? context.Matcher.ContainsCheck(entry.Check) : context.FindNodeId(entry.Node) is not null,
             "config" => entry.Target.Split('/') is ["checks", var name] && context.Matcher.ContainsCheck(name),
             "check" => context.Matcher.ContainsCheck(entry.Check),
-            "maintenance" => context.FindNodeId(entry.Node) is not null || context.Matcher.ContainsCheck(entry.Node),
             "action" or "log" => context.FindNodeId(entry.Node) is not null,
             _ => false,
         };
+
+    /// <summary>Entries refer to nodes by name, and a scoped operator can give a device the name of a removed node.</summary>
+    /// <param name="startTimes">Caches the time at which each device was first seen.</param>
+    private static async Task<bool> PredatesDeviceAsync(AuditEntry entry, Dictionary<string, long> startTimes, ScopeContext context)
+    {
+        if (entry.Check.Length > 0 || context.FindNodeId(entry.Node) is not { } id || !DeviceNode.IsDeviceId(id))
+        {
+            return false;
+        }
+
+        if (!startTimes.TryGetValue(id, out var startMs))
+        {
+            var response = await context.SendAsync(new NodeQuery { Node = id }).ConfigureAwait(false);
+            startTimes[id] = startMs = (response as NodeDetail)?.FirstSeenMs ?? long.MaxValue;
+        }
+
+        return entry.TimeMs < startMs;
+    }
+
+    /// <summary>Filters the recorded body of a check. Returns null if that version of the check is out of scope.</summary>
+    private static AuditEntry? Filter(AuditEntry entry, ScopeContext context)
+    {
+        if (entry.Action != "config.set")
+        {
+            return entry;
+        }
+
+        // A truncated body cannot be parsed, so it is omitted.
+        var detail = entry.Detail.EndsWith('}') ? ConfigScopeRules.FilterIfInScope(entry.Target.Split('/')[1], entry.Detail, context) : "";
+        return detail is null ? null : new AuditEntry(entry) { Detail = detail };
+    }
 }

@@ -39,7 +39,7 @@ internal static class ConfigScopeRules
             : RejectUnknownCheckAsync(request.Name));
 
     public static Task<IMessage> ApplyAsync(PutConfig request, ScopeContext context) =>
-        WithCheckAsync(request.Kind, request.Name, context, item =>
+        WithCheckAsync(request.Kind, request.Name, context, async item =>
         {
             var body = HoconReader.Read(request.Body, $"{Kind}/{request.Name}");
             var error = !IsInScope(request.Name, body, context) || (item is not null && !IsInScope(item, context))
@@ -49,10 +49,28 @@ internal static class ConfigScopeRules
                 : body.Find([HostNodeKey]) is { } hostNode && !NamesVisibleNodes(hostNode, context)
                     ? $"\"{HostNodeKey}\" must be the name of a node in your scope"
                 : null;
-            return error is null
-                ? ChangeAsync(new PutConfig(request) { Precondition = Pin(request.Precondition, item) }, context)
-                : ScopeContext.RejectAsync(QueryRefusal.NotAuthorized, error);
+            if (error is not null)
+            {
+                return new QueryRefused { Reason = QueryRefusal.NotAuthorized, Text = error };
+            }
+
+            var current = item is null ? null : HoconReader.Read(item.Body, item.Name);
+            var scoped = new PutConfig(request) { Precondition = Pin(request.Precondition, item) };
+
+            // Responses omit a hidden host node, so the caller cannot send it back.
+            if (current?.Find([HostNodeKey]) is { } hidden && !NamesVisibleNodes(hidden, context) && body.Find([HostNodeKey]) is null)
+            {
+                scoped.Body = ConfigJson.Serialize(new HoconObject([.. body.Fields, new(HostNodeKey, hidden)], body.Origin));
+            }
+
+            return await CheckNameRules.ValidateAsync(request.Name, body, current, context).ConfigureAwait(false)
+                ?? await ChangeAsync(scoped, context).ConfigureAwait(false);
         });
+
+    /// <summary>Removes the hidden nodes from the JSON body of a check. Returns null if the check is out of scope.</summary>
+    /// <exception cref="HoconException">The body is malformed.</exception>
+    public static string? FilterIfInScope(string name, string body, ScopeContext context) =>
+        IsInScope(name, HoconReader.Read(body, name), context) ? FilterBody(name, body, context) : null;
 
     private static Task<IMessage> RejectKindAsync() =>
         ScopeContext.RejectAsync(QueryRefusal.NotAuthorized, $"users and tokens with a scope can access only {Kind}");
@@ -116,25 +134,27 @@ internal static class ConfigScopeRules
         _ => false,
     };
 
-    private static ConfigItem Filter(ConfigItem item, ScopeContext context)
+    private static string FilterBody(string name, string text, ScopeContext context)
     {
-        var body = HoconReader.Read(item.Body, item.Name);
-        var json = JsonNode.Parse(item.Body)!.AsObject();
+        var body = HoconReader.Read(text, name);
+        var json = JsonNode.Parse(text)!.AsObject();
         foreach (var key in new[] { LocationsKey, HostNodeKey }.Where(key => !NamesVisibleNodes(body.Find([key]), context)))
         {
             json.Remove(key);
         }
 
-        return new ConfigItem
-        {
-            Name = item.Name,
-            Body = json.ToJsonString(),
-            Source = item.Source,
-            Revision = item.Revision,
-            File = item.File,
-            Line = item.Line,
-            Author = item.Author,
-            UpdatedMs = item.UpdatedMs,
-        };
+        return json.ToJsonString();
     }
+
+    private static ConfigItem Filter(ConfigItem item, ScopeContext context) => new()
+    {
+        Name = item.Name,
+        Body = FilterBody(item.Name, item.Body, context),
+        Source = item.Source,
+        Revision = item.Revision,
+        File = item.File,
+        Line = item.Line,
+        Author = item.Author,
+        UpdatedMs = item.UpdatedMs,
+    };
 }

@@ -31,4 +31,13 @@ internal sealed record Check(string Name, CheckTask Task)
 
     /// <summary>The max result age: two intervals plus the timeout and a grace period for delivery.</summary>
     public long MaxResultAgeMs => (2L * Task.IntervalMs) + Task.TimeoutMs + 10_000;
+
+    /// <summary>
+    /// Returns whether the target runs on a device. Without <c>runs-on</c>, both the device's name and its address must match the target,
+    /// because operators with a scope can choose the names of devices.
+    /// </summary>
+    public bool RunsOnDevice(string name, string host) => HostNodeName.Length > 0
+        ? HostNodeName.Equals(name, StringComparison.OrdinalIgnoreCase)
+        : !IsDevice && Host.Equals(host, StringComparison.OrdinalIgnoreCase)
+            && $"{Host}.".StartsWith($"{name}.", StringComparison.OrdinalIgnoreCase);
 }

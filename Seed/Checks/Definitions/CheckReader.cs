@@ -54,6 +54,7 @@ internal static class CheckReader
 
         var block = value as HoconObject
             ?? throw new HoconException(value.Origin, $"{name} must be an address or a block, but is {value.Kind}");
+        block.RejectSecretPlaceholders(name);
         var fields = new ConfigBlock(block, HoconPath.Render([name]));
         if (!fields.GetBoolean("enabled", defaultValue: true))
         {

@@ -5,7 +5,7 @@ namespace ClusterMonitor.Seed.Checks.Definitions;
 
 /// <summary>
 /// Combines the user's checks file and the stored checks. The file is optional and can be created or deleted at runtime. If the file is
-/// invalid, the last valid version is used and changes to stored checks are still applied.
+/// invalid, the last valid version or a <see cref="FileFallback"/> is used, and changes to stored checks are still applied.
 /// </summary>
 /// <param name="environment">Resolves <c>${?…}</c> substitutions, which are used for secrets.</param>
 internal sealed class ChecksFile(string path, Func<string, string?> environment, IConfigSource config)
@@ -14,16 +14,26 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment,
 
     private const int MaxLinesPerCheck = 100;
 
+    private static readonly string TooManyChecksError = $"too many checks (max {CheckReader.MaxChecks})";
+
     private readonly FileChangeDetector _changeDetector = new(path);
     private readonly ParsedEntryCache<(Check? Check, PausedCheck? Paused)> _storedChecks = new(Kind, (name, body) =>
         CheckReader.Read(name, body) is { } check ? (check, null) : (null, CheckReader.ReadPaused(name, body)));
 
     private FileContent? _file;
+    private FileFallback<FileContent>? _fallback;
     private bool _hasUnappliedFile;
     private ConfigSnapshot _appliedSnapshot = ConfigSnapshot.Empty;
 
     /// <summary>Gets the error in the file at the last reload, or an empty string if it was valid.</summary>
     public string Error { get; private set; } = "";
+
+    /// <summary>Gets a description of what is used in place of the file while it is invalid.</summary>
+    public string Effect =>
+        _fallback?.Effect ?? (_file is null or { Entries.Count: 0 } ? FileFallback.NoEffect : FileFallback.LastValidEffect);
+
+    /// <summary>Gets the errors that prevent configured checks from running.</summary>
+    public IReadOnlyList<string> Problems => ConfigProblems.Describe(SharedFile.ChecksName, Error, Effect, _storedChecks.Skipped);
 
     /// <summary>Gets a warning for each stored check that was skipped during the last reload.</summary>
     public IReadOnlyList<string> Warnings { get; private set; } = [];
@@ -33,8 +43,8 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment,
 
     public IReadOnlyCollection<string> PausedNames { get; private set; } = [];
 
-    /// <summary>Gets whether the last reload included the checks in the file. False if the file has never loaded successfully.</summary>
-    public bool IsComplete => _file is not null;
+    /// <summary>Gets whether the last reload included all checks of a valid version of the file.</summary>
+    public bool IsComplete => _fallback is null ? _file is not null : _fallback.Skipped.Count == 0;
 
     /// <summary>Gets whether stored checks have changed since the last reload. Does not access the file.</summary>
     public bool HasStoredChanges => !ReferenceEquals(config.Current.GetAll(Kind), _appliedSnapshot.GetAll(Kind));
@@ -49,15 +59,16 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment,
             try
             {
                 _file = _changeDetector.Exists ? ReadFile() : FileContent.Empty;
+                _fallback = null;
                 Error = "";
             }
             catch (HoconException e)
             {
                 Error = e.Message;
-                if (_file is null)
+                if (_file is null || ReferenceEquals(_file, FileContent.Empty))
                 {
-                    _file = SharedFile.ReadLastValid(snapshot, SharedFile.ChecksName, path, ReadFile);
-                    _hasUnappliedFile = _file is not null;
+                    _fallback = FileFallback.Find(snapshot, SharedFile.ChecksName, path, ReadFile) ?? _fallback;
+                    _hasUnappliedFile = _fallback is not null;
                 }
 
                 throw;
@@ -70,7 +81,7 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment,
 
         _appliedSnapshot = snapshot;
         _hasUnappliedFile = false;
-        return Merge(_file ?? FileContent.Empty, snapshot);
+        return Merge(_fallback?.Content ?? _file ?? FileContent.Empty, snapshot);
     }
 
     /// <summary>Resets change detection so that the next call reloads the checks.</summary>
@@ -79,6 +90,7 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment,
         _changeDetector.Reset();
         _appliedSnapshot = ConfigSnapshot.Empty;
         _file = null;
+        _fallback = null;
     }
 
     /// <summary>Returns the entries of a file as blocks, including disabled checks. An address is expanded to a block.</summary>
@@ -132,13 +144,16 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment,
     public IReadOnlyList<Check> Read() => Merge(Path.Exists(path) ? ReadFile() : FileContent.Empty, config.Current);
 
     /// <summary>Reads and validates a file, and returns its checks and their blocks.</summary>
+    /// <param name="filter">If set, invalid checks are skipped.</param>
     /// <exception cref="HoconException">The file is invalid. Viewers can see the message, so tokens in URLs are masked.</exception>
     public static (IReadOnlyList<Check> Checks, Dictionary<string, HoconObject> Entries) Parse(
-        string path, Func<string, string?> environment, Func<string, string?>? getOverride = null)
+        string path, Func<string, string?> environment, Func<string, string?>? getOverride = null, InvalidEntryFilter? filter = null)
     {
+        HoconObject Read(Func<string, string?> variables) => HoconFile.ReadWithOverrides(path, variables, fallback: null, getOverride);
+
         try
         {
-            var file = HoconFile.ReadWithOverrides(path, environment, fallback: null, getOverride);
+            var file = filter is null ? Read(environment) : RemoveInvalidChecks(InvalidEntryFilter.Parse(environment, Read), filter);
             return (CheckReader.Read(file), GetEntries(file));
         }
         catch (HoconException e)
@@ -147,12 +162,27 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment,
         }
     }
 
+    private static HoconObject RemoveInvalidChecks(HoconObject file, InvalidEntryFilter filter)
+    {
+        var count = 0;
+        return new HoconObject([.. file.Fields.Where(field => filter.Accept(field.Key, field.Value, () => Validate(field)))], file.Origin);
+
+        void Validate(KeyValuePair<string, HoconValue> field)
+        {
+            count += CheckReader.Read(new HoconObject([field], file.Origin)).Count;
+            if (count > CheckReader.MaxChecks)
+            {
+                throw new HoconException(field.Value.Origin, TooManyChecksError);
+            }
+        }
+    }
+
     private static HoconObject ExpandAddress(HoconScalar address) =>
         new([new((CheckTarget.ParseAddress(address.Text).Target?.Kind ?? CheckKind.Http).Word(), address)], address.Origin);
 
-    private FileContent ReadFile(Func<string, string?>? getOverride = null)
+    private FileContent ReadFile(Func<string, string?>? getOverride = null, InvalidEntryFilter? filter = null)
     {
-        var (checks, entries) = Parse(path, environment, getOverride);
+        var (checks, entries) = Parse(path, environment, getOverride, filter);
         List<PausedCheck> paused =
             [.. entries.Keys.Except(checks.Select(check => check.Name)).Select(name => CheckReader.ReadPaused(name, entries[name]))];
 
@@ -168,9 +198,7 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment,
         Paused = [.. file.Paused, .. entries.Select(entry => entry.Value.Paused).OfType<PausedCheck>()];
         PausedNames = Paused.Select(check => check.Name).ToHashSet(StringComparer.Ordinal);
         var capacity = CheckReader.MaxChecks - file.Checks.Count;
-        warnings.AddRange(
-            stored.Skip(capacity)
-                .Select(check => _storedChecks.FormatSkipped(check.Name, $"too many checks (max {CheckReader.MaxChecks})")));
+        warnings.AddRange(stored.Skip(capacity).Select(check => _storedChecks.Skip(check.Name, TooManyChecksError)));
         Warnings = warnings;
         return [.. file.Checks.Concat(stored.Take(capacity)).OrderBy(check => check.Name, StringComparer.Ordinal)];
     }

@@ -1,3 +1,4 @@
+using System.Buffers;
 using ClusterMonitor.Seed.Alerts.Rules;
 
 namespace ClusterMonitor.Seed.Checks.Definitions;
@@ -6,6 +7,10 @@ namespace ClusterMonitor.Seed.Checks.Definitions;
 internal static class ExpectationReader
 {
     private const int MaxTextLength = 1_000;
+
+    /// <summary>RFC 9110, section 5.6.2.</summary>
+    private static readonly SearchValues<char> HeaderNameChars =
+        SearchValues.Create("!#$%&'*+-.^_`|~0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz");
 
     public static void Read(ConfigBlock fields, CheckTask task)
     {
@@ -74,7 +79,7 @@ internal static class ExpectationReader
         return http;
     }
 
-    /// <summary>Reads HTTP headers. Error messages omit the header values, which can contain secrets.</summary>
+    /// <summary>Reads HTTP headers. Error messages omit header values and invalid names, which can contain secrets.</summary>
     private static ImmutableSortedDictionary<string, string> ReadHeaders(ConfigBlock fields, string key)
     {
         if (fields.Contains(key) && !fields.IsBlock(key))
@@ -82,9 +87,15 @@ internal static class ExpectationReader
             throw fields.CreateError(key, "must be a block such as { Accept = \"text/html\" }");
         }
 
+        if (fields.GetSection(key)?.Keys.Any(name => name.Length == 0 || name.AsSpan().ContainsAnyExcept(HeaderNameChars)) is true)
+        {
+            throw fields.CreateError(
+                key, "has an invalid header name; give the name and value separately, as in { Accept = \"text/html\" }");
+        }
+
         // RFC 9110, section 5.5.
         var headers = fields.GetDictionary(key);
-        return headers.FirstOrDefault(header => $"{header.Key}{header.Value}".AsSpan().ContainsAny('\r', '\n', '\0')).Key is { } name
+        return headers.FirstOrDefault(header => header.Value.AsSpan().ContainsAny('\r', '\n', '\0')).Key is { } name
             ? throw fields.GetSection(key)!.CreateError(name, "must not contain a line break or NUL character")
             : headers;
     }

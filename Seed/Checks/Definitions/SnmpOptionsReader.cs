@@ -83,7 +83,9 @@ internal static class SnmpOptionsReader
             ['s' or 'a', _, _, '-', ..] protocol => protocol.Remove(3, 1),
             var other => other,
         };
-        return allowed.Contains(choice) ? choice : throw fields.CreateInvalidValueError(key, $"one of {string.Join(", ", allowed!)}");
+
+        // Omit the value, because a password is easily given as a protocol.
+        return allowed.Contains(choice) ? choice : throw fields.CreateError(key, $"must be one of {string.Join(", ", allowed!)}");
     }
 
     private static string? ReadSecret(ConfigBlock fields, string key, int minLength) =>

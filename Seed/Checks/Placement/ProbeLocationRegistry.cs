@@ -112,7 +112,8 @@ internal sealed class ProbeLocationRegistry(string localNodeName)
         // Node names may omit the domain, so try each prefix of the host name.
         for (var end = check.Host.Length; end > 0; end = check.Host.LastIndexOf('.', end - 1))
         {
-            if (_byName.TryGetValue(check.Host[..end], out var location))
+            if (_byName.TryGetValue(check.Host[..end], out var location)
+                && (!location.IsDevice || check.RunsOnDevice(location.Name, location.Host)))
             {
                 return location;
             }

@@ -23,7 +23,7 @@ internal sealed class ChecksState : IEventSourcedState
 
     public AvailabilityHistory GetOrCreateHistory(string name)
     {
-        _services.TryAdd(name, new AvailabilityHistory());
+        _services.TryAdd(name, new AvailabilityHistory { IsCheck = true });
         return _services[name];
     }
 

@@ -43,9 +43,15 @@ internal sealed class ChecksKind(ConfigFileCache<Dictionary<string, HoconObject>
 
         body = LegacyKeyMap.ChecksFile.Upgrade(body, [name]);
         CheckReader.Read(name, body);
-        if (CheckReader.Read(name, body.WithoutEnabledKey())!.Task.Kind == CheckKind.Command)
+        var check = CheckReader.Read(name, body.WithoutEnabledKey())!;
+        if (check.Task.Kind == CheckKind.Command)
         {
             KindHelpers.RequireRunActions(caller, "command");
+        }
+
+        if (check.IsDevice && caller.Scope is { } scope && BecomesHostOfHiddenCheck(check, scope, snapshot))
+        {
+            throw new ConfigError(QueryRefusal.NotAuthorized, Auth.Scope.NameInUseError);
         }
 
         var stored = snapshot.GetAll(Name);
@@ -56,4 +62,29 @@ internal sealed class ChecksKind(ConfigFileCache<Dictionary<string, HoconObject>
 
     public string Export(IReadOnlyList<KeyValuePair<string, HoconObject>> entries) =>
         new HoconObject([.. entries.Select(entry => KeyValuePair.Create(entry.Key, (HoconValue)entry.Value))], default).ToHocon();
+
+    /// <summary>Parses a check even if it is paused. Returns null if the check is invalid, because such a check does not run.</summary>
+    private static Check? TryRead(string name, Func<HoconObject> getBody)
+    {
+        try
+        {
+            return CheckReader.Read(name, getBody().WithoutEnabledKey());
+        }
+        catch (HoconException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>A device that is down or in maintenance suppresses the alerts of the checks that run on it.</summary>
+    private bool BecomesHostOfHiddenCheck(Check device, Auth.Scope scope, ConfigSnapshot snapshot)
+    {
+        var checks = file.Get().Select(entry => TryRead(entry.Key, () => entry.Value))
+            .Concat(snapshot.GetAll(Name).Values.Select(entry => TryRead(entry.Name, entry.ParseBody)))
+            .OfType<Check>()
+            .ToList();
+        var current = checks.Find(check => check.IsDevice && check.Name == device.Name);
+        return checks.Exists(check => !scope.ContainsCheck(check.Name, check.Labels) && check.RunsOnDevice(device.Name, device.Host)
+            && !(current is not null && check.RunsOnDevice(current.Name, current.Host)));
+    }
 }

@@ -4,14 +4,15 @@ namespace ClusterMonitor.Seed.Configuration.Kinds;
 
 /// <summary>Caches the last valid version of a config file, which stays in effect while the file is invalid. Thread-safe.</summary>
 /// <param name="read">Throws a <see cref="HoconException"/> if the file is invalid.</param>
-/// <param name="readLastValid">Returns the stored version. Used as a fallback if the file has been invalid since startup.</param>
-/// <param name="getDefault">Returns the value for a file that is missing or has never been valid.</param>
-internal sealed class ConfigFileCache<T>(string path, IConfigSource config, Func<T> read, Func<T?> readLastValid, Func<T> getDefault)
+/// <param name="readFallback">Returns the <see cref="FileFallback"/> of an invalid file that has no valid version in memory.</param>
+/// <param name="getDefault">Returns the value for a file that is missing or has no fallback.</param>
+internal sealed class ConfigFileCache<T>(string path, IConfigSource config, Func<T> read, Func<T?> readFallback, Func<T> getDefault)
     where T : class
 {
     private readonly Lock _lock = new();
     private FileStamp _stamp;
     private T? _value;
+    private T? _fallback;
 
     /// <summary>
     /// The snapshot at the last failed read. The read is retried when the snapshot changes, because adding a receiver that a route
@@ -35,8 +36,7 @@ internal sealed class ConfigFileCache<T>(string path, IConfigSource config, Func
                 }
             }
 
-            _value ??= _failedSnapshot is null ? null : readLastValid();
-            return _value ?? getDefault();
+            return _value ?? _fallback ?? getDefault();
         }
     }
 
@@ -50,7 +50,17 @@ internal sealed class ConfigFileCache<T>(string path, IConfigSource config, Func
         {
             _stamp = FileStamp.FromPath(path);
             _failedSnapshot = config.Current;
-            _value = _stamp == default ? null : read();
+            try
+            {
+                _value = _stamp == default ? null : read();
+            }
+            catch (HoconException) when (_value is null)
+            {
+                _fallback = readFallback() ?? _fallback;
+                throw;
+            }
+
+            _fallback = null;
             _failedSnapshot = null;
         }
     }

@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using System.Text.RegularExpressions;
 using ClusterMonitor.Seed.Alerts.Rules;
 using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Configuration.Store;
@@ -6,7 +7,8 @@ using ClusterMonitor.Seed.Notifications;
 
 namespace ClusterMonitor.Seed.Configuration.Kinds;
 
-internal sealed class ReceiversKind(ConfigFileCache<RulesDocument> file, RoutesKind routes, ChannelDependencies channels) : IConfigKind
+internal sealed partial class ReceiversKind(ConfigFileCache<RulesDocument> file, RoutesKind routes, ChannelDependencies channels)
+    : IConfigKind
 {
     /// <summary>
     /// The keys whose values the API can return. Other keys are write-only by default, including misspelled keys in a file and keys added
@@ -33,7 +35,8 @@ internal sealed class ReceiversKind(ConfigFileCache<RulesDocument> file, RoutesK
         return path switch
         {
             ["url"] => ChannelCatalog.Types.GetValueOrDefault(type)?.Fields.Any(field => field is { Key: "url", IsSecret: false }) != true
-                || EndpointUrl.TryParse((body.Find(path) as HoconScalar)?.Text ?? "") is not { Query: "" },
+                || EndpointUrl.TryParse((body.Find(path) as HoconScalar)?.Text ?? "") is not { Query: "" } url
+                || TokenInPathRegex().IsMatch(url.AbsolutePath),
             ["user"] => type != "email",
             ["key"] => type != "twilio",
 
@@ -95,4 +98,8 @@ internal sealed class ReceiversKind(ConfigFileCache<RulesDocument> file, RoutesK
         bool IsRestricted(HoconObject block, bool defaultValue) =>
             new ConfigBlock(block, $"{Name}.{name}").GetBoolean(ReceiverSet.RestrictedKey, defaultValue);
     }
+
+    /// <summary>Matches a Telegram bot token, which is part of the path if a full API URL is given instead of the server's URL.</summary>
+    [GeneratedRegex(@"/(bot)?\d+(:|%3A)", RegexOptions.IgnoreCase)]
+    private static partial Regex TokenInPathRegex();
 }

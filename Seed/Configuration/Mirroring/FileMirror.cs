@@ -32,6 +32,9 @@ internal sealed class FileMirror(
     private IReadOnlyList<Secret> _failedSecrets = [];
     private string? _error;
 
+    /// <summary>Gets the error in the local file, or null if the file is valid.</summary>
+    public string? ValidationError { get; private set; }
+
     private string FullPath => Path.GetFullPath(file.Path);
 
     /// <summary>Returns the problems that would make this seed behave differently from the others after a failover.</summary>
@@ -64,7 +67,7 @@ internal sealed class FileMirror(
 
         try
         {
-            _error = null;
+            _error = ValidationError = null;
             _reconciled = null;
             if (Reconcile(entry, seed, stamps))
             {
@@ -73,7 +76,7 @@ internal sealed class FileMirror(
         }
         catch (HoconException e)
         {
-            _error = $"{file.Name} is invalid: {e.Message}";
+            _error = ValidationError = $"{file.Name} is invalid: {e.Message}";
             _reconciled = (stamps, entry, snapshot);
         }
         catch (Exception e) when (e is UserError or IOException or UnauthorizedAccessException or JsonException)

@@ -28,8 +28,8 @@ internal sealed class FileMirrorService(
             mirror.Poll(seed);
         }
 
-        // Skip the report for a standalone seed, which already reports errors when it loads the files.
-        ReportProblems(seed.Name, seed.HasPeers ? string.Join("; ", mirrors.SelectMany(m => m.GetProblems())) : "");
+        var problems = seed.HasPeers ? mirrors.SelectMany(m => m.GetProblems()) : mirrors.Select(m => m.ValidationError).OfType<string>();
+        ReportProblems(seed, string.Join("; ", problems));
     }
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -41,20 +41,21 @@ internal sealed class FileMirrorService(
         }
     }
 
-    private void ReportProblems(string seedName, string problems)
+    private void ReportProblems(MirrorSeed seed, string problems)
     {
-        if (problems != _loggedProblems && problems.Length > 0)
+        // A standalone seed already logs the errors when it loads the files.
+        if (seed.HasPeers && problems != _loggedProblems && problems.Length > 0)
         {
             logger.LogWarning("Configuration problem on this seed: {Problems}", problems);
         }
 
         _loggedProblems = problems;
-        if (ConfigProblems.GetChange(store.Current, seedName, problems, time.GetUtcNow().ToUnixTimeMilliseconds()) is { } change)
+        if (ConfigProblems.GetChange(store.Current, seed.Name, problems, time.GetUtcNow().ToUnixTimeMilliseconds()) is { } change)
         {
             try
             {
                 // The report must reach the leader even if this seed's disk is full.
-                store.UpdateEventually(seedName, [change]);
+                store.UpdateEventually(seed.Name, [change]);
             }
             catch (DatabaseUnavailableError e)
             {

@@ -11,6 +11,15 @@ internal static class ConfigProblems
     public static IReadOnlyList<string> GetAll(ConfigSnapshot snapshot, long nowMs) =>
         [.. snapshot.GetAll(Kind).Values.Where(e => e.ExpiresMs > nowMs).Select(e => $"seed {e.Name}: {e.Body}")];
 
+    /// <summary>Describes an invalid file and the skipped stored entries for the <c>seed-config</c> alert.</summary>
+    /// <param name="error">The error in the file, or an empty string if the file is valid.</param>
+    /// <param name="effect">Describes what is used in place of the invalid file.</param>
+    public static IReadOnlyList<string> Describe(string fileName, string error, string effect, IReadOnlyList<string> skipped) =>
+    [
+        .. error.Length == 0 ? [] : new[] { $"{fileName} is invalid ({effect}): {error}" },
+        .. skipped.Take(1).Select(first => skipped.Count == 1 ? first : $"{first} (and {skipped.Count - 1} more)"),
+    ];
+
     public static string Get(ConfigSnapshot snapshot, string seedName) => snapshot.Find(Kind, seedName)?.Body ?? "";
 
     /// <param name="problems">The seed's current problems, or an empty string if there are none.</param>

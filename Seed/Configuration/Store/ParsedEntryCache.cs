@@ -5,6 +5,10 @@ namespace ClusterMonitor.Seed.Configuration.Store;
 internal sealed class ParsedEntryCache<T>(string kind, Func<string, HoconObject, T> parse)
 {
     private Dictionary<string, (ConfigEntry Entry, T? Value, string? Error)> _results = [];
+    private List<string> _skipped = [];
+
+    /// <summary>Gets the warnings for the invalid entries since the start of the last call to <see cref="GetAll"/>.</summary>
+    public IReadOnlyList<string> Skipped => _skipped;
 
     /// <summary>Returns the valid entries in name order, and adds a warning for each entry that is skipped.</summary>
     /// <param name="fileEntries">The entries that are defined in a file, which take precedence.</param>
@@ -13,6 +17,7 @@ internal sealed class ParsedEntryCache<T>(string kind, Func<string, HoconObject,
     {
         var previous = _results;
         _results = [];
+        _skipped = [];
         var values = new List<(string, T)>();
         foreach (var (name, entry) in snapshot.GetAll(kind))
         {
@@ -31,14 +36,19 @@ internal sealed class ParsedEntryCache<T>(string kind, Func<string, HoconObject,
             }
             else
             {
-                warnings.Add(result.Error);
+                warnings.Add(Skip(name, result.Error));
             }
         }
 
         return values;
     }
 
-    public string FormatSkipped(string name, string reason) => $"the stored entry {kind}/{name} is skipped: {reason}";
+    /// <summary>Records that an entry is skipped, and returns the warning.</summary>
+    public string Skip(string name, string reason)
+    {
+        _skipped.Add($"the stored entry {kind}/{name} is skipped: {reason}");
+        return _skipped[^1];
+    }
 
     private (ConfigEntry Entry, T? Value, string? Error) Parse(ConfigEntry entry)
     {
@@ -48,7 +58,7 @@ internal sealed class ParsedEntryCache<T>(string kind, Func<string, HoconObject,
         }
         catch (HoconException e)
         {
-            return (entry, default, FormatSkipped(entry.Name, e.Problem));
+            return (entry, default, e.Problem);
         }
     }
 }

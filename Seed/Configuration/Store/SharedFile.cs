@@ -22,21 +22,18 @@ internal sealed partial record SharedFile(ImmutableSortedDictionary<string, stri
     public static SharedFile Parse(ConfigEntry entry) =>
         JsonSerializer.Deserialize(entry.Body!, JsonContext.Default.SharedFile) ?? throw new JsonException();
 
-    /// <summary>Reads the stored version as a fallback for an invalid file. Does not modify the file.</summary>
-    /// <param name="read">Reads the file with the specified overrides; see <see cref="HoconFile.ReadWithOverrides"/>.</param>
-    /// <returns>The result, or the default value if the stored version is missing or is also invalid on this seed.</returns>
-    public static T? ReadLastValid<T>(ConfigSnapshot snapshot, string name, string path, Func<Func<string, string?>, T> read)
+    /// <summary>Returns the overrides that make <see cref="HoconFile.ReadWithOverrides"/> read the stored version of a file.</summary>
+    /// <returns>The overrides, or null if the stored version is missing or corrupt.</returns>
+    public static Func<string, string?>? GetOverrides(ConfigSnapshot snapshot, string name, string path)
     {
         try
         {
-            return snapshot.Find(Kind, name) is { } entry && Parse(entry) is var shared
-                ? read(file => shared.GetText(path, file))
-                : default;
+            return snapshot.Find(Kind, name) is { } entry && Parse(entry) is var shared ? file => shared.GetText(path, file) : null;
         }
-        catch (Exception e) when (e is HoconException or JsonException)
+        catch (JsonException)
         {
             // Ignore this error, because the caller reports the error for the local file.
-            return default;
+            return null;
         }
     }
 

@@ -35,9 +35,10 @@ internal sealed record OtlpOutput(
     public static IOutput FromConfig(ReceiverConfigReader fields, ChannelDependencies dependencies)
     {
         var headers = fields.GetDictionary("headers");
-        if (headers.Keys.FirstOrDefault(name => !IsValidHeaderName(name)) is { } invalidName)
+        if (!headers.Keys.All(IsValidHeaderName))
         {
-            throw fields.CreateError("headers", $"contains an invalid HTTP header name: \"{invalidName}\"");
+            // Omit the name, because it can be a whole header line with a secret.
+            throw fields.CreateError("headers", "contains an invalid HTTP header name; give the name and value separately");
         }
 
         if (fields.IsStored && headers.FirstOrDefault(header => Secret.HasReferencePrefix(header.Value)).Key is { } referenceName)

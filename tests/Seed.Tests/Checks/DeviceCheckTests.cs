@@ -14,6 +14,18 @@ public sealed class DeviceCheckTests
         Assert.Equal(new SnmpOptions { Version = "2c", Community = "hunter2" }, check.Task.Snmp);
     }
 
+    [Theory]
+    [InlineData("ping = nas.example", "nas.example", "nas")]
+    [InlineData("ping = nas.example", "192.0.2.1", null)]
+    [InlineData("ping = nas.example, runs-on = nas", "192.0.2.1", "nas")]
+    public void Device_hosts_a_check_only_if_it_has_the_address_of_the_target_or_is_named(string check, string address, string? expected)
+    {
+        var scenario = new ChecksScenario($"shop {{ {check} }}", "a")
+            .SetNodeState("nas", AvailabilityDown, host: address, id: DeviceNode.GetId("nas"));
+
+        Assert.Equal(expected, scenario.Shop.HostNode?.Name);
+    }
+
     [Fact]
     public void A_user_selects_version_3() => Assert.Equal(
         new SnmpOptions
@@ -47,7 +59,7 @@ public sealed class DeviceCheckTests
         Assert.Equal(expected, Read($"a {{ snmp = sw, community = c, snmp-version = {version} }}").Task.Snmp.Version);
 
     [Theory]
-    [InlineData("user = monitor, privacy-protocol = AES-256", "aes128, got \"AES-256\"")]
+    [InlineData("user = monitor, privacy-protocol = AES-256", "must be one of aes128")]
     [InlineData("community = hunter2, exclude-mibs = UPS", "UPS-MIB")]
     [InlineData("", "missing credentials")]
     [InlineData("comunity = hunter2", "unknown key \"a.comunity\"")]

@@ -12,7 +12,7 @@ public sealed class ConfigProblemTests : ConfigTestBase
     {
         var path = kind == "checks" ? Folder.ChecksFile : Folder.RulesFile;
         File.WriteAllText(path, invalid);
-        Assert.Empty(Service.List(kind).Items);
+        Assert.Equal(kind == "receivers" ? 0 : 1, Service.List(kind).Items.Count);
 
         File.WriteAllText(path, valid);
         var expected = Assert.Single(Service.List(kind).Items);
@@ -61,7 +61,6 @@ public sealed class ConfigProblemTests : ConfigTestBase
 
     [Theory]
     [InlineData("""headers.X-Id = "a\r\nX-Other: b" """, "headers.X-Id")]
-    [InlineData("""headers."X\nId" = a""", "headers.\"X\\nId\"")]
     [InlineData("""response-headers.X-Id = "a\n" """, "response-headers.X-Id")]
     public void Check_header_with_a_line_break_is_rejected(string header, string field)
     {
@@ -69,6 +68,18 @@ public sealed class ConfigProblemTests : ConfigTestBase
 
         Assert.Equal(field, error.Field);
         Assert.Contains("must not contain a line break", error.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("""http = "https://a.example/", headers."Authorization: Bearer s3cret" = "" """, "headers")]
+    [InlineData("""http = "https://a.example/", response-headers."X\ns3cret" = [a]""", "response-headers")]
+    [InlineData("snmp = sw, user = ann, auth-protocol = s3cret", "auth-protocol")]
+    public void Misplaced_secret_is_rejected_without_being_repeated(string body, string field)
+    {
+        var error = PutInvalid("checks", "a", body);
+
+        Assert.Equal(field, error.Field);
+        Assert.DoesNotContain("s3cret", error.Message, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -30,6 +30,9 @@ public sealed class ConfigSecretsTests : ConfigTestBase
     [InlineData("receivers", $"type = irc, server = a, to = ann, password = {Secret}, sasl-password = {Secret}, channel-key = {Secret}")]
     [InlineData("checks", $$"""http = "https://a.example/", headers { Authorization = {{Secret}} }""")]
     [InlineData("checks", $"""http = "https://a.example/?a=1&api_key={Secret}" """)]
+    [InlineData("checks", $"""http = "https://a.example/?a=1;token={Secret}" """)]
+    [InlineData("checks", $"""http = "https://a.example/health;key={Secret}" """)]
+    [InlineData("receivers", $"""type = telegram, chat = 1, token = a, url = "https://a.example/bot123:{Secret}/sendMessage" """)]
     public void Secret_is_never_returned_and_survives_a_round_trip(string kind, string body)
     {
         var result = Put(kind, "it", body);

@@ -40,7 +40,8 @@ public sealed class OutputConfigTests : DataFolderTestBase
     [InlineData(
         "m { type = otlp, url = \"mq:4318\" }", "must be an http:// or https:// URL without credentials, such as https://example.org/hook")]
     [InlineData("m { type = otlp, url = \"http://x\", samples = off }", "must be an interval such as 10s")]
-    [InlineData("m { type = otlp, url = \"http://x\", headers { \"a b\" = c } }", "contains an invalid HTTP header name: \"a b\"")]
+    [InlineData("m { type = otlp, url = \"http://x\", headers { \"a b\" = c } }", "contains an invalid HTTP header name; give")]
+    [InlineData("m { type = otlp, url = \"http://x\", headers.a = \"<secret>\" }", "m.headers.a is the placeholder <secret>")]
     public void Reports_the_position_and_cause_of_invalid_config(string text, string expectedMessage)
     {
         var error = Assert.Throws<UserError>(() => Parse(text));

@@ -2,6 +2,7 @@ using System.IO.Compression;
 using System.Net.WebSockets;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using ClusterMonitor.Client.Configuration;
 using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Startup;
 using ClusterMonitor.Seed.Tests.Auth;
@@ -170,6 +171,80 @@ public sealed class ScopeTests : DataFolderTestBase
     }
 
     [Fact]
+    public async Task Scoped_operator_cannot_take_over_a_name_or_become_the_host_of_another_check()
+    {
+        await using var seed = await StartAsync();
+        await PutCheckAsync(_operator, "core", "zebra", "snmp = zebra.invalid, community = a", 201);
+        await PutCheckAsync(_operator, "site", "zebra", "ping = nas.invalid", 201);
+        await PutCheckAsync(_operator, "db", "zebra", "ping = zebra.invalid, runs-on = storage", 201);
+        await PutCheckAsync(_scopedOperator, "mine", "apple", "snmp = apple.invalid, community = a", 201);
+        await WaitUntilAsync(async () => (await SendAsync(_viewer, HttpMethod.Get, "nodes/core")).Status == 200
+            && (await SendAsync(_scopedViewer, HttpMethod.Get, "nodes/mine")).Status == 200);
+        foreach (var name in new[] { "core", "mine" })
+        {
+            Assert.Equal(200, (await SendAsync(_operator, HttpMethod.Delete, $"config/checks/{name}")).Status);
+        }
+
+        foreach (var (name, target, expected) in new[]
+        {
+            ("core", "ping = a.invalid", 403), ("core", "snmp = a.invalid", 403), ("CORE", "snmp = a.invalid", 403),
+            ("zebra-1", "snmp = a.invalid", 403), ("storage", "snmp = a.invalid", 403), ("nas", "snmp = nas.invalid", 403),
+            ("nas", "snmp = a.invalid", 201), ("nas", "snmp = nas.invalid", 403), ("mine", "snmp = a.invalid", 201),
+        })
+        {
+            await PutCheckAsync(_scopedOperator, name, "apple", target + (target[0] == 's' ? ", community = a" : ""), expected);
+        }
+
+        await seed.StopAsync();
+    }
+
+    [Fact]
+    public async Task Hidden_nodes_survive_a_scoped_edit_and_are_omitted_from_the_audit_log()
+    {
+        await using var seed = await StartAsync();
+        await PutCheckAsync(_operator, "site", "zebra", "ping = zebra.invalid", 201);
+        await PutCheckAsync(_operator, "site", "apple", $"ping = a.invalid, runs-on = zebra-1, labels.a = {new string('a', 500)}", 200);
+        await PutCheckAsync(_operator, "site", "apple", "ping = a.invalid, runs-on = zebra-1", 200);
+        await PutCheckAsync(_scopedOperator, "site", "apple", "ping = b.invalid", 200);
+        Assert.Contains("zebra-1", (await GetAsync(_viewer, "config/checks/site")).ToJsonString());
+        Assert.Contains("zebra-1", (await GetAsync(_viewer, "audit?limit=1")).ToJsonString());
+
+        // A check can have the name of a hidden node.
+        await PostAsync(_operator, "nodes/zebra-2/maintenance", """{"for": "1h"}""");
+        await PutCheckAsync(_scopedOperator, "zebra-2", "apple", "ping = a.invalid", 201);
+        await WaitUntilAsync(async () => (await SendAsync(_scopedViewer, HttpMethod.Get, "checks/zebra-2")).Status == 200);
+        await PostAsync(_operator, "nodes/site/maintenance", """{"for": "1h"}""");
+
+        var changes = await GetAsync(_scopedViewer, "audit?target=checks/site");
+        Assert.Equal(3, changes.AsArray().Count);
+        Assert.Contains("b.invalid", changes.ToJsonString());
+        Assert.DoesNotContain("zebra", changes.ToJsonString());
+        Assert.Equal("site", (string?)Assert.Single((await GetAsync(_scopedViewer, "audit?action=maintenance")).AsArray())!["target"]);
+        await seed.StopAsync();
+    }
+
+    [Fact]
+    public async Task Device_does_not_inherit_the_audit_entries_of_a_removed_node()
+    {
+        await using var seed = await StartAsync();
+        await AddDeviceInMaintenanceAsync("zebra");
+        Assert.Equal(200, (await SendAsync(_operator, HttpMethod.Delete, "config/checks/core")).Status);
+        await WaitUntilAsync(async () => (await SendAsync(_operator, HttpMethod.Delete, "nodes/core")).Status == 200);
+        await AddDeviceInMaintenanceAsync("apple");
+
+        var entry = Assert.Single((await GetAsync(_scopedViewer, "audit?action=maintenance")).AsArray());
+        Assert.Contains("apple", (string?)entry!["detail"]);
+        await seed.StopAsync();
+
+        async Task AddDeviceInMaintenanceAsync(string team)
+        {
+            await PutCheckAsync(_operator, "core", team, "snmp = a.invalid, community = a", 201);
+            await WaitUntilAsync(async () => (await SendAsync(_viewer, HttpMethod.Get, "nodes/core")).Status == 200);
+            await PostAsync(_operator, "nodes/core/maintenance", $$"""{"for": "1h", "why": "{{team}}"}""");
+        }
+    }
+
+    [Fact]
     public async Task Relabeled_node_enters_and_leaves_the_scope_on_an_open_socket()
     {
         await using var seed = await StartAsync();
@@ -301,6 +376,13 @@ public sealed class ScopeTests : DataFolderTestBase
         var (status, body) = await SendAsync(token, HttpMethod.Get, path);
         Assert.True(status == 200, $"{path}: {status} {body}");
         return JsonNode.Parse(body)!;
+    }
+
+    private async Task PutCheckAsync(string token, string name, string team, string settings, int expectedStatus)
+    {
+        var json = ConfigJson.Serialize(HoconReader.Read($"{settings}, from = apple-1, labels.team = {team}", name));
+        var (status, body) = await SendAsync(token, HttpMethod.Put, $"config/checks/{name}", json);
+        Assert.True(status == expectedStatus, $"{name} {settings}: {status} {body}");
     }
 
     private async Task PostAsync(string token, string path, string json, int expectedStatus = 200)

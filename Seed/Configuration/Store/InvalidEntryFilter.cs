@@ -1,0 +1,60 @@
+namespace ClusterMonitor.Seed.Configuration.Store;
+
+/// <summary>Selects the valid entries of an invalid config file, and records the entries that are skipped.</summary>
+internal sealed class InvalidEntryFilter
+{
+    private const string UndefinedValue = "\0undefined\0";
+
+    /// <summary>Limits the number of times that the file is parsed.</summary>
+    private const int MaxUndefinedVariables = 100;
+
+    private readonly List<string> _skipped = [];
+
+    public IReadOnlyList<string> Skipped => _skipped;
+
+    /// <summary>Parses a file so that an undefined <c>${VARIABLE}</c> invalidates only the entries that use it.</summary>
+    /// <param name="parse">Parses the file with the specified environment.</param>
+    /// <exception cref="HoconException">The file has a syntax error.</exception>
+    public static T Parse<T>(Func<string, string?> environment, Func<Func<string, string?>, T> parse)
+    {
+        var undefined = new HashSet<string>(StringComparer.Ordinal);
+        while (true)
+        {
+            // The parser throws immediately after it fails to look up a required variable.
+            string? lastName = null;
+            try
+            {
+                return parse(name => undefined.Contains(lastName = name) ? UndefinedValue : environment(name));
+            }
+            catch (HoconException) when (lastName is not null && environment(lastName) is null && !undefined.Contains(lastName)
+                && undefined.Count < MaxUndefinedVariables)
+            {
+                undefined.Add(lastName);
+            }
+        }
+    }
+
+    /// <summary>Returns true if the entry is valid. Otherwise, adds its name to <see cref="Skipped"/>.</summary>
+    /// <param name="validate">Throws <see cref="HoconException"/> if the entry is invalid.</param>
+    public bool Accept(string name, HoconValue entry, Action validate)
+    {
+        try
+        {
+            if (!entry.GetDescendants().Select(field => field.Value).Prepend(entry).Any(UsesUndefinedVariable))
+            {
+                validate();
+                return true;
+            }
+        }
+        catch (HoconException)
+        {
+            // The caller reports the first error in the file together with the names of all skipped entries.
+        }
+
+        _skipped.Add(name);
+        return false;
+    }
+
+    private static bool UsesUndefinedVariable(HoconValue value) =>
+        value is HoconScalar scalar && scalar.Text.Contains(UndefinedValue, StringComparison.Ordinal);
+}
