@@ -26,6 +26,7 @@ public sealed class LayeringTests
         ("NodeAgent.Cli", "Helper Actions Collectors Checks Profile Buffering Sampling Host"),
         ("Seed.Common", ""),
         ("Seed.Outbound", ""),
+        ("Seed.PromQL", ""),
         ("Seed.Storage", ""),
         ("Seed.Storage.Legacy", ""),
         ("Seed.Auth", ""),

@@ -1,0 +1,78 @@
+namespace ClusterMonitor.Seed.PromQL;
+
+/// <summary>Selects series by their labels. This is all that the engine knows about storage.</summary>
+internal interface ISeriesQuerier
+{
+    /// <summary>Reads all selectors of a query in one pass, and returns one set for each selector.</summary>
+    /// <param name="context">Must be told about all series and samples that are returned, and about any data that is unreadable.</param>
+    Task<IReadOnlyList<SeriesSet>> SelectAsync(IReadOnlyList<SeriesSelector> selectors, QueryContext context);
+}
+
+/// <summary>What the query computes from the samples, which determines how a querier may aggregate them into buckets.</summary>
+internal enum SampleAggregation
+{
+    /// <summary>Every sample is needed, as for <c>quantile_over_time</c> or <c>changes</c>.</summary>
+    None,
+
+    /// <summary>The last value of each bucket is sufficient, as for an instant selector or <c>last_over_time</c>.</summary>
+    Last,
+
+    Min,
+    Max,
+
+    /// <summary>The mean and <see cref="Series.Counts"/> are sufficient, as for the average, sum or count over time.</summary>
+    Mean,
+
+    /// <summary>The series may be returned as <see cref="Series.IsRate"/>, as for <c>rate</c> and <c>increase</c>.</summary>
+    Rate,
+
+    /// <summary>Like <see cref="Rate"/>, but only the last rate in each window is used, as for <c>irate</c>.</summary>
+    LastRate,
+}
+
+/// <summary>
+/// A selector and the times at which it is evaluated, which are <paramref name="StartMs"/> and each step up to <paramref name="EndMs"/>.
+/// Offsets and subqueries are already applied. At time t, the query reads the samples in (t - range, t], or the last sample within the
+/// lookback period for an instant selector.
+/// </summary>
+/// <param name="StepMs">The distance between two evaluation times, or 0 if there is only one.</param>
+/// <param name="RangeMs">The length of the window, or 0 for an instant selector.</param>
+internal sealed record SeriesSelector(
+    ImmutableArray<LabelMatcher> Matchers, long StartMs, long EndMs, long StepMs, long RangeMs, SampleAggregation Aggregation)
+{
+    /// <summary>Gets the metric name if the selector requires exactly one, or null otherwise.</summary>
+    public string? MetricName => Matchers.FirstOrDefault(m => m is { Name: LabelSet.NameLabel, Operator: MatchOperator.Equal })?.Value;
+
+    public bool Matches(LabelSet labels) => Matchers.All(matcher => matcher.Matches(labels[matcher.Name]));
+}
+
+/// <param name="Series">The matching series, each with distinct labels.</param>
+internal sealed record SeriesSet(IReadOnlyList<Series> Series)
+{
+    /// <summary>Gets how long a sample remains the current value of its series. The default is that of Prometheus.</summary>
+    public long LookbackMs { get; init; } = 300_000;
+
+    /// <summary>Gets the window to use instead of <see cref="SeriesSelector.RangeMs"/>, if it was rounded to whole buckets.</summary>
+    public long? RangeMs { get; init; }
+}
+
+/// <summary>
+/// Samples or buckets in ascending order of time. A bucket has the time of its end. The engine never modifies the memory, so it can be
+/// shared between series and with a cache.
+/// </summary>
+/// <param name="TimesMs">The Unix time of each value, in milliseconds.</param>
+internal sealed record Series(LabelSet Labels, ReadOnlyMemory<long> TimesMs, ReadOnlyMemory<double> Values)
+{
+    private const long StaleMarkerBits = 0x7FF0_0000_0000_0002;
+
+    /// <summary>The value that ends a series before the lookback period has elapsed. Range functions ignore it.</summary>
+    public static readonly double StaleMarker = BitConverter.Int64BitsToDouble(StaleMarkerBits);
+
+    /// <summary>Gets the number of samples that each value is the mean of. Empty if each value is a single sample.</summary>
+    public ReadOnlyMemory<int> Counts { get; init; }
+
+    /// <summary>Gets whether the values are per-second rates of a counter instead of its totals.</summary>
+    public bool IsRate { get; init; }
+
+    public static bool IsStale(double value) => BitConverter.DoubleToInt64Bits(value) == StaleMarkerBits;
+}

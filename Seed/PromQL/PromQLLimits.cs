@@ -1,0 +1,25 @@
+namespace ClusterMonitor.Seed.PromQL;
+
+/// <summary>The limits of a single query. They are documented in docs/reference/queries.md.</summary>
+internal sealed record PromQLLimits
+{
+    /// <summary>The maximum length of an expression, which leaves room for a pattern that lists 10,000 nodes.</summary>
+    public const int MaxLength = 512 * 1024;
+
+    /// <summary>The maximum depth of an expression tree, which bounds the recursion of the parser and the evaluator.</summary>
+    public const int MaxDepth = 128;
+
+    /// <summary>The maximum number of steps in a range query, as in Prometheus.</summary>
+    public const int MaxSteps = 11_000;
+
+    /// <summary>The maximum number of selectors in an expression.</summary>
+    public const int MaxSelectors = 200;
+
+    /// <summary>Gets the maximum number of series that a query can select.</summary>
+    public int MaxSeries { get; init; } = 200_000;
+
+    /// <summary>Gets the maximum number of selected samples and intermediate points that are in memory at the same time.</summary>
+    public long MaxSamples { get; init; } = 20_000_000;
+
+    public long MaxResultPoints { get; init; } = 5_000_000;
+}
