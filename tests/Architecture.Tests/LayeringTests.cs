@@ -36,7 +36,7 @@ public sealed class LayeringTests
         ("Seed.Clustering.Replication", "Common Storage Audit Configuration.Store"),
         ("Seed.Auth.Accounts", "Auth Configuration.Store"),
         ("Seed.Maintenance", "Common"),
-        ("Seed.Metrics", "Common Storage"),
+        ("Seed.Metrics", "Common PromQL Storage"),
         ("Seed.Notifications", "Common Outbound"),
         ("Seed.Storage.Journal", "Common Storage"),
         ("Seed.Membership", "Common Storage.Journal"),

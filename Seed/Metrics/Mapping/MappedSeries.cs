@@ -1,0 +1,36 @@
+using ClusterMonitor.Seed.PromQL;
+
+namespace ClusterMonitor.Seed.Metrics.Mapping;
+
+/// <summary>A PromQL series that is computed from the columns of one schema.</summary>
+/// <param name="Labels">The name, the job and the attributes. <see cref="SeriesTarget"/> adds the labels of a node.</param>
+/// <param name="Rate">The per-second rate of a counter, or null for a gauge.</param>
+internal sealed record MappedSeries(LabelSet Labels, ColumnFormula Value, ColumnFormula? Rate = null)
+{
+    public string Name { get; } = Labels[LabelSet.NameLabel];
+
+    /// <summary>Gets the stored metric, if there is one. It determines the unit and whether the series is in a caller's scope.</summary>
+    public MetricDescriptor? Source { get; init; }
+
+    /// <summary>Gets whether this is the <c>up</c> series of a node, which is 0 instead of absent while the node does not report.</summary>
+    public bool IsNodeUp { get; init; }
+
+    /// <summary>Creates a series that has the value, and for a counter the rate, of a single column.</summary>
+    public static MappedSeries FromColumn(LabelSet labels, MetricSchema schema, int column, double weight = 1) => new(
+        labels,
+        new ColumnFormula([ColumnTerm.Value(schema, column, weight)]),
+        schema.Descriptors[column].Kind == MetricKind.Counter ? new ColumnFormula([ColumnTerm.Rate(schema, column, weight)]) : null)
+    {
+        Source = schema.Descriptors[column],
+    };
+
+    /// <summary>Returns the value of a gauge or the total of a counter, or NaN if it is unknown.</summary>
+    /// <param name="previous">The preceding sample with the same schema, or null if there is none.</param>
+    public double GetValue(Sample sample, Sample? previous) => Value.Evaluate(sample, previous);
+
+    /// <summary>Returns the per-second rate of a counter, or NaN for a gauge and across a gap or reset.</summary>
+    /// <param name="previous">The preceding sample with the same schema, or null if there is none.</param>
+    public double GetRate(Sample sample, Sample? previous) => Rate?.Evaluate(sample, previous) ?? double.NaN;
+
+    public bool IsIn(ScopeMatcher scope) => scope.IsUnlimited || Source is null || scope.ContainsSeries(Source.Name, Source.Attribute);
+}

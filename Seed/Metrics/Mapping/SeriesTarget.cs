@@ -1,0 +1,69 @@
+using ClusterMonitor.Seed.PromQL;
+
+namespace ClusterMonitor.Seed.Metrics.Mapping;
+
+/// <summary>A node and the labels that it adds to each of its series, like a target in Prometheus. Instances are thread-safe.</summary>
+internal sealed class SeriesTarget
+{
+    public SeriesTarget(string nodeId, string name, IEnumerable<KeyValuePair<string, string>> nodeLabels)
+    {
+        NodeId = nodeId;
+        Name = name;
+        var labels = new Dictionary<string, string>(StringComparer.Ordinal)
+        {
+            [SeriesNames.NodeLabel] = name,
+            [SeriesNames.InstanceLabel] = name,
+        };
+        foreach (var (key, value) in nodeLabels.OrderBy(label => label.Key, StringComparer.Ordinal))
+        {
+            labels[SeriesNames.GetLabelName(key, label => SeriesNames.IsTargetLabel(label) || labels.ContainsKey(label))] = value;
+        }
+
+        Labels = LabelSet.Create(labels);
+    }
+
+    public string NodeId { get; }
+
+    public string Name { get; }
+
+    public LabelSet Labels { get; }
+
+    /// <summary>Returns false if the node's own labels rule out all of its series.</summary>
+    public bool MayMatch(ImmutableArray<LabelMatcher> matchers)
+    {
+        foreach (var matcher in matchers)
+        {
+            if (Labels[matcher.Name] is { Length: > 0 } value && !matcher.Matches(value))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    public bool Matches(MappedSeries series, ImmutableArray<LabelMatcher> matchers)
+    {
+        foreach (var matcher in matchers)
+        {
+            var value = Labels[matcher.Name] is { Length: > 0 } own ? own
+                : matcher.Name.StartsWith("exported_", StringComparison.Ordinal) ? GetLabels(series)[matcher.Name]
+                : series.Labels[matcher.Name];
+            if (!matcher.Matches(value))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    /// <summary>Returns all labels of a series. An attribute that conflicts with a node label gets the <c>exported_</c> prefix.</summary>
+    public LabelSet GetLabels(MappedSeries series) => LabelSet.Create(
+    [
+        .. Labels.Pairs,
+        .. series.Labels.Pairs.Select(pair => Labels[pair.Key].Length == 0
+            ? pair
+            : new(SeriesNames.GetLabelName(pair.Key, name => Labels[name].Length + series.Labels[name].Length > 0), pair.Value)),
+    ]);
+}
