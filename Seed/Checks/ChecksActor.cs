@@ -264,7 +264,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
         catch (HoconException e)
         {
             _configError = e.Message;
-            _log.Error("Failed to load the checks file; {Effect}: {Error}", _dependencies.File.Effect, e.Message);
+            _log.Error("Failed to load the checks file ({Effect}): {Error}", _dependencies.File.Effect, e.Message);
         }
 
         _dependencies.Fleet.Tell(

@@ -34,7 +34,7 @@ internal static class ConfigServiceCollectionExtensions
                     provider.GetRequiredService<IConfigSource>().Current,
                     SharedFile.ChecksName,
                     options.Folder.ChecksFile,
-                    (getOverride, filter) => ChecksFile.Parse(options.Folder.ChecksFile, environment, getOverride, filter))?.Content.Entries,
+                    (overrides, filter) => ChecksFile.Parse(options.Folder.ChecksFile, environment, overrides, filter))?.Content.Entries,
                 () => []))
             .AddSingleton(provider => new RoutesKind(GetRulesFile(provider), CreateChannels()))
             .AddSingleton<IConfigKind>(provider => provider.GetRequiredService<RoutesKind>())

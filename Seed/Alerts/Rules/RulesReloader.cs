@@ -43,7 +43,7 @@ internal sealed class RulesReloader(IRulesFile file, ILoggingAdapter log)
         {
             Error = e.Message;
             Warning = InvalidFilePrefix + e.Message;
-            log.Error("Failed to load the rules file; {Effect}: {Error}", file.Effect, e.Message);
+            log.Error("Failed to load the rules file ({Effect}): {Error}", file.Effect, e.Message);
             if (!_hasRules)
             {
                 apply(file.Default);
