@@ -125,10 +125,16 @@ internal static class ContainerEngineScanner
             : await client.GetByteArrayAsync($"http://engine/{apiPrefix}containers/json?all=true", cancellationToken)
                 .ConfigureAwait(false));
 
+        var podmanVersion = !isPodman ? null : ping.Headers.TryGetValues("Libpod-Api-Version", out var versions) ? versions.First() : "";
         var containers = new List<ContainerInfo>();
         foreach (var entry in list.RootElement.EnumerateArray().Where(c => !IsTrue(c, "IsInfra")))
         {
-            var container = ParseContainer(isPodman ? "podman" : "docker", entry) with { Socket = socket, ApiPrefix = apiPrefix };
+            var container = ParseContainer(isPodman ? "podman" : "docker", entry) with
+            {
+                Socket = socket,
+                ApiPrefix = apiPrefix,
+                IsLegacyPodman = podmanVersion is [< '4', '.', ..],
+            };
             containers.Add(window is { } period && NeedsRestartCount(container, entry, period)
                 ? container with { RestartCount = await ReadRestartCountAsync(client, container, cancellationToken).ConfigureAwait(false) }
                 : container);
@@ -146,7 +152,6 @@ internal static class ContainerEngineScanner
         var lines = events.IsSuccessStatusCode ? await events.Content.ReadAsStringAsync(cancellationToken).ConfigureAwait(false) : "";
         var parsedEvents = EngineEventParser.Parse(lines, requested, isPodman);
         var failedIds = parsedEvents.Where(e => e.Action is ContainerAction.Fail or ContainerAction.Killed).Select(e => e.Id).ToHashSet();
-        var podmanVersion = !isPodman ? null : ping.Headers.TryGetValues("Libpod-Api-Version", out var versions) ? versions.First() : "";
         for (var i = 0; i < containers.Count; i++)
         {
             if (!containers[i].IsLive && failedIds.Contains(containers[i].Id)

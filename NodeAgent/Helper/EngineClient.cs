@@ -83,9 +83,9 @@ internal static class EngineClient
         TimeSpan? timeout = null)
     {
         // Unlike the Docker API, Podman's native API also frames TTY output, which preserves the boundaries of partial lines.
-        var isPodman = container.Engine == "podman";
-        var url = isPodman ? GetPodmanContainerUrl(container) : GetContainerUrl(container);
-        var isMultiplexed = isPodman || !await HasTtyAsync().ConfigureAwait(false);
+        var usesNativeApi = container is { Engine: "podman", IsLegacyPodman: false };
+        var url = usesNativeApi ? GetPodmanContainerUrl(container) : GetContainerUrl(container);
+        var isMultiplexed = usesNativeApi || !await HasTtyAsync().ConfigureAwait(false);
 
         // Podman 4 and Docker 25.0 do not send the response headers until the container logs a line.
         using var logClient = Create(container.Socket, follow ? Timeout.InfiniteTimeSpan : timeout ?? RequestTimeout, MaxResponseBytes);

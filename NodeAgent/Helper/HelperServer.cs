@@ -14,7 +14,8 @@ internal sealed class HelperServer(Func<HelperConfig> loadConfig, TimeProvider t
     public const string RefusedPrefix = "refused: ";
     public const string FailedPrefix = "failed: ";
 
-    private const int MaxRequestBytes = 4096;
+    /// <summary>The largest request is that of a log rule with a wildcard, which contains a position for each log.</summary>
+    private const int MaxRequestBytes = 32 * 1024;
 
     public async Task HandleRequestAsync(Stream connection, CancellationToken cancellationToken)
     {

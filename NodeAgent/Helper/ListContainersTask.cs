@@ -44,6 +44,9 @@ internal sealed record ContainerInfo(string Engine, string Id, string Name, stri
     /// <summary>Gets the API version segment for engine URLs, such as <c>v1.47/</c>, or an empty string if unknown.</summary>
     public string ApiPrefix { get; init; } = "";
 
+    /// <summary>Gets whether the engine is older than Podman 4, whose native API sends log lines without a line feed.</summary>
+    public bool IsLegacyPodman { get; init; }
+
     /// <summary>
     /// Gets the number of restarts triggered by the restart policy. The value is null if the count is unavailable, or if the query was
     /// skipped because the count cannot have changed.

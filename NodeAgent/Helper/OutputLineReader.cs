@@ -1,12 +1,11 @@
 using System.Runtime.CompilerServices;
-using System.Text.RegularExpressions;
 
 namespace ClusterMonitor.NodeAgent.Helper;
 
 /// <summary>
 /// Splits program output into lines and removes terminal control sequences. Lines that exceed the maximum length are split.
 /// </summary>
-internal static partial class OutputLineReader
+internal static class OutputLineReader
 {
     private const int MaxLineLength = 2_000;
 
@@ -24,7 +23,7 @@ internal static partial class OutputLineReader
                 afterCarriageReturn = ch == '\r';
                 if (ch is not ('\n' or '\r'))
                 {
-                    line.Append(ch == '\t' ? "    " : ch.ToString());
+                    line.Append(ch);
                 }
 
                 if (isLineEnd || line.Length >= MaxLineLength)
@@ -40,17 +39,9 @@ internal static partial class OutputLineReader
         }
     }
 
-    /// <summary>Removes control sequences and escapes the remaining control characters.</summary>
-    public static string Sanitize(string line) =>
-        ControlCharEscaper.Escape(line.Contains('\e', StringComparison.Ordinal) ? ControlSequenceRegex.Replace(line, "") : line);
-
-    /// <summary>Matches a control sequence, such as a color code. See ECMA-48, section 5.4.</summary>
-    [GeneratedRegex(@"\e\[[0-?]*[ -/]*[@-~]")]
-    private static partial Regex ControlSequenceRegex { get; }
-
     private static string FlushLine(StringBuilder line)
     {
-        var text = Sanitize(line.ToString());
+        var text = ControlCharEscaper.Escape(TerminalText.ToPlain(line.ToString()));
         line.Clear();
         return text;
     }

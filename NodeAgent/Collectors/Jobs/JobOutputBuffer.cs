@@ -1,9 +1,9 @@
-using System.Text.RegularExpressions;
+using ClusterMonitor.NodeAgent.Helper;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Jobs;
 
 /// <summary>Captures the last non-blank line of a job's standard error, as a terminal would display it.</summary>
-internal sealed partial class JobOutputBuffer
+internal sealed class JobOutputBuffer
 {
     private const int MaxLength = 300;
     private const int MaxLineBytes = CredentialRedactor.MaxLength;
@@ -48,11 +48,7 @@ internal sealed partial class JobOutputBuffer
     }
 
     private string GetCurrentOrLastLine() =>
-        EscapeSequenceRegex().Replace(Encoding.UTF8.GetString(_line, 0, _length), "").Replace('\t', ' ').Trim() is { Length: > 0 } text
+        TerminalText.ToPlain(Encoding.UTF8.GetString(_line, 0, _length).Replace('\t', ' ')).Trim() is { Length: > 0 } text
             ? text
             : _lastLine;
-
-    // Matches ECMA-48 control sequences (colors), operating system commands (links) and short sequences such as ESC ( B.
-    [GeneratedRegex(@"\e(\[[0-?]*[ -/]*[@-~]|\][^\a\e]*(\a|\e\\)|[ -/]*[0-~])")]
-    private static partial Regex EscapeSequenceRegex();
 }

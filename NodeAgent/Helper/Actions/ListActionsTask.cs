@@ -106,12 +106,20 @@ internal static class ReadLogTask
     /// <summary>Throws as soon as the configuration stops allowing access to the log or cannot be read.</summary>
     private static async Task WatchPermissionAsync(ActionRequest actionRequest, HelperRequest request)
     {
-        do
+        while (true)
         {
             await Task.Delay(PermissionCheckInterval, request.Time, request.CancellationToken).ConfigureAwait(false);
-        }
-        while (request.ReloadPermissions().IsAllowed(actionRequest.Action, actionRequest.Target));
+            var permissions = request.ReloadPermissions();
+            if (!permissions.IsAllowed(actionRequest.Action, actionRequest.Target))
+            {
+                throw new NotAllowedException(actionRequest.Description, $"{ActionPermissions.ConfigKey}.{actionRequest.Action}");
+            }
 
-        throw new NotAllowedException(actionRequest.Description, $"{ActionPermissions.ConfigKey}.{actionRequest.Action}");
+            // Other sources determine which container output the log of a unit includes.
+            if (request.Permissions.LogSources.Except(permissions.LogSources).Any())
+            {
+                throw new IOException($"stopped reading the log because {ActionPermissions.LogConfigKey} changed");
+            }
+        }
     }
 }

@@ -58,13 +58,7 @@ internal static partial class UnitActionHandler
     public static async Task ReadLogAsync(ActionRequest actionRequest, HelperRequest request, Func<string, Task> writeLine)
     {
         var unit = await GetAuthorizedUnitAsync(actionRequest, request, new SystemctlClient(request)).ConfigureAwait(false);
-        var journalctl = SystemTool.Find(request.Root, "journalctl") ?? throw new IOException("journalctl not found on this node");
-        string[] follow = actionRequest.Follow ? ["--follow"] : [];
-        var namespaces = JournalDirectories.GetNamespaceArguments(request.Root);
-        await journalctl.RunStreamingAsync(
-            ["--no-pager", "--quiet", "--output=short-iso", $"--lines={actionRequest.Lines}", $"--unit={unit}", .. namespaces, .. follow],
-            writeLine,
-            request.CancellationToken).ConfigureAwait(false);
+        await UnitLogReader.ReadAsync(request, unit, actionRequest.Lines, actionRequest.Follow, writeLine).ConfigureAwait(false);
     }
 
     [GeneratedRegex(@"^[A-Za-z0-9:_.\\@][A-Za-z0-9:_.\\@-]*$")]

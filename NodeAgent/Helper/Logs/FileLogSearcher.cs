@@ -1,4 +1,5 @@
 using ClusterMonitor.NodeAgent.Helper.Logs.Counting;
+using static ClusterMonitor.NodeAgent.Helper.Logs.FileTimestamps;
 
 namespace ClusterMonitor.NodeAgent.Helper.Logs;
 
@@ -12,9 +13,6 @@ internal sealed class FileLogSearcher(LogQuery query, HelperRequest request) : I
     /// <summary>APT rewrites this file on every installation. It contains package metadata, not log messages.</summary>
     private const string AptPlannerDump = "/var/log/apt/eipp.log.xz";
 
-    /// <summary>The tolerance for out-of-order lines. For example, Apache logs a completed request with its start time.</summary>
-    private const long MaxDisorderUs = 5 * 60_000_000L;
-
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
 
     private readonly Dictionary<(ulong, ulong), OpenLog> _logs = [];
@@ -23,6 +21,14 @@ internal sealed class FileLogSearcher(LogQuery query, HelperRequest request) : I
     {
         var sources = OpenFiles(results, isInitial: true);
         query.ReportMissing(LogSourceKind.File, sources, results);
+        foreach (var log in _logs.Values.Where(log => query.IsFollowed && !log.IsCompressed))
+        {
+            await results.ReportErrorsAsync(() =>
+            {
+                log.MoveTo(log.Offset, log.File.FindTextStart(cancellationToken), log.File.ReadHead(cancellationToken: cancellationToken));
+                return Task.CompletedTask;
+            }).ConfigureAwait(false);
+        }
 
         // Compressed and rotated files come last, so that a timeout does not hide the newest lines.
         foreach (var log in _logs.Values.Where(log => LogTimestamp.ToMicroseconds(log.Modified) + MaxDisorderUs >= query.FromUs)
@@ -148,11 +154,13 @@ internal sealed class FileLogSearcher(LogQuery query, HelperRequest request) : I
 
         try
         {
-            if (IsUtf8Text(log, results, cancellationToken))
+            if (IsUtf8Text(log, log.File.ReadHead(log.IsCompressed, cancellationToken: cancellationToken), results))
             {
+                var isRotated = HasRotatedName(log.Source.Name);
+                var timestamps = Detect(log.File, log.IsCompressed, isRotated, request.Time.LocalTimeZone, log.Modified, cancellationToken);
                 await (log.IsCompressed
-                    ? SearchGzipAsync(log, results, cancellationToken)
-                    : SearchTextAsync(log, results, cancellationToken)).ConfigureAwait(false);
+                    ? SearchGzipAsync(log, timestamps, results, cancellationToken)
+                    : SearchTextAsync(log, timestamps, results, cancellationToken)).ConfigureAwait(false);
             }
         }
         catch (InvalidDataException)
@@ -161,29 +169,30 @@ internal sealed class FileLogSearcher(LogQuery query, HelperRequest request) : I
         }
     }
 
-    private bool IsUtf8Text(OpenLog log, LogResultBuilder results, CancellationToken cancellationToken)
+    private bool IsUtf8Text(OpenLog log, ReadOnlySpan<byte> head, LogResultBuilder results)
     {
-        var head = FileMatchScanner.ReadHead(log.File, log.IsCompressed, cancellationToken);
-        var isUtf16 = head is [0xff, 0xfe, ..] or [0xfe, 0xff, ..];
-        var isBinary = log.IsCompressed ? head.Take(LogFile.BinaryProbeBytes).Contains((byte)0) : log.File.IsBinary();
+        var format = log.File.DetectFormat(head, log.IsCompressed);
 
         // Patterns such as /var/log/* match binary files on every node, so a warning would appear in every search.
-        if (isUtf16 || (isBinary && query.Sources.Contains(log.Source)))
+        if (!log.IsFormatReported
+            && (format == LogFileFormat.Utf16 || (format == LogFileFormat.Binary && query.Sources.Contains(log.Source))))
         {
+            log.IsFormatReported = true;
             results.Warn(LogWarningKinds.Incomplete, $"{log.Source} was skipped because it is not UTF-8 text");
         }
 
-        return !isUtf16 && !isBinary;
+        return format == LogFileFormat.Text;
     }
 
     /// <summary>A gzip file is not seekable, so it is read from the start until the time range ends or the search times out.</summary>
-    private async Task SearchGzipAsync(OpenLog log, LogResultBuilder results, CancellationToken cancellationToken)
+    private async Task SearchGzipAsync(
+        OpenLog log, FileTimestamps timestamps, LogResultBuilder results, CancellationToken cancellationToken)
     {
         await using var gzip = log.File.OpenGzip(out var skippedBytes, cancellationToken);
         var reader = new LogLineReader(gzip);
         var nextProbeOffset = (long)ProbeBytes;
         var isPastRange = false;
-        await ScanAsync(log, reader, IsPastRange, results, cancellationToken).ConfigureAwait(false);
+        await ScanAsync(log, timestamps, reader, IsPastRange, results, cancellationToken).ConfigureAwait(false);
         if (!isPastRange && !log.File.MatchesGzipTrailer(skippedBytes + reader.BytesConsumed))
         {
             results.Warn(LogWarningKinds.Incomplete, $"{log.Source} may be truncated; verify it with `gzip --test`");
@@ -203,7 +212,8 @@ internal sealed class FileLogSearcher(LogQuery query, HelperRequest request) : I
         }
     }
 
-    private async Task SearchTextAsync(OpenLog log, LogResultBuilder results, CancellationToken cancellationToken)
+    private async Task SearchTextAsync(
+        OpenLog log, FileTimestamps timestamps, LogResultBuilder results, CancellationToken cancellationToken)
     {
         // Rotated files are excluded because the modification time of a copytruncate copy is the rotation time.
         if (TimeZoneMismatch.Detect(log.File, log.Offset, request.Time.LocalTimeZone, log.Modified) is { } mismatch
@@ -216,8 +226,9 @@ internal sealed class FileLogSearcher(LogQuery query, HelperRequest request) : I
         }
 
         var textStart = log.File.FindTextStart(cancellationToken);
-        var (start, _) = await BisectAsync(log, textStart, query.FromUs - MaxDisorderUs, cancellationToken).ConfigureAwait(false);
-        var (_, end) = await BisectAsync(log, textStart, query.ToUs + MaxDisorderUs, cancellationToken).ConfigureAwait(false);
+        var (start, _) = await BisectAsync(log, timestamps, textStart, query.FromUs - MaxDisorderUs, cancellationToken)
+            .ConfigureAwait(false);
+        var (_, end) = await BisectAsync(log, timestamps, textStart, query.ToUs + MaxDisorderUs, cancellationToken).ConfigureAwait(false);
         if (end - start > MaxSearchedBytes)
         {
             start = end - MaxSearchedBytes;
@@ -231,15 +242,22 @@ internal sealed class FileLogSearcher(LogQuery query, HelperRequest request) : I
             await reader.ReadLineAsync(cancellationToken).ConfigureAwait(false); // The first line is partial.
         }
 
-        await ScanAsync(log, reader, _ => start + reader.BytesConsumed >= end, results, cancellationToken).ConfigureAwait(false);
+        await ScanAsync(log, timestamps, reader, _ => start + reader.BytesConsumed >= end, results, cancellationToken)
+            .ConfigureAwait(false);
     }
 
     private async Task ScanAsync(
-        OpenLog log, LogLineReader reader, Predicate<LineTimeTracker> isDone, LogResultBuilder results, CancellationToken cancellationToken)
+        OpenLog log,
+        FileTimestamps timestamps,
+        LogLineReader reader,
+        Predicate<LineTimeTracker> isDone,
+        LogResultBuilder results,
+        CancellationToken cancellationToken)
     {
         var modifiedUs = LogTimestamp.ToMicroseconds(log.Modified);
-        var times = new LineTimeTracker(request.Time.LocalTimeZone, log.Modified);
+        var times = new LineTimeTracker(timestamps);
         var undated = new List<LogLine>();
+        var trailing = new Queue<LogLine>();
         while (!isDone(times) && await reader.ReadLineAsync(cancellationToken).ConfigureAwait(false) is { } line)
         {
             times.Add(line.Span);
@@ -258,7 +276,7 @@ internal sealed class FileLogSearcher(LogQuery query, HelperRequest request) : I
 
             if (isMatch && (timeUs is null || query.IsInRange(timeUs.Value)))
             {
-                var match = query.CreateLine(timeUs ?? 0, log.Source, Encoding.UTF8.GetString(line.Span));
+                var match = query.CreateLine(timeUs ?? 0, log.Source, TerminalText.Decode(line.Span));
                 if (timeUs is not null)
                 {
                     results.Add(match);
@@ -271,8 +289,20 @@ internal sealed class FileLogSearcher(LogQuery query, HelperRequest request) : I
                     AddUndated(modifiedUs);
                 }
             }
+            else if (isMatch && times.IsInherited && (timeUs < Math.Min(query.FromUs, modifiedUs - MaxDisorderUs) || timeUs > modifiedUs))
+            {
+                // One more than the limit is kept, so that the results report the truncation.
+                while (trailing.TryPeek(out var oldest) && (oldest.TimeUs != timeUs || trailing.Count > LogResultBuilder.MaxLimit))
+                {
+                    trailing.Dequeue();
+                }
+
+                trailing.Enqueue(query.CreateLine(timeUs.Value, log.Source, TerminalText.Decode(line.Span)));
+            }
         }
 
+        // Lines after the last timestamp, such as the output of a crash, can be as recent as the last write.
+        undated.AddRange(trailing.Where(match => match.TimeUs == times.Resolve()));
         AddUndated(modifiedUs);
         results.ReportLongLines(reader, log.Source);
 
@@ -289,7 +319,8 @@ internal sealed class FileLogSearcher(LogQuery query, HelperRequest request) : I
     }
 
     /// <summary>Returns offsets that enclose the position of a time. Stops early if a part of the file has no timestamps.</summary>
-    private async Task<(long Before, long After)> BisectAsync(OpenLog log, long start, long targetUs, CancellationToken cancellationToken)
+    private static async Task<(long Before, long After)> BisectAsync(
+        OpenLog log, FileTimestamps timestamps, long start, long targetUs, CancellationToken cancellationToken)
     {
         var (before, after) = (start, log.Offset);
         var buffer = new byte[ProbeBytes];
@@ -298,7 +329,7 @@ internal sealed class FileLogSearcher(LogQuery query, HelperRequest request) : I
             var middle = before + ((after - before) / 2);
             var length = await RandomAccess.ReadAsync(log.File.Stream.SafeFileHandle, buffer, middle, cancellationToken)
                 .ConfigureAwait(false);
-            if (FindFirstTime(log, buffer.AsSpan(0, length)) is not { } timeUs)
+            if (timestamps.FindFirst(buffer.AsSpan(0, length)) is not { } timeUs)
             {
                 break;
             }
@@ -309,30 +340,24 @@ internal sealed class FileLogSearcher(LogQuery query, HelperRequest request) : I
         return (before, after);
     }
 
-    private long? FindFirstTime(OpenLog log, ReadOnlySpan<byte> block)
-    {
-        foreach (var range in block.Split((byte)'\n'))
-        {
-            if (range.Start.Value > 0 && range.End.Value < block.Length && FindTime(log, block[range]) is { } timeUs)
-            {
-                return timeUs;
-            }
-        }
-
-        return null;
-    }
-
-    private long? FindTime(OpenLog log, ReadOnlySpan<byte> line) => LogTimestamp.Find(line, request.Time.LocalTimeZone, log.Modified);
-
     private async Task ReadNewLinesAsync(OpenLog log, LogResultBuilder results, CancellationToken cancellationToken)
     {
         var length = log.File.Stream.Length;
-        if (length == log.Offset || log.IsCompressed || log.IsCopy || log.File.IsBinary())
+        var status = (length, File.GetLastWriteTimeUtc(log.File.Stream.SafeFileHandle));
+        if (status == log.Status || log.IsCompressed || log.IsCopy)
         {
             return;
         }
 
-        var start = Math.Max(log.File.FindTextStart(cancellationToken), length < log.Offset ? 0 : log.Offset);
+        log.Status = status;
+        var textStart = log.File.FindTextStart(cancellationToken);
+        var head = log.File.ReadHead(cancellationToken: cancellationToken);
+        if (!IsUtf8Text(log, head, results))
+        {
+            return;
+        }
+
+        var start = log.Cursor.IsSameLog(log.File.Id.Inode, length - textStart, head) ? log.Offset : textStart;
         if (length - start > MaxBytesPerPoll)
         {
             start = length - ProbeBytes;
@@ -347,11 +372,13 @@ internal sealed class FileLogSearcher(LogQuery query, HelperRequest request) : I
             if (query.Matcher.IsMatch(line.Span))
             {
                 timeUs = LogTimestamp.Find(line.Span, request.Time.LocalTimeZone, request.Time.GetUtcNow()) ?? timeUs;
-                results.Add(query.CreateLine(timeUs, log.Source, Encoding.UTF8.GetString(line.Span)));
+                results.Add(query.CreateLine(timeUs, log.Source, TerminalText.Decode(line.Span)));
             }
         }
 
-        log.Offset = start + reader.BytesConsumed;
+        // The last line can end after the head that was read above, because the file is growing.
+        var offset = start + reader.BytesConsumed;
+        log.MoveTo(offset, textStart, offset > length ? log.File.ReadHead(cancellationToken: cancellationToken) : head);
         results.ReportLongLines(reader, log.Source);
     }
 
@@ -368,7 +395,22 @@ internal sealed class FileLogSearcher(LogQuery query, HelperRequest request) : I
         /// <summary>Gets or sets the position at which the search ends and following continues.</summary>
         public long Offset { get; set; }
 
+        /// <summary>Gets <see cref="Offset"/> with a fingerprint, which detects that the file was truncated and has grown again.</summary>
+        public FileCursor Cursor { get; private set; }
+
+        /// <summary>Gets or sets the length and modification time at the last poll.</summary>
+        public (long, DateTime) Status { get; set; }
+
+        /// <summary>Gets or sets whether the file has been reported as not UTF-8 text.</summary>
+        public bool IsFormatReported { get; set; }
+
         /// <summary>Gets or sets the number of polls since the file last matched a pattern.</summary>
         public int MissedPolls { get; set; }
+
+        public void MoveTo(long offset, long textStart, ReadOnlySpan<byte> head)
+        {
+            Offset = offset;
+            Cursor = new FileCursor(File.Id.Inode, Math.Max(0, offset - textStart), 0, false).WithFingerprint(head);
+        }
     }
 }

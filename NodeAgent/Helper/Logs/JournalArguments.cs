@@ -3,6 +3,9 @@ namespace ClusterMonitor.NodeAgent.Helper.Logs;
 /// <summary>Builds filter arguments for journalctl(1).</summary>
 internal static class JournalArguments
 {
+    /// <summary>A prefix is selective enough, and PCRE2 limits the size of a compiled pattern.</summary>
+    private const int MaxGrepLength = 64;
+
     /// <summary>
     /// Returns the field matches for units and the kernel log. The matches only reduce the output, and there are none for a wildcard or
     /// the whole journal, so callers must check the permission for each <see cref="JournalEntry"/>.
@@ -24,6 +27,7 @@ internal static class JournalArguments
         [
             [.. units.Select(unit => $"_SYSTEMD_UNIT={unit}")],
             units.Count == 0 ? [] : ["_PID=1", .. units.Select(unit => $"UNIT={unit}")],
+            units.Count == 0 ? [] : [$"MESSAGE_ID={JournalReader.CoreDumpMessageId}", .. units.Select(unit => $"COREDUMP_UNIT={unit}")],
             [.. units.Where(unit => unit.EndsWith(".slice", StringComparison.Ordinal)).Select(unit => $"_SYSTEMD_SLICE={unit}")],
             sources.Contains(LogSource.Kernel) ? ["_TRANSPORT=kernel"] : [],
         ];
@@ -34,15 +38,29 @@ internal static class JournalArguments
     public static string FormatTime(long timeUs) =>
         string.Create(CultureInfo.InvariantCulture, $"@{timeUs / 1_000_000}.{timeUs % 1_000_000:D6}");
 
-    /// <summary>Returns the arguments that match literal text, ignoring case.</summary>
-    public static IEnumerable<string> ForText(string text) => text.Length == 0 ? [] : ForAnyText(text);
+    /// <summary>
+    /// Returns the arguments that select at least the entries in which <see cref="LogMatcher"/> finds one of the texts. journalctl matches
+    /// the raw message, so an entry is also selected if the start of a text is followed by a control character, as in a color code.
+    /// </summary>
+    public static IEnumerable<string> ForAnyText(params string[] texts) => texts.Any(string.IsNullOrWhiteSpace)
+        ? []
+        : ["--case-sensitive=false", "--grep=" + string.Join('|', texts.Select(ToPattern))];
 
-    /// <summary>Returns the arguments that match any of several literal texts, ignoring case.</summary>
-    public static IEnumerable<string> ForAnyText(params string[] texts) =>
-        ["--case-sensitive=false", "--grep=" + string.Join('|', texts.Select(t => string.Concat(t.EnumerateRunes().Select(Escape))))];
+    // Leading spaces are omitted because they can be part of a tab.
+    private static string ToPattern(string text) =>
+        string.Concat(text.TrimStart(' ').EnumerateRunes().Take(MaxGrepLength).Select((rune, index) => ToPattern(rune, index == 0)));
 
-    // journalctl runs PCRE2 on bytes, so it ignores case only for ASCII.
-    private static string Escape(Rune rune) => !rune.IsAscii ? $"(?:{rune}|{Rune.ToLowerInvariant(rune)}|{Rune.ToUpperInvariant(rune)})"
-        : Rune.IsLetterOrDigit(rune) ? rune.ToString()
-        : $"\\x{rune.Value:x2}";
+    // PCRE2 rejects a character class faster than a group, so ASCII characters avoid alternatives.
+    private static string ToPattern(Rune rune, bool isFirst) => rune switch
+    {
+        { Value: '\\' } => @"(?:\x5c|[^ -~](*ACCEPT))",
+        { IsAscii: true } => isFirst ? $@"\x{rune.Value:x2}" : $@"[\x{rune.Value:x2}\x00-\x1f](?:(?<![ -~])(*ACCEPT))?",
+        _ => isFirst ? $"(?:{GetVariants(rune)})" : $@"(?:{GetVariants(rune)}|[\x00-\x1f](*ACCEPT))",
+    };
+
+    // journalctl runs PCRE2 on bytes, so it ignores case only for ASCII. Each variant can be encoded as UTF-8 or Latin-1.
+    private static string GetVariants(Rune rune) => string.Join(
+        '|',
+        new[] { rune, Rune.ToLowerInvariant(rune), Rune.ToUpperInvariant(rune) }.Distinct()
+            .Select(variant => variant.Value <= 0xff ? $@"{variant}|\x{variant.Value:x2}" : $"{variant}"));
 }

@@ -101,7 +101,7 @@ internal sealed class JournalRangeReader(
 
         try
         {
-            await foreach (var entry in JournalReader.ReadAsync(request.Root, [.. options, .. filters], OnSkippedFile, cancellationToken)
+            await foreach (var entry in JournalReader.ReadAsync(request, [.. options, .. filters], OnSkippedFile, cancellationToken)
                 .ConfigureAwait(false))
             {
                 MovePast(entry.TimeUs);

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
+using ClusterMonitor.NodeAgent.Helper.Actions;
 
 namespace ClusterMonitor.NodeAgent.Helper.Logs;
 
@@ -10,6 +11,12 @@ internal sealed record JournalEntry(long TimeUs, string Cursor, IReadOnlyList<Lo
 {
     /// <summary>Gets whether this is a notice from journald that its rate limit dropped entries.</summary>
     public bool IsDropNotice { get; init; }
+
+    /// <summary>Gets the host, program and process ID, as in <c>web-1 nginx[812]</c>.</summary>
+    public string Sender { get; init; } = "";
+
+    /// <summary>Gets whether the message may have been truncated. The limit includes the name of a text field.</summary>
+    public bool IsTruncated => Encoding.UTF8.GetByteCount(Message) >= LogLineReader.MaxLineBytes - "MESSAGE=".Length;
 }
 
 /// <summary>The exception that is thrown when journalctl exceeds its memory limit while it loads an entry.</summary>
@@ -21,15 +28,17 @@ internal static class JournalReader
     /// <summary>SD_MESSAGE_JOURNAL_DROPPED in sd-messages.h.</summary>
     public const string DroppedMessageId = "a596d6fe7bfa4994828e72309e95d61e";
 
+    /// <summary>SD_MESSAGE_COREDUMP in sd-messages.h.</summary>
+    public const string CoreDumpMessageId = "fc2e22bc6ee647b6b90729ab34a250b1";
+
     /// <summary>
     /// journalctl decompresses every field in full, regardless of the output options. With this RLIMIT_DATA, a huge entry causes ENOMEM
     /// instead of an OOM kill at the helper's limit of 512 MiB. journalctl allocates twice the size of the field.
     /// </summary>
     private const int MemoryLimitKiB = 384 * 1024;
 
-    private const string OutputFields = "MESSAGE,MESSAGE_ID,UNIT,CONTAINER_ID,_PID,_SYSTEMD_UNIT,_SYSTEMD_SLICE,_TRANSPORT";
-
-    private static readonly string[] ContainerScopePrefixes = ["docker-", "nerdctl-", "libpod-", "cri-containerd-", "crio-"];
+    private const string OutputFields = "MESSAGE,MESSAGE_ID,UNIT,COREDUMP_UNIT,CONTAINER_ID,CONTAINER_NAME,SYSLOG_IDENTIFIER,"
+        + "_COMM,_HOSTNAME,_PID,_UID,_SYSTEMD_UNIT,_SYSTEMD_USER_UNIT,_SYSTEMD_SLICE,_TRANSPORT";
 
     /// <summary>Returns true if journalctl rejected <c>--grep</c>. PCRE2 is an optional dependency of systemd.</summary>
     public static bool IsGrepUnsupported(IOException error) => error.Message.Contains("pattern matching support", StringComparison.Ordinal)
@@ -39,11 +48,12 @@ internal static class JournalReader
     /// <param name="onSkippedFile">Receives journalctl's warnings about unreadable files, which are common after a power failure.</param>
     /// <exception cref="IOException">There is no journal, or journalctl is not installed or failed.</exception>
     public static async IAsyncEnumerable<JournalEntry> ReadAsync(
-        string root,
+        HelperRequest request,
         IEnumerable<string> arguments,
         Action<string>? onSkippedFile,
         [EnumeratorCancellation] CancellationToken cancellationToken)
     {
+        var root = request.Root;
         var journalctl = SystemTool.Find(root, "journalctl") ?? throw new IOException("journalctl not found on this node");
 
         // In export mode, journalctl reports a missing journal as an empty result.
@@ -75,7 +85,7 @@ internal static class JournalReader
             var fields = new Dictionary<string, string>(StringComparer.Ordinal);
             while (await ReadFieldsAsync(reader, fields, cancellationToken).ConfigureAwait(false))
             {
-                yield return ToEntry(fields);
+                yield return ToEntry(fields, request.Permissions);
             }
 
             var exitCode = (await process.Exited.WaitAsync(cancellationToken).ConfigureAwait(false)).Code;
@@ -101,11 +111,11 @@ internal static class JournalReader
         }
     }
 
-    public static async ValueTask<bool> HasEntriesAsync(string root, LogSource source, CancellationToken cancellationToken)
+    public static async ValueTask<bool> HasEntriesAsync(HelperRequest request, LogSource source, CancellationToken cancellationToken)
     {
         try
         {
-            return await ReadAsync(root, ["--lines=1", .. JournalArguments.ForSources([source])], onSkippedFile: null, cancellationToken)
+            return await ReadAsync(request, ["--lines=1", .. JournalArguments.ForSources([source])], onSkippedFile: null, cancellationToken)
                 .AnyAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (JournalEntryTooLargeException)
@@ -127,7 +137,7 @@ internal static class JournalReader
 
             if (line.Span.IndexOf((byte)'=') is >= 0 and var separator)
             {
-                fields.TryAdd(Encoding.UTF8.GetString(line.Span[..separator]), Encoding.UTF8.GetString(line.Span[(separator + 1)..]));
+                fields.TryAdd(Encoding.UTF8.GetString(line.Span[..separator]), TerminalText.Decode(line.Span[(separator + 1)..]));
                 continue;
             }
 
@@ -136,28 +146,32 @@ internal static class JournalReader
             var header = await reader.ReadBlockAsync(sizeof(long), cancellationToken).ConfigureAwait(false);
             var length = BinaryPrimitives.ReadInt64LittleEndian(header.Span);
             var value = await reader.ReadBlockAsync(length, cancellationToken).ConfigureAwait(false);
-            fields.TryAdd(name, Encoding.UTF8.GetString(value.Span));
+            fields.TryAdd(name, TerminalText.Decode(value.Span));
             await reader.ReadBlockAsync(1, cancellationToken).ConfigureAwait(false);
         }
 
         return false;
     }
 
-    private static JournalEntry ToEntry(Dictionary<string, string> fields)
+    private static JournalEntry ToEntry(Dictionary<string, string> fields, ActionPermissions permissions)
     {
-        string?[] units =
-        [
-            fields.GetValueOrDefault("_PID") == "1" ? fields.GetValueOrDefault("UNIT") : null,
-            fields.GetValueOrDefault("_SYSTEMD_UNIT"),
-            fields.GetValueOrDefault("_SYSTEMD_SLICE"),
-        ];
-        var transport = fields.GetValueOrDefault("_TRANSPORT");
+        var unit = Get("_SYSTEMD_UNIT") ?? "";
+        var transport = Get("_TRANSPORT");
+
+        // systemd-coredump drops its privileges before it logs, so its unit is accepted as well as the root user.
+        var isCoreDump = Get("MESSAGE_ID") == CoreDumpMessageId
+            && (Get("_UID") == "0" || unit.StartsWith("systemd-coredump@", StringComparison.Ordinal));
+        string?[] names = [Get("_PID") == "1" ? Get("UNIT") : null, isCoreDump ? Get("COREDUMP_UNIT") : null, unit, Get("_SYSTEMD_SLICE")];
         List<LogSource> sources = transport == "kernel"
             ? [LogSource.Kernel]
-            : [.. units.OfType<string>().Select(unit => new LogSource(LogSourceKind.Unit, unit))];
+            : [.. names.Where(name => !string.IsNullOrEmpty(name)).Select(name => new LogSource(LogSourceKind.Unit, name!))];
 
-        // Container output is read from the engine and has its own permission. The journald log drivers set CONTAINER_ID.
-        if (!fields.ContainsKey("CONTAINER_ID") && !IsContainerScope(fields.GetValueOrDefault("_SYSTEMD_UNIT", "")))
+        // Container output has its own permission. The journald log drivers set CONTAINER_ID.
+        if (fields.ContainsKey("CONTAINER_ID") || ContainerOutputPolicy.IsContainerScope(Get("_SYSTEMD_USER_UNIT") ?? unit))
+        {
+            sources.RemoveAll(source => !ContainerOutputPolicy.Includes(permissions, source, Get("CONTAINER_NAME") ?? ""));
+        }
+        else
         {
             sources.Add(LogSource.Journald);
         }
@@ -168,12 +182,12 @@ internal static class JournalReader
             sources,
             fields.GetValueOrDefault("MESSAGE", ""))
         {
-            IsDropNotice = transport == "driver" && fields.GetValueOrDefault("MESSAGE_ID") == DroppedMessageId,
+            IsDropNotice = transport == "driver" && Get("MESSAGE_ID") == DroppedMessageId,
+            Sender = $"{Get("_HOSTNAME")} {Get("SYSLOG_IDENTIFIER") ?? Get("_COMM")}[{Get("_PID")}]".TrimStart(),
         };
-    }
 
-    private static bool IsContainerScope(string unit) => unit.EndsWith(".scope", StringComparison.Ordinal)
-        && Array.Exists(ContainerScopePrefixes, prefix => unit.StartsWith(prefix, StringComparison.Ordinal));
+        string? Get(string name) => fields.GetValueOrDefault(name);
+    }
 
     private static async Task<string> ReadErrorAsync(Stream stream, Action<string>? onSkippedFile, CancellationToken cancellationToken)
     {

@@ -19,6 +19,11 @@ internal sealed class JournalSearcher(LogQuery query, HelperRequest request) : I
             {
                 existing.Add(unit);
             }
+
+            if (query.Includes(unit) && await ContainerOutputPolicy.IsWithheldAsync(request, unit, cancellationToken).ConfigureAwait(false))
+            {
+                results.Warn(LogWarningKinds.Refused, $"{unit}: {ContainerOutputPolicy.WithheldWarning}");
+            }
         }
 
         query.ReportMissing(LogSourceKind.Unit, existing, results);
@@ -64,18 +69,36 @@ internal sealed class JournalSearcher(LogQuery query, HelperRequest request) : I
 
         JournalRangeReader CreateReader(bool useGrep)
         {
-            var text = useGrep ? query.Text : "";
+            var text = useGrep ? query.Matcher.Text : "";
             var useMatches = text.Length == 0 || query.Sources.Count(source => source.IsJournal) <= MaxMatchedSources;
             return new JournalRangeReader(
                 request,
-                [.. JournalArguments.ForText(text), .. JournalArguments.ForSources(useMatches ? query.Sources : [])],
-                entry => !(useGrep || query.Matcher.IsMatch(entry.Message))
-                    || entry.Sources.FirstOrDefault(query.Includes) is not { } source
-                    || onLine(query.CreateLine(entry.TimeUs, source, entry.Message)),
+                [.. JournalArguments.ForAnyText(text), .. JournalArguments.ForSources(useMatches ? query.Sources : [])],
+                OnEntry,
                 _ => results.Warn(LogWarningKinds.Incomplete, JournalRangeReader.SkippedEntryWarning))
             {
                 OnSkippedFile = onSkippedFile,
             };
+        }
+
+        bool OnEntry(JournalEntry entry)
+        {
+            if (entry.Sources.FirstOrDefault(query.Includes) is not { } source)
+            {
+                return true;
+            }
+
+            if (query.Matcher.IsMatch(entry.Message))
+            {
+                return onLine(query.CreateLine(entry.TimeUs, source, entry.Message));
+            }
+
+            if (entry.IsTruncated)
+            {
+                results.ReportLongLines(source);
+            }
+
+            return true;
         }
     }
 
@@ -83,7 +106,7 @@ internal sealed class JournalSearcher(LogQuery query, HelperRequest request) : I
     private async ValueTask<bool> ExistsAsync(LogSource unit, CancellationToken cancellationToken) =>
         request.Permissions.LogSources.Contains(unit)
         || (!unit.Name.Contains('/', StringComparison.Ordinal) && UnitDirectories.Any(d => File.Exists($"{request.Root}{d}/{unit.Name}")))
-        || await JournalReader.HasEntriesAsync(request.Root, unit, cancellationToken).ConfigureAwait(false)
+        || await JournalReader.HasEntriesAsync(request, unit, cancellationToken).ConfigureAwait(false)
         || (SystemctlClient.IsInstalled(request)
             && (await new SystemctlClient(request with { CancellationToken = cancellationToken })
                 .FindUnitsAsync([unit.Name], loadedOnly: true).ConfigureAwait(false)).Contains(unit.Name));

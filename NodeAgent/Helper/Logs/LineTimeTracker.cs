@@ -3,13 +3,17 @@ namespace ClusterMonitor.NodeAgent.Helper.Logs;
 /// <summary>
 /// Tracks the last timestamp in a sequence of lines. Parsing is deferred until the time is needed, because it costs far more than matching.
 /// </summary>
-internal sealed class LineTimeTracker(TimeZoneInfo zone, DateTimeOffset modified)
+internal sealed class LineTimeTracker(FileTimestamps timestamps)
 {
     private const int MaxPendingLines = 128;
 
     private readonly byte[] _prefixes = new byte[MaxPendingLines * LogTimestamp.MaxPrefixBytes];
     private readonly Stack<Memory<byte>> _pending = new();
     private long? _timeUs;
+    private long _leadingUs;
+
+    /// <summary>Gets whether the line before the last call to <see cref="Resolve"/> has no timestamp of its own.</summary>
+    public bool IsInherited { get; private set; }
 
     public void Add(ReadOnlySpan<byte> line)
     {
@@ -26,13 +30,31 @@ internal sealed class LineTimeTracker(TimeZoneInfo zone, DateTimeOffset modified
     /// <summary>Returns the time of the last line that has a timestamp, in Unix microseconds, or null if there is none.</summary>
     public long? Resolve()
     {
-        while (_pending.TryPop(out var prefix))
+        (long TimeUs, bool IsLastLine)? found = null;
+        IsInherited |= _pending.Count > 0;
+        for (var isLastLine = true; _pending.TryPop(out var prefix); isLastLine = false)
         {
-            if (LogTimestamp.Find(prefix.Span, zone, modified) is { } timeUs)
+            if (timestamps.Find(prefix.Span, out var isLeading) is not { } timeUs)
             {
-                _timeUs = timeUs;
+                continue;
+            }
+
+            found ??= (timeUs, isLastLine);
+            if (isLeading)
+            {
+                _timeUs = _leadingUs = timeUs;
+            }
+
+            if (isLeading || timestamps.Layout != TimestampLayout.Leading)
+            {
                 _pending.Clear();
             }
+        }
+
+        // A date within a line is part of the message if it is older than the preceding leading timestamp.
+        if (found is { } last && last.TimeUs >= _leadingUs - FileTimestamps.MaxDisorderUs)
+        {
+            (_timeUs, IsInherited) = (last.TimeUs, !last.IsLastLine);
         }
 
         return _timeUs;

@@ -2,21 +2,30 @@ using System.Buffers.Binary;
 using System.IO.Compression;
 using System.Runtime.InteropServices;
 using ClusterMonitor.NodeAgent.Helper.Actions;
+using ClusterMonitor.NodeAgent.Helper.Logs.Counting;
 using Microsoft.Win32.SafeHandles;
 
 namespace ClusterMonitor.NodeAgent.Helper.Logs;
+
+internal enum LogFileFormat
+{
+    Text,
+    Utf16,
+    Binary,
+}
 
 /// <summary>An open regular file that the node's configuration allows as a log.</summary>
 internal sealed partial class LogFile : IDisposable
 {
     public const int MaxFiles = 1_000;
-    public const int BinaryProbeBytes = 32;
 
+    private const int BinaryProbeBytes = 32;
     private const int NotFoundErrno = 2; // ENOENT
     private const int NoDataErrno = 6; // ENXIO
     private const int NonBlocking = 0x800; // O_NONBLOCK
     private const int CloseOnExec = 0x80000; // O_CLOEXEC
     private const int PathOnly = 0x200000; // O_PATH
+    private const int CurrentDirectory = -100; // AT_FDCWD
     private const int EmptyPath = 0x1000; // AT_EMPTY_PATH
     private const uint TypeAndInodeMask = 0x101; // STATX_TYPE | STATX_INO
     private const int FileTypeMask = 0xf000; // S_IFMT
@@ -75,20 +84,34 @@ internal sealed partial class LogFile : IDisposable
                 : throw new IOException($"{path} is not a regular file");
     }
 
-    /// <summary>
-    /// Returns true for files such as wtmp and lastlog. Both ends are checked, because a text log can start with NUL bytes after
-    /// copytruncate, or end with them after a crash.
-    /// </summary>
-    public bool IsBinary()
+    /// <summary>Returns the identity of a regular file without opening it, or null if there is no such file.</summary>
+    public static (ulong Device, ulong Inode)? FindId(string path) =>
+        statx(CurrentDirectory, path, 0, TypeAndInodeMask, out var status) == 0 && (status.Mode & FileTypeMask) == RegularFileType
+            ? (status.Device, status.Inode)
+            : null;
+
+    /// <summary>Returns the first bytes of the text, after any leading NUL bytes.</summary>
+    /// <exception cref="InvalidDataException">A compressed file is corrupt.</exception>
+    public byte[] ReadHead(
+        bool isCompressed = false, int length = FileCursor.FingerprintBytes, CancellationToken cancellationToken = default)
     {
-        Span<byte> buffer = stackalloc byte[1024];
-        if (!buffer[..RandomAccess.Read(Stream.SafeFileHandle, buffer[..BinaryProbeBytes], 0)].Contains((byte)0))
+        Stream.Position = isCompressed ? 0 : FindTextStart(cancellationToken);
+        using var gzip = isCompressed ? OpenGzip(out _, cancellationToken) : null;
+        var head = new byte[length];
+        return head[..((Stream?)gzip ?? Stream).ReadAtLeast(head, head.Length, throwOnEndOfStream: false)];
+    }
+
+    /// <param name="head">The result of <see cref="ReadHead"/>.</param>
+    public LogFileFormat DetectFormat(ReadOnlySpan<byte> head, bool isCompressed = false)
+    {
+        var probe = head[..Math.Min(head.Length, BinaryProbeBytes)];
+        if (probe is [0xff, 0xfe, ..] or [0xfe, 0xff, ..] || IsMostlyUtf16Ascii(probe))
         {
-            return false;
+            return LogFileFormat.Utf16;
         }
 
-        var tail = buffer[..RandomAccess.Read(Stream.SafeFileHandle, buffer, Math.Max(0, Stream.Length - buffer.Length))];
-        return tail.Contains((byte)0) && tail[^1] != '\n';
+        // Both ends are checked, because a text log can start with NUL bytes after copytruncate, or end with them after a crash.
+        return probe.Contains((byte)0) && (isCompressed || HasBinaryTail()) ? LogFileFormat.Binary : LogFileFormat.Text;
     }
 
     /// <summary>
@@ -142,6 +165,25 @@ internal sealed partial class LogFile : IDisposable
     }
 
     public void Dispose() => Stream.Dispose();
+
+    // Without its leading NUL byte, big-endian text also has the little-endian pattern.
+    private static bool IsMostlyUtf16Ascii(ReadOnlySpan<byte> bytes)
+    {
+        var asciiCount = 0;
+        for (var i = 0; i + 1 < bytes.Length; i += 2)
+        {
+            asciiCount += bytes[i] is >= (byte)'\t' and <= (byte)'~' && bytes[i + 1] == 0 ? 1 : 0;
+        }
+
+        return asciiCount >= Math.Max(2, bytes.Length / 4);
+    }
+
+    private bool HasBinaryTail()
+    {
+        Span<byte> buffer = stackalloc byte[1024];
+        var tail = buffer[..RandomAccess.Read(Stream.SafeFileHandle, buffer, Math.Max(0, Stream.Length - buffer.Length))];
+        return tail.Contains((byte)0) && tail[^1] != '\n';
+    }
 
     private static long CountLeadingNulBytes(Stream stream, CancellationToken cancellationToken)
     {

@@ -16,7 +16,6 @@ internal sealed class LogQuery
         _permissions = permissions;
         _requested = [.. search.Sources.Select(LogSource.Parse)];
         Sources = _requested.Count == 0 ? permissions.LogSources : [.. _requested.SelectMany(Restrict).Distinct()];
-        Text = search.Text;
         Matcher = new LogMatcher(search.Text);
         ToUs = search.Follow ? LogTimestamp.ToMicroseconds(now) : (search.ToMs * 1000) + 999;
         FromUs = Math.Min(search.FromMs * 1000, ToUs);
@@ -29,7 +28,6 @@ internal sealed class LogQuery
     public IEnumerable<LogSource> RequestedUnits => _requested.Where(source => source.Kind == LogSourceKind.Unit);
     public bool HasRequestedSources => _requested.Count > 0;
     public bool AreAllSourcesMissing => HasRequestedSources && _missingCount == _requested.Count(source => Restrict(source).Any());
-    public string Text { get; }
     public LogMatcher Matcher { get; }
     public long FromUs { get; }
     public long ToUs { get; }
@@ -57,16 +55,16 @@ internal sealed class LogQuery
     /// <summary>Creates a result with printable text. A long message is shortened to the part around the first match.</summary>
     public LogLine CreateLine(long timeUs, LogSource source, string message)
     {
+        message = TerminalText.ToPlain(message).TrimEnd();
         if (message.Length > MaxTextLength)
         {
-            var matchIndex = message.IndexOf(Text, StringComparison.OrdinalIgnoreCase);
+            var matchIndex = message.IndexOf(Matcher.Text, StringComparison.OrdinalIgnoreCase);
             var start = Math.Clamp(matchIndex - (MaxTextLength / 2), 0, message.Length - MaxTextLength);
             var end = start + MaxTextLength;
             message = $"{(start > 0 ? "…" : "")}{message.AsSpan(start, MaxTextLength)}{(end < message.Length ? "…" : "")}";
         }
 
-        var text = OutputLineReader.Sanitize(message.TrimEnd().Replace("\t", "    ", StringComparison.Ordinal));
-        return new LogLine { TimeUs = timeUs, Source = source.ToString(), Text = text };
+        return new LogLine { TimeUs = timeUs, Source = source.ToString(), Text = ControlCharEscaper.Escape(message) };
     }
 
     // Only configured patterns are expanded, so that a requested pattern cannot reveal other file names.

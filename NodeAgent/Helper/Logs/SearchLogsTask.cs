@@ -76,10 +76,12 @@ internal static class SearchLogsTask
     {
         if (reader.HasTruncatedLines)
         {
-            results.Warn(
-                LogWarningKinds.Incomplete, $"{source}: only the first {LogLineReader.MaxLineBytes >> 10} KiB of each line were searched");
+            results.ReportLongLines(source);
         }
     }
+
+    public static void ReportLongLines(this LogResultBuilder results, LogSource source) => results.Warn(
+        LogWarningKinds.Incomplete, $"{source}: only the first {LogLineReader.MaxLineBytes >> 10} KiB of each line were searched");
 
     private static async Task SearchAsync(List<ILogSearcher> searchers, LogResultBuilder results, HelperRequest request)
     {

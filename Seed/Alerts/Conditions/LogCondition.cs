@@ -35,9 +35,9 @@ internal sealed record LogCondition(LogWatch Watch, int Count)
     {
         const string Expected = "a unit such as nginx.service, kernel, journald, \"container:NAME\" or \"file:/PATH\"";
         var source = fields.GetOptionalString("in") ?? throw fields.CreateMissingKeyError("in", Expected);
-        if (source.AsSpan().ContainsAny('*', '?'))
+        if (source.AsSpan().ContainsAny('*', '?') && source.Split(':', 2) is not ["file" or "container", _])
         {
-            throw fields.CreateError("in", "must name a single log without wildcards; add a rule for each log");
+            throw fields.CreateError("in", "must name a unit without wildcards; add a rule for each unit, or use journald");
         }
 
         if (source is "clustermonitor-agent" or "clustermonitor-agent.service" or "clustermonitor-seed" or "clustermonitor-seed.service")
@@ -54,7 +54,7 @@ internal sealed record LogCondition(LogWatch Watch, int Count)
         };
         return isValid ? source : throw fields.CreateInvalidValueError("in", Expected);
 
-        static bool IsName(string text) =>
-            text is [not '-', ..] && text.All(c => char.IsAsciiLetterOrDigit(c) || c is ':' or '_' or '.' or '\\' or '@' or '-');
+        static bool IsName(string text) => text is [not '-', ..]
+            && text.All(c => char.IsAsciiLetterOrDigit(c) || c is ':' or '_' or '.' or '\\' or '@' or '-' or '*' or '?');
     }
 }

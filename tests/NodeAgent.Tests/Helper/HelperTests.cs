@@ -69,7 +69,7 @@ public sealed class HelperTests : IDisposable
     }
 
     [Theory]
-    [InlineData("", "refused: the request must be a single line of at most 4096 bytes\n")]
+    [InlineData("", "refused: the request must be a single line of at most 32768 bytes\n")]
     [InlineData("reboot\n", "refused: task \"reboot\" is not supported by this helper version\n")]
     [InlineData("\n", "refused: task \"\" is not supported by this helper version\n")]
     public async Task Rejects_an_invalid_request(string request, string expectedResponse)

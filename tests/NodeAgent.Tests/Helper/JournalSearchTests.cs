@@ -1,6 +1,7 @@
 using ClusterMonitor.NodeAgent.Actions;
 using ClusterMonitor.NodeAgent.Helper;
 using ClusterMonitor.NodeAgent.Helper.Actions;
+using ClusterMonitor.NodeAgent.Helper.Logs;
 
 namespace ClusterMonitor.NodeAgent.Tests.Helper;
 
@@ -56,6 +57,56 @@ public sealed class JournalSearchTests : IDisposable
             Assert.Equal(["line 1", "line 2"], results.Lines.Select(l => l.Text));
             Assert.Equal("incomplete", Assert.Single(results.Warnings).Kind);
         }
+    }
+
+    [FactRequires(TestJournal.Requirements)]
+    public async Task Unit_logs_include_only_the_container_output_that_is_allowed()
+    {
+        const string Container = "CONTAINER_ID=4f2a\nCONTAINER_NAME=shop";
+        new TestJournal(_root.Path).AddBoot(
+            (Ago(6), "_SYSTEMD_UNIT=docker.service\n_COMM=dockerd\n_PID=7", "daemon"),
+            (Ago(5), $"_SYSTEMD_UNIT=docker.service\n_SYSTEMD_SLICE=system.slice\n{Container}", "docker"),
+            (Ago(4), $"_SYSTEMD_UNIT=user@1000.service\n{Container}", "rootless"),
+            (Ago(3), "_SYSTEMD_UNIT=user@1000.service\n_SYSTEMD_USER_UNIT=libpod-4f2a.scope", "syslog"),
+            (Ago(2), $"{Web}\n{Container}", "quadlet"));
+
+        Allow("*", "docker", "system.slice", "container:other");
+        Assert.Equal(["daemon"], (await SearchAsync("")).Lines.Select(l => l.Text));
+        Assert.Contains("container output", Assert.Single((await SearchAsync("absent", "web")).Warnings).Message);
+        Assert.EndsWith(" dockerd[7]: daemon", Assert.Single(await ReadUnitLogAsync("docker.service")));
+        Assert.Contains("container output", Assert.Single(await ReadUnitLogAsync("web.service")));
+
+        foreach (var grant in new[] { "web", "container:shop" })
+        {
+            Allow("*", grant);
+            Assert.Equal(["daemon", "quadlet"], (await SearchAsync("")).Lines.Select(l => l.Text));
+        }
+
+        Assert.EndsWith(": quadlet", Assert.Single(await ReadUnitLogAsync("web.service")));
+    }
+
+    [FactRequires(TestJournal.Requirements)]
+    public async Task A_unit_log_includes_its_core_dumps_but_not_forged_ones()
+    {
+        const string CoreDump = $"MESSAGE_ID={JournalReader.CoreDumpMessageId}\nCOREDUMP_UNIT=web.service";
+        new TestJournal(_root.Path).AddBoot(
+            (Ago(3), $"{CoreDump}\n_UID=0", "root"),
+            (Ago(2), $"{CoreDump}\n_UID=997\n_SYSTEMD_UNIT=systemd-coredump@0-7-0.service", "unprivileged"),
+            (Ago(1), $"{CoreDump}\n_UID=1000\n_SYSTEMD_UNIT=session-3.scope", "forged"));
+        Allow("web");
+        Assert.Equal(["root", "unprivileged"], (await SearchAsync("")).Lines.Select(l => l.Text));
+    }
+
+    private async Task<List<string>> ReadUnitLogAsync(string unit)
+    {
+        List<string> lines = [];
+        var request = new HelperRequest([], _root.Path, _ => Task.CompletedTask, default)
+        {
+            Time = TimeProvider.System,
+            Permissions = _helper.Rights,
+        };
+        await UnitLogReader.ReadAsync(request, unit, count: 1, follow: false, line => Task.Run(() => lines.Add(line)));
+        return lines;
     }
 
     private DateTimeOffset Ago(int minutes) => _now.AddMinutes(-minutes);

@@ -47,7 +47,7 @@ public sealed partial class LogSearchTests : IDisposable
 
         Assert.Empty(results.Warnings);
         Assert.Equal(["kernel", "file:/log/a.log", "web.service", "web.service"], results.Lines.Select(l => l.Source));
-        Assert.Equal(@"Ärger (.*) red\u001b]0;title\u0007\n_SYSTEMD_UNIT=other", results.Lines[2].Text);
+        Assert.Equal(@"Ärger (.*) red\n_SYSTEMD_UNIT=other", results.Lines[2].Text);
         Assert.Equal(new LogResults { SearchedNodes = 1 }, await SearchAsync("absent"));
     }
 
@@ -314,6 +314,12 @@ public sealed partial class LogSearchTests : IDisposable
     [InlineData("Dec 31, 2025 11:00:00 AM org.example.Main run", true)]
     [InlineData("2025-12-31 1:00:00 PM +03:00 started", true)]
     [InlineData("Wed Dec 31 2025 15:30:00 GMT+0530 (India Standard Time)", true)]
+    [InlineData("31.12.2025 11:00:00 started", true)]
+    [InlineData("[GIN] 2025/12/31 - 11:00:00 | 200", true)]
+    [InlineData("[1767175200] SERVICE ALERT", true)]
+    [InlineData("\e[2m2025-12-31\e[0m 11:00:00 started", true)]
+    [InlineData("2001:db8::1:22:33 - - [31/Dec/2025:10:00:00 +0000]", true)]
+    [InlineData("12/31/2025 11:00:00 AM order created 2025-12-31 11:00:00", false)]
     [InlineData("1767175200 bytes written", false)]
     [InlineData("2025-02-30 11:00:00 no such day", false)]
     public void Parses_common_timestamps(string line, bool isValid)

@@ -1,5 +1,6 @@
 using ClusterMonitor.NodeAgent.Helper;
 using ClusterMonitor.NodeAgent.Helper.Logs.Counting;
+using LogSource = ClusterMonitor.NodeAgent.Helper.Logs.LogSource;
 
 namespace ClusterMonitor.NodeAgent.Tests.LogRules;
 
@@ -234,17 +235,127 @@ public sealed class FileMatchCounterTests : LogRuleTestBase
         Assert.Equal(2, await PollAsync(counter));
     }
 
-    private FileMatchCounter Start(TimeProvider? time = null)
+    [Fact]
+    public async Task Counts_a_colored_line_that_is_written_in_parts()
     {
-        var request = new HelperRequest([], Root, _ => Task.CompletedTask, default)
-        {
-            Time = time ?? TimeProvider.System,
-            Permissions = Allow($"file:{LogPath}"),
-        };
-        return new FileMatchCounter(request, LogPath, Pattern, _report?.Position ?? "", _buffer);
+        using var counter = Start();
+        await PollAsync(counter);
+        var line = string.Concat(Pattern.Select(c => $"\e[38;2;255;255;255m{c}\e[0m"));
+        File.AppendAllText(Root + LogPath, new string('x', 5_000) + line[..^20]);
+        Assert.Equal(0, await PollAsync(counter));
+        File.AppendAllText(Root + LogPath, line[^20..]);
+        Assert.Equal(1, await PollAsync(counter));
     }
 
-    private async Task<long> PollAsync(FileMatchCounter counter)
+    [Theory]
+    [InlineData("utf-16", "\ufeff")]
+    [InlineData("utf-16", "")]
+    [InlineData("utf-16BE", "")]
+    public async Task Reports_a_UTF16_file(string encoding, string byteOrderMark)
+    {
+        using var counter = Start();
+        await PollAsync(counter);
+        File.WriteAllBytes(Root + LogPath, Encoding.GetEncoding(encoding).GetBytes($"{byteOrderMark}{Pattern}\n"));
+        await PollAsync(counter);
+        Assert.Contains("is not UTF-8 text", _report!.Error);
+    }
+
+    [Fact]
+    public async Task A_wildcard_reads_each_new_file_from_its_start_across_restarts()
+    {
+        AppendMatches(7, "-a.txt");
+        AppendMatches(1, "-old.txt");
+        File.SetLastWriteTimeUtc($"{Root}{LogPath}-old.txt", DateTime.UtcNow.AddDays(-30));
+        using (var counter = StartSet("app.log-*.txt"))
+        {
+            Assert.Equal(0, await PollAsync(counter));
+            AppendMatches(1, "-a.txt");
+            AppendMatches(2, "-b.txt");
+            File.CreateSymbolicLink($"{Root}{LogPath}-0.txt", "app.log-b.txt");
+            Assert.Equal(3, await PollAsync(counter));
+        }
+
+        File.Delete($"{Root}{LogPath}-old.txt");
+        AppendMatches(1, "-b.txt");
+        AppendMatches(4, "-c.txt");
+        using var restarted = StartSet("app.log-*.txt");
+        Assert.Equal((5, "", ""), (await PollAsync(restarted), _report!.DropReason, _report.Error));
+    }
+
+    [FactRequires("logrotate")]
+    public async Task A_wildcard_that_matches_the_rotated_files_counts_each_line_once()
+    {
+        string[] modes = ["create", "nocreate", "copytruncate", "compress\ndelaycompress", "create\nextension .log"];
+        foreach (var (seed, mode) in modes.Index())
+        {
+            Array.ForEach(Directory.GetFiles($"{Root}/var/log"), File.Delete);
+            _report = null;
+            AppendMatches(1);
+            var random = new Random(seed);
+            var counter = StartSet("*");
+            await PollAsync(counter);
+            for (var i = 0; i < 10; i++)
+            {
+                AppendMatches(2);
+                Rotate(mode);
+                AppendMatches(3);
+                if (random.Next(2) == 0)
+                {
+                    counter.Dispose();
+                    counter = StartSet("*");
+                }
+
+                Assert.Equal((mode, i, 5L, ""), (mode, i, await PollAsync(counter), _report!.DropReason));
+            }
+
+            counter.Dispose();
+        }
+    }
+
+    [Fact]
+    public async Task A_wildcard_resumes_with_more_files_than_its_position_can_hold()
+    {
+        for (var i = 0; i < 500; i++)
+        {
+            AppendMatches(1, $"-{i}.txt");
+            File.SetLastWriteTimeUtc($"{Root}{LogPath}-{i}.txt", DateTime.UtcNow.AddSeconds(-1 - i));
+        }
+
+        using (var counter = StartSet("*.txt"))
+        {
+            await PollAsync(counter);
+            AppendMatches(2, "-499.txt");
+            Assert.Equal(2, await PollAsync(counter));
+        }
+
+        Assert.InRange(_report!.Position.Length, 1, 25 * 1024);
+        using var restarted = StartSet("*.txt");
+        Assert.Equal(0, await PollAsync(restarted));
+    }
+
+    [Fact]
+    public async Task A_wildcard_reports_missing_and_unreadable_files_and_counts_the_others()
+    {
+        using var counter = StartSet("*.txt");
+        await PollAsync(counter);
+        Assert.Contains("no file matches", _report!.Error);
+
+        File.WriteAllText($"{Root}/var/log/a.txt", Pattern, Encoding.Unicode);
+        AppendMatches(2, ".txt");
+        Assert.Equal((2, ""), (await PollAsync(counter), _report.Error));
+        Assert.Contains("a.txt is not UTF-8 text", _report.DropReason);
+    }
+
+    private FileSetMatchCounter StartSet(string name) => new(
+        CreateRequest("file:/var/log/*"), LogSource.Parse($"file:/var/log/{name}"), Pattern, _report?.Position ?? "", _buffer);
+
+    private FileMatchCounter Start(TimeProvider? time = null) =>
+        new(CreateRequest($"file:{LogPath}", time), LogPath, Pattern, _report?.Position ?? "", _buffer);
+
+    private HelperRequest CreateRequest(string allowed, TimeProvider? time = null) =>
+        new([], Root, _ => Task.CompletedTask, default) { Time = time ?? TimeProvider.System, Permissions = Allow(allowed) };
+
+    private async Task<long> PollAsync(IFileMatchCounter counter)
     {
         // Changing the status guarantees a report even if the file is unchanged.
         _buffer.SetStatus("polling");

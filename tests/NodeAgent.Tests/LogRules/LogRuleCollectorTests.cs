@@ -281,6 +281,40 @@ public sealed class LogRuleCollectorTests : LogRuleTestBase
     }
 
     [Fact]
+    public async Task A_wildcard_counts_the_lines_of_new_containers_once_across_a_restart()
+    {
+        string[] names = ["shop-1", "other"];
+        var log = $"{DateTime.UtcNow.AddMinutes(-1):O} {Pattern}\n";
+        using var engine = new FakeContainerEngine(
+            url => url.Contains("/logs?") ? log
+                : url.Contains("containers/json")
+                    ? $"[{string.Join(',', names.Select(n => $$"""{"Id": "{{n}}", "Names": ["/{{n}}"], "State": "running"}"""))}]"
+                : """{"Config": {"Tty": true}}""",
+            $"{Root}/run/docker.sock",
+            "Api-Version: 1.43\r\n");
+        using var helper = new FakeHelperHost(Root) { Rights = Allow("container:*") };
+        using (var collector = Start("container:shop-*"))
+        {
+            await AssertCountAsync(collector, 0);
+            log += $"{DateTime.UtcNow:O} {Pattern}\n";
+            await AssertCountAsync(collector, 1);
+        }
+
+        names = [.. names, "shop-2"];
+        using var restarted = Start("container:shop-*");
+        Assert.Equal(2, await WaitAsync(restarted, count => count != MetricValue.Missing));
+    }
+
+    [FactRequires(TestJournal.Requirements)]
+    public async Task Reports_a_unit_whose_container_output_is_not_allowed()
+    {
+        new TestJournal(Root).AddBoot((DateTimeOffset.UtcNow, "_SYSTEMD_UNIT=shop.service\nCONTAINER_ID=4f2a", "started"));
+        using var helper = new FakeHelperHost(Root) { Rights = Allow("*") };
+        using var collector = Start("shop");
+        Assert.Equal(MetricValue.Missing, await WaitForErrorAsync(collector, "container output of the unit was skipped"));
+    }
+
+    [Fact]
     public async Task A_new_journal_namespace_cancels_the_reader()
     {
         var request = new HelperRequest([], Root, _ => Task.CompletedTask, default) { Time = TimeProvider.System };

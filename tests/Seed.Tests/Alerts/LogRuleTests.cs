@@ -1,3 +1,5 @@
+using ClusterMonitor.Seed.Alerts.Conditions;
+
 namespace ClusterMonitor.Seed.Tests.Alerts;
 
 public sealed class LogRuleTests
@@ -91,6 +93,12 @@ public sealed class LogRuleTests
     [InlineData("log = x, in = kernel, more-than = -1", "rules.r.more-than")]
     public void Rejects_an_invalid_rule(string body, string message) =>
         Assert.Contains(message, Assert.Throws<HoconException>(() => AlertScenario.ParseRules($"rules.r {{ {body} }}")).Message);
+
+    [Theory]
+    [InlineData("file:/var/log/shop-*.log")]
+    [InlineData("container:shop-web-?")]
+    public void Accepts_a_wildcard_for_files_and_containers(string source) => Assert.Equal(
+        source, LogCondition.Read(new ConfigBlock(HoconReader.Read($"log = x, in = \"{source}\"", "test"), "")).Watch.Source);
 
     private static AlertScenario CreateFleet(string settings) =>
         new AlertScenario($"{DefaultRules}{Upstream}rules.upstream {{ {settings} }}")

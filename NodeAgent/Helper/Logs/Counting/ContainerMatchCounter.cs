@@ -1,7 +1,8 @@
 namespace ClusterMonitor.NodeAgent.Helper.Logs.Counting;
 
-/// <summary>Counts matching lines of a container by name, across restarts and replacements.</summary>
-internal sealed class ContainerMatchCounter(HelperRequest request, string name, string pattern, LogCountBuffer buffer)
+/// <summary>Counts the matching lines of a container.</summary>
+/// <param name="key">Identifies the position in the buffer if the rule has several containers.</param>
+internal sealed class ContainerMatchCounter(HelperRequest request, string pattern, LogCountBuffer buffer, string? key = null)
 {
     private static readonly TimeSpan MinPollInterval = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan MaxPollInterval = TimeSpan.FromSeconds(16);
@@ -9,9 +10,11 @@ internal sealed class ContainerMatchCounter(HelperRequest request, string name, 
 
     private ContainerLogCursor _cursor = CreateCursorAtEnd(pattern, request.Time);
 
-    private string Position => $"{_cursor.Time.UtcTicks} {_cursor.MatchesAtTime}";
+    public DateTimeOffset Time => _cursor.Time;
+    public string Position => $"{_cursor.Time.UtcTicks} {_cursor.MatchesAtTime}";
 
-    public async Task RunAsync(string position)
+    /// <summary>Continues at a position. An empty position is the current end of the log.</summary>
+    public void Resume(string position)
     {
         if (position.Split(' ') is [var time, var matches] && long.TryParse(time, CultureInfo.InvariantCulture, out var ticks)
             && long.TryParse(matches, CultureInfo.InvariantCulture, out var count))
@@ -25,8 +28,13 @@ internal sealed class ContainerMatchCounter(HelperRequest request, string name, 
                 buffer.ReportDrop(LogCountBuffer.ClockSetBackReason);
             }
         }
+    }
 
-        buffer.Advance(Position);
+    /// <summary>Follows a container by name, across restarts and replacements.</summary>
+    public async Task RunAsync(string name, string position)
+    {
+        Resume(position);
+        Advance();
         var interval = MinPollInterval;
         while (true)
         {
@@ -54,13 +62,25 @@ internal sealed class ContainerMatchCounter(HelperRequest request, string name, 
         }
     }
 
-    private static ContainerLogCursor CreateCursorAtEnd(string text, TimeProvider time) =>
-        new(new LogMatcher(text), DateTimeOffset.FromUnixTimeSeconds(time.GetUtcNow().ToUnixTimeSeconds()));
-
-    private Task ReadAsync(ContainerInfo container, bool follow)
+    public Task ReadAsync(ContainerInfo container, bool follow)
     {
         var range = $"since={Math.Max(_cursor.Time.ToUnixTimeSeconds(), buffer.WindowStart.ToUnixTimeSeconds())}";
         return EngineClient.ReadLogStreamAsync(container, range, follow, timestamps: true, CountLinesAsync, request.CancellationToken);
+    }
+
+    private static ContainerLogCursor CreateCursorAtEnd(string text, TimeProvider time) =>
+        new(new LogMatcher(text), DateTimeOffset.FromUnixTimeSeconds(time.GetUtcNow().ToUnixTimeSeconds()));
+
+    private void Advance(params ReadOnlySpan<(DateTimeOffset Time, long Count)> matches)
+    {
+        if (key is null)
+        {
+            buffer.Advance(Position, matches);
+        }
+        else
+        {
+            buffer.AdvancePart(key, Position, matches);
+        }
     }
 
     private async Task CountLinesAsync(Stream stream)
@@ -75,7 +95,7 @@ internal sealed class ContainerMatchCounter(HelperRequest request, string name, 
             var now = request.Time.GetUtcNow();
             if (_cursor.Advance(line.Span, out _, maxTime: now))
             {
-                buffer.Advance(Position, (_cursor.LineTime, 1));
+                Advance((_cursor.LineTime, 1));
             }
 
             // A line that is written slowly, such as a progress bar, has an old timestamp but does not indicate a backlog.
@@ -85,7 +105,7 @@ internal sealed class ContainerMatchCounter(HelperRequest request, string name, 
             {
                 buffer.ReportDrop("lines were skipped because the container is logging too quickly; reduce the log volume");
                 _cursor = CreateCursorAtEnd(pattern, request.Time);
-                buffer.Advance(Position);
+                Advance();
                 return;
             }
         }

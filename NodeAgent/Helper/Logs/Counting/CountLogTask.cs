@@ -1,3 +1,5 @@
+using ClusterMonitor.NodeAgent.Helper.Actions;
+
 namespace ClusterMonitor.NodeAgent.Helper.Logs.Counting;
 
 /// <summary>
@@ -10,6 +12,9 @@ internal static class CountLogTask
 
     private static readonly TimeSpan MinReportInterval = TimeSpan.FromSeconds(1);
 
+    // Polling also works on network file systems, where inotify misses writes.
+    private static readonly TimeSpan FilePollInterval = TimeSpan.FromSeconds(5);
+
     // The agent reports dropped lines for at least a minute, so a persistent failure is reported without gaps.
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(55);
 
@@ -17,7 +22,7 @@ internal static class CountLogTask
     {
         if (request.Arguments is not [var sourceName, { Length: > 0 } pattern, var window, var position]
             || !int.TryParse(window, CultureInfo.InvariantCulture, out var windowSeconds)
-            || LogSource.Parse(sourceName) is not { HasWildcard: false } source)
+            || LogSource.Parse(sourceName) is not { } source || source is { IsJournal: true, HasWildcard: true })
         {
             throw new IOException("invalid log rule request; check that the agent and helper versions match");
         }
@@ -32,8 +37,14 @@ internal static class CountLogTask
             RunPeriodicChecksAsync(request, source, buffer),
             source.Kind switch
             {
-                LogSourceKind.File => FileMatchCounter.RunAsync(request, source.Name, pattern, position, buffer),
-                LogSourceKind.Container => new ContainerMatchCounter(request, source.Name, pattern, buffer).RunAsync(position),
+                LogSourceKind.File => Task.Factory.StartNew(
+                    () => PollFiles(request, source, pattern, position, buffer),
+                    request.CancellationToken,
+                    TaskCreationOptions.LongRunning,
+                    TaskScheduler.Default),
+                LogSourceKind.Container => source.HasWildcard
+                    ? new ContainerSetMatchCounter(request, source, pattern, buffer).RunAsync(position)
+                    : new ContainerMatchCounter(request, pattern, buffer).RunAsync(source.Name, position),
                 _ => new JournalMatchCounter(request, source, pattern, buffer).RunAsync(position),
             },
         ];
@@ -43,6 +54,31 @@ internal static class CountLogTask
         await completedTask.ConfigureAwait(false);
     }
 
+    /// <summary>Runs on a dedicated thread, which needs one wakeup per poll. A timer would also wake the thread pool.</summary>
+    private static void PollFiles(HelperRequest request, LogSource source, string pattern, string position, LogCountBuffer buffer)
+    {
+        using IFileMatchCounter counter = source.HasWildcard
+            ? new FileSetMatchCounter(request, source, pattern, position, buffer)
+            : new FileMatchCounter(request, source.Name, pattern, position, buffer);
+        do
+        {
+            counter.Poll();
+            buffer.RecordPoll();
+        }
+        while (!request.CancellationToken.WaitHandle.WaitOne(FilePollInterval));
+    }
+
+    /// <summary>Ends the request after a change of the permissions, which also select the lines of a unit. The agent resumes it.</summary>
+    private static void CheckPermissions(HelperRequest request, LogSource source)
+    {
+        var permissions = request.ReloadPermissions();
+        permissions.EnsureLogAllowed(source);
+        if (!permissions.LogSources.SequenceEqual(request.Permissions.LogSources))
+        {
+            throw new IOException($"restarting because {ActionPermissions.LogConfigKey} changed");
+        }
+    }
+
     private static async Task SendReportsAsync(HelperRequest request, LogSource source, LogCountBuffer buffer)
     {
         while (true)
@@ -50,7 +86,7 @@ internal static class CountLogTask
             var report = await buffer.TakeAsync(request.CancellationToken).ConfigureAwait(false);
             if (report.Matches.Count > 0)
             {
-                request.ReloadPermissions().EnsureLogAllowed(source);
+                CheckPermissions(request, source);
             }
 
             await request.WriteLineAsync(report.Format()).ConfigureAwait(false);
@@ -63,8 +99,9 @@ internal static class CountLogTask
         while (true)
         {
             await Task.Delay(CheckInterval, request.Time, request.CancellationToken).ConfigureAwait(false);
-            request.ReloadPermissions().EnsureLogAllowed(source);
+            CheckPermissions(request, source);
             buffer.CheckPolling();
+            await JournalMatchCounter.ReportWithheldOutputAsync(request, source, buffer).ConfigureAwait(false);
         }
     }
 }

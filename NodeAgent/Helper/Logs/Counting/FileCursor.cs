@@ -21,6 +21,14 @@ internal readonly record struct FileCursor(ulong Inode, long Offset, ulong Finge
     /// <summary>Returns true if a file starts with the bytes that this cursor has read. Always false at offset 0.</summary>
     public bool MatchesHead(ReadOnlySpan<byte> head) => Offset > 0 && Fingerprint == Hash(head);
 
+    /// <summary>Returns true if a file continues the log that this cursor has read, even if the file was renamed or copied.</summary>
+    /// <param name="length">The length of the file after <see cref="LogFile.FindTextStart"/>.</param>
+    public bool IsSameLog(ulong inode, long length, ReadOnlySpan<byte> head) => length >= Offset && MatchesHead(head)
+
+        // An editor or `sed -i` replaces the inode but keeps the contents. A short prefix without a timestamp can match by chance.
+        && (inode == Inode || Offset >= FingerprintBytes
+            || LogTimestamp.Find(head[..(int)Math.Min(Offset, head.Length)], TimeZoneInfo.Utc, DateTimeOffset.UnixEpoch) is not null);
+
     // 64-bit FNV-1a. The cryptographic hashes would load OpenSSL into each helper process.
     private ulong Hash(ReadOnlySpan<byte> head)
     {

@@ -1,13 +1,18 @@
 namespace ClusterMonitor.NodeAgent.Helper.Logs.Counting;
 
+internal interface IFileMatchCounter : IDisposable
+{
+    /// <summary>Reads the new lines and reports the result to the <see cref="LogCountBuffer"/>.</summary>
+    void Poll();
+}
+
 /// <summary>
 /// Counts matching lines in a file across rotations. The position consists of the latest modification time that was read, the cursor in the
 /// file, and the cursor in its predecessor, which a program keeps writing to until it reopens its log.
 /// </summary>
-internal sealed class FileMatchCounter : IDisposable
+internal sealed class FileMatchCounter : IFileMatchCounter
 {
-    // Polling also works on network file systems, where inotify misses writes.
-    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);
+    public static readonly string StartPosition = FormatPosition(0, default, default);
 
     private static readonly TimeSpan RotatedFileIdleTimeout = TimeSpan.FromMinutes(5);
 
@@ -15,12 +20,10 @@ internal sealed class FileMatchCounter : IDisposable
     private static readonly TimeSpan DeletedFileIdleTimeout = TimeSpan.FromSeconds(10);
 
     private readonly HelperRequest _request;
-    private readonly string _path;
     private readonly LogCountBuffer _buffer;
     private readonly FileMatchScanner _scanner;
     private readonly FileInfo _info;
     private readonly List<(DateTimeOffset Time, long Count)> _matches = [];
-    private string _position;
     private (long Length, DateTime Modified)? _lastStatus;
     private long? _lastModifiedTicks;
     private long _previousActivityTimestamp;
@@ -32,8 +35,8 @@ internal sealed class FileMatchCounter : IDisposable
     public FileMatchCounter(HelperRequest request, string path, string pattern, string position, LogCountBuffer buffer)
     {
         _request = request;
-        _path = path;
-        _position = position;
+        LogPath = path;
+        Position = position;
         _buffer = buffer;
         _scanner = new FileMatchScanner(pattern, buffer.ReportDrop);
         _info = new FileInfo(request.Root + path);
@@ -46,26 +49,30 @@ internal sealed class FileMatchCounter : IDisposable
         }
     }
 
+    public string LogPath { get; }
+    public string Position { get; private set; }
+    public ulong Inode => _cursor.Inode;
+    public long ModifiedTicks => _lastModifiedTicks ?? 0;
+    public bool IsMissing { get; private set; }
+    public LogFileFormat Format { get; private set; }
+    public string FormatError => $"{LogPath} is not UTF-8 text; change the encoding of the log or select another file";
+
     private DateTimeOffset Now => _request.Time.GetUtcNow();
 
-    /// <summary>Polls on a dedicated thread, which needs one wakeup per poll. A timer would also wake the thread pool.</summary>
-    public static Task RunAsync(HelperRequest request, string path, string pattern, string position, LogCountBuffer buffer) =>
-        Task.Factory.StartNew(
-            () =>
-            {
-                using var counter = new FileMatchCounter(request, path, pattern, position, buffer);
-                do
-                {
-                    counter.Poll();
-                    buffer.RecordPoll();
-                }
-                while (!request.CancellationToken.WaitHandle.WaitOne(PollInterval));
-            },
-            request.CancellationToken,
-            TaskCreationOptions.LongRunning,
-            TaskScheduler.Default);
-
     public void Poll()
+    {
+        var position = Position;
+        var matches = ReadMatches();
+        if (Position != position || matches.Length > 0)
+        {
+            _buffer.Advance(Position, matches);
+        }
+
+        _buffer.SetStatus(IsMissing ? $"{LogPath} not found on this node" : Format == LogFileFormat.Text ? "" : FormatError);
+    }
+
+    /// <summary>Advances <see cref="Position"/> and returns the new matches.</summary>
+    public (DateTimeOffset Time, long Count)[] ReadMatches()
     {
         _info.Refresh();
         var status = _info.Exists ? (_info.Length, _info.LastWriteTimeUtc) : default;
@@ -81,18 +88,28 @@ internal sealed class FileMatchCounter : IDisposable
         }
         else
         {
-            return;
-        }
-
-        var position = $"{_lastModifiedTicks} {_cursor.Format()} {_previousCursor.Format()}";
-        if (position != _position || _matches.Count > 0)
-        {
-            _buffer.Advance(_position = position, [.. _matches]);
-            _matches.Clear();
+            return [];
         }
 
         // With logrotate's "nocreate", the file is missing until the program logs again.
-        _buffer.SetStatus(_file is null && _previousFile is null && FindRotated().Count == 0 ? $"{_path} not found on this node" : "");
+        IsMissing = _file is null && _previousFile is null && FindRotated().Count == 0;
+        Position = FormatPosition(_lastModifiedTicks ?? 0, _cursor, _previousCursor);
+        var matches = _matches.ToArray();
+        _matches.Clear();
+        return matches;
+    }
+
+    /// <summary>Returns the position from which to read a file that is this log under another name, or null if it is not.</summary>
+    public string? FindPosition(ulong inode, long length, ReadOnlySpan<byte> head) =>
+        _cursor.IsSameLog(inode, length, head) || (_cursor.Offset == 0 && _cursor.Inode == inode) ? FormatPosition(0, _cursor, default)
+        : _previousCursor.IsSameLog(inode, length, head) ? FormatPosition(0, _previousCursor, default)
+        : null;
+
+    /// <summary>Releases the file handle until the file changes.</summary>
+    public void CloseFile()
+    {
+        _file?.Dispose();
+        _file = null;
     }
 
     public void Dispose()
@@ -101,15 +118,18 @@ internal sealed class FileMatchCounter : IDisposable
         _previousFile?.Dispose();
     }
 
+    private static string FormatPosition(long modifiedTicks, FileCursor cursor, FileCursor previousCursor) =>
+        $"{modifiedTicks} {cursor.Format()} {previousCursor.Format()}";
+
     private List<RotatedLogFile> FindRotated() =>
-        RotatedLogFile.Find(_request, _path).FindAll(file => file.Extension is "" or RotatedLogName.GzipExtension);
+        RotatedLogFile.Find(_request, LogPath).FindAll(file => file.Extension is "" or RotatedLogName.GzipExtension);
 
     private void ReadNewLines(bool isResuming)
     {
         var oldFile = _file;
         try
         {
-            _file = LogFile.Open(_request.Root, _path, _request.Permissions);
+            _file = LogFile.Open(_request.Root, LogPath, _request.Permissions);
         }
         catch (FileNotFoundException)
         {
@@ -117,7 +137,8 @@ internal sealed class FileMatchCounter : IDisposable
         }
 
         var length = _file is null ? 0 : Math.Max(0, _file.Stream.Length - _file.FindTextStart());
-        var head = _file is null ? [] : FileMatchScanner.ReadHead(_file);
+        var head = _file is null ? [] : _file.ReadHead();
+        Format = _file?.DetectFormat(head) ?? LogFileFormat.Text;
         if (_lastModifiedTicks is null)
         {
             _cursor = new FileCursor(_file?.Id.Inode ?? 0, length, 0, false).WithFingerprint(head);
@@ -127,10 +148,7 @@ internal sealed class FileMatchCounter : IDisposable
         var sinceTicks = _lastModifiedTicks.Value;
         ReadPreviousFile();
 
-        // An editor or `sed -i` replaces the inode but keeps the contents. A short prefix without a timestamp can match by chance.
-        var isSameLog = length >= _cursor.Offset && _cursor.MatchesHead(head)
-            && (_file?.Id.Inode == _cursor.Inode || _cursor.Offset >= FileCursor.FingerprintBytes
-                || LogTimestamp.Find(head.AsSpan(0, (int)Math.Min(_cursor.Offset, head.Length)), TimeZoneInfo.Utc, Now) is not null);
+        var isSameLog = _cursor.IsSameLog(_file?.Id.Inode ?? 0, length, head);
         var isRenamed = oldFile is not null && oldFile.Id != _file?.Id && !isSameLog;
         if (isRenamed)
         {
@@ -204,7 +222,7 @@ internal sealed class FileMatchCounter : IDisposable
 
             try
             {
-                var head = FileMatchScanner.ReadHead(file, isCompressed);
+                var head = file.ReadHead(isCompressed);
                 var isPrevious = previous.MatchesHead(head);
                 var isCurrent = !isSameLog && !isFound && _cursor.MatchesHead(head) && !(isPrevious && previous.Inode == file.Id.Inode);
 

@@ -1,3 +1,5 @@
+using System.Buffers;
+
 namespace ClusterMonitor.NodeAgent.Helper.Logs.Counting;
 
 /// <summary>
@@ -8,19 +10,15 @@ internal sealed class FileMatchScanner(string pattern, Action<string> reportDrop
 {
     public const long MaxBacklogBytes = 256 * 1024 * 1024;
 
-    private const int MaxUtf8BytesPerChar = 3;
+    private const int BufferBytes = 64 * 1024;
+
+    /// <summary>Enough for a character with its own 24-bit color and a reset.</summary>
+    private const int MaxBytesPerChar = 32;
+
     private const string BacklogError = "lines were skipped because the backlog exceeded 256 MiB; reduce the log volume";
 
     private readonly LogMatcher _matcher = new(pattern);
-    private readonly byte[] _buffer = new byte[64 * 1024];
-
-    public static byte[] ReadHead(LogFile file, bool isCompressed = false, CancellationToken cancellationToken = default)
-    {
-        file.Stream.Position = isCompressed ? 0 : file.FindTextStart(cancellationToken);
-        using var gzip = isCompressed ? file.OpenGzip(out _, cancellationToken) : null;
-        var head = new byte[FileCursor.FingerprintBytes];
-        return head[..((Stream?)gzip ?? file.Stream).ReadAtLeast(head, head.Length, throwOnEndOfStream: false)];
-    }
+    private byte[] _buffer = [];
 
     /// <summary>Moves the cursor to the end of the file and returns the number of matching lines.</summary>
     public long Scan(LogFile file, ref FileCursor cursor, bool isCompressed = false)
@@ -28,13 +26,16 @@ internal sealed class FileMatchScanner(string pattern, Action<string> reportDrop
         // Read the length first, so that the head covers the final offset even if the file is growing.
         var length = file.Stream.Length;
         var start = isCompressed ? 0 : file.FindTextStart();
-        var head = ReadHead(file, isCompressed);
+        var head = file.ReadHead(isCompressed);
         if (!isCompressed && cursor.Offset > 0 && !cursor.MatchesHead(head))
         {
             return 0; // The file was just truncated. Keep the cursor, which identifies the rotated copy.
         }
 
+        // The buffer is pooled because a rule with a wildcard has a scanner for each file.
+        _buffer = ArrayPool<byte>.Shared.Rent(BufferBytes);
         var count = isCompressed ? ScanCompressed(file, ref cursor) : ScanPlain(file, start, length - start, ref cursor);
+        ArrayPool<byte>.Shared.Return(_buffer);
         cursor = cursor.WithFingerprint(head) with { Inode = file.Id.Inode };
         return count;
     }
@@ -94,12 +95,20 @@ internal sealed class FileMatchScanner(string pattern, Action<string> reportDrop
             }
 
             // The end of an unterminated line is read again, because it can be the start of a match.
-            retained = isCounted ? 0 : Math.Min(line.Length, pattern.Length * MaxUtf8BytesPerChar);
+            retained = isCounted ? 0 : GetRetainedLength(line);
             line[^retained..].CopyTo(_buffer);
         }
 
         cursor = cursor with { Offset = end - retained, IsLineCounted = isCounted };
         return count;
+    }
+
+    private int GetRetainedLength(ReadOnlySpan<byte> line)
+    {
+        // The rest of a partial color code would be matched as text.
+        var skipped = line[..Math.Max(0, line.Length - (pattern.Length * MaxBytesPerChar))];
+        var escapeIndex = skipped.LastIndexOf((byte)'\e');
+        return line.Length - (escapeIndex >= 0 && skipped.Length - escapeIndex < MaxBytesPerChar ? escapeIndex : skipped.Length);
     }
 
     private int Read(Stream stream, int start, long maxBytes) =>

@@ -49,6 +49,7 @@ internal sealed class JournalMatchCounter(HelperRequest request, LogSource sourc
             await ReadAsync(follow: false, request.CancellationToken).ConfigureAwait(false);
         }
 
+        await ReportWithheldOutputAsync(request, source, buffer).ConfigureAwait(false);
         buffer.SetStatus();
         while (await JournalDirectories.RunUntilNamespaceCreatedAsync(
             request, token => ReadAsync(follow: true, token), request.CancellationToken).ConfigureAwait(false))
@@ -59,9 +60,17 @@ internal sealed class JournalMatchCounter(HelperRequest request, LogSource sourc
         throw new IOException("journalctl exited unexpectedly");
     }
 
+    public static async Task ReportWithheldOutputAsync(HelperRequest request, LogSource source, LogCountBuffer buffer)
+    {
+        if (await ContainerOutputPolicy.IsWithheldAsync(request, source, request.CancellationToken).ConfigureAwait(false))
+        {
+            buffer.ReportDrop(ContainerOutputPolicy.WithheldWarning);
+        }
+    }
+
     // A transient unit is unknown to systemd between runs, but it has journal entries.
     private async Task<bool> IsUnknownUnitAsync() => source.Kind == LogSourceKind.Unit && SystemctlClient.IsInstalled(request)
-        && !await JournalReader.HasEntriesAsync(request.Root, source, request.CancellationToken).ConfigureAwait(false)
+        && !await JournalReader.HasEntriesAsync(request, source, request.CancellationToken).ConfigureAwait(false)
         && await new SystemctlClient(request).GetStatesAsync([source.Name]).ConfigureAwait(false) is [SystemctlClient.NotFoundState];
 
     private Task ReadAsync(bool follow, CancellationToken cancellationToken)
@@ -79,7 +88,7 @@ internal sealed class JournalMatchCounter(HelperRequest request, LogSource sourc
 
         bool Count(JournalEntry entry)
         {
-            var isDropNotice = source == LogSource.Journald ? entry.IsDropNotice : !entry.Sources.Contains(source);
+            var isDropNotice = entry.IsDropNotice && (source == LogSource.Journald || !entry.Sources.Contains(source));
             if (entry.Cursor == startCursor || !(isDropNotice || IsMatch(entry)))
             {
                 return true;

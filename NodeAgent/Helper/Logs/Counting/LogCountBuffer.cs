@@ -12,6 +12,7 @@ internal sealed class LogCountBuffer(string initialPosition, int windowSeconds, 
     private readonly Lock _lock = new();
     private readonly Channel<bool> _changed = Channel.CreateBounded<bool>(1);
     private readonly int _bucketSeconds = Math.Max(1, windowSeconds / BucketsPerWindow);
+    private readonly Dictionary<string, string> _partPositions = new(StringComparer.Ordinal);
     private Dictionary<long, long> _matches = [];
     private string _position = initialPosition;
     private string _dropReason = "";
@@ -37,6 +38,24 @@ internal sealed class LogCountBuffer(string initialPosition, int windowSeconds, 
             }
 
             Signal();
+        }
+    }
+
+    /// <summary>Like <see cref="Advance"/>, for one of several logs. Its position is appended as <c>;KEY=POSITION</c>.</summary>
+    public void AdvancePart(string key, string position, params ReadOnlySpan<(DateTimeOffset Time, long Count)> matches)
+    {
+        lock (_lock)
+        {
+            _partPositions[key] = position;
+            Advance(_position, matches);
+        }
+    }
+
+    public void RemovePart(string key)
+    {
+        lock (_lock)
+        {
+            _partPositions.Remove(key);
         }
     }
 
@@ -93,7 +112,8 @@ internal sealed class LogCountBuffer(string initialPosition, int windowSeconds, 
         await _changed.Reader.ReadAsync(cancellationToken).ConfigureAwait(false);
         lock (_lock)
         {
-            var report = new LogCountReport(_position, _matches, _dropReason, _error!);
+            var position = _position + string.Concat(_partPositions.Select(part => $";{part.Key}={part.Value}"));
+            var report = new LogCountReport(position, _matches, _dropReason, _error!);
             _matches = [];
             _dropReason = "";
             return report;

@@ -44,7 +44,7 @@ internal sealed record RotatedLogFile(string LogPath, string Suffix, string Exte
         using var original = TryOpen(request, Suffix);
         using var compressed = TryOpen(request, Suffix + GzipExtension);
         return original is null || compressed is null
-            || FileMatchScanner.ReadHead(original).AsSpan().StartsWith(FileMatchScanner.ReadHead(compressed, isCompressed: true));
+            || original.ReadHead().AsSpan().StartsWith(compressed.ReadHead(isCompressed: true));
     }
 
     private LogFile? TryOpen(HelperRequest request, string suffix)

@@ -1,0 +1,80 @@
+using System.Buffers;
+using System.Text.RegularExpressions;
+using System.Text.Unicode;
+
+namespace ClusterMonitor.NodeAgent.Helper;
+
+/// <summary>Converts program output to the text that is displayed and searched.</summary>
+internal static partial class TerminalText
+{
+    private const int TabWidth = 4;
+
+    /// <summary>Decodes UTF-8. Invalid bytes are decoded as Latin-1, the most common legacy encoding of logs.</summary>
+    /// <param name="text">Must be at least as long as <paramref name="bytes"/>.</param>
+    public static int Decode(ReadOnlySpan<byte> bytes, Span<char> text)
+    {
+        var length = 0;
+        while (true)
+        {
+            var status = Utf8.ToUtf16(bytes, text[length..], out var bytesRead, out var charsWritten, replaceInvalidSequences: false);
+            length += charsWritten;
+            if (status == OperationStatus.Done)
+            {
+                return length;
+            }
+
+            text[length++] = (char)bytes[bytesRead];
+            bytes = bytes[(bytesRead + 1)..];
+        }
+    }
+
+    public static string Decode(ReadOnlySpan<byte> bytes)
+    {
+        var buffer = ArrayPool<char>.Shared.Rent(bytes.Length);
+        var text = new string(buffer, 0, Decode(bytes, buffer));
+        ArrayPool<char>.Shared.Return(buffer);
+        return text;
+    }
+
+    public static bool IsPlain(ReadOnlySpan<char> text) => !text.ContainsAny('\e', '\t');
+
+    public static int GetMaxPlainLength(ReadOnlySpan<char> text) => text.Length + (text.Count('\t') * (TabWidth - 1));
+
+    /// <summary>Removes escape sequences and expands tabs. Returns the length of the result.</summary>
+    public static int ToPlain(ReadOnlySpan<char> text, Span<char> destination)
+    {
+        var (start, length) = (0, 0);
+        foreach (var match in FormattingRegex.EnumerateMatches(text))
+        {
+            text[start..match.Index].CopyTo(destination[length..]);
+            length += match.Index - start;
+            start = match.Index + match.Length;
+            if (text[match.Index] == '\t')
+            {
+                destination.Slice(length, TabWidth).Fill(' ');
+                length += TabWidth;
+            }
+        }
+
+        text[start..].CopyTo(destination[length..]);
+        return length + text.Length - start;
+    }
+
+    public static string ToPlain(string text)
+    {
+        if (IsPlain(text))
+        {
+            return text;
+        }
+
+        var buffer = new char[GetMaxPlainLength(text)];
+        return new string(buffer, 0, ToPlain(text, buffer));
+    }
+
+    /// <summary>
+    /// Matches a tab or an ECMA-48 sequence: a control sequence (color), an operating system command (link) or a short sequence such as
+    /// <c>ESC ( B</c>. A control sequence can be incomplete at the end of a line that is still being written.
+    /// </summary>
+    [GeneratedRegex(@"\t|\e(\[[0-?]*[ -/]*([@-~]|\z)|\][^\a\e\n]*(\a|\e\\)|[ -/]*[0-~])", RegexOptions.ExplicitCapture)]
+    private static partial Regex FormattingRegex { get; }
+}
