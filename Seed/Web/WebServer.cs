@@ -84,8 +84,9 @@ internal sealed class WebServer : IAsyncDisposable
         WebAssets.Map(_app);
         var sessions = new SessionManager(accounts, time);
         var cookies = new SessionCookies(settings, accounts, time);
-        new SignInEndpoints(settings, authenticator, sessions, cookies, _throttle, audit, logger).Map(_app);
-        new OidcEndpoints(settings, accounts.Store, authenticator, sessions, cookies, audit, time, logger).Map(_app);
+        var oidc = new OidcEndpoints(settings, accounts.Store, authenticator, sessions, cookies, audit, time, logger);
+        oidc.Map(_app);
+        new SignInEndpoints(settings, authenticator, sessions, cookies, _throttle, oidc, audit, logger).Map(_app);
 
         var accountService = new AccountService(accounts, sessions, _throttle, audit, time);
         new AccountPage(settings, accountService).Map(_app);

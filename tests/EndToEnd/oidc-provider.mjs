@@ -1,13 +1,25 @@
-// usage: node oidc-provider.mjs NPM_PREFIX PORT CERTIFICATE KEY REDIRECT_URL
+// usage: node oidc-provider.mjs NPM_PREFIX PORT CERTIFICATE KEY WEB_UI_URL
 // Accepts any name and password. Each user is in the group NAME-group.
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:https';
 
-const [prefix, port, certificate, key, redirectUrl] = process.argv.slice(2);
+const [prefix, port, certificate, key, address] = process.argv.slice(2);
 const { default: Provider } = await import(`${prefix}/node_modules/oidc-provider/lib/index.js`);
 const provider = new Provider(`https://localhost:${port}`, {
-  clients: [{ client_id: 'monitor', client_secret: 'secret', redirect_uris: [redirectUrl], token_endpoint_auth_method: 'client_secret_basic' }],
-  clientAuthMethods: ['client_secret_basic'],
+  clients: [{
+    client_id: 'monitor',
+    client_secret: 'secret',
+    redirect_uris: [`${address}signin-oidc`],
+    backchannel_logout_uri: `${address}signout-oidc`,
+    backchannel_logout_session_required: true,
+  }],
+  features: { backchannelLogout: { enabled: true } },
+
+  // The provider does not connect to loopback addresses, so it prints its requests and the test delivers them.
+  fetch: async (url, { body }) => {
+    console.log(`POST ${url} ${body} END`);
+    return new Response();
+  },
   claims: { openid: ['sub'], profile: ['preferred_username'], email: ['email', 'email_verified'], groups: ['groups'] },
   findAccount: (_, id) => ({
     accountId: id,

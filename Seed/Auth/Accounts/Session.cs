@@ -26,6 +26,11 @@ internal sealed record ClientInfo(string Address, string UserAgent)
         candidates.Where(c => UserAgent.Contains(c.Token, StringComparison.Ordinal)).Select(c => c.Name).FirstOrDefault();
 }
 
+/// <summary>The session at the identity provider that a browser session was started from.</summary>
+/// <param name="Id">The <c>sid</c> claim, by which the provider can end the session.</param>
+/// <param name="IdToken">Identifies the session when the user signs out of the provider.</param>
+internal sealed record ProviderSession(string? Id, string? IdToken);
+
 /// <summary>A browser session. Sessions always use the user's current rights.</summary>
 /// <param name="Hash">The hash of the cookie value. Also used as the entry name.</param>
 internal sealed record Session(
@@ -36,6 +41,8 @@ internal sealed record Session(
     /// <summary>Gets the identifier used by the API. It cannot be used to authenticate.</summary>
     public string Id => Hash[..16];
 
+    public ProviderSession? Provider { get; init; }
+
     /// <exception cref="HoconException">The entry is invalid.</exception>
     public static Session Read(string hash, ConfigBlock block) => new(
         hash,
@@ -43,7 +50,12 @@ internal sealed record Session(
         block.GetString("user-id"),
         EntryBody.ReadRequiredTime(block, "created"),
         EntryBody.ReadRequiredTime(block, "expires"),
-        new ClientInfo(block.GetString("address"), block.GetString("user-agent")));
+        new ClientInfo(block.GetString("address"), block.GetString("user-agent")))
+    {
+        Provider = block.Contains("sid") || block.Contains("id-token")
+            ? new ProviderSession(block.GetOptionalString("sid"), block.GetOptionalString("id-token"))
+            : null,
+    };
 
     public ConfigChange ToChange() => new(
         Kind,
@@ -55,6 +67,8 @@ internal sealed record Session(
             .Add("expires", ExpiresAt)
             .Add("address", Client.Address)
             .Add("user-agent", Client.UserAgent)
+            .Add("sid", Provider?.Id)
+            .Add("id-token", Provider?.IdToken)
             .ToString(),
         ExpiresAt.ToUnixTimeMilliseconds());
 

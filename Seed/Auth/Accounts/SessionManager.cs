@@ -48,15 +48,37 @@ internal sealed class SessionManager(AccountStore accounts, TimeProvider time)
 
     /// <summary>Creates or updates a user authenticated by an identity provider, and starts a session.</summary>
     /// <param name="name">The preferred name. A suffix is added if the name belongs to another user or is not valid.</param>
-    public async Task<NewSession> SignInExternalAsync(string name, ExternalIdentity identity, AccessRights rights, ClientInfo client)
+    public async Task<NewSession> SignInExternalAsync(
+        string name, ExternalIdentity identity, AccessRights rights, ClientInfo client, ProviderSession? provider = null)
     {
         var snapshot = accounts.Current;
         var existing = FindExternalUser(snapshot, identity);
         var user = existing is null ? CreateExternalUser(snapshot, name, identity, rights) : existing with { Rights = rights };
-        var changes = Start(snapshot, user, time.GetUtcNow() + ExternalSessionLifetime, client, out var session);
+        var changes = Start(snapshot, user, time.GetUtcNow() + ExternalSessionLifetime, client, out var session, provider);
         accounts.Store.UpdateEventually(user.Name, user.ToChange() == existing?.ToChange() ? changes : [user.ToChange(), .. changes]);
         await FlushAsync().ConfigureAwait(false);
         return session;
+    }
+
+    public ProviderSession? FindProviderSession(string hash) => accounts.Current.Sessions.Find(hash)?.Provider;
+
+    /// <summary>Ends the sessions that an identity provider names by subject, session ID or both. Returns the affected users.</summary>
+    public async Task<IReadOnlyList<string>> EndExternalAsync(string issuer, string? subject, string? sessionId)
+    {
+        var snapshot = accounts.Current;
+        var sessions = snapshot.Users.Values
+            .Where(user => user.External?.Issuer == issuer && (subject is null || user.External.Subject == subject))
+            .SelectMany(user => snapshot.GetSessions(user, time.GetUtcNow()))
+            .Where(session => sessionId is null || session.Provider?.Id == sessionId
+                || (subject is not null && session.Provider?.Id is null))
+            .ToLookup(session => session.UserName);
+        foreach (var userSessions in sessions)
+        {
+            accounts.Store.UpdateEventually(userSessions.Key, userSessions.Select(session => session.ToDeletion()));
+        }
+
+        await FlushAsync().ConfigureAwait(false);
+        return [.. sessions.Select(userSessions => userSessions.Key)];
     }
 
     public bool IsExpired(ExternalIdentity identity) => FindExternalUser(accounts.Current, identity)?.IsExpired(time.GetUtcNow()) is true;
@@ -208,7 +230,12 @@ internal sealed class SessionManager(AccountStore accounts, TimeProvider time)
     }
 
     private List<ConfigChange> Start(
-        AccountSnapshot snapshot, User user, DateTimeOffset expiresAt, ClientInfo client, out NewSession result)
+        AccountSnapshot snapshot,
+        User user,
+        DateTimeOffset expiresAt,
+        ClientInfo client,
+        out NewSession result,
+        ProviderSession? provider = null)
     {
         var now = time.GetUtcNow();
         var secret = Secrets.Generate();
@@ -216,7 +243,7 @@ internal sealed class SessionManager(AccountStore accounts, TimeProvider time)
         return
         [
             .. snapshot.GetSessions(user, now).SkipLast(MaxSessionsPerUser - 1).Select(session => session.ToDeletion()),
-            new Session(Secrets.Hash(secret), user.Name, user.Id, now, expiresAt, client).ToChange(),
+            new Session(Secrets.Hash(secret), user.Name, user.Id, now, expiresAt, client) { Provider = provider }.ToChange(),
         ];
     }
 }

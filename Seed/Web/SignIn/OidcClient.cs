@@ -6,10 +6,13 @@ using Microsoft.AspNetCore.Authentication.OpenIdConnect;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.AspNetCore.DataProtection.KeyManagement;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.WebUtilities;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Protocols;
 using Microsoft.IdentityModel.Protocols.OpenIdConnect;
+using Microsoft.IdentityModel.Tokens;
 using CookieHeaderValue = Microsoft.Net.Http.Headers.CookieHeaderValue;
 
 namespace ClusterMonitor.Seed.Web.SignIn;
@@ -22,6 +25,8 @@ internal sealed record OidcUser(ExternalIdentity Identity, string Name, Immutabl
 
     /// <summary>Gets a value indicating whether the provider omitted the groups because there are too many.</summary>
     public bool HasGroupsOverage { get; init; }
+
+    public ProviderSession? Session { get; init; }
 }
 
 /// <summary>
@@ -43,10 +48,19 @@ internal sealed class OidcClient
     /// </summary>
     private const int MaxPendingAttempts = 5;
 
+    /// <summary>The ID token is sent in the logout URL, and many servers limit the request line to 8 KiB.</summary>
+    private const int MaxIdTokenHintLength = 6_000;
+
+    private const int HmacBlockBytes = 64;
+
     private static readonly string[] NameClaims = ["preferred_username", "email", "upn", "unique_name", "name"];
     private static readonly TimeSpan BackchannelTimeout = TimeSpan.FromSeconds(10);
 
+    /// <summary>Anonymous clients can send logout tokens with unknown keys.</summary>
+    private static readonly TimeSpan MinLogoutKeyReloadInterval = TimeSpan.FromSeconds(10);
+
     private readonly IServiceProvider _services;
+    private long _logoutKeyReloadTimestamp;
 
     /// <param name="onAuthenticated">Receives the user and the return URL that was passed to <see cref="ChallengeAsync"/>.</param>
     public OidcClient(
@@ -79,6 +93,8 @@ internal sealed class OidcClient
         _services = services.BuildServiceProvider();
     }
 
+    private OpenIdConnectOptions Options => _services.GetRequiredService<IOptionsMonitor<OpenIdConnectOptions>>().Get(SchemeName);
+
     /// <summary>Redirects the browser to the provider.</summary>
     /// <exception cref="InvalidOperationException">The provider's metadata cannot be retrieved.</exception>
     public async Task ChallengeAsync(HttpContext context, string returnUrl) =>
@@ -89,12 +105,50 @@ internal sealed class OidcClient
     public async Task HandleCallbackAsync(HttpContext context) =>
         await (await CreateHandlerAsync(context).ConfigureAwait(false)).HandleRequestAsync().ConfigureAwait(false);
 
+    /// <summary>
+    /// Returns the URL for RP-initiated logout, or null if the provider has none. There is no <c>post_logout_redirect_uri</c>, because
+    /// providers reject one that is not registered.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">The provider's metadata cannot be retrieved.</exception>
+    public async Task<string?> GetLogoutUrlAsync(HttpContext context, string issuer, string? idToken)
+    {
+        var metadata = await GetMetadataAsync(Options, context).ConfigureAwait(false);
+        return metadata.Issuer == issuer && Uri.TryCreate(metadata.EndSessionEndpoint, UriKind.Absolute, out var url)
+            && url.Scheme is "https" or "http"
+                ? QueryHelpers.AddQueryString(
+                    url.AbsoluteUri, new Dictionary<string, string?> { ["client_id"] = Options.ClientId, ["id_token_hint"] = idToken })
+                : null;
+    }
+
+    /// <exception cref="SecurityTokenException">The token is invalid.</exception>
+    /// <exception cref="InvalidOperationException">The provider's metadata cannot be retrieved.</exception>
+    public async Task<OidcLogoutToken> ValidateLogoutTokenAsync(HttpContext context, string token, TimeProvider time)
+    {
+        var options = Options;
+        var timestamp = Interlocked.Read(ref _logoutKeyReloadTimestamp);
+        if (await HasUnknownKeyAsync(options, token, context).ConfigureAwait(false)
+            && (timestamp == 0 || time.GetElapsedTime(timestamp) > MinLogoutKeyReloadInterval)
+            && Interlocked.CompareExchange(ref _logoutKeyReloadTimestamp, time.GetTimestamp(), timestamp) == timestamp)
+        {
+            await ReloadKeysAsync(options, context).ConfigureAwait(false);
+        }
+
+        var metadata = await GetMetadataAsync(options, context).ConfigureAwait(false);
+        return await OidcLogoutToken.ValidateAsync(token, options.TokenValidationParameters, metadata, time.GetUtcNow())
+            .ConfigureAwait(false);
+    }
+
     private static void Configure(OpenIdConnectOptions options, OidcSettings settings, string clientSecret, Uri baseUrl)
     {
         options.Authority = settings.Provider.OriginalString;
         options.RequireHttpsMetadata = settings.Provider.Scheme == Uri.UriSchemeHttps;
         options.ClientId = settings.ClientId;
-        options.ClientSecret = clientSecret;
+
+        // HS256 uses the client secret as the key (OpenID Connect Core 1.0, section 3.1.3.7). The library rejects short keys. Padding does
+        // not change the signature, because HMAC also pads the key with zeros (RFC 2104, section 2).
+        var key = Encoding.UTF8.GetBytes(clientSecret);
+        Array.Resize(ref key, Math.Max(key.Length, HmacBlockBytes));
+        options.TokenValidationParameters.IssuerSigningKey = new SymmetricSecurityKey(key);
         options.SignInScheme = UnusedSchemeName;
         options.CallbackPath = CallbackPath;
         options.ResponseType = "code";
@@ -149,14 +203,17 @@ internal sealed class OidcClient
         options.Events.OnAuthorizationCodeReceived = async context =>
         {
             var metadata = await GetMetadataAsync(options, context.HttpContext).ConfigureAwait(false);
-            backchannel.UsesBasicAuthentication = !metadata.TokenEndpointAuthMethodsSupported.Contains("client_secret_post");
-            if (backchannel.UsesBasicAuthentication)
+            backchannel.InitialMethod = metadata.TokenEndpointAuthMethodsSupported.Contains(OidcBackchannelHandler.PostMethod)
+                ? OidcBackchannelHandler.PostMethod
+                : OidcBackchannelHandler.BasicMethod;
+        };
+        options.Events.OnTokenResponseReceived = async context =>
+        {
+            if (await HasUnknownKeyAsync(options, context.TokenEndpointResponse.IdToken, context.HttpContext).ConfigureAwait(false))
             {
-                context.TokenEndpointRequest!.ClientSecret = null;
+                await ReloadKeysAsync(options, context.HttpContext).ConfigureAwait(false);
             }
         };
-        options.Events.OnTokenResponseReceived = context =>
-            ReloadKeysIfUnknownAsync(options, context.TokenEndpointResponse.IdToken, context.HttpContext);
 
         // Read the identity before the claim actions remove "iss" and merge the userinfo claims. Merging could pair "email" with the
         // "email_verified" claim of a different address.
@@ -168,7 +225,11 @@ internal sealed class OidcClient
             var isVerified = IsTrue(principal.FindFirstValue("email_verified") ?? principal.FindFirstValue("xms_edov"));
             var email = isVerified ? principal.FindFirstValue("email") : null;
             var identity = new ExternalIdentity(context.SecurityToken.Issuer, context.SecurityToken.Subject);
-            context.HttpContext.Items[IdentityKey] = new OidcUser(identity, identity.Subject, [], email);
+            var idToken = context.TokenEndpointResponse?.IdToken;
+            context.HttpContext.Items[IdentityKey] = new OidcUser(identity, identity.Subject, [], email)
+            {
+                Session = new ProviderSession(principal.FindFirstValue("sid"), idToken?.Length <= MaxIdTokenHintLength ? idToken : null),
+            };
             return Task.CompletedTask;
         };
     }
@@ -176,19 +237,24 @@ internal sealed class OidcClient
     private static Task<OpenIdConnectConfiguration> GetMetadataAsync(OpenIdConnectOptions options, HttpContext context) =>
         options.ConfigurationManager!.GetConfigurationAsync(context.RequestAborted);
 
-    /// <summary>
-    /// Reloads the signing keys if the token uses an unknown key. The handler only refreshes keys in the background, so the first sign-in
-    /// after a key rotation would otherwise fail.
-    /// </summary>
-    private static async Task ReloadKeysIfUnknownAsync(OpenIdConnectOptions options, string? idToken, HttpContext context)
+    private static async Task<bool> HasUnknownKeyAsync(OpenIdConnectOptions options, string? token, HttpContext context)
     {
-        var metadata = await GetMetadataAsync(options, context).ConfigureAwait(false);
-        if (string.IsNullOrEmpty(idToken) || new JsonWebToken(idToken).Kid is not { Length: > 0 } keyId
-            || metadata.SigningKeys.Any(key => key.KeyId == keyId))
+        try
         {
-            return;
+            var keyId = new JsonWebToken(token).Kid;
+            return !string.IsNullOrEmpty(keyId)
+                && !(await GetMetadataAsync(options, context).ConfigureAwait(false)).SigningKeys.Any(key => key.KeyId == keyId);
         }
+        catch (ArgumentException)
+        {
+            // The validation that follows reports a missing or malformed token.
+            return false;
+        }
+    }
 
+    /// <summary>The handler refreshes keys only in the background, so the first token after a key rotation would be rejected.</summary>
+    private static async Task ReloadKeysAsync(OpenIdConnectOptions options, HttpContext context)
+    {
         var manager = new ConfigurationManager<OpenIdConnectConfiguration>(
             options.MetadataAddress,
             new OpenIdConnectConfigurationRetriever(),

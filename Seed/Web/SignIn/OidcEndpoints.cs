@@ -7,10 +7,11 @@ using ClusterMonitor.Seed.Outbound;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
+using Microsoft.IdentityModel.Tokens;
 
 namespace ClusterMonitor.Seed.Web.SignIn;
 
-/// <summary>Maps the routes for signing in with an OpenID Connect provider.</summary>
+/// <summary>Maps the routes for signing in and out with an OpenID Connect provider.</summary>
 internal sealed class OidcEndpoints(
     WebSettings web,
     ConfigStore store,
@@ -37,11 +38,56 @@ internal sealed class OidcEndpoints(
     {
         app.MapGet("/signin-sso", ChallengeAsync).WithMetadata(new AllowAnonymousMetadata());
         app.MapGet(OidcClient.CallbackPath, HandleCallbackAsync).WithMetadata(new AllowAnonymousMetadata());
+        app.MapPost("/signout-oidc", HandleBackChannelLogoutAsync).WithMetadata(new AllowAnonymousMetadata());
         if (web is { Oidc: not null, PublicUrl: { } url })
         {
             logger.LogInformation("OpenID Connect redirect URL: {Url}", url.AbsoluteUri.TrimEnd('/') + OidcClient.CallbackPath);
         }
     }
+
+    /// <summary>Returns the URL that signs a user out of the provider, or null if there is none or the provider is unavailable.</summary>
+    public async Task<string?> FindLogoutUrlAsync(HttpContext context, ExternalIdentity identity, ProviderSession? session)
+    {
+        try
+        {
+            return web is { Oidc: { } settings, PublicUrl: { } baseUrl }
+                ? await GetClient(settings, baseUrl).GetLogoutUrlAsync(context, identity.Issuer, session?.IdToken).ConfigureAwait(false)
+                : null;
+        }
+        catch (Exception e) when (IsUnavailable(e))
+        {
+            LogWarning("logout", $"failed to get the logout URL: {e.GetBaseException().Message}");
+            return null;
+        }
+    }
+
+    private static bool IsUnavailable(Exception e) =>
+        e is InvalidOperationException or IOException or UnauthorizedAccessException or SecretException or CryptographicException;
+
+    private Task HandleBackChannelLogoutAsync(HttpContext context) => InvokeAsync(context, async client =>
+    {
+        context.Response.Headers.CacheControl = "no-store";
+        var form = await SignInEndpoints.ReadFormAsync(context).ConfigureAwait(false);
+        OidcLogoutToken token;
+        try
+        {
+            token = await client.ValidateLogoutTokenAsync(context, form["logout_token"].ToString(), time).ConfigureAwait(false);
+        }
+        catch (SecurityTokenException e)
+        {
+            LogWarning("logout-token", $"rejected a back-channel logout from {web.GetClientAddress(context)}: {e.Message}");
+            context.Response.StatusCode = StatusCodes.Status400BadRequest;
+            return;
+        }
+
+        // Another seed may have just started the session.
+        await authenticator.RefreshAsync().ConfigureAwait(false);
+        foreach (var name in await sessions.EndExternalAsync(token.Issuer, token.Subject, token.SessionId).ConfigureAwait(false))
+        {
+            var detail = $"OpenID Connect back-channel logout from {web.GetClientAddress(context)}";
+            audit.Append(name, "none", new AuditEvent("session.end", name, detail) { IsAdminOnly = true });
+        }
+    });
 
     private Task ChallengeAsync(HttpContext context) => InvokeAsync(context, async client =>
     {
@@ -83,8 +129,7 @@ internal sealed class OidcEndpoints(
         {
             await action(GetClient(settings, baseUrl)).ConfigureAwait(false);
         }
-        catch (Exception e) when (e is InvalidOperationException or IOException or UnauthorizedAccessException or SecretException
-            or CryptographicException)
+        catch (Exception e) when (IsUnavailable(e) && e is not BadHttpRequestException)
         {
             logger.LogWarning("Single sign-on with {Provider} failed: {Error}", settings.Provider, e.GetBaseException().Message);
             await new MessagePage(
@@ -143,7 +188,8 @@ internal sealed class OidcEndpoints(
             LogWarning("claims", $"{user.Name} was granted only the {role.Name} role. {DescribeClaims(user)}");
         }
 
-        var session = await sessions.SignInExternalAsync(user.Name, user.Identity, new AccessRights(role), client).ConfigureAwait(false);
+        var session = await sessions.SignInExternalAsync(user.Name, user.Identity, new AccessRights(role), client, user.Session)
+            .ConfigureAwait(false);
         audit.Append(session.Caller, new AuditEvent("session.create", session.Caller.Name, detail) { IsAdminOnly = true });
         cookies.Set(context, session);
         SignInEndpoints.Redirect(context, returnUrl);

@@ -14,6 +14,7 @@ internal sealed class SignInEndpoints(
     SessionManager sessions,
     SessionCookies cookies,
     SignInThrottle throttle,
+    OidcEndpoints oidc,
     AuditLog audit,
     ILogger logger)
 {
@@ -175,8 +176,16 @@ internal sealed class SignInEndpoints(
         cookies.Clear(context);
         if (credential is not null)
         {
+            var providerSession = sessions.FindProviderSession(credential.Hash);
             await sessions.EndAsync(credential.Hash, credential.Caller.Name).ConfigureAwait(false);
             Audit(context, credential.Caller, "session.end", "sign-out");
+            if (credential.User?.External is { } identity
+                && await oidc.FindLogoutUrlAsync(context, identity, providerSession).ConfigureAwait(false) is { } url)
+            {
+                context.Response.Headers.CacheControl = "no-store";
+                await SignInPages.CreateSignedOutPage(url).SendAsync(context, StatusCodes.Status200OK).ConfigureAwait(false);
+                return;
+            }
         }
 
         Redirect(context, "signin");

@@ -103,6 +103,15 @@ internal static class SignInPages
         current is null ? $"To get a new link, {NewLinkHint}" : $"You are already signed in with the {current.Caller.Role.Name} role.",
         $"""<form action="./"><button class="btn primary">{(current is null ? "Sign in with a password" : "Continue")}</button></form>""");
 
+    /// <summary>Signing out of the provider is a separate step, because it also affects the user's other applications.</summary>
+    public static MessagePage CreateSignedOutPage(string providerLogoutUrl) => new(
+        "You are signed out",
+        "You are still signed in to your identity provider. On a shared computer, sign out there too.",
+        $"""<p><a class="btn primary" href="{Encode(providerLogoutUrl)}">Sign out of the identity provider</a></p>""")
+    {
+        SingleSignOnUrl = "signin-sso",
+    };
+
     private static string CreateForm(string button, string error, params ReadOnlySpan<string> fields)
     {
         var alert = error.Length == 0 ? "" : CreateAlert(error);

@@ -11,13 +11,21 @@ namespace ClusterMonitor.Seed.Tests.Web;
 /// <summary>Runs two web servers on one database, and a provider that uses the authorization code as the nonce.</summary>
 public sealed class OidcCallbackTests : WebTestKit
 {
+    private const string LogoutEvent = """ "events":{"http://schemas.openid.net/event/backchannel-logout":{}} """;
+
     private readonly FakeHttpServer _provider;
     private string _claims = """ "groups":["staff"] """;
     private string _metadata = "";
     private RSAParameters? _signingKey;
+    private string? _hmacKey;
+    private string? _registeredMethod;
 
     public OidcCallbackTests() => _provider = new FakeHttpServer(
-        (request, _) => (request.Target == "/userinfo" ? "401 Unauthorized" : "200 OK", Respond(request)));
+        (request, _) => request.Method == "POST" && _registeredMethod is { } method && method != GetMethod(request)
+            ? ("400 Bad Request", """{"error":"invalid_client"}""")
+            : (request.Target == "/userinfo" ? "401 Unauthorized" : "200 OK", Respond(request)));
+
+    private string KeyId => _signingKey is { } key ? Convert.ToHexString(key.Modulus!, 0, 8) : "";
 
     public override async Task DisposeAsync()
     {
@@ -120,6 +128,98 @@ public sealed class OidcCallbackTests : WebTestKit
             (header, field), (request.Headers.GetValueOrDefault("Authorization"), request.Form.GetValueOrDefault("client_secret")));
     }
 
+    [Theory]
+    [InlineData("client_secret_basic", 3)]
+    [InlineData("client_secret_post", 2)]
+    public async Task Finds_and_remembers_the_method_that_the_client_is_registered_with(string method, int expectedRequests)
+    {
+        _metadata = """ "token_endpoint_auth_methods_supported":["client_secret_basic","client_secret_post"], """;
+        _registeredMethod = method;
+        await using var server = await StartAsync(Users);
+        await ChallengeAsync(server, ""); // The first challenge creates a Data Protection key, which replaces the client.
+        await CompleteAsync(server, await ChallengeAsync(server, ""));
+        await CompleteAsync(server, await ChallengeAsync(server, ""));
+        Assert.Equal(expectedRequests, _provider.Requests.Count(r => r.Method == "POST"));
+
+        _registeredMethod = "private_key_jwt";
+        Assert.Contains("Sign-in failed", await SignInAsync(server), StringComparison.Ordinal);
+        Assert.Contains(Warnings, text => text.Contains("with both client_secret_basic and", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Accepts_an_HS256_token_only_if_it_is_signed_with_the_client_secret()
+    {
+        await using var server = await StartAsync(Users);
+        _hmacKey = "other";
+        Assert.Contains("Sign-in failed", await SignInAsync(server), StringComparison.Ordinal);
+        _hmacKey = "s";
+        await CompleteAsync(server, await ChallengeAsync(server, ""));
+    }
+
+    [Theory]
+    [InlineData(""" "sub":"ann" """, "")]
+    [InlineData(""" "sid":"a" """, "b")]
+    [InlineData(""" "sub":"ann","sid":"b" """, "a")]
+    [InlineData(""" "sub":"bob","sid":"b" """, "ab")]
+    public async Task A_logout_token_ends_the_sessions_that_it_names_on_any_seed(string claims, string remaining)
+    {
+        _hmacKey = "s";
+        await using var server = await StartAsync(Users);
+        var otherAccounts = TestAccounts.Open(Folder);
+        await using var other = await StartAsync(otherAccounts);
+        foreach (var id in "ab")
+        {
+            _claims = $""" "groups":["staff"],"sid":"{id}" """;
+            await CompleteAsync(server, await ChallengeAsync(server, ""));
+        }
+
+        Assert.Equal(HttpStatusCode.OK, await PostLogoutTokenAsync(other, CreateToken($"{claims},{LogoutEvent}")));
+
+        Assert.Equal(remaining, string.Concat(otherAccounts.Current.GetSessions(DateTimeOffset.UtcNow).Select(s => s.Provider!.Id)));
+    }
+
+    [Fact]
+    public async Task Rejects_invalid_logout_tokens()
+    {
+        const string Claims = $""" "sub":"ann",{LogoutEvent} """;
+        await using var server = await StartAsync(Users);
+        await CompleteAsync(server, await ChallengeAsync(server, ""));
+        List<string> tokens = ["", "a.b.c", CreateToken(Claims)];
+        _hmacKey = "other";
+        tokens.Add(CreateToken(Claims));
+        _hmacKey = "s";
+        tokens.AddRange(
+            CreateToken(""" "sub":"ann" """),
+            CreateToken(LogoutEvent),
+            CreateToken($""" {Claims},"nonce":"n" """),
+            CreateToken(Claims, audience: "other"),
+            CreateToken(Claims, ageSeconds: 700));
+
+        foreach (var token in tokens)
+        {
+            Assert.Equal((token, HttpStatusCode.BadRequest), (token, await PostLogoutTokenAsync(server, token)));
+        }
+
+        Assert.Single(Users.Current.GetSessions(DateTimeOffset.UtcNow));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Signing_out_ends_the_session_and_links_to_the_logout_endpoint_if_there_is_one(bool hasEndpoint)
+    {
+        _metadata = hasEndpoint ? $""" "end_session_endpoint":"{_provider.Url}/logout", """ : "";
+        await using var server = await StartAsync(Users);
+        await CompleteAsync(server, await ChallengeAsync(server, ""));
+
+        using var response = await Http.PostAsync(new Uri(server.Address, "signout"), content: null);
+
+        Assert.Empty(Users.Current.GetSessions(DateTimeOffset.UtcNow));
+        Assert.Equal(hasEndpoint ? HttpStatusCode.OK : HttpStatusCode.SeeOther, response.StatusCode);
+        var page = await response.Content.ReadAsStringAsync();
+        Assert.Equal(hasEndpoint, page.Contains("/logout?client_id=monitor&amp;id_token_hint=ey", StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task Logs_the_endpoint_that_failed()
     {
@@ -174,6 +274,16 @@ public sealed class OidcCallbackTests : WebTestKit
         Assert.Equal(expected, settings.IsSecure(context.Request));
     }
 
+    private static string GetMethod(RecordedRequest request) =>
+        request.Form.ContainsKey("client_secret") ? "client_secret_post" : "client_secret_basic";
+
+    private async Task<HttpStatusCode> PostLogoutTokenAsync(WebServer server, string token)
+    {
+        using var form = new FormUrlEncodedContent([new("logout_token", token)]);
+        using var response = await Http.PostAsync(new Uri(server.Address, "signout-oidc"), form);
+        return response.StatusCode;
+    }
+
     /// <returns>The page that the callback shows.</returns>
     private async Task<string> SignInAsync(WebServer server)
     {
@@ -219,11 +329,10 @@ public sealed class OidcCallbackTests : WebTestKit
     private string Respond(RecordedRequest request)
     {
         var url = _provider.Url;
-        var keyId = _signingKey is { } current ? Convert.ToHexString(current.Modulus!, 0, 8) : "";
         if (request.Target == "/keys")
         {
             var modulus = Base64Url.EncodeToString(_signingKey!.Value.Modulus);
-            return $$"""{"keys":[{"kty":"RSA","kid":"{{keyId}}","e":"AQAB","n":"{{modulus}}"}]}""";
+            return $$"""{"keys":[{"kty":"RSA","kid":"{{KeyId}}","e":"AQAB","n":"{{modulus}}"}]}""";
         }
 
         if (request.Method == "GET")
@@ -232,16 +341,22 @@ public sealed class OidcCallbackTests : WebTestKit
         }
 
         // An ID token from the token endpoint needs no signature (OpenID Connect Core 1.0, section 3.1.3.7).
-        var now = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
-        var claims = $$"""
-            {"iss":"{{url}}","aud":"monitor","sub":"ann",{{_claims}},
-             "iat":{{now}},"exp":{{now + 600}},"nonce":"{{request.Form["code"]}}"}
-            """;
-        var header = _signingKey is null ? """{"alg":"none"}""" : $$"""{"alg":"RS256","kid":"{{keyId}}"}""";
-        var token = string.Join('.', new[] { header, claims }.Select(part => Base64Url.EncodeToString(Encoding.UTF8.GetBytes(part))));
-        using var rsa = _signingKey is { } key ? RSA.Create(key) : null;
-        token += "." + Base64Url.EncodeToString(
-            rsa?.SignData(Encoding.UTF8.GetBytes(token), HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1));
+        var token = CreateToken($""" "sub":"ann",{_claims},"nonce":"{request.Form["code"]}" """);
         return $$"""{"token_type":"Bearer","access_token":"a","id_token":"{{token}}"}""";
+    }
+
+    private string CreateToken(string claims, string audience = "monitor", int ageSeconds = 0)
+    {
+        var now = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
+        var payload = $$"""{"iss":"{{_provider.Url}}","aud":"{{audience}}",{{claims}},"iat":{{now - ageSeconds}},"exp":{{now + 600}} }""";
+        var header = _signingKey is not null ? $$"""{"alg":"RS256","kid":"{{KeyId}}"}"""
+            : _hmacKey is not null ? """{"alg":"HS256"}"""
+            : """{"alg":"none"}""";
+        var token = string.Join('.', new[] { header, payload }.Select(part => Base64Url.EncodeToString(Encoding.UTF8.GetBytes(part))));
+        var bytes = Encoding.UTF8.GetBytes(token);
+        using var rsa = _signingKey is { } key ? RSA.Create(key) : null;
+        var signature = rsa?.SignData(bytes, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1)
+            ?? (_hmacKey is null ? [] : HMACSHA256.HashData(Encoding.UTF8.GetBytes(_hmacKey), bytes));
+        return $"{token}.{Base64Url.EncodeToString(signature)}";
     }
 }

@@ -48,7 +48,8 @@ const BLOCKS = [
     fields: [
       {
         path: 'provider', label: 'OpenID Connect provider', placeholder: 'Not set', required: true,
-        hint: 'The issuer URL. Set the web address first, and register ADDRESS/signin-oidc as the redirect URL.',
+        hint: 'The issuer URL. Set the web address first. Register ADDRESS/signin-oidc as the redirect URL and ADDRESS/signout-oidc as '
+          + 'the back-channel logout URL.',
       },
       { path: 'client', label: 'Client ID', required: true },
       { path: 'secret', label: 'Client secret', type: 'secret' },
