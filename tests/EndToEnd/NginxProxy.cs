@@ -20,7 +20,7 @@ internal static class NginxProxy
     public static Task<RunningProgram> StartBalancerAsync(string folder, int port, int[] seedPorts) =>
         StartAsync(folder, $"listen 127.0.0.1:{port};", seedPorts);
 
-    private static async Task<RunningProgram> StartAsync(string folder, string listenDirectives, int[] seedPorts)
+    public static async Task<RunningProgram> StartAsync(string folder, string serverDirectives, int[] seedPorts)
     {
         var locationBlock = LocationBlockPattern.Match(await File.ReadAllTextAsync(Path.Combine(RepositoryPaths.Root, "docs", "web.md")))
             .Value;
@@ -42,7 +42,7 @@ internal static class NginxProxy
               scgi_temp_path {{folder}}/nginx-scgi;
               upstream seeds { {{string.Concat(seedPorts.Select(port => $"server 127.0.0.1:{port} max_fails=0; "))}} }
               server {
-                {{listenDirectives}}
+                {{serverDirectives}}
                 {{locationBlock.Replace("127.0.0.1:4080;", "seeds;")}}
               }
             }

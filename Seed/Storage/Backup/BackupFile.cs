@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Microsoft.Data.Sqlite;
+using static SQLitePCL.raw;
 
 namespace ClusterMonitor.Seed.Storage.Backup;
 
@@ -58,14 +59,17 @@ internal static class BackupFile
             Write(connection, files.Files, file);
             return files;
         }
-        catch (SqliteException e) when (e.SqliteExtendedErrorCode == SQLitePCL.raw.SQLITE_IOERR_SHMSIZE)
+        catch (SqliteException e) when (e.SqliteExtendedErrorCode == SQLITE_IOERR_SHMSIZE)
         {
             throw new UserError($"cannot read {database} because the disk is full; free up at least 1 MiB and retry the backup", e);
         }
         catch (Exception e) when (e is SqliteException or IOException or UnauthorizedAccessException)
         {
-            throw new UserError(
-                $"failed to back up {database ?? folder.Path} to {file}: {e.Message}; free up disk space or choose a different path", e);
+            // Only the source can be corrupt or locked. Other errors usually come from the destination.
+            var reason = e is SqliteException { SqliteErrorCode: SQLITE_CORRUPT or SQLITE_NOTADB or SQLITE_BUSY or SQLITE_LOCKED }
+                ? DatabaseErrors.Describe(e)
+                : $"{e.Message}; free up disk space or choose a different path";
+            throw new UserError($"failed to back up {database ?? folder.Path} to {file}: {reason}", e);
         }
         finally
         {
@@ -249,11 +253,11 @@ internal static class BackupFile
             HistoryDatabase.CreateSqlite(connection.ConnectionString).GetSchemaVersion(connection);
             return hasHistory;
         }
-        catch (SqliteException e) when (e.SqliteErrorCode == SQLitePCL.raw.SQLITE_NOTADB)
+        catch (SqliteException e) when (e.SqliteErrorCode == SQLITE_NOTADB)
         {
             throw new UserError(notABackup, e);
         }
-        catch (SqliteException e) when (e.SqliteErrorCode == SQLitePCL.raw.SQLITE_CORRUPT)
+        catch (SqliteException e) when (e.SqliteErrorCode == SQLITE_CORRUPT)
         {
             throw new UserError($"{file} is corrupt or truncated ({e.Message}); copy it again or restore a different backup", e);
         }

@@ -32,7 +32,7 @@ internal sealed class StatusPageRenderer(StatusPageSnapshot state, string theme)
             <body class="public">
               <main>
                 <header class="row">
-                  {logo}<span class="verdict">{Encode(settings.Title)}</span>
+                  {logo}<span class="verdict">{RenderName(settings.Title)}</span>
                   <a class="btn end" href="{settings.PageUrl}.atom">Subscribe</a>
                 </header>
                 <div class="notice {tone}">
@@ -73,7 +73,7 @@ internal sealed class StatusPageRenderer(StatusPageSnapshot state, string theme)
             : ("crit", $"Ongoing for {FormatDuration(state.Now - incident.From)}");
         return $"""
                 <article class="card">
-                  <header><h2>{Encode(incident.Title)}</h2><span class="end badge {tone}">{badge}</span></header>
+                  <header><h2 dir="auto">{Encode(incident.Title)}</h2><span class="end badge {tone}">{badge}</span></header>
                   {RenderDetails(incident, "body")}
                 </article>
 
@@ -81,7 +81,7 @@ internal sealed class StatusPageRenderer(StatusPageSnapshot state, string theme)
     }
 
     private string RenderGroup(ComponentGroup group) => $"""
-            <h2>{Encode(group.Name)}</h2>
+            <h2 dir="auto">{Encode(group.Name)}</h2>
             <section class="card">{RenderEach(group.Components, RenderComponent)}</section>
 
         """;
@@ -101,7 +101,7 @@ internal sealed class StatusPageRenderer(StatusPageSnapshot state, string theme)
             : "no data";
         return $"""
                   <div class="body stack tight">
-                    <div class="row"><h3>{Encode(component.Name)}</h3><span class="end status {tone}">{title}</span></div>
+                    <div class="row"><h3 dir="auto">{Encode(component.Name)}</h3><span class="end status {tone}">{title}</span></div>
                     <div class="bars large" role="img" aria-label="{Encode(component.Name)}: {summary}">
                       {RenderEach(days, d => $"<i class=\"{d.CssClass}\" title=\"{d.Text}\"></i>")}
                     </div>
@@ -148,10 +148,10 @@ internal sealed class StatusPageRenderer(StatusPageSnapshot state, string theme)
     private string RenderScheduledEntry(Incident incident) => $"""
               <div class="body">
                 <div class="row">
-                  <h3>{Encode(incident.Title)}</h3>
+                  <h3 dir="auto">{Encode(incident.Title)}</h3>
                   <span class="end small status maint">{RenderTime(incident.From)}{RenderPlannedDuration(incident)}</span>
                 </div>
-                {RenderAffectedComponents(incident)}{RenderEach(incident.Updates, u => $"<p class=\"message\">{Encode(u.Text)}</p>")}
+                {RenderAffectedComponents(incident)}{RenderEach(incident.Updates, RenderMessage)}
               </div>
 
         """;
@@ -173,7 +173,7 @@ internal sealed class StatusPageRenderer(StatusPageSnapshot state, string theme)
             : duration < TimeSpan.Zero ? "Maintenance canceled" : $"Maintenance completed after {FormatDuration(duration)}";
         return $"""
                   <div class="body">
-                    <div class="row"><h3>{Encode(incident.Title)}</h3><span class="end small quiet">{outcome}</span></div>
+                    <div class="row"><h3 dir="auto">{Encode(incident.Title)}</h3><span class="end small quiet">{outcome}</span></div>
                     {RenderDetails(incident, "small")}
                   </div>
 
@@ -185,10 +185,12 @@ internal sealed class StatusPageRenderer(StatusPageSnapshot state, string theme)
         <div class="{cssClass}">
           {RenderAffectedComponents(incident)}
           <ol class="events">
-            {RenderEach(incident.Updates.Reverse(), u => $"<li>{RenderTime(u.Time)}<p class=\"message\">{Encode(u.Text)}</p></li>")}
+            {RenderEach(incident.Updates.Reverse(), u => $"<li>{RenderTime(u.Time)}{RenderMessage(u)}</li>")}
           </ol>
         </div>
         """;
+
+    private static string RenderMessage(IncidentUpdate update) => $"""<p class="message" dir="auto">{Encode(update.Text)}</p>""";
 
     private static string RenderAffectedComponents(Incident incident) => incident.Services.IsEmpty
         ? ""

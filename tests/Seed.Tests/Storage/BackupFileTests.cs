@@ -36,6 +36,17 @@ public sealed class BackupFileTests : DataFolderTestBase
     }
 
     [Fact]
+    public void Error_for_a_corrupt_database_recommends_a_restore()
+    {
+        CreateDatabase();
+        var bytes = File.ReadAllBytes(SourceFolder.SeedDatabaseFile);
+        bytes.AsSpan(100).Fill(0xff); // Keeps only the database header.
+        File.WriteAllBytes(SourceFolder.SeedDatabaseFile, bytes);
+        var error = Assert.Throws<UserError>(() => BackupFile.Write(SourceFolder, SourceFolder.SeedDatabaseFile, BackupPath, Context));
+        Assert.Contains("restore a backup", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Error_names_the_missing_destination_directory()
     {
         CreateDatabase();

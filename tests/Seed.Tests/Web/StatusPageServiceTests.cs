@@ -74,6 +74,8 @@ public sealed class StatusPageServiceTests : WebTestKit
         var html = await WaitForContentAsync(
             "status", text => text.Contains("We are &lt;i&gt;investigating&lt;/i&gt;.", StringComparison.Ordinal));
         Assert.DoesNotContain("ann", html, StringComparison.Ordinal);
+        Assert.Contains("dir=\"auto\">Orders are slow", html, StringComparison.Ordinal);
+        Assert.Contains("dir=\"auto\">We are", html, StringComparison.Ordinal);
 
         store.Update("ann", incidents => incidents.Resolve(opened.Id, new IncidentUpdate(now, "A disk was full.", "ann")));
         await WaitForContentAsync("status.json", text => text.Contains("\"over\"", StringComparison.Ordinal));

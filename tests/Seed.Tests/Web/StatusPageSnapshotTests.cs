@@ -21,7 +21,7 @@ public sealed class StatusPageSnapshotTests
         var history = CreateOutageHistory(outage, outage + 1_800_000);
         var html = RenderHtml(OpenIncident(CreateMaintenance("2027-03-30T06:00+02:00", "New disks", "The shop stays open.")), history);
         Assert.Contains("class=\"crit\" title=\"20 Oct: down for 30 min\"", html, StringComparison.Ordinal);
-        Assert.Matches(@"(?s)<h3>New disks</h3>.*>30 Mar 06:00</time>, for 1 h<", html);
+        Assert.Matches(@"(?s)<h3 dir=""auto"">New disks</h3>.*>30 Mar 06:00</time>, for 1 h<", html);
         Assert.Equal(90, html.Split("<i class=").Length - 1);
     }
 

@@ -37,6 +37,24 @@ export function withQuery(path, query) {
   return String(params) ? `${path}?${params}` : path;
 }
 
+/**
+ * The API never redirects, so a redirect comes from an authenticating proxy whose session has expired.
+ * @param {Response} response
+ */
+const isProxyRedirect = response => response.type === 'opaqueredirect';
+
+/**
+ * Checks the session with a separate request, because browsers do not expose the HTTP status of a failed WebSocket handshake.
+ * @returns {Promise<'active' | 'expired' | 'unavailable'>}
+ */
+export async function getSessionState() {
+  const response = await fetch('api/v1/me', { redirect: 'manual' }).catch(() => null);
+  if (response && (response.status === 401 || isProxyRedirect(response))) {
+    return 'expired';
+  }
+  return response?.ok ? 'active' : 'unavailable';
+}
+
 /** @typedef {{ body?: unknown, headers?: Record<string, string>, signal?: AbortSignal, keepKeyOrder?: boolean }} RequestOptions */
 
 /**
@@ -51,6 +69,7 @@ export async function send(method, path, { body, headers = {}, signal, keepKeyOr
   const timeout = AbortSignal.timeout(REQUEST_TIMEOUT_MS);
   const response = await fetch(`api/v1/${path}`, {
     method,
+    redirect: 'manual',
     headers: body === undefined ? headers : { ...headers, 'Content-Type': 'application/json' },
     body: body === undefined ? undefined : JSON.stringify(body, replaceMap),
     signal: signal ? AbortSignal.any([signal, timeout]) : timeout,
@@ -58,6 +77,9 @@ export async function send(method, path, { body, headers = {}, signal, keepKeyOr
     signal?.throwIfAborted();
     throw new ApiError('The seed did not respond. Check the connection and try again.', 0);
   });
+  if (isProxyRedirect(response)) {
+    throw new ApiError('Your session has expired. Reload the page to sign in again.', 401);
+  }
 
   // Ignore parse errors, because a reverse proxy can respond with an HTML error page.
   const json = await (keepKeyOrder ? response.text().then(parseOrderedJson) : response.json()).catch(() => undefined);

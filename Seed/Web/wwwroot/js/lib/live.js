@@ -1,3 +1,4 @@
+import { getSessionState } from './api.js';
 import { syncClock } from './time.js';
 import { getPinnedTime, onUrlChange } from './url.js';
 
@@ -14,12 +15,6 @@ export const liveEvents = new EventTarget();
 function decode(data) {
   // A Blob would be read through the browser process, which adds a round trip to each message.
   return new Response(new Response(data).body?.pipeThrough(new DecompressionStream('gzip'))).json();
-}
-
-/** Checks the session with a separate request, because browsers do not expose the HTTP status of a failed WebSocket handshake. */
-async function isSignedOut() {
-  const response = await fetch('api/v1/me').catch(() => null);
-  return response?.status === 401;
 }
 
 /**
@@ -100,7 +95,7 @@ export function subscribe(createRequest, render) {
       reconnect();
       if (code === CLOSE_POLICY_VIOLATION && reason.startsWith('version')) {
         liveEvents.dispatchEvent(new Event('upgrade'));
-      } else if ((code === CLOSE_POLICY_VIOLATION || isFirstResponse) && await isSignedOut()) {
+      } else if ((code === CLOSE_POLICY_VIOLATION || isFirstResponse) && await getSessionState() === 'expired') {
         liveEvents.dispatchEvent(new Event('signout'));
       }
     };

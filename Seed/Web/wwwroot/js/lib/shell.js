@@ -1,4 +1,5 @@
 // The navigation, user menu and clock of layout.html.
+import { getSessionState } from './api.js';
 import { find, findAll, h, isReservedKey, setText } from './dom.js';
 import { liveEvents } from './live.js';
 import { renderSessionExpired, showErrorToast, showPageNotice } from './notices.js';
@@ -120,8 +121,8 @@ function initLiveStatus() {
     document.body.classList.add('offline');
     renderClock();
     if (++failures >= MAX_SILENT_CONNECTION_FAILURES) {
-      const response = await fetch('api/v1/me').catch(() => null);
-      showPageNotice('connection', failures === 0 || response?.status === 401 ? null : response?.ok
+      const state = await getSessionState();
+      showPageNotice('connection', failures === 0 || state === 'expired' ? null : state === 'active'
         ? 'Nodes and other live data cannot be loaded because the WebSocket connection failed. A reverse proxy must use HTTP/1.1 and '
           + 'forward the Upgrade and Connection headers.'
         : 'The seed is not responding, so the data on this page may be out of date. Reconnecting…', 'warn');
