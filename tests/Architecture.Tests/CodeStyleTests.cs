@@ -21,7 +21,7 @@ public sealed class CodeStyleTests
     /// <summary>The test files that may sleep because they poll for a condition or simulate a slow peer.</summary>
     private static readonly Dictionary<string, string> SleepAllowList = new()
     {
-        ["tests/NodeAgent.Tests/Helper/LogSearchTests.cs"] = "polls for new log lines until a condition is met",
+        ["tests/NodeAgent.Tests/Helper/LogSearchTestBase.cs"] = "polls for new log lines until a condition is met",
         ["tests/NodeAgent.Tests/Host/AgentHostTests.cs"] = "polls until the agent has started",
         ["tests/NodeAgent.Tests/Checks/HttpProberTests.cs"] = "simulates slow servers",
         ["tests/NodeAgent.Tests/Checks/AgentCheckRunnerTests.cs"] = "polls for a result",

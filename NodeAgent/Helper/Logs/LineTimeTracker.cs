@@ -54,7 +54,8 @@ internal sealed class LineTimeTracker(FileTimestamps timestamps)
         // A date within a line is part of the message if it is older than the preceding leading timestamp.
         if (found is { } last && last.TimeUs >= _leadingUs - FileTimestamps.MaxDisorderUs)
         {
-            (_timeUs, IsInherited) = (last.TimeUs, !last.IsLastLine);
+            _timeUs = last.TimeUs;
+            IsInherited = !last.IsLastLine;
         }
 
         return _timeUs;

@@ -1,30 +1,14 @@
-using ClusterMonitor.NodeAgent.Actions;
 using ClusterMonitor.NodeAgent.Helper;
-using ClusterMonitor.NodeAgent.Helper.Actions;
 using ClusterMonitor.NodeAgent.Helper.Logs;
 
 namespace ClusterMonitor.NodeAgent.Tests.Helper;
 
-public sealed class JournalSearchTests : IDisposable
+public sealed class JournalSearchTests : LogSearchTestBase
 {
-    private const string Web = "_SYSTEMD_UNIT=web.service";
-
-    private readonly DateTimeOffset _now = TimeProvider.System.GetUtcNow();
-    private readonly TemporaryFolder _root = new();
-    private readonly FakeHelperHost _helper;
-
-    public JournalSearchTests() => _helper = new FakeHelperHost(_root.Path);
-
-    public void Dispose()
-    {
-        _helper.Dispose();
-        _root.Dispose();
-    }
-
     [FactRequires(TestJournal.Requirements)]
     public async Task The_journald_source_includes_lines_from_outside_services_but_not_from_containers()
     {
-        new TestJournal(_root.Path).AddBoot(
+        new TestJournal(Root.Path).AddBoot(
             (Ago(6), "_TRANSPORT=syslog", "no unit"),
             (Ago(5), "_SYSTEMD_UNIT=session-3.scope\n_SYSTEMD_SLICE=user-1000.slice", "session"),
             (Ago(4), "_SYSTEMD_UNIT=libpod-conmon-4f2a.scope", "container scope"),
@@ -46,7 +30,7 @@ public sealed class JournalSearchTests : IDisposable
     [FactRequires(TestJournal.Requirements)]
     public async Task Skips_and_reports_a_journal_entry_that_exceeds_the_memory_limit()
     {
-        var journal = new TestJournal(_root.Path);
+        var journal = new TestJournal(Root.Path);
         journal.AddBoot((Ago(3), Web, "line 1"), (Ago(2), Web, "huge line" + new string('x', 20 << 20)), (Ago(1), Web, "line 2"));
         journal.LowerMemoryLimit();
         Allow("web");
@@ -63,7 +47,7 @@ public sealed class JournalSearchTests : IDisposable
     public async Task Unit_logs_include_only_the_container_output_that_is_allowed()
     {
         const string Container = "CONTAINER_ID=4f2a\nCONTAINER_NAME=shop";
-        new TestJournal(_root.Path).AddBoot(
+        new TestJournal(Root.Path).AddBoot(
             (Ago(6), "_SYSTEMD_UNIT=docker.service\n_COMM=dockerd\n_PID=7", "daemon"),
             (Ago(5), $"_SYSTEMD_UNIT=docker.service\n_SYSTEMD_SLICE=system.slice\n{Container}", "docker"),
             (Ago(4), $"_SYSTEMD_UNIT=user@1000.service\n{Container}", "rootless"),
@@ -89,7 +73,7 @@ public sealed class JournalSearchTests : IDisposable
     public async Task A_unit_log_includes_its_core_dumps_but_not_forged_ones()
     {
         const string CoreDump = $"MESSAGE_ID={JournalReader.CoreDumpMessageId}\nCOREDUMP_UNIT=web.service";
-        new TestJournal(_root.Path).AddBoot(
+        new TestJournal(Root.Path).AddBoot(
             (Ago(3), $"{CoreDump}\n_UID=0", "root"),
             (Ago(2), $"{CoreDump}\n_UID=997\n_SYSTEMD_UNIT=systemd-coredump@0-7-0.service", "unprivileged"),
             (Ago(1), $"{CoreDump}\n_UID=1000\n_SYSTEMD_UNIT=session-3.scope", "forged"));
@@ -100,31 +84,12 @@ public sealed class JournalSearchTests : IDisposable
     private async Task<List<string>> ReadUnitLogAsync(string unit)
     {
         List<string> lines = [];
-        var request = new HelperRequest([], _root.Path, _ => Task.CompletedTask, default)
+        var request = new HelperRequest([], Root.Path, _ => Task.CompletedTask, default)
         {
             Time = TimeProvider.System,
-            Permissions = _helper.Rights,
+            Permissions = Host.Rights,
         };
         await UnitLogReader.ReadAsync(request, unit, count: 1, follow: false, line => Task.Run(() => lines.Add(line)));
         return lines;
-    }
-
-    private DateTimeOffset Ago(int minutes) => _now.AddMinutes(-minutes);
-
-    private Task<LogResults> SearchAsync(string text, params string[] sources) =>
-        new LogSearchRunner(new HelperClient(_root.Path, TimeProvider.System), TimeProvider.System).SearchAsync(new LogSearch
-        {
-            Text = text,
-            Sources = { sources },
-            FromMs = Ago(60).ToUnixTimeMilliseconds(),
-            ToMs = _now.ToUnixTimeMilliseconds(),
-            Limit = 200,
-        });
-
-    private void Allow(params string[] logs)
-    {
-        File.WriteAllText(_root.File("agent.conf"), $"monitor.agent.actions.log = [{string.Join(',', logs.Select(log => $"\"{log}\""))}]");
-        var environment = new Dictionary<string, string> { ["MONITOR_CONFIG"] = _root.File("agent.conf") };
-        _helper.Rights = ActionPermissions.FromSettings(SettingsLoader.Load(environment, Hocon.HoconObject.Empty));
     }
 }

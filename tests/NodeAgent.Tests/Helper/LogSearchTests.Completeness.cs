@@ -16,7 +16,7 @@ public sealed partial class LogSearchTests
         Allow("file:/a.log*");
 
         var results = await SearchAsync("detail", "file:/a.log");
-        var earlier = await _runner.SearchAsync(new LogSearch { Text = "detail", ToMs = Ago(299).ToUnixTimeMilliseconds(), Limit = 10 });
+        var earlier = await Runner.SearchAsync(new LogSearch { Text = "detail", ToMs = Ago(299).ToUnixTimeMilliseconds(), Limit = 10 });
 
         Assert.Equal(Enumerable.Range(1, 60).Reverse().Select(i => $" detail {i}"), results.Lines.Select(l => l.Text));
         Assert.Equal([" detail 300", " detail 299"], earlier.Lines.Select(l => l.Text));
@@ -30,7 +30,7 @@ public sealed partial class LogSearchTests
         Append("a.log.1.zst", "data");
         Append("a.log.2.gz", "not compressed");
         WriteGzip("a.log.3.gz", string.Join('\n', Enumerable.Range(0, 1_000)));
-        await File.WriteAllBytesAsync(_root.File("a.log.3.gz"), (await File.ReadAllBytesAsync(_root.File("a.log.3.gz")))[..500]);
+        await File.WriteAllBytesAsync(Root.File("a.log.3.gz"), (await File.ReadAllBytesAsync(Root.File("a.log.3.gz")))[..500]);
         WriteGzip("a.log.4.gz", "\u0006\0\0\0binary");
         Allow("file:/a.log*");
 
@@ -57,7 +57,7 @@ public sealed partial class LogSearchTests
         var timestamp = modified.AddMinutes(minutes).ToString("yyyy-MM-dd HH:mm:ss" + offsetFormat, CultureInfo.InvariantCulture);
         Append("a.log", "");
         Append(path, $"first line\n{timestamp} failed\n");
-        File.SetLastWriteTimeUtc(_root.File(path), modified.UtcDateTime);
+        File.SetLastWriteTimeUtc(Root.File(path), modified.UtcDateTime);
         Allow("file:/a.log*");
 
         var results = await SearchAsync("failed");
@@ -89,7 +89,7 @@ public sealed partial class LogSearchTests
     public async Task Searches_the_rotated_file_if_the_program_did_not_reopen_its_log()
     {
         Append("a.log", "");
-        File.SetLastWriteTimeUtc(_root.File("a.log"), Ago(600).UtcDateTime);
+        File.SetLastWriteTimeUtc(Root.File("a.log"), Ago(600).UtcDateTime);
         Append("a.log.1", $"{Ago(1):O} failed\n");
         Allow("file:/a.log*");
         Assert.Single((await SearchAsync("failed", "file:/a.log")).Lines);
@@ -110,7 +110,7 @@ public sealed partial class LogSearchTests
         Append($"{storage}/a/userdata", "");
         Assert.Contains(expected, Assert.Single((await SearchAsync("")).Warnings).Message);
 
-        using var engine = new FakeContainerEngine(_ => "[]", _root.File($"run/user/{socket}"));
+        using var engine = new FakeContainerEngine(_ => "[]", Root.File($"run/user/{socket}"));
         Assert.Empty((await SearchAsync("")).Warnings);
     }
 
@@ -128,7 +128,7 @@ public sealed partial class LogSearchTests
     public async Task Following_a_quiet_Podman_container_does_not_time_out()
     {
         // Podman 4 does not send the response headers until the container logs a line.
-        var container = new ContainerInfo("podman", "a", "shop", "", "running", "") { Socket = _root.File("podman.sock") };
+        var container = new ContainerInfo("podman", "a", "shop", "", "running", "") { Socket = Root.File("podman.sock") };
         using var engine = new FakeContainerEngine(handler: null, container.Socket);
         using var stopSource = new CancellationTokenSource();
 
@@ -147,8 +147,8 @@ public sealed partial class LogSearchTests
     [Fact]
     public async Task Following_stops_with_a_warning_if_the_clock_is_set_back()
     {
-        var clock = new ManualTimeProvider(_now);
-        _helper.Time = clock;
+        var clock = new ManualTimeProvider(Now);
+        Host.Time = clock;
         Allow("file:/a.log");
         var all = await FollowAsync();
 
@@ -164,15 +164,15 @@ public sealed partial class LogSearchTests
         var log = Frame(1, $"{Ago(-60).UtcDateTime:O} before\n") + Frame(1, $"{Ago(1).UtcDateTime:O} after\n");
         using var engine = new FakeContainerEngine(
             url => url.Contains("until=") ? "" : url.Contains("/logs?") ? log : $"[{Container("shop", "running")}]",
-            _root.File("run/podman/podman.sock"));
-        _helper.Time = new ManualTimeProvider(_now);
+            Root.File("run/podman/podman.sock"));
+        Host.Time = new ManualTimeProvider(Now);
         Allow("container:*");
         Assert.Equal("after", Assert.Single((await SearchAsync("")).Lines).Text);
     }
 
     private void WriteGzip(string path, string text)
     {
-        using var gzip = new GZipStream(File.Create(_root.File(path)), CompressionLevel.Fastest);
+        using var gzip = new GZipStream(File.Create(Root.File(path)), CompressionLevel.Fastest);
         gzip.Write(Encoding.UTF8.GetBytes(text));
     }
 }

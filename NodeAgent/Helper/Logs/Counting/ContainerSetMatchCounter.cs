@@ -68,7 +68,9 @@ internal sealed class ContainerSetMatchCounter(HelperRequest request, LogSource 
                     errors.Add($"container {container.Name}: {error}");
                 }
 
-                (follower.State, follower.ReadTimestamp, follower.Error) = (container.State, request.Time.GetTimestamp(), null);
+                follower.State = container.State;
+                follower.ReadTimestamp = request.Time.GetTimestamp();
+                follower.Error = null;
                 await follower.ReadAsync(container, follow: false).ConfigureAwait(false);
                 if (container.IsLive && follower.Error is null)
                 {

@@ -23,7 +23,10 @@ internal sealed class FileSetMatchCounter : IFileMatchCounter
 
     public FileSetMatchCounter(HelperRequest request, LogSource source, string pattern, string position, LogCountBuffer buffer)
     {
-        (_request, _source, _pattern, _buffer) = (request, source, pattern, buffer);
+        _request = request;
+        _source = source;
+        _pattern = pattern;
+        _buffer = buffer;
         var parts = position.Split(';');
         _skippedTicks = long.TryParse(parts[0], CultureInfo.InvariantCulture, out var ticks) ? ticks : _skippedTicks;
         foreach (var part in parts.Skip(1))

@@ -1,14 +1,14 @@
 namespace ClusterMonitor.NodeAgent.Tests.Helper;
 
 /// <summary>Verifies that formatting, encodings and dates in messages do not hide lines.</summary>
-public sealed partial class LogSearchTests
+public sealed class LogTextSearchTests : LogSearchTestBase
 {
     [FactRequires(TestJournal.Requirements)]
     public async Task Every_part_of_a_displayed_line_can_be_searched()
     {
         const string Line = "\e=\e[31mERROR\e(B\e[39m:\tsee \e]8;;x\aGröße\e]8;;\e\\\a!";
         const string Displayed = @"ERROR:    see Größe\u0007!";
-        new TestJournal(_root.Path).AddBoot((Ago(2), Web, Line), (Ago(1), Web, "E\e[0mRRATA"));
+        new TestJournal(Root.Path).AddBoot((Ago(2), Web, Line), (Ago(1), Web, "E\e[0mRRATA"));
         Append("a.log", Line + "\n");
         Allow("web", "file:/a.log");
 
@@ -23,9 +23,9 @@ public sealed partial class LogSearchTests
     [Fact]
     public async Task Finds_Latin1_text_and_warns_about_UTF16_without_a_byte_order_mark()
     {
-        await File.WriteAllBytesAsync(_root.File("latin1.log"), Encoding.Latin1.GetBytes("Größe\n"));
-        await File.WriteAllBytesAsync(_root.File("le.log"), Encoding.Unicode.GetBytes("Größe exceeded\n"));
-        await File.WriteAllBytesAsync(_root.File("be.log"), Encoding.BigEndianUnicode.GetBytes("Größe exceeded\n"));
+        await File.WriteAllBytesAsync(Root.File("latin1.log"), Encoding.Latin1.GetBytes("Größe\n"));
+        await File.WriteAllBytesAsync(Root.File("le.log"), Encoding.Unicode.GetBytes("Größe exceeded\n"));
+        await File.WriteAllBytesAsync(Root.File("be.log"), Encoding.BigEndianUnicode.GetBytes("Größe exceeded\n"));
         Allow("file:/*.log");
 
         var results = await SearchAsync("GRÖßE");
@@ -65,7 +65,7 @@ public sealed partial class LogSearchTests
         var all = await FollowAsync();
 
         // Overwriting has the same result as truncating and writing between two polls.
-        await using (var file = new FileStream(_root.File("a.log"), FileMode.Open, FileAccess.Write, FileShare.ReadWrite))
+        await using (var file = new FileStream(Root.File("a.log"), FileMode.Open, FileAccess.Write, FileShare.ReadWrite))
         {
             file.Write("first\nsecond\n"u8);
         }
@@ -83,7 +83,7 @@ public sealed partial class LogSearchTests
             url => url.Contains("/logs?") ? CreateLog(url.Contains("/libpod/") ? nativeLineEnd : "\n")
                 : url.Contains("containers/json") ? $"[{Container("shop", "running")}]"
                 : """{"Config": {"Tty": false}}""",
-            _root.File("run/podman/podman.sock"),
+            Root.File("run/podman/podman.sock"),
             $"Api-Version: 1.40\r\nLibpod-Api-Version: {version}\r\n");
         Allow("container:*");
 
