@@ -305,6 +305,30 @@ public sealed class LogRuleCollectorTests : LogRuleTestBase
         Assert.Equal(2, await WaitAsync(restarted, count => count != MetricValue.Missing));
     }
 
+    [Fact]
+    public async Task Does_not_count_the_last_fragment_of_a_line_again_after_resuming()
+    {
+        var time = DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds() - 10);
+        (DateTimeOffset Time, string Text)[] frames = [(time.AddSeconds(-1), Pattern), (time, $"{Pattern}\n"), (time, $"{Pattern}\n")];
+        using var engine = new FakeContainerEngine(
+            url => string.Concat(frames
+                .Where(frame => frame.Time.ToUnixTimeSeconds() >= long.Parse(url.Split("since=")[1].Split('&')[0]))
+                .Select(frame => $"{frame.Time.UtcDateTime:s}Z {frame.Text}")
+                .Select(payload => $"\u0001\0\0\0\0\0\0{(char)payload.Length}{payload}")),
+            $"{Root}/podman.sock");
+        var buffer = new LogCountBuffer("", 3600, TimeProvider.System);
+        var request = new HelperRequest([], Root, _ => Task.CompletedTask, default) { Time = TimeProvider.System };
+        var counter = new ContainerMatchCounter(request, Pattern, buffer);
+        var container = new ContainerInfo("podman", "a", "shop", "", "exited", "") { Socket = $"{Root}/podman.sock" };
+
+        counter.Resume($"{time.AddMinutes(-1).UtcTicks} 0");
+        await counter.ReadAsync(container, follow: false);
+        await counter.ReadAsync(container, follow: false);
+
+        buffer.SetStatus();
+        Assert.Equal(2, (await buffer.TakeAsync(default)).Matches.Values.Sum());
+    }
+
     [FactRequires(TestJournal.Requirements)]
     public async Task Reports_a_unit_whose_container_output_is_not_allowed()
     {

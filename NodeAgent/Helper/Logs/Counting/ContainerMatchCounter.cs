@@ -4,6 +4,11 @@ namespace ClusterMonitor.NodeAgent.Helper.Logs.Counting;
 /// <param name="key">Identifies the position in the buffer if the rule has several containers.</param>
 internal sealed class ContainerMatchCounter(HelperRequest request, string pattern, LogCountBuffer buffer, string? key = null)
 {
+    /// <summary>
+    /// Podman applies <c>since</c> to each fragment of a line. Without an overlap, the end of an earlier line would be read as a new line.
+    /// </summary>
+    private const int OverlapSeconds = 5;
+
     private static readonly TimeSpan MinPollInterval = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan MaxPollInterval = TimeSpan.FromSeconds(16);
     private static readonly TimeSpan MaxLag = TimeSpan.FromMinutes(1);
@@ -64,7 +69,7 @@ internal sealed class ContainerMatchCounter(HelperRequest request, string patter
 
     public Task ReadAsync(ContainerInfo container, bool follow)
     {
-        var range = $"since={Math.Max(_cursor.Time.ToUnixTimeSeconds(), buffer.WindowStart.ToUnixTimeSeconds())}";
+        var range = $"since={Math.Max(_cursor.Time.ToUnixTimeSeconds() - OverlapSeconds, buffer.WindowStart.ToUnixTimeSeconds())}";
         return EngineClient.ReadLogStreamAsync(container, range, follow, timestamps: true, CountLinesAsync, request.CancellationToken);
     }
 
