@@ -152,6 +152,8 @@ public sealed class MonitorSerializer : SerializerWithStringManifest
         ("d191", typeof(ReceiverTypeList), ReceiverTypeList.Parser),
         ("d230", typeof(ReceiverStatusQuery), ReceiverStatusQuery.Parser),
         ("d231", typeof(ReceiverStatusList), ReceiverStatusList.Parser),
+        ("d240", typeof(RuleStatusQuery), RuleStatusQuery.Parser),
+        ("d241", typeof(RuleStatusList), RuleStatusList.Parser),
         ("d150", typeof(ListConfigKinds), ListConfigKinds.Parser),
         ("d151", typeof(ConfigKindList), ConfigKindList.Parser),
         ("d152", typeof(ListConfig), ListConfig.Parser),

@@ -32,7 +32,7 @@ public sealed record SummaryColumn(
     public static SummaryColumn Cpu { get; } = new(
         "cpu", "CPU", "cpu", "1", "system.cpu.utilization", v => v.Cpu, (v, x) => v.Cpu = (float)x)
     {
-        Includes = d => d.Attribute("cpu") is null && d.Attribute("state") is not (null or "idle" or "iowait"),
+        Includes = MetricStates.IsSelectedByName,
         ListRank = 1,
     };
 
@@ -43,7 +43,7 @@ public sealed record SummaryColumn(
         "disk used", "DISK", "disk", "1", "system.filesystem.utilization", v => v.Disk, (v, x) => v.Disk = (float)x)
     {
         Attribute = new("mountpoint", "/"),
-        Includes = d => IsUsed(d) && IsLocal(d),
+        Includes = IsLocal,
         IsHighest = true,
         HistoryTitle = "root file system",
         ListRank = 5,
@@ -132,7 +132,7 @@ public sealed record SummaryColumn(
     /// </summary>
     public bool Counts(MetricDescriptor metric) => metric.Name == Metric
         && (Includes?.Invoke(metric)
-            ?? (IsUsed(metric) && metric.Attribute("device") != "lo"
+            ?? (MetricStates.IsDefault(metric) && metric.Attribute("device") != "lo"
                 && (Attribute is not { } required || metric.Attribute(required.Key) == required.Value)));
 
     /// <summary>Returns the indexes of the schema columns that contribute to this value, in ascending order.</summary>
@@ -150,8 +150,6 @@ public sealed record SummaryColumn(
 
         return selector;
     }
-
-    private static bool IsUsed(MetricDescriptor metric) => metric.Attribute("state") is null or "used";
 
     private static bool IsLocal(MetricDescriptor metric)
     {

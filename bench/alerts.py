@@ -6,7 +6,7 @@ usage: bench/alerts.py page|together|kills|many|cost|replay [--rounds N] [--no-p
   together  three agents killed at once, and a process missing on three nodes: one page each
   kills     a seed killed -9 about the time when an alert fires and its page is sent, 20 times: one page and one end after each
   many      a rule that matches everything, on 1,000 nodes: one page, and the seed goes on showing what is live
-  cost      what 40 rules cost a seed of 1,000 nodes at 1 Hz: switched on and off in turn while they stream
+  cost      what 50 rules with `average` cost a seed of 1,000 nodes at 1 Hz: switched on and off in turn while they stream
   replay    Seed rules test over 24 h of 1,000 nodes. [--folder DIR] keeps the day that was made, which takes some minutes, for the next time
 
 Exit code 1 when something did not hold.
@@ -217,38 +217,42 @@ def play_many():
         return len(pages) == 1 and max(late) < 5
 
 
-def forty():
-    """The rules that every seed begins with, and others on what every node has, up to 40."""
+def fifty():
+    """The names of the default rules, and 50 rules with `average` that evaluate about 100 series per node."""
     shipped = re.findall(r"^  ([a-z-]+) \{$", open(os.path.join(ROOT, "hocon", "rules.conf")).read(), re.M)
     metrics = ["system.cpu.load_average.1m", "system.memory.utilization", "system.filesystem.utilization", "system.network.io", "system.disk.io",
                "system.disk.operations", "system.cpu.utilization"]
-    more = ["  more-%d { metric = %s, above = 1e15, for = 1m }" % (i, metrics[i % len(metrics)]) for i in range(40 - len(shipped))]
-    return shipped, "rules {\n%s\n}\n" % "\n".join(more)
+    return shipped, "".join("rules.more-%d { metric = %s, above = 1e15, average = 5m }\n" % (i, metrics[i % len(metrics)]) for i in range(50))
 
 
 def play_cost():
     nodes, rounds, window = option("--nodes", 1000), option("--rounds", 4), option("--seconds", 15)
-    shipped, on = forty()
+    shipped, averages = fifty()
     off = "rules {\n%s\n}\n" % "\n".join("  %s.enabled = off" % r for r in shipped)
     with Alerts(off) as c:
         seed = c.seed("--no-agent")
-        c.load("--nodes", str(nodes), "--metrics", "120")
-        until("%d nodes up" % nodes, lambda: list(c.states().values()).count("up") == nodes, 120, 1)
-        time.sleep(15)
-        cores = {"off": [], "on": []}
+        c.load("--nodes", str(nodes), "--metrics", "120", "--backlog", "300")
+        until("%d nodes up" % nodes, lambda: list(c.states().values()).count("up") == nodes, 300, 1)
+        time.sleep(option("--warm", 90))
+        cores, memory = {"off": [], "on": []}, {"off": [], "on": []}
         for _ in range(rounds):
-            for name, text in (("off", off), ("on", on)):
+            for name, text in (("off", off), ("on", off + averages)):
                 c.rules(text)
-                # It is read within 2 s, and every node's columns are matched again.
-                time.sleep(5)
+                # It is read within 2 s, every node's columns are matched again, and the windows are filled from the history.
+                time.sleep(15)
                 cpu, began = cpu_seconds(seed.pid), time.time()
                 time.sleep(window)
                 cores[name].append((cpu_seconds(seed.pid) - cpu) / (time.time() - began))
+                memory[name].append(rss_mib(seed.pid))
+        listed = subprocess.run([program("Seed"), "--unified-cli", "rule", "list", "--json", "--data", c.data], capture_output=True, text=True).stdout
+        series = sum(json.loads(line).get("status", {}).get("series", 0) for line in listed.splitlines())
         mean = {k: sum(v) / len(v) for k, v in cores.items()}
-        print("%d nodes at 1 Hz: %.3f cores without rules (%s), %.3f with 40 (%s): %.3f more; load average %.1f" % (
-            nodes, mean["off"], " ".join("%.3f" % v for v in cores["off"]), mean["on"], " ".join("%.3f" % v for v in cores["on"]),
-            mean["on"] - mean["off"], os.getloadavg()[0]))
-        return mean["on"] - mean["off"] < 0.1
+        # The seed keeps freed memory, so only the first round shows the growth.
+        more_cores, more_mib = mean["on"] - mean["off"], memory["on"][0] - memory["off"][0]
+        print("%d nodes at 1 Hz, %d series: %.3f cores without rules (%s), %.3f with 50 (%s): %.3f cores and %.0f MiB more; load average %.1f" % (
+            nodes, series, mean["off"], " ".join("%.3f" % v for v in cores["off"]), mean["on"], " ".join("%.3f" % v for v in cores["on"]),
+            more_cores, more_mib, os.getloadavg()[0]))
+        return series > 0 and more_cores <= 0.02 and more_mib <= 64
 
 
 def make_day(c, nodes):

@@ -42,7 +42,8 @@ internal sealed record BacktestSeriesDto(
     double? Clear,
     bool HasOverride,
     int AlertCount,
-    IEnumerable<BacktestAlertDto> Alerts)
+    IEnumerable<BacktestAlertDto> Alerts,
+    BacktestValuesDto? Values)
 {
     public static BacktestSeriesDto Create(ReplayedSeries series) => new(
         series.Node,
@@ -53,7 +54,30 @@ internal sealed record BacktestSeriesDto(
         Json.FiniteOrNull(series.ClearThreshold),
         series.HasOverride,
         series.Total,
-        series.Firings.Select(f => new BacktestAlertDto(Json.ToTimestamp(f.FromMs), Json.ToTimestamp(f.ToMs))));
+        series.Firings.Select(f => new BacktestAlertDto(Json.ToTimestamp(f.FromMs), Json.ToTimestamp(f.ToMs))),
+        series.Values is null ? null : BacktestValuesDto.Create(series.Values, series.StepMs));
+}
+
+/// <summary>The value that the rule compares with its threshold, with one element per step. Null marks a step without data.</summary>
+/// <param name="Start">The start of the first step, or null if there is no data.</param>
+internal sealed record BacktestValuesDto(DateTimeOffset? Start, long StepMs, float?[] Min, float?[] Mean, float?[] Max)
+{
+    public static BacktestValuesDto Create(HistorySeries series, long stepMs)
+    {
+        var startMs = series.TimeMs.FirstOrDefault();
+        return new(Json.ToTimestamp(startMs), stepMs, Expand(series.MinOf), Expand(point => series.Avg[point]), Expand(series.MaxOf));
+
+        float?[] Expand(Func<int, double> getValue)
+        {
+            var values = new float?[series.TimeMs.Count == 0 ? 0 : ((series.TimeMs[^1] - startMs) / stepMs) + 1];
+            foreach (var (point, timeMs) in series.TimeMs.Index())
+            {
+                values[(timeMs - startMs) / stepMs] = (float?)Json.FiniteOrNull((float)getValue(point));
+            }
+
+            return values;
+        }
+    }
 }
 
 internal sealed record BacktestMetricDto(string Name, SortedList<string, string> Attributes);

@@ -64,6 +64,8 @@ internal readonly struct LocationResultDto(PlaceSeen location)
     public int? Status => _lastResult is { Status: > 0 and var status } ? status : null;
     public DateTimeOffset? CertificateUntil => Json.ToTimestamp(_lastResult?.CertificateUntilMs ?? 0);
     public string? Warning => _lastResult?.Warning?.Text;
+    public int RecentProbes => location.RecentProbes;
+    public int RecentFailures => location.RecentFailures;
     public PhasesDto Ms => new(_lastResult?.Phases ?? new CheckPhases());
 }
 

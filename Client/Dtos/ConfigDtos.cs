@@ -5,6 +5,10 @@ namespace ClusterMonitor.Client.Dtos;
 
 internal sealed record ConfigKindDto(string Name, bool Writable);
 
+/// <param name="State"><c>ok</c>, <c>waiting</c> or <c>no-data</c>.</param>
+/// <param name="Warning">The reason why a custom rule matches no series.</param>
+internal sealed record RuleStatusDto(string State, int Series, string? Warning);
+
 /// <param name="Body">The entry, with a placeholder for each secret.</param>
 /// <param name="Source"><c>store</c>, <c>file</c> or <c>default</c>.</param>
 /// <param name="Revision">The ETag without its quotes.</param>
@@ -22,6 +26,10 @@ internal sealed record ConfigItemDto(
     JsonElement? Default,
     string? Problem)
 {
+    /// <summary>Gets what an enabled rule currently evaluates. Only present in the list of rules.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public RuleStatusDto? Status { get; init; }
+
     public static ConfigItemDto From(ConfigItem item) => new(
         item.Name,
         JsonElement.Parse(item.Body),
@@ -32,7 +40,10 @@ internal sealed record ConfigItemDto(
         Json.NullIfEmpty(item.Author),
         Json.ToTimestamp(item.UpdatedMs),
         item.DefaultBody.Length > 0 ? JsonElement.Parse(item.DefaultBody) : null,
-        Json.NullIfEmpty(item.Problem));
+        Json.NullIfEmpty(item.Problem))
+    {
+        Status = item.RuleStatus is { } status ? new RuleStatusDto(status.State, status.Series, Json.NullIfEmpty(status.Warning)) : null,
+    };
 
     public static string GetSourceName(ConfigItemSource source) => source switch
     {

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using ClusterMonitor.Client.Fleet;
+using ClusterMonitor.Messages.Metrics;
 
 namespace ClusterMonitor.Client.Dtos;
 
@@ -67,6 +68,11 @@ internal readonly struct MetricDto(MetricDescriptorProto metric, double value, d
     public string Unit => metric.Unit;
     public double? Value => Json.FiniteOrNull(value);
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public double? Total => Json.FiniteOrNull(total);
+
+    /// <summary>Gets whether the series is left out unless its state is specified, as idle CPU time and free memory are.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool RequiresState =>
+        !MetricStates.IsDefault(metric.Name, metric.Attributes.FirstOrDefault(a => a.Key == MetricStates.Attribute)?.Value);
 
     public static IEnumerable<MetricDto> From(NodeDetail detail) => detail.Metrics
         .Zip(detail.Current, detail.Totals.Concat(detail.Current.Select(_ => double.NaN)))

@@ -105,7 +105,7 @@ internal static class CheckTableWriter
             FormatLatency(p.Last?.Phases?.TlsUs ?? 0, buffer).ToString(),
             FormatLatency(p.Last?.Phases?.FirstByteUs ?? 0, buffer).ToString(),
             FormatLatency(p.Last?.Phases?.AllUs ?? 0, buffer).ToString(),
-            p.Last?.Reason ?? "",
+            FormatLocationReason(p),
         }).ToList();
         ReportTableWriter.Write(
             context,
@@ -113,6 +113,14 @@ internal static class CheckTableWriter
             rows,
             firstNumericColumn: 2,
             lastNumericColumn: 6);
+    }
+
+    /// <summary>Returns the reason for the latest result, preceded by the share of recent failures if there were any.</summary>
+    public static string FormatLocationReason(PlaceSeen location)
+    {
+        var share = location.RecentFailures > 0 ? $"{location.RecentFailures} of {location.RecentProbes} failed" : "";
+        var reason = location.Last?.Reason ?? "";
+        return share.Length > 0 && reason.Length > 0 ? $"{share}; {reason}" : share + reason;
     }
 
     /// <summary>Returns the highest latency in microseconds among the locations where the check passes, or 0 if there are none.</summary>

@@ -19,12 +19,18 @@ internal sealed class AlertEngine
     private readonly SortedDictionary<string, ReceiverTrouble> _receiverErrors = new(StringComparer.Ordinal);
     private readonly Dictionary<string, long> _staleSinceMsByAlertId = new(StringComparer.Ordinal);
     private readonly Dictionary<string, long> _bootTimes = new(StringComparer.Ordinal);
+    private readonly string _localNodeName;
     private NotificationPlanner _planner = null!;
     private bool _hasChanges;
     private long _maxEvaluationLagMs;
     private long _nextLogCountUpdateMs;
 
-    public AlertEngine(AlertsState state, ClockReading now) => Resume(state, now);
+    /// <param name="localNodeName">The name of the node on the seed's host, or empty if there is none.</param>
+    public AlertEngine(AlertsState state, string localNodeName, ClockReading now)
+    {
+        _localNodeName = localNodeName;
+        Resume(state, now);
+    }
 
     public AlertsState State { get; private set; } = null!;
     public AlertLifecycle Lifecycle { get; private set; } = null!;
@@ -49,7 +55,7 @@ internal sealed class AlertEngine
         State = state;
         Lifecycle = new AlertLifecycle(state);
         _planner = new NotificationPlanner(state, Lifecycle);
-        Evaluator = new RuleEvaluator(key => state.Find(key) is { } open ? open.State != AlertState.Unknown : null);
+        Evaluator = new RuleEvaluator(key => state.Find(key) is { } open ? open.State != AlertState.Unknown : null, _localNodeName);
         Evaluator.SetRules(rules, now);
         RefreshSuppressions(now);
         _hasChanges = true;

@@ -13,6 +13,7 @@ internal sealed partial class AlertsActor
         Receive<SetSilence>(ForwardToLeader);
         Receive<EndSilence>(ForwardToLeader);
         Receive<MachineAction>(ForwardToLeader);
+        Receive<RuleStatusQuery>(ForwardToLeader);
         Receive<PeerMessage>(message =>
         {
             if (message.Message is AlertsSaid alerts && message.Name == _leader?.Name)

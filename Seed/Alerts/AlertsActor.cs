@@ -24,6 +24,7 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
     private readonly RulesReloader _rulesReloader;
     private readonly UnmatchedNameMonitor _unmatchedNameMonitor;
     private readonly TrendBackfill _backfill;
+    private readonly AverageBackfill _averageBackfill;
     private readonly PostCommitQueue _postCommitQueue;
     private readonly IActorRef _deadMansSwitch;
     private LeaderElected? _leader;
@@ -38,14 +39,15 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
     {
         _settings = settings;
         _dependencies = dependencies;
-        _engine = new AlertEngine(State, Now);
+        _engine = new AlertEngine(State, settings.LocalNodeName, Now);
         _table = new AlertTable(settings.SeedIncarnation);
         _subscribers = new LongPollSubscribers<AlertsFrame>(
             settings.SeedIncarnation, known => _table.GetFrameSince(known, Now.WallMs), this);
         _rulesReloader = new RulesReloader(dependencies.RulesFile, _log);
         _unmatchedNameMonitor = new UnmatchedNameMonitor(
             _log, text => dependencies.Fleet.Tell(new WarningRaised(SeedPaths.Alerts + "-names", text), Self));
-        _backfill = new TrendBackfill(dependencies.History);
+        _backfill = new TrendBackfill(dependencies.History, _log);
+        _averageBackfill = new AverageBackfill(dependencies.History, _log);
         _postCommitQueue = new PostCommitQueue((long)settings.CommitTimeout.TotalMilliseconds);
         _deadMansSwitch = StartDeadMansSwitch(dependencies);
         _leader = settings.RequiresLeaderElection ? new LeaderElected("", null) : null;
@@ -102,7 +104,7 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
     {
         // Samples can be dropped because new ones arrive every second. Other messages are sent only once.
         if (message is AlertsPull or AlertsQuery or AckAlert or SetSilence or EndSilence or NotificationHealthQuery or MaintenanceQuery
-            or ReceiverStatusQuery or MachineAction)
+            or ReceiverStatusQuery or RuleStatusQuery or MachineAction)
         {
             Sender.Tell(new QueryRefused
             {
@@ -185,6 +187,7 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
             Sender.Tell(_engine.Evaluator.Rules.ListMaintenance(Now.WallMs));
         });
         Receive<ReceiverStatusQuery>(_ => Sender.Tell(ReceiverStatusReader.Read(State, _engine.Evaluator.Rules)));
+        Receive<AverageHistory>(_averageBackfill.Apply);
         Receive<AlertsQuery>(query => Sender.Tell(AlertHistoryQuery.Execute(query, _engine.Suppressions)));
     }
 
@@ -259,6 +262,11 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
         Receive<SetSilence>(set => ReplyAfterCommit(_engine.ExecuteCommand(set, Now)));
         Receive<EndSilence>(end => ReplyAfterCommit(_engine.ExecuteCommand(end, Now)));
         Receive<MachineAction>(HandleAction);
+        Receive<RuleStatusQuery>(query =>
+        {
+            ApplyStoredChanges(); // The caller may have added a rule since the last tick.
+            Sender.Tell(RuleStatusReader.Read(query, _engine.Evaluator));
+        });
         Receive<NotificationHealthQuery>(_ => Sender.Tell(new NotificationHealthResponse(_engine.NotificationBlockedReason)));
         Receive<NotificationCompleted>(HandleNotificationEnded);
         Receive<SendNotification>(generated => _dependencies.NotificationSender.Tell(generated, Self), generated =>
@@ -266,14 +274,7 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
         Receive<ReceiverFailed>(
             failure => _engine.MarkReceiverFailed(failure.Receiver, failure.Error, failure.Since.ToUnixTimeMilliseconds(), Now));
         Receive<ReceiverRecovered>(recovery => _engine.MarkReceiverRecovered(recovery.Receiver, Now));
-        Receive<TrendHistory>(history =>
-        {
-            _backfill.Apply(history, _engine.Evaluator);
-            if (history.Error is not null)
-            {
-                _log.Debug("Failed to backfill trends for {Node}: {Error}", history.NodeId, history.Error);
-            }
-        });
+        Receive<TrendHistory>(history => _backfill.Apply(history, _engine.Evaluator));
         Receive<TimerKind>(_ => Tick(), timer => timer == TimerKind.Tick);
         Receive<TimerKind>(
             _ =>
@@ -295,6 +296,7 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
         ApplyStoredChanges();
         var now = Now;
         _backfill.TryStartNext(_engine.Evaluator, now)?.PipeTo(Self, Self);
+        _averageBackfill.TryStartNext(_engine.Evaluator, now)?.PipeTo(Self, Self);
         if (_engine.Tick(now) && now.MonotonicMs >= _throttledUntilMs)
         {
             StartRemediations(now);

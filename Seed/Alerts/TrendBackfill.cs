@@ -16,7 +16,7 @@ internal sealed record TrendHistory(
 /// limit CPU load during startup.
 /// </summary>
 /// <param name="history">The source of historical data, or null to disable backfilling.</param>
-internal sealed class TrendBackfill(INodeHistory? history)
+internal sealed class TrendBackfill(INodeHistory? history, ILoggingAdapter log)
 {
     private const long StepMs = 60_000;
 
@@ -45,6 +45,11 @@ internal sealed class TrendBackfill(INodeHistory? history)
     public void Apply(TrendHistory result, RuleEvaluator evaluator)
     {
         _isReading = false;
+        if (result.Error is not null)
+        {
+            log.Debug("Failed to backfill trends for {Node}: {Error}", result.NodeId, result.Error);
+        }
+
         foreach (var (metric, points) in result.Series)
         {
             evaluator.ApplyBackfill(result.NodeId, metric, points);
@@ -74,7 +79,7 @@ internal sealed class TrendBackfill(INodeHistory? history)
         }
         catch (Exception e)
         {
-            // Backfilling is best effort. The caller logs the error, and the trend is built from new samples.
+            // Backfilling is best effort. The error is logged, and the trend is built from new samples.
             return new TrendHistory(request.NodeId, [], e.Message);
         }
 

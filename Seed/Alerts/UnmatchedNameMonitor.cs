@@ -3,7 +3,7 @@ using ClusterMonitor.Seed.Alerts.Evaluation;
 namespace ClusterMonitor.Seed.Alerts;
 
 /// <summary>
-/// Reports the <see cref="UnmatchedNameFinder"/> in the rules file to the log and to dashboards whenever rules or nodes change.
+/// Reports the names in the rules that match no node, check or metric to the log and to dashboards.
 /// </summary>
 /// <param name="publishWarning">Receives the dashboard warning when it changes. An empty string clears the warning.</param>
 internal sealed class UnmatchedNameMonitor(ILoggingAdapter log, Action<string> publishWarning)
@@ -14,25 +14,41 @@ internal sealed class UnmatchedNameMonitor(ILoggingAdapter log, Action<string> p
     /// </summary>
     private const long IntervalMs = 5_000;
 
+    private const long MetricIntervalMs = 30_000;
+
     private List<string> _warnings = [];
     private long _revision;
     private long _nextCheckMs;
+    private long _nextMetricCheckMs;
+    private bool _validatesMetrics;
 
     /// <summary>Resets the monitor for use with a new evaluator.</summary>
     public void Reset(ClockReading now)
     {
         _revision = -1;
         _nextCheckMs = now.MonotonicMs + IntervalMs;
+        _nextMetricCheckMs = now.MonotonicMs + RuleEvaluator.ReconnectGraceMs;
+        _validatesMetrics = false;
         Report([]);
     }
 
     public void Check(RuleEvaluator evaluator, ClockReading now)
     {
+        // Metrics appear and disappear without a new revision. After startup, they are unknown until the agents have reconnected.
+        if (now.MonotonicMs >= _nextMetricCheckMs)
+        {
+            _nextMetricCheckMs = now.MonotonicMs + MetricIntervalMs;
+            _validatesMetrics = true;
+            _revision = evaluator.Rules.Rules.Any(RuleCoverage.NeedsValidation) ? -1 : _revision;
+        }
+
         if (evaluator.Revision != _revision && now.MonotonicMs >= _nextCheckMs)
         {
             _revision = evaluator.Revision;
             _nextCheckMs = now.MonotonicMs + IntervalMs;
-            Report([.. new UnmatchedNameFinder(evaluator.Rules, [.. evaluator.Subjects]).FindInRules()]);
+            var metricWarnings = evaluator.Rules.Rules.Where(_ => _validatesMetrics).Select(new RuleCoverage(evaluator.Nodes).GetWarning);
+            var finder = new UnmatchedNameFinder(evaluator.Rules, [.. evaluator.Subjects]);
+            Report([.. finder.FindInRules(), .. metricWarnings.OfType<string>()]);
         }
     }
 

@@ -32,6 +32,7 @@ internal static class RequestCatalog
         Query<AlertsQuery>(Read, RequestTarget.Alerts, AlertScopeRules.ApplyAsync),
         Query<MaintenanceQuery>(Read, RequestTarget.Alerts, NodeScopeRules.ApplyAsync),
         Query<ReceiverStatusQuery>(Read, RequestTarget.Alerts),
+        Query<RuleStatusQuery>(Read, RequestTarget.Alerts),
         Query<ChecksPull>(Read, RequestTarget.Checks, NodeScopeRules.ApplyAsync),
         Query<CheckTimelinesQuery>(Read, RequestTarget.Checks, NodeScopeRules.ApplyAsync),
         Query<MeshPull>(Read, RequestTarget.Checks, NodeScopeRules.ApplyAsync),

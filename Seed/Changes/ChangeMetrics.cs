@@ -16,7 +16,7 @@ internal static class ChangeMetrics
     {
         "system.cpu.utilization" => metric.Attribute("cpu") is null && metric.Attribute("state") != "idle",
         "system.memory.usage" or "system.paging.usage" or "system.filesystem.usage" or "system.filesystem.inodes.usage" =>
-            metric.Attribute("state") is null or "used",
+            MetricStates.IsDefault(metric),
         "system.cpu.load_average.5m" or "system.cpu.load_average.15m" or "system.linux.memory.available" or "system.updates.age"
             or "system.paging.utilization" or "job.overdue" or "job.share_of_usual" or "job.duration" => false,
         var name => ScopeMatcher.GetReferenceAttribute(name) is null && !HasPrefix(metric, "actor."),

@@ -153,6 +153,10 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
                 {
                     ExcludeLocation(service, locationState, now);
                 }
+                else if (!service.IsInMaintenance(now.WallMs) && _locations.AgentCountIfAllUnavailable == 0)
+                {
+                    locationState.CountLastResult(service.Check);
+                }
 
                 if (result is { Outcome: CheckOutcome.Good, Device: { } reading } && report.NodeId == service.PollerId)
                 {
@@ -386,7 +390,8 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
 
     private void Evaluate(MonitoredService service, ClockReading now)
     {
-        var result = QuorumResult.Evaluate(service, _locations, now.WallMs);
+        var flapping = QuorumResult.GetFlappingWarning(service);
+        var result = QuorumResult.Evaluate(service, _locations, now.WallMs).WithFlappingWarning(flapping);
         var warning = QuorumResult.GetWarning(service);
         if (result.State != service.History.State)
         {
@@ -395,13 +400,14 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
                     v => $"{v.Location.Name}: {(v.IsFailing ? v.GetFailureReason(service.Check) : v.Status.Word())}"));
             RecordTransition(service.Check.Name, result.State, result.Reason, evidence, now.WallMs);
         }
-        else if (result.Reason == service.Reason && Equals(warning, service.Warning))
+        else if (result.Reason == service.Reason && Equals(warning, service.Warning) && flapping == service.FlappingWarning)
         {
             return;
         }
 
         service.Reason = result.Reason;
         service.Warning = warning;
+        service.FlappingWarning = flapping;
         service.IsUnassigned = service.LocationStates.Count == 0 && result.Reason != ProbeLocationRegistry.AgentsOfflineReason;
         _changedServices.Add(service);
         IncrementVersion(service);

@@ -68,23 +68,26 @@ internal static class RulesCommand
     }
 
     /// <summary>
-    /// Returns a warning for each node or check name that matches nothing. Returns no warnings if the seed is not running.
+    /// Returns a warning for each node, check or metric name that matches nothing. Returns no warnings if the seed is not running.
     /// </summary>
     private static async Task<IEnumerable<string>> FindUnmatchedNamesAsync(CommandInvocation run, RuleSet rules)
     {
         try
         {
-            if (!new UnmatchedNameFinder(rules, []).FindInRules().Any() || !IsSeedRunning(run.GetDataFolder()))
+            var query = RuleStatusReader.CreateValidationQuery(rules.Rules);
+            if ((query is null && !new UnmatchedNameFinder(rules, []).FindInRules().Any()) || !IsSeedRunning(run.GetDataFolder()))
             {
                 return [];
             }
 
             await using var link = run.OpenLink();
-            return (await UnmatchedNameFinder.ReadAsync(link, rules).ConfigureAwait(false)).FindInRules();
+            var finder = await UnmatchedNameFinder.ReadAsync(link, rules).ConfigureAwait(false);
+            var statuses = query is null ? new RuleStatusList() : await link.AskAsync<RuleStatusList>(query).ConfigureAwait(false);
+            return finder.FindInRules().Concat(RuleStatusReader.GetWarnings(statuses));
         }
         catch (UserError e)
         {
-            return [$"failed to validate node and check names: {e.Message}"];
+            return [$"failed to validate node, check and metric names: {e.Message}"];
         }
     }
 

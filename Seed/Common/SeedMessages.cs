@@ -194,6 +194,11 @@ internal sealed record CheckStatusChanged(string Name, IReadOnlyDictionary<strin
     /// </summary>
     public CheckWarning? Warning { get; init; }
 
+    /// <summary>
+    /// Describes the intermittent failures of the check. Empty if there are none, and null if there are too few results to tell.
+    /// </summary>
+    public string? FlappingWarning { get; init; }
+
     /// <summary>True if no agent can run the check. False if eligible agents are offline, which node rules already report.</summary>
     public bool IsUnassigned { get; init; }
 

@@ -51,12 +51,18 @@ internal static class ConfigServiceCollectionExtensions
                 CreateChannels(),
                 new Random(options.Random.Next())))
             .AddHandler<ConfigService, ListConfigKinds>((service, _, caller) => service.ListKinds(caller))
-            .AddHandler<ConfigService, ListConfig>((service, request, _) => service.List(request.Kind, request.DisabledOnly))
-            .AddHandler<ConfigService, GetConfig>((service, request, _) => service.Get(request.Kind, request.Name))
+            .AddSingleton(provider =>
+                new RuleRequestHandler(provider.GetRequiredService<ActorSystem>().SelectTopLevelActor(SeedPaths.Router)))
+            .AddRequestHandler<ListConfig>((provider, request, _) => provider.GetRequiredService<RuleRequestHandler>()
+                .AddStatusAsync(request, provider.GetRequiredService<ConfigService>().List(request.Kind, request.DisabledOnly)))
+            .AddHandler<ConfigService, GetConfig>(
+                (service, request, _) => RuleRequestHandler.AdjustDefaults(request.Kind, service.Get(request.Kind, request.Name)))
             .AddHandler<ConfigService, ExportConfig>((service, request, _) => service.Export(request.Kind))
-            .AddHandler<ConfigService, PutConfig>((service, request, caller) => service.Put(request, caller))
+            .AddRequestHandler<PutConfig>((provider, request, caller) => provider.GetRequiredService<RuleRequestHandler>()
+                .AddWarningsAsync(request, provider.GetRequiredService<ConfigService>().Put(request, caller)))
             .AddHandler<ConfigService, DeleteConfig>((service, request, caller) => service.Delete(request, caller))
-            .AddHandler<ConfigCommandHandler, KeepRule>((handler, request, caller) => handler.Save(request, caller))
+            .AddRequestHandler<KeepRule>((provider, request, caller) => provider.GetRequiredService<RuleRequestHandler>()
+                .AddWarningsAsync(request, provider.GetRequiredService<ConfigCommandHandler>().Save(request, caller)))
             .AddHandler<ConfigCommandHandler, KeepReceiver>((handler, request, caller) => handler.Save(request, caller))
             .AddHandler<ConfigCommandHandler, KeepMaintenance>((handler, request, caller) => handler.Save(request, caller))
             .AddHandler<ConfigCommandHandler, ListReceiverTypes>((_, _, _) => StorableReceiverTypes.List())

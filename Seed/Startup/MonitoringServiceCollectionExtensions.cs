@@ -93,6 +93,7 @@ internal static class MonitoringServiceCollectionExtensions
             var settings = new AlertSettings(context.Identity.Incarnation)
             {
                 RequiresLeaderElection = context.RequiresLeaderElection,
+                LocalNodeName = options.LocalNodeName,
                 GetExternalUrl = provider.WatchSetting(s => s.ExternalUrl),
             };
             var pendingEvents = new PendingEventBuffer(settings.Persistence.MaxPendingEvents);

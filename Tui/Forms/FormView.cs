@@ -80,7 +80,7 @@ internal sealed class FormView : View
 
         // The height includes the border, fields, hint, message and buttons. On a small screen, the message is clipped first, then the
         // fields farthest from the focus.
-        var formHeight = Math.Min(height, visibleFields.Count + Math.Max(1, messageLines.Count) + 5);
+        var formHeight = Math.Min(height, visibleFields.Count + Math.Max(1, messageLines.Count) + Form.PreviewHeight + 5);
         var fieldRows = Math.Max(1, formHeight - 4);
         var focused = Math.Max(0, visibleFields.FindIndex(f => f.View.HasFocus));
 
@@ -136,6 +136,8 @@ internal sealed class FormView : View
 
             screen.DrawText(inner.X + 1, nextRow++, line, messageStyle, inner.Width - 2);
         }
+
+        Form.DrawPreview(screen, new Rect(inner.X, nextRow, inner.Width, Math.Max(0, inner.Bottom - 1 - nextRow)), _theme);
 
         return true;
     }

@@ -16,6 +16,9 @@ internal sealed record RuleDraft
     /// <summary>Gets the threshold as entered, such as <c>90%</c>, <c>50MB</c> or <c>16</c>.</summary>
     public string Threshold { get; init; } = "";
 
+    /// <summary>Gets the window of the moving average as entered, or an empty string to test single samples.</summary>
+    public string Average { get; init; } = "";
+
     /// <summary>Gets how long the condition must hold before the alert fires, as entered.</summary>
     public string Duration { get; init; } = "1m";
 
@@ -41,7 +44,11 @@ internal sealed record RuleDraft
     {
         var fields = GetMetricFields();
         fields.Add(new(FiresAboveThreshold ? "above" : "below", CreateScalar(Threshold)));
-        fields.Add(new("for", CreateScalar(Duration)));
+        foreach (var (key, duration) in new[] { ("average", Average), ("for", Duration) }.Where(setting => setting.Item2.Length > 0))
+        {
+            fields.Add(new(key, CreateScalar(duration)));
+        }
+
         fields.Add(new("severity", CreateScalar(Severity)));
         if (NodePatterns.Trim() is not ("" or "*"))
         {
@@ -90,8 +97,6 @@ internal sealed record RuleDraft
             ([.. Metric.GetSelector().Attributes
                 .OrderBy(a => a.Key, StringComparer.Ordinal)
                 .Select(a => new KeyValuePair<string, HoconValue>(a.Key, CreateScalar(a.Value)))], false),
-        "cpu" => ([new("cpu", CreateScalar("")), new("state", CreateArray(["!idle", "!iowait"]))], true),
-        "mem" or "swap" => ([new("state", CreateArray(["used", ""]))], false),
         "disk" =>
             ([new(
                 "type",

@@ -16,6 +16,7 @@ internal sealed class RuleForm : Form
         "Condition", "above", "Space selects above or below")
     { Options = ["above", "below"] };
     private readonly FormField _threshold;
+    private readonly FormField _average = new("Average over", "", "Test the moving average, such as 5m. Leave empty to test each sample");
     private readonly FormField _duration = new("Duration", "1m", "How long the condition must hold before firing: 30s, 5m, 1h");
     private readonly FormField _nodes = new("Nodes", "*", "Name patterns such as web-* db-1, or * for all nodes");
     private readonly FormField _severity = new(
@@ -23,6 +24,7 @@ internal sealed class RuleForm : Form
     { Options = ["info", "warning", "critical"] };
     private readonly FormField _name = new("Name", "", "Leave empty to generate a name");
     private string _replayedRule = "";
+    private ReplayAnswer? _replay;
     private bool _isSaved;
 
     /// <param name="value">The current value of the metric, or NaN if it is unknown.</param>
@@ -30,7 +32,7 @@ internal sealed class RuleForm : Form
     {
         _metric = new FormField("Metric", metric.Text, "cpu, mem, disk, rx, tx, load or any metric name");
         _threshold = new FormField("Threshold", RuleDraft.SuggestThreshold(value, unit), "A value such as 90%, 50MB or 16");
-        Fields = [_metric, _comparison, _threshold, _duration, _nodes, _severity, _name];
+        Fields = [_metric, _comparison, _threshold, _average, _duration, _nodes, _severity, _name];
         Actions = [new FormAction("Save", Save), new FormAction("Add receiver", state => state.Form = ReceiverForm.Create(state))];
     }
 
@@ -39,6 +41,8 @@ internal sealed class RuleForm : Form
     public override IReadOnlyList<FormField> Fields { get; }
 
     public override IReadOnlyList<FormAction> Actions { get; }
+    public override int PreviewHeight => _replay?.Series is [{ Values.TimeMs.Count: > 0 }, ..] ? BacktestChart.Height : 0;
+
     private string Name => _name.Text.Trim() is { Length: > 0 } name ? name : CreateDraft(out _)?.Name ?? "";
 
     public override IEnumerable<SeedRequest> GetRequests(AppState state)
@@ -52,9 +56,17 @@ internal sealed class RuleForm : Form
         var nowMs = state.Clock.SeedNowMs;
         yield return new SeedRequest(
             $"replay {rule}",
-            new ReplayQuery { Name = draft.Name, Rule = rule, FromMs = nowMs - DayMs, ToMs = nowMs },
+            new ReplayQuery { Name = draft.Name, Rule = rule, FromMs = nowMs - DayMs, ToMs = nowMs, MaxSeries = 1 },
             response => HandleReplayResponse(rule, response))
         { Timeout = ReplayTimeout, QueueName = "replay" };
+    }
+
+    public override void DrawPreview(Screen screen, Rect area, Theme theme)
+    {
+        if (_replay?.Series is [var series, ..])
+        {
+            BacktestChart.Draw(screen, area, theme, series, _replay.ToMs, _comparison.Text == "above");
+        }
     }
 
     private RuleDraft? CreateDraft(out string error)
@@ -66,6 +78,7 @@ internal sealed class RuleForm : Form
             Metric = metric!,
             FiresAboveThreshold = _comparison.Text == "above",
             Threshold = _threshold.Text.Trim(),
+            Average = _average.Text.Trim(),
             Duration = _duration.Text.Trim(),
             NodePatterns = _nodes.Text,
             Severity = _severity.Text,
@@ -79,6 +92,7 @@ internal sealed class RuleForm : Form
             return; // Ignore a stale response.
         }
 
+        _replay = response as ReplayAnswer;
         Message = response switch
         {
             ReplayAnswer replay => new FormMessage(FormatReplaySummary(replay)),
@@ -90,6 +104,11 @@ internal sealed class RuleForm : Form
 
     private static string FormatReplaySummary(ReplayAnswer replay)
     {
+        if (replay is { Total: 0, SeriesTotal: 0, Nodes: > 0 })
+        {
+            return "No stored data matches this rule. Check the name of the metric.";
+        }
+
         if (replay.Total == 0)
         {
             return "Would not have fired in the last 24 hours. The rule applies to "

@@ -39,7 +39,15 @@ internal abstract class Form
 
     public FormMessage Message { get; protected set; } = new("");
 
+    /// <summary>Gets the number of rows that <see cref="DrawPreview"/> uses if the screen has room for them.</summary>
+    public virtual int PreviewHeight => 0;
+
     public virtual IEnumerable<SeedRequest> GetRequests(AppState state) => [];
+
+    /// <summary>Draws the area between the message and the buttons.</summary>
+    public virtual void DrawPreview(Screen screen, Rect area, Theme theme)
+    {
+    }
 
     /// <summary>Creates the request that adds a configuration entry, or returns null if the seed is too old to support it.</summary>
     protected static IMessage? CreateAddRequest(AppState state, string kind, string name, string body) =>

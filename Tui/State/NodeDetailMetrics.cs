@@ -1,3 +1,5 @@
+using ClusterMonitor.Messages.Metrics;
+
 namespace ClusterMonitor.Tui.State;
 
 /// <summary>Provides the current metric values of a node by name and attributes. Unknown metrics are ignored.</summary>
@@ -154,32 +156,19 @@ internal sealed class NodeDetailMetrics
         .OfType<string>()
         .Distinct(StringComparer.Ordinal);
 
-    /// <summary>Returns the utilization of a core, excluding idle and iowait time.</summary>
     private double GetCoreUtilization(string cpu)
     {
-        double busy = 0, total = double.NaN, idle = double.NaN;
+        var busy = double.NaN;
         foreach (var (metric, value) in _values)
         {
-            if (metric.Name != "system.cpu.utilization" || GetAttribute(metric, "cpu") != cpu || double.IsNaN(value))
+            if (metric.Name == MetricStates.CpuMetric && GetAttribute(metric, "cpu") == cpu && !double.IsNaN(value)
+                && MetricStates.IsDefault(metric.Name, GetAttribute(metric, MetricStates.Attribute)))
             {
-                continue;
-            }
-
-            switch (GetAttribute(metric, "state"))
-            {
-                case null:
-                    total = value;
-                    break;
-                case "idle" or "iowait":
-                    idle = value;
-                    break;
-                default:
-                    busy += value;
-                    break;
+                busy = double.IsNaN(busy) ? value : busy + value;
             }
         }
 
-        return !double.IsNaN(total) ? total : busy > 0 || !double.IsNaN(idle) ? busy : double.NaN;
+        return busy;
     }
 
     private FilesystemUsage GetFilesystemUsage(string mount)

@@ -22,7 +22,7 @@ internal static class AlertBenchmarks
 
     private static Task Evaluate(int sampleCount, double level)
     {
-        var evaluator = new RuleEvaluator(_ => null);
+        var evaluator = new RuleEvaluator(_ => null, localNodeName: "");
         evaluator.SetRules(RuleSetReader.Read(HoconReader.Read(CreateRulesConfig(), "bench.conf")), new ClockReading(0, 0));
         for (var n = 0; n < NodeCount; n++)
         {

@@ -21,7 +21,7 @@ public sealed class RulesBrowserTests : WebUiTestBase
         await NavigateAsync("rule?metric=system.memory.utilization");
         await FillAsync(("$name", "memory"));
         await FillAsync(("$threshold", "0"));
-        await FillAsync(("for", "0s"));
+        await FillAsync(("average", "2s"));
         await WaitForBacktestToFireAsync();
         await Page.WaitForSelectorAsync("#backtest .band");
         await AssertAccessibleAsync();

@@ -33,9 +33,9 @@ internal static class ReplayAnswerBuilder
             SeriesTotal = results.Count,
             Total = results.Sum(r => r.Result.Firings.Count),
         };
+        response.Firings.AddRange(results.SelectMany(r => ConvertFirings(r.Node, r.Result)).Take(MaxFirings));
         if (query.MaxSeries <= 0)
         {
-            response.Firings.AddRange(results.SelectMany(r => ConvertFirings(r.Node, r.Result)).Take(MaxFirings));
             return response;
         }
 

@@ -1,5 +1,4 @@
 using ClusterMonitor.Seed.Alerts.Conditions;
-using ClusterMonitor.Seed.Alerts.Evaluation;
 using ClusterMonitor.Seed.Alerts.Rules;
 using ClusterMonitor.Seed.Metrics.Archive;
 using ClusterMonitor.Seed.Metrics.Query;
@@ -39,13 +38,23 @@ internal sealed class RuleBacktester(INodeHistory history)
 
         // Align the start to an hour boundary because full hours of data are the fastest to read.
         var fromMs = ArchiveIntervals.Floor(query.FromMs, ArchiveIntervals.HourMs);
+        var readFromMs = AverageReplayer.GetWarmUpStartMs(fromMs, rules.Values.Select(r => r.AverageMs).DefaultIfEmpty().Max());
         var resultsByNode = await history.ReadManyAsync(
-            [.. matchingNodes.Select(n => n.NodeId)],
-            fromMs,
+            rules.Keys, readFromMs, query.ToMs, node => CreateBacktest(node).Run(), cancellationToken).ConfigureAwait(false);
+        var answer = ReplayAnswerBuilder.Build(rule, query, fromMs, matchingNodes, resultsByNode);
+
+        // Only the few series in the answer are drawn, so their values are read in a second pass.
+        var nodeIds = matchingNodes.DistinctBy(n => n.Identity.Name).ToDictionary(n => n.Identity.Name, n => n.NodeId);
+        var drawn = answer.Series.Where(series => !double.IsNaN(series.Threshold)).ToLookup(series => nodeIds[series.Node]);
+        await history.ReadManyAsync(
+            [.. drawn.Select(node => node.Key)],
+            readFromMs,
             query.ToMs,
-            nodeHistory => ReplayNode(rules[nodeHistory.NodeId], nodeHistory, fromMs, query.ToMs, cancellationToken),
+            node => CreateBacktest(node).AddValues([.. drawn[node.NodeId]]),
             cancellationToken).ConfigureAwait(false);
-        return ReplayAnswerBuilder.Build(rule, query, fromMs, matchingNodes, resultsByNode);
+        return answer;
+
+        NodeBacktest CreateBacktest(NodeHistoryReader node) => new(rules[node.NodeId], node, fromMs, query.ToMs, cancellationToken);
     }
 
     /// <param name="nodes">All known nodes, or all checks for a check rule. The rule's selector is applied to this list.</param>
@@ -92,87 +101,6 @@ internal sealed class RuleBacktester(INodeHistory history)
             ? nodes.Where(n => scope.ContainsCheck(n.Identity.Name))
             : scope.Filter(nodes);
         return [.. visibleNodes.Where(n => ResolveRule(rule, n) is not null).OrderBy(n => n.Identity.Name, StringComparer.Ordinal)];
-    }
-
-    private static List<InstanceResult> ReplayNode(
-        Rule rule, NodeHistoryReader nodeHistory, long fromMs, long toMs, CancellationToken cancellationToken)
-    {
-        // Instances can appear and disappear as the schema changes, so each instance is replayed once across all schemas.
-        var compiled = nodeHistory.Schemas.ToDictionary(
-            s => s.Hash, s => CompiledSchema.Compile(s, [rule], includeAbsenceRules: true).Targets);
-        var targets = nodeHistory.Schemas
-            .SelectMany(s => compiled[s.Hash].Select(c => (Target: c, Schema: s)))
-            .DistinctBy(c => c.Target.Instance)
-            .ToList();
-        var unarchivedHours = nodeHistory.GetUnarchivedHours(fromMs, toMs);
-        var series = targets.ConvertAll(c => new SeriesSelection(
-            CreateColumnSelector(c.Target), c.Target.Columns is [var first, ..] ? c.Schema.Descriptors[first] : c.Schema.Descriptors[0]));
-        var batchCache = new Dictionary<(long, long, long), IReadOnlyList<IReadOnlyList<HistoryPoint>>>();
-        var results = new List<InstanceResult>();
-        for (var i = 0; i < targets.Count; i++)
-        {
-            var index = i;
-            var (target, schema) = targets[i];
-            var replay = new TimeRangeReplayer(
-                rule,
-                target.Condition.DetectsAbsence
-                    ? AbsenceHistoryReader.CreateReader(nodeHistory, series[index].Columns, cancellationToken)
-                    : (from, to, step) => Read(index, from, to, step));
-            foreach (var (from, to, isUnarchived) in GetHourRanges(unarchivedHours, fromMs, toMs))
-            {
-                if (isUnarchived)
-                {
-                    replay.ReplaySeconds(from, to);
-                }
-                else
-                {
-                    replay.ReplayAdaptively(from, to);
-                }
-            }
-
-            replay.Replayer.AdvanceTo(toMs);
-            MetricDescriptor[] metrics = [.. target.Columns.Select(column => schema.Descriptors[column])];
-            results.Add(new InstanceResult(target.Instance, target.Unit, metrics, replay.Replayer.Firings, replay.Replayer.MinMargin));
-        }
-
-        return results;
-
-        Func<MetricSchema, int[]> CreateColumnSelector(RuleTarget target) =>
-            schema => compiled.TryGetValue(schema.Hash, out var all)
-                ? all.FirstOrDefault(c => c.Instance == target.Instance)?.Columns ?? []
-                : [];
-
-        // Every target needs the hourly and unarchived data, so read that data once for all targets.
-        IReadOnlyList<HistoryPoint> Read(int index, long from, long to, long step)
-        {
-            if (step != ArchiveIntervals.HourMs && !unarchivedHours.Contains(from))
-            {
-                return nodeHistory.Read([series[index]], from, to, step, cancellationToken)[0];
-            }
-
-            if (!batchCache.TryGetValue((from, to, step), out var all))
-            {
-                batchCache.Add((from, to, step), all = nodeHistory.Read(series, from, to, step, cancellationToken));
-            }
-
-            return all[index];
-        }
-    }
-
-    /// <summary>Splits a time range into runs of consecutive hours that are either all archived or all unarchived.</summary>
-    private static IEnumerable<(long FromMs, long ToMs, bool IsOpen)> GetHourRanges(
-        IReadOnlySet<long> unarchivedHours, long fromMs, long toMs)
-    {
-        var startMs = fromMs;
-        for (var hour = fromMs; hour < toMs; hour += ArchiveIntervals.HourMs)
-        {
-            var next = hour + ArchiveIntervals.HourMs;
-            if (next >= toMs || unarchivedHours.Contains(next) != unarchivedHours.Contains(hour))
-            {
-                yield return (startMs, next, unarchivedHours.Contains(hour));
-                startMs = next;
-            }
-        }
     }
 
     private static QueryRefusedException CreateRejection(string text) => QueryRefusedException.Create(QueryRefusal.Unspecified, text);

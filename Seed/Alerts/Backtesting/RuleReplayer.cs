@@ -23,8 +23,8 @@ internal sealed class RuleReplayer(Rule rule)
     /// </summary>
     public double MinMargin { get; private set; } = double.PositiveInfinity;
 
-    /// <summary>Gets a value indicating whether the condition is neither pending nor firing.</summary>
-    public bool IsClear => _state.Phase == ConditionPhase.Clear;
+    /// <summary>Gets a value indicating whether the condition is false and its alert is not firing.</summary>
+    public bool IsClear => _state is { Phase: ConditionPhase.Clear, IsOccurring: false };
 
     /// <summary>Returns whether the value satisfies the condition in the current state, or null if the result is unknown.</summary>
     public bool? Evaluate(double value) =>

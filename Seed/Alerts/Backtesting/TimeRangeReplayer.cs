@@ -46,6 +46,17 @@ internal sealed class TimeRangeReplayer(Rule rule, HistoryRangeReader read)
         }
     }
 
+    /// <summary>Replays a rule with <c>average</c>, for which the minimum and maximum of an hour do not determine the result.</summary>
+    public void ReplayAverages(long fromMs, long toMs, bool everySecond = false)
+    {
+        var averages = new AverageReplayer((ThresholdCondition)rule.Condition, read);
+        foreach (var (timeMs, spanMs, value) in averages.Replay(fromMs, toMs, everySecond))
+        {
+            TrackDataGap(timeMs - spanMs, spanMs + SecondMs);
+            Replayer.Add(timeMs, value);
+        }
+    }
+
     public void ReplaySeconds(long fromMs, long toMs) => AddPoints(read(fromMs, toMs, SecondMs), SecondMs);
 
     private void ReplayAdaptively(IReadOnlyList<HistoryPoint> minutes, long hourMs)
@@ -114,7 +125,7 @@ internal sealed class TimeRangeReplayer(Rule rule, HistoryRangeReader read)
     /// </summary>
     private bool CanFire(IReadOnlyList<HistoryPoint> spans, int index, long spanMs)
     {
-        if (rule.Condition is not ThresholdCondition threshold)
+        if (rule.Condition is not ThresholdCondition threshold || rule.Recurrence is not null)
         {
             return true;
         }

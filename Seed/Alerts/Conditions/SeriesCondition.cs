@@ -32,7 +32,11 @@ internal abstract record SeriesCondition(string Metric, KeyedPatterns Attributes
     /// </summary>
     public abstract bool? Evaluate(in SeriesReading reading);
 
-    public virtual bool Matches(MetricDescriptor metric) => metric.Name == Metric && Attributes.Matches(metric.Attribute);
+    /// <summary>Whether the rule sets no attributes, and therefore evaluates the sum of the metric's default states.</summary>
+    public bool UsesDefaultStates => MetricStates.HasDefault(Metric) && !Attributes.Keys.Any();
+
+    public virtual bool Matches(MetricDescriptor metric) =>
+        metric.Name == Metric && (UsesDefaultStates ? MetricStates.IsSelectedByName(metric) : Attributes.Matches(metric.Attribute));
 
     public static (string Metric, KeyedPatterns Attributes, bool Sum) ReadSeriesSelector(ConfigBlock fields) =>
         (fields.GetString("metric"), fields.ReadKeyedPatterns("attributes"), fields.GetBoolean("sum", defaultValue: false));

@@ -4,47 +4,55 @@ namespace ClusterMonitor.Seed.Alerts.Conditions;
 /// The <c>service-warning = certificate</c> condition, which is true when a check reports one of the given warnings, regardless of its
 /// state.
 /// </summary>
-/// <param name="MatchesUnassigned">Whether the condition is also true for a check or device that no agent can run.</param>
-internal sealed record ServiceWarningCondition(ImmutableArray<CheckWarningKind> Kinds, bool MatchesUnassigned) : StateCondition([])
+/// <param name="Kinds">The warnings that agents report with a probe result.</param>
+internal sealed record ServiceWarningCondition(ImmutableArray<CheckWarningKind> Kinds) : StateCondition([])
 {
     public const string Key = "service-warning";
 
-    // The seed detects unassigned checks itself, so that warning has no kind in the agent protocol.
-    private static readonly SortedDictionary<string, CheckWarningKind?> KindsByName = new(StringComparer.Ordinal)
-    {
-        ["certificate"] = CheckWarningKind.Certificate,
-        ["unassigned"] = null,
-        ["version"] = CheckWarningKind.Version,
-    };
+    private const string Unassigned = "unassigned";
+    private const string Flapping = "flapping";
+
+    // The seed detects flapping and unassigned checks itself, so these warnings have no kind in the agent protocol.
+    private static readonly SortedDictionary<string, (string Name, CheckWarningKind? Kind)> WarningsByName = new(
+        new (string Name, CheckWarningKind? Kind)[]
+        {
+            ("certificate", CheckWarningKind.Certificate), ("version", CheckWarningKind.Version), (Flapping, null), (Unassigned, null),
+        }.ToDictionary(warning => warning.Name),
+        StringComparer.Ordinal);
+
+    /// <summary>Whether the condition is true for a check or device that no agent can run.</summary>
+    public bool MatchesUnassigned { get; private init; }
+
+    /// <summary>Whether the condition is true for a check or device whose probes fail intermittently.</summary>
+    public bool MatchesFlapping { get; private init; }
 
     public override bool AppliesToChecks => true;
-
     public override string DefaultText => "{node}: {warning}";
-
     public override string DefaultResolvedText => "{node}: warning cleared";
 
     public static new ServiceWarningCondition Read(ConfigBlock fields)
     {
-        var kinds = fields.GetChoices(Key, KindsByName);
-        return new([.. kinds.OfType<CheckWarningKind>()], kinds.Any(kind => kind is null));
+        var warnings = fields.GetChoices(Key, WarningsByName);
+        return new([.. warnings.Select(warning => warning.Kind).OfType<CheckWarningKind>()])
+        {
+            MatchesUnassigned = warnings.Any(warning => warning.Name == Unassigned),
+            MatchesFlapping = warnings.Any(warning => warning.Name == Flapping),
+        };
     }
 
-    public override bool AppliesTo(bool isCheck, bool isDevice) => isCheck || (isDevice && MatchesUnassigned);
+    public override bool AppliesTo(bool isCheck, bool isDevice) => isCheck || (isDevice && (MatchesUnassigned || MatchesFlapping));
 
     /// <summary>Returns the result of the condition, or null if unknown.</summary>
-    public bool? EvaluateWarning(CheckWarning? warning, bool isUnassigned, AvailabilityState state, bool isFiring)
+    public bool? EvaluateWarning(CheckStatusChanged? check, AvailabilityState state, bool isFiring)
     {
-        if (!MatchesUnassigned)
+        var hasKind = Kinds.IsEmpty ? false : check?.Warning is { } warning ? Kinds.Contains(warning.Kind) : (bool?)null;
+        var isFlapping = !MatchesFlapping ? false : check?.FlappingWarning is { } text ? text.Length > 0 : (bool?)null;
+        if (!MatchesUnassigned || hasKind is true || check is { IsUnassigned: true })
         {
-            return warning is null ? null : Kinds.Contains(warning.Kind);
-        }
-
-        if (isUnassigned || (warning is not null && Kinds.Contains(warning.Kind)))
-        {
-            return true;
+            return MatchesUnassigned ? true : hasKind | isFlapping;
         }
 
         // A rejected check is reassigned every hour and after a restart, so only a probe result resolves the alert.
-        return isFiring && state is not (AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilityDown) ? null : false;
+        return isFiring && state is not (AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilityDown) ? null : isFlapping;
     }
 }

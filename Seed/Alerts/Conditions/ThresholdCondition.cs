@@ -10,7 +10,16 @@ namespace ClusterMonitor.Seed.Alerts.Conditions;
 internal record ThresholdCondition(string Metric, KeyedPatterns Attributes, bool Sum, bool Above, double Threshold, double ClearThreshold)
     : SeriesCondition(Metric, Attributes, Sum)
 {
-    public override string DefaultText => $"{{node}}: {Metric} {{instance}} is {{value}} (threshold {{limit}})";
+    public const string AverageKey = "average";
+    public const long MinAverageMs = 2_000;
+
+    private const long MaxAverageMs = 86_400_000;
+
+    /// <summary>The window of the moving average that is compared with the threshold, or 0 to compare each sample.</summary>
+    public long AverageMs { get; init; }
+
+    public override string DefaultText =>
+        $"{{node}}: {Metric} {{instance}} {(AverageMs > 0 ? "averaged {value} over {window}" : "is {value}")} (threshold {{limit}})";
 
     public override string DefaultResolvedText => $"{{node}}: {Metric} {{instance}} recovered to {{value}}";
 
@@ -21,8 +30,15 @@ internal record ThresholdCondition(string Metric, KeyedPatterns Attributes, bool
         var (metric, attributes, sum) = ReadSeriesSelector(fields);
         var above = fields.Contains("above");
         var threshold = fields.ReadQuantity(above ? "above" : "below")!.Value;
-        return new ThresholdCondition(metric, attributes, sum, above, threshold, ReadClearThreshold(fields, above, threshold));
+        return new ThresholdCondition(metric, attributes, sum, above, threshold, ReadClearThreshold(fields, above, threshold))
+        {
+            AverageMs = ReadAverageMs(fields) ?? 0,
+        };
     }
+
+    /// <summary>Returns the window, 0 if averaging is turned off, or null if the key is not set.</summary>
+    public static long? ReadAverageMs(ConfigBlock fields) =>
+        fields.GetValue<long>(AverageKey, TryParseAverage, "a duration from 2s to 1d, such as 5m, or off");
 
     public static double ReadClearThreshold(ConfigBlock fields, bool above, double threshold)
     {
@@ -54,5 +70,12 @@ internal record ThresholdCondition(string Metric, KeyedPatterns Attributes, bool
     {
         var activeThreshold = wasTrue ? ClearThreshold : Threshold;
         return double.IsNaN(value) ? null : Above ? value > activeThreshold : value < activeThreshold;
+    }
+
+    private static bool TryParseAverage(string text, out long windowMs)
+    {
+        var isDuration = HoconUnits.TryDuration(text, out var duration);
+        windowMs = isDuration ? (long)duration.TotalMilliseconds : 0;
+        return isDuration ? windowMs is 0 or (>= MinAverageMs and <= MaxAverageMs) : text is "off" or "false" or "no";
     }
 }

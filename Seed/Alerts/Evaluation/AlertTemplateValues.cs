@@ -1,3 +1,5 @@
+using ClusterMonitor.Seed.Alerts.Conditions;
+
 namespace ClusterMonitor.Seed.Alerts.Evaluation;
 
 /// <summary>Resolves the placeholders in a rule's text templates.</summary>
@@ -17,8 +19,13 @@ internal static class AlertTemplateValues
         "reason" when instance?.Target is { Condition.Metric: "application.up", Attributes: var attributes } =>
             ApplicationErrorMetric.Format(node.AgentMetricsEvaluator.GetLatestValue(ApplicationErrorMetric.Name, attributes)),
         "reason" => node.Reason,
-        "warning" when node.IsUnassigned => node.Reason,
-        "warning" when node.Warning is { Text.Length: > 0 } warning => warning.Text,
+        "warning" when node.Check is { IsUnassigned: true } => node.Reason,
+        "warning" when state.Rule.Condition is ServiceWarningCondition { MatchesFlapping: true }
+            && node.Check?.FlappingWarning is { Length: > 0 } flapping => flapping,
+        "warning" when node.Check?.Warning is { Text.Length: > 0 } warning => warning.Text,
+        "times" when state.Rule.Recurrence is { } recurrence => recurrence.Times.ToString(CultureInfo.InvariantCulture),
+        "within" when state.Rule.Recurrence is { } recurrence => Durations.Say(recurrence.WithinMs),
+        "window" when state.Rule.AverageMs > 0 => Durations.Say(state.Rule.AverageMs),
         "standing" => node.State is AvailabilityState.AvailabilityUp || node.Reason.Length == 0
             ? node.State.Word()
             : $"{node.State.Word()}: {node.Reason}",
@@ -27,6 +34,7 @@ internal static class AlertTemplateValues
         "limit" => state.Rule.Condition.ThresholdValue is { } limit ? Quantity.Say(limit, instance?.Target.FormatUnit ?? "") : null,
         "trend" => instance?.Trend?.Format(state.Value, state.Rule.Condition.TrendTarget, instance.Target.FormatUnit),
         _ => instance?.Target.Attributes.FirstOrDefault(a => a.Key == name).Value
-            ?? state.Rule.Labels.GetValueOrDefault(name) ?? node.Subject.Labels.GetValueOrDefault(name),
+            ?? state.Rule.Labels.GetValueOrDefault(name) ?? node.Subject.Labels.GetValueOrDefault(name)
+            ?? (name == "window" ? "1s" : null), // An override can turn off the average that the text refers to.
     };
 }

@@ -55,18 +55,15 @@ internal sealed record CompiledSchema(MetricSchema Schema, ImmutableArray<RuleTa
             }
 
             var seen = new HashSet<string>(StringComparer.Ordinal);
-            foreach (var column in columns)
+            foreach (var group in GroupColumns(schema, columns, condition))
             {
-                var metric = schema.Descriptors[column];
-                var instance = condition is LogCondition ? "" : GetInstanceName(metric, condition);
+                var metric = schema.Descriptors[group[0]];
+                var attributes = group.Length > 1 ? WithoutState(metric) : metric.Attributes;
+                var instance = condition is LogCondition ? "" : GetInstanceName(attributes, condition);
                 targets.Add(new RuleTarget(
-                    rule,
-                    [column],
-                    seen.Add(instance) ? instance : metric.ToString(),
-                    metric.Attributes,
-                    SelectorResolver.GetDisplayUnit(metric))
+                    rule, group, seen.Add(instance) ? instance : metric.ToString(), attributes, SelectorResolver.GetDisplayUnit(metric))
                 {
-                    Inputs = GetInputs(schema, [column]),
+                    Inputs = GetInputs(schema, group),
                 });
             }
         }
@@ -85,6 +82,15 @@ internal sealed record CompiledSchema(MetricSchema Schema, ImmutableArray<RuleTa
         };
     }
 
+    /// <summary>Returns the columns of each instance. The default states of an object are summed into one instance.</summary>
+    private static IEnumerable<int[]> GroupColumns(MetricSchema schema, int[] columns, SeriesCondition condition) =>
+        condition.UsesDefaultStates
+            ? columns.GroupBy(column => string.Join(',', WithoutState(schema.Descriptors[column]))).Select(group => group.ToArray())
+            : columns.Chunk(1);
+
+    private static ImmutableArray<KeyValuePair<string, string>> WithoutState(MetricDescriptor metric) =>
+        metric.Attributes.RemoveAll(attribute => attribute.Key == MetricStates.Attribute);
+
     private static int[]? GetInputs(MetricSchema schema, int[] columns) =>
         schema.Rates.OfAll(Array.FindAll(columns, c => schema.Descriptors[c].Kind == MetricKind.Counter)) is { } rates
             ? [.. columns, .. rates]
@@ -93,10 +99,9 @@ internal sealed record CompiledSchema(MetricSchema Schema, ImmutableArray<RuleTa
     /// <summary>
     /// Returns the attributes that identify an instance. Mounts are identified by mount point only, because the backing device can change.
     /// </summary>
-    private static string GetInstanceName(MetricDescriptor metric, SeriesCondition condition)
+    private static string GetInstanceName(IEnumerable<KeyValuePair<string, string>> attributes, SeriesCondition condition)
     {
-        var attributes = metric.Attributes.AsEnumerable();
-        if (metric.Attribute("mountpoint") is not null)
+        if (attributes.Any(a => a.Key == "mountpoint"))
         {
             attributes = attributes.Where(a => a.Key is not ("device" or "type"));
         }

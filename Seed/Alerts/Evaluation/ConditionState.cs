@@ -36,7 +36,7 @@ internal enum ConditionTransition : byte
     /// <summary>New data confirmed an alert whose state was unknown.</summary>
     Confirmed,
 
-    /// <summary>The alert's series has been missing for longer than the stale timeout.</summary>
+    /// <summary>The alert's series, container or unit has been missing for longer than the stale timeout.</summary>
     Removed,
 }
 
@@ -45,6 +45,7 @@ internal sealed class ConditionState(Rule rule, AlertKey key)
 {
     private bool? _lastResult;
     private bool _hasNewThreshold;
+    private Queue<long>? _occurrencesMs;
 
     /// <summary>The most recently loaded version of the rule.</summary>
     public Rule Rule
@@ -81,7 +82,10 @@ internal sealed class ConditionState(Rule rule, AlertKey key)
     /// Whether the condition counts as true for hysteresis. Hysteresis is reset when the threshold changes, so raising the threshold above
     /// the current value resolves the alert.
     /// </summary>
-    public bool IsTrue => Phase != ConditionPhase.Clear && !_hasNewThreshold;
+    public bool IsTrue => (Phase != ConditionPhase.Clear || IsOccurring) && !_hasNewThreshold;
+
+    /// <summary>Whether the condition of a rule with <c>times</c> is currently true, even if it has not occurred often enough.</summary>
+    public bool IsOccurring { get; private set; }
 
     /// <summary>Whether the condition has an open alert.</summary>
     public bool IsFiring => Phase is ConditionPhase.Firing or ConditionPhase.Clearing;
@@ -102,8 +106,18 @@ internal sealed class ConditionState(Rule rule, AlertKey key)
 
     /// <param name="isTrue">The evaluation result, or null if unknown.</param>
     /// <param name="trueSinceMs">The exact time at which the condition became true, if known.</param>
-    public ConditionTransition Observe(bool? isTrue, long nowMs, long? trueSinceMs = null)
+    /// <param name="isExpected">Whether an occurrence that starts now is excluded from the rule's <c>times</c>.</param>
+    public ConditionTransition Observe(bool? isTrue, long nowMs, long? trueSinceMs = null, bool isExpected = false)
     {
+        if (Rule.Recurrence is null)
+        {
+            IsOccurring = false;
+        }
+        else if (isTrue is { } isOccurring)
+        {
+            isTrue = CountOccurrence(Rule.Recurrence, isOccurring, isExpected, nowMs);
+        }
+
         _lastResult = isTrue;
         if (isTrue is not { } result)
         {
@@ -178,6 +192,35 @@ internal sealed class ConditionState(Rule rule, AlertKey key)
 
         IsUnknown = true;
         return ConditionTransition.DataLost;
+    }
+
+    /// <summary>Returns to the initial state because the object that the condition describes is gone.</summary>
+    public ConditionTransition Remove(long nowMs)
+    {
+        EnterPhase(ConditionPhase.Clear, nowMs);
+        IsUnknown = false;
+        StableForMs = 0;
+        return ConditionTransition.Removed;
+    }
+
+    /// <summary>Returns whether the condition counts as true. Once the alert is firing, any further occurrence keeps it open.</summary>
+    private bool CountOccurrence(Recurrence recurrence, bool isOccurring, bool isExpected, long nowMs)
+    {
+        var hasStarted = isOccurring && !IsOccurring;
+        IsOccurring = isOccurring;
+        if (Phase != ConditionPhase.Clear || !hasStarted || isExpected)
+        {
+            _occurrencesMs = IsFiring ? null : _occurrencesMs;
+            return isOccurring && Phase != ConditionPhase.Clear;
+        }
+
+        (_occurrencesMs ??= []).Enqueue(nowMs);
+        while (_occurrencesMs.Count > recurrence.Times || nowMs - _occurrencesMs.Peek() > recurrence.WithinMs)
+        {
+            _occurrencesMs.Dequeue();
+        }
+
+        return _occurrencesMs.Count == recurrence.Times;
     }
 
     private void EnterPhase(ConditionPhase phase, long sinceMs)

@@ -22,14 +22,8 @@ internal sealed class NodeEvaluationState(string nodeId)
     /// <summary>The end of the maintenance window in Unix milliseconds, or 0 if there is none.</summary>
     public long MaintenanceUntilMs { get; set; }
 
-    /// <summary>The value of <see cref="CheckStatusChanged.Warning"/> from the latest status update.</summary>
-    public CheckWarning? Warning { get; set; }
-
-    /// <inheritdoc cref="CheckStatusChanged.IsUnassigned"/>
-    public bool IsUnassigned { get; set; }
-
-    /// <inheritdoc cref="CheckStatusChanged.ExcludedMetricPrefixes"/>
-    public IReadOnlyList<string> ExcludedMetricPrefixes { get; set; } = [];
+    /// <summary>The latest status of the check, or of the check that polls the device. Null for a node with an agent.</summary>
+    public CheckStatusChanged? Check { get; set; }
 
     /// <summary>The health of the node's log rules, or null if it has none.</summary>
     public LogRuleHealth? LogRules { get; set; }
@@ -44,6 +38,13 @@ internal sealed class NodeEvaluationState(string nodeId)
 
     public IEnumerable<RuleInstance> RuleInstances => AgentMetricsEvaluator.Instances.Concat(DerivedMetricsEvaluator.Instances);
 
+    /// <summary>Whether samples are arriving. The seed's own metrics have no node state.</summary>
+    public bool IsReporting => State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect
+        || Subject.Id == AlertKey.SeedNode;
+
+    /// <summary>Returns true if the node is expected to be off or is in a maintenance window.</summary>
+    public bool IsInMaintenance(ClockReading now) => State is AvailabilityState.AvailabilityExpectedOff || MaintenanceUntilMs > now.WallMs;
+
     /// <summary>
     /// Returns true if this is a device that reports no series of a metric. A new poller cannot distinguish an unreadable MIB from an
     /// unsupported one, so missing series must not resolve an alert unless the MIB is excluded.
@@ -52,7 +53,7 @@ internal sealed class NodeEvaluationState(string nodeId)
     {
         // Disabled ports have no link state, but they still have traffic counters.
         return metric is { Length: > 0 } && DeviceNode.IsDeviceId(Subject.Id) && !metric.StartsWith("monitor.", StringComparison.Ordinal)
-            && !ExcludedMetricPrefixes.Any(prefix => metric.StartsWith(prefix, StringComparison.Ordinal))
+            && !(Check?.ExcludedMetricPrefixes ?? []).Any(prefix => metric.StartsWith(prefix, StringComparison.Ordinal))
             && !HasSeries(metric) && !(metric == "hw.network.up" && HasSeries("system.network.io"));
 
         bool HasSeries(string name) => AgentMetricsEvaluator.CompiledSchema?.Schema.Descriptors.Any(d => d.Name == name) ?? false;

@@ -4,23 +4,13 @@ using ClusterMonitor.Seed.Metrics;
 
 namespace ClusterMonitor.Seed.Alerts.Evaluation;
 
-/// <summary>The condition state and trend of one rule for one instance on a node.</summary>
-internal sealed class RuleInstance(RuleTarget target, ConditionState state)
-{
-    public RuleTarget Target { get; set; } = target;
-    public ConditionState State { get; } = state;
-
-    /// <summary>The trend of the value, or null if neither the condition nor the rule's text uses it.</summary>
-    public TrendEstimator? Trend { get; set; }
-
-    /// <summary>The time at which the series disappeared, in monotonic milliseconds, or null if it is present.</summary>
-    public long? MissingSinceMs { get; set; }
-}
-
 /// <summary>Evaluates rule instances against one sample stream of a node.</summary>
 /// <param name="isDerived">True if the samples are computed by the seed instead of the agent.</param>
 internal sealed class NodeSampleEvaluator(bool isDerived)
 {
+    /// <summary>How long a series can have no value before its alert becomes unknown. Tolerates a single failed poll.</summary>
+    private const long UnknownAfterMs = 15_000;
+
     private readonly Dictionary<AlertKey, RuleInstance> _instancesByKey = [];
     private RuleInstance[] _activeInstances = [];
 
@@ -40,6 +30,12 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
         HasMissingInstances ? _instancesByKey.Values.Where(s => s.MissingSinceMs is not null) : [];
 
     public bool HasMissingInstances { get; private set; }
+
+    /// <summary>The instances whose series is in the current schema.</summary>
+    public IReadOnlyList<RuleInstance> ActiveInstances => _activeInstances;
+
+    /// <summary>Whether a moving average has started or restarted since this property was last reset.</summary>
+    public bool HasNewAverages { get; set; }
 
     /// <summary>Switches to a new schema or rule set. Existing instances keep their state.</summary>
     /// <param name="requestBackfill">Invoked for each instance whose trend needs backfilling.</param>
@@ -66,6 +62,11 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
             instance.Target = target;
             instance.State.Rule = target.Rule;
             instance.MissingSinceMs = null;
+            if (target.Rule.AverageMs != (instance.Average?.WindowMs ?? 0))
+            {
+                instance.Average = target.Rule.AverageMs > 0 ? new MovingAverage(target.Rule.AverageMs) : null;
+            }
+
             if (!target.Rule.RequiresTrend)
             {
                 instance.Trend = null;
@@ -105,11 +106,13 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
 
     /// <summary>
     /// Evaluates a sample and invokes <paramref name="onTransition"/> for each instance whose state may have changed. An instance that is
-    /// clear and has no trend is skipped until one of its inputs changes.
+    /// clear and has no trend or average is skipped until one of its inputs changes.
     /// </summary>
-    public void Evaluate(Sample sample, long nowMs, Action<RuleInstance, ConditionTransition> onTransition)
+    public void Evaluate(
+        Sample sample, NodeEvaluationState node, ClockReading now, Action<RuleInstance, ConditionTransition> onTransition)
     {
         var previous = _latestSample;
+        var nowMs = now.MonotonicMs;
         _latestSample = sample;
         for (var i = 0; i < _activeInstances.Length; i++)
         {
@@ -121,17 +124,25 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
             var instance = _activeInstances[i];
             var state = instance.State;
             var value = ReadValue(instance.Target, sample, previous);
-            state.Value = value;
             var hasTrendChanged = instance.Trend?.Add(sample.TimeMs, value) ?? false;
             var isPresent = !double.IsNaN(value) || HasAnyValue(instance.Target.Columns, sample.Values);
+            instance.NoValueSinceMs = isPresent ? null : instance.NoValueSinceMs ?? nowMs;
+            if (instance.Average is { } average)
+            {
+                var startMs = average.StartMs;
+                average.Add(sample.TimeMs, value);
+                HasNewAverages |= average.StartMs != startMs && average.StartMs > 0;
+                value = average.Value;
+            }
+
+            state.Value = value;
             var isTrue = instance.Target.Condition.Evaluate(
                 new SeriesReading(value, isPresent, instance.Trend, hasTrendChanged, state.IsTrue));
-            var staysClear = isTrue is not true && state.Phase == ConditionPhase.Clear;
-            _idleInputs[i] = staysClear && instance.Trend is null ? instance.Target.Inputs : null;
+            var staysClear = isTrue is not true && state is { Phase: ConditionPhase.Clear, IsOccurring: false };
+            _idleInputs[i] = staysClear && instance is { Trend: null, Average: null } ? instance.Target.Inputs : null;
             if (!staysClear)
             {
-                var isLogUnavailable = isTrue is null && state.IsFiring && instance.Target.Condition is LogCondition;
-                onTransition(instance, isLogUnavailable ? state.MarkUnknown(nowMs) : state.Observe(isTrue, nowMs));
+                onTransition(instance, Observe(instance, isTrue, node, now));
             }
         }
     }
@@ -165,6 +176,36 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
         }
 
         return false;
+    }
+
+    private ConditionTransition Observe(RuleInstance instance, bool? isTrue, NodeEvaluationState node, ClockReading now)
+    {
+        var state = instance.State;
+        var noValueMs = now.MonotonicMs - instance.NoValueSinceMs;
+        if (state.Phase != ConditionPhase.Clear && noValueMs >= RuleEvaluator.StaleTimeoutMs && IsWorkloadStopped(instance, node))
+        {
+            instance.Average?.Clear();
+            return state.Remove(now.MonotonicMs);
+        }
+
+        return isTrue is null && state.IsFiring && (instance.Target.Condition is LogCondition || noValueMs >= UnknownAfterMs)
+            ? state.MarkUnknown(now.MonotonicMs)
+            : state.Observe(isTrue, now.MonotonicMs, isExpected: node.IsInMaintenance(now));
+    }
+
+    /// <summary>
+    /// Returns whether a resource metric has no value because its container or unit has stopped. Agents keep these series in the schema
+    /// for an hour. If the collector is failing, the state of the workload is unknown.
+    /// </summary>
+    private static bool IsWorkloadStopped(RuleInstance instance, NodeEvaluationState node)
+    {
+        var metric = instance.Target.Condition.Metric;
+        var collector = metric.StartsWith("container.", StringComparison.Ordinal) ? "containers ("
+            : metric.StartsWith("systemd.unit.", StringComparison.Ordinal) ? "units ("
+            : null;
+        return collector is not null && !instance.Target.Condition.DetectsAbsence
+            && KnownMetric.All.GetValueOrDefault(metric) is { IsFlag: false }
+            && !node.FailedCollectors.Any(error => error.StartsWith(collector, StringComparison.Ordinal));
     }
 
     private double ReadValue(RuleTarget target, Sample sample, Sample? previous)

@@ -11,7 +11,8 @@ namespace ClusterMonitor.Seed.Alerts.Evaluation;
 /// <param name="getOpenAlertState">
 /// Looks up the open alert for a key. Returns true if its state is known, false if unknown, and null if no alert is open.
 /// </param>
-internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState)
+/// <param name="localNodeName">The name of the node on the seed's host, or empty if there is none.</param>
+internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, string localNodeName)
 {
     /// <summary>How long a series must be missing before its instance is considered removed.</summary>
     public const long StaleTimeoutMs = 60_000;
@@ -20,15 +21,14 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState)
     /// The time allowed for agents to reconnect after the seed starts. A node whose last recorded state is <c>left</c> may have restarted
     /// while the seed was down.
     /// </summary>
-    private const long ReconnectGraceMs = 60_000;
+    public const long ReconnectGraceMs = 60_000;
 
     private const int MaxCompiledSchemas = 512;
 
     private readonly Dictionary<string, NodeEvaluationState> _nodes = new(StringComparer.Ordinal);
     private readonly Dictionary<(ulong Hash, bool IsDerived), CompiledSchema> _schemaCache = [];
-    private readonly Dictionary<AlertKey, (NodeEvaluationState Node, RuleInstance? Instance, ConditionState State)> _scheduledConditions =
-        [];
-    private List<ConditionResult> _results = [];
+    private readonly TransitionLog _transitions = new();
+    private readonly SeedIsolationDetector _isolation = new();
     private readonly BackfillQueue _backfillQueue = new();
     private List<AlertSubject> _pausedChecks = [];
 
@@ -36,9 +36,9 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState)
 
     public RuleSet Rules { get; private set; } = RuleSet.Empty;
 
-    public IEnumerable<ConditionResult> PendingResults => _scheduledConditions.Values
-        .Where(w => w.State.Phase == ConditionPhase.Pending)
-        .Select(w => CreateResult(w.Node, w.Instance, w.State, ConditionTransition.BecamePending, ""));
+    public IEnumerable<ConditionResult> PendingResults => _transitions.PendingResults;
+
+    public IReadOnlyCollection<NodeEvaluationState> Nodes => _nodes.Values;
 
     /// <summary>
     /// Returns whether an alert's condition is still evaluated, or null if there is no data to determine that.
@@ -104,16 +104,9 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState)
     /// <summary>Whether any node is in a maintenance window with an end time.</summary>
     public bool HasActiveMaintenance { get; private set; }
 
-    /// <summary>Returns true if the node is expected to be off or is in a maintenance window.</summary>
-    public bool IsInMaintenance(string nodeId, ClockReading now) => _nodes.GetValueOrDefault(nodeId) is { } node
-        && (node.State is AvailabilityExpectedOff || node.MaintenanceUntilMs > now.WallMs);
+    public bool IsInMaintenance(string nodeId, ClockReading now) => _nodes.GetValueOrDefault(nodeId)?.IsInMaintenance(now) ?? false;
 
-    public IReadOnlyList<ConditionResult> DrainResults()
-    {
-        var results = _results;
-        _results = [];
-        return results;
-    }
+    public IReadOnlyList<ConditionResult> DrainResults() => _transitions.DrainResults();
 
     /// <summary>Replaces the rules. Rules that keep their name also keep their condition state.</summary>
     public void SetRules(RuleSet rules, ClockReading now)
@@ -138,8 +131,7 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState)
         {
             // The identity and state of a device arrive as a node status.
             var device = GetOrAddNode(DeviceNode.GetId(change.Name));
-            device.IsUnassigned = change.IsUnassigned;
-            device.ExcludedMetricPrefixes = change.ExcludedMetricPrefixes;
+            device.Check = change;
             device.Reason = change.IsUnassigned ? change.Status.Reason : device.Reason;
             EvaluateStateRules(device, now);
             return false;
@@ -148,8 +140,7 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState)
         var id = AlertSubject.CheckPrefix + change.Name;
         var labels = change.Labels.ToImmutableSortedDictionary(StringComparer.Ordinal);
         UpdateSubject(new AlertSubject(id, change.Name, labels) { HostNodeId = change.HostNodeId }, now);
-        GetOrAddNode(id).Warning = change.Warning;
-        GetOrAddNode(id).IsUnassigned = change.IsUnassigned;
+        GetOrAddNode(id).Check = change;
         return UpdateStatus(id, change.Status, now);
     }
 
@@ -165,13 +156,18 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState)
         node.MaintenanceUntilMs = status.MaintenanceUntilMs;
         HasActiveMaintenance |= status.MaintenanceUntilMs > 0;
         node.StateSinceMs = now.MonotonicMs - Math.Max(0, now.WallMs - status.SinceMs);
+        if (!node.Subject.IsCheck && !DeviceNode.IsDeviceId(nodeId) && node.Subject.Name != localNodeName)
+        {
+            _isolation.Update(nodeId, status.State);
+        }
+
         EvaluateStateRules(node, now);
         if (status.State is AvailabilityUnreachable or AvailabilityDown or AvailabilityLeft or AvailabilityExpectedOff
             or AvailabilityUnknown)
         {
             foreach (var ruleInstance in node.RuleInstances)
             {
-                RecordTransition(node, ruleInstance, ruleInstance.State, ruleInstance.State.MarkUnknown(now.MonotonicMs));
+                _transitions.Record(node, ruleInstance, ruleInstance.State, ruleInstance.State.MarkUnknown(now.MonotonicMs));
             }
         }
 
@@ -209,26 +205,15 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState)
         if (_nodes.Remove(nodeId, out var node))
         {
             Revision++;
+            _isolation.Remove(nodeId);
             foreach (var conditionState in node.RuleInstances.Select(s => s.State).Concat(node.StateConditions))
             {
-                _scheduledConditions.Remove(conditionState.Key);
+                _transitions.Unschedule(conditionState.Key);
             }
         }
     }
 
-    public void Tick(ClockReading now)
-    {
-        if (_scheduledConditions.Count == 0)
-        {
-            return;
-        }
-
-        foreach (var (node, ruleInstance, conditionState) in _scheduledConditions.Values.Where(w => w.State.DueMs <= now.MonotonicMs)
-            .ToList())
-        {
-            RecordTransition(node, ruleInstance, conditionState, conditionState.Advance(now.MonotonicMs));
-        }
-    }
+    public void Tick(ClockReading now) => _transitions.Tick(now);
 
     /// <summary>Removes instances whose series have gone stale. Must be called periodically.</summary>
     public void RemoveStaleInstances(ClockReading now)
@@ -244,12 +229,7 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState)
                     .ToList())
                 {
                     source.Remove(ruleInstance.State.Key);
-                    var displayName = ruleInstance.State.Key.Instance.Length > 0
-                        ? ruleInstance.State.Key.Instance
-                        : ruleInstance.State.Rule.Metric;
-                    _scheduledConditions.Remove(ruleInstance.State.Key);
-                    _results.Add(CreateResult(
-                        node, ruleInstance, ruleInstance.State, ConditionTransition.Removed, $"{displayName} is no longer reported"));
+                    _transitions.Record(node, ruleInstance, ruleInstance.State, ruleInstance.State.Remove(now.MonotonicMs));
                 }
             }
         }
@@ -281,8 +261,8 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState)
         {
             if (conditionState.Rule.Condition is ServiceWarningCondition warning)
             {
-                var hasWarning = warning.EvaluateWarning(node.Warning, node.IsUnassigned, node.State, conditionState.IsFiring);
-                RecordTransition(node, null, conditionState, conditionState.Observe(hasWarning, now.MonotonicMs));
+                var hasWarning = warning.EvaluateWarning(node.Check, node.State, conditionState.IsFiring);
+                _transitions.Record(node, null, conditionState, conditionState.Observe(hasWarning, now.MonotonicMs));
                 continue;
             }
 
@@ -294,7 +274,8 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState)
                 sinceMs = Math.Max(sinceMs, firstStatusAtMs - Math.Max(0, conditionState.Rule.ForMs - ReconnectGraceMs));
             }
 
-            RecordTransition(node, null, conditionState, conditionState.Observe(isTrue, now.MonotonicMs, sinceMs));
+            var isExpected = node.IsInMaintenance(now) || _isolation.IsIsolated;
+            _transitions.Record(node, null, conditionState, conditionState.Observe(isTrue, now.MonotonicMs, sinceMs, isExpected));
         }
     }
 
@@ -319,7 +300,7 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState)
             Compile(node, source, schema, now);
         }
 
-        source.Evaluate(sample, now.MonotonicMs, (ruleInstance, step) => RecordTransition(node, ruleInstance, ruleInstance.State, step));
+        source.Evaluate(sample, node, now, (instance, step) => _transitions.Record(node, instance, instance.State, step));
     }
 
     private void Recompile(NodeEvaluationState node, ClockReading now)
@@ -355,7 +336,7 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState)
 
         foreach (var removed in previousStates.Values)
         {
-            _scheduledConditions.Remove(removed.Key);
+            _transitions.Unschedule(removed.Key);
         }
     }
 
@@ -380,7 +361,7 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState)
         foreach (var ruleInstance in source.MissingInstances.ToList())
         {
             // A pending condition must not fire after its series has disappeared.
-            RecordTransition(node, ruleInstance, ruleInstance.State, ruleInstance.State.MarkUnknown(now.MonotonicMs));
+            _transitions.Record(node, ruleInstance, ruleInstance.State, ruleInstance.State.MarkUnknown(now.MonotonicMs));
             if (Rules.Find(ruleInstance.State.Key.Rule)?.ResolveFor(node.Subject.Name, node.Subject.Labels) is null)
             {
                 // The alert is resolved when its rule stops applying. Discard the state so that the rule starts over if it is added again.
@@ -398,43 +379,6 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState)
         }
 
         return conditionState;
-    }
-
-    private void RecordTransition(
-        NodeEvaluationState node, RuleInstance? ruleInstance, ConditionState conditionState, ConditionTransition step)
-    {
-        if (conditionState.HasDeadline != conditionState.IsScheduled)
-        {
-            conditionState.IsScheduled = conditionState.HasDeadline;
-            if (conditionState.IsScheduled)
-            {
-                _scheduledConditions[conditionState.Key] = (node, ruleInstance, conditionState);
-            }
-            else
-            {
-                _scheduledConditions.Remove(conditionState.Key);
-            }
-        }
-
-        if (step != ConditionTransition.None)
-        {
-            _results.Add(CreateResult(node, ruleInstance, conditionState, step, step == ConditionTransition.Cleared ? "cleared" : ""));
-        }
-    }
-
-    private static ConditionResult CreateResult(
-        NodeEvaluationState node, RuleInstance? ruleInstance, ConditionState conditionState, ConditionTransition step, string reason)
-    {
-        var attributes = ruleInstance?.Target.Attributes ?? [];
-        var unit = ruleInstance?.Target.Unit ?? "";
-        var template = step switch
-        {
-            ConditionTransition.BecamePending or ConditionTransition.Fired or ConditionTransition.Confirmed => conditionState.Rule.Text,
-            ConditionTransition.Cleared => conditionState.Rule.ResolvedText,
-            _ => TextTemplate.Empty,
-        };
-        var text = template.Render(name => AlertTemplateValues.Resolve(name, node, ruleInstance, conditionState));
-        return new ConditionResult(conditionState, step, node.Subject, attributes, unit, text, conditionState.PhaseStartMs, reason);
     }
 
     private NodeEvaluationState GetOrAddNode(string nodeId)

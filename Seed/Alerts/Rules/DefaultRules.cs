@@ -13,22 +13,13 @@ internal static class DefaultRules
     public static RuleSet RuleSet => LazyRuleSet.Value;
 
     /// <summary>
-    /// Adjusts each <c>clear</c> value inherited from a default rule to match a threshold changed by the user. The result is written into
-    /// the rule block because a replay receives the block without the defaults.
+    /// Adjusts the values that each rule inherits from a default rule to the user's changes. The result is written into the rule block
+    /// because a replay receives the block without the defaults.
     /// </summary>
     /// <param name="file">The user's file, merged over <see cref="Document"/>.</param>
-    public static HoconObject AdjustInheritedClearThresholds(HoconObject file)
-    {
-        foreach (var (name, value) in (file.Find(["rules"]) as HoconObject)?.Fields ?? [])
-        {
-            if (value is HoconObject block && GetAdjustedClearThreshold(block) is { } clear)
-            {
-                file = WithField(file, "rules", WithField((HoconObject)file.Find(["rules"])!, name, WithField(block, "clear", clear)));
-            }
-        }
-
-        return file;
-    }
+    public static HoconObject AdjustInheritedClearThresholds(HoconObject file) => file.Find(["rules"]) is HoconObject rules
+        ? InheritedValues.WithField(file, "rules", InheritedValues.MapBlocks(rules, InheritedValues.Adjust))
+        : file;
 
     /// <summary>Returns warnings for changes that disable a default rule on other nodes or refer to a rule that does not exist.</summary>
     public static IEnumerable<string> GetWarnings(HoconObject file, RuleSet rules)
@@ -53,31 +44,6 @@ internal static class DefaultRules
             }
         }
     }
-
-    private static HoconScalar? GetAdjustedClearThreshold(HoconObject block)
-    {
-        // Compare by reference to also detect rules copied with ${rules.NAME}. Merging and substitution preserve the identity of the
-        // default value.
-        if (block.Find(["clear"]) is not { } clear
-            || RuleSet.Rules.FirstOrDefault(r => ReferenceEquals(Document.Find(["rules", r.Name, "clear"]), clear))?.Condition
-                is not ThresholdCondition inherited)
-        {
-            return null;
-        }
-
-        if (block.Find([inherited.Above ? "above" : "below"]) is not HoconScalar { IsNull: false } configured)
-        {
-            return new HoconScalar("null", quoted: false, clear.Origin);
-        }
-
-        return ThresholdParser.TryParse(configured.Text, out var threshold) && threshold != inherited.Threshold
-            ? new HoconScalar(
-                inherited.GetClearThreshold(threshold).ToString(CultureInfo.InvariantCulture), quoted: true, configured.Origin)
-            : null;
-    }
-
-    private static HoconObject WithField(HoconObject block, string key, HoconValue value) =>
-        new([.. block.Fields.Select(f => f.Key == key ? KeyValuePair.Create(key, value) : f)], block.Origin);
 
     private static HoconObject ReadEmbeddedRules()
     {

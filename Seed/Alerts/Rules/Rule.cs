@@ -19,6 +19,7 @@ internal sealed record Rule(string Name, Condition Condition, HoconOrigin Origin
     public NodeSelector Nodes { get; init; } = NodeSelector.All;
     public long ForMs { get; init; }
     public long ClearForMs { get; init; }
+    public Recurrence? Recurrence { get; init; }
     public Severity Severity { get; init; } = Severity.Warning;
 
     /// <summary>The labels added to alerts. These take precedence over node labels.</summary>
@@ -40,6 +41,9 @@ internal sealed record Rule(string Name, Condition Condition, HoconOrigin Origin
     /// <summary>The length of the trend window in milliseconds, or null if the condition uses only the current value.</summary>
     public long? TrendWindowMs => (Condition as SeriesCondition)?.TrendWindowMs;
 
+    /// <summary>The window of the moving average in milliseconds, or 0 if the rule tests single samples.</summary>
+    public long AverageMs => (Condition as ThresholdCondition)?.AverageMs ?? 0;
+
     public bool RequiresTrend => TrendWindowMs is not null || Text.RequiresTrend;
 
     /// <summary>
@@ -57,9 +61,11 @@ internal sealed record Rule(string Name, Condition Condition, HoconOrigin Origin
         foreach (var match in Overrides.Where(o => o.Nodes.Matches(name, labels)))
         {
             isEnabled = match.Enabled ?? isEnabled;
+            var condition = match.Threshold is { } threshold ? Condition.WithThreshold(threshold, match.ClearThreshold) : rule.Condition;
+            var averageMs = match.AverageMs ?? rule.AverageMs;
             rule = rule with
             {
-                Condition = match.Threshold is { } threshold ? Condition.WithThreshold(threshold, match.ClearThreshold) : rule.Condition,
+                Condition = condition is ThresholdCondition comparison ? comparison with { AverageMs = averageMs } : condition,
                 ForMs = match.ForMs ?? rule.ForMs,
                 ClearForMs = match.ClearForMs ?? rule.ClearForMs,
                 Severity = match.Severity ?? rule.Severity,

@@ -54,6 +54,12 @@ internal static class RuleLinter
             value is HoconArray list ? list.Items : value is null ? [] : [value];
     }
 
+    /// <summary>Returns why a text cannot be the name of a metric, or null if it can.</summary>
+    public static string? GetMetricNameError(string name) =>
+        name.Length > 0 && name.All(c => char.IsLetterOrDigit(c) || c is '_' or '.' or ':' or '-')
+            ? null
+            : $"\"{name}\" is not a metric name; specify a single metric without operators, and select its series with attributes";
+
     /// <summary>Warns if a process pattern starts with an option, because a command line always starts with the program name.</summary>
     private static IEnumerable<string> LintProcess(string path, HoconScalar process)
     {
@@ -68,9 +74,15 @@ internal static class RuleLinter
 
     private static IEnumerable<string> LintMetric(string path, HoconObject block, SeriesCondition condition)
     {
+        if (GetMetricNameError(condition.Metric) is { } error)
+        {
+            yield return FormatWarning(block.Find(["metric"])!, $"{path}.metric: {error}");
+            yield break;
+        }
+
         if (!condition.Metric.Contains('.', StringComparison.Ordinal))
         {
-            yield break; // A name without a dot refers to a custom metric.
+            yield break; // A name without a dot refers to a custom metric, which only the running seed can validate.
         }
 
         if (!KnownMetric.All.TryGetValue(condition.Metric, out var metric))
@@ -90,6 +102,16 @@ internal static class RuleLinter
                 block.Find(["attributes"])!,
                 $"{path}.attributes: unknown attribute \"{key}\"; "
                     + $"{metric.Name} supports {validAttributes}{SpellingSuggester.FormatHint(key, metric.Attributes)}");
+        }
+
+        // Memory and swap utilization have only one state.
+        if (condition is { UsesDefaultStates: false, DetectsAbsence: false } && condition.Attributes.Find(MetricStates.Attribute) is null
+            && MetricStates.HasDefault(metric.Name) && metric.Name is not ("system.memory.utilization" or "system.paging.utilization"))
+        {
+            yield return FormatWarning(
+                block.Find(["attributes"])!,
+                $"{path}.attributes: no state is selected, so the rule {(condition.Sum ? "sums all states" : "tests every state")} of "
+                    + $"{metric.Name}; add a state, or use state = \"*\" if this is intended");
         }
 
         var overrides = ((block.Find(["overrides"]) as HoconObject)?.Fields ?? [])
@@ -123,7 +145,8 @@ internal static class RuleLinter
         ThresholdParser.TryParse(text, out var threshold);
 
         // A sum across cores or mount points can exceed 100%.
-        var maxValue = condition.Sum && condition.Attributes.Find("cpu") is not { All: [""] } ? double.PositiveInfinity : metric.MaxValue;
+        var isUnbounded = condition is { Sum: true, UsesDefaultStates: false } && condition.Attributes.Find("cpu") is not { All: [""] };
+        var maxValue = isUnbounded ? double.PositiveInfinity : metric.MaxValue;
         var unit = KnownMetric.GetFormatUnit(metric.Name, metric.Unit);
         var suggestion = threshold is > 1 and <= 100 && unit == "1" && ThresholdParser.GetUnit(text) is null
             ? $"; did you mean {threshold:0.##}%?"

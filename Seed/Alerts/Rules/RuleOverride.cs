@@ -18,6 +18,7 @@ internal sealed record RuleOverride(string Key, NodeSelector Nodes)
     /// </summary>
     public double? ClearThreshold { get; init; }
 
+    public long? AverageMs { get; init; }
     public long? ForMs { get; init; }
     public long? ClearForMs { get; init; }
     public Severity? Severity { get; init; }
@@ -79,6 +80,7 @@ internal sealed record RuleOverride(string Key, NodeSelector Nodes)
             Enabled = fields.Contains("enabled") ? fields.GetBoolean("enabled", defaultValue: true) : null,
             Threshold = threshold,
             ClearThreshold = thresholdKey is "above" or "below" ? ReadClearThreshold(fields, thresholdKey, threshold) : null,
+            AverageMs = thresholdKey is "above" or "below" ? ThresholdCondition.ReadAverageMs(fields) : null,
             ForMs = fields.Contains("for") ? fields.ReadDurationMs("for", 0) : null,
             ClearForMs = fields.Contains("clear-for") ? fields.ReadDurationMs("clear-for", 0) : null,
             Severity = fields.Contains("severity") ? fields.GetChoice("severity", default, RuleReader.Severities) : null,

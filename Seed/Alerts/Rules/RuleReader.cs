@@ -16,6 +16,9 @@ internal static class RuleReader
     public static Rule? Read(string name, HoconObject block, IEnumerable<string>? ruleNames = null)
     {
         block = LegacyKeyMap.RulesFile.Upgrade(block, ["rules", name]);
+
+        // Null removes an inherited key, which may not be valid for the rule's new condition.
+        block = new HoconObject([.. block.Fields.Where(field => field.Value is not HoconScalar { IsNull: true })], block.Origin);
         var fields = new ConfigBlock(block, $"rules.{HoconPath.Render([name])}");
         if (!fields.GetBoolean("enabled", defaultValue: true))
         {
@@ -50,6 +53,7 @@ internal static class RuleReader
             Definition = LegacyKeyMap.RulesFile.Downgrade(block, ["rules", name]).ToHocon(),
             ForMs = fields.ReadDurationMs("for", 0),
             ClearForMs = fields.ReadDurationMs("clear-for", 0),
+            Recurrence = Recurrence.Read(fields, condition),
             Severity = fields.GetChoice("severity", Severity.Warning, Severities),
             Labels = fields.GetDictionary("labels"),
             Text = ReadText(fields, "text", condition.DefaultText),

@@ -26,6 +26,8 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
     /// <summary>The latest probe result, or null if there is none.</summary>
     public CheckResult? LastResult { get; private set; }
 
+    public ProbeHistory RecentProbes { get; } = new();
+
     public bool IsFailing => Status is PlaceSays.Bad or PlaceSays.Slow;
 
     /// <summary>Gets a value indicating whether the location has no result yet or has an unconfirmed failure.</summary>
@@ -68,6 +70,9 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
         return true;
     }
 
+    /// <summary>Adds the latest result to <see cref="RecentProbes"/>.</summary>
+    public void CountLastResult(Check check) => RecentProbes.Add(Status == PlaceSays.Good ? null : GetFailureReason(check));
+
     /// <summary>Returns true if this location is healthy and was not failing when the other location started its last probe.</summary>
     public bool WasHealthyDuringLastProbeOf(LocationState other) =>
         Status == PlaceSays.Good && _recoveryMonotonicMs < other._probeStartMonotonicMs;
@@ -81,13 +86,21 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
     public static CheckResult Redact(CheckResult result, CheckKind kind) =>
         kind == CheckKind.Snmp || result.Device is not null ? new CheckResult(result) { Device = null, Revision = 0 } : result;
 
-    public string GetFailureReason(Check check) => Status == PlaceSays.Slow
+    public string GetFailureReason(Check check) => Status != PlaceSays.Good && LastResult is { Outcome: CheckOutcome.Good }
         ? $"response time {Quantity.Say(GetDurationMs(LastResult!) / 1000.0, "s")} exceeds the threshold of "
             + $"{Quantity.Say(check.MaxResponseTimeMs / 1000.0, "s")}"
         : LastResult is { Reason.Length: > 0 } last ? last.Reason : "unknown error";
 
-    public PlaceSeen ToProto() =>
-        new() { NodeId = Location.NodeId, Node = Location.Name, Says = Status, SinceMs = StatusChangedAtMs, Last = LastResult };
+    public PlaceSeen ToProto() => new()
+    {
+        NodeId = Location.NodeId,
+        Node = Location.Name,
+        Says = Status,
+        SinceMs = StatusChangedAtMs,
+        Last = LastResult,
+        RecentProbes = RecentProbes.Count,
+        RecentFailures = RecentProbes.FailureCount,
+    };
 
     private static long GetDurationMs(CheckResult result) => (result.Phases?.AllUs ?? 0) / 1_000;
 }

@@ -27,6 +27,9 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
     /// <summary>The current warning. The value is empty if the check has no warning, and null if the warning status is unknown.</summary>
     public CheckWarning? Warning { get; set; }
 
+    /// <inheritdoc cref="CheckStatusChanged.FlappingWarning"/>
+    public string? FlappingWarning { get; set; }
+
     /// <inheritdoc cref="CheckStatusChanged.IsUnassigned"/>
     public bool IsUnassigned { get; set; }
 
@@ -69,6 +72,9 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
     /// </summary>
     public bool ShouldPoll(string nodeId) => nodeId == PollerId || _failedPollerIds.Contains(nodeId);
 
+    public bool IsInMaintenance(long nowMs) =>
+        history.GetMaintenanceAt(nowMs) is not null || HostNode is { Status.MaintenanceUntilMs: > 0 };
+
     /// <summary>Stops polling from failed pollers. Returns true if any were cleared.</summary>
     public bool ClearFailedPollers()
     {
@@ -104,6 +110,7 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
     public CheckStatusChanged ToStatusChange(long nowMs) => new(Check.Name, Check.Labels, HostNode?.NodeId ?? "", ToStatus(nowMs))
     {
         Warning = Warning,
+        FlappingWarning = FlappingWarning,
         IsDevice = Check.IsDevice,
         ExcludedMetricPrefixes = [.. Check.Task.Snmp?.ExcludedMibs.SelectMany(mib => SnmpMibs.MetricPrefixes[mib]) ?? []],
         IsUnassigned = IsUnassigned,

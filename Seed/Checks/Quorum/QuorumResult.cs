@@ -67,6 +67,25 @@ internal readonly record struct QuorumResult(AvailabilityState State, string Rea
             ? NoWarning
             : null);
 
+    /// <summary>Returns the value for <see cref="MonitoredService.FlappingWarning"/>, which requires a quorum of locations.</summary>
+    public static string? GetFlappingWarning(MonitoredService service)
+    {
+        var histories = service.LocationStates.ConvertAll(v => v.RecentProbes);
+        var quorum = Math.Max(1, Math.Min(service.Check.Quorum, histories.Count));
+        var flapping = histories.FindAll(h => h.IsFlapping is true);
+        if (flapping.Count < quorum)
+        {
+            return histories.Count == 0 || histories.Count(h => h.IsFlapping is not false) >= quorum ? null : "";
+        }
+
+        var share = (double)histories.Sum(h => h.FailureCount) / histories.Sum(h => h.Count);
+        return $"{share * 100:0}% of recent probes failed: {flapping[0].LastFailureReason}";
+    }
+
+    /// <summary>Replaces the reason of a check that is up with the description of its intermittent failures, if it has any.</summary>
+    public QuorumResult WithFlappingWarning(string? warning) =>
+        State == AvailabilityUp && warning is { Length: > 0 } ? this with { Reason = warning } : this;
+
     private static CheckWarning? FindFirstWarning(List<LocationState> states) =>
         states.Find(v => v.LastResult?.Warning is not null)?.LastResult!.Warning;
 

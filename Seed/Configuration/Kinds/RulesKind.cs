@@ -35,6 +35,12 @@ internal sealed class RulesKind(ConfigFileCache<RulesDocument> file) : IConfigKi
         }
 
         body = LegacyKeyMap.RulesFile.Upgrade(body, [Name, name]);
+        if (body.Find(["metric"]) is HoconScalar { IsNull: false } metric && body.IsEnabled()
+            && RuleLinter.GetMetricNameError(metric.Text) is { } error)
+        {
+            throw new ConfigBlock(body, HoconPath.Render([Name, name])).CreateError("metric", error);
+        }
+
         var warnings = StoredRuleReader.ReadRule(name, body).Warnings;
         if (StoredRuleReader.ReadRule(name, body.WithoutEnabledKey()).Rule is { Remediation: not null })
         {

@@ -10,13 +10,11 @@ internal sealed class QueryRefusedException(QueryRefused refusal) : Exception(re
 }
 
 /// <summary>
-/// Resolves a metric selector to the schema columns to sum. Omitted attributes use conventional defaults: total busy time for CPU, the used
-/// portion for utilization, and the sum over all devices for I/O.
+/// Resolves a metric selector to the schema columns to sum. Omitted attributes use conventional defaults: the states in
+/// <see cref="MetricStates"/>, and the sum over all devices for I/O.
 /// </summary>
 internal static class SelectorResolver
 {
-    private const string CpuMetricName = "system.cpu.utilization";
-
     private static readonly string[] AdditiveMetricPrefixes =
     [
         "system.network.", "system.disk.io", "system.disk.operations", "system.disk.merged", "system.paging.operations",
@@ -40,8 +38,8 @@ internal static class SelectorResolver
             : throw CreateAmbiguityException(schema, selector, matches);
     }
 
-    /// <summary>Returns true if multiple columns of the metric can be summed by a selector.</summary>
-    public static bool CanBeSummed(MetricDescriptor metric) => metric.Name == CpuMetricName || IsAdditive(metric);
+    /// <summary>Returns true if rollups store sums of the metric's columns. This is part of the storage format.</summary>
+    public static bool CanBeSummed(MetricDescriptor metric) => metric.Name == MetricStates.CpuMetric || IsAdditive(metric);
 
     /// <summary>Applies the defaults for omitted attributes to the matching columns. Returns false if the selector is ambiguous.</summary>
     /// <param name="isOmitted">Returns true if the selector omits the specified attribute.</param>
@@ -61,7 +59,7 @@ internal static class SelectorResolver
             return true;
         }
 
-        if (schema.Descriptors[matches[0]].Name == CpuMetricName)
+        if (schema.Descriptors[matches[0]].Name == MetricStates.CpuMetric)
         {
             matches = isOmitted("cpu") && matches.Any(i => GetAttribute(i, "cpu") is null)
                 ? [.. matches.Where(i => GetAttribute(i, "cpu") is null)]
@@ -71,10 +69,18 @@ internal static class SelectorResolver
                 return matches.Count == 1;
             }
 
-            matches = [.. matches.Where(i => GetAttribute(i, "state") is not ("idle" or "iowait"))];
+            matches = [.. matches.Where(i => MetricStates.IsDefault(schema.Descriptors[i]))];
             return true;
         }
 
+        if (isOmitted("state") && MetricStates.HasDefault(schema.Descriptors[matches[0]].Name))
+        {
+            var defaults = matches.FindAll(i => MetricStates.IsDefault(schema.Descriptors[i]));
+            matches = defaults.Count > 0 ? defaults : matches;
+            return matches.DistinctBy(i => GetAttribute(i, "state")).Count() == matches.Count;
+        }
+
+        // Custom metrics can follow the same convention.
         if (isOmitted("state") && matches.Any(i => GetAttribute(i, "state") == "used"))
         {
             matches = [.. matches.Where(i => GetAttribute(i, "state") == "used")];

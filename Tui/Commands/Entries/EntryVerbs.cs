@@ -68,6 +68,11 @@ internal sealed class EntryVerbs(ProgramCommand root, EntryKind kind)
             session.Run.Context.WriteError($"warning: {kind.Noun} {item.Name}: {item.Problem}");
         }
 
+        foreach (var status in entries.Select(entry => entry.Item.RuleStatus).Where(status => status is { Warning.Length: > 0 }))
+        {
+            session.Run.Context.WriteError($"warning: {status.Warning}");
+        }
+
         return ExitCodes.Success;
     });
 

@@ -41,6 +41,11 @@ internal static class RuleBacktestRunner
             run.Context.WriteError($"output truncated to the first {response.Firings.Count} results");
         }
 
+        if (response is { Total: 0, SeriesTotal: 0, Nodes: > 0, NodesFailed: 0 })
+        {
+            run.Context.WriteError("warning: no stored data matches the rule");
+        }
+
         if (response.NodesFailed > 0)
         {
             run.Context.WriteError($"failed to read the history of {Quantity.FormatCount(response.NodesFailed, "node")}");

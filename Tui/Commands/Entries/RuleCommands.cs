@@ -11,8 +11,9 @@ internal static class RuleCommands
     private static readonly EntryKind Kind = new(
         "rules",
         "rule",
-        "metric=cpu above=90% for=5m",
+        "metric=cpu above=90% average=5m",
         new("STATE", entry => entry.IsEnabled ? "enabled" : "disabled"),
+        new("SERIES", entry => FormatSeriesCount(new RuleRow(entry.Item))),
         new("SEVERITY", entry => new RuleRow(entry.Item).Severity),
         new("CONDITION", entry => new RuleRow(entry.Item).Condition),
         new("THRESHOLD", entry => new RuleRow(entry.Item).Threshold),
@@ -45,6 +46,9 @@ internal static class RuleCommands
     }
 
     public static bool AppliesToChecks(HoconObject rule) => rule.TryGet("service", out _) || rule.TryGet("service-warning", out _);
+
+    private static string FormatSeriesCount(RuleRow rule) =>
+        rule.Item.RuleStatus is { State: not "ok" } ? rule.IdleState : rule.SeriesCount;
 
     private static IEnumerable<EntryChange> ExpandMetric(EntryChange change)
     {

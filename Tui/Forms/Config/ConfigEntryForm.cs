@@ -8,6 +8,8 @@ namespace ClusterMonitor.Tui.Forms.Config;
 /// </summary>
 internal sealed class ConfigEntryForm : ConfigChangeForm
 {
+    private const string AverageKey = "average";
+
     private readonly ConfigKind _kind;
     private readonly ConfigItem? _item;
     private readonly List<(FormField Field, string InitialText)> _settings = [];
@@ -23,7 +25,8 @@ internal sealed class ConfigEntryForm : ConfigChangeForm
         _item = item;
         var body = item is null ? HoconObject.Empty : ConfigValueText.GetEffectiveBody(item);
         string[] snmpKeys = item is null || body.TryGet(ConfigKind.SnmpType, out _) ? [.. ConfigKind.SnmpKeys.Select(k => k.Key)] : [];
-        foreach (var key in body.Fields.Select(f => f.Key).Union(snmpKeys).Union(kind.CommonKeys.Select(k => k.Key)))
+        string[] thresholdKeys = body.TryGet("above", out _) || body.TryGet("below", out _) ? [AverageKey] : [];
+        foreach (var key in body.Fields.Select(f => f.Key).Union(thresholdKeys).Union(snmpKeys).Union(kind.CommonKeys.Select(k => k.Key)))
         {
             var text = ConfigValueText.Format(body.Find([key]));
             var field = new FormField(key, text, GetHint(key))
@@ -52,6 +55,7 @@ internal sealed class ConfigEntryForm : ConfigChangeForm
     private string GetHint(string key) => _kind.CommonKeys.Concat(ConfigKind.SnmpKeys).FirstOrDefault(k => k.Key == key).Hint ?? key switch
     {
         "above" or "below" => "Threshold, such as 90%, 50MB or 16",
+        AverageKey => "Window of the moving average, such as 5m. Leave empty to test each sample",
         "clear" => "Recovery threshold. The default moves with the threshold",
         _ => "Text, a [list] or an { object }. Leave empty to remove the key",
     };
@@ -79,6 +83,12 @@ internal sealed class ConfigEntryForm : ConfigChangeForm
                 // Write an explicit null for an empty field, because an omitted key is inherited from the built-in entry.
                 values[key] = text.Length == 0 ? new HoconScalar("null", quoted: false, default) : ConfigValueText.Parse(key, text);
             }
+        }
+
+        // The seed shortens an inherited window if the entry sets "for", so store the window that the form shows.
+        if (ChangedFields.Any(field => field.Label == "for") && defaults.Find([AverageKey]) is { } window)
+        {
+            values.TryAdd(AverageKey, window);
         }
 
         return HoconReader.Read(_other.Text, _other.Label).Over(new HoconObject([.. values], default)).ToHocon();

@@ -15,7 +15,10 @@ internal sealed class LocationsTable
         { new("TLS", 6, 7, 8, 4, RightAligned: true), (cell, location, _) => DrawPhase(cell, location.Last?.Phases?.TlsUs) },
         { new("TTFB", 6, 7, 8, 3, RightAligned: true), (cell, location, _) => DrawPhase(cell, location.Last?.Phases?.FirstByteUs) },
         { new("TOTAL", 6, 7, 8, 1, RightAligned: true), (cell, location, _) => DrawPhase(cell, location.Last?.Phases?.AllUs) },
-        { new("REASON", 12, 60, 400, 2), (cell, location, _) => cell.DrawText(location.Last?.Reason ?? "", cell.MutedStyle) },
+        {
+            new("REASON", 12, 60, 400, 2),
+            (cell, location, _) => cell.DrawText(CheckTableWriter.FormatLocationReason(location), cell.MutedStyle)
+        },
     };
 
     public void Draw(Screen screen, Rect area, ServiceInfo check, AppState state, Theme theme)

@@ -14,7 +14,7 @@ internal sealed class RuleRow(ConfigItem item)
     [
         .. ThresholdKeys.Select(t => t.Key),
         "clear", "for", "clear-for", "severity", "nodes", "overrides", "text", "clear-text", "labels", "inhibits", "remediate", "enabled",
-        "attributes",
+        "attributes", "average", "times",
     ];
 
     private readonly HoconObject _body = ConfigValueText.GetEffectiveBody(item);
@@ -32,9 +32,16 @@ internal sealed class RuleRow(ConfigItem item)
     public string Threshold =>
         string.Join(' ', ThresholdKeys.Where(t => Get(t.Key).Length > 0).Select(t => $"{t.Operator} {Get(t.Key)}"));
 
-    public string Condition => Get("metric") is { Length: > 0 } metric
-        ? metric.StartsWith("system.", StringComparison.Ordinal) ? metric["system.".Length..] : metric
-        : FormatSettings(_body.Fields.Where(f => !OptionKeys.Contains(f.Key)));
+    /// <summary>Gets the number of evaluated series, or an empty string if the rule is disabled or its status is unavailable.</summary>
+    public string SeriesCount => item.RuleStatus?.Series.ToString(CultureInfo.InvariantCulture) ?? "";
+
+    /// <summary>Gets the state of an enabled rule that has no alerts.</summary>
+    public string IdleState => item.RuleStatus?.State.Replace('-', ' ') ?? "inactive";
+
+    public string Condition => (Get("metric") is { Length: > 0 } metric
+        ? FormatSeries(metric)
+        : FormatSettings(_body.Fields.Where(f => !OptionKeys.Contains(f.Key) && !(f.Key == "within" && Get("times").Length > 0))))
+        + (Get("times") is { Length: > 0 } times ? $", {times} times in {(Get("within") is { Length: > 0 } within ? within : "10m")}" : "");
 
     public string Source => item switch
     {
@@ -52,6 +59,14 @@ internal sealed class RuleRow(ConfigItem item)
     private static string FormatSettings(IEnumerable<KeyValuePair<string, HoconValue>> fields) => string.Join(
         ", ",
         fields.Where(f => f.Value is not HoconScalar { IsNull: true }).Select(f => $"{f.Key} = {ConfigValueText.Format(f.Value)}"));
+
+    private string FormatSeries(string metric)
+    {
+        var name = metric.StartsWith("system.", StringComparison.Ordinal) ? metric["system.".Length..] : metric;
+        var attributes = (_body.Find(["attributes"]) as HoconObject)?.Fields.Select(f => $"{f.Key}={ConfigValueText.Format(f.Value)}");
+        var average = Get("average") is "" or "off" or "0" or "0s" or "false" or "no" ? "" : $", avg {Get("average")}";
+        return name + average + (attributes is null ? "" : $" {{{string.Join(", ", attributes)}}}");
+    }
 
     private string Get(string key) => ConfigValueText.Format(_body.Find([key]));
 }

@@ -18,6 +18,7 @@ internal sealed class RulesView : IView
     {
         { new("RULE", 23, 24, 40, 0), (cell, rule, _) => cell.DrawText(rule.Name, rule.IsEnabled ? cell.NameStyle : cell.MutedStyle) },
         { new("STATE", 9, 9, 11, 1), DrawState },
+        { new("SERIES", 6, 6, 7, 2, RightAligned: true), (cell, rule, _) => cell.DrawNumber(rule.SeriesCount, cell.MutedStyle) },
         { new("SEVERITY", 8, 8, 8, 5, MinTableWidth: 96), (cell, rule, _) => cell.DrawText(rule.Severity, cell.MutedStyle) },
         { new("CONDITION", 16, 40, 400, 3), (cell, rule, _) => cell.DrawText(rule.Condition, cell.DefaultStyle) },
         { new("THRESHOLD", 9, 9, 12, 4), (cell, rule, _) => cell.DrawText(rule.Threshold, cell.DefaultStyle) },
@@ -111,7 +112,8 @@ internal sealed class RulesView : IView
             : firing.Count > 0 ? ($"{firing.Count} firing", AlertColors.GetColor(firing.Max(a => a.Severity), cell.Theme))
             : failingCount > 0 ? ($"{failingCount} unknown", cell.Theme.Warning)
             : pendingCount > 0 ? ($"{pendingCount} pending", cell.Theme.Warning)
-            : ("inactive", cell.Theme.Muted);
+            : rule.Item.RuleStatus is { Warning.Length: > 0 } ? (rule.IdleState, cell.Theme.Warning)
+            : (rule.IdleState, rule.Item.RuleStatus?.State == "ok" ? cell.Theme.Success : cell.Theme.Muted);
         cell.DrawText(text, cell.GetStyle(color));
     }
 
@@ -122,7 +124,7 @@ internal sealed class RulesView : IView
     {
         var inner = Panel.Draw(screen, area, theme, rule.Name);
         var width = inner.Width - 2;
-        var error = GetLogRuleFailures(rule, state).FirstOrDefault()?.Text ?? rule.Item.Problem;
+        var error = GetLogRuleFailures(rule, state).FirstOrDefault()?.Text ?? rule.Item.Problem + rule.Item.RuleStatus?.Warning;
         var lines = TextWrapper.Wrap($"{error}\n{rule.Definition}", width);
         for (var i = 0; i < Math.Min(lines.Count, inner.Height); i++)
         {

@@ -1,4 +1,5 @@
 using ClusterMonitor.Seed.Alerts;
+using ClusterMonitor.Seed.Alerts.Evaluation;
 using ClusterMonitor.Seed.Alerts.Lifecycle;
 using ClusterMonitor.Seed.Alerts.Routing;
 using ClusterMonitor.Seed.Alerts.Rules;
@@ -53,6 +54,8 @@ internal sealed class AlertScenario
     public ClockReading Now => new(WallMs, MonotonicMs);
 
     public AlertsState EngineState => _engine.State;
+
+    public RuleEvaluator Evaluator => _engine.Evaluator;
 
     public AlertLifecycle Lifecycle => _engine.Lifecycle;
 
@@ -305,7 +308,7 @@ internal sealed class AlertScenario
 
     private AlertEngine CreateEngine(AlertsState alertsState)
     {
-        var engine = new AlertEngine(alertsState, Now);
+        var engine = new AlertEngine(alertsState, localNodeName: "local", Now);
         engine.Evaluator.SetRules(Rules, Now);
         return engine;
     }

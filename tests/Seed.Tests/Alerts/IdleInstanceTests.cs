@@ -76,7 +76,11 @@ public sealed class IdleInstanceTests
     private static List<(AlertKey, ConditionTransition, double)> Evaluate(NodeSampleEvaluator evaluator, Sample sample)
     {
         var transitions = new List<(AlertKey, ConditionTransition, double)>();
-        evaluator.Evaluate(sample, sample.TimeMs, (instance, step) => transitions.Add((instance.State.Key, step, instance.State.Value)));
+        evaluator.Evaluate(
+            sample,
+            new NodeEvaluationState("n1"),
+            new ClockReading(sample.TimeMs, sample.TimeMs),
+            (instance, step) => transitions.Add((instance.State.Key, step, instance.State.Value)));
         return transitions;
     }
 }

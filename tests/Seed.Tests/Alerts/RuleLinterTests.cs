@@ -30,7 +30,7 @@ public sealed class RuleLinterTests
         "metric = system.cpu.load_average.1m, above = 90%",
         "which is a percentage, but system.cpu.load_average.1m is a count; use a value such as 100")]
     [InlineData(
-        "metric = system.cpu.utilization, sum = on, attributes { cpu = \"\" }, above = 90", "never exceeds 100%; did you mean 90%?")]
+        "metric = system.cpu.utilization, sum = on, above = 90", "never exceeds 100%; did you mean 90%?")]
     [InlineData(
         "metric = system.filesystem.utilisation, above = 90%",
         "unknown metric \"system.filesystem.utilisation\"; did you mean system.filesystem.utilization?")]

@@ -20,6 +20,7 @@ public sealed class TimeRangeReplayerTests
     [InlineData("above = 0.8, clear = 0.6, for = 3m, clear-for = 1m")]
     [InlineData("above = 0.7, for = 40m")]
     [InlineData("below = 0.2, clear = 0.3, for = 90s")]
+    [InlineData("above = 0.8, clear = 0.7, times = 3, within = 10m, clear-for = 5m")]
     public void Downsampled_replay_finds_the_same_firings_as_per_second_replay(string condition)
     {
         var firingCount = 0;
@@ -37,6 +38,35 @@ public sealed class TimeRangeReplayerTests
         }
 
         Assert.InRange(firingCount, 3, 100_000);
+    }
+
+    [Theory]
+    [InlineData("above = 0.8, clear = 0.7, average = 20s")]
+    [InlineData("above = 0.7, average = 5m, for = 10m, clear-for = 1m")]
+    [InlineData("below = 0.3, clear = 0.4, average = 15m")]
+    public void Downsampled_replay_of_an_average_finds_the_same_firings_as_per_second_replay(string condition)
+    {
+        var firingCount = 0;
+        for (var randomSeed = 1; randomSeed <= 25; randomSeed++)
+        {
+            var values = GenerateSeries(new Random(randomSeed));
+            var coarse = new TimeRangeReplayer(CreateRule(condition), new FakeHistoryReader(values).Read);
+            var fine = new TimeRangeReplayer(CreateRule(condition), new FakeHistoryReader(values).Read);
+            coarse.ReplayAverages(StartMs + 3_600_000, EndMs);
+            fine.ReplayAverages(StartMs + 3_600_000, EndMs, everySecond: true);
+            Assert.Equal(fine.Replayer.Firings.Select(f => (f.FromMs, f.ToMs)), coarse.Replayer.Firings.Select(f => (f.FromMs, f.ToMs)));
+            firingCount += fine.Replayer.Firings.Count;
+        }
+
+        Assert.InRange(firingCount, 3, 100_000);
+    }
+
+    [Fact]
+    public void An_average_that_is_far_from_its_threshold_is_replayed_without_raw_samples()
+    {
+        var reader = new FakeHistoryReader([.. Enumerable.Range(0, DurationSeconds).Select(i => i % 20 == 0 ? 1.0 : 0.3)]);
+        new TimeRangeReplayer(CreateRule("above = 0.9, average = 5m"), reader.Read).ReplayAverages(StartMs + 3_600_000, EndMs);
+        Assert.InRange(reader.SecondsRead, 0, 3600);
     }
 
     [Fact]

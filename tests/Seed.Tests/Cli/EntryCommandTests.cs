@@ -95,7 +95,7 @@ public sealed class EntryCommandTests : UnifiedCliTestBase
 
         await RunSuccessfullyAsync("rule", "enable", DiskRule);
         await RunSuccessfullyAsync("rule", "edit", DiskRule, "above=50%", "--dry-run");
-        Assert.Matches($"{DiskRule} +enabled +warning .* > 90% .* default", await RunSuccessfullyAsync("rule", "list"));
+        Assert.Matches($"{DiskRule} +enabled +no data +warning .* > 90% .* default", await RunSuccessfullyAsync("rule", "list"));
         await AssertFailsAsync($"rule remove {DiskRule}", ExitCodes.Failure, $"rule disable {DiskRule}");
     }
 
@@ -144,7 +144,7 @@ public sealed class EntryCommandTests : UnifiedCliTestBase
     [Fact]
     public async Task A_metric_shorthand_replaces_the_series_filter_of_the_previous_metric()
     {
-        await RunSuccessfullyAsync("rule", "add", "busy", "metric=cpu", "above=90%");
+        await RunSuccessfullyAsync("rule", "add", "busy", "metric=rx", "above=90MB");
         Assert.True((await GetJsonAsync("rule show busy")).GetProperty("body").TryGetProperty("sum", out _));
         Assert.Matches("^busy would have fired 0 times", await RunSuccessfullyAsync("rule", "test", "busy", "metric=memory"));
 

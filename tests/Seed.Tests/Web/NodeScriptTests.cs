@@ -1,3 +1,7 @@
+using ClusterMonitor.Client.Dtos;
+using ClusterMonitor.Client.Fleet;
+using ClusterMonitor.Seed.Metrics.Query;
+
 namespace ClusterMonitor.Seed.Tests.Web;
 
 public sealed class NodeScriptTests
@@ -20,9 +24,6 @@ public sealed class NodeScriptTests
           metric('backup_size_bytes', 'By', 3 * 2 ** 30, { db: '<b>' }),
           metric('system.updates.waiting', '{update}', 12), metric('system.updates.security', '{update}', 3),
           metric('system.reboot.required', '1', 1),
-          ...[['user', 0.25], ['system', 0.125], ['iowait', 0.125], ['idle', 0.5]].flatMap(([state, value]) => [
-            metric('system.cpu.utilization', '1', value, { state }), metric('system.cpu.utilization', '1', value, { cpu: '0', state })]),
-          ...[['lo', 100], ['eth0', 1], ['eth1', 2]].map(([device, value]) => metric('system.network.io', 'By', value, { device })),
           ...Array.from({ length: 12 }, (_, i) => metric('system.disk.io', 'By', i, { device: `sd${i}`, direction: 'read' })),
         ];
         const deviceMetrics = [
@@ -52,13 +53,40 @@ public sealed class NodeScriptTests
     public void Describes_custom_metrics_and_updates(string expression, string expected) => Assert.Equal(expected, Evaluate(expression));
 
     [Theory]
-    [InlineData("system.cpu.utilization", "0.375")]
-    [InlineData("system.cpu.utilization{state=user}", "0.25")]
-    [InlineData("system.network.io", "3")]
-    [InlineData("system.network.io{device=lo}", "100")]
-    [InlineData("hw.status{device=sda}", "null")]
-    public void Live_values_use_the_selector_defaults_of_the_seed(string selector, string expected) =>
-        Assert.Equal(expected, Evaluate($"getValue(index, '{selector}')"));
+    [InlineData("system.cpu.utilization")]
+    [InlineData("system.cpu.utilization{state=idle}")]
+    [InlineData("system.cpu.utilization{cpu=0}")]
+    [InlineData("system.memory.usage")]
+    [InlineData("haproxy.backend.servers{application=lb}")]
+    [InlineData("postgresql.connections.count{application=lb}")]
+    [InlineData("system.network.io")]
+    [InlineData("system.network.io{device=lo}")]
+    public void Live_values_use_the_selector_defaults_of_the_seed(string selector)
+    {
+        string[] cpuStates = ["user", "system", "iowait", "idle"];
+        var schema = new MetricSchema(
+        [
+            .. CreateSeries("system.cpu.utilization", cpuStates),
+            .. CreateSeries("system.cpu.utilization", cpuStates, ("cpu", "0")),
+            .. CreateSeries("system.memory.usage", ["used", "free"]),
+            .. CreateSeries("haproxy.backend.servers", ["up", "down"], ("application", "lb")),
+            .. CreateSeries("postgresql.connections.count", ["active", "idle"], ("application", "lb")),
+            .. new[] { "lo", "eth0", "eth1" }
+                .Select(d => MetricDescriptor.Of("system.network.io", "By", MetricKind.Counter, 0, ("device", d))),
+        ]);
+
+        // Each series has its own bit, so the sum identifies the selected series.
+        var metrics = schema.ToProto().Descriptors.Select((d, i) => new MetricDto(d, 1 << i, double.NaN));
+        var json = $"[{string.Join(',', metrics.Select(Client.Dtos.Json.Serialize))}]";
+        var expected = SelectorResolver.ResolveColumns(schema, MetricSelectors.Parse(selector, [])).Sum(column => 1 << column);
+        Assert.Equal($"{expected}", Evaluate($"getValue(indexMetrics({json}), '{selector}')"));
+
+        static IEnumerable<MetricDescriptor> CreateSeries(string name, string[] states, params (string, string)[] attributes) =>
+            states.Select(state => MetricDescriptor.Of(name, "", MetricKind.Gauge, 0, [.. attributes, ("state", state)]));
+    }
+
+    [Fact]
+    public void A_series_without_a_value_has_no_live_value() => Assert.Equal("null", Evaluate("getValue(index, 'hw.status{device=sda}')"));
 
     [Fact]
     public void An_added_chart_shows_the_highest_series_and_says_so() => Assert.Equal(

@@ -26,6 +26,7 @@ public sealed class FormTests : WindowTestBase
         Type("75%");
         replay = GetActiveRequest<ReplayQuery>();
         Assert.Contains("above = \"75%\"", replay.Rule, StringComparison.Ordinal);
+        var values = new HistorySeries { TimeMs = { 0, 60_000 }, Avg = { 0.2, 0.8 } };
         Respond(
             replay,
             new ReplayAnswer
@@ -33,11 +34,14 @@ public sealed class FormTests : WindowTestBase
                 Nodes = 26,
                 Total = 2,
                 Firings = { new ReplayedFiring { Node = "db-1" }, new ReplayedFiring { Node = "db-1" } },
+                ToMs = 120_000,
+                Series = { new ReplayedSeries { Node = "db-1", Unit = "1", Threshold = 0.75, StepMs = 60_000, Values = values } },
             });
         Assert.Contains("Would have fired 2 times", ScreenText);
+        Assert.Contains("─ db-1 ─", ScreenText);
 
         // Tab past the remaining fields to the first button.
-        Type("\t\t\t\t\t\r");
+        Type("\t\t\t\t\t\t\r");
         var save = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<KeepRule>().Single();
         Assert.Equal(("cpu-above-75", replay.Rule), (save.Name, save.Rule));
         Respond(save, new OperatorDone { Text = "rule cpu-above-75 saved" });
@@ -146,7 +150,7 @@ public sealed class FormTests : WindowTestBase
     {
         _app.Driver!.SetScreenSize(width, height);
         Type("w");
-        for (var i = 0; i < 7; i++)
+        for (var i = 0; i < 8; i++)
         {
             Assert.Contains(((RuleForm)_state.Form!).Fields[i].Label, ScreenText, StringComparison.Ordinal);
             Type("\t");

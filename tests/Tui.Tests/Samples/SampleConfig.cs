@@ -49,6 +49,8 @@ internal static class SampleConfig
             Body = """{"enabled":false}""",
             DefaultBody = """{"state":"left","for":"5m"}""",
         };
-        state.View.GetRequests(state).Single().OnResponse(new ConfigList { Items = { FileRule, ModifiedRule, disabled } });
+        var withoutData = new ConfigItem(FileRule) { RuleStatus = new() { State = "no-data" } };
+        var evaluated = new ConfigItem(ModifiedRule) { RuleStatus = new() { State = "ok", Series = 52 } };
+        state.View.GetRequests(state).Single().OnResponse(new ConfigList { Items = { withoutData, evaluated, disabled } });
     }
 }

@@ -47,11 +47,12 @@ function replaceIfChanged(parent, children) {
 }
 
 /** @param {import('./model.js').Location} location */
-function renderLocation({ node, says, reason, warning, ms }) {
+function renderLocation({ node, says, reason, warning, ms, recent_probes: probes, recent_failures: failures }) {
+  const share = failures > 0 ? `${failures} of the last ${pluralize(probes, 'probe')} failed` : null;
   return h('tr', {},
     h('td', {}, h('a', { class: 'name', href: getPageUrl('node', { name: node }, null) }, node)),
     h('td', { class: 'wrap' }, renderStatus(RESULTS[says]),
-      [reason, warning].filter(Boolean).map(text => h('span', { class: 'sub' }, text))),
+      [reason, warning, share].filter(Boolean).map(text => h('span', { class: 'sub' }, text))),
     h('td', { class: 'num' }, formatSeconds(ms.all === null ? null : ms.all / 1000)));
 }
 

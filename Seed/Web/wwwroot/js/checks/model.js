@@ -7,6 +7,8 @@
  * @property {string | null} reason
  * @property {string | null} warning
  * @property {string | null} certificate_until
+ * @property {number} recent_probes
+ * @property {number} recent_failures
  * @property {Record<'dns' | 'connect' | 'tls' | 'first_byte' | 'all', number | null>} ms
  */
 

@@ -11,6 +11,7 @@ export const CPU = 'system.cpu.utilization';
  * @property {string} unit
  * @property {number | null} value For counters, the rate per second.
  * @property {number} [total] Only counters have a total.
+ * @property {boolean} [requires_state] Whether the series is left out of a selector that has no state, as idle CPU time is.
  */
 
 /** @typedef {Map<string, Metric[]>} MetricIndex Series keyed by metric name. */
@@ -99,14 +100,14 @@ export function getValue(index, selector) {
   const { name, attributes } = parseSelector(selector);
   let matches = findSeries(index, name, attributes);
 
-  /** @param {string} key @param {(value: string | undefined) => boolean} isDefault */
+  /** @param {string} key @param {(metric: Metric) => boolean} isDefault */
   const applyDefault = (key, isDefault) => {
-    const defaults = key in attributes ? [] : matches.filter(metric => isDefault(metric.attributes[key]));
+    const defaults = key in attributes ? [] : matches.filter(isDefault);
     matches = defaults.length ? defaults : matches;
   };
-  applyDefault('cpu', cpu => cpu === undefined);
-  applyDefault('state', state => name === CPU ? state !== 'idle' && state !== 'iowait' : state === 'used');
-  applyDefault('device', device => device !== 'lo');
+  applyDefault('cpu', metric => metric.attributes.cpu === undefined);
+  applyDefault('state', metric => !metric.requires_state);
+  applyDefault('device', metric => metric.attributes.device !== 'lo');
   return sum(matches);
 }
 
@@ -148,7 +149,7 @@ export function compareNames(first, second) {
  * @param {MetricIndex} index
  */
 export function getCores(index) {
-  const busy = findSeries(index, CPU).filter(({ attributes: { cpu, state } }) => cpu && state !== 'idle' && state !== 'iowait');
+  const busy = findSeries(index, CPU).filter(metric => metric.attributes.cpu && !metric.requires_state);
   return [...groupBy(busy, metric => metric.attributes.cpu)].map(([name, series]) => ({ name, value: sum(series) }));
 }
 

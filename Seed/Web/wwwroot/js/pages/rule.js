@@ -266,9 +266,8 @@ async function init() {
   }
 
   const catalog = { ...suggestions, rules: entries.map(getEffectiveRule) };
-  const defaultRules = entries.flatMap(other => splitEntry(other).builtIn ?? []);
   const { builtIn, changes } = entry ? splitEntry(entry)
-    : { builtIn: null, changes: metricSelector ? createRuleForMetric(catalog, metricSelector, nodeName, defaultRules) : { for: '5m' } };
+    : { builtIn: null, changes: metricSelector ? createRuleForMetric(catalog, metricSelector, nodeName) : { for: '5m' } };
   const existingNames = entries.map(({ name }) => name);
   const fields = new RuleForm(form, { name: ruleName, builtIn, changes, catalog, existingNames });
   const read = () => {

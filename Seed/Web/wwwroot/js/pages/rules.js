@@ -9,14 +9,15 @@ import { showErrorToast, showPageNotice, showToast } from '../lib/notices.js';
 import { poll } from '../lib/poll.js';
 import { initShell } from '../lib/shell.js';
 import { SEVERITIES, renderStatus } from '../lib/states.js';
-import { MINUTE } from '../lib/time.js';
+import { MINUTE, SECOND } from '../lib/time.js';
 import { bindParam, getParam, onUrlChange } from '../lib/url.js';
 import { currentUser } from '../lib/user.js';
 import { showReceiverNotice } from '../receivers/notice.js';
 import { KIND, checkAccess, renderRuleSource, showResultMessage } from '../rules/entries.js';
 import { appliesToChecks, describeCondition, getEffectiveRule, groupBy, isEnabled, splitEntry } from '../rules/model.js';
 
-/** @typedef {import('../lib/config.js').ConfigEntry} ConfigEntry */
+/** @typedef {{ state: 'ok' | 'waiting' | 'no-data', series: number, warning: string | null }} RuleStatus */
+/** @typedef {import('../lib/config.js').ConfigEntry & { status?: RuleStatus }} ConfigEntry */
 /** @typedef {import('../alerts/model.js').Alert} Alert */
 /** @typedef {{ firing: number, silenced: number, pending: number, unknown: number }} AlertCounts */
 /** @typedef {{ entry: ConfigEntry, rule: import('../rules/model.js').Rule, condition: string }} ListedRule */
@@ -61,6 +62,14 @@ async function setEnabled(entry, toggle) {
   await reloadRules();
 }
 
+/** @param {ConfigEntry['status']} status */
+function renderIdleState(status) {
+  if (status?.state === 'ok' || status?.warning) {
+    return renderStatus(status.warning ? { label: 'No data', tone: 'warn' } : { label: 'OK', tone: 'ok' });
+  }
+  return h('span', { class: 'quiet' }, !status ? 'Inactive' : status.state === 'waiting' ? 'Waiting for data' : 'No data');
+}
+
 /** @param {Row} row */
 function renderState({ entry, rule, counts }) {
   if (entry.problem) {
@@ -72,7 +81,7 @@ function renderState({ entry, rule, counts }) {
   }
   const state = /** @type {(keyof AlertCounts)[]} */ (['firing', 'silenced', 'pending']).find(key => counts[key] > 0);
   if (!state) {
-    return h('span', { class: 'quiet' }, isEnabled(rule) ? 'Inactive' : 'Disabled');
+    return isEnabled(rule) ? renderIdleState(entry.status) : h('span', { class: 'quiet' }, 'Disabled');
   }
   const label = `${counts[state].toLocaleString('en')} ${state}`;
   return h('a', { href: withQuery('alerts', { filter: entry.name, state: state === 'firing' ? null : state }) },
@@ -106,11 +115,13 @@ function renderRow(row) {
   return h('tr', {},
     h('td', { class: 'fit' }, toggle),
     h('td', { class: 'wrap rule-name' }, h('a', { class: 'name', href }, entry.name), h('span', { class: 'sub only-narrow' }, condition)),
-    h('td', { class: 'wrap p2' }, condition),
+    h('td', { class: 'wrap p2' }, condition,
+      entry.status?.warning && h('span', { class: 'sub' }, entry.status.warning.replace(/^\S+ /, ''))),
     h('td', { class: 'quiet p2' }, SEVERITIES[rule.severity ?? 'warning']?.label),
     h('td', { class: 'wrap targets p3' }, renderTargets(row)),
     h('td', { class: 'p2' }, renderRuleSource(entry)),
     h('td', {}, renderState(row)),
+    h('td', { class: 'num p2' }, entry.status?.series.toLocaleString('en') ?? ''),
     h('td', { class: 'num p3' }, fired),
     h('td', { class: 'num fit p2' }, h('a', { class: 'btn sm', href, 'aria-label': `${action} ${entry.name}` }, action)));
 }
@@ -153,7 +164,7 @@ if (await checkAccess()) {
   onUrlChange(render);
   showResultMessage();
   showReceiverNotice();
-  reloadRules = poll(MINUTE, async () => {
+  reloadRules = poll(15 * SECOND, async () => {
     rules = (await listEntries(KIND)).map(entry => {
       const rule = getEffectiveRule(entry);
       return { entry, rule, condition: describeCondition(rule) };

@@ -1,10 +1,9 @@
 // The backtest card of the rule page.
 import { createChart } from '../charts/chart.js';
-import { formatSelector, loadHistory } from '../charts/history.js';
 import { getErrorMessage, request } from '../lib/api.js';
 import { find, h, setText } from '../lib/dom.js';
 import { formatNumber, getFormatUnit, getFormatter, pluralize } from '../lib/format.js';
-import { HOUR, MINUTE, SECOND, formatDateTime, formatDuration } from '../lib/time.js';
+import { formatDateTime, formatDuration } from '../lib/time.js';
 import { getPageUrl } from '../lib/url.js';
 
 /**
@@ -18,6 +17,7 @@ import { getPageUrl } from '../lib/url.js';
  * @property {boolean} has_override
  * @property {number} alert_count
  * @property {{ fired: string, resolved: string | null }[]} alerts
+ * @property {{ start: string | null, step_ms: number, min: Values, mean: Values, max: Values } | null} values What the rule tests.
  */
 
 /**
@@ -33,14 +33,10 @@ import { getPageUrl } from '../lib/url.js';
  */
 
 /** @typedef {{ name: string, rule: import('./model.js').Rule, since: string, node: string }} BacktestRequest */
-/** @typedef {import('../charts/history.js').History} History */
+/** @typedef {import('../charts/geometry.js').Values} Values */
 
 const INITIAL_CHART_COUNT = 3;
 const MAX_LISTED_ALERTS = 5;
-const MAX_POINTS = 800;
-const MAX_SUMMED_SERIES = 64;
-const HISTORY_MAX_AGE_MS = 30 * SECOND;
-const STEPS_MS = [10 * SECOND, MINUTE, 2 * MINUTE, 5 * MINUTE, 15 * MINUTE, HOUR];
 
 /**
  * @param {BacktestResult} result
@@ -50,16 +46,6 @@ function getVerdict({ nodes, nodes_fired: nodesFired, alert_count: alertCount, s
   return nodes === 0 ? `No ${noun}s match` : seriesCount === 0 ? 'No stored data for this condition'
     : alertCount === 0 ? 'Would not have fired'
       : `Would have fired ${alertCount === 1 ? 'once' : pluralize(alertCount, 'time')} on ${pluralize(nodesFired, noun)}`;
-}
-
-/**
- * Sums the series. The min/max band is omitted because it cannot be derived for a sum.
- * @param {History} history
- */
-function sumSeries({ series }) {
-  const values = series[0].values.map((_, index) => series.every(part => part.values[index] === null) ? null
-    : series.reduce((sum, part) => sum + (part.values[index] ?? 0), 0));
-  return series.length === 1 ? series[0] : { name: 'Sum', values };
 }
 
 /** @param {BacktestSeries} series */
@@ -83,13 +69,41 @@ function renderAlertList(series, noun) {
       `${formatDateTime(fired)}, ${resolved ? `for ${formatDuration(Date.parse(resolved) - Date.parse(fired))}` : 'still firing'}`))));
 }
 
+/**
+ * @param {BacktestSeries} series
+ * @param {NonNullable<BacktestSeries['values']>} values
+ * @param {BacktestResult} result
+ */
+function renderChart(series, values, result) {
+  const { node, instance, threshold, clear } = series;
+  const unit = getFormatUnit(series.metrics[0]?.name, series.unit);
+  const chart = createChart({ title: node, subtitle: instance.replace(/(^|,)[^=,]+=/g, '$1 ').trim(), unit, legend: false,
+    pinnable: false, zoomable: false, max: unit === '1' && Number(threshold) >= 0.5 ? 1 : undefined, actions: renderBadges(series) });
+  chart.element.classList.remove('card');
+  chart.update({
+    // Start the chart at the first data point, because a new installation has data for only a small part of the range.
+    from: Date.parse(values.start ?? result.from),
+    to: Date.parse(result.to),
+    step: values.step_ms,
+    series: [{ name: 'Tested value', values: values.mean, min: values.min, max: values.max }],
+    message: values.start ? undefined : 'Not enough data yet',
+    thresholds: [
+      {
+        value: Number(threshold),
+        tone: 'warn',
+        label: unit === '1' ? `${formatNumber(Number(threshold) * 100)}%` : getFormatter(unit)(threshold),
+      },
+      ...clear === null || clear === threshold ? [] : [{ value: clear, tone: 'off', label: '' }],
+    ],
+    bands: series.alerts.map(({ fired, resolved }) => ({ from: Date.parse(fired), to: Date.parse(resolved ?? result.to), tone: 'warn' })),
+  });
+  return chart.element;
+}
+
 export class Backtest {
-  /** @type {Map<string, { loadedAt: number, history: Promise<History> }>} Cached because threshold edits do not affect the data. */
-  #histories = new Map();
   #chartCount = INITIAL_CHART_COUNT;
-  /** @type {{ key: string, result: BacktestResult, noun: string, since: string } | null} */
+  /** @type {{ key: string, result: BacktestResult, noun: string } | null} */
   #shown = null;
-  #renderCount = 0;
   #card;
 
   /** @param {HTMLElement} card */
@@ -104,7 +118,6 @@ export class Backtest {
   /** @param {string} message The reason that no result is available. */
   clear(message) {
     this.#shown = null;
-    this.#renderCount++;
     this.#card.removeAttribute('aria-busy');
     this.#setVerdict('No result', message);
     find('#series', this.#card).replaceChildren();
@@ -122,7 +135,7 @@ export class Backtest {
     if (key !== this.#shown?.key) {
       this.#card.setAttribute('aria-busy', 'true');
       try {
-        this.#shown = { key, noun, since: body.since, result: await request('POST', 'backtest', { body, signal }) };
+        this.#shown = { key, noun, result: await request('POST', 'backtest', { body, signal }) };
       } catch (error) {
         if (!signal.aborted) {
           this.clear(getErrorMessage(error).replace(/^./, letter => letter.toUpperCase()));
@@ -147,20 +160,14 @@ export class Backtest {
     setText(find('#backtest-detail', this.#card), detail);
   }
 
-  async #renderSeries() {
+  #renderSeries() {
     if (!this.#shown) {
       return;
     }
-    const { result, noun, since } = this.#shown;
-    const renderCount = ++this.#renderCount;
+    const { result, noun } = this.#shown;
     const relevant = result.series.filter(series => series.metrics.length > 0 || series.alert_count > 0);
-    const elements = await Promise.all(relevant.slice(0, this.#chartCount).map(series =>
-      series.threshold === null || series.metrics.length === 0 || series.metrics.length > MAX_SUMMED_SERIES
-        ? renderAlertList(series, noun)
-        : this.#renderChart(series, result, since)));
-    if (renderCount !== this.#renderCount) {
-      return;
-    }
+    const elements = relevant.slice(0, this.#chartCount)
+      .map(series => series.values ? renderChart(series, series.values, result) : renderAlertList(series, noun));
     find('#series', this.#card).replaceChildren(...elements);
     find('#more-charts', this.#card).hidden = elements.length === relevant.length;
     find('footer', this.#card).hidden = elements.length === 0;
@@ -168,53 +175,5 @@ export class Backtest {
     const quietCount = result.nodes - result.nodes_fired - result.nodes_failed;
     setText(find('#quiet-nodes', this.#card),
       result.nodes_fired && quietCount ? `No alerts on ${pluralize(quietCount, `other ${noun}`)}` : '');
-  }
-
-  /**
-   * @param {BacktestSeries} series
-   * @param {BacktestResult} result
-   * @param {string} since
-   */
-  async #renderChart(series, result, since) {
-    const { node, instance, threshold, clear } = series;
-    const unit = getFormatUnit(series.metrics[0]?.name, series.unit);
-    const from = Date.parse(result.from);
-    const to = Date.parse(result.to);
-    const step = STEPS_MS.find(candidate => (to - from) / candidate <= MAX_POINTS) ?? HOUR;
-    const selectors = series.metrics.map(metric => formatSelector(metric.name, metric.attributes));
-    const key = JSON.stringify([node, selectors, since]);
-    [...this.#histories].filter(([, { loadedAt }]) => performance.now() - loadedAt > HISTORY_MAX_AGE_MS)
-      .forEach(([expiredKey]) => this.#histories.delete(expiredKey));
-    const cached = this.#histories.get(key) ?? { loadedAt: performance.now(), history: loadHistory(node, selectors, { from, to, step }) };
-    this.#histories.set(key, cached);
-
-    const chart = createChart({ title: node, subtitle: instance.replace(/(^|,)[^=,]+=/g, '$1 ').trim(), unit, legend: false,
-      pinnable: false, zoomable: false, max: unit === '1' && Number(threshold) >= 0.5 ? 1 : undefined, actions: renderBadges(series) });
-    chart.element.classList.remove('card');
-    const annotations = {
-      thresholds: [
-        {
-          value: Number(threshold),
-          tone: 'warn',
-          label: unit === '1' ? `${formatNumber(Number(threshold) * 100)}%` : getFormatter(unit)(threshold),
-        },
-        ...clear === null || clear === threshold ? [] : [{ value: clear, tone: 'off', label: '' }],
-      ],
-      bands: series.alerts.map(({ fired, resolved }) =>
-        ({ from: Date.parse(fired), to: Date.parse(resolved ?? result.to), tone: 'warn' })),
-    };
-    try {
-      const history = await cached.history;
-
-      // Start the chart at the first data point, because a new installation has data for only a small part of the range.
-      const values = sumSeries(history);
-      const firstIndex = Math.max(0, values.values.findIndex(value => value !== null));
-      chart.update({ ...history, ...annotations, from: history.start + firstIndex * history.step, to, series: [values],
-        message: history.series.find(part => part.error)?.error });
-    } catch (error) {
-      this.#histories.delete(key);
-      chart.update({ from, to, step, series: [], ...annotations, message: getErrorMessage(error) });
-    }
-    return chart.element;
   }
 }

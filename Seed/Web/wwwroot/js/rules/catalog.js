@@ -6,7 +6,7 @@ import { isReporting } from '../lib/states.js';
 import { formatQuantity, getThresholdKey, groupBy } from './model.js';
 
 /** @typedef {import('./model.js').Rule} Rule */
-/** @typedef {{ name: string, attributes: Record<string, string>, unit: string, value: number | null }} Metric */
+/** @typedef {import('../node/metrics.js').Metric} Metric */
 /** @typedef {{ metrics: Metric[], targets: string[], rules: Rule[] }} Catalog */
 
 const MAX_TARGET_SUGGESTIONS = 1000;
@@ -71,21 +71,16 @@ function suggestThreshold(series, unit) {
  * @param {Catalog} catalog
  * @param {string} selector
  * @param {string} node
- * @param {Rule[]} defaultRules
  * @returns {Rule}
  */
-export function createRuleForMetric(catalog, selector, node, defaultRules) {
+export function createRuleForMetric(catalog, selector, node) {
   const { name, attributes } = parseSelector(selector);
-
-  // Add default attributes. Otherwise, a CPU or memory rule would also fire for the "idle" and "free" states.
-  const example = defaultRules.find(rule => rule.metric === name && rule.above != null);
-  const implied = Object.keys(attributes).length ? {} : example
-    ? { attributes: example.attributes, sum: example.sum }
-    : getAttributeValues(catalog, name).get('state')?.includes('used') && { attributes: { state: 'used' } };
-  const rule = { metric: name, attributes, ...implied, for: '5m', nodes: node || undefined };
-  const series = catalog.metrics.filter(metric => metric.name === name
-    && Object.entries(rule.attributes ?? {}).every(([key, value]) => Array.isArray(value) || (metric.attributes[key] ?? '') === value));
-  return { ...rule, above: FLAG_METRICS.has(name) ? '0' : suggestThreshold(series, getMetricUnit(catalog, name)) };
+  const rule = { metric: name, attributes, nodes: node || undefined };
+  const series = catalog.metrics.filter(metric => metric.name === name && ('state' in attributes || !metric.requires_state)
+    && Object.entries(attributes).every(([key, value]) => (metric.attributes[key] ?? '') === value));
+  return FLAG_METRICS.has(name)
+    ? { ...rule, above: '0', for: '5m' }
+    : { ...rule, above: suggestThreshold(series, getMetricUnit(catalog, name)), average: '5m' };
 }
 
 /**

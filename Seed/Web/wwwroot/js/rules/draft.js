@@ -12,7 +12,7 @@ export const THRESHOLD_KEYS = ['above', 'below', 'reaches', 'fewer-than', 'more-
 
 /** The keys that are copied between the rule and the form without conversion. */
 const PLAIN_KEYS = ['metric', 'sum', 'state', 'service', 'service-warning', 'process', 'unit', 'within', 'over', 'for', 'clear-for',
-  'severity', 'text', 'clear-text', 'labels', 'remediate', 'log', 'in'];
+  'severity', 'text', 'clear-text', 'labels', 'remediate', 'log', 'in', 'average', 'times'];
 
 const FORM_KEYS = [...PLAIN_KEYS, ...THRESHOLD_KEYS, 'clear', 'absent', 'attributes', 'nodes', 'overrides', 'enabled'];
 
@@ -172,7 +172,11 @@ export function toChanges(values, { baseline, original, wasRatio, isRatio }) {
     overrides: overrides.size ? Object.fromEntries(overrides) : undefined,
     enabled: values.enabled === false ? false : undefined,
   });
-  return diffRule(baseline, rule);
+  const changes = diffRule(baseline, rule);
+
+  // The seed shortens an inherited window if the entry or an override sets `for`, so store the window that the form shows.
+  const setsDuration = [changes, ...overrides.values()].some(settings => settings.for != null);
+  return setsDuration && baseline.average != null ? { ...changes, average: rule.average ?? null } : changes;
 }
 
 /**

@@ -48,7 +48,8 @@ function renderCondition(values, metricNames) {
         options: ['unreachable, down', 'down', 'left'] }),
       field({ when: 'service', path: 'service', label: 'States', type: 'list', required: true, hint: STATE_HINT, options: ['down'] }),
       field({ when: 'service-warning', path: 'service-warning', label: 'Warnings', type: 'list', required: true,
-        hint: 'Any of "certificate", "version" and "unassigned"', options: ['certificate', 'version', 'unassigned'] }),
+        hint: 'Any of "certificate", "version", "flapping" and "unassigned"',
+        options: ['certificate', 'version', 'flapping', 'unassigned'] }),
       field({ when: 'process', path: 'process', label: 'Command', required: true,
         hint: 'For example, "nginx" or "java * server.properties"' }),
       field({ when: 'log', path: 'log', label: 'Text', required: true, hint: 'Counts the lines that contain this text, ignoring case' }),
@@ -61,8 +62,10 @@ function renderCondition(values, metricNames) {
       field({ when: 'process', path: '$count', label: 'Fire when', type: 'select',
         options: [['fewer-than', 'fewer than'], ['more-than', 'more than']] }),
       field({ when: 'threshold', path: '$threshold', label: 'Threshold' }),
-      field({ when: 'reaches log', path: 'within', label: 'Within' }),
+      field({ when: 'state service recurring', path: 'times', label: 'Times', placeholder: '1' }),
+      field({ when: 'reaches log recurring', path: 'within', label: 'Within' }),
       field({ when: 'reaches', path: 'over', label: 'Trend window', placeholder: '6h' }),
+      field({ when: 'above below', path: 'average', label: 'Average over', placeholder: 'Each sample' }),
       field({ path: 'for', label: 'For', placeholder: '0s' }),
       field({ when: 'above below', path: 'clear', label: 'Resolve below' })),
     h('p', { class: 'hint', id: 'unit-hint' }),
@@ -81,7 +84,8 @@ function renderOverride(id, values, onRemove) {
   const row = values.$overrides[id];
   const field = (/** @type {Parameters<typeof renderConditional>[0]} */ spec) =>
     renderConditional({ ...spec, path: `$overrides.${id}.${spec.path}` }, values);
-  const isExpanded = getSelectedThresholdKey(values) === '' || ['for', 'clear-for', 'severity', 'enabled'].some(key => row[key] != null);
+  const isExpanded = getSelectedThresholdKey(values) === ''
+    || ['average', 'for', 'clear-for', 'severity', 'enabled'].some(key => row[key] != null);
   const element = h('div', { class: 'override', role: 'group', 'aria-label': 'Override', 'data-id': id },
     h('div', { class: 'fields' },
       field({ path: '$target', label: 'Node or label', placeholder: 'db-1 or role=db' }),
@@ -89,6 +93,7 @@ function renderOverride(id, values, onRemove) {
       field({ when: 'above below', path: 'clear', label: 'Resolve below' })),
     h('button', { type: 'button', class: 'btn ghost', 'aria-label': 'Remove override', onclick: onRemove }, '✕'),
     h('details', { open: isExpanded }, h('summary', {}, 'Duration, severity and state'), h('div', { class: 'fields' },
+      field({ when: 'above below', path: 'average', label: 'Average over' }),
       field({ path: 'for', label: 'For' }),
       field({ path: 'clear-for', label: 'Resolve after' }),
       field({ path: 'severity', label: 'Severity', type: 'select',
@@ -253,6 +258,12 @@ export class RuleForm {
     return Object.fromEntries(['$type', '$comparison', '$count', 'metric'].map(name => [name, this.#getControl(name).value.trim()]));
   }
 
+  #isRecurring() {
+    const { $type: type, $comparison: comparison } = this.#getSelection();
+    const isSupported = type === 'metric' ? ['above', 'below'].includes(comparison) : !['log', 'service-warning'].includes(type);
+    return isSupported && (this.#getControl('times').value.trim() !== '' || document.activeElement === this.#getControl('times'));
+  }
+
   #getUnit() {
     const { $type: type, metric } = this.#getSelection();
     return type === 'metric' ? getMetricUnit(this.#options.catalog, metric) : '';
@@ -321,7 +332,7 @@ export class RuleForm {
   #update() {
     const selection = this.#getSelection();
     const key = getSelectedThresholdKey(selection);
-    const features = [selection.$type, key, key && 'threshold'];
+    const features = [selection.$type, key, key && 'threshold', this.#isRecurring() && 'recurring'];
     findAll('[data-when]', this.#form)
       .forEach(element => element.hidden = !element.dataset.when?.split(' ').some(word => features.includes(word)));
 
@@ -366,7 +377,7 @@ export class RuleForm {
       ? deriveClear({ threshold: builtIn[key], clear: builtIn.clear }, threshold)
       : threshold;
     const isLogRule = this.#getSelection().$type === 'log';
-    this.#getControl('within').placeholder = isLogRule ? '5m' : '24h';
+    this.#getControl('within').placeholder = isLogRule ? '5m' : this.#isRecurring() ? '10m' : '24h';
     this.#getControl('$threshold').placeholder = key === 'fewer-than' ? '1' : isLogRule ? '0' : '';
     this.#getControl('clear').placeholder = inherited;
     const reference = { threshold, clear: this.#getThreshold('clear') || inherited };
@@ -374,8 +385,8 @@ export class RuleForm {
       const prefix = `$overrides.${id}.`;
       this.#getControl(`${prefix}$threshold`).placeholder = threshold;
       this.#getControl(`${prefix}clear`).placeholder = deriveClear(reference, this.#getThreshold(`${prefix}$threshold`) || threshold);
-      for (const name of ['for', 'clear-for']) {
-        this.#getControl(prefix + name).placeholder = this.#getControl(name).value || '0s';
+      for (const name of ['average', 'for', 'clear-for']) {
+        this.#getControl(prefix + name).placeholder = this.#getControl(name).value || this.#getControl(name).placeholder;
       }
     }
   }

@@ -6,6 +6,8 @@
 /** The keys that select the condition of a rule. */
 export const RULE_TYPES = ['metric', 'state', 'service', 'service-warning', 'process', 'unit', 'log'];
 
+const MAX_LISTED_PATTERNS = 3;
+
 /** @type {Record<string, string>} */
 const OPERATORS = { above: '>', below: '<', 'more-than': '>', 'fewer-than': '<' };
 
@@ -174,10 +176,18 @@ export function parseAttributes(text) {
   return Object.fromEntries([...attributes].map(([key, patterns]) => [key, patterns.length === 1 ? patterns[0] : patterns]));
 }
 
+/** @param {string | string[]} value */
+function formatPatterns(value) {
+  const patterns = [value].flat().map(pattern => pattern === '' ? '""' : pattern);
+  return patterns.length > MAX_LISTED_PATTERNS ? `${patterns[0]}|…` : patterns.join('|');
+}
+
 /** @param {Rule} rule */
 function describeMetricCondition(rule) {
-  const filters = Object.entries(rule.attributes ?? {}).filter(([, value]) => value !== '' && !Array.isArray(value));
-  const series = `${rule.metric}${filters.length ? ` {${filters.map(pair => pair.join('=')).join(', ')}}` : ''}`;
+  const filters = Object.entries(rule.attributes ?? {}).map(([name, value]) => `${name}=${formatPatterns(value)}`);
+  const selected = `${rule.metric}${filters.length ? ` {${filters.join(', ')}}` : ''}`;
+  const isAveraged = !['undefined', 'off', 'false', 'no', '0', '0s'].includes(String(rule.average));
+  const series = isAveraged ? `${rule.average} average of ${selected}` : selected;
   const key = getThresholdKey(rule);
   return key === '' ? `${series} is missing`
     : key === 'reaches' ? `${series} reaches ${rule.reaches} within ${rule.within ?? '24h'}`
@@ -200,5 +210,6 @@ export function describeCondition(rule) {
     unit: `${value} is not running`,
     log: `Lines matching "${value}" in ${rule.in} > ${rule[key] ?? 0} within ${rule.within ?? '5m'}`,
   }[type] ?? (rule.metric == null ? 'No condition' : describeMetricCondition(rule));
-  return rule.for ? `${condition} for ${rule.for}` : condition;
+  const recurrence = rule.times ? ` ${rule.times} times within ${rule.within ?? '10m'}` : '';
+  return `${condition}${recurrence}${rule.for ? ` for ${rule.for}` : ''}`;
 }

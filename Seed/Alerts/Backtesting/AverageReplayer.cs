@@ -1,0 +1,87 @@
+using ClusterMonitor.Seed.Alerts.Conditions;
+using ClusterMonitor.Seed.Alerts.Evaluation;
+using ClusterMonitor.Seed.Metrics.Archive;
+using ClusterMonitor.Seed.Metrics.Query;
+
+namespace ClusterMonitor.Seed.Alerts.Backtesting;
+
+/// <summary>
+/// Computes the moving average of a rule from the history. Minute rollups are used where the average is far from both thresholds. Raw
+/// samples are used elsewhere, as long as they are retained.
+/// </summary>
+internal sealed class AverageReplayer(ThresholdCondition condition, HistoryRangeReader read)
+{
+    private const long SecondMs = 1_000;
+    private const long MinuteMs = ArchiveIntervals.MinuteMs;
+    private const long HourMs = ArchiveIntervals.HourMs;
+
+    /// <summary>Returns the time from which the history is needed to fill a window at <paramref name="fromMs"/>.</summary>
+    public static long GetWarmUpStartMs(long fromMs, long windowMs) => Math.Max(0, ArchiveIntervals.Floor(fromMs - windowMs, MinuteMs));
+
+    /// <summary>Returns the average after each sample or minute in a range. NaN means that it is unavailable.</summary>
+    /// <param name="everySecond">True to use raw samples regardless of the thresholds.</param>
+    public IEnumerable<(long TimeMs, long SpanMs, double Value)> Replay(long fromMs, long toMs, bool everySecond)
+    {
+        var average = new MovingAverage(condition.AverageMs);
+        var minutes = read(GetWarmUpStartMs(fromMs, condition.AverageMs), ArchiveIntervals.Floor(toMs - 1, HourMs) + HourMs, MinuteMs);
+        var detailedHours = everySecond ? null : FindDetailedHours(minutes, fromMs);
+        foreach (var hour in minutes.GroupBy(minute => ArchiveIntervals.Floor(minute.TimeMs, HourMs)))
+        {
+            var seconds = detailedHours?.Contains(hour.Key) ?? true ? read(hour.Key, hour.Key + HourMs, SecondMs) : [];
+            var spanMs = seconds.Count > 0 ? 0 : MinuteMs - SecondMs;
+            foreach (var point in seconds.Count > 0 ? seconds : hour.AsEnumerable())
+            {
+                var timeMs = Math.Min(point.TimeMs + spanMs, toMs);
+                average.Add(timeMs, point.Mean, point.Count, timeMs - point.TimeMs);
+                if (point.TimeMs >= fromMs && point.TimeMs < toMs)
+                {
+                    yield return (timeMs, timeMs - point.TimeMs, average.Value);
+                }
+            }
+        }
+    }
+
+    /// <summary>Returns the hours that contain a window whose average may cross a threshold, or that has a gap.</summary>
+    private HashSet<long> FindDetailedHours(IReadOnlyList<HistoryPoint> minutes, long fromMs)
+    {
+        var hours = new HashSet<long>();
+        var windowMs = condition.AverageMs;
+        int? lastActive = null;
+
+        // The buckets of longer windows span several minutes, so raw samples would add little precision.
+        for (var i = minutes.Count(minute => minute.TimeMs < fromMs); i < minutes.Count && windowMs <= HourMs; i++)
+        {
+            var min = double.PositiveInfinity;
+            var max = double.NegativeInfinity;
+            var sum = 0.0;
+            var count = 0L;
+            var first = i;
+            for (var j = i; j >= 0 && minutes[j].TimeMs + MinuteMs > minutes[i].TimeMs - windowMs; j--)
+            {
+                min = Math.Min(min, minutes[j].Min);
+                max = Math.Max(max, minutes[j].Max);
+                sum += minutes[j].Mean * minutes[j].Count;
+                count += minutes[j].Count;
+                first = j;
+            }
+
+            // A window that ends in this minute omits at most two minutes and one bucket of these samples.
+            var error = (max - min) * Math.Min(1, ((2.0 * MinuteMs) + (windowMs / 30.0)) / (count * SecondMs));
+            var low = Math.Max(min, (sum / count) - error);
+            var high = Math.Min(max, (sum / count) + error);
+            var isClear = condition.Evaluate(low, wasTrue: true) is false && condition.Evaluate(high, wasTrue: true) is false;
+            var isTrue = condition.Evaluate(low, wasTrue: false) is true && condition.Evaluate(high, wasTrue: false) is true;
+            var isComplete = count * SecondMs >= minutes[i].TimeMs + MinuteMs - minutes[first].TimeMs && first > 0;
+            lastActive = isClear ? lastActive : i;
+
+            // After a gap, an open alert resolves as soon as the window is available again.
+            if (isClear ? first <= lastActive + 1 : !(isTrue && isComplete))
+            {
+                hours.Add(ArchiveIntervals.Floor(minutes[first].TimeMs, HourMs));
+                hours.Add(ArchiveIntervals.Floor(minutes[i].TimeMs, HourMs));
+            }
+        }
+
+        return hours;
+    }
+}

@@ -1,0 +1,139 @@
+using ClusterMonitor.Seed.Alerts.Conditions;
+using ClusterMonitor.Seed.Alerts.Evaluation;
+using ClusterMonitor.Seed.Alerts.Rules;
+using ClusterMonitor.Seed.Metrics.Archive;
+using ClusterMonitor.Seed.Metrics.Query;
+
+namespace ClusterMonitor.Seed.Alerts.Backtesting;
+
+/// <summary>Replays a metric rule against the history of one node.</summary>
+internal sealed class NodeBacktest
+{
+    private const int MaxChartPoints = 400;
+
+    private static readonly long[] ChartStepsMs = [10_000, 20_000, 60_000, 120_000, 300_000, 900_000, 1_800_000];
+
+    private readonly Rule _rule;
+    private readonly NodeHistoryReader _history;
+    private readonly long _fromMs;
+    private readonly long _toMs;
+    private readonly CancellationToken _cancellationToken;
+    private readonly List<(RuleTarget Target, MetricSchema Schema)> _targets;
+    private readonly List<SeriesSelection> _series;
+    private readonly IReadOnlySet<long> _unarchivedHours;
+    private readonly Dictionary<(long, long, long), IReadOnlyList<IReadOnlyList<HistoryPoint>>> _batchCache = [];
+
+    /// <param name="rule">The rule with the node's overrides applied.</param>
+    /// <param name="fromMs">The start of the range, aligned to an hour.</param>
+    public NodeBacktest(Rule rule, NodeHistoryReader history, long fromMs, long toMs, CancellationToken cancellationToken)
+    {
+        _rule = rule;
+        _history = history;
+        _fromMs = fromMs;
+        _toMs = toMs;
+        _cancellationToken = cancellationToken;
+        _unarchivedHours = history.GetUnarchivedHours(fromMs, toMs);
+
+        // Instances can appear and disappear as the schema changes, so each instance is replayed once across all schemas.
+        var compiled = history.Schemas.ToDictionary(s => s.Hash, s => CompiledSchema.Compile(s, [rule], includeAbsenceRules: true).Targets);
+        var targets = history.Schemas.SelectMany(s => compiled[s.Hash].Select(c => (Target: c, Schema: s)));
+        _targets = [.. targets.DistinctBy(c => c.Target.Instance)];
+        _series = _targets.ConvertAll(c => new SeriesSelection(
+            schema => compiled.GetValueOrDefault(schema.Hash, []).FirstOrDefault(t => t.Instance == c.Target.Instance)?.Columns ?? [],
+            c.Schema.Descriptors[c.Target.Columns is [var first, ..] ? first : 0]));
+    }
+
+    public List<InstanceResult> Run() => [.. Enumerable.Range(0, _targets.Count).Select(Replay)];
+
+    /// <summary>Sets the values that the rule compares with its threshold, for drawing.</summary>
+    public List<ReplayedSeries> AddValues(List<ReplayedSeries> results)
+    {
+        var minStepMs = (_toMs - _fromMs) / MaxChartPoints;
+        var hourlyStepMs = ArchiveIntervals.Floor(minStepMs, ArchiveIntervals.HourMs) + ArchiveIntervals.HourMs;
+        var stepMs = ChartStepsMs.FirstOrDefault(step => step >= minStepMs, hourlyStepMs);
+        foreach (var result in results)
+        {
+            result.StepMs = stepMs;
+            result.Values = new HistorySeries();
+            var index = _targets.FindIndex(c => c.Target.Instance == result.Instance);
+            foreach (var point in index < 0 ? [] : ReadChartPoints(index, stepMs))
+            {
+                result.Values.Add(point.TimeMs, point.Min, point.Mean, point.Max);
+            }
+        }
+
+        return results;
+    }
+
+    private IEnumerable<HistoryPoint> ReadChartPoints(int index, long stepMs)
+    {
+        if (_rule.AverageMs == 0)
+        {
+            var endMs = _fromMs + ArchiveIntervals.Floor(_toMs - _fromMs, stepMs) + stepMs;
+            return _history.Read([_series[index]], _fromMs, endMs, stepMs, _cancellationToken)[0];
+        }
+
+        return new AverageReplayer((ThresholdCondition)_rule.Condition, (from, to, step) => Read(index, from, to, step))
+            .Replay(_fromMs, _toMs, everySecond: stepMs < ArchiveIntervals.MinuteMs)
+            .Where(average => !double.IsNaN(average.Value))
+            .GroupBy(average => average.TimeMs - ((average.TimeMs - _fromMs) % stepMs), average => average.Value)
+            .Select(step => new HistoryPoint(step.Key, step.Count(), step.Min(), step.Average(), step.Max()));
+    }
+
+    private InstanceResult Replay(int index)
+    {
+        var (target, schema) = _targets[index];
+        var replay = new TimeRangeReplayer(
+            _rule,
+            target.Condition.DetectsAbsence
+                ? AbsenceHistoryReader.CreateReader(_history, _series[index].Columns, _cancellationToken)
+                : (from, to, step) => Read(index, from, to, step));
+        if (_rule.AverageMs > 0)
+        {
+            replay.ReplayAverages(_fromMs, _toMs);
+        }
+        else
+        {
+            foreach (var (from, to, isUnarchived) in GetHourRanges())
+            {
+                (isUnarchived ? replay.ReplaySeconds : (Action<long, long>)replay.ReplayAdaptively)(from, to);
+            }
+        }
+
+        replay.Replayer.AdvanceTo(_toMs);
+        MetricDescriptor[] metrics = [.. target.Columns.Select(column => schema.Descriptors[column])];
+        return new InstanceResult(target.Instance, target.Unit, metrics, replay.Replayer.Firings, replay.Replayer.MinMargin);
+    }
+
+    /// <summary>Reads one series. The coarsest and the unarchived data are needed for every series, so they are read only once.</summary>
+    private IReadOnlyList<HistoryPoint> Read(int index, long from, long to, long step)
+    {
+        var coarsestStep = _rule.AverageMs > 0 ? ArchiveIntervals.MinuteMs : ArchiveIntervals.HourMs;
+        if (step != coarsestStep && !_unarchivedHours.Contains(from))
+        {
+            return _history.Read([_series[index]], from, to, step, _cancellationToken)[0];
+        }
+
+        if (!_batchCache.TryGetValue((from, to, step), out var all))
+        {
+            _batchCache.Add((from, to, step), all = _history.Read(_series, from, to, step, _cancellationToken));
+        }
+
+        return all[index];
+    }
+
+    /// <summary>Splits the time range into runs of consecutive hours that are either all archived or all unarchived.</summary>
+    private IEnumerable<(long FromMs, long ToMs, bool IsUnarchived)> GetHourRanges()
+    {
+        var startMs = _fromMs;
+        for (var hour = _fromMs; hour < _toMs; hour += ArchiveIntervals.HourMs)
+        {
+            var next = hour + ArchiveIntervals.HourMs;
+            if (next >= _toMs || _unarchivedHours.Contains(next) != _unarchivedHours.Contains(hour))
+            {
+                yield return (startMs, next, _unarchivedHours.Contains(hour));
+                startMs = next;
+            }
+        }
+    }
+}

@@ -1,0 +1,79 @@
+using ClusterMonitor.Seed.Alerts.Rules;
+
+namespace ClusterMonitor.Seed.Alerts.Evaluation;
+
+/// <summary>Collects the transitions of all conditions, and advances the conditions that are waiting for a deadline.</summary>
+internal sealed class TransitionLog
+{
+    private readonly Dictionary<AlertKey, (NodeEvaluationState Node, RuleInstance? Instance, ConditionState State)> _scheduled = [];
+    private List<ConditionResult> _results = [];
+
+    public IEnumerable<ConditionResult> PendingResults => _scheduled.Values
+        .Where(w => w.State.Phase == ConditionPhase.Pending)
+        .Select(w => CreateResult(w.Node, w.Instance, w.State, ConditionTransition.BecamePending, ""));
+
+    public IReadOnlyList<ConditionResult> DrainResults()
+    {
+        var results = _results;
+        _results = [];
+        return results;
+    }
+
+    public void Tick(ClockReading now)
+    {
+        if (_scheduled.Count == 0)
+        {
+            return;
+        }
+
+        foreach (var (node, instance, state) in _scheduled.Values.Where(w => w.State.DueMs <= now.MonotonicMs).ToList())
+        {
+            Record(node, instance, state, state.Advance(now.MonotonicMs));
+        }
+    }
+
+    public void Unschedule(AlertKey key) => _scheduled.Remove(key);
+
+    public void Record(NodeEvaluationState node, RuleInstance? instance, ConditionState state, ConditionTransition step)
+    {
+        if (state.HasDeadline != state.IsScheduled)
+        {
+            state.IsScheduled = state.HasDeadline;
+            if (state.IsScheduled)
+            {
+                _scheduled[state.Key] = (node, instance, state);
+            }
+            else
+            {
+                _scheduled.Remove(state.Key);
+            }
+        }
+
+        if (step != ConditionTransition.None)
+        {
+            _results.Add(CreateResult(node, instance, state, step, GetReason(instance, state, step)));
+        }
+    }
+
+    private static string GetReason(RuleInstance? instance, ConditionState state, ConditionTransition step) => step switch
+    {
+        ConditionTransition.Cleared => "cleared",
+        ConditionTransition.Removed when instance is { MissingSinceMs: null, Workload: { } workload } => $"{workload} is no longer running",
+        ConditionTransition.Removed => $"{(state.Key.Instance.Length > 0 ? state.Key.Instance : state.Rule.Metric)} is no longer reported",
+        _ => "",
+    };
+
+    private static ConditionResult CreateResult(
+        NodeEvaluationState node, RuleInstance? instance, ConditionState state, ConditionTransition step, string reason)
+    {
+        var template = step switch
+        {
+            ConditionTransition.BecamePending or ConditionTransition.Fired or ConditionTransition.Confirmed => state.Rule.Text,
+            ConditionTransition.Cleared => state.Rule.ResolvedText,
+            _ => TextTemplate.Empty,
+        };
+        var text = template.Render(name => AlertTemplateValues.Resolve(name, node, instance, state));
+        return new ConditionResult(
+            state, step, node.Subject, instance?.Target.Attributes ?? [], instance?.Target.Unit ?? "", text, state.PhaseStartMs, reason);
+    }
+}

@@ -1,0 +1,89 @@
+using ClusterMonitor.Seed.Alerts;
+using ClusterMonitor.Seed.Alerts.Conditions;
+using ClusterMonitor.Seed.Alerts.Rules;
+
+namespace ClusterMonitor.Seed.Configuration;
+
+/// <summary>Adds what the alerts actor knows about rules to the responses of configuration requests.</summary>
+/// <param name="router">The actor that routes requests to the alerts actor.</param>
+internal sealed class RuleRequestHandler(ICanTell router)
+{
+    private static readonly TimeSpan StatusTimeout = TimeSpan.FromSeconds(3);
+
+    /// <summary>Replaces the default window with the one that the entry inherits, which depends on the entry's <c>for</c>.</summary>
+    public static ConfigItem AdjustDefaults(string kind, ConfigItem item)
+    {
+        const string Key = ThresholdCondition.AverageKey;
+        if (kind != RulesDocument.RulesKey || DefaultRules.Document.Find([kind, item.Name]) is not HoconObject defaults
+            || item.DefaultBody.Length == 0 || HoconReader.Read(item.Body, item.Name) is var body && body.TryGet(Key, out _)
+            || InheritedValues.Adjust(body.Over(defaults)).Find([Key]) is not { } window)
+        {
+            return item;
+        }
+
+        return new ConfigItem(item) { DefaultBody = ConfigJson.Serialize(InheritedValues.WithField(defaults, Key, window)) };
+    }
+
+    /// <summary>Adds the status of each rule. The list is returned without it if the alerts actor is unavailable.</summary>
+    public async Task<IMessage> AddStatusAsync(ListConfig request, ConfigList list)
+    {
+        if (request is not { Kind: RulesDocument.RulesKey, DisabledOnly: false })
+        {
+            return list;
+        }
+
+        var statuses = (await AskAsync(new RuleStatusQuery()).ConfigureAwait(false) as RuleStatusList)?.Rules;
+        return new ConfigList
+        {
+            Items =
+            {
+                list.Items.Select(item =>
+                    new ConfigItem(AdjustDefaults(request.Kind, item)) { RuleStatus = statuses?.GetValueOrDefault(item.Name) }),
+            },
+        };
+    }
+
+    public async Task<IMessage> AddWarningsAsync(PutConfig request, ConfigResult result)
+    {
+        if (request.Kind == RulesDocument.RulesKey)
+        {
+            result.Item = AdjustDefaults(request.Kind, result.Item);
+            result.Warnings.Add(await GetWarningsAsync(request.Name, result.Item.Body).ConfigureAwait(false));
+        }
+
+        return result;
+    }
+
+    public async Task<IMessage> AddWarningsAsync(KeepRule request, OperatorDone result)
+    {
+        var warnings = await GetWarningsAsync(request.Name, request.Rule).ConfigureAwait(false);
+        return new OperatorDone(result) { Text = result.Text + string.Concat(warnings.Select(warning => $". Warning: {warning}")) };
+    }
+
+    /// <summary>Returns a warning if no node reports the metric of a valid rule.</summary>
+    private async Task<IEnumerable<string>> GetWarningsAsync(string name, string body)
+    {
+        var block = LegacyKeyMap.RulesFile.Upgrade(HoconReader.Read(body, name), [RulesDocument.RulesKey, name]);
+        if (StoredRuleReader.ReadRule(name, block).Rule is not { } rule || RuleStatusReader.CreateValidationQuery([rule]) is not { } query)
+        {
+            return [];
+        }
+
+        var response = await AskAsync(query).ConfigureAwait(false);
+        return response is RuleStatusList statuses
+            ? RuleStatusReader.GetWarnings(statuses)
+            : [$"cannot verify that a node reports \"{rule.Metric}\": {(response as QueryRefused)?.Text}"];
+    }
+
+    private async Task<IMessage> AskAsync(RuleStatusQuery query)
+    {
+        try
+        {
+            return await router.Ask<IMessage>(query, StatusTimeout).ConfigureAwait(false);
+        }
+        catch (AskTimeoutException)
+        {
+            return new QueryRefused { Text = "the request timed out" };
+        }
+    }
+}

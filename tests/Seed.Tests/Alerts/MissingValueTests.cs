@@ -1,0 +1,44 @@
+namespace ClusterMonitor.Seed.Tests.Alerts;
+
+/// <summary>Covers series that stay in the schema without a value.</summary>
+public sealed class MissingValueTests
+{
+    [Theory]
+    [InlineData("container.memory.working_set", "container", "", "container hog is no longer running")]
+    [InlineData("container.memory.working_set", "container", ", average = 10m", "container hog is no longer running")]
+    [InlineData("systemd.unit.memory.working_set", "unit", "", "unit hog is no longer running")]
+    public void The_alert_of_a_stopped_workload_resolves_and_can_fire_again(string name, string attribute, string options, string reason)
+    {
+        var (scenario, metric) = Fire(name, attribute, options);
+
+        scenario.SetOnlyMetric("a", metric, MetricValue.Missing).Advance(50);
+        Assert.Single(scenario.EngineState.OpenAlerts);
+        Assert.Equal($"a: {reason}", scenario.Advance(15).GetAlert("a1").Text);
+        Assert.Empty(scenario.Advance(600).EngineState.OpenAlerts);
+
+        Assert.Single(scenario.SetOnlyMetric("a", metric, 5).Advance(600).EngineState.OpenAlerts);
+    }
+
+    [Theory]
+    [InlineData("container.memory.working_set", "container", "containers (permission denied)")]
+    [InlineData("container.unhealthy", "container", "container engine (connection refused)")]
+    [InlineData("hw.status", "device", "")]
+    public void The_alert_of_an_unreadable_value_is_unknown_until_the_value_returns(string name, string attribute, string error)
+    {
+        var (scenario, metric) = Fire(name, attribute, "");
+
+        scenario.SetFailingCollectors(error.Length > 0 ? [error] : []).SetOnlyMetric("a", metric, MetricValue.Missing).Advance(300).Sweep();
+        Assert.Equal(AlertState.Unknown, scenario.GetAlert("a1").State);
+
+        Assert.Equal(AlertState.Firing, scenario.SetOnlyMetric("a", metric, 5).Advance(2).GetAlert("a1").State);
+        Assert.Single(scenario.Notifications);
+    }
+
+    private static (AlertScenario Scenario, MetricDescriptor Metric) Fire(string name, string attribute, string options)
+    {
+        var metric = MetricDescriptor.Of(name, "By", MetricKind.Gauge, 0, (attribute, "hog"));
+        var scenario = AlertScenario.WithOpsRoute($"rules.x {{ metric = {name}, above = 1{options} }}").AddNodes("a");
+        Assert.Single(scenario.SetOnlyMetric("a", metric, 5).Advance(600).EngineState.OpenAlerts);
+        return (scenario, metric);
+    }
+}

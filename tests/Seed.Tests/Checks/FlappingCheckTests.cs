@@ -1,0 +1,82 @@
+using ClusterMonitor.Seed.Alerts.Rules;
+using ClusterMonitor.Seed.Tests.Alerts;
+
+namespace ClusterMonitor.Seed.Tests.Checks;
+
+public sealed class FlappingCheckTests
+{
+    private const string Definition = "shop { http = \"https://shop.example\" }";
+
+    private readonly AlertScenario _alerts = new(
+        AlertScenario.ParseRules(AlertScenario.Receivers + AlertScenario.Routes) with { Rules = DefaultRules.RuleSet.Rules });
+
+    private ChecksScenario _checks = new(Definition, "a", "b", "c");
+
+    [Fact]
+    public void A_check_that_fails_every_second_probe_warns_once_and_shows_the_share()
+    {
+        Probe(100, (probe, _) => probe % 2 == 0);
+
+        Assert.Equal("50% of recent probes failed: HTTP 502", _checks.Shop.Reason);
+        Assert.Equal("check-flapping", Assert.Single(_alerts.EngineState.OpenAlerts.Values).Rule);
+        Assert.Single(_alerts.Notifications);
+        Assert.All(_checks.Shop.LocationStates, location => Assert.Equal(15, location.ToProto().RecentFailures));
+
+        Probe(70, (_, _) => false);
+        Assert.Empty(_alerts.EngineState.OpenAlerts);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(12)]
+    public void One_outage_that_has_ended_does_not_warn(int failedProbes)
+    {
+        Probe(60, (probe, _) => probe >= 10 && probe < 10 + failedProbes);
+
+        Assert.DoesNotContain(_alerts.Journal.OfType<AlertFired>(), fired => fired.Alert.Rule == "check-flapping");
+    }
+
+    [Fact]
+    public void Failures_at_fewer_locations_than_the_quorum_do_not_warn()
+    {
+        Probe(60, (probe, location) => probe % 2 == 0 && location == "a");
+
+        Assert.Empty(_alerts.Notifications);
+    }
+
+    [Fact]
+    public void Failures_during_maintenance_are_not_counted()
+    {
+        _checks.Engine.ApplyMaintenance(_checks.Shop, new SetMaintenance { ForMs = 300_000 }, _checks.Now);
+
+        Probe(40, (probe, _) => probe < 28 && probe % 2 == 0);
+
+        Assert.Empty(_alerts.Journal.OfType<AlertFired>());
+    }
+
+    [Fact]
+    public void A_seed_restart_neither_resolves_nor_repeats_the_warning()
+    {
+        Probe(40, (probe, _) => probe % 4 == 0);
+        _alerts.Restart(TimeSpan.FromSeconds(10));
+        _checks = new ChecksScenario(Definition, "a", "b", "c");
+
+        Probe(60, (probe, _) => probe % 4 == 3, secondsPerProbe: 60);
+
+        Assert.Single(_alerts.Notifications);
+    }
+
+    private void Probe(int count, Func<int, string, bool> fails, int secondsPerProbe = 10)
+    {
+        for (var probe = 0; probe < count; probe++)
+        {
+            _checks.Probe(location => fails(probe, location) ? "HTTP 502" : null);
+            foreach (var service in _checks.Engine.DrainChangedServices())
+            {
+                _alerts.Apply(service.ToStatusChange(_alerts.WallMs));
+            }
+
+            _alerts.Advance(secondsPerProbe);
+        }
+    }
+}
