@@ -10,6 +10,7 @@ using ClusterMonitor.Benchmarks;
 //   past JOURNAL.DB [days=30] [last-hour]            generates history for a stopped seed (bench/past.py, bench/fleet-at.py)
 //   ask JOURNAL.DB                                   cost of a last-hour query on generated history
 //   changes NEW.DB, change-scores                    latency and scores of "what changed" (bench/changes.py)
+//   promql-suite DIR                                 runs PromQL test scripts (bench/promql-suite.sh)
 //   outbox [metrics=120] [hours=24]                  outbox retention during a seed outage
 //   collectors [root]                                CPU time per collector
 //   fleet DATA PORT NODES                            runs a seed with synthetic nodes (bench/dashboard.py)
@@ -25,6 +26,9 @@ switch (args)
         return;
     case ["changes", var database]:
         await ChangesBenchmark.MeasureLatencyAsync(database);
+        return;
+    case ["promql-suite", var folder]:
+        Environment.ExitCode = await PromQLScript.RunFolderAsync(folder, Console.Out);
         return;
     case ["change-scores"]:
         ChangesBenchmark.Score();

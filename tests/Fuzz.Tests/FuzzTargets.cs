@@ -7,6 +7,6 @@ internal static class FuzzTargets
     public static IReadOnlyList<IFuzzTarget> All { get; } =
     [
         new JournalRowFuzzTarget(), new StateRecoveryFuzzTarget(), new SampleBlockFuzzTarget(), ConfigFuzzTarget.HoconConfig,
-        ConfigFuzzTarget.ChecksConfig, new SnmpFuzzTarget(),
+        ConfigFuzzTarget.ChecksConfig, new SnmpFuzzTarget(), new PromQLFuzzTarget(),
     ];
 }
