@@ -72,6 +72,7 @@ internal sealed record KnownMetric(string Name, string Unit, params string[] Att
         CreateRatio("hw.battery.charge", "device", "type"),
         new("hw.battery.time_left", "s", "device", "type"),
         new("hw.ups.utilization", "1", "device", "type"),
+        CreateFlag("hw.printer.status", "device", "state"),
         CreateRatio("hw.printer.supply.level", "device"),
         CreateRatio("hw.gpu.utilization", "device"),
         new("hw.gpu.memory.usage", "By", "device"),

@@ -66,6 +66,8 @@ internal readonly struct LocationResultDto(PlaceSeen location)
     public string? Warning => _lastResult?.Warning?.Text;
     public int RecentProbes => location.RecentProbes;
     public int RecentFailures => location.RecentFailures;
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Coverage => _lastResult is { Coverage: { Length: > 0 } coverage } ? coverage : null;
     public PhasesDto Ms => new(_lastResult?.Phases ?? new CheckPhases());
 }
 

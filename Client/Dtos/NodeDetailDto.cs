@@ -34,6 +34,7 @@ internal readonly struct NodeDetailDto(NodeDetail detail, int? firingCount = nul
     [JsonPropertyName("availability_30d")] public double? Availability30D => Json.FiniteOrNull(_row.Status.Availability30D);
     public IEnumerable<string> CollectorErrors => detail.CollectorErrors;
     public IEnumerable<string> CollectorWarnings => detail.CollectorWarnings;
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Coverage => detail.Coverage is "" ? null : detail.Coverage;
     public IEnumerable<OutageDto> Outages => detail.Outages.Select(o => new OutageDto(o));
     public IEnumerable<ProcessDto> Processes => detail.Processes.Select(p => new ProcessDto(p));
     public IEnumerable<MetricDto> Metrics => includeMetrics ? MetricDto.From(detail) : [];

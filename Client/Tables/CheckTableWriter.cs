@@ -93,7 +93,7 @@ internal static class CheckTableWriter
         _ => "pending",
     };
 
-    public static void WriteLocations(ProgramContext context, IEnumerable<PlaceSeen> locations)
+    public static void WriteLocations(ProgramContext context, IReadOnlyCollection<PlaceSeen> locations)
     {
         var buffer = new char[Quantity.BufferSize];
         var rows = locations.Select(p => new[]
@@ -113,6 +113,10 @@ internal static class CheckTableWriter
             rows,
             firstNumericColumn: 2,
             lastNumericColumn: 6);
+        foreach (var coverage in locations.Select(p => p.Last?.Coverage ?? "").Where(text => text.Length > 0).Distinct())
+        {
+            context.Out.WriteLine(ControlCharEscaper.Escape(coverage));
+        }
     }
 
     /// <summary>Returns the reason for the latest result, preceded by the share of recent failures if there were any.</summary>

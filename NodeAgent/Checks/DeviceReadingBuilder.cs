@@ -28,6 +28,7 @@ internal sealed class DeviceReadingBuilder
             Description = poll.Description,
             UptimeMs = (long)(poll.Uptime?.TotalMilliseconds ?? 0),
             Schema = _schema,
+            Coverage = poll.Coverage,
             Errors = { poll.Errors },
             Warnings = { poll.Warnings },
             UsedPorts = { poll.Ports.Used },

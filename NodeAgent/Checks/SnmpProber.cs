@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using ClusterMonitor.NodeAgent.Snmp;
+using Hocon;
 
 namespace ClusterMonitor.NodeAgent.Checks;
 
@@ -57,6 +58,7 @@ internal sealed class SnmpProber(ProbeDialer dialer, TimeProvider timeProvider) 
         var poll = await device.Poller.PollAsync(address, context.TimeoutToken).ConfigureAwait(false);
         context.Result.Device = device.Readings.Build(poll, startedMs);
         context.Result.Reason = string.Join("; ", [$"polled {poll.Series.Count} series", .. poll.Errors, .. poll.Warnings]);
+        context.Result.Coverage = poll.Coverage;
     }
 
     private static SnmpTarget CreateTarget(string host, int port, CheckTask task)
@@ -81,8 +83,21 @@ internal sealed class SnmpProber(ProbeDialer dialer, TimeProvider timeProvider) 
                 ? options.PrivacyPassword
                 : throw CreateUnsupportedError("privacy protocol", options.PrivacyProtocol),
             ExcludedMibs = options.ExcludedMibs,
+            Profiles = ReadProfiles(options.Profiles),
             Timeout = TimeSpan.FromMilliseconds(task.TimeoutMs * ClientTimeoutRatio),
         };
+    }
+
+    private static SnmpProfileOptions ReadProfiles(string text)
+    {
+        try
+        {
+            return SnmpProfileReader.ReadOptions(new ConfigBlock(HoconReader.Read(text, "check"), ""));
+        }
+        catch (HoconException e)
+        {
+            throw CheckException.Skipped($"the profile settings are not supported; upgrade the agent ({e.Problem})");
+        }
     }
 
     private static CheckException CreateUnsupportedError(string option, string value) =>

@@ -15,6 +15,10 @@ internal static class HostResourcesMib
     private const uint VirtualMemoryType = 3;
     private const uint FixedDiskType = 4;
     private const uint FlashMemoryType = 9;
+    private const int ReadOnlyAccess = 2;
+    private const uint Iso9660FsType = 12;
+    private const uint RockRidgeFsType = 13;
+    private const uint NfsFsType = 14;
 
     // Smaller file systems are virtual, such as devfs, and always full.
     private const long MinFilesystemBytes = 1 << 20;
@@ -26,6 +30,11 @@ internal static class HostResourcesMib
     private static readonly SnmpOid StorageSize = SnmpOid.Parse("1.3.6.1.2.1.25.2.3.1.5");
     private static readonly SnmpOid StorageUsed = SnmpOid.Parse("1.3.6.1.2.1.25.2.3.1.6");
     private static readonly SnmpOid ProcessorLoad = SnmpOid.Parse("1.3.6.1.2.1.25.3.3.1.2");
+    private static readonly SnmpOid FsMountPoint = SnmpOid.Parse("1.3.6.1.2.1.25.3.8.1.2");
+    private static readonly SnmpOid FsType = SnmpOid.Parse("1.3.6.1.2.1.25.3.8.1.4");
+    private static readonly SnmpOid FsAccess = SnmpOid.Parse("1.3.6.1.2.1.25.3.8.1.5");
+    private static readonly SnmpOid FsStorageIndex = SnmpOid.Parse("1.3.6.1.2.1.25.3.8.1.7");
+    private static readonly SnmpOid FsTypes = SnmpOid.Parse("1.3.6.1.2.1.25.3.9");
 
     // Net-SNMP and Junos report these virtual file systems and read-only images as fixed disks.
     private static readonly string[] IgnoredMountPoints =
@@ -35,7 +44,9 @@ internal static class HostResourcesMib
     private static readonly string[] ContainerMountSegments = ["/shm/", "/kubernetes.io~projected/", "/kubernetes.io~secret/"];
 
     public static IReadOnlyList<SnmpOid> Columns { get; } =
-        [StorageType, StorageDescr, AllocationUnits, StorageSize, StorageUsed, ProcessorLoad];
+    [
+        StorageType, StorageDescr, AllocationUnits, StorageSize, StorageUsed, ProcessorLoad, FsMountPoint, FsType, FsAccess, FsStorageIndex,
+    ];
 
     public static void AddReadings(SnmpTable table, ReadingsBuilder readings, ICollection<string> warnings)
     {
@@ -57,10 +68,30 @@ internal static class HostResourcesMib
             readings.AddGauge("system.paging.utilization", "1", -4, PermyriadMath.FromRatio(swap.Used, swap.Size), ("state", "used"));
         }
 
-        var filesystems = rows.Select(row => row with { Name = GetMountPoint(row.Name) }).Where(IsFilesystem).DistinctBy(row => row.Name)
-            .ToList();
+        var filesystems = JoinFsTable(table, rows).Where(IsFilesystem).DistinctBy(row => row.Name).ToList();
         SnmpWarnings.ApplyLimit(filesystems, MaxFilesystems, "file systems", row => row.Name, warnings);
-        filesystems.ForEach(row => AddFilesystem(row, readings));
+        filesystems.ForEach(row => AddFilesystem(readings, row.Name, row.Type == FixedDiskType ? "disk" : "flash", row.Used, row.Size));
+    }
+
+    /// <param name="busy">The utilization in units of 1/10000.</param>
+    public static void AddCpu(ReadingsBuilder readings, long busy)
+    {
+        readings.AddGauge("system.cpu.utilization", "1", -4, busy, ("state", "busy"));
+        readings.AddGauge("system.cpu.utilization", "1", -4, 10_000 - busy, ("state", "idle"));
+    }
+
+    public static void AddFilesystem(ReadingsBuilder readings, string name, string type, long used, long size)
+    {
+        (string, string)[] attributes = [("device", name), ("mountpoint", name), ("type", type)];
+        AddUsage(readings, "system.filesystem", used, size - used, attributes);
+        readings.AddGauge("system.filesystem.limit", "By", 0, size, attributes);
+        readings.AddGauge("system.filesystem.utilization", "1", -4, PermyriadMath.FromRatio(used, size), attributes);
+    }
+
+    public static void AddUsage(ReadingsBuilder readings, string prefix, long used, long free, params (string, string)[] attributes)
+    {
+        readings.AddGauge($"{prefix}.usage", "By", 0, used, [.. attributes, ("state", "used")]);
+        readings.AddGauge($"{prefix}.usage", "By", 0, free, [.. attributes, ("state", "free")]);
     }
 
     // The MIB does not divide the load into user and system time.
@@ -68,9 +99,7 @@ internal static class HostResourcesMib
     {
         if (table.GetColumn(ProcessorLoad).Select(load => load.Value.Number).Where(n => n is >= 0 and <= 100).Average() is { } percent)
         {
-            var busy = (long)Math.Round(100 * percent);
-            readings.AddGauge("system.cpu.utilization", "1", -4, busy, ("state", "busy"));
-            readings.AddGauge("system.cpu.utilization", "1", -4, 10_000 - busy, ("state", "idle"));
+            AddCpu(readings, (long)Math.Round(100 * percent));
         }
     }
 
@@ -101,6 +130,28 @@ internal static class HostResourcesMib
         long? GetUsed(params string[] names) => rows.Find(row => names.Contains(row.Name))?.Used;
     }
 
+    // Read-only images are always full, and network shares should be monitored on the file server.
+    private static IEnumerable<Storage> JoinFsTable(SnmpTable table, List<Storage> rows)
+    {
+        var fsRows = table.GetRows(FsStorageIndex).ToLookup(index => table.Get(FsStorageIndex, index).Number);
+        foreach (var row in rows)
+        {
+            var name = GetMountPoint(row.Name);
+            if (fsRows[row.Index].ToList() is not [var fs, ..])
+            {
+                yield return row with { Name = name };
+            }
+            else if (table.Get(FsAccess, fs).Number != ReadOnlyAccess
+                && table.Get(FsType, fs).Oid.GetChildId(FsTypes) is not (Iso9660FsType or RockRidgeFsType or NfsFsType))
+            {
+                // AIX names storage rows after the block device, such as /dev/hd9var.
+                var isBlockDevice = name.StartsWith("/dev/", StringComparison.Ordinal)
+                    && !name.Contains(JunosMountSeparator, StringComparison.Ordinal);
+                yield return row with { Name = isBlockDevice ? table.Get(FsMountPoint, fs).GetText(MaxNameChars) : name };
+            }
+        }
+    }
+
     // Windows format: "C:\ Label:Data  Serial Number 1a2b". Junos format: "/dev/da0s1f, mounted on: /var". Junos /dev/md devices are memory
     // disks (mostly read-only package images) and are returned unchanged so that they match the ignore list.
     private static string GetMountPoint(string description) => description is [_, ':', '\\', ' ', ..] ? description[..2]
@@ -112,27 +163,13 @@ internal static class HostResourcesMib
             && !ContainerMountSegments.Any(segment => $"{row.Name}/".Contains(segment, StringComparison.Ordinal))
             && !IgnoredMountPoints.Any(prefix => $"{row.Name}/".StartsWith(prefix, StringComparison.Ordinal));
 
-    private static void AddFilesystem(Storage row, ReadingsBuilder readings)
-    {
-        var name = row.Name;
-        (string, string)[] attributes = [("device", name), ("mountpoint", name), ("type", row.Type == FixedDiskType ? "disk" : "flash")];
-        AddUsage(readings, "system.filesystem", row.Used, row.Size - row.Used, attributes);
-        readings.AddGauge("system.filesystem.limit", "By", 0, row.Size, attributes);
-        readings.AddGauge("system.filesystem.utilization", "1", -4, PermyriadMath.FromRatio(row.Used, row.Size), attributes);
-    }
-
-    private static void AddUsage(ReadingsBuilder readings, string prefix, long used, long free, params (string, string)[] attributes)
-    {
-        readings.AddGauge($"{prefix}.usage", "By", 0, used, [.. attributes, ("state", "used")]);
-        readings.AddGauge($"{prefix}.usage", "By", 0, free, [.. attributes, ("state", "free")]);
-    }
-
     // Sizes are Integer32, so large volumes overflow into negative numbers.
     private static Storage? ReadStorage(SnmpTable table, SnmpOid index) =>
         table.Get(AllocationUnits, index).Number is > 0 and <= int.MaxValue and { } unitBytes
             && (uint?)table.Get(StorageSize, index).Number is > 0 and { } size
             && (uint?)table.Get(StorageUsed, index).Number is { } used
             ? new Storage(
+                index.Parts[^1],
                 table.Get(StorageType, index).Oid.GetChildId(StorageTypes),
                 table.Get(StorageDescr, index).GetText(MaxNameChars),
                 size * unitBytes,
@@ -140,5 +177,5 @@ internal static class HostResourcesMib
             : null;
 
     /// <summary>A row of hrStorageTable, with sizes in bytes.</summary>
-    private sealed record Storage(uint? Type, string Name, long Size, long Used);
+    private sealed record Storage(uint Index, uint? Type, string Name, long Size, long Used);
 }

@@ -3,7 +3,7 @@ using ClusterMonitor.NodeAgent.Collectors;
 namespace ClusterMonitor.NodeAgent.Snmp;
 
 /// <summary>Maps IF-MIB (RFC 2863) to network metrics, and keeps the counters of each port between polls.</summary>
-internal sealed class InterfaceMib(TimeProvider timeProvider)
+internal sealed class InterfaceMib(TimeProvider timeProvider, SnmpVersion version)
 {
     public const int MaxPorts = 512;
     public const string LinkStateMetric = "hw.network.up";
@@ -13,6 +13,7 @@ internal sealed class InterfaceMib(TimeProvider timeProvider)
     private const int StatusUp = 1;
     private const int StatusDown = 2;
     private const int StatusUnknown = 4;
+    private const int StatusDormant = 5;
     private const ulong Counter32Range = 1UL << 32;
 
     // A wraparound that implies a larger increase is treated as a counter reset.
@@ -89,8 +90,9 @@ internal sealed class InterfaceMib(TimeProvider timeProvider)
 
         if (ambiguousPorts.Count > 0)
         {
+            var remedy = version == SnmpVersion.V1 ? "use SNMPv2c or SNMPv3, or shorten the interval" : "shorten the interval";
             warnings.Add($"traffic may be underreported for {SnmpWarnings.FormatNames(ambiguousPorts)}: 32-bit counters can wrap more than "
-                + "once between polls; use SNMPv2c or SNMPv3, or shorten the interval");
+                + $"once between polls; {remedy}");
         }
 
         // Ports can be temporarily absent while a device boots, so evict them only when the cache exceeds its limit.
@@ -111,16 +113,16 @@ internal sealed class InterfaceMib(TimeProvider timeProvider)
     private static bool IsDisabled(SnmpTable table, SnmpOid index) => table.Get(AdminStatus, index).Number == StatusDown;
 
     private static bool IsDown(SnmpTable table, SnmpOid index) =>
-        !IsDisabled(table, index) && table.Get(OperStatus, index).Number is not (null or StatusUp or StatusUnknown);
+        !IsDisabled(table, index) && table.Get(OperStatus, index).Number is not (null or StatusUp or StatusUnknown or StatusDormant);
 
     /// <returns>False if a traffic counter may have wrapped more than once.</returns>
     private static bool AddPort(Port port, SnmpTable table, SnmpOid index, int restartCount, double seconds, List<SnmpSeries> series)
     {
-        var discontinuityTime = table.Get(DiscontinuityTime, index).Number;
-        var wasReset = restartCount != port.RestartCount || discontinuityTime != port.DiscontinuityTime;
-        if (index.CompareTo(port.Index) != 0 && restartCount == port.RestartCount)
+        var discontinuityTime = table.Get(DiscontinuityTime, index).Number ?? port.DiscontinuityTime;
+        var wasReset = restartCount != port.RestartCount;
+        if (!wasReset && (index.CompareTo(port.Index) != 0 || discontinuityTime != (port.DiscontinuityTime ?? discontinuityTime)))
         {
-            // The name now refers to a different interface, so the previous readings are not comparable.
+            // Readings of different interfaces, or from both sides of a discontinuity (RFC 2863, section 3.1.5), are not comparable.
             Array.ForEach(port.Counters, counter => counter.DiscardBaseline());
         }
 
@@ -144,7 +146,9 @@ internal sealed class InterfaceMib(TimeProvider timeProvider)
         var status = table.Get(OperStatus, index).Number;
         AddLinkState(port, status, IsDisabled(table, index), series);
         series.Add(new SnmpSeries(port.Bandwidth, bytesPerSecond ?? MetricValue.Missing));
-        return !(status == StatusUp && readings[0].Number is not null && bytesPerSecond * seconds > Counter32Range);
+
+        // A counter that stays at zero cannot wrap. Cisco's null interface has such a counter and a nominal speed of 10 Gbit/s.
+        return !(status == StatusUp && readings[0].Number > 0 && bytesPerSecond * seconds > Counter32Range);
     }
 
     // Omit the series for disabled ports to resolve their alerts. Report an unknown state as a missing value, which preserves the alert
@@ -154,7 +158,8 @@ internal sealed class InterfaceMib(TimeProvider timeProvider)
         port.ExpectsLink = !isDisabled && (port.ExpectsLink || status == StatusUp);
         if (!isDisabled)
         {
-            var isKnown = port.ExpectsLink && status is not (null or StatusUnknown);
+            // A dormant interface, such as an idle dial-on-demand link, is waiting for an external event (RFC 2863, section 3.1.13).
+            var isKnown = port.ExpectsLink && status is not (null or StatusUnknown or StatusDormant);
             series.Add(new SnmpSeries(port.Up, !isKnown ? MetricValue.Missing : status == StatusUp ? 1 : 0));
         }
     }

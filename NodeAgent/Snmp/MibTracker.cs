@@ -4,7 +4,8 @@ namespace ClusterMonitor.NodeAgent.Snmp;
 /// Tracks the read failures of one MIB. Series that cannot be read are reported without a value, because removing a series would resolve
 /// its alerts.
 /// </summary>
-internal sealed class MibTracker(string name)
+/// <param name="remedy">Tells the user how to stop polling the MIB.</param>
+internal sealed class MibTracker(string name, string remedy = "to stop polling this MIB, add it to the check's exclude-mibs setting")
 {
     private const int FailureThreshold = 2;
 
@@ -36,7 +37,7 @@ internal sealed class MibTracker(string name)
     {
         if (++_consecutiveFailures >= FailureThreshold)
         {
-            Error = $"{name} ({reason}; to stop polling this MIB, add it to the check's exclude-mibs setting)";
+            Error = $"{name} ({reason}; {remedy})";
         }
         else
         {

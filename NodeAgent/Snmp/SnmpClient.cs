@@ -42,13 +42,19 @@ internal sealed class SnmpClient(SnmpSession session, SnmpRequestSize requestSiz
             var batch = active[..Math.Min(active.Count, requestSize.MaxValues)];
 
             // Start with a single row. For a missing column, GETBULK would read unrelated objects, which can be slow.
-            var rows = canUseBulk && batch.TrueForAll(cursor => cursor.Variables.Count > 0) ? requestSize.MaxValues / batch.Count : 1;
+            var useBulk = canUseBulk && requestSize.CanUseBulk && batch.TrueForAll(cursor => cursor.Variables.Count > 0);
+            var rows = useBulk ? requestSize.MaxValues / batch.Count : 1;
             SnmpOid[] oids = [.. batch.Select(cursor => cursor.Position)];
             var request = rows > 1 ? new SnmpRequest(SnmpPduType.GetBulk, oids, rows) : new SnmpRequest(SnmpPduType.GetNext, oids);
             var response = await session.TrySendAsync(request).ConfigureAwait(false);
+            if (response is not null && rows > 1)
+            {
+                requestSize.OnBulkResponse();
+            }
+
             if (response is null)
             {
-                requestSize.OnTimeout(rows * batch.Count);
+                requestSize.OnTimeout(rows * batch.Count, isBulk: rows > 1);
             }
             else if (response.Error == SnmpErrorStatus.TooBig && rows * batch.Count > 1)
             {

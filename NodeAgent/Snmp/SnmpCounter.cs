@@ -11,7 +11,7 @@ internal sealed class SnmpCounter
     public void DiscardBaseline() => _previous = default;
 
     /// <summary>Returns the total, or <see cref="MetricValue.Missing"/> if the reading is not a number.</summary>
-    /// <param name="wasReset">Whether the device has restarted or reported a discontinuity since the previous reading.</param>
+    /// <param name="wasReset">Whether the device has restarted since the previous reading.</param>
     /// <param name="maxIncrease">The largest plausible increase, which distinguishes a wrap from a reset that was not reported.</param>
     public long Update(SnmpValue reading, bool wasReset, ulong maxIncrease)
     {
@@ -41,10 +41,10 @@ internal sealed class SnmpCounter
 
     private ulong GetIncrease(ulong current, ulong mask, bool wasReset, ulong maxIncrease)
     {
-        // Ignore wasReset here: OS counters are not reset when only the SNMP service restarts.
+        // OS counters are not reset when only the SNMP service restarts, so a plausible increase is kept.
         if (current >= _previous.Bits)
         {
-            return current - _previous.Bits;
+            return wasReset && current - _previous.Bits > maxIncrease ? 0 : current - _previous.Bits;
         }
 
         var increase = wasReset ? current : unchecked(current - _previous.Bits) & mask;

@@ -1,5 +1,4 @@
 using ClusterMonitor.NodeAgent.Collectors;
-using ClusterMonitor.NodeAgent.Collectors.Linux;
 
 namespace ClusterMonitor.NodeAgent.Snmp;
 
@@ -13,23 +12,21 @@ internal sealed class SnmpDevicePoller(SnmpTarget target, TimeProvider timeProvi
     private const string InterfaceMibName = "IF-MIB";
 
     private static readonly SnmpOid SysDescr = SnmpOid.Parse("1.3.6.1.2.1.1.1.0");
+    private static readonly SnmpOid SysObjectId = SnmpOid.Parse("1.3.6.1.2.1.1.2.0");
     private static readonly SnmpOid SysUpTime = SnmpOid.Parse("1.3.6.1.2.1.1.3.0");
     private static readonly SnmpOid SysName = SnmpOid.Parse("1.3.6.1.2.1.1.5.0");
 
-    private readonly OptionalMib[] _optionalMibs =
-    [
-        new("UPS-MIB", UpsMib.Columns, (table, readings, _) => UpsMib.AddReadings(table, readings)),
-        new("Printer-MIB", PrinterMib.Columns, PrinterMib.AddReadings),
-
-        // Polled last, because an unresponsive network mount can block the storage table walk until the timeout.
-        new("HOST-RESOURCES-MIB", HostResourcesMib.Columns, HostResourcesMib.AddReadings),
-    ];
-
+    private readonly MibSource _ups = new("UPS-MIB", UpsMib.Columns, (table, readings, _) => UpsMib.AddReadings(table, readings));
+    private readonly MibSource _printer = new("Printer-MIB", PrinterMib.Columns, PrinterMib.AddReadings);
+    private readonly MibSource _hostResources = new("HOST-RESOURCES-MIB", HostResourcesMib.Columns, HostResourcesMib.AddReadings);
+    private readonly MibSource? _customOids = target.Profiles.Oids.Count > 0 ? MibSource.FromOids(target.Profiles.Oids) : null;
     private readonly ISnmpSecurityModel _security = ISnmpSecurityModel.Create(target, timeProvider);
     private readonly SnmpRequestSize _requestSize = new();
     private readonly SnmpUptimeTracker _uptime = new(timeProvider);
-    private readonly InterfaceMib _interfaces = new(timeProvider);
+    private readonly InterfaceMib _interfaces = new(timeProvider, target.Version);
     private readonly MibTracker _interfaceTracker = new(InterfaceMibName);
+    private SnmpOid _sysObjectId = new([]);
+    private MibSource? _profile;
 
     public SnmpTarget Target => target;
 
@@ -52,7 +49,7 @@ internal sealed class SnmpDevicePoller(SnmpTarget target, TimeProvider timeProvi
         _requestSize.OnPollStarted();
         _uptime.Update(await client.GetAsync(SysUpTime).ConfigureAwait(false));
         var name = await client.GetAsync(SysName).ConfigureAwait(false);
-        var description = await client.GetAsync(SysDescr).ConfigureAwait(false);
+        var description = (await client.GetAsync(SysDescr).ConfigureAwait(false)).GetText(MaxTextChars);
 
         var warnings = new List<string>();
         var interfaces = target.ExcludedMibs.Contains(InterfaceMibName)
@@ -63,46 +60,74 @@ internal sealed class SnmpDevicePoller(SnmpTarget target, TimeProvider timeProvi
         var portStates = _interfaces.AddSeries(interfaces, _uptime.RestartCount, centiseconds, ports, warnings);
         ports = _interfaceTracker.RecordWalk(interfaces, ports, warnings);
 
-        var optional = await ReadOptionalMibsAsync(client, warnings).ConfigureAwait(false);
-        List<SnmpSeries> series = [new(SystemMetrics.Uptime, centiseconds ?? MetricValue.Missing), .. ports, .. optional];
-        List<string> errors = [.. _optionalMibs.Select(mib => mib.Tracker.Error).Prepend(_interfaceTracker.Error).OfType<string>()];
-        if (interfaces.IsEmpty && optional.Count == 0 && warnings.Count == 0 && errors.Count == 0 && target.ExcludedMibs.Count == 0)
+        await SelectProfileAsync(client, warnings).ConfigureAwait(false);
+
+        // HOST-RESOURCES-MIB is polled last, because an unresponsive network mount can block the storage table walk until the timeout.
+        MibSource[] sources = [.. new[] { _ups, _printer, _customOids, _profile, _hostResources }.OfType<MibSource>()
+            .Where(source => !target.ExcludedMibs.Contains(source.Name))];
+        var optional = new SnmpSeriesMerger();
+        List<string> sourceNames = ports.Count > 0 ? [InterfaceMibName] : [];
+        foreach (var source in sources)
+        {
+            var sourceSeries = await source.ReadAsync(client, warnings).ConfigureAwait(false);
+            optional.Add(sourceSeries);
+            if (sourceSeries.Count > 0 || source == _profile)
+            {
+                sourceNames.Add(source.Name);
+            }
+        }
+
+        List<SnmpSeries> series = [new(SystemMetrics.Uptime, centiseconds ?? MetricValue.Missing), .. ports, .. optional.Series];
+        List<string> errors = [.. sources.Select(source => source.Tracker.Error).Prepend(_interfaceTracker.Error).OfType<string>()];
+        if (interfaces.IsEmpty && series.Count == 1 && warnings.Count == 0 && errors.Count == 0 && target.ExcludedMibs.Count == 0)
         {
             warnings.Add("the device exposes none of the supported MIBs; check that its SNMP view includes 1.3.6.1.2.1");
         }
 
-        return new SnmpPollResult(name.GetText(MaxTextChars), description.GetText(MaxTextChars), _uptime.Uptime, series, warnings)
+        if (DeviceCoverage.IsUnmonitoredUps(description, series) && !target.ExcludedMibs.Contains(_ups.Name))
+        {
+            warnings.Add("this UPS does not report its battery state, so ups-on-battery cannot fire; enable UPS-MIB or add a profile");
+        }
+
+        var isUnmatched = _profile is null && target.Profiles.Name == SnmpProfileOptions.Auto && !_sysObjectId.Parts.IsEmpty;
+        return new SnmpPollResult(name.GetText(MaxTextChars), description, _uptime.Uptime, series, warnings)
         {
             Errors = errors,
             Ports = portStates,
+            Coverage = DeviceCoverage.Describe(series, sourceNames) + (isUnmatched ? $"; no profile for sysObjectID {_sysObjectId}" : ""),
         };
     }
 
-    private async Task<List<SnmpSeries>> ReadOptionalMibsAsync(SnmpClient client, List<string> warnings)
+    // A profile stays selected until sysObjectID changes, so that missing objects are reported as an error instead of resolving alerts.
+    private async Task SelectProfileAsync(SnmpClient client, List<string> warnings)
     {
-        var series = new List<SnmpSeries>();
-        foreach (var mib in _optionalMibs.Where(m => !target.ExcludedMibs.Contains(m.Name)))
+        var options = target.Profiles;
+        if (options.Name != SnmpProfileOptions.Auto)
         {
-            try
-            {
-                var table = await client.WalkAsync(mib.Columns, warnings).ConfigureAwait(false);
-                var readings = new ReadingsBuilder();
-                mib.AddReadings(table, readings, warnings);
-                var values = readings.Metrics.Zip(readings.Values, (descriptor, value) => new SnmpSeries(descriptor, value));
-                series.AddRange(mib.Tracker.RecordWalk(table, [.. values], warnings));
-            }
-            catch (SnmpException e)
-            {
-                series.AddRange(mib.Tracker.RecordFailure(e.Message, warnings));
-            }
+            _profile ??= options.AllProfiles.FirstOrDefault(p => p.Name == options.Name) is { } named ? MibSource.FromProfile(named) : null;
+            return;
         }
 
-        return series;
-    }
+        try
+        {
+            var value = await client.GetAsync(SysObjectId).ConfigureAwait(false);
+            if (value.Type == SnmpType.ObjectIdentifier && value.Oid.CompareTo(_sysObjectId) != 0)
+            {
+                _sysObjectId = value.Oid;
+                _profile = null;
+            }
 
-    private sealed record OptionalMib(
-        string Name, IReadOnlyList<SnmpOid> Columns, Action<SnmpTable, ReadingsBuilder, ICollection<string>> AddReadings)
-    {
-        public MibTracker Tracker { get; } = new(Name);
+            foreach (var profile in options.AllProfiles.Where(p => _profile is null && p.Matches(_sysObjectId)))
+            {
+                if (profile.ProbeOid is not { } probe || (await client.GetAsync(probe).ConfigureAwait(false)).Exists)
+                {
+                    _profile = MibSource.FromProfile(profile);
+                }
+            }
+        }
+        catch (SnmpException e)
+        {
+            warnings.Add($"cannot select a profile: {e.Message}");
+        }
     }
 }

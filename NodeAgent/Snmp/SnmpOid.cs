@@ -10,6 +10,16 @@ internal readonly struct SnmpOid(uint[] parts)
 
     public static SnmpOid Parse(string text) => new([.. text.Split('.').Select(part => uint.Parse(part, CultureInfo.InvariantCulture))]);
 
+    /// <summary>Parses an OID that can be encoded in a request. Accepts the leading dot that Net-SNMP prints.</summary>
+    public static bool TryParse(string text, out SnmpOid oid)
+    {
+        var texts = (text.StartsWith('.') ? text[1..] : text).Split('.');
+        var numbers = new uint[texts.Length];
+        oid = new SnmpOid(numbers);
+        return texts.Index().All(part => uint.TryParse(part.Item, NumberStyles.None, CultureInfo.InvariantCulture, out numbers[part.Index]))
+            && numbers is [<= 2, < 40, ..] and { Length: <= MaxLength };
+    }
+
     public int CompareTo(SnmpOid other) => Parts.SequenceCompareTo(other.Parts);
 
     public bool IsDescendantOf(SnmpOid ancestor) => Parts.Length > ancestor.Parts.Length && Parts.StartsWith(ancestor.Parts);

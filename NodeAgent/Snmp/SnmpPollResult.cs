@@ -16,6 +16,9 @@ internal sealed record SnmpPollResult(
     /// <summary>Gets the MIBs that repeatedly could not be read, each with the reason.</summary>
     public IReadOnlyList<string> Errors { get; init; } = [];
 
+    /// <inheritdoc cref="DeviceReading.Coverage"/>
+    public string Coverage { get; init; } = "";
+
     public PortStates Ports { get; init; } = new([], [], []);
 }
 

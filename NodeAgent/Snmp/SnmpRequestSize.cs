@@ -12,7 +12,18 @@ internal sealed class SnmpRequestSize
     // Increase the size periodically, because a reduction may have been caused by transient packet loss.
     private const int PollsBeforeIncrease = 10;
 
+    // The session allows three attempts, so the last one uses GETNEXT.
+    private const int MaxBulkTimeouts = 2;
+
+    // Retrying GETBULK can cost a quarter of the poll's timeout.
+    private const int PollsBeforeBulkRetry = 100;
+
     private int _pollsSinceChange;
+    private int _pollsWithoutBulk;
+    private int _bulkTimeouts;
+
+    /// <summary>Gets whether to use GETBULK, which some SNMPv2c devices silently discard.</summary>
+    public bool CanUseBulk => _bulkTimeouts < MaxBulkTimeouts;
 
     public int MaxValues { get; private set; } = DefaultMaxValues;
 
@@ -23,8 +34,12 @@ internal sealed class SnmpRequestSize
         _pollsSinceChange = 0;
     }
 
-    public void OnTimeout(int valueCount)
+    public void OnBulkResponse() => _bulkTimeouts = 0;
+
+    public void OnTimeout(int valueCount, bool isBulk)
     {
+        // If GETNEXT also times out, the cause may be an outage, so GETBULK gets another attempt.
+        _bulkTimeouts = isBulk ? _bulkTimeouts + 1 : Math.Min(_bulkTimeouts, MaxBulkTimeouts - 1);
         if (valueCount > SmallRequestValues)
         {
             Reduce(valueCount);
@@ -33,6 +48,12 @@ internal sealed class SnmpRequestSize
 
     public void OnPollStarted()
     {
+        _pollsWithoutBulk = CanUseBulk ? 0 : _pollsWithoutBulk + 1;
+        if (_pollsWithoutBulk >= PollsBeforeBulkRetry)
+        {
+            _bulkTimeouts = MaxBulkTimeouts - 1;
+        }
+
         if (++_pollsSinceChange >= PollsBeforeIncrease)
         {
             MaxValues = Math.Min(DefaultMaxValues, 2 * MaxValues);

@@ -40,6 +40,8 @@ internal sealed record SnmpTarget(string Host, int Port = SnmpTarget.DefaultPort
 
     public IReadOnlyList<string> ExcludedMibs { get; init; } = [];
 
+    public SnmpProfileOptions Profiles { get; init; } = SnmpProfileOptions.Default;
+
     /// <summary>Gets the time limit for a whole ping or poll. A request is retried after a quarter of this time.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(10);
 

@@ -12,6 +12,7 @@ internal enum SnmpType : byte
     Gauge32 = 0x42,
     TimeTicks = 0x43,
     Counter64 = 0x46,
+    NoSuchObject = 0x80,
     EndOfMibView = 0x82,
 }
 
@@ -22,6 +23,9 @@ internal readonly record struct SnmpValue(SnmpType Type, ulong Bits = 0, byte[]?
 {
     /// <summary>Gets the value of any 32-bit numeric type, because devices often use a different type than the MIB specifies.</summary>
     public long? Number => Type is SnmpType.Integer or SnmpType.Counter32 or SnmpType.Gauge32 or SnmpType.TimeTicks ? (long)Bits : null;
+
+    /// <summary>Gets whether the device has the object. The tags from <see cref="SnmpType.NoSuchObject"/> up denote exceptions.</summary>
+    public bool Exists => Type is > 0 and < SnmpType.NoSuchObject;
 
     /// <summary>Returns a string as a single line that is safe to display, or an empty string for other types.</summary>
     public string GetText(int maxChars)

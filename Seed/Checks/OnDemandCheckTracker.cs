@@ -22,7 +22,7 @@ internal sealed class OnDemandCheckTracker
     public void Start(Check check, IReadOnlyList<ProbeLocation> locations, Action<CheckTried> onCompleted, ClockReading now)
     {
         // Check names cannot contain '?', so this name is unique.
-        var task = new CheckTask(check.Task) { Check = $"{check.Name}?{++_lastRunId}", Once = true };
+        var task = new CheckTask(check.Task) { Check = $"{check.Name}?{++_lastRunId}", Once = true, Poll = check.IsDevice };
         _runs.Add(task.Check, new OnDemandRun(task, locations, onCompleted, now.MonotonicMs + task.TimeoutMs + RoundTripAllowanceMs));
     }
 

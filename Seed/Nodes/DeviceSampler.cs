@@ -27,6 +27,8 @@ internal sealed class DeviceSampler(
 
     public IReadOnlyList<string> Warnings { get; private set; } = [];
 
+    public string Coverage { get; private set; } = "";
+
     private long NowMs => clock.GetUtcNow().ToUnixTimeMilliseconds();
 
     public void Update(DeviceValues update)
@@ -47,6 +49,9 @@ internal sealed class DeviceSampler(
         _values = [.. reading.Values];
         Errors = DeviceNode.LimitMessages(reading.Errors);
         Warnings = DeviceNode.LimitMessages(reading.Warnings);
+        Coverage = reading.Coverage.Length > 0
+            ? FreeTextTruncator.Truncate(reading.Coverage)
+            : "standard MIBs only; upgrade the polling agent to read vendor profiles and custom OIDs";
         _expiresMs = update.ExpiresMs;
         TakeSample();
     }
@@ -90,6 +95,7 @@ internal sealed class DeviceSampler(
         _values = null;
         Errors = [];
         Warnings = [];
+        Coverage = "";
 
         // The store evicts unused schemas, so register the schema again on the next reading.
         _compressedSchema = null;

@@ -145,6 +145,7 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
                 BytesStored = _store.Index.TotalBytes,
                 CollectorErrors = { _deviceSampler?.Errors ?? _protocolHandler.CollectorErrors },
                 CollectorWarnings = { _deviceSampler?.Warnings ?? [] },
+                Coverage = _deviceSampler?.Coverage ?? "",
             };
             _protocolHandler.SampleBuffer.PopulateDetail(detail);
             Sender.Tell(detail, Self);

@@ -11,7 +11,8 @@ internal sealed record HardwareComponent(string Name, string Readings, string St
     private static readonly (string State, string Label, int Severity)[] ReportedStates =
     [
         ("failed", "failed", 3), ("degraded", "degraded", 2), ("low", "low battery", 2), ("discharging", "on battery", 1),
-        ("disconnected", "unplugged", 0),
+        ("no_toner", "no toner", 2), ("jammed", "paper jam", 2), ("service_requested", "needs service", 2), ("no_paper", "no paper", 1),
+        ("door_open", "door open", 1), ("low_toner", "low toner", 1), ("disconnected", "unplugged", 0),
     ];
 
     /// <summary>Returns all hardware components of a node, failed components first.</summary>
@@ -40,7 +41,7 @@ internal sealed record HardwareComponent(string Name, string Readings, string St
             FormatReading("hw.physical_disk.endurance_utilization", "1", " life"),
             FormatReading("hw.printer.supply.level", "1"),
         ];
-        var states = values.Where(v => v.Metric.Name == "hw.status").ToList();
+        var states = values.Where(v => v.Metric.Name is "hw.status" or "hw.printer.status").ToList();
         var (_, label, severityLevel) = Array.Find(
             ReportedStates, s => states.Exists(v => v.Value > 0 && GetAttribute(v.Metric, "state") == s.State));
         var isSuspended = type == "gpu" && double.IsNaN(GetValue("hw.gpu.utilization"));

@@ -21,6 +21,7 @@ public sealed class DevicePageTests : WebUiTestBase
         await WaitForExpressionAsync("document.querySelector('#processes').hidden && !document.querySelector('#check-link').hidden");
         await WaitForTextAsync("#collector-messages:not([hidden])", "ifName and ifDescr are missing");
         await WaitForExpressionAsync("/Memory\\s*[1-9]/.test(document.querySelector('#charts').textContent)");
+        await WaitForTextAsync("#coverage:not([hidden])", "not found: temperature");
         await AssertAccessibleAsync();
 
         await File.WriteAllTextAsync(

@@ -71,6 +71,24 @@ public sealed class DeviceTests
     }
 
     [FactRequires("snmpd")]
+    public async Task Adding_a_device_reports_what_was_found()
+    {
+        await using var device = await SnmpDevice.StartAsync();
+        await using var fleet = new MonitoredFleet();
+        var config = await WriteFileAsync(fleet.Folder, "test.conf", $"monitor.seed.web.enabled = off\n{AgentConfig}");
+        await fleet.StartSeedAsync("--no-agent", "--config", config);
+        fleet.StartAgent("a", "--config", config);
+        await fleet.WaitForStateAsync("a", "up");
+
+        var output = await RunCheckAsync("add", device.Address, "community=public", "every=2s", "oids.fan=1.3.6.1.99.0", "--name", Name);
+        Assert.Matches("(?s)no usable value for these custom OIDs: fan.*found: ports.*not found: .*battery; sources: IF-MIB", output);
+        await Wait.ForAsync("the check shows its coverage", () => RunCheckAsync("show", Name), text => text.Contains("found: ports"));
+
+        Task<string> RunCheckAsync(params string[] arguments) => Wait.ForSuccessAsync(
+            () => RunningProgram.RunAsync(Programs.Seed, fleet.Folder, ["--unified-cli", "check", .. arguments, "--data", fleet.Data]));
+    }
+
+    [FactRequires("snmpd")]
     public Task A_standby_seed_continues_to_sample_a_device() => AssertSecondSeedTakesOverAsync(store: "");
 
     [FactRequires("snmpd " + PostgresSchema.EnvironmentVariableName)]

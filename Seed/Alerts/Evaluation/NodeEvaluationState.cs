@@ -51,8 +51,9 @@ internal sealed class NodeEvaluationState(string nodeId)
     /// </summary>
     public bool IsDeviceMetricUnavailable(string? metric)
     {
-        // Disabled ports have no link state, but they still have traffic counters.
-        return metric is { Length: > 0 } && DeviceNode.IsDeviceId(Subject.Id) && !metric.StartsWith("monitor.", StringComparison.Ordinal)
+        // Disabled ports have no link state, but they still have traffic counters. Custom OIDs have no '.' and can be removed at any time.
+        return metric is not null && metric.Contains('.', StringComparison.Ordinal) && DeviceNode.IsDeviceId(Subject.Id)
+            && !metric.StartsWith("monitor.", StringComparison.Ordinal)
             && !(Check?.ExcludedMetricPrefixes ?? []).Any(prefix => metric.StartsWith(prefix, StringComparison.Ordinal))
             && !HasSeries(metric) && !(metric == "hw.network.up" && HasSeries("system.network.io"));
 

@@ -40,6 +40,7 @@ internal sealed class ResponseFilter(ScopeMatcher scope)
             Counters = detail.Counters,
             CollectorErrors = { detail.CollectorErrors },
             CollectorWarnings = { detail.CollectorWarnings },
+            Coverage = detail.Coverage,
             SeedShedSamples = detail.SeedShedSamples,
             TimeMs = detail.TimeMs,
             FirstSeenMs = detail.FirstSeenMs,

@@ -29,6 +29,9 @@ internal sealed record Check(string Name, CheckTask Task)
     /// <summary>Whether the check polls a device, which also appears as a node.</summary>
     public bool IsDevice => Task.Kind == CheckKind.Snmp;
 
+    /// <summary>Whether the user turned off the vendor profile of the device.</summary>
+    public bool IsProfileDisabled { get; init; }
+
     /// <summary>The max result age: two intervals plus the timeout and a grace period for delivery.</summary>
     public long MaxResultAgeMs => (2L * Task.IntervalMs) + Task.TimeoutMs + 10_000;
 

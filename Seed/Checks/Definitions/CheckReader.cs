@@ -67,6 +67,7 @@ internal static class CheckReader
         task.TimeoutMs = ReadDurationMs(
             fields, "timeout", Math.Min(task.TimeoutMs, task.IntervalMs), 100, Math.Min(task.IntervalMs, 120_000));
         ExpectationReader.Read(fields, task);
+        task.Snmp?.Profiles = SnmpProfileSettings.Read(fields, block);
 
         var (from, locationCount) = ReadLocations(fields, target.Kind);
         var check = new Check(name, task)
@@ -78,6 +79,7 @@ internal static class CheckReader
             HostNodeName = fields.GetOptionalString("runs-on") ?? "",
             Labels = fields.GetDictionary("labels"),
             Host = target.Host,
+            IsProfileDisabled = task.Snmp is not null && SnmpProfileSettings.IsProfileDisabled(fields),
         };
         fields.RejectUnknownKeys();
         if (check.IsDevice && LabelParser.Validate(check.Labels) is { } labelError)

@@ -112,7 +112,7 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
         Warning = Warning,
         FlappingWarning = FlappingWarning,
         IsDevice = Check.IsDevice,
-        ExcludedMetricPrefixes = [.. Check.Task.Snmp?.ExcludedMibs.SelectMany(mib => SnmpMibs.MetricPrefixes[mib]) ?? []],
+        ExcludedMetricPrefixes = SnmpMibs.GetExcludedPrefixes(Check),
         IsUnassigned = IsUnassigned,
     };
 

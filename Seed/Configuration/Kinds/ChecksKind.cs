@@ -16,6 +16,7 @@ internal sealed class ChecksKind(ConfigFileCache<Dictionary<string, HoconObject>
         "enabled", "every", "timeout", "from", "locations", "quorum", "slower-than", "runs-on", "labels", "min-days-valid",
         "tls-skip-verify", "name", "type", "server", "values", "match", "current-version", "text", "json", "method", "min-size", "max-size",
         "response-headers", "status", "snmp-version", "user", "auth-protocol", "privacy-protocol", "exclude-mibs",
+        "profile", "profiles", "oids",
     ];
 
     public string Name => ChecksFile.Kind;
@@ -24,9 +25,11 @@ internal sealed class ChecksKind(ConfigFileCache<Dictionary<string, HoconObject>
 
     public Permission WritePermission => Permission.Configure;
 
-    /// <summary>Includes <c>any-chain</c>, the legacy name of <c>tls-skip-verify</c>.</summary>
+    /// <summary>
+    /// Includes <c>any-chain</c>, the legacy name of <c>tls-skip-verify</c>, and custom OIDs, which can read a device's community table.
+    /// </summary>
     public IEnumerable<string> DestinationKeys =>
-        ["http", "version", "tls-skip-verify", "any-chain", "snmp", "auth-protocol", "privacy-protocol"];
+        ["http", "version", "tls-skip-verify", "any-chain", "snmp", "auth-protocol", "privacy-protocol", "profiles", "oids"];
 
     public IReadOnlyDictionary<string, HoconObject> GetFileEntries(ConfigSnapshot snapshot) => file.Get();
 

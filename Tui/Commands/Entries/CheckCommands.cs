@@ -88,10 +88,28 @@ internal static class CheckCommands
         var body = EntryChange.ApplyAll([EntryChange.Set(target.Kind.Word(), address), .. changes], HoconObject.Empty);
         name ??= target.GetDefaultName();
         await session.AddAsync(name, body).ConfigureAwait(false);
+        if (target.Kind == CheckKind.Snmp && !session.IsDryRun)
+        {
+            await PrintFirstPollAsync(session, name).ConfigureAwait(false);
+        }
+
         return !session.IsDryRun && type is null && !body.TryGet("from", out _)
             && target.GetHint($"run `{UnifiedCli.Name} check edit {name} from=NODE`") is { } hint
             ? session.Print(hint)
             : ExitCodes.Success;
+    }
+
+    /// <summary>The check has already been added, so a failed poll does not affect the exit code.</summary>
+    private static async Task PrintFirstPollAsync(EntrySession session, string name)
+    {
+        try
+        {
+            await TestAsync(session.Run, session.Link, name).ConfigureAwait(false);
+        }
+        catch (UserError e)
+        {
+            session.Print($"The device has not been polled yet: {e.Message}");
+        }
     }
 
     private static async Task<int> ListAsync(EntrySession session, bool asJson)

@@ -21,6 +21,8 @@ internal sealed record ConfigKind(string Name, string Noun, params (string Key, 
         ("auth-password", "SNMPv3 authentication password"),
         ("privacy-password", "SNMPv3 encryption password (AES-128)"),
         ("exclude-mibs", "MIBs to skip: [IF-MIB, HOST-RESOURCES-MIB, UPS-MIB, Printer-MIB]"),
+        ("profile", "Vendor profile: auto, none or a name. Default: auto"),
+        ("oids", "Additional OIDs: { humidity = \"1.3.6.1.4.1.99.1.0\" }"),
     ];
 
     public static readonly ConfigKind Checks = new(

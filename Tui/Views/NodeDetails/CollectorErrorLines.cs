@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Tui.Views.NodeDetails;
 
-/// <summary>Lists the current collector errors and warnings of a node.</summary>
+/// <summary>Lists the current collector errors and warnings of a node, and the coverage of a device.</summary>
 internal static class CollectorErrorLines
 {
     /// <summary>Limits the list to a quarter of the height, to leave room for the charts.</summary>
@@ -34,6 +34,12 @@ internal static class CollectorErrorLines
             screen.DrawField(area.X + 1, area.Y + i, line, width, new Style(state.IsStale ? theme.Muted : theme.Warning));
         }
 
-        return lines.Count;
+        var coverage = detail.Coverage.Length == 0 ? [] : TextWrapper.Wrap(detail.Coverage, width).Take(maxLines - lines.Count).ToList();
+        foreach (var (i, line) in coverage.Index())
+        {
+            screen.DrawField(area.X + 1, area.Y + lines.Count + i, line, width, new Style(theme.Muted));
+        }
+
+        return lines.Count + coverage.Count;
     }
 }

@@ -4,12 +4,10 @@ using ClusterMonitor.NodeAgent.Snmp;
 
 namespace ClusterMonitor.NodeAgent.Tests.Snmp;
 
-/// <summary>An SNMP v1 and v2c agent on a loopback port. OIDs are relative to mib-2 (1.3.6.1.2.1).</summary>
+/// <summary>An SNMP v1 and v2c agent on a loopback port. OIDs without a leading dot are relative to mib-2 (1.3.6.1.2.1).</summary>
 internal sealed class FakeSnmpDevice : IAsyncDisposable
 {
     public const string Community = "secret-community";
-
-    private const SnmpType NoSuchObject = (SnmpType)0x80;
 
     private static readonly Comparer<SnmpVariable> OidComparer = Comparer<SnmpVariable>.Create((x, y) => x.Oid.CompareTo(y.Oid));
 
@@ -40,7 +38,7 @@ internal sealed class FakeSnmpDevice : IAsyncDisposable
 
     public void Set(string oid, SnmpValue value)
     {
-        var variable = new SnmpVariable(Mib2(oid), value);
+        var variable = new SnmpVariable(oid.StartsWith('.') ? SnmpOid.Parse(oid[1..]) : Mib2(oid), value);
         var position = _variables.BinarySearch(variable, OidComparer);
         if (position >= 0)
         {
@@ -102,7 +100,7 @@ internal sealed class FakeSnmpDevice : IAsyncDisposable
         }
 
         var response = new SnmpPdu(SnmpPduType.Response, request.RequestId, SnmpErrorStatus.NoError, 0, variables);
-        if (version == SnmpVersion.V1 && variables.FindIndex(v => v.Value.Type >= NoSuchObject) is >= 0 and var missing)
+        if (version == SnmpVersion.V1 && variables.FindIndex(v => v.Value.Type >= SnmpType.NoSuchObject) is >= 0 and var missing)
         {
             response = response with { Error = SnmpErrorStatus.NoSuchName, ErrorIndex = missing + 1 };
         }
@@ -112,7 +110,7 @@ internal sealed class FakeSnmpDevice : IAsyncDisposable
 
     private SnmpVariable Get(SnmpVariable variable) => _variables.BinarySearch(variable, OidComparer) is >= 0 and var position
         ? _variables[position]
-        : variable with { Value = new SnmpValue(NoSuchObject, Bytes: []) };
+        : variable with { Value = new SnmpValue(SnmpType.NoSuchObject, Bytes: []) };
 
     private SnmpVariable GetNext(SnmpVariable variable)
     {

@@ -59,15 +59,30 @@ public sealed class InterfaceMibTests : SnmpTestBase
         Assert.Equal(507, GetReceived(result, "eth1"));
     }
 
-    [Fact]
-    public async Task Discontinuity_is_not_a_wrap()
+    [Theory]
+    [InlineData(Wrap - 100)]
+    [InlineData(10)]
+    public async Task Difference_across_a_discontinuity_is_discarded(long before)
     {
-        Device.SetPort(1, "eth0", Wrap - 100);
+        Device.SetPort(1, "eth0", before);
         Device.Set("31.1.1.1.19.1", 0, SnmpType.TimeTicks);
         await PollAsync();
         Device.SetPort(1, "eth0", 50);
         Device.Set("31.1.1.1.19.1", 101_000, SnmpType.TimeTicks);
-        Assert.Equal(Wrap - 50, GetReceived(await PollAsync(), "eth0"));
+        Assert.Equal(before, GetReceived(await PollAsync(), "eth0"));
+        Device.SetPort(1, "eth0", 70);
+        Assert.Equal(before + 20, GetReceived(await PollAsync(), "eth0"));
+    }
+
+    [Fact]
+    public async Task Dormant_port_has_no_link_state()
+    {
+        Device.SetPort(1, "Dialer1");
+        await PollAsync();
+        Device.Set("2.2.1.8.1", 5);
+        var result = await PollAsync();
+        Assert.Equal(MetricValue.Missing, GetValue(result, "hw.network.up{device=Dialer1}"));
+        Assert.Empty(result.Ports.Down);
     }
 
     [Fact]
@@ -97,13 +112,16 @@ public sealed class InterfaceMibTests : SnmpTestBase
     [Fact]
     public async Task Fast_port_with_32_bit_counters_is_reported()
     {
-        Device.SetPort(1, "Te1", bitsPerSecond: uint.MaxValue);
+        Device.SetPort(1, "Te1", 1, bitsPerSecond: uint.MaxValue);
+        Device.SetPort(3, "Nu0", bitsPerSecond: uint.MaxValue);
+        Device.Set("31.1.1.1.15.3", 10_000, SnmpType.Gauge32);
         Device.Set("31.1.1.1.15.1", 10_000, SnmpType.Gauge32);
         Device.SetPort(2, "Gi1");
         await PollAsync();
         var result = await PollAsync();
         Assert.Equal(1_250_000_000, GetValue(result, "hw.network.bandwidth.limit{device=Te1}"));
         Assert.StartsWith("traffic may be underreported for Te1:", Assert.Single(result.Warnings), StringComparison.Ordinal);
+        Assert.DoesNotContain("SNMPv2c", result.Warnings[0], StringComparison.Ordinal);
     }
 
     [Fact]

@@ -92,8 +92,7 @@ public sealed class OptionalMibTests : SnmpTestBase
         Device.Set("33.1.4.1.0", source);
         Device.Set("33.1.7.3.0", test);
         Device.Set("33.1.3.3.1.3.1", volts);
-        var states = (await PollAsync()).Series.Where(s => s is { Descriptor.Name: "hw.status", Value: 1 });
-        Assert.Equal(expected, string.Join(' ', states.Select(s => s.Descriptor.Attribute("state"))));
+        Assert.Equal(expected, GetActiveStates(await PollAsync()));
     }
 
     [Fact]
@@ -114,6 +113,7 @@ public sealed class OptionalMibTests : SnmpTestBase
     [Theory]
     [InlineData(7, 8000, 2000, 2500)]
     [InlineData(19, -2, 40, 4000)]
+    [InlineData(13, -2, 0, 0)]
     [InlineData(7, -2, 40, MetricValue.Missing)]
     [InlineData(19, 100, -3, MetricValue.Missing)]
     public async Task Printer_supply_level_is_a_ratio(int unit, int capacity, int level, long expected)
@@ -123,6 +123,46 @@ public sealed class OptionalMibTests : SnmpTestBase
         Device.Set("43.11.1.1.8.1.1", capacity);
         Device.Set("43.11.1.1.9.1.1", level);
         Assert.Equal(expected, GetValue(await PollAsync(), "hw.printer.supply.level{device=Black Toner}"));
+    }
+
+    [Theory]
+    [InlineData("/", "/", 23, 2, "")] // Firmware image
+    [InlineData("/mnt/iso", "/mnt/iso", 12, 1, "")]
+    [InlineData("/dev/hd9var", "/var", 11, 1, "/var")] // AIX
+    [InlineData("/dev/shm", "/dev/shm", 1, 1, "")]
+    [InlineData("/data", "", 23, 1, "/data")]
+    public async Task File_systems_are_classified_by_hrFSTable(string name, string mountPoint, int type, int access, string expected)
+    {
+        SetStorage(31, 4, name, 4096, 1000, 1000);
+        Device.Set("25.3.8.1.2.1", mountPoint);
+        Device.Set("25.3.8.1.4.1", new SnmpValue(SnmpType.ObjectIdentifier, Oid: FakeSnmpDevice.Mib2($"25.3.9.{type}")));
+        Device.Set("25.3.8.1.5.1", access);
+        Device.Set("25.3.8.1.7.1", 31);
+        Assert.Equal(expected, string.Concat(GetDevices(await PollAsync(), "system.filesystem.limit")));
+    }
+
+    [Theory]
+    [InlineData(6, "", 9000)] // Bad input
+    [InlineData(13, "degraded", 9000)] // Charger failed
+    [InlineData(19, "degraded", 9000)] // Self-test failed
+    [InlineData(20, "failed", MetricValue.Missing)] // Communications lost
+    public async Task Ups_alarms_set_the_health(int alarm, string expected, long expectedCharge)
+    {
+        Device.Set("33.1.2.4.0", 90);
+        Device.Set("33.1.6.2.1.2.1", new SnmpValue(SnmpType.ObjectIdentifier, Oid: FakeSnmpDevice.Mib2($"33.1.6.3.{alarm}")));
+        var result = await PollAsync();
+        Assert.Equal(expected, GetActiveStates(result));
+        Assert.Equal(expectedCharge, GetValue(result, "hw.battery.charge{device=ups,type=ups}"));
+    }
+
+    [Theory]
+    [InlineData(new byte[0], "")]
+    [InlineData(new byte[] { 0x80, 0xFF }, "")]
+    [InlineData(new byte[] { 0x14 }, "no_toner jammed")]
+    public async Task Printer_errors_are_states(byte[] bits, string expected)
+    {
+        Device.Set("25.3.5.1.2.1", new SnmpValue(SnmpType.OctetString, Bytes: bits));
+        Assert.Equal(expected, GetActiveStates(await PollAsync()));
     }
 
     private void SetStorage(int index, int type, string name, int unitBytes, int size, int used)

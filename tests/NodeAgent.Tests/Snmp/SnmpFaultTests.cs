@@ -110,6 +110,20 @@ public sealed class SnmpFaultTests : SnmpTestBase
     }
 
     [Fact]
+    public async Task Getbulk_is_not_sent_again_if_the_device_ignores_it()
+    {
+        var ignoredCount = 0;
+        Device.Intercept = (request, response) =>
+        {
+            ignoredCount += request.Type == SnmpPduType.GetBulk ? 1 : 0;
+            return request.Type == SnmpPduType.GetBulk ? null : response;
+        };
+        await AssertAllPortsAreReadAsync();
+        await AssertAllPortsAreReadAsync();
+        Assert.Equal(2, ignoredCount);
+    }
+
+    [Fact]
     public async Task Walk_stops_when_an_oid_does_not_increase()
     {
         var last = FakeSnmpDevice.Mib2("2.2.1.10.5");

@@ -28,6 +28,11 @@ public abstract class SnmpTestBase : IAsyncLifetime
     private protected static string[] GetDevices(SnmpPollResult result, string metric = "hw.network.up") =>
         [.. result.Series.Where(s => s.Descriptor.Name == metric).Select(s => s.Descriptor.Attribute("device")!)];
 
+    private protected static string GetActiveStates(SnmpPollResult result) => string.Join(
+        ' ',
+        result.Series.Where(s => s is { Descriptor.Name: "hw.status" or "hw.printer.status", Value: 1 })
+            .Select(s => s.Descriptor.Attribute("state")));
+
     private protected void UseTarget(SnmpTarget target) => _poller = new SnmpDevicePoller(target, Clock);
 
     /// <summary>Advances the clock and polls.</summary>

@@ -27,6 +27,15 @@ public sealed class DeviceCheckTests
     }
 
     [Fact]
+    public void Sends_only_the_profile_settings_as_text()
+    {
+        var check = Read("a { snmp = sw, community = hunter2, profile = none, oids.fan = 1.3.6.1.4.1.99.1.0 }");
+        Assert.Matches(@"(?s)^profile = .none.*fan = .?1\.3\.6\.1\.4\.1\.99\.1\.0", check.Task.Snmp.Profiles);
+        Assert.DoesNotContain("hunter2", check.Task.Snmp.Profiles, StringComparison.Ordinal);
+        Assert.Contains("hw.temperature", SnmpMibs.GetExcludedPrefixes(check));
+    }
+
+    [Fact]
     public void A_user_selects_version_3() => Assert.Equal(
         new SnmpOptions
         {
@@ -61,6 +70,8 @@ public sealed class DeviceCheckTests
     [Theory]
     [InlineData("user = monitor, privacy-protocol = AES-256", "must be one of aes128")]
     [InlineData("community = hunter2, exclude-mibs = UPS", "UPS-MIB")]
+    [InlineData("community = hunter2, profile = cisko", "one of auto, none, cisco-business, cisco,")]
+    [InlineData("community = hunter2, oids.fan = sysName", "a.oids.fan must be a numeric OID")]
     [InlineData("", "missing credentials")]
     [InlineData("comunity = hunter2", "unknown key \"a.comunity\"")]
     [InlineData("community = hunter2, snmp-version = 2", "one of 1, 2c, 3")]

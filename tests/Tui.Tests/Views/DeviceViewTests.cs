@@ -13,12 +13,13 @@ public sealed class DeviceViewTests : ViewTestBase
         }
 
         AddMetric("hw.printer.supply.level", 0.25, "device", "Toner");
+        AddMetric("hw.printer.status", 1, "state", "jammed");
         SampleFleet.OpenNode(_state, 2);
         _state.Fleet.Find(_state.Node.Id)!.Identity.IsDevice = true;
         _detail.Node = _state.Node.Detail!.Node;
         _state.Node.ApplyDetail(_detail);
 
-        Assert.Matches("(?s)Toner +25%.*Gi1/0/47 +down.*Gi1/0/2 +up.*Gi1/0/10 +up", ScreenText);
+        Assert.Matches("(?s)paper jam.*Toner +25%.*Gi1/0/47 +down.*Gi1/0/2 +up.*Gi1/0/10 +up", ScreenText);
         Assert.DoesNotMatch("disk read|Gi1/0/48", ScreenText);
         Press(Key.PageDown);
         Assert.Matches("Gi1/0/48 +up", ScreenText);
@@ -33,7 +34,8 @@ public sealed class DeviceViewTests : ViewTestBase
         var detail = _state.Node.Detail!;
         detail.CollectorErrors.Add("UPS-MIB (timeout)");
         detail.CollectorWarnings.Add("too many ports");
-        Assert.Matches(@"(?s)collector error: UPS-MIB \(timeout\).*warning: too many ports", ScreenText);
+        detail.Coverage = "found: ports; not found: CPU";
+        Assert.Matches(@"(?s)collector error: UPS-MIB \(timeout\).*warning: too many ports.*found: ports; not found: CPU", ScreenText);
         Assert.DoesNotMatch("outdated", ScreenText);
 
         detail.CollectorErrors.Add(Enumerable.Repeat("script (failed)", 50));

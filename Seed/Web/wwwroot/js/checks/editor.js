@@ -73,7 +73,9 @@ const FORMS = {
     advanced: [{
       path: 'exclude-mibs', label: 'Excluded MIBs', type: 'list', placeholder: 'None',
       options: ['IF-MIB', 'HOST-RESOURCES-MIB', 'UPS-MIB', 'Printer-MIB'],
-    }],
+    },
+    { path: 'profile', label: 'Vendor profile', placeholder: 'auto', hint: 'auto, none or the name of a profile' },
+    { path: 'oids', label: 'Custom OIDs', type: 'map', hint: 'One name=OID per line. Each OID becomes a metric with that name.' }],
   },
 };
 
@@ -148,10 +150,12 @@ export function openCheckEditor(entry) {
   const initialKind = Object.keys(FORMS).find(kind => values[kind] !== undefined) ?? 'http';
   const kindSelect = h('select', { name: 'check-type' }, Object.entries(KINDS).map(([kind, label]) =>
     h('option', { value: kind, selected: kind === initialKind }, label)));
+  // The map field cannot represent OID entries that are blocks. Without the field, they are preserved.
+  const hasOidBlocks = Object.values(values.oids ?? {}).some(value => typeof value === 'object');
   const sections = Object.entries(FORMS).map(([kind, { fields, advanced = [] }]) => ({
     kind,
     main: h('div', { class: 'stack' }, renderFields(fields, values)),
-    advanced: h('div', { class: 'contents' }, renderFields(advanced, values)),
+    advanced: h('div', { class: 'contents' }, renderFields(advanced.filter(({ path }) => path !== 'oids' || !hasOidBlocks), values)),
   }));
   sections.filter(({ kind }) => kind === 'snmp').forEach(({ main }) => bindSnmpVersion(main));
   const intervalField = renderField(INTERVAL_FIELD, values);

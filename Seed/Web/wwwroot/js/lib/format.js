@@ -67,6 +67,7 @@ function formatSeconds(value) {
 /** The metrics whose value is either 0 or 1. Keep in sync with `KnownMetric.IsFlag`. */
 export const FLAG_METRICS = new Set([
   'application.up', 'check.good', 'container.crashed', 'container.unhealthy', 'exporter.target.up', 'haproxy.backend.up', 'hw.network.up',
+  'hw.printer.status',
   'hw.status', 'mysql.replication.stopped', 'postgresql.archive.failed', 'postgresql.replication.link_down', 'rabbitmq.alarm',
   'redis.cluster.failed', 'redis.persistence.failed', 'redis.replication.link_down', 'redis.sentinel.primary.up', 'system.reboot.required',
   'systemd.unit.active', 'systemd.unit.failed',

@@ -59,6 +59,9 @@ export function renderHeader(node) {
   setText(find('#summary'), [node.os, node.cores && pluralize(node.cores, 'core'), node.memory_bytes && formatSize(node.memory_bytes),
     uptime && `up ${uptime}`].filter(Boolean).join(' · '));
 
+  find('#coverage').hidden = !node.coverage;
+  setText(find('#coverage'), node.coverage ?? '');
+
   const notice = find('#state-notice');
   notice.hidden = node.state === 'up' || node.state === 'expected-off';
   notice.className = `notice ${tone}`;

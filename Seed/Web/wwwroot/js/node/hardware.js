@@ -9,6 +9,12 @@ const FAULTS = [
   { state: 'degraded', label: 'Degraded', tone: 'warn' },
   { state: 'low', label: 'Low battery', tone: 'warn' },
   { state: 'discharging', label: 'On battery', tone: 'warn' },
+  { state: 'no_toner', label: 'No toner', tone: 'warn' },
+  { state: 'jammed', label: 'Paper jam', tone: 'warn' },
+  { state: 'service_requested', label: 'Needs service', tone: 'warn' },
+  { state: 'no_paper', label: 'No paper', tone: 'warn' },
+  { state: 'door_open', label: 'Door open', tone: 'warn' },
+  { state: 'low_toner', label: 'Low toner', tone: 'warn' },
   { state: 'disconnected', label: 'Unplugged', tone: 'off' },
 ];
 
@@ -57,7 +63,7 @@ export function getPorts(metrics) {
 export function getComponents(metrics) {
   const groups = groupBy(metrics.filter(({ name }) => /^hw\.(?!temperature$|network\.)/.test(name)), getComponentName);
   return [...groups].map(([name, series]) => {
-    const states = series.filter(metric => metric.name === 'hw.status' && metric.value !== null);
+    const states = series.filter(metric => ['hw.status', 'hw.printer.status'].includes(metric.name) && metric.value !== null);
     const fault = FAULTS.find(({ state }) => states.some(metric => metric.attributes.state === state && metric.value));
     const readings = READINGS.flatMap(([metricName, suffix]) => {
       const metric = series.find(candidate => candidate.name === metricName && candidate.value !== null);

@@ -37,6 +37,7 @@ export const CPU = 'system.cpu.utilization';
  * @property {number | null} availability_30d
  * @property {string[]} collector_errors
  * @property {string[]} collector_warnings
+ * @property {string} [coverage]
  * @property {{ from: string, to: string, reason: string }[]} outages
  * @property {{ pid: number, name: string, cpu: number, memory_bytes: number }[]} processes
  * @property {Metric[]} metrics
