@@ -1,4 +1,5 @@
 using ClusterMonitor.NodeAgent.Collectors.Applications.Discovery;
+using ClusterMonitor.NodeAgent.Collectors.Applications.Prometheus;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Applications;
 
@@ -71,6 +72,9 @@ internal sealed class ApplicationCollector(ApplicationSettings settings, Applica
             values = values[descriptors.Length..];
         }
     }
+
+    /// <summary>Buckets have no rate columns, which would take about six times as much space as the buckets.</summary>
+    public bool IsSlow(int column) => !FoldedHistogram.IsBucket(Descriptors[column]);
 
     public ReadingTime GetReadingTime(int column) => _columns[column].Application.GetReadingTime(_columns[column].Column);
 

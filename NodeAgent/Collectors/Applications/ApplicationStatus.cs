@@ -25,6 +25,14 @@ internal sealed record ApplicationStatus(ApplicationState State, string Message 
     public bool IsDown => State is ApplicationState.ApplicationUnreachable or ApplicationState.ApplicationTimedOut
         or ApplicationState.ApplicationInvalidResponse or ApplicationState.ApplicationStopped;
 
+    /// <summary>Gets whether the poll returned every gauge, so that a missing gauge no longer exists.</summary>
+    public bool IsComplete => this == Ok || Message == NoticeMessage;
+
+    private string? NoticeMessage { get; init; }
+
+    /// <summary>Creates the status for a complete poll with a remark.</summary>
+    public static ApplicationStatus Notice(string message) => Ok with { Message = message, NoticeMessage = message };
+
     /// <summary>Creates the status for a missing setting, account or password. It does not raise an alert.</summary>
     public static ApplicationStatus NeedsSetup(string message, string setup = "") =>
         new(ApplicationState.ApplicationNeedsSetup, message, setup);

@@ -160,7 +160,7 @@ internal sealed class MonitoredApplication : IDisposable
 
         // The seed resolves the alerts of a series that leaves the schema, which is right only if a complete poll no longer contains it.
         _series.GaugeRetentionTicks = result.Values.IsEmpty ? int.MaxValue
-            : Status == ApplicationStatus.Ok ? RemovedObjectRetentionTicks
+            : Status.IsComplete ? RemovedObjectRetentionTicks
             : CustomSeriesSet.RetentionTicks;
         var errors = _series.ApplyValues(tick, [new CustomMetricSource(Target.Name, [up, errorCode, .. result.Values])]);
         if (string.Join("; ", errors.Take(1).Prepend(Status.Message).Where(text => text.Length > 0)) is { Length: > 0 } message)

@@ -13,6 +13,9 @@ internal sealed class FamilyFilter(ImmutableArray<string> keep)
     /// <summary>Gets the patterns for <see cref="LabelFilter"/>.</summary>
     public ImmutableArray<string> KeepLabels { get; init; } = [];
 
+    /// <summary>Gets whether the buckets, count and sum of a histogram keep their labels instead of being summed.</summary>
+    public bool KeepsHistogramLabels { get; init; }
+
     public bool HasPatterns => !keep.IsEmpty;
 
     public bool Includes(string family) => keep.IsEmpty

@@ -4,13 +4,15 @@ using ClusterMonitor.NodeAgent.Collectors.Custom;
 namespace ClusterMonitor.NodeAgent.Collectors.Applications.Prometheus;
 
 /// <summary>
-/// Sums a histogram over all of its labels and reduces it to a count, a sum and the percentiles of the observations between two scrapes.
+/// Sums the count, sum and buckets of a histogram over all labels, and estimates the percentiles of the observations between two scrapes.
 /// </summary>
-/// <param name="count">The series for the number of observations.</param>
-/// <param name="sum">The series for the sum of observations.</param>
+/// <param name="count">The series for the number of observations, or null to report only the percentiles.</param>
+/// <param name="sum">The series for the sum of observations, or null to report only the percentiles.</param>
 /// <param name="percentiles">One series for each of <see cref="Quantiles"/>.</param>
-internal sealed class FoldedHistogram(MetricDescriptor count, MetricDescriptor sum, MetricDescriptor[] percentiles)
+internal sealed class FoldedHistogram(MetricDescriptor? count, MetricDescriptor? sum, MetricDescriptor[] percentiles)
 {
+    public const string BucketSuffix = "_bucket";
+
     public static readonly ImmutableArray<double> Quantiles = [0.5, 0.95, 0.99];
 
     private const int MaxBuckets = 256;
@@ -22,7 +24,15 @@ internal sealed class FoldedHistogram(MetricDescriptor count, MetricDescriptor s
     private double? _count;
     private double? _sum;
 
-    public SeriesSize Size { get; } = SeriesSize.Sum(percentiles.Append(count).Append(sum).Select(SeriesSize.Measure));
+    /// <summary>Gets the size without the buckets.</summary>
+    public SeriesSize Size { get; } =
+        SeriesSize.Sum(percentiles.Append(count).Append(sum).OfType<MetricDescriptor>().Select(SeriesSize.Measure));
+
+    /// <summary>Gets the size of the buckets in the last completed scrape.</summary>
+    public SeriesSize BucketSize { get; private set; }
+
+    public static bool IsBucket(MetricDescriptor metric) =>
+        metric.Name.EndsWith(BucketSuffix, StringComparison.Ordinal) && metric.Attribute("le") is not null;
 
     public void BeginScrape()
     {
@@ -32,6 +42,7 @@ internal sealed class FoldedHistogram(MetricDescriptor count, MetricDescriptor s
         foreach (ref var bucket in CollectionsMarshal.AsSpan(_buckets))
         {
             bucket.Current = null;
+            bucket.LabelSetCount = 0;
         }
     }
 
@@ -39,7 +50,8 @@ internal sealed class FoldedHistogram(MetricDescriptor count, MetricDescriptor s
 
     public void AddSum(double value) => _sum = (_sum ?? 0) + value;
 
-    public void AddBucket(double upperBound, double value)
+    /// <param name="label">The upper bound as written, because queries select buckets by this text.</param>
+    public void AddBucket(double upperBound, ReadOnlySpan<char> label, double value)
     {
         // Each label set normally repeats the same bounds in ascending order.
         var index = _nextBucket < _buckets.Count && _buckets[_nextBucket].UpperBound <= upperBound ? _nextBucket : 0;
@@ -56,11 +68,12 @@ internal sealed class FoldedHistogram(MetricDescriptor count, MetricDescriptor s
                 return;
             }
 
-            _buckets.Insert(index, new Bucket(upperBound));
+            _buckets.Insert(index, new Bucket(upperBound, NameSanitizer.Sanitize(label.ToString())));
         }
 
         ref var bucket = ref CollectionsMarshal.AsSpan(_buckets)[index];
         bucket.Current = (bucket.Current ?? 0) + value;
+        bucket.LabelSetCount++;
         _nextBucket = index + 1;
     }
 
@@ -68,10 +81,15 @@ internal sealed class FoldedHistogram(MetricDescriptor count, MetricDescriptor s
     /// <param name="hasRestarted">True if the counts of the previous scrape may belong to another process.</param>
     public void CompleteScrape(ImmutableArray<CustomMetricValue>.Builder values, bool hasRestarted)
     {
-        _buckets.RemoveAll(bucket => bucket.Current is null);
+        // A sum is cumulative only at the bounds that all label sets have.
+        var labelSetCount = _buckets.Count == 0 ? 0 : _buckets.Max(bucket => bucket.LabelSetCount);
+        _buckets.RemoveAll(bucket => bucket.Current is null || bucket.LabelSetCount < labelSetCount);
         var infiniteBucket = _buckets is [.., { UpperBound: double.PositiveInfinity } last] ? last : (Bucket?)null;
-        values.Add(new CustomMetricValue(count, _count ?? infiniteBucket?.Current ?? double.NaN));
-        values.Add(new CustomMetricValue(sum, _sum ?? double.NaN));
+        if (count is not null && sum is not null)
+        {
+            values.Add(new CustomMetricValue(count, _count ?? infiniteBucket?.Current ?? double.NaN));
+            values.Add(new CustomMetricValue(sum, _sum ?? double.NaN));
+        }
 
         // Scrapes are not comparable if a bucket is new or its count decreased.
         var canEstimate = !hasRestarted && !_hasTooManyBuckets && infiniteBucket?.Increase > 0 && _buckets.Count > 1
@@ -84,6 +102,23 @@ internal sealed class FoldedHistogram(MetricDescriptor count, MetricDescriptor s
         foreach (ref var bucket in CollectionsMarshal.AsSpan(_buckets))
         {
             bucket.Previous = bucket.Current;
+        }
+
+        var baseBytes = count is null ? 0 : SeriesSize.Measure(count).Bytes + "le".Length + BucketSuffix.Length - "_count".Length;
+        BucketSize = count is null || _hasTooManyBuckets
+            ? default
+            : new SeriesSize(_buckets.Count, _buckets.Sum(bucket => baseBytes + bucket.Label.Length));
+    }
+
+    /// <summary>Adds the buckets of the last completed scrape to <paramref name="values"/>.</summary>
+    public void WriteBuckets(ImmutableArray<CustomMetricValue>.Builder values)
+    {
+        foreach (ref var bucket in CollectionsMarshal.AsSpan(_buckets)[..BucketSize.SeriesCount])
+        {
+            bucket.Metric ??= MetricDescriptor.Of(
+                percentiles[0].Name + BucketSuffix, "", MetricKind.Counter, 0,
+                [.. count!.Attributes.Select(label => (label.Key, label.Value)), ("le", bucket.Label)]);
+            values.Add(new CustomMetricValue(bucket.Metric, bucket.Current ?? double.NaN));
         }
     }
 
@@ -107,8 +142,13 @@ internal sealed class FoldedHistogram(MetricDescriptor count, MetricDescriptor s
         return lowerBound;
     }
 
-    private record struct Bucket(double UpperBound)
+    private record struct Bucket(double UpperBound, string Label)
     {
+        public MetricDescriptor? Metric { get; set; }
+
+        /// <summary>Gets or sets the number of label sets that have this bound in the current scrape.</summary>
+        public int LabelSetCount { get; set; }
+
         public double? Current { get; set; }
 
         public double? Previous { get; set; }

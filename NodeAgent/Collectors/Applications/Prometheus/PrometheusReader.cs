@@ -23,7 +23,16 @@ internal sealed class PrometheusReader(ApplicationTarget target, ApplicationCont
             MatchesLabels = EndpointLocator.HasScrapeLabel,
             IsNamedAfterProgram = true,
             HasSeriesLimit = true,
-            ReadOptions = block => new FamilyFilter(block.GetStrings("keep")) { KeepLabels = block.GetStrings("keep-labels") },
+            ReadOptions = block => new FamilyFilter(block.GetStrings("keep"))
+            {
+                KeepLabels = block.GetStrings("keep-labels"),
+                KeepsHistogramLabels = block.GetOptionalString("histograms") switch
+                {
+                    null or "summed" => false,
+                    "full" => true,
+                    var text => throw block.CreateError("histograms", $"must be summed or full, got \"{text}\""),
+                },
+            },
         };
 
     /// <summary>
@@ -66,8 +75,8 @@ internal sealed class PrometheusReader(ApplicationTarget target, ApplicationCont
 
         _hasSucceeded = true;
         _hasLastScrapeFailed = false;
-        var result = _parser.Complete(followsFailure);
-        context.ScrapeBudget.SetDemand(this, result.Demand);
+        var result = _parser.Complete(followsFailure, context.ScrapeBudget.GetBucketLimit(this));
+        context.ScrapeBudget.SetDemand(this, result.Demand, result.BucketDemand);
         foreach (var value in result.Values)
         {
             reading.Add(value.Metric, value.Value, value.ReadAt);
@@ -91,6 +100,12 @@ internal sealed class PrometheusReader(ApplicationTarget target, ApplicationCont
 
     private ApplicationStatus Describe(ScrapeResult result, SeriesSize limit, string address)
     {
+        if (result is { Omitted.IsEmpty: true, InvalidLines: null, HistogramsWithoutBuckets: [_, ..] histograms })
+        {
+            var names = string.Join(", ", Truncate([.. histograms], MaxFamiliesInMessage));
+            return ApplicationStatus.Notice($"no room for the buckets of {names}; set max-series or select metrics with keep");
+        }
+
         if (result.Omitted.IsEmpty)
         {
             var emptyMessage = target.Options is FamilyFilter { HasPatterns: true }

@@ -14,6 +14,7 @@ internal sealed class ScrapeBudget
     private const int BytesPerConfiguredSeries = 128;
 
     private readonly Dictionary<object, SeriesSize> _demands = [];
+    private readonly Dictionary<object, SeriesSize> _bucketDemands = [];
 
     /// <summary>Returns the limit for the next scrape. An endpoint that has not been scraped yet is assumed to need the maximum.</summary>
     /// <param name="maxSeries">The configured limit. An endpoint that has one does not share the per-node limit.</param>
@@ -32,7 +33,23 @@ internal sealed class ScrapeBudget
         }
     }
 
-    public void SetDemand(object endpoint, SeriesSize demand)
+    /// <summary>
+    /// Returns the endpoint's share of the capacity that no endpoint needs for other series, or null if it has a configured limit.
+    /// Summed histogram buckets use only this share, so they never displace a metric.
+    /// </summary>
+    public SeriesSize? GetBucketLimit(object endpoint)
+    {
+        lock (_demands)
+        {
+            var unused = MaxPerNode - SeriesSize.Sum(_demands.Values);
+            var demands = _bucketDemands.Where(entry => entry.Key != endpoint).Select(entry => entry.Value).Append(MaxPerEndpoint);
+            return _demands.ContainsKey(endpoint)
+                ? SeriesBudget.ComputeFairShare([.. demands], new SeriesSize(Math.Max(0, unused.SeriesCount), Math.Max(0, unused.Bytes)))
+                : null;
+        }
+    }
+
+    public void SetDemand(object endpoint, SeriesSize demand, SeriesSize bucketDemand = default)
     {
         lock (_demands)
         {
@@ -40,6 +57,7 @@ internal sealed class ScrapeBudget
             if (_demands.ContainsKey(endpoint))
             {
                 _demands[endpoint] = Clamp(demand);
+                _bucketDemands[endpoint] = Clamp(bucketDemand);
             }
         }
     }
@@ -49,6 +67,7 @@ internal sealed class ScrapeBudget
         lock (_demands)
         {
             _demands.Remove(endpoint);
+            _bucketDemands.Remove(endpoint);
         }
     }
 

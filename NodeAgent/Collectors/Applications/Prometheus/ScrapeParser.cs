@@ -2,20 +2,6 @@ using ClusterMonitor.NodeAgent.Collectors.Custom;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Applications.Prometheus;
 
-/// <summary>The series of one scrape.</summary>
-/// <param name="StartTime">The start time of the process in Unix seconds, or NaN if it is not exposed.</param>
-/// <param name="Demand">The size of all selected families, including the omitted ones.</param>
-/// <param name="Omitted">The families that exceed the limit and their series counts, largest first.</param>
-/// <param name="OmittedCount">The number of series in the omitted families, plus those that were skipped because of their labels.</param>
-/// <param name="InvalidLines">A description of the lines that were skipped, or null if there are none.</param>
-internal sealed record ScrapeResult(
-    ImmutableArray<CustomMetricValue> Values,
-    double StartTime,
-    SeriesSize Demand,
-    ImmutableArray<(string Family, int SeriesCount)> Omitted,
-    int OmittedCount,
-    string? InvalidLines);
-
 /// <summary>
 /// Converts the responses of one endpoint to series, one line at a time. Memory use depends on the series limit and not on the response
 /// size. Descriptors are cached between scrapes, so a known series costs a dictionary lookup and no allocation.
@@ -35,6 +21,9 @@ internal sealed class ScrapeParser(string application, FamilyFilter filter) : IE
     private const int MaxMetadataLineLength = 2 * OpenMetricsParser.MaxTextLength;
 
     private static readonly OpenMetricsParser.MetricFamily NoMetadata = new();
+
+    // With their labels, the buckets, count and sum of a histogram are three families, so that the limit can omit only the buckets.
+    private static readonly OpenMetricsParser.MetricFamily HistogramSeriesMetadata = new("histogram series");
 
     private readonly Dictionary<string, OpenMetricsParser.MetricFamily> _metadata = new(StringComparer.Ordinal);
     private readonly Dictionary<string, ScrapedFamily> _families = new(StringComparer.Ordinal);
@@ -131,36 +120,25 @@ internal sealed class ScrapeParser(string application, FamilyFilter filter) : IE
             return;
         }
 
-        var sizeBefore = family.Size;
-        if (family.IsHistogram)
+        AddSample(family, name, sample);
+        if (family.IsHistogram && filter.KeepsHistogramLabels && name.Length > family.Name.Length
+            && GetOrAddFamily(name, HistogramSeriesMetadata) is { } labeled)
         {
-            AddToHistogram(family, name[family.Name.Length..], sample);
-        }
-        else
-        {
-            AddSeries(family, sample);
-        }
-
-        if (!family.IsOmitted && family.Size != sizeBefore)
-        {
-            if (sizeBefore.SeriesCount == 0)
-            {
-                _keptFamilies.Add(family);
-            }
-
-            _keptSize += family.Size - sizeBefore;
-            EnforceLimit();
+            AddSample(labeled, name, sample);
         }
     }
 
     public void SkipInvalidLine(int lineNumber) => AddError($"syntax error on line {lineNumber}");
 
     /// <param name="followsFailure">True if the previous scrape failed, in which case the endpoint may have restarted.</param>
-    public ScrapeResult Complete(bool followsFailure)
+    /// <param name="bucketLimit">A limit for the summed buckets. They also have to fit in what the other series leave unused.</param>
+    public ScrapeResult Complete(bool followsFailure, SeriesSize? bucketLimit = null)
     {
         var hasRestarted = followsFailure || !Nullable.Equals(_startTime, _previousStartTime);
         _previousStartTime = _startTime;
         var values = ImmutableArray.CreateBuilder<CustomMetricValue>(_keptSize.SeriesCount);
+        var withoutBuckets = ImmutableArray.CreateBuilder<string>();
+        var bucketSize = default(SeriesSize);
         foreach (var family in _keptFamilies)
         {
             var firstIndex = values.Count;
@@ -168,6 +146,19 @@ internal sealed class ScrapeParser(string application, FamilyFilter filter) : IE
             for (var i = firstIndex; i < values.Count; i++)
             {
                 values[i] = values[i] with { ReadAt = new ReadingTime(_timestampMs, StartTimestampMs: family.StartTimestampMs) };
+            }
+
+            if (family.Histogram is { } histogram && bucketSize + histogram.BucketSize is var size)
+            {
+                if (size.FitsIn(_limit - _keptSize) && size.FitsIn(bucketLimit ?? _limit))
+                {
+                    bucketSize = size;
+                    histogram.WriteBuckets(values);
+                }
+                else
+                {
+                    withoutBuckets.Add(family.Name);
+                }
             }
 
             foreach (var series in family.Series)
@@ -192,7 +183,11 @@ internal sealed class ScrapeParser(string application, FamilyFilter filter) : IE
                 .. _untrackedSeriesCount == 0 ? [] : new[] { ("other families", _untrackedSeriesCount) },
             ],
             omitted.Sum(f => f.SeriesCount) + _untrackedSeriesCount + _skippedSeriesCount,
-            _invalidCount == 0 ? null : $"{Quantity.FormatCount(_invalidCount, "invalid line")} skipped: {_firstError}");
+            _invalidCount == 0 ? null : $"{Quantity.FormatCount(_invalidCount, "invalid line")} skipped: {_firstError}")
+        {
+            BucketDemand = SeriesSize.Sum(_keptFamilies.Select(f => f.Histogram?.BucketSize ?? default)),
+            HistogramsWithoutBuckets = withoutBuckets.DrainToImmutable(),
+        };
     }
 
     // Durations and ratios often start at zero, and deriving their scale from that value would cause a schema change later.
@@ -202,6 +197,30 @@ internal sealed class ScrapeParser(string application, FamilyFilter filter) : IE
     {
         _invalidCount++;
         _firstError ??= error;
+    }
+
+    private void AddSample(ScrapedFamily family, ReadOnlySpan<char> name, in SampleLine sample)
+    {
+        var sizeBefore = family.Size;
+        if (family.IsHistogram)
+        {
+            AddToHistogram(family, name[family.Name.Length..], sample);
+        }
+        else
+        {
+            AddSeries(family, sample);
+        }
+
+        if (!family.IsOmitted && family.Size != sizeBefore)
+        {
+            if (sizeBefore.SeriesCount == 0)
+            {
+                _keptFamilies.Add(family);
+            }
+
+            _keptSize += family.Size - sizeBefore;
+            EnforceLimit();
+        }
     }
 
     /// <summary>Returns the family of a sample, or null if the sample is not collected.</summary>
@@ -229,7 +248,11 @@ internal sealed class ScrapeParser(string application, FamilyFilter filter) : IE
             return null;
         }
 
-        metadata ??= NoMetadata;
+        return GetOrAddFamily(name, metadata ?? NoMetadata);
+    }
+
+    private ScrapedFamily? GetOrAddFamily(ReadOnlySpan<char> name, OpenMetricsParser.MetricFamily metadata)
+    {
         if (_families.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(name, out var family)
             && (family.Size.SeriesCount > 0 || family.Metadata == metadata))
         {
@@ -242,7 +265,7 @@ internal sealed class ScrapeParser(string application, FamilyFilter filter) : IE
         }
 
         var familyName = name.ToString();
-        if (!filter.Includes(familyName))
+        if (metadata != HistogramSeriesMetadata && !filter.Includes(familyName))
         {
             _lastExcludedFamily = familyName;
             return null;
@@ -341,7 +364,7 @@ internal sealed class ScrapeParser(string application, FamilyFilter filter) : IE
         else if (OpenMetricsParser.ParseNumber(sample.UpperBound) is { } bound
             && (!double.IsNaN(bound) || OpenMetricsParser.IsInfinity(sample.UpperBound)))
         {
-            histogram.AddBucket(double.IsNaN(bound) ? double.PositiveInfinity : bound, sample.Value);
+            histogram.AddBucket(double.IsNaN(bound) ? double.PositiveInfinity : bound, sample.UpperBound, sample.Value);
         }
         else
         {
@@ -354,8 +377,8 @@ internal sealed class ScrapeParser(string application, FamilyFilter filter) : IE
         (string, string) owner = (ApplicationLabel, application);
         var sum = OpenMetricsParser.CreateDescriptor(family.Name + "_sum", [owner], _metadata);
         return new FoldedHistogram(
-            OpenMetricsParser.CreateDescriptor(family.Name + "_count", [owner], _metadata),
-            sum with { Scale = ChooseScale(sum) },
+            filter.KeepsHistogramLabels ? null : OpenMetricsParser.CreateDescriptor(family.Name + "_count", [owner], _metadata),
+            filter.KeepsHistogramLabels ? null : sum with { Scale = ChooseScale(sum) },
             [
                 .. FoldedHistogram.Quantiles.Select(quantile => MetricDescriptor.Of(
                     family.Name, sum.Unit, MetricKind.Gauge, ApplicationReading.FractionScale,
@@ -391,13 +414,15 @@ internal sealed class ScrapeParser(string application, FamilyFilter filter) : IE
             metric.Name, metric.Unit, metric.Kind, ChooseScale(metric), [.. labels, (ApplicationLabel, application)]);
     }
 
-    /// <summary>Drops the largest families until the total is within the limit. Ties drop the later family.</summary>
+    /// <summary>Drops buckets and then the largest families until the total is within the limit. Ties drop the later family.</summary>
     private void EnforceLimit()
     {
         while (!_keptSize.FitsIn(_limit))
         {
             var hasTooManySeries = _keptSize.SeriesCount > _limit.SeriesCount;
-            var largest = Enumerable.Reverse(_keptFamilies).MaxBy(f => hasTooManySeries ? f.Size.SeriesCount : f.Size.Bytes)!;
+            var largest = Enumerable.Reverse(_keptFamilies).MaxBy(f => (
+                f.Metadata == HistogramSeriesMetadata && f.Name.EndsWith(FoldedHistogram.BucketSuffix, StringComparison.Ordinal),
+                hasTooManySeries ? f.Size.SeriesCount : f.Size.Bytes))!;
             _keptFamilies.Remove(largest);
             _keptSize -= largest.Size;
             largest.Omit();

@@ -64,7 +64,7 @@ public sealed class ScrapeParserTests
         var first = await ScrapeAsync(Histogram(("a", 0, 0, 500), ("b,le=", 0, 0, 0)));
         var second = await ScrapeAsync(Histogram(("a", 40, 60, 560), ("b,le=", 0, 38, 40)));
 
-        Assert.Equal([500, 250, double.NaN, double.NaN, double.NaN], first.Values.Select(v => v.Value));
+        Assert.Equal([500, 250, double.NaN, double.NaN, double.NaN, 0, 0, 500], first.Values.Select(v => v.Value));
         Assert.Equal(
             [
                 ("wait_seconds_count{application=shop}", "", 600),
@@ -72,6 +72,9 @@ public sealed class ScrapeParserTests
                 ("wait_seconds{application=shop,quantile=0.5}", "s", Math.Round(0.1 + (0.9 * 10 / 58), 9)),
                 ("wait_seconds{application=shop,quantile=0.95}", "s", Math.Round(0.1 + (0.9 * 55 / 58), 9)),
                 ("wait_seconds{application=shop,quantile=0.99}", "s", 1),
+                ("wait_seconds_bucket{application=shop,le=0.1}", "", 40),
+                ("wait_seconds_bucket{application=shop,le=1.0}", "", 98),
+                ("wait_seconds_bucket{application=shop,le=+Inf}", "", 600),
             ],
             second.Values.Select(v => (v.Metric.ToString(), v.Metric.Unit, Math.Round(v.Value, 9))));
     }
@@ -156,7 +159,7 @@ public sealed class ScrapeParserTests
         _parser = new ScrapeParser("shop", new FamilyFilter(["go_*", "wait_seconds"]));
         var byPattern = await ScrapeAsync(text);
 
-        Assert.Equal(["orders", "wait_seconds_count", "wait_seconds_sum", "wait_seconds"], GetNames(byDefault));
+        Assert.Equal(["orders", "wait_seconds_count", "wait_seconds_sum", "wait_seconds", "wait_seconds_bucket"], GetNames(byDefault));
         Assert.Equal(["go_goroutines", "wait_seconds_count", "wait_seconds_sum", "wait_seconds"], GetNames(byPattern));
         Assert.Empty(byPattern.Omitted);
     }
