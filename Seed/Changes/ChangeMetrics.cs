@@ -19,12 +19,15 @@ internal static class ChangeMetrics
             MetricStates.IsDefault(metric),
         "system.cpu.load_average.5m" or "system.cpu.load_average.15m" or "system.linux.memory.available" or "system.updates.age"
             or "system.paging.utilization" or "job.overdue" or "job.share_of_usual" or "job.duration" => false,
+        "system.linux.memory.page_cache" or "system.linux.boot_time" or "system.linux.clock.max_error"
+            or "system.linux.clock.estimated_error" => false,
+        _ when metric.Attribute("le") is not null => false,
         var name => ScopeMatcher.GetReferenceAttribute(name) is null && !HasPrefix(metric, "actor."),
     };
 
     public static double GetMinChange(MetricDescriptor metric) => (metric.Name, SelectorResolver.GetDisplayUnit(metric)) switch
     {
-        ("hw.errors" or "process.watched.count", _) => 0,
+        ("hw.errors" or "system.linux.edac.errors" or "process.watched.count", _) => 0,
         ("system.cpu.load_average.1m", _) => 1,
         ("system.network.dropped" or "system.network.errors", _) => 10,
         (_, "1") => 0.02,
@@ -35,7 +38,7 @@ internal static class ChangeMetrics
         (_, "W" or "{thread}" or "{process}") => 10,
         (_, "{packet}/s" or "{operation}/s" or "{process}/s") => 100,
         (_, "rpm") => 500,
-        (_, "{inode}" or "{switch}/s" or "{fault}/s") => 1_000,
+        (_, "{inode}" or "{switch}/s" or "{fault}/s" or "{handle}" or "{entry}") => 1_000,
         _ => metric.Kind == MetricKind.Counter ? 2 : 0,
     };
 

@@ -13,6 +13,8 @@ internal abstract class DeviceCollector(string name, string path, int countersPe
 
     public string Name => name;
 
+    public DeviceTable Devices => _devices;
+
     public ImmutableArray<MetricDescriptor> Descriptors { get; private set; } = [];
 
     public void Read(in CollectorTick tick)

@@ -1,17 +1,30 @@
+using System.Runtime.InteropServices;
+
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
-/// <summary>Collects space and inode usage with statvfs(3) for the local file systems selected by <see cref="MountTable"/>.</summary>
+/// <summary>Collects the usage and state of the local file systems selected by <see cref="MountTable"/>. See statvfs(3).</summary>
 internal sealed class FilesystemCollector(string root) : ICollector
 {
-    private const int SeriesPerMount = 7;
+    private const int UsageSeriesCount = 7;
+    private const int ErrorColumn = UsageSeriesCount;
+    private const int ReadOnlyColumn = ErrorColumn + 1;
+    private const int ForcedReadOnlyColumn = ReadOnlyColumn + 1;
+    private const int SeriesPerMount = ForcedReadOnlyColumn + 1;
 
     // Mounts rarely change, and the mount table is large on hosts with many containers.
     private const int MountRefreshIntervalTicks = 5;
 
+    // Some state changes do not appear in the agent's mount table.
+    private const int StateRefreshIntervalTicks = 30;
+
+    private const int MaxBackgroundAgeTicks = 30;
+
     private readonly KernelFile _file = new($"{root}/proc/self/mountinfo");
+    private readonly ReadOnlyDetector _readOnlyDetector = new(root);
     private byte[] _mountInfo = [];
     private List<Mount> _mounts = [];
-    private List<BackgroundReader<FileSystemSize?>?> _backgroundReaders = [];
+    private List<BackgroundReader<QueryResult?>?> _backgroundReaders = [];
+    private long _readersCreatedTick;
     private long[] _values = [];
 
     public string Name => "filesystem";
@@ -44,21 +57,20 @@ internal sealed class FilesystemCollector(string root) : ICollector
 
     public void Read(in CollectorTick tick)
     {
-        if (tick.Number % MountRefreshIntervalTicks == 0 || _mountInfo.Length == 0)
-        {
-            ReadMounts();
-        }
+        var hasChanged = (tick.Number % MountRefreshIntervalTicks == 0 || _mountInfo.Length == 0) && ReadMounts(tick.Number);
 
         for (var m = 0; m < _mounts.Count; m++)
         {
             var destination = _values.AsSpan(m * SeriesPerMount, SeriesPerMount);
-            if ((_backgroundReaders[m] is { } reader ? reader.GetLatest(tick.Number) : QuerySize(_mounts[m].Path)) is { } size)
+            var result = _backgroundReaders[m] is { } reader ? reader.GetLatest(tick.Number) : QuerySize(_mounts[m].Path);
+            WriteUsage(result?.Size ?? default, destination[..UsageSeriesCount]);
+            destination[ErrorColumn] = result?.Error
+                ?? (tick.Number - _readersCreatedTick >= MaxBackgroundAgeTicks ? 1 : MetricValue.Missing);
+            if (hasChanged || tick.Number % StateRefreshIntervalTicks == 0)
             {
-                WriteUsage(size, destination);
-            }
-            else
-            {
-                destination.Fill(MetricValue.Missing);
+                var state = _readOnlyDetector.GetState(_mounts[m]);
+                destination[ReadOnlyColumn] = state == WriteState.Writable ? 0 : 1;
+                destination[ForcedReadOnlyColumn] = state == WriteState.ForcedReadOnly ? 1 : 0;
             }
         }
     }
@@ -68,32 +80,39 @@ internal sealed class FilesystemCollector(string root) : ICollector
     public void Dispose() => _file.Dispose();
 
     // Disk usage changes slowly, so a 10-second interval is sufficient.
-    private static BackgroundReader<FileSystemSize?> CreateBackgroundReader(byte[] path) =>
-        new("statvfs", () => QuerySize(path), intervalTicks: 10, maxAgeTicks: 30);
+    private static BackgroundReader<QueryResult?> CreateBackgroundReader(byte[] path) =>
+        new("statvfs", () => QuerySize(path), intervalTicks: 10, MaxBackgroundAgeTicks);
 
-    private static FileSystemSize? QuerySize(byte[] path) => NativeMethods.TryGetFileSystemSize(path, out var size) ? size : null;
+    // ENOENT (2) follows an unmount, and EACCES (13) means that the agent cannot enter a parent directory. Neither is a fault.
+    private static QueryResult QuerySize(byte[] path) => NativeMethods.TryGetFileSystemSize(path, out var size)
+        ? new QueryResult(size, Error: 0)
+        : new QueryResult(default, Marshal.GetLastPInvokeError() is 2 or 13 ? MetricValue.Missing : 1);
 
-    private void ReadMounts()
+    /// <returns>True if the mount table changed.</returns>
+    private bool ReadMounts(long tick)
     {
         var mountInfo = _file.Read();
         if (mountInfo.SequenceEqual(_mountInfo))
         {
-            return;
+            return false;
         }
 
         _mountInfo = mountInfo.ToArray();
         var mounts = MountTable.Parse(mountInfo, root);
-        if (mounts
+        var hasSameSeries = mounts
             .Select(m => (m.Mountpoint, m.Device, m.Type, m.CanBlockIndefinitely))
-            .SequenceEqual(_mounts.Select(m => (m.Mountpoint, m.Device, m.Type, m.CanBlockIndefinitely))))
+            .SequenceEqual(_mounts.Select(m => (m.Mountpoint, m.Device, m.Type, m.CanBlockIndefinitely)));
+        _mounts = mounts;
+        if (hasSameSeries)
         {
-            return;
+            return true;
         }
 
-        _mounts = mounts;
+        _readersCreatedTick = tick;
         _backgroundReaders = [.. mounts.Select(m => m.CanBlockIndefinitely ? CreateBackgroundReader(m.Path) : null)];
         _values = new long[mounts.Count * SeriesPerMount];
         Descriptors = [.. mounts.SelectMany(CreateDescriptors)];
+        return true;
     }
 
     private static IEnumerable<MetricDescriptor> CreateDescriptors(Mount mount)
@@ -107,6 +126,9 @@ internal sealed class FilesystemCollector(string root) : ICollector
         yield return CreateGauge("system.filesystem.utilization", "1", -4);
         yield return CreateGauge("system.filesystem.inodes.usage", "{inode}", 0, ("state", "used"));
         yield return CreateGauge("system.filesystem.inodes.usage", "{inode}", 0, ("state", "free"));
+        yield return CreateGauge("system.filesystem.error", "1", 0);
+        yield return CreateGauge("system.filesystem.read_only", "1", 0);
+        yield return CreateGauge("system.filesystem.forced_read_only", "1", 0);
 
         MetricDescriptor CreateGauge(
             string name, string unit, int scale, params ReadOnlySpan<(string Key, string Value)> extraAttributes) =>
@@ -117,4 +139,7 @@ internal sealed class FilesystemCollector(string root) : ICollector
                     scale,
                     [("device", mount.Device), ("mountpoint", mount.Mountpoint), ("type", mount.Type), .. extraAttributes]);
     }
+
+    /// <param name="Error">The value of <c>system.filesystem.error</c>.</param>
+    private readonly record struct QueryResult(FileSystemSize Size, long Error);
 }

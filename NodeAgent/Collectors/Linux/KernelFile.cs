@@ -4,13 +4,13 @@ using Microsoft.Win32.SafeHandles;
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
 /// <summary>Reads a procfs or sysfs file repeatedly. The handle and the buffer are reused to avoid allocating on every tick.</summary>
-internal sealed class KernelFile(string path) : IDisposable
+internal sealed class KernelFile(string path, int initialBufferSize = 4096) : IDisposable
 {
     // The limit is above the size of the largest expected file, which is a command line of up to 6 MiB. See execve(2).
     private const int MaxBytes = 8 * 1024 * 1024;
 
     private SafeFileHandle? _handle;
-    private byte[] _buffer = new byte[4096];
+    private byte[] _buffer = new byte[initialBufferSize];
 
     public string Path => path;
 
@@ -70,7 +70,7 @@ internal sealed class KernelFile(string path) : IDisposable
                 return null;
             }
 
-            using var file = new KernelFile(path);
+            using var file = new KernelFile(path, initialBufferSize: 128);
             var text = NameSanitizer.Sanitize(file.Read().Trim(" \n"u8), 60);
             return text.Length == 0 ? null : text;
         }

@@ -24,6 +24,8 @@ internal sealed class KernelRelease
     /// </summary>
     public bool IsNewerThan(KernelRelease other) => _flavor == other._flavor && _version.AsSpan().SequenceCompareTo(other._version) > 0;
 
+    public bool IsAtLeast(long major, long minor) => _version.AsSpan().SequenceCompareTo([major, minor]) >= 0;
+
     private static string ExtractLetters(string text) => new([.. text.Where(char.IsAsciiLetter)]);
 
     // The distribution tag must not affect ordering: 5.14.0-427.el9 is older than 5.14.0-427.2.1.el9_4.

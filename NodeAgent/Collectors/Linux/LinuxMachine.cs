@@ -30,6 +30,7 @@ internal sealed class LinuxMachine(
     {
         var hardware = inventory ?? new HardwareInventory();
         var helper = new HelperClient(root, time);
+        var network = new NetDevCollector(_procPath, _sysPath);
         return
         [
             new StatCollector(_procPath),
@@ -38,8 +39,12 @@ internal sealed class LinuxMachine(
             new VmstatCollector(_procPath),
             new FilesystemCollector(root),
             new DiskstatsCollector(_procPath, _sysPath),
-            new NetDevCollector(_procPath, _sysPath),
+            network,
+            new NetClassCollector(_sysPath, network.Devices),
             new PressureCollector(_procPath),
+            new KernelTableCollector(_procPath),
+            new TimexCollector(),
+            new EdacCollector(_sysPath),
             new TemperatureCollector(_sysPath),
             new FanCollector(_sysPath, hardware),
             new PowerSupplyCollector(_sysPath),

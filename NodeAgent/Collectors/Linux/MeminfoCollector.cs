@@ -29,6 +29,7 @@ internal sealed class MeminfoCollector(string procPath) : ProcFileCollector($"{p
         CreateBytesGauge("system.paging.usage", ("state", "used")),
         CreateBytesGauge("system.paging.usage", ("state", "free")),
         MetricDescriptor.Of("system.paging.utilization", "1", MetricKind.Gauge, -4, ("state", "used")),
+        CreateBytesGauge("system.linux.memory.page_cache"),
     ];
 
     /// <summary>Returns the total memory in bytes, or <see cref="MetricValue.Missing"/> if MemTotal is not present.</summary>
@@ -46,12 +47,12 @@ internal sealed class MeminfoCollector(string procPath) : ProcFileCollector($"{p
         var free = ParseBytes(text, "\nMemFree:"u8);
         var buffers = ParseBytes(text, "\nBuffers:"u8);
         var shared = ParseBytes(text, "\nShmem:"u8);
+        var pageCache = ParseBytes(text, "\nCached:"u8);
         var available = ParseBytes(text, "\nMemAvailable:"u8);
         if (available == MetricValue.Missing)
         {
             // Kernels before 3.14 do not provide MemAvailable.
-            available = ZeroIfMissing(free) + ZeroIfMissing(buffers)
-                + ZeroIfMissing(ParseBytes(text, "\nCached:"u8)) - ZeroIfMissing(shared);
+            available = ZeroIfMissing(free) + ZeroIfMissing(buffers) + ZeroIfMissing(pageCache) - ZeroIfMissing(shared);
         }
 
         available += Math.Clamp(GetReclaimableArcBytes(), 0, Math.Max(0, total - available));
@@ -67,7 +68,8 @@ internal sealed class MeminfoCollector(string procPath) : ProcFileCollector($"{p
         values[8] = shared;
         values[9] = ParseBytes(text, "\nSReclaimable:"u8);
         values[10] = ParseBytes(text, "\nSUnreclaim:"u8);
-        ParseSwap(ParseBytes(text, "\nSwapTotal:"u8), ParseBytes(text, "\nSwapFree:"u8), values[11..]);
+        ParseSwap(ParseBytes(text, "\nSwapTotal:"u8), ParseBytes(text, "\nSwapFree:"u8), values[11..14]);
+        values[14] = pageCache;
     }
 
     public override void Read(in CollectorTick tick)

@@ -5,6 +5,15 @@ internal sealed record Mount(byte[] Path, string Mountpoint, string Device, stri
 {
     /// <summary>Gets whether access goes through FUSE or the network and can therefore block indefinitely.</summary>
     public bool CanBlockIndefinitely { get; init; }
+
+    /// <summary>Gets the device number in the format MAJOR:MINOR.</summary>
+    public string DeviceNumber { get; init; } = "";
+
+    /// <summary>Gets whether the mount has the "rw" option. The file system can still be read-only.</summary>
+    public bool IsMountedWritable { get; init; }
+
+    /// <summary>Gets the options that all mounts of the file system share, starting with "ro" or "rw".</summary>
+    public string SuperblockOptions { get; init; } = "";
 }
 
 /// <summary>Parses /proc/self/mountinfo and selects the file systems to monitor. See proc_pid_mountinfo(5).</summary>
@@ -40,7 +49,7 @@ internal static class MountTable
     /// <summary>
     /// Returns each local file system once, at the mount point that exposes the largest part of its tree. A line such as "36 35 98:0 /mnt1
     /// /mnt2 rw,noatime master:1 - ext3 /dev/root rw" contains the ID, parent ID, device number, root, mount point, options, optional
-    /// fields, a dash, type and source.
+    /// fields, a dash, type, source and superblock options.
     /// </summary>
     /// <param name="root">
     /// The mount point of the host root file system, without a trailing slash. Mounts outside this path belong to the agent's container and
@@ -59,6 +68,7 @@ internal static class MountTable
             var depth = mountRoot.Length;
             var path = Unescape(line.ReadToken());
             var hostPath = ToHostPath(root, path);
+            var isWritable = line.Remaining.StartsWith(" rw"u8);
             var separatorIndex = line.Remaining.IndexOf(" - "u8);
             if (separatorIndex < 0 || hostPath.Length < 2 || hostPath[0] != '/')
             {
@@ -75,6 +85,7 @@ internal static class MountTable
             var fields = new KernelTextReader(line.Remaining[(separatorIndex + 3)..]);
             var type = NameSanitizer.Sanitize(fields.ReadToken(), 40);
             var source = fields.ReadToken();
+            var options = fields.ReadToken();
             if (IsRemote(type))
             {
                 remotePrefixes.Add([.. path.AsSpan(..^1), (byte)'/']);
@@ -82,7 +93,7 @@ internal static class MountTable
             }
 
             // Immutable distributions use a read-only root image that is always full. The data disk is mounted separately.
-            var isImage = type == "overlay" && fields.ReadToken().StartsWith("ro"u8);
+            var isImage = type == "overlay" && options.StartsWith("ro"u8);
             if (isImage || (!IsLocal(type, deviceNumber, hostPath) && !(type == "tmpfs" && IsSharedTmpfs(hostPath, mountRoot, source))))
             {
                 continue;
@@ -91,6 +102,9 @@ internal static class MountTable
             var mount = new Mount(path, NameSanitizer.Sanitize(hostPath[..^1]), NameSanitizer.Sanitize(Unescape(source).AsSpan(..^1)), type)
             {
                 CanBlockIndefinitely = type == "fuseblk" || remotePrefixes.Exists(e => path.AsSpan().StartsWith(e)),
+                DeviceNumber = deviceNumber,
+                IsMountedWritable = isWritable,
+                SuperblockOptions = Encoding.UTF8.GetString(options),
             };
 
             // Among bind mounts, prefer the one with the shortest root because it exposes the largest part of the file system. Break ties

@@ -97,7 +97,7 @@ internal static unsafe partial class NativeMethods
 
     public static void Rewind(int directoryFd) => _ = lseek(directoryFd, 0, 0);
 
-    /// <summary>Gets the size of the file system at a null-terminated path. Returns false if statvfs fails.</summary>
+    /// <summary>Gets the size of the file system at a null-terminated path. Returns false and sets errno if statvfs fails.</summary>
     public static bool TryGetFileSystemSize(ReadOnlySpan<byte> path, out FileSystemSize size)
     {
         // On 64-bit Linux, struct statvfs has eleven fields plus reserved space in both glibc and musl.
@@ -111,6 +111,21 @@ internal static unsafe partial class NativeMethods
         size = result != 0 ? default : FileSystemSize.FromStatvfs(new ReadOnlySpan<ulong>(fields, 9));
         return result == 0;
     }
+
+    /// <summary>Reads the clock state without changing it. Returns null if the call is denied.</summary>
+    public static ClockStatus? GetClockStatus()
+    {
+        // On 64-bit Linux, struct timex has 208 bytes. A modes field of 0 requests no change.
+        Span<long> fields = stackalloc long[26];
+        fields.Clear();
+        fixed (long* p = fields)
+        {
+            return sizeof(nint) == 8 && adjtimex(p) is >= 0 and var state ? ClockStatus.FromTimex(state, fields) : null;
+        }
+    }
+
+    [LibraryImport("libc")]
+    private static partial int adjtimex(long* buffer);
 
     [LibraryImport("libc")]
     private static partial int open(byte* path, int flags);
@@ -133,6 +148,6 @@ internal static unsafe partial class NativeMethods
     [LibraryImport("libc")]
     private static partial int getrlimit(int resource, ulong* limits);
 
-    [LibraryImport("libc")]
+    [LibraryImport("libc", SetLastError = true)]
     private static partial int statvfs(byte* path, ulong* buffer);
 }

@@ -1,8 +1,8 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
 /// <summary>
-/// Collects pressure stall information (PSI) for CPU, I/O and memory from /proc/pressure. Some distributions disable PSI
-/// (CONFIG_PSI_DEFAULT_DISABLED), in which case no series are produced and no error is reported. See accounting/psi in the kernel
+/// Collects pressure stall information (PSI) for CPU, I/O, memory and interrupts from /proc/pressure. Some distributions disable
+/// PSI (CONFIG_PSI_DEFAULT_DISABLED), in which case no series are produced and no error is reported. See accounting/psi in the kernel
 /// documentation.
 /// </summary>
 internal sealed class PressureCollector(string procPath) : ICollector
@@ -17,8 +17,14 @@ internal sealed class PressureCollector(string procPath) : ICollector
             MetricDescriptor.Of("system.linux.psi.time", "s", MetricKind.Counter, -6, ("resource", r), ("type", type)))),
     ];
 
+    // Interrupt time grows in every second, even on an idle host. Microseconds would be noise that does not compress.
+    private static readonly ImmutableArray<MetricDescriptor> DescriptorsWithIrq = AllDescriptors.Add(
+        MetricDescriptor.Of("system.linux.psi.time", "s", MetricKind.Counter, -3, ("resource", "irq"), ("type", "full")));
+
     private readonly KernelFile[] _files = [.. Resources.Select(r => new KernelFile($"{procPath}/pressure/{r}"))];
-    private readonly long[] _totals = new long[2 * Resources.Length];
+    private readonly KernelFile _irqFile = new($"{procPath}/pressure/irq");
+    private readonly long[] _totals = new long[DescriptorsWithIrq.Length];
+    private bool _hasIrq = true;
     private long _nextAttemptTick;
 
     public string Name => "pressure";
@@ -50,7 +56,8 @@ internal sealed class PressureCollector(string procPath) : ICollector
                 Parse(_files[r].Read(), _totals.AsSpan(2 * r, 2));
             }
 
-            Descriptors = AllDescriptors;
+            _hasIrq = _hasIrq && TryReadIrq();
+            Descriptors = _hasIrq ? DescriptorsWithIrq : AllDescriptors;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -66,6 +73,23 @@ internal sealed class PressureCollector(string procPath) : ICollector
         foreach (var file in _files)
         {
             file.Dispose();
+        }
+
+        _irqFile.Dispose();
+    }
+
+    // The file requires Linux 6.1 and CONFIG_IRQ_TIME_ACCOUNTING. It is unreadable if the accounting is disabled at boot.
+    private bool TryReadIrq()
+    {
+        try
+        {
+            var total = KernelTextReader.FindNumber(_irqFile.Read(), " total="u8);
+            _totals[^1] = total / 1000;
+            return total >= 0;
+        }
+        catch (Exception e) when (e is IOException or NotSupportedException or UnauthorizedAccessException)
+        {
+            return false;
         }
     }
 }

@@ -33,6 +33,7 @@ internal sealed class StatCollector(string procPath) : ICollector
         snapshot.Counters[1] = KernelTextReader.FindNumber(text, "\nprocesses "u8);
         snapshot.Counters[2] = KernelTextReader.FindNumber(text, "\nprocs_running "u8);
         snapshot.Counters[3] = KernelTextReader.FindNumber(text, "\nprocs_blocked "u8);
+        snapshot.Counters[4] = KernelTextReader.FindNumber(text, "\nbtime "u8);
     }
 
     public void Read(in CollectorTick tick)
@@ -68,7 +69,7 @@ internal sealed class StatCollector(string procPath) : ICollector
 
     private static ImmutableArray<MetricDescriptor> CreateDescriptors(IReadOnlyList<int> rows)
     {
-        var descriptors = ImmutableArray.CreateBuilder<MetricDescriptor>((rows.Count * States.Length) + 4);
+        var descriptors = ImmutableArray.CreateBuilder<MetricDescriptor>((rows.Count * States.Length) + 5);
         foreach (var core in rows)
         {
             foreach (var state in States)
@@ -81,6 +82,7 @@ internal sealed class StatCollector(string procPath) : ICollector
         descriptors.Add(MetricDescriptor.Of("system.processes.created", "{process}", MetricKind.Counter, 0));
         descriptors.Add(MetricDescriptor.Of("system.linux.threads.runnable", "{thread}", MetricKind.Gauge, 0));
         descriptors.Add(MetricDescriptor.Of("system.linux.threads.blocked", "{thread}", MetricKind.Gauge, 0));
+        descriptors.Add(MetricDescriptor.Of("system.linux.boot_time", "s", MetricKind.Gauge, 0));
         return descriptors.MoveToImmutable();
     }
 }
@@ -95,9 +97,9 @@ internal sealed class StatSnapshot
     public IReadOnlyList<int> Rows => _rows;
 
     /// <summary>
-    /// Gets the counts of context switches, processes created, runnable threads and threads blocked on I/O, in that order.
+    /// Gets the counts of context switches, processes created, runnable threads and threads blocked on I/O, followed by the boot time.
     /// </summary>
-    public long[] Counters { get; } = new long[4];
+    public long[] Counters { get; } = new long[5];
 
     /// <summary>Returns the clock ticks spent in each CPU state for the given row.</summary>
     public ReadOnlySpan<long> GetCpuTimes(int row) => _times.AsSpan(row * StatCollector.States.Length, StatCollector.States.Length);

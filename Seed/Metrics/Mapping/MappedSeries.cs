@@ -15,6 +15,9 @@ internal sealed record MappedSeries(LabelSet Labels, ColumnFormula Value, Column
     /// <summary>Gets whether this is the <c>up</c> series of a node, which is 0 instead of absent while the node does not report.</summary>
     public bool IsNodeUp { get; init; }
 
+    /// <summary>Gets a label whose value is the name of the node, or null if there is none. Schemas do not contain that name.</summary>
+    public string? NodeNameLabel { get; init; }
+
     /// <summary>Creates a series that has the value, and for a counter the rate, of a single column.</summary>
     public static MappedSeries FromColumn(LabelSet labels, MetricSchema schema, int column, double weight = 1) => new(
         labels,

@@ -47,6 +47,7 @@ internal sealed class SeriesTarget
         foreach (var matcher in matchers)
         {
             var value = Labels[matcher.Name] is { Length: > 0 } own ? own
+                : matcher.Name == series.NodeNameLabel ? Name
                 : matcher.Name.StartsWith("exported_", StringComparison.Ordinal) ? GetLabels(series)[matcher.Name]
                 : series.Labels[matcher.Name];
             if (!matcher.Matches(value))
@@ -62,6 +63,7 @@ internal sealed class SeriesTarget
     public LabelSet GetLabels(MappedSeries series) => LabelSet.Create(
     [
         .. Labels.Pairs,
+        .. series.NodeNameLabel is { } label && Labels[label].Length == 0 ? new[] { KeyValuePair.Create(label, Name) } : [],
         .. series.Labels.Pairs.Select(pair => Labels[pair.Key].Length == 0
             ? pair
             : new(SeriesNames.GetLabelName(pair.Key, name => Labels[name].Length + series.Labels[name].Length > 0), pair.Value)),

@@ -22,7 +22,7 @@ public sealed class StatCollectorTests
         Assert.Equal([StatSnapshot.AllCores, 0, 1], snapshot.Rows);
         Assert.Equal([13027, 1, 2209, 180504, 651, 2, 90, 1261], snapshot.GetCpuTimes(0).ToArray());
         Assert.Equal([5850, 0, 1010, 91004, 216, 0, 63, 721], snapshot.GetCpuTimes(2).ToArray());
-        Assert.Equal([629229, 8510, 1, 4], snapshot.Counters);
+        Assert.Equal([629229, 8510, 1, 4, MetricValue.Missing], snapshot.Counters);
     }
 
     [Fact]

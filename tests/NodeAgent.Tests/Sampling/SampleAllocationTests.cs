@@ -26,7 +26,10 @@ public sealed class SampleAllocationTests
         var before = GC.GetAllocatedBytesForCurrentThread();
         CollectSamples(Seconds);
         var bytesPerSample = (GC.GetAllocatedBytesForCurrentThread() - before) / Seconds;
-        Assert.Equal((2 * Seconds, 79), (state.SampleCount, state.LatestSample!.Schema.Count));
+
+        // The clock metrics do not come from the fixture.
+        var columns = state.LatestSample!.Schema.Descriptors.Count(d => !d.Name.Contains(".clock.", StringComparison.Ordinal));
+        Assert.Equal((2 * Seconds, 81), (state.SampleCount, columns));
         Assert.InRange(bytesPerSample, 1, 6_000);
 
         void CollectSamples(int samples)

@@ -70,7 +70,8 @@ export const FLAG_METRICS = new Set([
   'hw.printer.status',
   'hw.status', 'mysql.replication.stopped', 'postgresql.archive.failed', 'postgresql.replication.link_down', 'rabbitmq.alarm',
   'redis.cluster.failed', 'redis.persistence.failed', 'redis.replication.link_down', 'redis.sentinel.primary.up', 'system.reboot.required',
-  'systemd.unit.active', 'systemd.unit.failed',
+  'system.filesystem.error', 'system.filesystem.forced_read_only', 'system.filesystem.read_only', 'system.linux.clock.synchronized',
+  'system.linux.link.carrier', 'system.linux.link.up', 'systemd.unit.active', 'systemd.unit.failed',
 ]);
 
 /**

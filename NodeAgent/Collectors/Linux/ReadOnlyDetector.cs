@@ -1,0 +1,64 @@
+namespace ClusterMonitor.NodeAgent.Collectors.Linux;
+
+internal enum WriteState
+{
+    Writable,
+    ReadOnly,
+
+    /// <summary>The file system was mounted writable, and the kernel stopped writes after an error.</summary>
+    ForcedReadOnly,
+}
+
+/// <summary>
+/// Determines whether and why a file system is read-only. The options of the agent's own mounts are not usable for this, because
+/// ProtectSystem= and read-only container volumes set "ro" on mounts of writable file systems.
+/// </summary>
+/// <param name="root">The mount point of the host root file system, without a trailing slash.</param>
+internal sealed class ReadOnlyDetector(string root)
+{
+    private readonly bool _hasEmergencyOption =
+        KernelFile.ReadTextOrNull($"{root}/proc/sys/kernel/osrelease") is { } release && new KernelRelease(release).IsAtLeast(6, 15);
+
+    public WriteState GetState(Mount mount)
+    {
+        var options = mount.SuperblockOptions.Split(',');
+        if (options[0] == "ro")
+        {
+            // After an error, the kernel changes only the superblock, whereas mount(8) also changes the mount.
+            return IsMountedWritable(mount) ? WriteState.ForcedReadOnly : WriteState.ReadOnly;
+        }
+
+        return mount.Type is "ext2" or "ext3" or "ext4"
+            && (options.Contains("emergency_ro") || options.Contains("shutdown") || (!_hasEmergencyOption && HasFatalExt4Error(mount)))
+            ? WriteState.ForcedReadOnly
+            : WriteState.Writable;
+    }
+
+    private bool IsMountedWritable(Mount mount)
+    {
+        // The mounts of PID 1 are outside the sandbox. The hidepid option of /proc hides them.
+        using var file = new KernelFile($"{root}/proc/1/mountinfo");
+        var hostMount = File.Exists(file.Path) ? MountTable.Parse(file.Read()).Find(m => m.DeviceNumber == mount.DeviceNumber) : null;
+        return (hostMount ?? mount).IsMountedWritable;
+    }
+
+    /// <summary>
+    /// Since commit d3476f3dad4a in Linux 6.12, which was backported to stable kernels, ext4 stops writes without setting "ro". Linux 6.15
+    /// added "emergency_ro". In between, only the last error shows the state.
+    /// </summary>
+    private bool HasFatalExt4Error(Mount mount)
+    {
+        var device = Path.GetFileName(new FileInfo($"{root}/sys/dev/block/{mount.DeviceNumber}").LinkTarget);
+        if (device is null || Sysfs.ReadNumber($"{root}/sys/fs/ext4/{device}/last_error_time") is not (> 0 and var errorTime))
+        {
+            return false;
+        }
+
+        // The error remains in the superblock until fsck repairs it. Unlike mountinfo, the options file includes the defaults.
+        using var stat = new KernelFile($"{root}/proc/stat");
+        using var options = new KernelFile($"{root}/proc/fs/ext4/{device}/options");
+        var isJournalAborted = KernelFile.ReadTextOrNull($"{root}/sys/fs/ext4/{device}/last_error_func") == "ext4_journal_check_start";
+        return errorTime >= KernelTextReader.FindNumber(stat.Read(), "\nbtime "u8)
+            && (isJournalAborted || (File.Exists(options.Path) && options.Read().IndexOf("errors=remount-ro"u8) >= 0));
+    }
+}
