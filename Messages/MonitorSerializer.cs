@@ -170,6 +170,13 @@ public sealed class MonitorSerializer : SerializerWithStringManifest
         ("d167", typeof(UpdateIncident), UpdateIncident.Parser),
         ("d168", typeof(IncidentList), IncidentList.Parser),
 
+        // PromQL queries
+        ("d340", typeof(PromQLRequest), PromQLRequest.Parser),
+        ("d341", typeof(PromQLResult), PromQLResult.Parser),
+        ("d342", typeof(PromQLResultPart), PromQLResultPart.Parser),
+        ("d343", typeof(PromQLNextPart), PromQLNextPart.Parser),
+        ("d344", typeof(CancelQueries), CancelQueries.Parser),
+
         // Check queries and the check snapshot
         ("d60", typeof(ChecksPull), ChecksPull.Parser),
         ("d61", typeof(ChecksFrame), ChecksFrame.Parser),

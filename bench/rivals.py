@@ -2,6 +2,7 @@
 """Bytes at rest, processor time to take samples in, and latencies of queries: this history beside Prometheus and VictoriaMetrics, on the same samples, in one run.
 
 usage: bench/rivals.py REC.csv [--nodes 20] [--seconds 7200] [--no-publish | --built Release]
+       bench/rivals.py REC.csv --queries [--nodes 100] compares PromQL queries on a fleet instead (see rival_queries.py).
 REC.csv: `bench/record-node.py REC.csv 7200`. The two others are those of Debian: installed ones, or else their packages are fetched and unpacked
 into a temporary folder (apt-get download; nothing is installed or started as a service).
 Prometheus has no way to be given the past but whole files, so its processor time is that of `promtool tsdb create-blocks-from openmetrics`.
@@ -22,6 +23,7 @@ import time
 import urllib.parse
 from collections.abc import Callable
 
+import rival_queries
 from cluster import BUILT, ROOT, Cluster, cpu_seconds, free_port, percentile, publish, until
 from cluster import program as built_program
 
@@ -199,6 +201,9 @@ def main():
     publish("Seed", "Tui", "Load")
     if "--no-publish" not in sys.argv and not BUILT:
         subprocess.run(["dotnet", "build", os.path.join(ROOT, "tests", "Benchmarks"), "-c", "Release", "-v", "q", "--nologo"], check=True, stdout=sys.stderr)
+    if "--queries" in sys.argv:
+        rival_queries.run(BENCHMARKS, recording, option("--nodes", 100), lambda folder, name: program(folder, name, name))
+        return
     with open(recording) as f:
         names = [n.split(":")[0] for n in f.readline().strip().split(",")[1:]]
         start = int(f.readline().split(",")[0]) // 1000

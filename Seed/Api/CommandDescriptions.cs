@@ -77,6 +77,7 @@ internal static class CommandDescriptions
         SeedListQuery => new("seed.list", ""),
         DashboardHello or FleetPull or FleetAtQuery => new("node.list", ""),
         NodeQuery or ApplicationSeriesQuery or ProcessesQuery or ChangesQuery => new("node.read", ""),
+        PromQLRequest or PromQLNextPart => new("history.read", ""),
         HistoryQuery or HistoryOpen or HistoryNext or HistoryStop or TopQuery or ReplayQuery => new("history.read", ""),
         EventsQuery => new("event.list", ""),
         WorkloadsQuery => new("workload.list", ""),

@@ -1,12 +1,15 @@
 using ClusterMonitor.Seed.Alerts.Backtesting;
 using ClusterMonitor.Seed.Alerts.Conditions;
+using ClusterMonitor.Seed.Api.Queries;
 using ClusterMonitor.Seed.Fleet;
 using ClusterMonitor.Seed.Metrics.Query;
+using ClusterMonitor.Seed.Metrics.Selection;
+using ClusterMonitor.Seed.PromQL;
 
 namespace ClusterMonitor.Seed.Api;
 
 /// <summary>
-/// Handles the requests defined in past.proto. Reads run incrementally in the background and are canceled when the client disconnects.
+/// Handles the requests defined in past.proto and promql.proto. Reads run in the background and are canceled when the client disconnects.
 /// </summary>
 internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
 {
@@ -15,13 +18,19 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
 
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
+    /// <summary>Matches the longest timeout with which clients wait for a ranking or backtest.</summary>
+    private static readonly TimeSpan ScanTimeout = TimeSpan.FromMinutes(5);
+
     private readonly ICanTell _membership;
     private readonly ICanTell _checks;
     private readonly INodeHistory _history;
     private readonly SeedIdentity _seed;
     private readonly TimeProvider _clock;
     private readonly HistoryStreamRegistry _streams = new();
-    private readonly Dictionary<(Address Client, Type QueryType), RunningQuery> _runningQueries = [];
+    private readonly HashSet<RunningQuery> _runningQueries = [];
+    private readonly QueryLimiter _limiter = new();
+    private readonly QueryRunner _runner;
+    private readonly ResultPartStore _resultParts;
 
     public HistoryQueryHandler(ICanTell membership, ICanTell checks, INodeHistory history, SeedIdentity seed, TimeProvider clock)
     {
@@ -30,9 +39,15 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
         _history = history;
         _seed = seed;
         _clock = clock;
+        _runner = new QueryRunner(membership, history, clock);
+        _resultParts = new ResultPartStore(
+            FleetFramePaginator.GetMaxPageBytes(Context.System.Settings.Config), _runner.Limits.MaxSamples * sizeof(double));
         Receive<FleetAtQuery>(HandleFleetAtQuery);
-        Receive<TopQuery>(query => StartQuery(query, query.FromMs, query.ToMs, GetTopNodesAsync));
-        Receive<ReplayQuery>(query => StartQuery(query, query.FromMs, query.ToMs, ReplayAsync));
+        Receive<TopQuery>(query => StartScan(query, query.Owner, query.FromMs, query.ToMs, GetTopNodesAsync));
+        Receive<ReplayQuery>(query => StartScan(query, query.Owner, query.FromMs, query.ToMs, ReplayAsync));
+        Receive<PromQLRequest>(StartPromQLQuery);
+        Receive<PromQLNextPart>(next => Sender.Tell(_resultParts.GetNext(next.Cursor, MonotonicMs), Self));
+        Receive<CancelQueries>(cancel => Cancel(query => query.Owner == cancel.Owner));
         Receive<HistoryOpen>(OpenStream);
         Receive<HistoryNext>(next => ReadNextPart(_streams.Find(next.Stream, Sender.Path.Address), next.Stream));
         Receive<HistoryStop>(stop =>
@@ -47,12 +62,14 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
         Receive<DisassociatedEvent>(e =>
         {
             _streams.CloseByOwner(e.RemoteAddress);
-            foreach (var (_, running) in _runningQueries.Where(q => q.Key.Client == e.RemoteAddress))
-            {
-                running.Cancellation.Cancel();
-            }
+            Cancel(query => query.ReplyTo.Path.Address == e.RemoteAddress);
         });
-        Receive<CleanupTick>(_ => _streams.CloseIdle(MonotonicMs));
+        Receive<CleanupTick>(_ =>
+        {
+            _streams.CloseIdle(MonotonicMs);
+            _resultParts.RemoveIdle(MonotonicMs);
+            _runner.Cache.RemoveIdle();
+        });
     }
 
     /// <inheritdoc/>
@@ -74,10 +91,7 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
     {
         Context.System.EventStream.Unsubscribe(Self);
         _streams.CloseAll();
-        foreach (var running in _runningQueries.Values)
-        {
-            running.Cancellation.Cancel();
-        }
+        Cancel(_ => true);
     }
 
     private void HandleFleetAtQuery(FleetAtQuery query)
@@ -133,8 +147,8 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
     private static Task<object> GetStatusAsync(ICanTell statusSource, long timeMs) =>
         statusSource.Ask<object>(new FleetStatusQuery(timeMs), RequestTimeout);
 
-    /// <summary>Starts a long-running query in the background. Each client can run one query of each type at a time.</summary>
-    private void StartQuery<T>(T query, long fromMs, long toMs, Func<T, CancellationToken, Task<IMessage>> read)
+    /// <summary>Starts a ranking or backtest. It replaces an earlier one of the same client, whose user has changed the view.</summary>
+    private void StartScan<T>(T query, string owner, long fromMs, long toMs, Func<T, CancellationToken, Task<IMessage>> read)
     {
         if (ValidateRange(fromMs, toMs) is { } error)
         {
@@ -142,26 +156,57 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
             return;
         }
 
-        // A new request supersedes the client's previous one.
-        var owner = (Sender.Path.Address, typeof(T));
-        if (_runningQueries.Remove(owner, out var previous))
-        {
-            previous.Cancellation.Cancel();
-        }
+        // The embedded dashboard and seeds that run an older version set no owner.
+        owner = owner.Length > 0 ? owner : Sender.Path.Address.ToString();
+        Cancel(running => running.Owner == owner && running.Type == typeof(T));
+        var timedOut = CreateRejection(QueryRefusal.TooLarge, FormatTimeout(ScanTimeout));
+        Start(owner, typeof(T), ScanTimeout, timedOut, async token => await read(query, token).ConfigureAwait(false));
+    }
 
-        var running = new RunningQuery(new CancellationTokenSource(), Sender);
-        _runningQueries[owner] = running;
-        read(query, running.Cancellation.Token).PipeTo(
+    private void StartPromQLQuery(PromQLRequest request)
+    {
+        var timeout = request.TimeoutMs > 0 && request.TimeoutMs < QueryRunner.Timeout.TotalMilliseconds
+            ? TimeSpan.FromMilliseconds(request.TimeoutMs)
+            : QueryRunner.Timeout;
+        var maxBytes = request.IsLocal && Sender.Path.Address.HasLocalScope ? int.MaxValue : _resultParts.MaxPartBytes;
+        var timedOut = PromQLRequestExecutor.CreateError(PromQLResults.Timeout, FormatTimeout(timeout));
+        Start(request.Owner, typeof(PromQLRequest), timeout, timedOut, token => _runner.RunAsync(request.Scope, Execute, token));
+
+        object Execute(HistoryQuerier querier, QueryContext context) =>
+            new PromQLRequestExecutor(request, querier, context).Execute() is var result && result.CalculateSize() > maxBytes
+                ? result.ToByteArray()
+                : result;
+    }
+
+    private static string FormatTimeout(TimeSpan timeout) =>
+        $"the query timed out after {timeout.TotalSeconds:0.###}s; select fewer nodes, or use a shorter range or a larger step";
+
+    /// <param name="timeout">The time limit, which includes the wait for a free slot.</param>
+    /// <param name="read">Returns the response, or a serialized result that must be sent in parts.</param>
+    private void Start(string owner, Type type, TimeSpan timeout, IMessage timedOut, Func<CancellationToken, Task<object>> read)
+    {
+        var running = new RunningQuery(owner, type, new CancellationTokenSource(timeout, _clock), Sender);
+        _runningQueries.Add(running);
+        _limiter.RunAsync(read, running.Cancellation.Token).PipeTo(
             Self,
             Self,
             response => new QueryCompleted(running, response),
-            e => new QueryCompleted(
-                running,
-                e is QueryRefusedException refused
-                    ? refused.Refusal
-                    : CreateRejection(
-                        QueryRefusal.Unspecified,
-                        e is OperationCanceledException ? "query canceled by a newer request" : $"query failed: {e.Message}")));
+            e => new QueryCompleted(running, e switch
+            {
+                QueryRefusedException refused => refused.Refusal,
+                _ when running.Cancellation.IsCancellationRequested => timedOut,
+                AskTimeoutException => CreateRejection(QueryRefusal.Unavailable, "the seed is busy; try again later"),
+                _ => CreateRejection(QueryRefusal.Unspecified, $"query failed: {e.Message}"),
+            }));
+    }
+
+    private void Cancel(Func<RunningQuery, bool> predicate)
+    {
+        foreach (var running in _runningQueries.Where(predicate).ToList())
+        {
+            _runningQueries.Remove(running);
+            running.Cancellation.Cancel();
+        }
     }
 
     private string? ValidateRange(long fromMs, long toMs) =>
@@ -201,17 +246,11 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
 
     private void HandleQueryCompleted(QueryCompleted completed)
     {
-        foreach (var (owner, running) in _runningQueries)
-        {
-            if (running == completed.Query)
-            {
-                _runningQueries.Remove(owner);
-                break;
-            }
-        }
-
+        var response = !_runningQueries.Remove(completed.Query)
+            ? CreateRejection(QueryRefusal.Unspecified, "query canceled by a newer request")
+            : completed.Response is byte[] result ? _resultParts.Add(result, MonotonicMs) : completed.Response;
         completed.Query.Cancellation.Dispose();
-        completed.Query.ReplyTo.Tell(completed.Response, Self);
+        completed.Query.ReplyTo.Tell(response, Self);
     }
 
     private void OpenStream(HistoryOpen open)
@@ -275,7 +314,7 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
 
     private static QueryRefused CreateRejection(QueryRefusal reason, string text) => new() { Reason = reason, Text = text };
 
-    private sealed record RunningQuery(CancellationTokenSource Cancellation, IActorRef ReplyTo);
+    private sealed record RunningQuery(string Owner, Type Type, CancellationTokenSource Cancellation, IActorRef ReplyTo);
 
     private sealed record QueryCompleted(RunningQuery Query, object Response);
 

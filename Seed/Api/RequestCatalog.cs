@@ -23,6 +23,8 @@ internal static class RequestCatalog
         Query<HistoryStop>(ReadMetrics, RequestTarget.History),
         Query<FleetAtQuery>(ReadMetrics, RequestTarget.History, NodeScopeRules.ApplyAsync),
         Query<TopQuery>(ReadMetrics, RequestTarget.History, NodeScopeRules.ApplyAsync),
+        Query<PromQLRequest>(ReadMetrics, RequestTarget.History, NodeScopeRules.ApplyAsync),
+        Query<PromQLNextPart>(ReadMetrics, RequestTarget.History, (next, context) => context.SendAsync(next)),
         Query<ReplayQuery>(Read, RequestTarget.History, NodeScopeRules.ApplyAsync),
         Query<EventsQuery>(Read, RequestTarget.Router, NodeScopeRules.ApplyAsync),
         Query<ChangesQuery>(Read, RequestTarget.Router, NodeScopeRules.ApplyAsync),

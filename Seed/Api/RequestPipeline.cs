@@ -39,16 +39,26 @@ internal sealed class RequestPipeline : ReceiveActor
     private readonly RequestPipelineDependencies _dependencies;
     private readonly ILoggingAdapter _log = Context.GetLogger();
 
+    /// <summary>The connected clients that have started a query.</summary>
+    private readonly HashSet<Address> _queryOwners = [];
+
     public RequestPipeline(RequestPipelineDependencies dependencies)
     {
         _dependencies = dependencies;
         Receive<CallerRequest>(envelope => Handle(envelope.Caller, envelope.Request));
         Receive<RequestDenied>(RecordDenial);
+        Receive<DisassociatedEvent>(e =>
+        {
+            if (_queryOwners.Remove(e.RemoteAddress))
+            {
+                dependencies.Router.Tell(new CancelQueries { Owner = e.RemoteAddress.ToString() }, Self);
+            }
+        });
         ReceiveAny(message =>
         {
             if (Sender.Path.Address.HasGlobalScope)
             {
-                Handle(dependencies.GetRemoteCaller(Sender.Path.Address), message);
+                Handle(dependencies.GetRemoteCaller(Sender.Path.Address), ApplyQueryOwner(message, Sender.Path.Address));
             }
             else if (RequestCatalog.Find(message) is not null)
             {
@@ -62,7 +72,11 @@ internal sealed class RequestPipeline : ReceiveActor
         });
     }
 
-    protected override void PreStart() => Context.System.EventStream.Subscribe(Self, typeof(RequestDenied));
+    protected override void PreStart()
+    {
+        Context.System.EventStream.Subscribe(Self, typeof(RequestDenied));
+        Context.System.EventStream.Subscribe(Self, typeof(DisassociatedEvent));
+    }
 
     protected override void PostStop() => Context.System.EventStream.Unsubscribe(Self);
 
@@ -100,6 +114,24 @@ internal sealed class RequestPipeline : ReceiveActor
     private static bool IsUnconfirmed(Exception? exception) => exception is not null
         && (exception is DatabaseUnavailableError { Failure: DatabaseFailure.UnconfirmedCommit }
             || IsUnconfirmed(exception.InnerException));
+
+    /// <summary>Names the client in a query, because scope filters and the proxy of a shared database hide its address.</summary>
+    private object ApplyQueryOwner(object message, Address client)
+    {
+        var request = message switch
+        {
+            TopQuery query => new TopQuery(query) { Owner = client.ToString() },
+            ReplayQuery query => new ReplayQuery(query) { Owner = client.ToString() },
+            PromQLRequest query => new PromQLRequest(query) { Owner = client.ToString(), IsLocal = false },
+            _ => message,
+        };
+        if (request != message)
+        {
+            _queryOwners.Add(client);
+        }
+
+        return request;
+    }
 
     private void Handle(Caller? caller, object message)
     {

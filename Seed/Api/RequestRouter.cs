@@ -68,6 +68,7 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
         var historyQueries = Context.ActorOf(
             Props.Create(() => new HistoryQueryHandler(membership, checks, history, seed, clock)), "past");
         RouteByNode<HistoryOpen>(o => o.Query?.Node ?? "", (o, id) => (o.Query ??= new HistoryQuery()).Node = id, historyQueries);
+        Receive<CancelQueries>(historyQueries.Forward);
         var changesReader = new ChangesReader(history, dependencies.Fleet, nodes, membership, dependencies.Alerts, clock);
         var changes = Context.ActorOf(Props.Create(() => new ChangesQueryHandler(changesReader, clock)), "changes");
         RouteByNode<ChangesQuery>(q => q.Node, (q, id) => q.Node = id, changes);

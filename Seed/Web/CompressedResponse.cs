@@ -127,7 +127,7 @@ internal sealed class CompressedResponse(string contentType, byte[] content, Com
     }
 
     /// <summary>In Accept-Encoding, <c>gzip;q=0</c> disallows gzip, and <c>*</c> matches any encoding that is not listed.</summary>
-    private static bool AcceptsGzip(HttpRequest request)
+    public static bool AcceptsGzip(HttpRequest request)
     {
         var encodings = request.GetTypedHeaders().AcceptEncoding;
         var gzip = encodings.FirstOrDefault(e => e.Value.Equals("gzip", StringComparison.OrdinalIgnoreCase))

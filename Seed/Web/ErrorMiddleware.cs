@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Web.Endpoints;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.WebUtilities;
 using Microsoft.Extensions.Logging;
@@ -12,6 +13,11 @@ internal sealed class ErrorMiddleware(ILogger logger)
 
     public static Task WriteErrorAsync(HttpContext context, int statusCode, string message, string? field = null)
     {
+        if (PrometheusEndpoints.Handles(context.Request))
+        {
+            return PrometheusEndpoints.WriteErrorAsync(context, statusCode, message);
+        }
+
         if (ErrorPage.IsAcceptedBy(context.Request))
         {
             return ErrorPage.SendAsync(context, statusCode, message);

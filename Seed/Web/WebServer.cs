@@ -247,7 +247,7 @@ internal sealed class WebServer : IAsyncDisposable
             var reason = $"The request origin {request.Headers.Origin} does not match "
                 + $"{request.Scheme}://{request.Host}. If the web UI is behind a reverse proxy, "
                 + "set monitor.seed.web.address to its public URL.";
-            return request.Path.StartsWithSegments("/api")
+            return request.Path.StartsWithSegments("/api") || PrometheusEndpoints.Handles(request)
                 ? ErrorMiddleware.WriteErrorAsync(context, StatusCodes.Status403Forbidden, reason)
                 : new MessagePage("Cross-origin request blocked", HtmlEncoder.Default.Encode(reason))
                     .SendAsync(context, StatusCodes.Status403Forbidden);

@@ -97,7 +97,7 @@ internal sealed class HistoryCsvWriter(TextWriter output, bool isMultiSeries) : 
         output.Flush();
     }
 
-    private static string EscapeField(string text) =>
+    public static string EscapeField(string text) =>
         text.AsSpan().IndexOfAny(",\"\r\n") < 0 ? text : $"\"{text.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
 
     private void EnsureHeader()

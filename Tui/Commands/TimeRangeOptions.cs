@@ -4,11 +4,11 @@ using Hocon;
 namespace ClusterMonitor.Tui.Commands;
 
 /// <summary>Defines the time range options, either <c>--since DURATION</c> or <c>--from TIME --to TIME</c>.</summary>
-internal sealed class TimeRangeOptions
+internal sealed class TimeRangeOptions(string sinceDescription = "How far back to query [default: 1h]")
 {
     private static readonly TimeSpan DefaultRange = TimeSpan.FromHours(1);
 
-    private readonly Option<string> _since = new("--since") { HelpName = "DURATION", Description = "How far back to query [default: 1h]" };
+    private readonly Option<string> _since = new("--since") { HelpName = "DURATION", Description = sinceDescription };
     private readonly Option<string> _from = new("--from") { HelpName = "TIME", Description = $"Start time, such as {TimeParser.Examples}" };
     private readonly Option<string> _to = new("--to") { HelpName = "TIME", Description = "End time [default: now]" };
 

@@ -16,7 +16,11 @@ internal enum ChartUnit
 }
 
 /// <param name="Color">The fill color, or 0 to use the heat gradient.</param>
-internal readonly record struct ChartStyle(string Title, ChartUnit Unit, uint Color = Rgb.Default);
+internal readonly record struct ChartStyle(string Title, ChartUnit Unit, uint Color = Rgb.Default)
+{
+    /// <summary>Gets the value at the bottom of the axis, which the caller has subtracted from the values.</summary>
+    public double AxisOffset { get; init; }
+}
 
 /// <summary>Draws a time series as an area chart with axes, labels and gaps, using braille characters (2x4 dots per cell).</summary>
 internal static class AreaChart
@@ -147,8 +151,9 @@ internal static class AreaChart
         void DrawLabel(int y, double value)
         {
             Span<char> buffer = stackalloc char[Quantity.BufferSize];
-            var text = style.Unit == ChartUnit.Percent ? Quantity.Percent(value, buffer) : Quantity.Short(value, buffer);
-            screen.DrawTextRight(inner.X + AxisWidth - 1, y, text, new Style(theme.Muted));
+            value += style.AxisOffset;
+            var text = style.Unit == ChartUnit.Percent ? Quantity.Percent(value, buffer) : Quantity.Short(Math.Abs(value), buffer);
+            screen.DrawTextRight(inner.X + AxisWidth - 1, y, value < 0 ? $"-{text}" : text, new Style(theme.Muted));
         }
     }
 

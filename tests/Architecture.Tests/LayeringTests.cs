@@ -48,11 +48,11 @@ public sealed class LayeringTests
         ("Seed.Checks", "Common Storage.Journal Alerts Membership Configuration.Store"),
         ("Seed.Reports", "Common Metrics Notifications Alerts"),
         ("Seed.Actions", "Common Nodes Fleet"),
-        ("Seed.Api", "Changes Common Storage Auth Audit Metrics Alerts Membership Nodes Fleet Actions Configuration.Store"),
+        ("Seed.Api", "Changes Common PromQL Storage Auth Audit Metrics Alerts Membership Nodes Fleet Actions Configuration.Store"),
         ("Seed.Certificates", "Common Storage Auth Nodes Api"),
         ("Seed.Clustering.Sharding", "Common Storage Metrics Membership Nodes Fleet"),
         ("Seed.Configuration", "Common Maintenance Notifications Alerts Certificates Storage Auth Configuration.Store Checks"),
-        ("Seed.Web", "Common Outbound Notifications Storage Storage.Legacy Auth Audit Auth.Accounts "
+        ("Seed.Web", "Common Outbound PromQL Notifications Storage Storage.Legacy Auth Audit Auth.Accounts "
             + "Configuration.Store Reports Configuration Configuration.Shared"),
         ("Seed.Storage.Backup", "Common Storage Metrics Certificates Clustering.Sharding Audit Configuration.Store"),
         ("Seed.Startup", "Changes Common Storage Auth Clustering.Replication Metrics Notifications Storage.Journal Alerts Membership Nodes "
@@ -69,7 +69,7 @@ public sealed class LayeringTests
         ("Tui.TimeTravel", "Rendering Widgets State"),
         ("Tui.Views", "Rendering Widgets Fleet State Forms TimeTravel"),
         ("Tui.Terminal", "Rendering Widgets State Connection Forms Views"),
-        ("Tui.Commands", "Rendering Fleet State Connection Forms Views Terminal"),
+        ("Tui.Commands", "Rendering Widgets Fleet State Connection Forms Views Terminal"),
     ];
 
     private static readonly ArchUnitNET.Domain.Architecture Assemblies = new ArchLoader()

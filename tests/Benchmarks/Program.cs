@@ -7,6 +7,7 @@ using ClusterMonitor.Benchmarks;
 // Other commands:
 //   history REC.csv [nodes=50] [seconds=all] [COPY]  storage size, cost and latency (bench/history.sh); COPY receives the database
 //   series REC.csv nodes seconds influx|openmetrics  exports the same samples as text (bench/rivals.py)
+//   query-fleet REC.csv JOURNAL.DB END_MS URL URL ID=NAME...  loads a seed and two other databases (bench/rivals.py --queries)
 //   past JOURNAL.DB [days=30] [last-hour]            generates history for a stopped seed (bench/past.py, bench/fleet-at.py)
 //   ask JOURNAL.DB                                   cost of a last-hour query on generated history
 //   changes NEW.DB, change-scores                    latency and scores of "what changed" (bench/changes.py)
@@ -20,6 +21,12 @@ switch (args)
 {
     case ["past", var database, ..]:
         new HistoryGenerator(database).Run(args.Length > 2 ? int.Parse(args[2], invariant) : 30, args.Contains("last-hour"));
+        return;
+    case ["query-fleet", var samples, var database, var endMs, var first, var second, .. var nodes]:
+        var generator = new QueryFleetGenerator(
+            SeriesSource.Load(samples), [.. nodes.Select(node => (node.Split('=')[0], node.Split('=')[1]))], long.Parse(endMs, invariant));
+        generator.WriteDatabase(database);
+        await generator.RemoteWriteAsync(new Uri(first), new Uri(second));
         return;
     case ["ask", var database]:
         await new HistoryQueryBenchmark(database).Run();

@@ -23,6 +23,9 @@ internal static class NodeScopeRules
         RejectHiddenSeries([query.Selector ?? new MetricSelector()], context)
             ?? context.SendAsync(new TopQuery(query) { Scope = context.Resolved });
 
+    public static Task<IMessage> ApplyAsync(PromQLRequest request, ScopeContext context) =>
+        context.SendAsync(new PromQLRequest(request) { Scope = context.Resolved });
+
     public static Task<IMessage> ApplyAsync(ReplayQuery query, ScopeContext context) =>
         context.SendAsync(new ReplayQuery(query) { Scope = context.Resolved });
 

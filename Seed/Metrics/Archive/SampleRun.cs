@@ -89,6 +89,36 @@ internal sealed record SampleRun(ulong Incarnation, bool IsSealedBySeed, MetricS
         return runs;
     }
 
+    /// <summary>Splits each run at the gaps that other runs fill, so that a sample follows its predecessor.</summary>
+    /// <param name="runs">Runs in the order of their first timestamps.</param>
+    public static IEnumerable<SampleRun> SplitAroundBackfills(IEnumerable<SampleRun> runs)
+    {
+        const long MinGapMs = 1500;
+        var pending = new PriorityQueue<SampleRun, long>();
+        foreach (var next in runs.Append(null))
+        {
+            var nextMs = next?.FirstTimestampMs ?? long.MaxValue;
+            while (pending.TryPeek(out var run, out var firstMs) && firstMs <= nextMs)
+            {
+                pending.Dequeue();
+                var limitMs = pending.TryPeek(out _, out var pendingMs) ? Math.Min(pendingMs, nextMs) : nextMs;
+                var cut = run.LastTimestampMs < limitMs ? 0 : run.FindLowerBound(limitMs);
+                if (cut > 0 && run.Samples.Times[cut] - run.Samples.Times[cut - 1] >= MinGapMs && run.Samples.Times[cut] > limitMs)
+                {
+                    pending.Enqueue(run.Slice(limitMs, long.MaxValue)!, run.Samples.Times[cut]);
+                    run = run.Slice(long.MinValue, limitMs)!;
+                }
+
+                yield return run;
+            }
+
+            if (next is not null)
+            {
+                pending.Enqueue(next, nextMs);
+            }
+        }
+    }
+
     /// <summary>Returns the samples in the range [<paramref name="fromMs"/>, <paramref name="toMs"/>), or null if there are none.</summary>
     public SampleRun? Slice(long fromMs, long toMs)
     {

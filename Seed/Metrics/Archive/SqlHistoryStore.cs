@@ -89,6 +89,8 @@ internal sealed class SqlHistoryStore(HistoryDatabase database, Action<string> l
         private readonly RowBuffer[] _rowBuffers = [.. Enum.GetValues<ArchiveTier>().Select(_ => new RowBuffer())];
         private readonly RowBuffer _blockBuffer = new();
 
+        public long CorruptBlockCount { get; private set; }
+
         /// <summary>Starts a read transaction with snapshot isolation.</summary>
         /// <exception cref="DbException">The database is unavailable.</exception>
         public void Begin() => GetCommand(owner.Database.BeginReadSql).ExecuteNonQuery();
@@ -137,6 +139,10 @@ internal sealed class SqlHistoryStore(HistoryDatabase database, Action<string> l
                     if (owner.ParseBlock(persistenceId, sequenceNr, _blockBuffer.ReadColumn(reader, 1)) is { } stored)
                     {
                         yield return new JournalBlock(sequenceNr, stored);
+                    }
+                    else
+                    {
+                        CorruptBlockCount++;
                     }
                 }
             }

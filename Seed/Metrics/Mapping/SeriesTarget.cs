@@ -46,11 +46,7 @@ internal sealed class SeriesTarget
     {
         foreach (var matcher in matchers)
         {
-            var value = Labels[matcher.Name] is { Length: > 0 } own ? own
-                : matcher.Name == series.NodeNameLabel ? Name
-                : matcher.Name.StartsWith("exported_", StringComparison.Ordinal) ? GetLabels(series)[matcher.Name]
-                : series.Labels[matcher.Name];
-            if (!matcher.Matches(value))
+            if (!matcher.Matches(GetLabel(series, matcher.Name)))
             {
                 return false;
             }
@@ -59,13 +55,21 @@ internal sealed class SeriesTarget
         return true;
     }
 
+    /// <summary>Returns the value of a label, or an empty string if it is missing.</summary>
+    public string GetLabel(MappedSeries series, string name) => Labels[name] is { Length: > 0 } own ? own
+        : name == series.NodeNameLabel ? Name
+        : name.StartsWith("exported_", StringComparison.Ordinal) ? GetLabels(series)[name]
+        : series.Labels[name];
+
+    public LabelSet GetLabels(MappedSeries series) => LabelSet.Create(EnumerateLabels(series));
+
     /// <summary>Returns all labels of a series. An attribute that conflicts with a node label gets the <c>exported_</c> prefix.</summary>
-    public LabelSet GetLabels(MappedSeries series) => LabelSet.Create(
+    public IEnumerable<KeyValuePair<string, string>> EnumerateLabels(MappedSeries series) =>
     [
         .. Labels.Pairs,
         .. series.NodeNameLabel is { } label && Labels[label].Length == 0 ? new[] { KeyValuePair.Create(label, Name) } : [],
         .. series.Labels.Pairs.Select(pair => Labels[pair.Key].Length == 0
             ? pair
             : new(SeriesNames.GetLabelName(pair.Key, name => Labels[name].Length + series.Labels[name].Length > 0), pair.Value)),
-    ]);
+    ];
 }

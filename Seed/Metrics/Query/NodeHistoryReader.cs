@@ -29,6 +29,12 @@ internal sealed class NodeHistoryReader(IHistorySession session, HistoryContext 
 
     public string NodeId => context.NodeId;
 
+    public HistoryContext Context => context;
+
+    public IHistorySession Session => session;
+
+    public Action<string> LogWarning => logWarning;
+
     /// <summary>
     /// The schemas of all retained data, newest first. Schemas from the last day come from the aggregate, and older ones from the archive.
     /// </summary>

@@ -22,6 +22,9 @@ internal interface INodeJournal
 /// <summary>A consistent point-in-time view of the journal and archive. Not thread-safe.</summary>
 internal interface IHistorySession : IDisposable
 {
+    /// <summary>Gets the number of corrupt journal events that <see cref="ReadBlocks"/> has skipped so far.</summary>
+    long CorruptBlockCount => 0;
+
     /// <summary>
     /// Returns the last archived sequence number of a node. Blocks up to this number must be read from the archive, even if they are still
     /// in the journal.

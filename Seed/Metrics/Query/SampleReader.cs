@@ -63,13 +63,14 @@ internal sealed class SampleReader(
         foreach (var (_, stored) in session.ReadBlocks(context.NodeId, context.GetSequenceRanges(fromMs, toMs)))
         {
             cancellationToken.ThrowIfCancellationRequested();
-            if (stored.LastMs < fromMs || stored.FirstMs >= toMs || FindSchema(stored.SchemaHash) is not { } schema)
+            if (stored.LastMs < fromMs || stored.FirstMs >= toMs)
             {
                 continue;
             }
 
             try
             {
+                var schema = GetSchema(stored.SchemaHash);
                 runs.Add(SampleRun.Decode(stored, schema, GetColumns(schema), withProcesses, ref _reader));
             }
             catch (InvalidDataException e)
@@ -114,6 +115,10 @@ internal sealed class SampleReader(
                 {
                     runs.Add(RawHourCodec.Decode(run, summaryRow, schema, GetColumns(schema), withProcesses));
                 }
+                else
+                {
+                    logWarning($"Skipping archived samples of node {context.NodeId}: schema {run.SchemaHash:x16} not found");
+                }
             }
         }
         catch (Exception e) when (e is InvalidDataException or InvalidProtocolBufferException)
@@ -134,6 +139,8 @@ internal sealed class SampleReader(
         session.ReadHour(context.NodeId, tier, hourMs, fromMs, toMs);
 
     private MetricSchema? FindSchema(ulong hash) => context.Schemas.TryGetValue(hash, out var schema) ? schema : session.FindSchema(hash);
+
+    private MetricSchema GetSchema(ulong hash) => FindSchema(hash) ?? throw new InvalidDataException($"schema {hash:x16} not found");
 
     private int[] GetColumns(MetricSchema schema)
     {

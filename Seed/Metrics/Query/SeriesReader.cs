@@ -86,7 +86,7 @@ internal sealed class SeriesReader(IHistorySession session, HistoryContext conte
         }
     }
 
-    private static IEnumerable<(long From, long To)> MergeConsecutiveHours(SortedSet<long> hours, long fromMs, long toMs)
+    public static IEnumerable<(long From, long To)> MergeConsecutiveHours(SortedSet<long> hours, long fromMs, long toMs)
     {
         long? rangeStartMs = null;
         foreach (var hour in hours)

@@ -22,6 +22,9 @@ internal sealed class ApiRequest(HttpContext context, IActorRef router, TimeProv
     /// <summary>Gets a token that is canceled when the client disconnects.</summary>
     public CancellationToken RequestAborted => context.RequestAborted;
 
+    /// <summary>Gets the identity of this request's queries, which is unique among all seeds.</summary>
+    public string Owner => field ??= Guid.NewGuid().ToString();
+
     /// <summary>Gets the first route value, which identifies a node, alert, silence or incident.</summary>
     public string Name => context.Request.RouteValues.Values.OfType<string>().FirstOrDefault("");
 
@@ -82,6 +85,21 @@ internal sealed class ApiRequest(HttpContext context, IActorRef router, TimeProv
         ? throw new BadHttpRequestException(
             "this seed is draining or shutting down; use another seed", StatusCodes.Status503ServiceUnavailable)
         : router.AskAsync<T>(new CallerRequest(Caller, query), RequestAborted, timeout);
+
+    /// <summary>Sends a query that has this <see cref="Owner"/>, and cancels it on the seed if the client disconnects.</summary>
+    /// <exception cref="BadHttpRequestException">The seed rejected the query, or its actors have stopped.</exception>
+    public async Task<T> AskCancelableAsync<T>(IMessage query, TimeSpan timeout)
+    {
+        try
+        {
+            return await AskAsync<T>(query, timeout).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is OperationCanceledException or AskTimeoutException)
+        {
+            router.Tell(new CancelQueries { Owner = Owner }, ActorRefs.NoSender);
+            throw;
+        }
+    }
 
     /// <summary>Deserializes the body as JSON regardless of the Content-Type header.</summary>
     public async Task<T> ReadBodyAsync<T>(bool rejectUnknownKeys)

@@ -5,22 +5,16 @@ using ClusterMonitor.Seed.Auth;
 namespace ClusterMonitor.Seed.Web.Endpoints;
 
 /// <summary>Maps the endpoint that evaluates an alert rule against the stored history.</summary>
-internal sealed class BacktestEndpoints
+internal static class BacktestEndpoints
 {
     private const int MaxSeries = 20;
 
     private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(50);
 
-    /// <summary>
-    /// Serializes backtests. The seed treats all HTTP requests as a single client and cancels that client's running backtest when a new one
-    /// starts. The lock ensures that only backtests of aborted or timed-out requests are canceled.
-    /// </summary>
-    private readonly SemaphoreSlim _queryLock = new(1, 1);
-
-    public void Map(ApiRoutes routes) => routes.Post<BacktestRequest, BacktestDto>(
+    public static void Map(ApiRoutes routes) => routes.Post<BacktestRequest, BacktestDto>(
         Permission.Configure, "/backtest", "Backtest an alert rule without storing it or sending notifications", RunAsync);
 
-    private async Task<BacktestDto> RunAsync(ApiRequest request, BacktestRequest body)
+    private static async Task<BacktestDto> RunAsync(ApiRequest request, BacktestRequest body)
     {
         if (body.Rule.ValueKind != JsonValueKind.Object)
         {
@@ -42,15 +36,8 @@ internal sealed class BacktestEndpoints
             ToMs = to,
             MaxSeries = MaxSeries,
             PreferredNode = body.Node ?? "",
+            Owner = request.Owner,
         };
-        await _queryLock.WaitAsync(request.RequestAborted).ConfigureAwait(false);
-        try
-        {
-            return BacktestDto.Create(await request.AskAsync<ReplayAnswer>(query, QueryTimeout).ConfigureAwait(false));
-        }
-        finally
-        {
-            _queryLock.Release();
-        }
+        return BacktestDto.Create(await request.AskCancelableAsync<ReplayAnswer>(query, QueryTimeout).ConfigureAwait(false));
     }
 }

@@ -3,21 +3,18 @@ using Microsoft.AspNetCore.Http;
 namespace ClusterMonitor.Seed.Web.Endpoints;
 
 /// <summary>Handles API requests for current state, point-in-time state and time ranges.</summary>
-internal sealed class HistoryEndpoints
+internal static class HistoryEndpoints
 {
     private const int MaxEvents = 1_000;
-
-    /// <summary>The seed treats all web clients as a single dashboard, and each dashboard can run only one top-N query at a time.</summary>
-    private readonly SemaphoreSlim _topQueryLock = new(1, 1);
 
     public static string FormatTimestamp(long ms) =>
         DateTimeOffset.FromUnixTimeMilliseconds(ms).ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
 
-    public async Task<FleetDto> GetFleetAsync(ApiRequest request) => new(request.PointInTimeMs is { } atMs
+    public static async Task<FleetDto> GetFleetAsync(ApiRequest request) => new(request.PointInTimeMs is { } atMs
         ? FleetState.From(await request.AskAsync<FleetAt>(new FleetAtQuery { TimeMs = atMs }).ConfigureAwait(false))
         : FleetState.From(await request.AskAsync<FleetFrame>(new FleetPull()).ConfigureAwait(false)));
 
-    public async Task<NodeDetailDto> GetNodeAsync(ApiRequest request) => new(request.PointInTimeMs is { } atMs
+    public static async Task<NodeDetailDto> GetNodeAsync(ApiRequest request) => new(request.PointInTimeMs is { } atMs
         ? await HistoricalNodeReader.ReadAsync(request.Router, request.Caller, request.Name, atMs, request.RequestAborted)
             .ConfigureAwait(false)
         : await request.AskAsync<NodeDetail>(new NodeQuery { Node = request.Name }).ConfigureAwait(false));
@@ -25,7 +22,7 @@ internal sealed class HistoryEndpoints
     /// <summary>
     /// Returns one series per requested metric. Example query: <c>?metric=system.cpu.utilization&amp;since=1h&amp;step=10s</c>.
     /// </summary>
-    public async Task<IEnumerable<SeriesDto>> GetHistoryAsync(ApiRequest request)
+    public static async Task<IEnumerable<SeriesDto>> GetHistoryAsync(ApiRequest request)
     {
         var (from, to) = request.GetTimeRange("1h");
         var step = TimeSpan.Zero;
@@ -44,7 +41,7 @@ internal sealed class HistoryEndpoints
     /// <summary>
     /// Ranks nodes by a metric. Example query: <c>?metric=system.cpu.utilization&amp;since=24h&amp;by=max&amp;count=20&amp;lowest=true</c>.
     /// </summary>
-    public async Task<TopDto> GetTopNodesAsync(ApiRequest request)
+    public static async Task<TopDto> GetTopNodesAsync(ApiRequest request)
     {
         var count = 10;
         if (TopAggregations.Find(
@@ -63,22 +60,15 @@ internal sealed class HistoryEndpoints
             Count = count,
             By = aggregation,
             Lowest = request.GetQueryValue("lowest") == "true",
+            Owner = request.Owner,
         };
-        await _topQueryLock.WaitAsync(request.RequestAborted).ConfigureAwait(false);
-        try
-        {
-            return new TopDto(query, await request.AskAsync<TopAnswer>(query, TimeSpan.FromMinutes(1)).ConfigureAwait(false));
-        }
-        finally
-        {
-            _topQueryLock.Release();
-        }
+        return new TopDto(query, await request.AskCancelableAsync<TopAnswer>(query, TimeSpan.FromMinutes(1)).ConfigureAwait(false));
     }
 
     /// <summary>
     /// Returns one page of events. The <c>Link</c> response header points to older events. Example query: <c>?since=24h&amp;node=web-1</c>.
     /// </summary>
-    public async Task<IEnumerable<EventDto>> GetEventsAsync(ApiRequest request)
+    public static async Task<IEnumerable<EventDto>> GetEventsAsync(ApiRequest request)
     {
         var (from, to) = request.GetTimeRange("24h");
         var query = new EventsQuery { FromMs = from, ToMs = to + 1, Node = request.GetQueryValue("node"), Limit = MaxEvents };
@@ -95,7 +85,7 @@ internal sealed class HistoryEndpoints
     /// <summary>
     /// Returns acknowledgements, silences, maintenance and actions in chronological order. Example query: <c>?since=24h&amp;node=web-1</c>.
     /// </summary>
-    public async Task<IEnumerable<OperatorEventDto>> GetOperatorEventsAsync(ApiRequest request)
+    public static async Task<IEnumerable<OperatorEventDto>> GetOperatorEventsAsync(ApiRequest request)
     {
         var (from, to) = request.GetTimeRange("24h");
         var nodeFilter = request.GetQueryValue("node");

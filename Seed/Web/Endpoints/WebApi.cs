@@ -29,16 +29,18 @@ internal sealed class WebApi(IActorRef router, AccountEndpoints accounts, TimePr
         var since = ("since", "Start of the time range, as an absolute time or a duration before now");
         var until = ("until", "End of the time range");
         var metric = ("metric", "Metric name with optional attributes, for example system.network.io{direction=receive}");
-        var history = new HistoryEndpoints();
-        routes.Get(Permission.ReadMetrics, "/nodes", "List nodes", history.GetFleetAsync, at);
+        routes.Get(Permission.ReadMetrics, "/nodes", "List nodes", HistoryEndpoints.GetFleetAsync, at);
         routes.Get(
             Permission.ReadMetrics,
-            "/nodes/{name}", "Get the state, outages, top processes and latest metric values of a node", history.GetNodeAsync, at);
+            "/nodes/{name}",
+            "Get the state, outages, top processes and latest metric values of a node",
+            HistoryEndpoints.GetNodeAsync,
+            at);
         routes.Get(
             Permission.ReadMetrics,
             "/nodes/{name}/history",
             "Get a time series with min, mean and max values for each metric",
-            history.GetHistoryAsync,
+            HistoryEndpoints.GetHistoryAsync,
             metric,
             since,
             until,
@@ -54,7 +56,7 @@ internal sealed class WebApi(IActorRef router, AccountEndpoints accounts, TimePr
             Permission.ReadMetrics,
             "/top",
             "List the top nodes by a metric",
-            history.GetTopNodesAsync,
+            HistoryEndpoints.GetTopNodesAsync,
             metric,
             since,
             until,
@@ -66,14 +68,14 @@ internal sealed class WebApi(IActorRef router, AccountEndpoints accounts, TimePr
             "/events",
             "List state changes in chronological order. Returns the latest 1,000 node events and 1,000 check events; the Link header "
                 + "points to older events",
-            history.GetEventsAsync,
+            HistoryEndpoints.GetEventsAsync,
             since,
             until,
             ("node", "Filter by node or check"));
-        routes.GetUnlisted(Permission.Read, "/deeds", history.GetOperatorEventsAsync);
+        routes.GetUnlisted(Permission.Read, "/deeds", HistoryEndpoints.GetOperatorEventsAsync);
         AuditEndpoints.Map(routes);
         AlertEndpoints.Map(routes);
-        new BacktestEndpoints().Map(routes);
+        BacktestEndpoints.Map(routes);
         routes.Get(Permission.Read, "/seeds", "List the seeds with their version, role, state and node count", async request =>
             (await request.AskAsync<SeedList>(new SeedListQuery()).ConfigureAwait(false)).Seeds.Select(SeedStatusDto.From));
         CheckEndpoints.Map(routes);
@@ -157,6 +159,7 @@ internal sealed class WebApi(IActorRef router, AccountEndpoints accounts, TimePr
             Permission.Operate, "/incidents/{id}/update", "Add an update to an incident", incidents.UpdateAsync);
         routes.Post<TextRequest, IncidentDto>(Permission.Operate, "/incidents/{id}/end", "Resolve an incident", incidents.ResolveAsync);
         routes.MapOpenApi(getBasePath);
+        new PrometheusEndpoints(router, time).Map(app);
         app.MapGet("/metrics", HandleMetricsAsync).RequirePermission(Permission.ReadMetrics);
 
         void MapWorkloads(string path, string summary, WorkloadKind kind) => routes.Get(

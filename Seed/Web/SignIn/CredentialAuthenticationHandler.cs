@@ -60,7 +60,7 @@ internal sealed class CredentialAuthenticationHandler(RequestAuthenticator authe
     {
         var request = _context.Request;
         _context.Response.Headers.WWWAuthenticate = "Bearer realm=\"ClusterMonitor\"";
-        return request.Path.StartsWithSegments("/api")
+        return request.Path.StartsWithSegments("/api") || Endpoints.PrometheusEndpoints.Handles(request)
             ? ErrorMiddleware.WriteErrorAsync(
                 _context,
                 StatusCodes.Status401Unauthorized,

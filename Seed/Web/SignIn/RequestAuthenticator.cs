@@ -28,11 +28,10 @@ internal sealed class RequestAuthenticator(AccountStore accounts, TimeProvider t
     public ValueTask<Credential?> AuthenticateAsync(HttpRequest request)
     {
         var secrets = SessionCookies.Read(request).Select(cookie => cookie.Secret);
-        if (AuthenticationHeaderValue.TryParse(request.Headers.Authorization, out var authorization)
-            && authorization.Scheme.Equals("Bearer", StringComparison.OrdinalIgnoreCase))
+        if (GetToken(request) is { } token)
         {
             // An authenticating proxy may add its own bearer token to browser requests, so cookies are checked as well.
-            secrets = secrets.Prepend(authorization.Parameter ?? "");
+            secrets = secrets.Prepend(token);
         }
 
         return FindAsync(secrets, static (snapshot, hash, now) => snapshot.FindCredential(hash, now));
@@ -61,6 +60,29 @@ internal sealed class RequestAuthenticator(AccountStore accounts, TimeProvider t
     /// <summary>Reads the latest changes from the database, with a short timeout.</summary>
     public async Task RefreshAsync() =>
         await ScheduleRefresh().WaitAsync(RefreshTimeout, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+    /// <summary>
+    /// Many Prometheus clients only support basic authentication. It is limited to that read-only API, because browsers remember the
+    /// password and also send it with cross-site requests.
+    /// </summary>
+    private static string? GetToken(HttpRequest request)
+    {
+        if (!AuthenticationHeaderValue.TryParse(request.Headers.Authorization, out var authorization))
+        {
+            return null;
+        }
+
+        if (authorization.Scheme.Equals("Bearer", StringComparison.OrdinalIgnoreCase))
+        {
+            return authorization.Parameter;
+        }
+
+        return authorization.Scheme.Equals("Basic", StringComparison.OrdinalIgnoreCase) && Endpoints.PrometheusEndpoints.Handles(request)
+            && authorization.Parameter is { } encoded && System.Buffers.Text.Base64.IsValid(encoded)
+            && Encoding.UTF8.GetString(Convert.FromBase64String(encoded)).Split(':', 2) is [_, var password]
+            ? password
+            : null;
+    }
 
     private async ValueTask<T?> FindAsync<T>(IEnumerable<string> secrets, Func<AccountSnapshot, string, DateTimeOffset, T?> find)
         where T : class

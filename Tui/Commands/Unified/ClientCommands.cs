@@ -37,6 +37,7 @@ internal static class ClientCommands
         var metric = root.GetOrAddGroup("metric");
         HistoryCommand.AddTo(metric);
         TopCommand.AddTo(metric);
+        QueryCommand.AddTo(root);
 
         var alert = root.GetOrAddGroup("alert");
         AlertsCommand.AddTo(alert, "list");

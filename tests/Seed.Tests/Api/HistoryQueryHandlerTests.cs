@@ -116,6 +116,26 @@ public sealed class HistoryQueryHandlerTests : AkkaTestKit
     }
 
     [Fact]
+    public void A_ranking_is_canceled_only_by_its_owner()
+    {
+        _history.ReadGate = new TaskCompletionSource();
+        _history.Points["a"] = [[0, 1, 2]];
+        var clients = new[] { "replaced", "replaced", "other", "disconnected" }.Select(owner =>
+        {
+            var client = CreateTestProbe();
+            _handler.Tell(new TopQuery { FromMs = 1, ToMs = BaseTimeMs, Selector = CpuSelector, Owner = owner }, client);
+            ReplyWithAllNodes();
+            return client;
+        }).ToList();
+        _handler.Tell(new CancelQueries { Owner = "disconnected" }, TestActor);
+        _handler.Tell(new PromQLNextPart { Cursor = 1 }, TestActor);
+        Assert.Contains("expired", ExpectMsg<QueryRefused>().Text, StringComparison.Ordinal);
+        _history.ReadGate.SetResult();
+
+        Assert.Equal([false, true, true, false], clients.Select(client => client.ExpectMsg<IMessage>() is TopAnswer));
+    }
+
+    [Fact]
     public void Replays_a_state_rule_from_availability_history_including_nodes_added_later()
     {
         _handler.Tell(new ReplayQuery

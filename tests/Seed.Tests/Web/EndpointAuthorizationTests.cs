@@ -36,9 +36,9 @@ public sealed partial class EndpointAuthorizationTests : WebTestKit
     public async Task A_token_is_limited_to_its_purpose(string purpose, params string[] expected)
     {
         SignIn(Role.Admin, purpose: purpose);
-        Assert.Equal(
-            expected.Concat(["GET /api/v1/me", "GET /api/v1/openapi.json"]).Order(StringComparer.Ordinal),
-            await GetAdmittedRoutesAsync(HttpStatusCode.Forbidden));
+        var admitted = await GetAdmittedRoutesAsync(HttpStatusCode.Forbidden);
+        Assert.Equal(purpose == "metrics", admitted.RemoveAll(IsPrometheusRoute) > 0);
+        Assert.Equal(expected.Concat(["GET /api/v1/me", "GET /api/v1/openapi.json"]).Order(StringComparer.Ordinal), admitted);
     }
 
     [Fact]
@@ -48,7 +48,7 @@ public sealed partial class EndpointAuthorizationTests : WebTestKit
         var admitted = await GetAdmittedRoutesAsync(HttpStatusCode.Forbidden);
         Assert.Equal(
             ["POST /account", "POST /api/v1/me/password", "POST /api/v1/sessions/{id}/end"],
-            admitted.Where(route => !route.StartsWith("GET ", StringComparison.Ordinal)));
+            admitted.Where(route => !route.StartsWith("GET ", StringComparison.Ordinal) && !IsPrometheusRoute(route)));
         Assert.DoesNotContain(admitted, route => route.Contains("/actions", StringComparison.Ordinal));
     }
 
@@ -63,6 +63,9 @@ public sealed partial class EndpointAuthorizationTests : WebTestKit
                 entry => entry is { User: "ann", Target: "GET /api/v1/alerts", Outcome: AuditOutcome.Denied }),
             TimeSpan.FromSeconds(20));
     }
+
+    /// <summary>The Prometheus API is read-only, but accepts POST for long queries.</summary>
+    private static bool IsPrometheusRoute(string route) => route.Contains(" /prometheus/", StringComparison.Ordinal);
 
     [GeneratedRegex(@"\{[^}]*\}")]
     private static partial Regex ParameterRegex();

@@ -110,6 +110,7 @@ internal sealed class FakeApiRouter : ReceiveActor
                 },
             },
         });
+        ReplyTo<PromQLRequest>(new PromQLResult());
         ReplyTo<TopQuery>(new TopAnswer
         {
             FromMs = NowMs - 4,

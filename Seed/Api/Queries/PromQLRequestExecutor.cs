@@ -1,0 +1,140 @@
+using System.Runtime.InteropServices;
+using ClusterMonitor.Seed.Metrics.Archive;
+using ClusterMonitor.Seed.Metrics.Mapping;
+using ClusterMonitor.Seed.Metrics.Selection;
+using ClusterMonitor.Seed.PromQL;
+
+namespace ClusterMonitor.Seed.Api.Queries;
+
+/// <summary>Executes a <see cref="PromQLRequest"/> on the calling thread.</summary>
+internal sealed class PromQLRequestExecutor(PromQLRequest request, HistoryQuerier querier, QueryContext context)
+{
+    private readonly PromQLResult _result = new();
+
+    public static PromQLResult CreateError(string type, string text) => new() { Error = new PromQLError { Type = type, Text = text } };
+
+    public PromQLResult Execute()
+    {
+        try
+        {
+            if (request.Operation == PromQLOperation.Evaluate)
+            {
+                Evaluate();
+            }
+            else
+            {
+                List();
+            }
+
+            _result.Warnings.Add(context.Warnings);
+            return _result;
+        }
+        catch (PromQLException e)
+        {
+            var failure = CreateError(e.Kind == QueryErrorKind.BadData ? PromQLResults.BadData : PromQLResults.Execution, e.Message);
+            if (e.Position >= 0)
+            {
+                failure.Error.Position = e.Position;
+            }
+
+            return failure;
+        }
+    }
+
+    private static PromQLSeries CreateSeries(LabelSet labels)
+    {
+        var series = new PromQLSeries();
+        foreach (var (name, value) in labels.Pairs)
+        {
+            series.Labels.Add(name);
+            series.Labels.Add(value);
+        }
+
+        return series;
+    }
+
+    private void Evaluate()
+    {
+        if (!ArchiveIntervals.IsValidTimestamp(Math.Abs(Math.Max(request.StartMs, -long.MaxValue)))
+            || !ArchiveIntervals.IsValidTimestamp(Math.Abs(Math.Max(request.EndMs, -long.MaxValue)))
+            || !ArchiveIntervals.IsValidTimestamp(request.StepMs))
+        {
+            throw new PromQLException(QueryErrorKind.BadData, "the start, end or step is out of range");
+        }
+
+        var range = new QueryRange(request.StartMs, request.EndMs, request.StepMs);
+        var result = QueryRunner.Evaluate(PromQLQuery.Parse(request.Expression), range, querier, context);
+        _result.Type = result.Type switch
+        {
+            QueryResultType.Scalar => PromQLResultType.Scalar,
+            QueryResultType.Vector => PromQLResultType.Vector,
+            QueryResultType.Matrix => PromQLResultType.Matrix,
+            _ => PromQLResultType.String,
+        };
+        if (result.Type == QueryResultType.String)
+        {
+            _result.Strings.Add(result.Text);
+        }
+
+        var times = ByteString.Empty;
+        foreach (var points in Truncate(result.Series))
+        {
+            // Most series have the same times.
+            var timeBytes = MemoryMarshal.AsBytes(points.TimesMs.Span);
+            var series = CreateSeries(points.Labels);
+            series.TimesMs = times = timeBytes.SequenceEqual(times.Span) ? times : ByteString.CopyFrom(timeBytes);
+            series.Values = ByteString.CopyFrom(MemoryMarshal.AsBytes(points.Values.Span));
+            _result.Series.Add(series);
+        }
+    }
+
+    private void List()
+    {
+        if (request.Selectors.Count > PromQLLimits.MaxSelectors)
+        {
+            throw new PromQLException(QueryErrorKind.BadData, $"too many selectors (max {PromQLLimits.MaxSelectors})");
+        }
+
+        var labelSets = new HashSet<LabelSet>();
+        var strings = new HashSet<string>(StringComparer.Ordinal);
+        Action<SeriesTarget, MappedSeries> visit = request.Operation switch
+        {
+            PromQLOperation.Series => (target, series) => context.AddSeries(labelSets.Add(target.GetLabels(series)) ? 1 : 0),
+            PromQLOperation.LabelNames => (target, series) => strings.UnionWith(target.EnumerateLabels(series).Select(pair => pair.Key)),
+            PromQLOperation.LabelValues => (target, series) => strings.Add(target.GetLabel(series, request.Label)),
+            PromQLOperation.Metadata => AddMetadata,
+            _ => throw new PromQLException(QueryErrorKind.BadData, "unsupported operation; check that the seed and client versions match"),
+        };
+
+        // Editors complete metric names from these lists, so they include the aliases.
+        var includeAliases = request.Operation != PromQLOperation.Series;
+        querier.ListAsync([.. request.Selectors.Select(PromQLQuery.ParseSelector)], request.StartMs, includeAliases, visit, context)
+            .GetAwaiter().GetResult();
+        _result.Series.Add(Truncate([.. labelSets.Order()]).Select(CreateSeries));
+        if (request.Operation != PromQLOperation.Metadata)
+        {
+            _result.Strings.Add(Truncate([.. strings.Where(text => text.Length > 0).Order(StringComparer.Ordinal)]));
+        }
+
+        void AddMetadata(SeriesTarget target, MappedSeries series)
+        {
+            if (strings.Add(series.Name))
+            {
+                var unit = series.Source?.Unit switch { "By" => "bytes", "s" => "seconds", "Cel" => "celsius", "W" => "watts", _ => "" };
+                labelSets.Add(LabelSet.Create(
+                    [new(LabelSet.NameLabel, series.Name), new("type", series.Rate is null ? "gauge" : "counter"), new("unit", unit)]));
+            }
+        }
+    }
+
+    private IEnumerable<T> Truncate<T>(IReadOnlyList<T> items)
+    {
+        if (request.Limit <= 0 || items.Count <= request.Limit)
+        {
+            return items;
+        }
+
+        context.Warn("results truncated due to limit");
+        return items.Take(request.Limit);
+    }
+}

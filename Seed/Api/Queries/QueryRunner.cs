@@ -1,0 +1,63 @@
+using ClusterMonitor.Seed.Metrics.Mapping;
+using ClusterMonitor.Seed.Metrics.Query;
+using ClusterMonitor.Seed.Metrics.Selection;
+using ClusterMonitor.Seed.PromQL;
+
+namespace ClusterMonitor.Seed.Api.Queries;
+
+/// <summary>Provides the nodes, cache, limits and thread for PromQL queries. Instances are thread-safe.</summary>
+internal sealed class QueryRunner(ICanTell membership, INodeHistory history, TimeProvider clock)
+{
+    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+
+    private const long MaxCacheBytes = 128 << 20;
+
+    /// <summary>The memory of the host, or the limit of the seed's container or service if that is lower.</summary>
+    private static readonly long MemoryBytes = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+
+    /// <summary>Listing a large fleet costs more than reading one series, and the panels of a dashboard query together.</summary>
+    private static readonly TimeSpan NodeListLifetime = TimeSpan.FromSeconds(1);
+
+    private static readonly TimeSpan NodeListTimeout = TimeSpan.FromSeconds(5);
+
+    private NodeList? _nodes;
+
+    public PromQLLimits Limits { get; } = QueryLimiter.GetLimits(MemoryBytes);
+
+    public SeriesCache Cache { get; } = new(Math.Min(MaxCacheBytes, MemoryBytes / 16), clock);
+
+    /// <summary>Runs a query on its own thread, so that it cannot starve the actors. The caller must hold a query slot.</summary>
+    /// <param name="scope">The nodes and checks that the caller may see, or null for all.</param>
+    public async Task<T> RunAsync<T>(ResolvedScope? scope, Func<HistoryQuerier, QueryContext, T> query, CancellationToken cancellationToken)
+    {
+        var querier = new HistoryQuerier(history, await GetNodesAsync(cancellationToken).ConfigureAwait(false), scope, Cache);
+        return await DedicatedThread.Run(() => query(querier, new QueryContext(Limits, cancellationToken))).ConfigureAwait(false);
+    }
+
+    /// <summary>Evaluates an expression on the calling thread. After an await, the evaluation would continue on the thread pool.</summary>
+    public static QueryResult Evaluate(PromQLQuery query, QueryRange range, ISeriesQuerier querier, QueryContext context) =>
+        query.Evaluate(range, querier.SelectAsync(query.GetSelectors(range), context).GetAwaiter().GetResult(), context);
+
+    private async Task<IReadOnlyList<SeriesTarget>> GetNodesAsync(CancellationToken cancellationToken)
+    {
+        if (_nodes is { } cached && clock.GetElapsedTime(cached.Timestamp) < NodeListLifetime)
+        {
+            return cached.Targets;
+        }
+
+        var timestamp = clock.GetTimestamp();
+        var query = new FleetStatusQuery(clock.GetUtcNow().ToUnixTimeMilliseconds());
+        var fleet = await membership.Ask<object>(query, NodeListTimeout, cancellationToken).ConfigureAwait(false) as FleetStatus
+            ?? throw new QueryRefusedException(
+                new QueryRefused { Reason = QueryRefusal.Unavailable, Text = "failed to read the node list; see the seed log" });
+        List<SeriesTarget> targets =
+        [
+            .. fleet.Nodes.Select(node => new SeriesTarget(node.NodeId, node.Identity.Name, node.Identity.Labels))
+                .OrderBy(target => target.Name, StringComparer.Ordinal),
+        ];
+        _nodes = new NodeList(timestamp, targets);
+        return targets;
+    }
+
+    private sealed record NodeList(long Timestamp, IReadOnlyList<SeriesTarget> Targets);
+}

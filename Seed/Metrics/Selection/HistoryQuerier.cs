@@ -1,0 +1,174 @@
+using ClusterMonitor.Seed.Metrics.Mapping;
+using ClusterMonitor.Seed.Metrics.Query;
+using ClusterMonitor.Seed.PromQL;
+
+namespace ClusterMonitor.Seed.Metrics.Selection;
+
+/// <summary>Selects series from the history of a list of nodes. See docs/dev/queries.md.</summary>
+/// <param name="scope">The nodes and checks that the caller may see, or null for all.</param>
+/// <param name="cache">The cache for repeated queries, or null to read everything from storage.</param>
+internal sealed class HistoryQuerier(INodeHistory history, IReadOnlyList<SeriesTarget> nodes, ResolvedScope? scope, SeriesCache? cache)
+    : ISeriesQuerier
+{
+    private const int MaxNamesPerWarning = 5;
+
+    private ImmutableHashSet<string> _unreadNodeIds = [];
+
+    /// <summary>Gets the nodes that did not respond to any query so far. Their series are unknown, not absent.</summary>
+    public IReadOnlySet<string> UnreadNodeIds => _unreadNodeIds;
+
+    /// <exception cref="QueryRefusedException">The database is unavailable.</exception>
+    public async Task<IReadOnlyList<SeriesSet>> SelectAsync(IReadOnlyList<SeriesSelector> selectors, QueryContext context)
+    {
+        var targets = FindTargets([.. selectors.Select(selector => selector.Matchers)]);
+        var scans = selectors.Select(selector => CreateScan(selector, targets)).ToArray();
+        var sets = new SeriesSet[selectors.Count];
+        for (int[] pending = [.. Enumerable.Range(0, scans.Length)]; pending.Length > 0; pending = [.. pending.Where(i => sets[i] is null)])
+        {
+            var isExpired = new bool[scans.Length];
+            var results = await ReadAsync(targets, (node, target) => Scan(node, target, scans, pending, isExpired, context), context)
+                .ConfigureAwait(false);
+            foreach (var i in pending)
+            {
+                List<Series> series = [.. results.SelectMany(result => result[i] ?? [])];
+                if (!isExpired[i])
+                {
+                    sets[i] = CreateSet(selectors[i], scans[i].BucketMs, series, context);
+                    continue;
+                }
+
+                // All series of a selector must have the same resolution, so it is read again from the next tier.
+                context.AddSeries(-series.Count);
+                context.AddSamples(-series.Sum(s => (long)s.Values.Length));
+                scans[i] = SeriesScan.Create(selectors[i], scans[i].CoarserBucketMs);
+            }
+        }
+
+        return sets;
+    }
+
+    /// <summary>Lists the series in the schemas of the matching nodes, whether or not they have samples in the range.</summary>
+    /// <param name="selectors">The series must match at least one selector. Empty selects all series.</param>
+    /// <param name="visit">Called for each series at least once, and from one thread at a time.</param>
+    /// <exception cref="QueryRefusedException">The database is unavailable.</exception>
+    public async Task ListAsync(
+        IReadOnlyList<ImmutableArray<LabelMatcher>> selectors,
+        long fromMs,
+        bool includeAliases,
+        Action<SeriesTarget, MappedSeries> visit,
+        QueryContext context)
+    {
+        selectors = selectors.Count > 0 ? selectors : [[]];
+        var gate = new Lock();
+        await ReadAsync(FindTargets(selectors), ListNode, context).ConfigureAwait(false);
+
+        SeriesTarget ListNode(NodeHistoryReader node, SeriesTarget target)
+        {
+            // The aggregate keeps the schemas of the last day.
+            var isRecent = fromMs >= node.Context.NowMs - TimeSpan.MillisecondsPerDay && node.Context.Schemas.Count > 0;
+            var schemas = isRecent ? node.Context.Schemas.Values.Append(node.Context.LatestSchema).OfType<MetricSchema>() : node.Schemas;
+            var matcher = new ScopeMatcher(scope);
+            foreach (var map in schemas.DistinctBy(schema => schema.Hash).Select(SeriesMap.ForSchema))
+            {
+                context.CancellationToken.ThrowIfCancellationRequested();
+                var matches = selectors.SelectMany(matchers => map.Select(matchers, target, includeAliases))
+                    .Where(s => s.IsIn(matcher)).ToList();
+                lock (gate)
+                {
+                    matches.ForEach(series => visit(target, series));
+                }
+            }
+
+            return target;
+        }
+    }
+
+    private static SeriesScan CreateScan(SeriesSelector selector, List<SeriesTarget> targets)
+    {
+        var nodeCount = targets.Count(target => target.MayMatch(selector.Matchers));
+        var scan = SeriesScan.Create(selector, SeriesScan.SelectBucketMs(selector));
+        while (selector.Aggregation != SampleAggregation.None && scan.ReadsTooManyRows(nodeCount))
+        {
+            scan = SeriesScan.Create(selector, scan.CoarserBucketMs);
+        }
+
+        return scan;
+    }
+
+    private static SeriesSet CreateSet(SeriesSelector selector, long bucketMs, List<Series> series, QueryContext context)
+    {
+        var windowMs = SeriesScan.GetWindowMs(selector, bucketMs);
+        if (bucketMs != SeriesScan.SelectBucketMs(selector))
+        {
+            var window = selector.RangeMs > 0 && windowMs != selector.RangeMs
+                ? $", and the window was changed from {Durations.Say(selector.RangeMs)} to {Durations.Say(windowMs)}"
+                : "";
+            context.Warn($"{Durations.Say(bucketMs)} aggregates were used because finer data has expired or is too large{window}");
+        }
+
+        return selector.RangeMs == 0 ? new SeriesSet(series) { LookbackMs = windowMs } : new SeriesSet(series) { RangeMs = windowMs };
+    }
+
+    private List<SeriesTarget> FindTargets(IReadOnlyList<ImmutableArray<LabelMatcher>> selectors)
+    {
+        var matcher = new ScopeMatcher(scope);
+        return [.. nodes.Where(node => matcher.ContainsNode(node.NodeId) && selectors.Any(node.MayMatch))];
+    }
+
+    /// <summary>Returns the results in the order of the targets, so that sums are reproducible.</summary>
+    private async Task<List<T>> ReadAsync<T>(
+        List<SeriesTarget> targets, Func<NodeHistoryReader, SeriesTarget, T> read, QueryContext context)
+        where T : class
+    {
+        var targetsById = targets.ToDictionary(target => target.NodeId, StringComparer.Ordinal);
+
+        // The cache needs all journal runs to detect late blocks.
+        var results = await history.ReadManyAsync(
+            targetsById.Keys, long.MinValue, long.MaxValue, node => read(node, targetsById[node.NodeId]), context.CancellationToken)
+            .ConfigureAwait(false);
+        if (targets.FindAll(target => !results.ContainsKey(target.NodeId)) is { Count: > 0 } unread)
+        {
+            ImmutableInterlocked.Update(ref _unreadNodeIds, ids => ids.Union(unread.Select(target => target.NodeId)));
+            var names = string.Join(", ", unread.Take(MaxNamesPerWarning).Select(target => target.Name));
+            context.Warn(
+                $"the result is incomplete because the history of {Quantity.FormatCount(unread.Count, "node")} could not be read: "
+                    + names + (unread.Count > MaxNamesPerWarning ? ", ..." : ""));
+        }
+
+        return [.. targets.Select(target => results.GetValueOrDefault(target.NodeId)).OfType<T>()];
+    }
+
+    /// <param name="isExpired">Set for each scan that needs a coarser tier, which lets the remaining nodes skip it.</param>
+    private List<Series>?[] Scan(
+        NodeHistoryReader node, SeriesTarget target, SeriesScan[] scans, int[] pending, bool[] isExpired, QueryContext context)
+    {
+        var indexes = Array.FindAll(pending, i => !isExpired[i] && target.MayMatch(scans[i].Matchers));
+        var scanner = new NodeScanner(node, target, cache, context);
+        var matcher = scope is null ? ScopeMatcher.All : new ScopeMatcher(scope);
+        var results = new List<Series>?[scans.Length];
+        foreach (var (i, scanned) in indexes.Zip(scanner.Scan(Array.ConvertAll(indexes, i => scans[i]))))
+        {
+            if (scanned is null)
+            {
+                isExpired[i] = true;
+                continue;
+            }
+
+            var scan = scans[i];
+            var series = results[i] = [.. scanned.Where(s => !s.Source.IsNodeUp && s.Source.IsIn(matcher)).Select(s => s.Points)];
+
+            // A node that is down has no schema in the range, but it still has an up series.
+            foreach (var up in SeriesMap.ForSchema(MetricSchema.Empty).Select(scan.Matchers, target).Where(s => s.IsNodeUp))
+            {
+                var points = Array.Find(scanned, s => s.Source.Labels.Equals(up.Labels))?.Points
+                    ?? new Series(target.GetLabels(up), default, default);
+                points = UpSeries.FillGaps(points, scan, scanner.NowMs, () => scanner.HasSamplesBefore(scan.FromMs), context);
+                series.AddRange(points.Values.IsEmpty ? [] : [points]);
+            }
+
+            context.AddSeries(series.Count);
+        }
+
+        return results;
+    }
+}

@@ -1,0 +1,254 @@
+using ClusterMonitor.Seed.Metrics.Archive;
+using ClusterMonitor.Seed.Metrics.Mapping;
+using ClusterMonitor.Seed.Metrics.Query;
+using ClusterMonitor.Seed.PromQL;
+
+namespace ClusterMonitor.Seed.Metrics.Selection;
+
+/// <summary>
+/// Executes scans on one node. Like <see cref="SeriesReader"/>, it uses rollups for fully archived hours and raw samples for all others.
+/// Scans of the same range share one pass over the data.
+/// </summary>
+/// <param name="node">A reader whose context has all journal runs.</param>
+internal sealed class NodeScanner(NodeHistoryReader node, SeriesTarget target, SeriesCache? cache, QueryContext query)
+{
+    private readonly HistoryContext _context = node.Context;
+    private readonly IHistorySession _session = node.Session;
+    private readonly long _firstLiveMs = node.Context.Tail.Select(e => e.Sample.TimeMs).DefaultIfEmpty(long.MaxValue).Min();
+    private bool _isIncomplete;
+
+    /// <summary>Gets the time after which the node has no samples.</summary>
+    public long NowMs => Math.Max(_context.NowMs, _context.NewestTimestampMs + 1);
+
+    /// <summary>Returns the series of each scan, or null if part of its range is only retained in a coarser tier.</summary>
+    public ScannedSeries[]?[] Scan(IReadOnlyList<SeriesScan> scans)
+    {
+        var results = new ScannedSeries[]?[scans.Count];
+        var pending = new List<PendingScan>();
+        for (var i = 0; i < scans.Count; i++)
+        {
+            if (Prepare(scans[i], i, out results[i]) is { } scan)
+            {
+                pending.Add(scan);
+            }
+        }
+
+        var corruptBlocks = _session.CorruptBlockCount;
+        foreach (var group in pending.GroupBy(p => (p.Collector.Scan.BucketMs, p.FromMs, p.ToMs)))
+        {
+            Read([.. group.Select(p => p.Collector)], group.Key.FromMs, group.Key.ToMs);
+        }
+
+        if (_session.CorruptBlockCount > corruptBlocks)
+        {
+            MarkIncomplete();
+        }
+
+        foreach (var (index, key, collector, _, toMs) in pending)
+        {
+            var (scan, series) = (collector.Scan, collector.Build());
+            results[index] = series;
+            if (!_isIncomplete && key is not null)
+            {
+                var validToMs = LimitToUnchanged(scan, ArchiveIntervals.Floor(toMs, scan.BucketMs), _firstLiveMs);
+                var scanToMs = _firstLiveMs > scan.ToMs ? scan.ToMs : (long?)null;
+                cache!.Set(key, new CachedScan(scan.FromMs, validToMs, scanToMs, CachedScan.GetSequenceNr(_context), series));
+            }
+        }
+
+        return results;
+    }
+
+    /// <summary>Returns whether the node has reported before a time. In the archive, the precision is one hour.</summary>
+    public bool HasSamplesBefore(long timeMs) => _context.OldestTimestampMs < timeMs
+        || HasArchivedHour(0, ArchiveIntervals.Floor(timeMs, ArchiveIntervals.HourMs));
+
+    /// <summary>Returns the last bucket boundary up to <paramref name="boundaryMs"/> that precedes a changed sample.</summary>
+    private static long LimitToUnchanged(SeriesScan scan, long boundaryMs, long changedMs) =>
+        changedMs > boundaryMs ? boundaryMs : Math.Min(boundaryMs, scan.GetBucketEndMs(changedMs) - scan.BucketMs);
+
+    /// <summary>Returns what remains to be read, or null if <paramref name="result"/> is final.</summary>
+    private PendingScan? Prepare(SeriesScan scan, int index, out ScannedSeries[]? result)
+    {
+        result = [];
+        var toMs = Math.Min(scan.ToMs, NowMs);
+        if (toMs <= scan.FromMs)
+        {
+            return null;
+        }
+
+        var key = cache is null ? null : SeriesCache.CreateKey(scan, target);
+        var fromMs = scan.FromMs;
+        ScannedSeries[] prefixes = [];
+        if (key is not null && cache!.Find(key) is { } cached && cached.FromMs <= fromMs)
+        {
+            var changedMs = Math.Min(cached.GetFirstChangeMs(_context), _firstLiveMs);
+            var validToMs = LimitToUnchanged(scan, cached.ValidToMs, changedMs);
+            if ((cached.ScanToMs == scan.ToMs && changedMs > scan.ToMs) || (scan.ToMs % scan.BucketMs == 0 && scan.ToMs <= validToMs))
+            {
+                result = Slice(cached, fromMs, scan.ToMs);
+                query.AddSamples(result.Sum(series => (long)series.Points.Values.Length));
+                cache.Set(key, cached with
+                {
+                    ValidToMs = validToMs,
+                    ScanToMs = changedMs > cached.ScanToMs ? cached.ScanToMs : null,
+                    SequenceNr = CachedScan.GetSequenceNr(_context),
+                });
+                return null;
+            }
+
+            fromMs = Math.Max(fromMs, Math.Min(validToMs, ArchiveIntervals.Floor(toMs, scan.BucketMs)));
+            prefixes = Slice(cached, scan.FromMs, fromMs);
+        }
+
+        List<MappedSeries> known = prefixes.Length > 0 ? [.. prefixes.Select(series => series.Source)] : FindSeries(scan);
+        if (known.Count == 0)
+        {
+            return null;
+        }
+
+        if (IsExpired(scan.Tier, fromMs, toMs))
+        {
+            result = null;
+            return null;
+        }
+
+        var collector = new ScanCollector(scan, target, query)
+        {
+            NeedsPreviousSample = scan.Aggregation == SampleAggregation.Rate || known.Exists(s => s.Value.Terms.Any(term => term.IsRate)),
+        };
+        Array.ForEach(prefixes, collector.AddPrefix);
+        return new PendingScan(index, key, collector, fromMs, toMs);
+    }
+
+    /// <summary>Returns the matching series of the newest schema that has any. Most nodes lack most application metrics.</summary>
+    private List<MappedSeries> FindSeries(SeriesScan scan)
+    {
+        return FindIn(_context.Schemas.Values) ?? FindIn(node.Schemas) ?? [];
+
+        List<MappedSeries>? FindIn(IEnumerable<MetricSchema> schemas) =>
+            schemas.Select(schema => SeriesMap.ForSchema(schema).Select(scan.Matchers, target).ToList()).FirstOrDefault(s => s.Count > 0);
+    }
+
+    private static ScannedSeries[] Slice(CachedScan cached, long fromMs, long toMs) =>
+        [.. cached.Series.Select(series => series.Slice(fromMs, toMs)).Where(series => !series.Points.Values.IsEmpty)];
+
+    /// <summary>Hourly rollups are kept longest, so an hour that has one but precedes the first row of a tier has expired there.</summary>
+    private bool IsExpired(ArchiveTier tier, long fromMs, long toMs) => tier != ArchiveTier.Hours && fromMs < _context.OldestTimestampMs
+        && HasArchivedHour(
+            ArchiveIntervals.Floor(fromMs, ArchiveIntervals.HourMs),
+            Math.Min(toMs, _session.GetTimeRange(target.NodeId, tier)?.First ?? toMs));
+
+    private bool HasArchivedHour(long fromMs, long toMs)
+    {
+        var firstRowMs = ArchiveIntervals.Floor(fromMs, ArchiveIntervals.GetRowDurationMs(ArchiveTier.Hours));
+        try
+        {
+            return fromMs < toMs && _session.ReadRows(target.NodeId, ArchiveTier.Hours, firstRowMs, toMs)
+                .SelectMany(row => StoredRollupRun.ParseRow(row.Data))
+                .Any(run => SampleBlock.Open(run.Block).Times.ContainsAnyInRange(fromMs, toMs - 1));
+        }
+        catch (InvalidDataException e)
+        {
+            SkipUnreadable($"Skipping unreadable hourly rollups for node {target.NodeId}: {e.Message}");
+            return false;
+        }
+    }
+
+    /// <param name="fromMs">A bucket boundary.</param>
+    private void Read(ScanCollector[] collectors, long fromMs, long toMs)
+    {
+        var scan = collectors[0].Scan;
+        if (scan.Tier == ArchiveTier.RawDetail)
+        {
+            ReadSamples(collectors, fromMs + 1, toMs + 1);
+            return;
+        }
+
+        var completeToMs = ArchiveIntervals.Floor(toMs, scan.BucketMs);
+        var unarchivedHours = new SeriesReader(_session, _context, SkipUnreadable).GetUnarchivedHours(fromMs, completeToMs);
+        var ranges = SeriesReader.MergeConsecutiveHours(unarchivedHours, fromMs, completeToMs).Where(r => r.From < r.To).ToList();
+        if (ranges.Sum(range => range.To - range.From) < completeToMs - fromMs)
+        {
+            ReadRollups(collectors, fromMs, completeToMs, unarchivedHours);
+        }
+
+        if (completeToMs < toMs && scan.Tier == ArchiveTier.Minutes)
+        {
+            var isAdjacent = ranges.Count > 0 && ranges[^1].To == completeToMs;
+            ranges = isAdjacent ? [.. ranges[..^1], (ranges[^1].From, toMs + 1)] : [.. ranges, (completeToMs, toMs + 1)];
+        }
+
+        ranges.ForEach(range => ReadSamples(collectors, range.From, range.To));
+        if (completeToMs < toMs && scan.Tier == ArchiveTier.Hours)
+        {
+            // Minutes are cached, so a repeated query does not read the whole journal again for the last, incomplete hour.
+            var minutes = Scan([.. collectors.Select(c => c.Scan with { BucketMs = ArchiveIntervals.MinuteMs, FromMs = completeToMs })]);
+            foreach (var (collector, result) in collectors.Zip(minutes))
+            {
+                Array.ForEach(result ?? [], collector.Add);
+            }
+        }
+    }
+
+    private void ReadSamples(ScanCollector[] collectors, long fromMs, long toMs)
+    {
+        var reader = new SampleReader(
+            _session, _context, SkipUnreadable, schema => [.. collectors.SelectMany(c => c.GetColumns(schema)).Distinct().Order()]);
+        SampleRun? previous = null;
+        var lookbackMs = Array.Exists(collectors, collector => collector.NeedsPreviousSample) ? CounterRate.MaxGapMs : 0;
+        foreach (var run in SampleRun.SplitAroundBackfills(reader.Read(fromMs - lookbackMs, toMs, query.CancellationToken)))
+        {
+            foreach (var collector in collectors)
+            {
+                collector.Add(run, previous?.Incarnation == run.Incarnation ? previous : null, fromMs);
+            }
+
+            previous = run;
+        }
+    }
+
+    private void ReadRollups(ScanCollector[] collectors, long fromMs, long toMs, SortedSet<long> unarchivedHours)
+    {
+        var scan = collectors[0].Scan;
+        var firstRowMs = ArchiveIntervals.Floor(fromMs, ArchiveIntervals.GetRowDurationMs(scan.Tier));
+        var firstUnarchivedMs = unarchivedHours.Count > 0 ? unarchivedHours.Min : long.MaxValue;
+        Func<long, bool> include = timeMs => timeMs >= fromMs && timeMs < toMs
+            && (timeMs < firstUnarchivedMs || !unarchivedHours.Contains(ArchiveIntervals.Floor(timeMs, ArchiveIntervals.HourMs)));
+        foreach (var row in _session.ReadRows(target.NodeId, scan.Tier, firstRowMs, toMs))
+        {
+            query.CancellationToken.ThrowIfCancellationRequested();
+            try
+            {
+                foreach (var run in StoredRollupRun.ParseRow(row.Data))
+                {
+                    var schema = _context.Schemas.GetValueOrDefault(run.SchemaHash) ?? _session.FindSchema(run.SchemaHash)
+                        ?? throw new InvalidDataException($"schema {run.SchemaHash:x16} not found");
+                    var reader = new RollupFormulaReader(run, schema, scan.BucketMs);
+                    Array.ForEach(collectors, collector => collector.Add(reader, include));
+                }
+            }
+            catch (Exception e) when (e is InvalidDataException or InvalidProtocolBufferException)
+            {
+                SkipUnreadable(
+                    $"Skipping unreadable rollups for node {target.NodeId} at "
+                        + $"{DateTimeOffset.FromUnixTimeMilliseconds(row.StartMs):yyyy-MM-dd HH}:00 UTC: {e.Message}");
+            }
+        }
+    }
+
+    private void SkipUnreadable(string logMessage)
+    {
+        node.LogWarning(logMessage);
+        MarkIncomplete();
+    }
+
+    private void MarkIncomplete()
+    {
+        _isIncomplete = true;
+        query.Warn($"part of the history of node {target.Name} is unreadable and is missing from the result; see the seed log");
+    }
+
+    /// <param name="FromMs">The bucket boundary at which the cached points end.</param>
+    private sealed record PendingScan(int Index, SeriesCache.Key? Key, ScanCollector Collector, long FromMs, long ToMs);
+}

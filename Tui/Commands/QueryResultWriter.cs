@@ -1,0 +1,148 @@
+using ClusterMonitor.Tui.Views.Compare;
+
+namespace ClusterMonitor.Tui.Commands;
+
+/// <summary>Writes a PromQL result as a table, a chart or CSV.</summary>
+internal static class QueryResultWriter
+{
+    private const int MaxChartLines = 8;
+    private const int ChartHeight = 16;
+    private const int DefaultWidth = 100;
+
+    public static async Task WriteTextAsync(CommandInvocation run, PromQLRequest request, PromQLResult result, bool hasEnd)
+    {
+        var labels = result.Series.Select(series => series.GetLabels()).ToList();
+        var names = GetColumnNames(labels);
+        string[] header = [.. names.Select(name => name == "__name__" ? "METRIC" : name)];
+        var clock = new Clock(run.Context.Time);
+        if (result.Type == PromQLResultType.String)
+        {
+            await run.PrintAsync(result.Strings[0]).ConfigureAwait(false);
+        }
+        else if (result.Series.Count == 0)
+        {
+            run.Context.WriteError("no series match the query");
+        }
+        else if (request.StepMs > 0)
+        {
+            var endLabel = hasEnd ? FormatTime(request.EndMs) : "now";
+            run.Context.Out.Write(DrawChart(run.Context, request, result, endLabel));
+            var rows = result.Series.Select((series, i) => (string[])[GetLineLabel(i), .. GetCells(i), .. Summarize(series.GetValues())]);
+            await run.PrintTableAsync(["LINE", .. header, "MIN", "MEAN", "MAX", "LAST"], rows).ConfigureAwait(false);
+        }
+        else if (result.Type == PromQLResultType.Matrix)
+        {
+            var rows = result.Series.SelectMany((series, i) => GetPoints(series)
+                .Select(point => (string[])[.. GetCells(i), FormatTime(point.TimeMs), PrometheusJsonWriter.FormatValue(point.Value)]));
+            await run.PrintTableAsync([.. header, "TIME", "VALUE"], rows).ConfigureAwait(false);
+        }
+        else if (result.Type == PromQLResultType.Vector)
+        {
+            var rows = result.Series.Select((series, i) => (string[])[.. GetCells(i), FormatRounded(series.GetValues()[0])]);
+            await run.PrintTableAsync([.. header, "VALUE"], rows).ConfigureAwait(false);
+        }
+        else
+        {
+            await run.PrintAsync(PrometheusJsonWriter.FormatValue(result.Series[0].GetValues()[0])).ConfigureAwait(false);
+        }
+
+        IEnumerable<string> GetCells(int series) => names.Select(name => labels[series].GetValueOrDefault(name, "-"));
+
+        string GetLineLabel(int series) => series < MaxChartLines ? CompareView.GetLineLabel(series).ToString() : "-";
+
+        string FormatTime(long timeMs) => timeMs is >= 0 and < 253_402_214_400_000
+            ? clock.FormatTimestamp(timeMs, new char[Quantity.BufferSize]).ToString()
+            : timeMs.ToString(CultureInfo.InvariantCulture);
+    }
+
+    /// <summary>Writes CSV (RFC 4180) with one column per label.</summary>
+    public static void WriteCsv(TextWriter output, PromQLRequest request, PromQLResult result)
+    {
+        var labels = result.Series.Select(series => series.GetLabels()).ToList();
+        List<string> names = [.. labels.SelectMany(set => set.Keys).Distinct().Order(StringComparer.Ordinal)];
+        output.Write($"time_ms,{Join(names)}value\r\n");
+        foreach (var text in result.Strings)
+        {
+            output.Write(FormattableString.Invariant($"{request.StartMs},{HistoryCsvWriter.EscapeField(text)}\r\n"));
+        }
+
+        foreach (var (series, set) in result.Series.Zip(labels))
+        {
+            var cells = Join(names.Select(name => set.GetValueOrDefault(name, "")));
+            output.Write(string.Concat(GetPoints(series).Select(
+                point => FormattableString.Invariant($"{point.TimeMs},{cells}{PrometheusJsonWriter.FormatValue(point.Value)}\r\n"))));
+        }
+
+        static string Join(IEnumerable<string> fields) => string.Concat(fields.Select(field => HistoryCsvWriter.EscapeField(field) + ","));
+    }
+
+    /// <summary>Puts the name and the node first, and omits <c>instance</c> if it only repeats the node.</summary>
+    private static List<string> GetColumnNames(List<Dictionary<string, string>> labels) =>
+    [
+        .. labels.SelectMany(set => set.Keys).Distinct()
+            .Where(name => name != "instance" || labels.Exists(set => set.GetValueOrDefault(name) != set.GetValueOrDefault("node")))
+            .OrderBy(name => name switch { "__name__" => 0, "node" => 1, _ => 2 })
+            .ThenBy(name => name, StringComparer.Ordinal),
+    ];
+
+    private static IEnumerable<(long TimeMs, double Value)> GetPoints(PromQLSeries series) =>
+        series.GetTimesMs().ToArray().Zip(series.GetValues().ToArray());
+
+    private static string[] Summarize(ReadOnlySpan<double> values)
+    {
+        var known = values.ToArray().Where(value => !double.IsNaN(value)).DefaultIfEmpty(double.NaN).ToList();
+        return [FormatRounded(known.Min()), FormatRounded(known.Average()), FormatRounded(known.Max()), FormatRounded(values[^1])];
+    }
+
+    /// <summary>Rounds to six significant digits, but keeps all digits before the decimal point.</summary>
+    private static string FormatRounded(double value) => PrometheusJsonWriter.FormatValue(
+        !double.IsFinite(value) ? value
+        : Math.Abs(value) >= 1e5 ? Math.Round(value)
+        : double.Parse(value.ToString("G6", CultureInfo.InvariantCulture), CultureInfo.InvariantCulture));
+
+    private static string DrawChart(ProgramContext context, PromQLRequest request, PromQLResult result, string endLabel)
+    {
+        var width = int.TryParse(context.Environment.GetValueOrDefault("COLUMNS"), CultureInfo.InvariantCulture, out var columns) ? columns
+            : context.Terminals.IsOutputTerminal ? Console.WindowWidth
+            : DefaultWidth;
+        width = Math.Clamp(width, 40, 200);
+        var lines = result.Series.Take(MaxChartLines).Select(series => Resample(series, request, AreaChart.GetColumnCount(width))).ToList();
+        var min = lines.SelectMany(values => values).Where(value => value < 0).DefaultIfEmpty().Min();
+        var offset = min < 0 ? -AreaChart.RoundUpAxisMax(-min) : 0;
+
+        // The output has no colors, so several lines are drawn with their letters, as on a monochrome terminal.
+        var tier = Theme.IsUtf8(name => context.Environment.GetValueOrDefault(name)) ? GlyphTier.Full : GlyphTier.Ascii;
+        var theme = new Theme(lines.Count == 1 ? ColorDepth.TrueColor : ColorDepth.None, tier);
+        var screen = new Screen(width, ChartHeight);
+        var title = result.Series.Count > MaxChartLines ? $"first {MaxChartLines} of {result.Series.Count} series" : request.Expression;
+        LineChart.Draw(
+            screen,
+            new Rect(0, 0, width, ChartHeight),
+            theme,
+            new ChartStyle(title.ReplaceLineEndings(" "), ChartUnit.Number) { AxisOffset = offset },
+            [.. lines.Select((values, i) =>
+                new ChartLine(Rgb.Default, CompareView.GetLineLabel(i), Array.ConvertAll(values, v => v - offset)))],
+            TimeSpan.FromMilliseconds(request.EndMs - request.StartMs),
+            endLabel);
+        return screen.Dump(trimRight: true);
+    }
+
+    /// <summary>Spreads each point over the columns of its step. If points share a column, the largest magnitude is kept.</summary>
+    private static double[] Resample(PromQLSeries series, PromQLRequest request, int columnCount)
+    {
+        var columns = new double[columnCount];
+        Array.Fill(columns, double.NaN);
+        var stepCount = ((request.EndMs - request.StartMs) / request.StepMs) + 1;
+        foreach (var (timeMs, value) in GetPoints(series).Where(point => double.IsFinite(point.Value)))
+        {
+            var step = (timeMs - request.StartMs) / request.StepMs;
+            var first = step * columnCount / stepCount;
+            for (var column = first; column == first || column < (step + 1) * columnCount / stepCount; column++)
+            {
+                columns[column] = double.MaxMagnitudeNumber(columns[column], value);
+            }
+        }
+
+        return columns;
+    }
+}
