@@ -62,6 +62,67 @@ public sealed class SnmpProfileTests : SnmpTestBase
         Assert.Equal(("sensor 1", 41_500), (temperature.Descriptor.Attribute("sensor"), temperature.Value));
     }
 
+    [Theory]
+    [InlineData(1, "degraded")] // No input power
+    [InlineData(2, "")] // Empty slot
+    [InlineData(3, "")] // Idle PoE port
+    public async Task Cisco_unit_that_is_off_is_a_fault_only_if_it_should_be_on(int adminStatus, string expected)
+    {
+        SetObjectId("9.1.283");
+        Device.Set($"{Vendor}.9.9.117.1.1.2.1.1.1016", adminStatus);
+        Device.Set($"{Vendor}.9.9.117.1.1.2.1.2.1016", 1);
+        Assert.Equal(expected, GetActiveStates(await PollAsync()));
+    }
+
+    [Fact]
+    public async Task Cisco_power_supply_in_two_mibs_is_one_series()
+    {
+        SetObjectId("9.1.2567");
+        Device.Set("47.1.1.1.1.5.11", 6);
+        Device.Set("47.1.1.1.1.7.11", "Power Supply Module 1");
+        Device.Set($"{Vendor}.9.9.13.1.5.1.2.11", "Power Supply Module 1");
+        Device.Set($"{Vendor}.9.9.13.1.5.1.3.11", 1);
+        Device.Set($"{Vendor}.9.9.117.1.1.2.1.2.11", 8);
+        Assert.Equal(1, Assert.Single((await PollAsync()).Series, s => s.Descriptor.Name == "hw.status").Value);
+    }
+
+    [Fact]
+    public async Task Cisco_firewall_reports_its_fullest_system_pool()
+    {
+        SetObjectId("9.1.2663");
+        foreach (var (index, name, used) in new[] { (1, "DP System memory", 60), (2, "Snort System memory", 30), (3, "MEMPOOL_DMA", 99) })
+        {
+            Device.Set($"{Vendor}.9.9.221.1.1.1.1.3.1.{index}", name);
+            Device.Set($"{Vendor}.9.9.221.1.1.1.1.18.1.{index}", used);
+            Device.Set($"{Vendor}.9.9.221.1.1.1.1.20.1.{index}", 100 - used);
+        }
+
+        Assert.Equal(6000, GetValue(await PollAsync(), "system.memory.utilization{state=used}"));
+    }
+
+    [Theory]
+    [InlineData("25506.1.1", "2011.10.2.6.1.1.1.1.6.1")]
+    [InlineData("14823.1.2.59", "14823.2.3.3.1.2.1.1.7.2.0.0.0.0.1")]
+    public async Task Older_Comware_and_Aruba_Instant_report_their_cpu(string objectId, string oid)
+    {
+        SetObjectId(objectId);
+        Device.Set($"{Vendor}.{oid}", 49);
+        Assert.Equal(4900, GetValue(await PollAsync(), "system.cpu.utilization{state=busy}"));
+    }
+
+    [Theory]
+    [InlineData("psu2-state", 0, "")]
+    [InlineData("psu2-state", 1, "degraded")]
+    [InlineData("fan-state", 1, "degraded")]
+    [InlineData("psu2-current", 1, "")]
+    public async Task Mikrotik_status_gauge_is_zero_when_healthy(string name, int value, string expected)
+    {
+        SetObjectId("14988.1");
+        Device.Set($"{Vendor}.14988.1.1.3.100.1.2.7402", name);
+        Device.Set($"{Vendor}.14988.1.1.3.100.1.3.7402", value);
+        Assert.Equal(expected, GetActiveStates(await PollAsync()));
+    }
+
     [Fact]
     public async Task Number_is_read_from_text()
     {
