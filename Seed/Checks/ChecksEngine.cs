@@ -155,7 +155,7 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
                 }
                 else if (!service.IsInMaintenance(now.WallMs) && _locations.AgentCountIfAllUnavailable == 0)
                 {
-                    locationState.CountLastResult(service.Check);
+                    locationState.CountLastResult(service.Check, service.History.State == AvailabilityState.AvailabilityUp);
                 }
 
                 if (result is { Outcome: CheckOutcome.Good, Device: { } reading } && report.NodeId == service.PollerId)

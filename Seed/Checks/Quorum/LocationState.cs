@@ -71,7 +71,9 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
     }
 
     /// <summary>Adds the latest result to <see cref="RecentProbes"/>.</summary>
-    public void CountLastResult(Check check) => RecentProbes.Add(Status == PlaceSays.Good ? null : GetFailureReason(check));
+    public void CountLastResult(Check check, bool isCheckUp) => RecentProbes.Add(
+        Status == PlaceSays.Good ? null : GetFailureReason(check),
+        isServerError: isCheckUp && LastResult is { Outcome: CheckOutcome.Bad, Status: >= 500 and < 600 });
 
     /// <summary>Returns true if this location is healthy and was not failing when the other location started its last probe.</summary>
     public bool WasHealthyDuringLastProbeOf(LocationState other) =>

@@ -13,10 +13,14 @@ internal sealed class ProbeHistory
 
     // One bit per probe, set for a failure. The lowest bit is the latest probe.
     private uint _failures;
+    private uint _serverErrors;
 
     public int Count { get; private set; }
 
     public int FailureCount => BitOperations.PopCount(_failures);
+
+    /// <summary>The number of probes that failed with a 5xx status while the check was up.</summary>
+    public int ServerErrorCount => BitOperations.PopCount(_serverErrors);
 
     public string LastFailureReason { get; private set; } = "";
 
@@ -24,9 +28,11 @@ internal sealed class ProbeHistory
     public bool? IsFlapping { get; private set; }
 
     /// <param name="failureReason">The reason why the probe failed, or null if it succeeded.</param>
-    public void Add(string? failureReason)
+    /// <param name="isServerError">Whether the probe counts toward <see cref="ServerErrorCount"/>.</param>
+    public void Add(string? failureReason, bool isServerError)
     {
-        _failures = ((_failures << 1) | (failureReason is null ? 0u : 1u)) & ((1u << Capacity) - 1);
+        _failures = Append(_failures, failureReason is not null);
+        _serverErrors = Append(_serverErrors, isServerError);
         Count = Math.Min(Capacity, Count + 1);
         LastFailureReason = failureReason ?? LastFailureReason;
         var runs = BitOperations.PopCount(_failures & ~(_failures << 1));
@@ -35,4 +41,6 @@ internal sealed class ProbeHistory
         var isFlapping = runs >= MinRuns && FailureCount >= (IsFlapping is true ? MinRuns : MinFailures);
         IsFlapping = isFlapping || Count == Capacity || IsFlapping is not null ? isFlapping : null;
     }
+
+    private static uint Append(uint bits, bool isSet) => ((bits << 1) | (isSet ? 1u : 0u)) & ((1u << Capacity) - 1);
 }

@@ -11,6 +11,9 @@ internal readonly record struct QuorumResult(AvailabilityState State, string Rea
 {
     private const int MaxListedItems = 3;
 
+    /// <summary>The number of server errors below which they count as a short outage. Over 3 minutes at the default interval.</summary>
+    private const int MinServerErrors = 20;
+
     private static readonly CheckWarning NoWarning = new();
 
     /// <summary>
@@ -67,19 +70,24 @@ internal readonly record struct QuorumResult(AvailabilityState State, string Rea
             ? NoWarning
             : null);
 
-    /// <summary>Returns the value for <see cref="MonitoredService.FlappingWarning"/>, which requires a quorum of locations.</summary>
+    /// <summary>Returns the value for <see cref="MonitoredService.FlappingWarning"/>.</summary>
     public static string? GetFlappingWarning(MonitoredService service)
     {
         var histories = service.LocationStates.ConvertAll(v => v.RecentProbes);
         var quorum = Math.Max(1, Math.Min(service.Check.Quorum, histories.Count));
         var flapping = histories.FindAll(h => h.IsFlapping is true);
-        if (flapping.Count < quorum)
+
+        // Round robin and session affinity can send every probe of one location to the same broken backend. A 5xx status needs no quorum,
+        // because it shows that the location's network works.
+        var hasServerErrors = histories.Sum(h => h.ServerErrorCount) >= Math.Max(MinServerErrors, histories.Sum(h => h.Count) / 5);
+        if (flapping.Count < quorum && !hasServerErrors)
         {
             return histories.Count == 0 || histories.Count(h => h.IsFlapping is not false) >= quorum ? null : "";
         }
 
         var share = (double)histories.Sum(h => h.FailureCount) / histories.Sum(h => h.Count);
-        return $"{share * 100:0}% of recent probes failed: {flapping[0].LastFailureReason}";
+        var example = flapping.Count >= quorum ? flapping[0] : histories.MaxBy(h => h.ServerErrorCount)!;
+        return $"{share * 100:0}% of recent probes failed: {example.LastFailureReason}";
     }
 
     /// <summary>Replaces the reason of a check that is up with the description of its intermittent failures, if it has any.</summary>

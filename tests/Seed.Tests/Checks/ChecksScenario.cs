@@ -51,6 +51,7 @@ internal sealed class ChecksScenario
                 TimeMs = timeMs,
                 Outcome = outcome,
                 Reason = reason,
+                Status = reason.Split(' ') is ["HTTP", var code] ? int.Parse(code, System.Globalization.CultureInfo.InvariantCulture) : 0,
                 InARow = consecutiveCount,
                 Phases = new CheckPhases { ConnectUs = durationUs, AllUs = durationUs },
             },

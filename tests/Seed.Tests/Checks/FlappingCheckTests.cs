@@ -29,6 +29,7 @@ public sealed class FlappingCheckTests
     [Theory]
     [InlineData(1)]
     [InlineData(12)]
+    [InlineData(40)]
     public void One_outage_that_has_ended_does_not_warn(int failedProbes)
     {
         Probe(60, (probe, _) => probe >= 10 && probe < 10 + failedProbes);
@@ -40,6 +41,24 @@ public sealed class FlappingCheckTests
     public void Failures_at_fewer_locations_than_the_quorum_do_not_warn()
     {
         Probe(60, (probe, location) => probe % 2 == 0 && location == "a");
+
+        Assert.Empty(_alerts.Notifications);
+    }
+
+    [Fact]
+    public void A_location_that_always_reaches_a_broken_backend_warns()
+    {
+        Probe(60, (_, location) => location == "a");
+
+        Assert.Equal("33% of recent probes failed: HTTP 502", _checks.Shop.Reason);
+        Assert.Equal("check-flapping", Assert.Single(_alerts.EngineState.OpenAlerts.Values).Rule);
+        Assert.Single(_alerts.Notifications);
+    }
+
+    [Fact]
+    public void A_location_that_cannot_connect_does_not_warn()
+    {
+        Probe(60, (_, location) => location == "a", reason: "connection refused");
 
         Assert.Empty(_alerts.Notifications);
     }
@@ -66,11 +85,11 @@ public sealed class FlappingCheckTests
         Assert.Single(_alerts.Notifications);
     }
 
-    private void Probe(int count, Func<int, string, bool> fails, int secondsPerProbe = 10)
+    private void Probe(int count, Func<int, string, bool> fails, int secondsPerProbe = 10, string reason = "HTTP 502")
     {
         for (var probe = 0; probe < count; probe++)
         {
-            _checks.Probe(location => fails(probe, location) ? "HTTP 502" : null);
+            _checks.Probe(location => fails(probe, location) ? reason : null);
             foreach (var service in _checks.Engine.DrainChangedServices())
             {
                 _alerts.Apply(service.ToStatusChange(_alerts.WallMs));
