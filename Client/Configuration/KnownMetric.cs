@@ -163,6 +163,7 @@ internal sealed record KnownMetric(string Name, string Unit, params string[] Att
         new("haproxy.requests", "{request}/s", "application"),
         new("haproxy.connections.count", "{connection}", "application"),
         new("haproxy.connections.utilization", "1", "application"),
+        new("haproxy.frontends.blocked", "{frontend}", "application"),
         CreateFlag("haproxy.backend.up", "application", "backend"),
         new("haproxy.backend.servers", "{server}", "application", "backend", "state"),
         new("haproxy.backend.sessions", "{session}", "application", "backend"),

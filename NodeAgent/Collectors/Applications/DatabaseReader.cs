@@ -57,6 +57,11 @@ internal abstract class DatabaseReader(ApplicationTarget target, ApplicationCont
     /// <summary>Gets whether the setup snippet can create an account for the agent's OS user, which needs no password.</summary>
     protected virtual bool CanCreateSocketAccount => Address.SocketPath is not null;
 
+    /// <summary>Gets whether the last query went through a connection pooler, to which no connection is kept between polls.</summary>
+    protected virtual bool IsBehindPooler => false;
+
+    protected DbConnection? Connection => _connection;
+
     // Do not pass the token to the driver: canceling a query opens a second connection, which fails if the server is hung or at its
     // connection limit. The next poll waits for the pending one instead.
     public async Task ReadAsync(ApplicationReading reading, CancellationToken cancellationToken)
@@ -140,7 +145,9 @@ internal abstract class DatabaseReader(ApplicationTarget target, ApplicationCont
             if (isReused || await TryConnectAsync(reading).ConfigureAwait(false))
             {
                 await ReadMetricsAsync(reading).ConfigureAwait(false);
-                if (target.Interval > MaxIdleTime)
+
+                // PgBouncer accepts logins without a server, and its PAUSE and safe shutdown wait for all sessions to end.
+                if (target.Interval > MaxIdleTime || IsBehindPooler)
                 {
                     Disconnect();
                 }
@@ -156,7 +163,7 @@ internal abstract class DatabaseReader(ApplicationTarget target, ApplicationCont
         }
         catch (Exception e)
         {
-            if (_connection?.State != System.Data.ConnectionState.Open)
+            if (_connection?.State != System.Data.ConnectionState.Open || IsBehindPooler)
             {
                 Disconnect();
             }

@@ -55,7 +55,9 @@ internal sealed class HaproxyReader(ApplicationTarget target, ApplicationContext
             reading.AddCounter("haproxy.requests", "{request}", info.GetNumber("CumReq"));
         }
 
-        AddBackends(reading, ParseRows(response[(headerIndex + "# ".Length)..]));
+        var rows = ParseRows(response[(headerIndex + "# ".Length)..]);
+        AddBlockedFrontends(reading, rows);
+        AddBackends(reading, rows);
     }
 
     public void Dispose() => _httpClient?.Dispose();
@@ -67,6 +69,19 @@ internal sealed class HaproxyReader(ApplicationTarget target, ApplicationContext
 
         // Splitting on commas is safe: quoted commas occur only in check descriptions, after the last column read here.
         return [.. lines.Skip(1).Select(line => new Row(columns, line.Split(',')))];
+    }
+
+    // A frontend at its maxconn still has the status OPEN in HAProxy 2.6, so the session count is compared with the limit.
+    private static void AddBlockedFrontends(ApplicationReading reading, List<Row> rows)
+    {
+        var blocked = rows.FindAll(r => r.GetText("type") == "0"
+            && (r.GetState() == "PAUSED" || (r.GetNumber("slim") is > 0 and var limit && r.GetNumber("scur") >= limit)));
+        reading.AddGauge("haproxy.frontends.blocked", "{frontend}", blocked.Count);
+        if (blocked.Count > 0)
+        {
+            var names = blocked.Select(r => $"{r.GetText("pxname")} ({(r.GetState() == "PAUSED" ? "paused" : "at maxconn")})");
+            reading.Status = ApplicationStatus.Ok with { Message = $"frontends that accept no connections: {string.Join(", ", names)}" };
+        }
     }
 
     private async Task<string> ReadConfiguredAsync(ApplicationAddress address, CancellationToken cancellationToken)
@@ -165,9 +180,10 @@ internal sealed class HaproxyReader(ApplicationTarget target, ApplicationContext
         if (backends.Count > maxBackends)
         {
             var omitted = string.Join(", ", backends.Skip(maxBackends).Select(b => b.GetText("pxname")));
+            var message = $"only {maxBackends} of {backends.Count} backends are reported; raise max-series. Omitted: {omitted}";
             reading.Status = ApplicationStatus.Ok with
             {
-                Message = $"only {maxBackends} of {backends.Count} backends are reported; raise max-series. Omitted: {omitted}",
+                Message = reading.Status.Message.Length > 0 ? $"{reading.Status.Message}; {message}" : message,
             };
         }
     }

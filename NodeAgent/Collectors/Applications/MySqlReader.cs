@@ -54,6 +54,12 @@ internal sealed class MySqlReader(ApplicationTarget target, ApplicationContext c
 
     protected override DbConnection CreateConnection(string? password)
     {
+        // The server deletes its socket when it stops. The driver's error for this case has no code.
+        if (Address.SocketPath is { } path && !File.Exists(path))
+        {
+            throw new ApplicationStatusException(ApplicationStatus.Unreachable("the socket does not exist or is not accessible"));
+        }
+
         _connectTime ??= Now;
         var tls = Target.Tls?.CreateOptions(Address.Host, Context);
         var settings = new MySqlConnectionStringBuilder

@@ -15,7 +15,7 @@ internal sealed class PostgresReader(ApplicationTarget target, ApplicationContex
     // Without pg_read_all_stats, the backend_type, state and xact_start of other users' sessions are null, and there is no error.
     private const string StatisticsQuery = """
         SELECT a.*, d.*,
-          current_setting('server_version') AS version,
+          current_setting('server_version') AS version, pg_backend_pid() AS pid,
           extract(epoch FROM now() - pg_postmaster_start_time())::float8 AS uptime,
           pg_has_role('pg_read_all_stats', 'USAGE')::int AS can_read_stats,
           current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int
@@ -86,6 +86,7 @@ internal sealed class PostgresReader(ApplicationTarget target, ApplicationContex
     private PostgresProcesses? _processes;
     private TimeSpan _nextArchiveBacklogTime;
     private bool _hasArchiveBacklog;
+    private bool _isBehindPooler;
     private TimeSpan _nextProbeTime;
     private TimeSpan _nextSizeTime;
     private double _size = double.NaN;
@@ -103,6 +104,8 @@ internal sealed class PostgresReader(ApplicationTarget target, ApplicationContex
 
     protected override string AdminCommand =>
         GetSocketPort(Address.SocketPath!) is { } port and not DefaultPort ? $"sudo -u postgres psql -p {port}" : "sudo -u postgres psql";
+
+    protected override bool IsBehindPooler => _isBehindPooler;
 
     protected override bool IsClientSocket(string path) => GetSocketPort(path) is not null;
 
@@ -167,6 +170,11 @@ internal sealed class PostgresReader(ApplicationTarget target, ApplicationContex
         { SqlState: PostgresErrorCodes.CannotConnectNow or PostgresErrorCodes.AdminShutdown } => DatabaseError.Unavailable,
         PostgresException { SqlState: PostgresErrorCodes.ProtocolViolation } e => ClassifyPoolerError(e.MessageText),
 
+        // An unreadable file or a read-only file system has the same SQLSTATE as a missing CONNECT privilege.
+        PostgresException { Routine: "InitPostgres", SqlState: PostgresErrorCodes.InsufficientPrivilege }
+            or PostgresException { File: "relmapper.c" or "md.c" or "fd.c" }
+            or PostgresException { Routine: "ValidatePgVersion" } => DatabaseError.Other,
+
         // Connection exception, insufficient resources, operator intervention, system error and internal error.
         { SqlState: ['0', '8', ..] or ['5', '3' or '7' or '8', ..] or ['X', 'X', ..] } => DatabaseError.Other,
         PostgresException or { InnerException: InvalidCredentialException } => DatabaseError.LoginRefused,
@@ -188,6 +196,9 @@ internal sealed class PostgresReader(ApplicationTarget target, ApplicationContex
     protected override async Task ReadMetricsAsync(ApplicationReading reading)
     {
         var row = (await QueryAsync(StatisticsQuery).ConfigureAwait(false)).Single();
+
+        // A pooler makes up the process ID that it sends at login.
+        _isBehindPooler = row.GetNumber("pid") != ((NpgsqlConnection)Connection!).ProcessID;
         var standby = row.GetNumber("is_standby") == 1 ? (await QueryAsync(StandbyQuery).ConfigureAwait(false)).Single() : null;
         var canReadStats = row.GetNumber("can_read_stats") == 1;
         reading.Version = row.GetText("version")?.Split(' ')[0];

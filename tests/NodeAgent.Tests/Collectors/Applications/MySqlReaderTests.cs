@@ -46,6 +46,14 @@ public sealed class MySqlReaderTests() : DatabaseReaderTestBase("mysql")
         await VerifyFullServerAsync();
     }
 
+    [FactRequires("kill")]
+    public async Task Missing_socket_is_unreachable()
+    {
+        using var agent = new ApplicationHarness($"db.mysql = \"{Folder.File("stopped.sock")}\"");
+        await agent.TickAsync(2);
+        Assert.Equal((ApplicationUnreachable, "connection failed"), (agent.Info.State, agent.Reason));
+    }
+
     [FactRequires(Tools)]
     public async Task Snippets_complete_the_setup_of_a_discovered_server()
     {

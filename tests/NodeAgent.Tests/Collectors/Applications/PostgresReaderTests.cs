@@ -92,19 +92,7 @@ public sealed class PostgresReaderTests() : DatabaseReaderTestBase("postgresql")
     {
         CreateServer();
         var port = ServerProcess.GetFreePort();
-        File.WriteAllText(Folder.File("users"), "\"monitor\" \"secret\"\n");
-        File.WriteAllText(Folder.File("pool.ini"), $"""
-            [databases]
-            shop = host=127.0.0.1 port={Port} dbname=postgres
-            lost = host={Folder.Path} port=1
-            [pgbouncer]
-            listen_addr = 127.0.0.1
-            listen_port = {port}
-            unix_socket_dir =
-            auth_type = scram-sha-256
-            auth_file = {Folder.File("users")}
-            """);
-        using var pooler = new ServerProcess(port, "pgbouncer", "-u", "postgres", Folder.File("pool.ini"));
+        using var pooler = StartPooler(port);
         var address = $"postgresql = \"127.0.0.1:{port}\"";
         using var agent = new ApplicationHarness($$"""
             correct { {{address}}, {{Login}}, database = shop, timeout = 30s }
@@ -116,6 +104,38 @@ public sealed class PostgresReaderTests() : DatabaseReaderTestBase("postgresql")
         var states = agent.Lines.ToDictionary(line => line.Name, line => line.State);
         Assert.Equal(("ok", "login refused", "login refused"), (states["correct"], states["no-database"], states["wrong-password"]));
         Assert.Equal(0, agent.GetValue("application.up", "lost"));
+    }
+
+    [FactRequires(Tools + " pgbouncer")]
+    public async Task PgBouncer_pauses_without_waiting_for_the_agent_and_is_then_down()
+    {
+        CreateServer();
+        var port = ServerProcess.GetFreePort();
+        using var pooler = StartPooler(port);
+        using var agent = new ApplicationHarness($"pool {{ postgresql = \"127.0.0.1:{port}\", {Login}, database = shop, timeout = 3s }}");
+        await agent.TickAsync(1);
+        await agent.TickUntilAsync(ApplicationOk, maxSeconds: 100);
+
+        ServerProcess.Run("timeout", "60", "psql", "-X", $"postgresql://monitor:secret@127.0.0.1:{port}/pgbouncer", "-c", "PAUSE");
+        await agent.TickUntilAsync(ApplicationTimedOut, maxSeconds: 10);
+        Assert.Equal(0, agent.GetValue("application.up"));
+    }
+
+    [FactRequires(Tools)]
+    public async Task Unreadable_data_file_is_an_outage_but_a_missing_privilege_is_not()
+    {
+        CreateServer();
+        Query("REVOKE CONNECT ON DATABASE postgres FROM PUBLIC");
+        using var refused = CreateAgent();
+        await refused.TickAsync(2);
+        Assert.Equal(ApplicationLoginRefused, refused.Info.State);
+
+        Query("GRANT CONNECT ON DATABASE postgres TO PUBLIC");
+        ServerProcess.Run("chmod", "0", Folder.File("data/global/pg_filenode.map"));
+        using var agent = CreateAgent();
+        await agent.TickAsync(2);
+        Assert.Contains("pg_filenode.map", agent.Info.Message, StringComparison.Ordinal);
+        Assert.Equal(0, agent.GetValue("application.up"));
     }
 
     [Fact]
@@ -297,6 +317,24 @@ public sealed class PostgresReaderTests() : DatabaseReaderTestBase("postgresql")
         ]);
         File.AppendAllText(Folder.File("data/postgresql.conf"), $"\nport = {Port}\nunix_socket_directories = '{Folder.Path}'\nssl = off");
         StartServer();
+    }
+
+    private ServerProcess StartPooler(int port)
+    {
+        File.WriteAllText(Folder.File("users"), "\"monitor\" \"secret\"\n");
+        File.WriteAllText(Folder.File("pool.ini"), $"""
+            [databases]
+            shop = host=127.0.0.1 port={Port} dbname=postgres
+            lost = host={Folder.Path} port=1
+            [pgbouncer]
+            listen_addr = 127.0.0.1
+            listen_port = {port}
+            unix_socket_dir =
+            auth_type = scram-sha-256
+            auth_file = {Folder.File("users")}
+            admin_users = monitor
+            """);
+        return new ServerProcess(port, "pgbouncer", "-u", "postgres", Folder.File("pool.ini"));
     }
 
     private void Reconfigure(string setting)

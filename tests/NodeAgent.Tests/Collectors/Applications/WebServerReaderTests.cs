@@ -114,6 +114,33 @@ public sealed class WebServerReaderTests : IDisposable
     }
 
     [FactRequires("haproxy")]
+    public async Task Haproxy_frontend_that_is_paused_or_full_is_reported()
+    {
+        await using var backend = FakeHttpServer.WithResponse("200 OK");
+        var socket = _folder.File("admin.sock");
+        using var server = StartHaproxy($"stats socket {socket} level admin", new Uri(backend.Url).Port);
+        using var agent = new ApplicationHarness($"proxy {{ haproxy = \"{socket}\", interval = 1s }}");
+        await agent.TickAsync(2);
+        Assert.Equal(0, agent.GetValue("haproxy.frontends.blocked"));
+
+        await SendHaproxyCommandAsync("disable frontend main");
+        await AssertBlockedAsync("paused");
+
+        await SendHaproxyCommandAsync("enable frontend main");
+        await SendHaproxyCommandAsync("set maxconn frontend main 1");
+        using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        await client.GetStringAsync(new Uri($"http://127.0.0.1:{_port}/"));
+        await AssertBlockedAsync("at maxconn");
+
+        async Task AssertBlockedAsync(string reason)
+        {
+            await agent.TickAsync(2);
+            Assert.Equal(1, agent.GetValue("haproxy.frontends.blocked"));
+            Assert.Equal($"frontends that accept no connections: main ({reason})", agent.Info.Message);
+        }
+    }
+
+    [FactRequires("haproxy")]
     public async Task Haproxy_is_read_from_a_configured_socket_or_page_and_through_the_helper()
     {
         await using var backend = FakeHttpServer.WithResponse("200 OK");
