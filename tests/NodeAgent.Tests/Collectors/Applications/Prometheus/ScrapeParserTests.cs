@@ -160,7 +160,8 @@ public sealed class ScrapeParserTests
         var byPattern = await ScrapeAsync(text);
 
         Assert.Equal(["orders", "wait_seconds_count", "wait_seconds_sum", "wait_seconds", "wait_seconds_bucket"], GetNames(byDefault));
-        Assert.Equal(["go_goroutines", "wait_seconds_count", "wait_seconds_sum", "wait_seconds", "wait_seconds_bucket"], GetNames(byPattern));
+        Assert.Equal(
+            ["go_goroutines", "wait_seconds_count", "wait_seconds_sum", "wait_seconds", "wait_seconds_bucket"], GetNames(byPattern));
         Assert.Empty(byPattern.Omitted);
     }
 
