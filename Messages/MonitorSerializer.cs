@@ -154,6 +154,8 @@ public sealed class MonitorSerializer : SerializerWithStringManifest
         ("d231", typeof(ReceiverStatusList), ReceiverStatusList.Parser),
         ("d240", typeof(RuleStatusQuery), RuleStatusQuery.Parser),
         ("d241", typeof(RuleStatusList), RuleStatusList.Parser),
+        ("d260", typeof(ImportConfig), ImportConfig.Parser),
+        ("d261", typeof(ImportReport), ImportReport.Parser),
         ("d150", typeof(ListConfigKinds), ListConfigKinds.Parser),
         ("d151", typeof(ConfigKindList), ConfigKindList.Parser),
         ("d152", typeof(ListConfig), ListConfig.Parser),

@@ -6,7 +6,8 @@ usage: bench/alerts.py page|together|kills|many|cost|replay [--rounds N] [--no-p
   together  three agents killed at once, and a process missing on three nodes: one page each
   kills     a seed killed -9 about the time when an alert fires and its page is sent, 20 times: one page and one end after each
   many      a rule that matches everything, on 1,000 nodes: one page, and the seed goes on showing what is live
-  cost      what 50 rules with `average` cost a seed of 1,000 nodes at 1 Hz: switched on and off in turn while they stream
+  cost      what 50 rules with `average` cost a seed of 1,000 nodes at 1 Hz: switched on and off in turn while they stream.
+            [--queries] uses 50 query rules, each with its own range, instead
   replay    Seed rules test over 24 h of 1,000 nodes. [--folder DIR] keeps the day that was made, which takes some minutes, for the next time
 
 Exit code 1 when something did not hold.
@@ -222,6 +223,11 @@ def fifty():
     shipped = re.findall(r"^  ([a-z-]+) \{$", open(os.path.join(ROOT, "hocon", "rules.conf")).read(), re.M)
     metrics = ["system.cpu.load_average.1m", "system.memory.utilization", "system.filesystem.utilization", "system.network.io", "system.disk.io",
                "system.disk.operations", "system.cpu.utilization"]
+    if "--queries" in sys.argv:
+        queries = ["avg_over_time(system_cpu_load_average_1m[%dm])", "avg(avg_over_time(system_cpu_utilization_ratio[%dm]))",
+                   "max_over_time(system_memory_utilization[%dm])", "sum by (node) (rate(system_disk_io_total[%dm]))",
+                   "rate(system_network_io_total{direction='receive'}[%dm]) / on (node) group_left system_cpu_load_average_1m"]
+        return shipped, "".join('rules.more-%d { query = "%s", above = 1e15 }\n' % (i, queries[i % 5] % (i // 5 + 1)) for i in range(50))
     return shipped, "".join("rules.more-%d { metric = %s, above = 1e15, average = 5m }\n" % (i, metrics[i % len(metrics)]) for i in range(50))
 
 
@@ -239,7 +245,7 @@ def play_cost():
             for name, text in (("off", off), ("on", off + averages)):
                 c.rules(text)
                 # It is read within 2 s, every node's columns are matched again, and the windows are filled from the history.
-                time.sleep(15)
+                time.sleep(option("--settle", 15))
                 cpu, began = cpu_seconds(seed.pid), time.time()
                 time.sleep(window)
                 cores[name].append((cpu_seconds(seed.pid) - cpu) / (time.time() - began))
@@ -252,7 +258,8 @@ def play_cost():
         print("%d nodes at 1 Hz, %d series: %.3f cores without rules (%s), %.3f with 50 (%s): %.3f cores and %.0f MiB more; load average %.1f" % (
             nodes, series, mean["off"], " ".join("%.3f" % v for v in cores["off"]), mean["on"], " ".join("%.3f" % v for v in cores["on"]),
             more_cores, more_mib, os.getloadavg()[0]))
-        return series > 0 and more_cores <= 0.02 and more_mib <= 64
+        max_cores, max_mib = (0.05, 100) if "--queries" in sys.argv else (0.02, 64)
+        return series > 0 and more_cores <= max_cores and more_mib <= max_mib
 
 
 def make_day(c, nodes):

@@ -195,6 +195,7 @@ internal sealed record KnownMetric(string Name, string Unit, params string[] Att
         new("actor.remote.io", "By/s", "direction"),
         new("monitor.clock.skew", "s"),
         new("monitor.log_rule.failing", "{rule}", LogRuleMetrics.FailingRuleAttribute),
+        new("monitor.query_rule.failing", "{rule}", "query_rule"),
         new("monitor.collectors.failed", "{collector}"),
         CreateRatio("monitor.seed.disk.utilization"),
         new("monitor.seed.lag", "s"),

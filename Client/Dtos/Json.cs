@@ -89,6 +89,7 @@ internal static class Json
 [JsonSerializable(typeof(IEnumerable<SeedStatusDto>))]
 [JsonSerializable(typeof(ErrorDto))]
 [JsonSerializable(typeof(IEnumerable<ConfigKindDto>))]
+[JsonSerializable(typeof(ImportedEntryDto))]
 [JsonSerializable(typeof(IEnumerable<ConfigItemDto>))]
 [JsonSerializable(typeof(ConfigResultDto))]
 [JsonSerializable(typeof(EmptyRequest))]

@@ -76,7 +76,7 @@ internal sealed record NodeSelector(Patterns Name, KeyedPatterns Labels)
     public bool HasIncludes => !Name.Included.IsEmpty || Labels.Keys.Any(key => !Labels.Find(key)!.Included.IsEmpty);
 
     /// <summary>Parses the short form, which consists of name patterns and <c>LABEL=PATTERN</c> terms.</summary>
-    public static NodeSelector Parse(IReadOnlyCollection<string> terms) => new(
+    public static NodeSelector Parse(IReadOnlyCollection<string> terms) => terms.Count == 0 ? All : new(
         new Patterns(terms.Where(term => !term.Contains('=', StringComparison.Ordinal)), isHostName: true),
         new KeyedPatterns(terms
             .Select(term => term.Split('=', 2, StringSplitOptions.TrimEntries))

@@ -1,7 +1,9 @@
 using ClusterMonitor.Seed.Alerts.Evaluation;
 using ClusterMonitor.Seed.Alerts.Lifecycle;
+using ClusterMonitor.Seed.Alerts.Queries;
 using ClusterMonitor.Seed.Alerts.Routing;
 using ClusterMonitor.Seed.Alerts.Rules;
+using ClusterMonitor.Seed.Notifications.Delivery;
 
 namespace ClusterMonitor.Seed.Alerts;
 
@@ -65,7 +67,8 @@ internal sealed class AlertEngine
     public void MarkMetricAlertsUnknown(ClockReading now)
     {
         foreach (var alert in State.OpenAlerts.Values
-            .Where(a => a is { State: AlertState.Firing, Metric.Length: > 0 } && a.NodeId != AlertKey.SeedNode)
+            .Where(a => a.State == AlertState.Firing
+                && ((a.Metric.Length > 0 && a.NodeId != AlertKey.SeedNode) || Evaluator.QueryRules.Find(a.Rule) is not null))
             .ToList())
         {
             Lifecycle.Emit(
@@ -119,6 +122,12 @@ internal sealed class AlertEngine
         }
     }
 
+    public void Apply(QueryRuleResult result, ClockReading now)
+    {
+        ApplyResults(now); // An alert whose resolution is still queued must not be restored.
+        Evaluator.QueryRules.Apply(result, State.OpenAlerts.Values.Where(a => a.Rule == result.Rule.Name), Evaluator.Revision, now);
+    }
+
     public void Apply(CheckStatusChanged change, ClockReading now) => _hasChanges |= Evaluator.UpdateCheckStatus(change, now);
 
     /// <summary>Removes all checks that are not in the given list and resolves their alerts.</summary>
@@ -164,6 +173,25 @@ internal sealed class AlertEngine
             EndSilence end => Lifecycle.ExpireSilence(end, now),
             _ => throw new ArgumentException($"unsupported command: {request.Descriptor.Name}", nameof(request)),
         };
+    }
+
+    /// <summary>Removes a delivered or permanently failed notification from the state and updates the receiver's health.</summary>
+    public void Apply(NotificationCompleted ended, ClockReading now)
+    {
+        if (State.PendingNotifications.ContainsKey(ended.Key))
+        {
+            var deliveredMs = ended.Delivered ? now.WallMs : 0;
+            Lifecycle.Emit(new PageTaken { Key = ended.Key, MessageId = ended.MessageId, DeliveredMs = deliveredMs }, now);
+        }
+
+        if (ended.Delivered)
+        {
+            MarkReceiverRecovered(ended.Receiver, now);
+        }
+        else if (Evaluator.Rules.Receivers.ContainsKey(ended.Receiver))
+        {
+            MarkReceiverFailed(ended.Receiver, ended.Detail, now.WallMs, now);
+        }
     }
 
     /// <summary>Records a receiver failure and raises an alert that is routed to the other receivers.</summary>
@@ -219,12 +247,7 @@ internal sealed class AlertEngine
     public bool Tick(ClockReading now)
     {
         Evaluator.Tick(now);
-        foreach (var result in Evaluator.DrainResults())
-        {
-            Lifecycle.ApplyResult(result, Evaluator.Rules.Flapping, now);
-            _hasChanges = true;
-        }
-
+        ApplyResults(now);
         if (now.MonotonicMs >= _nextLogCountUpdateMs)
         {
             UpdateLogCounts(now);
@@ -280,6 +303,15 @@ internal sealed class AlertEngine
         }
 
         return response;
+    }
+
+    private void ApplyResults(ClockReading now)
+    {
+        foreach (var result in Evaluator.DrainResults())
+        {
+            Lifecycle.ApplyResult(result, Evaluator.Rules.Flapping, now);
+            _hasChanges = true;
+        }
     }
 
     /// <summary>A log alert fires as soon as its count exceeds the threshold, so the initial count can be far too low.</summary>

@@ -1,4 +1,5 @@
 using ClusterMonitor.Seed.Alerts.Lifecycle;
+using ClusterMonitor.Seed.Alerts.Queries;
 using ClusterMonitor.Seed.Alerts.Rules;
 using ClusterMonitor.Seed.Notifications.Delivery;
 using ClusterMonitor.Seed.Storage.Journal;
@@ -25,6 +26,7 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
     private readonly UnmatchedNameMonitor _unmatchedNameMonitor;
     private readonly TrendBackfill _backfill;
     private readonly AverageBackfill _averageBackfill;
+    private readonly QueryRuleFeed _queryRules;
     private readonly PostCommitQueue _postCommitQueue;
     private readonly IActorRef _deadMansSwitch;
     private LeaderElected? _leader;
@@ -48,6 +50,7 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
             _log, text => dependencies.Fleet.Tell(new WarningRaised(SeedPaths.Alerts + "-names", text), Self));
         _backfill = new TrendBackfill(dependencies.History, _log);
         _averageBackfill = new AverageBackfill(dependencies.History, _log);
+        _queryRules = new QueryRuleFeed(Context, dependencies.History, settings.QueryInterval);
         _postCommitQueue = new PostCommitQueue((long)settings.CommitTimeout.TotalMilliseconds);
         _deadMansSwitch = StartDeadMansSwitch(dependencies);
         _leader = settings.RequiresLeaderElection ? new LeaderElected("", null) : null;
@@ -149,6 +152,7 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
     {
         _engine.Resume(State, Now);
         _unmatchedNameMonitor.Reset(Now);
+        _queryRules.Reset(Now);
         Become(IsFollower ? FollowerBehavior : LeaderBehavior);
         UpdateDeadMansSwitch();
         ReloadRules();
@@ -253,7 +257,12 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
     private void LeaderBehavior()
     {
         RegisterCommonHandlers();
-        Receive<NodeSampleReceived>(sampled => _engine.Apply(sampled, Now));
+        Receive<NodeSampleReceived>(sampled =>
+        {
+            _engine.Apply(sampled, Now);
+            _queryRules.Add(sampled);
+        });
+        Receive<QueryRuleResult>(result => _engine.Apply(result, Now));
         Receive<NodeStatusChanged>(changed => _engine.Apply(changed, Now));
         Receive<CheckStatusChanged>(checkStatus => _engine.Apply(checkStatus, Now));
         Receive<ChecksConfigured>(known => _engine.Apply(known, Now));
@@ -268,7 +277,11 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
             Sender.Tell(RuleStatusReader.Read(query, _engine.Evaluator));
         });
         Receive<NotificationHealthQuery>(_ => Sender.Tell(new NotificationHealthResponse(_engine.NotificationBlockedReason)));
-        Receive<NotificationCompleted>(HandleNotificationEnded);
+        Receive<NotificationCompleted>(completed =>
+        {
+            _engine.Apply(completed, Now);
+            PersistEvents();
+        });
         Receive<SendNotification>(generated => _dependencies.NotificationSender.Tell(generated, Self), generated =>
             State.PendingNotifications.ContainsKey(generated.Notification.Key));
         Receive<ReceiverFailed>(
@@ -297,6 +310,7 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
         var now = Now;
         _backfill.TryStartNext(_engine.Evaluator, now)?.PipeTo(Self, Self);
         _averageBackfill.TryStartNext(_engine.Evaluator, now)?.PipeTo(Self, Self);
+        _queryRules.Tick(_engine.Evaluator, now);
         if (_engine.Tick(now) && now.MonotonicMs >= _throttledUntilMs)
         {
             StartRemediations(now);
@@ -348,26 +362,4 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
     /// <summary>Sends a snapshot of the alert state to the given seed, or to all seeds if the name is null.</summary>
     private void SendSnapshot(string? seedName) =>
         _dependencies.Peers?.Tell(new SendToPeers(new AlertsSaid { All = (AlertsSnapshot)State.ToSnapshot(Now) }, seedName), Self);
-
-    /// <summary>
-    /// Removes a delivered or permanently failed notification from the replicated state and updates the receiver's health.
-    /// </summary>
-    private void HandleNotificationEnded(NotificationCompleted ended)
-    {
-        if (State.PendingNotifications.ContainsKey(ended.Key))
-        {
-            _engine.Lifecycle.Emit(
-                new PageTaken { Key = ended.Key, MessageId = ended.MessageId, DeliveredMs = ended.Delivered ? Now.WallMs : 0 }, Now);
-            PersistEvents();
-        }
-
-        if (ended.Delivered)
-        {
-            _engine.MarkReceiverRecovered(ended.Receiver, Now);
-        }
-        else if (_engine.Evaluator.Rules.Receivers.ContainsKey(ended.Receiver))
-        {
-            _engine.MarkReceiverFailed(ended.Receiver, ended.Detail, Now.WallMs, Now);
-        }
-    }
 }

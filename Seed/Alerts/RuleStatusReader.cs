@@ -7,7 +7,7 @@ internal static class RuleStatusReader
 {
     public static IMessage Read(RuleStatusQuery query, RuleEvaluator evaluator)
     {
-        var coverage = new RuleCoverage(evaluator.Nodes);
+        var coverage = new RuleCoverage(evaluator.Nodes, evaluator.QueryRules);
         if (query.Drafts.Count == 0)
         {
             return coverage.GetStatus(evaluator.Rules.Rules);
@@ -18,7 +18,7 @@ internal static class RuleStatusReader
             var drafts = query.Drafts.Select(draft => RuleReader.Read(draft.Key, HoconReader.Read(draft.Value, draft.Key))).OfType<Rule>();
             return new RuleStatusList
             {
-                Rules = { drafts.ToDictionary(rule => rule.Name, rule => new RuleStatus { Warning = coverage.GetWarning(rule) ?? "" }) },
+                Rules = { drafts.ToDictionary(rule => rule.Name, coverage.Validate) },
             };
         }
         catch (HoconException e)

@@ -46,7 +46,8 @@ internal sealed class UnmatchedNameMonitor(ILoggingAdapter log, Action<string> p
         {
             _revision = evaluator.Revision;
             _nextCheckMs = now.MonotonicMs + IntervalMs;
-            var metricWarnings = evaluator.Rules.Rules.Where(_ => _validatesMetrics).Select(new RuleCoverage(evaluator.Nodes).GetWarning);
+            var coverage = new RuleCoverage(evaluator.Nodes, evaluator.QueryRules);
+            var metricWarnings = evaluator.Rules.Rules.Where(_ => _validatesMetrics).Select(coverage.GetWarning);
             var finder = new UnmatchedNameFinder(evaluator.Rules, [.. evaluator.Subjects]);
             Report([.. finder.FindInRules(), .. metricWarnings.OfType<string>()]);
         }

@@ -64,6 +64,9 @@ internal static class CommandDescriptions
         return new("invitation.create", request.Name, Join(", ", role, scope, FormatDuration(request.ForMs))) { IsAdminOnly = true };
     }
 
+    public static AuditEvent Describe(ImportConfig request) =>
+        new("config.import", request.Format, FreeTextTruncator.Truncate(string.Join(", ", request.Files.Select(file => file.Name))));
+
     /// <summary>Describes a request that is audited only if it is denied.</summary>
     public static AuditEvent DescribeQuery(IMessage request) => request switch
     {
@@ -73,6 +76,7 @@ internal static class CommandDescriptions
         GetConfig r => new("config.read", $"{r.Kind}/{r.Name}"),
         PutConfig r => new("config.set", $"{r.Kind}/{r.Name}", "dry run"),
         DeleteConfig r => new("config.delete", $"{r.Kind}/{r.Name}", "dry run"),
+        ImportConfig r => new("config.import", r.Format, "dry run"),
         ReportJob r => new("job.report", r.Job),
         SeedListQuery => new("seed.list", ""),
         DashboardHello or FleetPull or FleetAtQuery => new("node.list", ""),

@@ -75,6 +75,7 @@ internal static class RequestCatalog
         Command<RevokeCertificate>(Administer, RequestTarget.Local, r => new("certificate.revoke", r.NameOrSerial)),
         Command<InviteUser>(Administer, RequestTarget.Local, CommandDescriptions.Describe),
         Query<ListOutputs>(Administer, RequestTarget.Local),
+        Command<ImportConfig>(Configure, RequestTarget.Local, r => r.DryRun ? null : CommandDescriptions.Describe(r)),
         Command<RenderReport>(
             r => r.HasReceiver ? Configure : Read, RequestTarget.Local, r => r.HasReceiver ? new("report.send", r.Receiver) : null),
 

@@ -43,7 +43,7 @@ internal sealed class ScopeMatcher(ResolvedScope? scope)
     public bool ContainsSeries(string metric, Func<string, string?> getAttribute) =>
         scope is null
         || GetReferenceAttribute(metric) is not { } key
-        || (getAttribute(key) is { } name && (key == CheckAttribute ? ContainsCheck(name) : ContainsNodeName(name)));
+        || (getAttribute(key) is { } name && ContainsReference(key, name));
 
     public bool ContainsSeries(MetricSelector selector) => ContainsSeries(selector.Metric, selector.Attributes.GetValueOrDefault);
 
@@ -52,10 +52,14 @@ internal sealed class ScopeMatcher(ResolvedScope? scope)
         scope is null
         || (alert.NodeId.StartsWith(CheckSubjectPrefix, StringComparison.Ordinal)
             ? ContainsCheck(alert.NodeId[CheckSubjectPrefix.Length..])
-            : ContainsNode(alert.NodeId) && ContainsSeries(alert.Metric, alert.Attributes.GetValueOrDefault));
+            : ContainsNode(alert.NodeId) && ContainsSeries(alert.Metric, alert.Attributes.GetValueOrDefault)
+                && (alert.Metric.Length > 0 || alert.Attributes.All(a => ContainsReference(a.Key, a.Value))));
 
     public IReadOnlyList<FleetNode> Filter(IReadOnlyList<FleetNode> nodes) =>
         scope is null ? nodes : [.. nodes.Where(n => ContainsNode(n.NodeId))];
+
+    private bool ContainsReference(string key, string name) =>
+        !IsReferenceAttribute(key) || (key == CheckAttribute ? ContainsCheck(name) : ContainsNodeName(name));
 }
 
 /// <summary>Requests the nodes or checks that match a scope. The response is <see cref="ScopeMatches"/>.</summary>

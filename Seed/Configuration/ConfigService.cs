@@ -6,6 +6,12 @@ using ClusterMonitor.Seed.Storage;
 
 namespace ClusterMonitor.Seed.Configuration;
 
+/// <param name="GetBody">Returns the body, given the existing entry. Throws <see cref="ConfigError"/> to skip the entry.</param>
+internal sealed record BatchEntry(string Name, Func<ConfigItem?, HoconObject> GetBody);
+
+/// <param name="Change"><c>created</c>, <c>updated</c> or <c>unchanged</c>, or an empty string if the entry was skipped.</param>
+internal sealed record BatchOutcome(string Change, string? Error = null);
+
 /// <summary>
 /// Reads and changes the entries of all kinds. Methods block the calling thread and throw <see cref="ConfigError"/> if a request is
 /// rejected. The request pipeline checks permissions before it calls this service.
@@ -79,6 +85,40 @@ internal sealed partial class ConfigService(IEnumerable<IConfigKind> kinds, Conf
             EnsureCapacity(kind, prepared, snapshot);
             return prepared;
         });
+    }
+
+    /// <summary>Stores all valid entries in one transaction. They must have distinct names and must not refer to each other.</summary>
+    public (List<BatchOutcome> Outcomes, List<string> Warnings) PutAll(
+        string kindName, IReadOnlyList<BatchEntry> entries, bool isDryRun, string who, Caller caller)
+    {
+        var kind = GetKind(kindName);
+        List<BatchOutcome> outcomes = [];
+        var result = Change(kind, "", isDryRun, GetAuthor(who, caller), (_, snapshot) =>
+        {
+            List<ConfigChange> changes = [];
+            outcomes = [.. entries.Select(entry => PrepareEntry(entry, snapshot, changes))];
+            var prepared = new PreparedChange([.. changes]);
+            EnsureCapacity(kind, prepared, snapshot);
+            return prepared;
+        });
+        return (outcomes, [.. result.Warnings]);
+
+        BatchOutcome PrepareEntry(BatchEntry entry, ConfigSnapshot snapshot, List<ConfigChange> changes)
+        {
+            try
+            {
+                var current = Find(kind, entry.Name, snapshot);
+                EnsureNotInFile(kind, current);
+                var prepared = PrepareBody(kind, entry.Name, entry.GetBody(current), snapshot, caller);
+                var isUnchanged = prepared.Changes.All(change => snapshot.Find(change.Kind, change.Name)?.Body == change.Body);
+                changes.AddRange(isUnchanged ? [] : prepared.Changes);
+                return new BatchOutcome(isUnchanged ? "unchanged" : current is null ? "created" : "updated");
+            }
+            catch (ConfigError e)
+            {
+                return new BatchOutcome("", e.Message);
+            }
+        }
     }
 
     public ConfigResult Delete(DeleteConfig request, Caller caller)

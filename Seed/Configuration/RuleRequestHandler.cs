@@ -60,6 +60,11 @@ internal sealed class RuleRequestHandler(ICanTell router)
         return new OperatorDone(result) { Text = result.Text + string.Concat(warnings.Select(warning => $". Warning: {warning}")) };
     }
 
+    /// <summary>Returns a <see cref="RuleStatusList"/> with the metrics that valid rules lack, or a <see cref="QueryRefused"/>.</summary>
+    public Task<IMessage> ValidateAsync(IReadOnlyDictionary<string, HoconObject> rules) => rules.Count == 0
+        ? Task.FromResult<IMessage>(new RuleStatusList())
+        : AskAsync(new RuleStatusQuery { Drafts = { rules.ToDictionary(rule => rule.Key, rule => ConfigJson.Serialize(rule.Value)) } });
+
     /// <summary>Returns a warning if no node reports the metric of a valid rule.</summary>
     private async Task<IEnumerable<string>> GetWarningsAsync(string name, string body)
     {
@@ -72,7 +77,7 @@ internal sealed class RuleRequestHandler(ICanTell router)
         var response = await AskAsync(query).ConfigureAwait(false);
         return response is RuleStatusList statuses
             ? RuleStatusReader.GetWarnings(statuses)
-            : [$"cannot verify that a node reports \"{rule.Metric}\": {(response as QueryRefused)?.Text}"];
+            : [$"cannot verify that a node reports the metrics of the rule: {(response as QueryRefused)?.Text}"];
     }
 
     private async Task<IMessage> AskAsync(RuleStatusQuery query)

@@ -15,6 +15,11 @@ internal sealed record PromQLLimits
     /// <summary>The maximum number of selectors in an expression.</summary>
     public const int MaxSelectors = 200;
 
+    public const int MaxConcurrentQueries = 4;
+
+    /// <summary>A sample takes 20 bytes. The rest allows for buffers that are not yet collected.</summary>
+    private const int BytesPerSample = 32;
+
     /// <summary>Gets the maximum number of series that a query can select.</summary>
     public int MaxSeries { get; init; } = 200_000;
 
@@ -22,4 +27,17 @@ internal sealed record PromQLLimits
     public long MaxSamples { get; init; } = 20_000_000;
 
     public long MaxResultPoints { get; init; } = 5_000_000;
+
+    /// <summary>Returns limits under which all running queries together use at most half of the memory.</summary>
+    public static PromQLLimits ForMemory(long memoryBytes)
+    {
+        var defaults = new PromQLLimits();
+        var samples = Math.Min(defaults.MaxSamples, memoryBytes / 2 / MaxConcurrentQueries / BytesPerSample);
+        return new PromQLLimits
+        {
+            MaxSamples = samples,
+            MaxResultPoints = Math.Min(defaults.MaxResultPoints, samples / 4),
+            MaxSeries = (int)Math.Min(defaults.MaxSeries, samples / 100),
+        };
+    }
 }

@@ -13,6 +13,9 @@ internal sealed class QueryContext(PromQLLimits limits, CancellationToken cancel
 
     public CancellationToken CancellationToken => cancellationToken;
 
+    /// <summary>Gets the number of series that have been selected.</summary>
+    public int SeriesCount => _seriesCount;
+
     /// <summary>Gets the distinct warnings, such as a node that could not be read.</summary>
     public IReadOnlyList<string> Warnings => _warnings;
 

@@ -2,6 +2,7 @@ using ClusterMonitor.Seed.Alerts.Rules;
 using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Checks.Definitions;
 using ClusterMonitor.Seed.Configuration;
+using ClusterMonitor.Seed.Configuration.Import;
 using ClusterMonitor.Seed.Configuration.Kinds;
 using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Notifications;
@@ -61,6 +62,9 @@ internal static class ConfigServiceCollectionExtensions
             .AddRequestHandler<PutConfig>((provider, request, caller) => provider.GetRequiredService<RuleRequestHandler>()
                 .AddWarningsAsync(request, provider.GetRequiredService<ConfigService>().Put(request, caller)))
             .AddHandler<ConfigService, DeleteConfig>((service, request, caller) => service.Delete(request, caller))
+            .AddSingleton<ImportHandler>()
+            .AddRequestHandler<ImportConfig>(
+                (provider, request, caller) => provider.GetRequiredService<ImportHandler>().ImportAsync(request, caller))
             .AddRequestHandler<KeepRule>((provider, request, caller) => provider.GetRequiredService<RuleRequestHandler>()
                 .AddWarningsAsync(request, provider.GetRequiredService<ConfigCommandHandler>().Save(request, caller)))
             .AddHandler<ConfigCommandHandler, KeepReceiver>((handler, request, caller) => handler.Save(request, caller))

@@ -43,7 +43,7 @@ public sealed class LayeringTests
         ("Seed.Nodes", "Common Storage Metrics"),
         ("Seed.Fleet", "Common Metrics Membership"),
         ("Seed.Changes", "Common Metrics Nodes Fleet"),
-        ("Seed.Alerts", "Changes Common Storage.Legacy Maintenance Metrics Notifications Storage.Journal Configuration.Store"),
+        ("Seed.Alerts", "Changes Common Storage.Legacy Maintenance Metrics Notifications PromQL Storage.Journal Configuration.Store"),
         ("Seed.Outputs", "Common Outbound Storage Notifications Auth Configuration.Store Configuration.Shared"),
         ("Seed.Checks", "Common Storage.Journal Alerts Membership Configuration.Store"),
         ("Seed.Reports", "Common Metrics Notifications Alerts"),
@@ -51,7 +51,7 @@ public sealed class LayeringTests
         ("Seed.Api", "Changes Common PromQL Storage Auth Audit Metrics Alerts Membership Nodes Fleet Actions Configuration.Store"),
         ("Seed.Certificates", "Common Storage Auth Nodes Api"),
         ("Seed.Clustering.Sharding", "Common Storage Metrics Membership Nodes Fleet"),
-        ("Seed.Configuration", "Common Maintenance Notifications Alerts Certificates Storage Auth Configuration.Store Checks"),
+        ("Seed.Configuration", "Common Maintenance Notifications Alerts Certificates Storage Auth Configuration.Store Checks PromQL"),
         ("Seed.Web", "Common Outbound PromQL Notifications Storage Storage.Legacy Auth Audit Auth.Accounts "
             + "Configuration.Store Reports Configuration Configuration.Shared"),
         ("Seed.Storage.Backup", "Common Storage Metrics Certificates Clustering.Sharding Audit Configuration.Store"),

@@ -24,6 +24,36 @@ public sealed class RuleStatusTests : IAsyncLifetime
         Assert.Contains("is not a metric name", (await RunAsync("rule", "add", "ratio", "metric=a_b/c_d", "above=1")).Error);
     }
 
+    [Fact]
+    public async Task Imported_rules_are_reported_fire_and_keep_later_changes()
+    {
+        await File.WriteAllTextAsync(Path.Combine(_fleet.Folder, "alerts.yml"), """
+            groups:
+            - name: host
+              rules:
+              - alert: HasMemory
+                expr: avg_over_time(node_memory_MemTotal_bytes[1h]) > 0
+                annotations: { summary: "memory found on {{ $labels.instance }}" }
+              - { alert: NoLeader, expr: etcd_server_has_leader == 0 }
+              - { alert: Subquery, expr: "max_over_time(up[5m:]) == 0" }
+            """);
+        await _fleet.StartSeedAsync();
+        await WaitForStatusAsync("clock-skew", "ok");
+
+        var report = (await RunAsync("import", "prometheus-rules", "alerts.yml", "--dry-run")).Out;
+        Assert.Matches(@"working +HasMemory\nno data +NoLeader\n +no node reports etcd_server_has_leader\nunsupported +Subquery", report);
+        Assert.DoesNotContain("HasMemory", (await RunAsync("rule", "list")).Out);
+
+        Assert.Contains("Created 2, updated 0", (await RunAsync("import", "prometheus-rules", "alerts.yml")).Out);
+        await Wait.ForAsync("the alert", () => RunAsync("alert", "list"), list => list.Out.Contains("memory found on"));
+        await Wait.ForAsync("the backtest", () => RunAsync("rule", "test", "HasMemory"), test => test.Out.Contains("fired once"));
+
+        Assert.Equal(0, (await RunAsync("rule", "disable", "NoLeader")).ExitCode);
+        Assert.Contains("Created 0, updated 0; 2 unchanged", (await RunAsync("import", "prometheus-rules", "alerts.yml")).Out);
+        Assert.Matches("NoLeader +disabled", (await RunAsync("rule", "list")).Out);
+        Assert.Contains("config.import", (await RunAsync("audit", "list", "--json")).Out);
+    }
+
     private Task<ProgramResult> RunAsync(params string[] args) =>
         RunningProgram.RunAsync(Programs.Seed, _fleet.Folder, ["--unified-cli", .. args, "--data", _fleet.Data]);
 

@@ -72,12 +72,33 @@ public sealed class RulesBrowserTests : WebUiTestBase
         await WaitForTextAsync("tbody", "1 unknown");
     }
 
+    [FactRequires("chromium")]
+    public async Task An_operator_alerts_on_the_number_of_nodes_without_writing_a_query()
+    {
+        await StartAsync($"port = {MonitoredFleet.GetFreePort()}");
+        await SignInAsync("operator");
+        await WaitForSamplesAsync();
+
+        await NavigateAsync("rule");
+        await Page.SelectAsync("[name='$type']", "query");
+        await Page.SelectAsync("[name='$template']", "Nodes up");
+        await FillAsync(("for", "0s"));
+        await AssertAccessibleAsync();
+        await SaveRuleAsync();
+
+        await WaitForTextAsync("tbody", "sum(clustermonitor_node_up) < 3");
+        await NavigateAsync("alerts");
+        await WaitForTextAsync("main", "nodes-up is 1 (threshold 3)");
+    }
+
+    private Task WaitForSamplesAsync() => WaitForExpressionAsync("""
+        fetch('api/v1/top?metric=system.memory.utilization{state=used}').then(r => r.json()).then(top => top.entries?.length > 0)
+        """);
+
     /// <summary>The first samples of a new seed can arrive after the backtest has run, and only a change starts another one.</summary>
     private async Task WaitForBacktestToFireAsync()
     {
-        await WaitForExpressionAsync("""
-            fetch('api/v1/top?metric=system.memory.utilization{state=used}').then(r => r.json()).then(top => top.entries?.length > 0)
-            """);
+        await WaitForSamplesAsync();
         await ClickAsync("label:has([value='1h'])");
         await WaitForTextAsync(".verdict", "Would have fired once on 1 node");
     }

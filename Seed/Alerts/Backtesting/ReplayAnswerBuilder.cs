@@ -49,7 +49,7 @@ internal static class ReplayAnswerBuilder
     private static ReplayedSeries CreateSeries(Rule rule, FleetNode node, InstanceResult result)
     {
         var (name, labels) = (node.Identity.Name, node.Identity.Labels);
-        var condition = rule.ResolveFor(name, labels)!.Condition;
+        var resolved = node.NodeId == AlertKey.SeedNode ? rule : rule.ResolveFor(name, labels)!;
         return new ReplayedSeries
         {
             Node = name,
@@ -59,9 +59,9 @@ internal static class ReplayAnswerBuilder
             {
                 result.Metrics.Select(m => new MetricSelector { Metric = m.Name, Attributes = { m.Attributes.ToDictionary() } }),
             },
-            Threshold = condition.ThresholdValue ?? double.NaN,
-            ClearThreshold = (condition as ThresholdCondition)?.ClearThreshold ?? double.NaN,
-            HasOverride = rule.Overrides.Any(o => o.Nodes.Matches(name, labels)),
+            Threshold = resolved.Condition.ThresholdValue ?? double.NaN,
+            ClearThreshold = resolved.Comparison?.ClearThreshold ?? double.NaN,
+            HasOverride = node.NodeId != AlertKey.SeedNode && rule.Overrides.Any(o => o.Nodes.Matches(name, labels)),
             Total = result.Firings.Count,
             Firings = { ConvertFirings(node, result).TakeLast(MaxFiringsPerSeries) },
         };

@@ -27,8 +27,9 @@ internal sealed class RuleReplayer(Rule rule)
     public bool IsClear => _state is { Phase: ConditionPhase.Clear, IsOccurring: false };
 
     /// <summary>Returns whether the value satisfies the condition in the current state, or null if the result is unknown.</summary>
-    public bool? Evaluate(double value) =>
-        (rule.Condition as SeriesCondition)?.Evaluate(new SeriesReading(
+    public bool? Evaluate(double value) => rule.Condition is QueryCondition query
+        ? query.Evaluate(value, _state.IsTrue)
+        : (rule.Condition as SeriesCondition)?.Evaluate(new SeriesReading(
             value, IsPresent: !double.IsNaN(value), _trend, HasTrendChanged: true, _state.IsTrue));
 
     /// <summary>Adds a historical value, or the mean of an interval in which the condition result did not change.</summary>
@@ -39,7 +40,7 @@ internal sealed class RuleReplayer(Rule rule)
         _trend?.Add(timeMs, value);
         if (rule.Condition.ThresholdValue is { } threshold && !double.IsNaN(value))
         {
-            MinMargin = Math.Min(MinMargin, rule.Condition is ThresholdCondition { Above: false } ? value - threshold : threshold - value);
+            MinMargin = Math.Min(MinMargin, rule.Comparison is { Above: false } ? value - threshold : threshold - value);
         }
 
         RecordTransition(timeMs, _state.Observe(Evaluate(value), timeMs));
@@ -52,6 +53,14 @@ internal sealed class RuleReplayer(Rule rule)
         {
             RecordTransition(timeMs, _state.Observe(condition.Evaluate(state, _state.IsFiring), timeMs));
         }
+    }
+
+    /// <summary>Marks the time at which a query no longer returned the series.</summary>
+    public void MarkFalse(long timeMs)
+    {
+        // The condition is not known to have lasted until this step, so a deadline at the same time must not fire.
+        AdvanceTo(timeMs - 1);
+        RecordTransition(timeMs, _state.Observe(false, timeMs));
     }
 
     /// <summary>Marks the start of a data gap that lasts until the next value.</summary>

@@ -12,6 +12,7 @@ internal static class ConditionCatalog
         ("unit", UnitCondition.Read),
         (ServiceWarningCondition.Key, ServiceWarningCondition.Read),
         ("log", LogCondition.Read),
+        (QueryCondition.Key, QueryCondition.Read),
     ];
 
     private static readonly (string Key, Func<ConfigBlock, Condition> Read)[] MetricConditionReaders =

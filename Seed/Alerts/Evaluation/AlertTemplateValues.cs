@@ -16,7 +16,9 @@ internal static class AlertTemplateValues
         "state" => node.State.Word(),
         "reason" when instance?.Target.Attributes is [{ Key: LogRuleMetrics.FailingRuleAttribute, Value: var rule }] =>
             node.LogRules?.GetError(rule),
-        "reason" when instance?.Target is { Condition.Metric: "application.up", Attributes: var attributes } =>
+        "reason" when instance?.Target.Attributes is [{ Key: QueryRuleStates.FailingRuleAttribute, Value: var rule }] =>
+            node.QueryRules?.Find(rule)?.Status?.Error,
+        "reason" when instance?.Target is { Rule.Metric: "application.up", Attributes: var attributes } =>
             ApplicationErrorMetric.Format(node.AgentMetricsEvaluator.GetLatestValue(ApplicationErrorMetric.Name, attributes)),
         "reason" => node.Reason,
         "warning" when node.Check is { IsUnassigned: true } => node.Reason,
@@ -31,6 +33,7 @@ internal static class AlertTemplateValues
             : $"{node.State.Word()}: {node.Reason}",
         "collectors" => string.Join(", ", node.FailedCollectors.Take(MaxListedCollectors)),
         "value" => Quantity.Say(state.Value, instance?.Target.FormatUnit ?? ""),
+        "percent" when state.Rule.Condition is QueryCondition => Quantity.Say(state.Value, "1"),
         "limit" => state.Rule.Condition.ThresholdValue is { } limit ? Quantity.Say(limit, instance?.Target.FormatUnit ?? "") : null,
         "trend" => instance?.Trend?.Format(state.Value, state.Rule.Condition.TrendTarget, instance.Target.FormatUnit),
         _ => instance?.Target.Attributes.FirstOrDefault(a => a.Key == name).Value

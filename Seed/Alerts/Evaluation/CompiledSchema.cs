@@ -17,7 +17,7 @@ internal sealed record RuleTarget(
 {
     public SeriesCondition Condition => (SeriesCondition)Rule.Condition;
 
-    public string FormatUnit => KnownMetric.GetFormatUnit(Condition.Metric, Unit);
+    public string FormatUnit => KnownMetric.GetFormatUnit(Rule.Metric, Unit);
 
     /// <summary>
     /// The indexes of the input columns, including the rate columns of slow counters. Null for a rate between two samples, which also

@@ -53,7 +53,7 @@ internal sealed class ConditionState(Rule rule, AlertKey key)
         get;
         set
         {
-            _hasNewThreshold |= value.Condition is ThresholdCondition && value.Condition.ThresholdValue != field.Condition.ThresholdValue;
+            _hasNewThreshold |= value.Comparison is not null && value.Condition.ThresholdValue != field.Condition.ThresholdValue;
             field = value;
         }
     } = rule;

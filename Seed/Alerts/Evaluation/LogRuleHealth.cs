@@ -39,7 +39,8 @@ internal sealed class LogRuleHealth
     {
         var logRules = rules.Rules.Where(r => r.Condition is LogCondition && r.ResolveFor(subject.Name, subject.Labels) is not null)
             .ToArray();
-        return logRules.Length == 0 || subject.IsCheck || DeviceNode.IsDeviceId(subject.Id) ? null : new LogRuleHealth(logRules, subject);
+        var hasAgent = !subject.IsCheck && !DeviceNode.IsDeviceId(subject.Id) && subject.Id != AlertKey.SeedNode;
+        return logRules.Length > 0 && hasAgent ? new LogRuleHealth(logRules, subject) : null;
     }
 
     public static IReadOnlyList<string> ExcludeLogRuleErrors(IReadOnlyList<string> errors) =>

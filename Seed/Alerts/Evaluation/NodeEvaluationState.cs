@@ -1,8 +1,26 @@
+using ClusterMonitor.Seed.Metrics.Mapping;
+
 namespace ClusterMonitor.Seed.Alerts.Evaluation;
 
 internal sealed class NodeEvaluationState(string nodeId)
 {
-    public AlertSubject Subject { get; set; } = new(nodeId, nodeId, ImmutableSortedDictionary<string, string>.Empty);
+    private SeriesTarget? _target;
+
+    public AlertSubject Subject
+    {
+        get;
+        set
+        {
+            field = value;
+            _target = null;
+        }
+    } = new(nodeId, nodeId, ImmutableSortedDictionary<string, string>.Empty);
+
+    /// <summary>The labels that the node has in query rules.</summary>
+    public SeriesTarget Target => _target ??= new SeriesTarget(Subject.Id, Subject.Name, Subject.Labels);
+
+    /// <summary>Whether this is a node or device, as opposed to a check or the seed itself.</summary>
+    public bool IsQueryTarget => HasIdentity && !Subject.IsCheck && Subject.Id != AlertKey.SeedNode;
 
     /// <summary>Whether the node's identity has been received from the membership actor.</summary>
     public bool HasIdentity { get; set; }
@@ -27,6 +45,9 @@ internal sealed class NodeEvaluationState(string nodeId)
 
     /// <summary>The health of the node's log rules, or null if it has none.</summary>
     public LogRuleHealth? LogRules { get; set; }
+
+    /// <summary>The health of the query rules. Set only for the seed itself.</summary>
+    public QueryRuleStates? QueryRules { get; set; }
 
     public IReadOnlyList<string> FailedCollectors { get; set; } = [];
     public NodeSampleEvaluator AgentMetricsEvaluator { get; } = new(isDerived: false);

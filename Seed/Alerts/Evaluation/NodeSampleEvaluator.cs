@@ -182,7 +182,8 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
     {
         var state = instance.State;
         var noValueMs = now.MonotonicMs - instance.NoValueSinceMs;
-        if (state.Phase != ConditionPhase.Clear && noValueMs >= RuleEvaluator.StaleTimeoutMs && IsWorkloadStopped(instance, node))
+        if (state.Phase != ConditionPhase.Clear && noValueMs >= RuleEvaluator.StaleTimeoutMs && !instance.Target.Condition.DetectsAbsence
+            && IsWorkloadStopped(state.Rule.Metric, node.FailedCollectors))
         {
             instance.Average?.Clear();
             return state.Remove(now.MonotonicMs);
@@ -197,15 +198,13 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
     /// Returns whether a resource metric has no value because its container or unit has stopped. Agents keep these series in the schema
     /// for an hour. If the collector is failing, the state of the workload is unknown.
     /// </summary>
-    private static bool IsWorkloadStopped(RuleInstance instance, NodeEvaluationState node)
+    public static bool IsWorkloadStopped(string metric, IReadOnlyList<string> failedCollectors)
     {
-        var metric = instance.Target.Condition.Metric;
         var collector = metric.StartsWith("container.", StringComparison.Ordinal) ? "containers ("
             : metric.StartsWith("systemd.unit.", StringComparison.Ordinal) ? "units ("
             : null;
-        return collector is not null && !instance.Target.Condition.DetectsAbsence
-            && KnownMetric.All.GetValueOrDefault(metric) is { IsFlag: false }
-            && !node.FailedCollectors.Any(error => error.StartsWith(collector, StringComparison.Ordinal));
+        return collector is not null && KnownMetric.All.GetValueOrDefault(metric) is { IsFlag: false }
+            && !failedCollectors.Any(error => error.StartsWith(collector, StringComparison.Ordinal));
     }
 
     private double ReadValue(RuleTarget target, Sample sample, Sample? previous)

@@ -4,7 +4,7 @@ using ClusterMonitor.Seed.Alerts.Rules;
 namespace ClusterMonitor.Seed.Alerts.Evaluation;
 
 /// <summary>Reports what each rule evaluates, so that a rule without data can be distinguished from one whose condition is false.</summary>
-internal sealed class RuleCoverage(IReadOnlyCollection<NodeEvaluationState> nodes)
+internal sealed class RuleCoverage(IReadOnlyCollection<NodeEvaluationState> nodes, QueryRuleStates queryRules)
 {
     /// <summary>Metrics that have a series only while something is failing, each with a metric that is always collected with it.</summary>
     private static readonly Dictionary<string, string> CompanionMetrics = new(StringComparer.Ordinal)
@@ -13,6 +13,8 @@ internal sealed class RuleCoverage(IReadOnlyCollection<NodeEvaluationState> node
         ["systemd.unit.crashes"] = "systemd.units.failed",
         ["container.crashed"] = "container.cpu.time",
     };
+
+    private QueryCoverage QueryCoverage => field ??= new QueryCoverage(nodes);
 
     public RuleStatusList GetStatus(IEnumerable<Rule> rules)
     {
@@ -43,6 +45,12 @@ internal sealed class RuleCoverage(IReadOnlyCollection<NodeEvaluationState> node
         foreach (var rule in rules)
         {
             var status = statuses[rule.Name];
+            if (queryRules.Find(rule.Name) is { } query)
+            {
+                statuses[rule.Name] = QueryCoverage.GetStatus(rule, query);
+                continue;
+            }
+
             status.State = status.Series > 0 || IsCompanionReported(rule) ? "ok" : waiting.Contains(rule.Name) ? "waiting" : "no-data";
             status.Warning = status.State == "no-data" ? GetWarning(rule) ?? "" : "";
         }
@@ -50,15 +58,24 @@ internal sealed class RuleCoverage(IReadOnlyCollection<NodeEvaluationState> node
         return new RuleStatusList { Rules = { statuses } };
     }
 
+    /// <summary>Returns the warning for a rule that has not been saved, and the metrics of its query that no node reports.</summary>
+    public RuleStatus Validate(Rule rule) =>
+        new() { Warning = GetWarning(rule) ?? "", MissingMetrics = { QueryCoverage.GetMissingMetrics(rule) } };
+
     /// <summary>Returns a warning if no node reports the series that the user selected in a rule, or null otherwise.</summary>
     public string? GetWarning(Rule rule)
     {
+        var path = $"rules.{HoconPath.Render([rule.Name])}";
+        if (rule.Condition is QueryCondition)
+        {
+            return QueryCoverage.GetWarning(rule);
+        }
+
         if (!NeedsValidation(rule) || rule.Condition is not SeriesCondition condition || GetSeries(rule).Any(condition.Matches))
         {
             return null;
         }
 
-        var path = $"rules.{HoconPath.Render([rule.Name])}";
         if (GetSeries(rule).FirstOrDefault(series => series.Name == condition.Metric) is { } example)
         {
             return $"{path}.attributes: no series of {condition.Metric} matches {condition.Attributes}; "
@@ -78,11 +95,11 @@ internal sealed class RuleCoverage(IReadOnlyCollection<NodeEvaluationState> node
     /// Excludes default rules, which also cover software that is not in use, conditions whose series the agents create on request, and
     /// names that <see cref="RuleLinter"/> reports.
     /// </summary>
-    public static bool NeedsValidation(Rule rule) =>
-        rule.Condition is SeriesCondition { DetectsAbsence: false } and not (ProcessCondition or UnitCondition or LogCondition)
+    public static bool NeedsValidation(Rule rule) => rule.Condition is QueryCondition
+        || (rule.Condition is SeriesCondition { DetectsAbsence: false } and not (ProcessCondition or UnitCondition or LogCondition)
         && DefaultRules.RuleSet.Find(rule.Name)?.Metric != rule.Metric && !CompanionMetrics.ContainsKey(rule.Metric)
         && RuleLinter.GetMetricNameError(rule.Metric) is null
-        && (!rule.Metric.Contains('.', StringComparison.Ordinal) || KnownMetric.All.ContainsKey(rule.Metric));
+        && (!rule.Metric.Contains('.', StringComparison.Ordinal) || KnownMetric.All.ContainsKey(rule.Metric)));
 
     private bool IsCompanionReported(Rule rule) =>
         CompanionMetrics.TryGetValue(rule.Metric, out var companion) && GetSeries(rule).Any(series => series.Name == companion);

@@ -34,6 +34,8 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
 
     private LogRuleCoverage LogRuleCoverage => field ??= new LogRuleCoverage(_nodes.Values);
 
+    public QueryRuleStates QueryRules => field ??= new QueryRuleStates(_nodes, _transitions);
+
     public RuleSet Rules { get; private set; } = RuleSet.Empty;
 
     public IEnumerable<ConditionResult> PendingResults => _transitions.PendingResults;
@@ -45,7 +47,7 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
     /// </summary>
     public bool? IsEvaluated(AlertKey key)
     {
-        if (!_nodes.TryGetValue(key.NodeId, out var node) || !node.HasIdentity)
+        if (!_nodes.TryGetValue(key.NodeId, out var node) || !node.HasIdentity || QueryRules.Find(key.Rule) is not null)
         {
             return null;
         }
@@ -58,9 +60,11 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
     }
 
     /// <summary>Returns whether an alert's rule applies to its node, using the node's current labels if available.</summary>
-    public bool RuleAppliesTo(AlertInfo alert) => _nodes.GetValueOrDefault(alert.NodeId) is { HasIdentity: true, Subject: var subject }
-        ? Rules.Find(alert.Rule)?.ResolveFor(subject.Name, subject.Labels) is not null
-        : Rules.Find(alert.Rule)?.ResolveFor(alert.Node, alert.Labels) is not null;
+    public bool RuleAppliesTo(AlertInfo alert) =>
+        (alert.NodeId == AlertKey.SeedNode && QueryRules.Find(alert.Rule) is not null)
+        || (_nodes.GetValueOrDefault(alert.NodeId) is { HasIdentity: true, Subject: var subject }
+            ? Rules.Find(alert.Rule)?.ResolveFor(subject.Name, subject.Labels)
+            : Rules.Find(alert.Rule)?.ResolveFor(alert.Node, alert.Labels)) is not null;
 
     /// <summary>All known nodes and checks, including paused checks.</summary>
     public IEnumerable<AlertSubject> Subjects =>
@@ -114,6 +118,7 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
         Rules = rules;
         Revision++;
         _schemaCache.Clear();
+        QueryRules.SetRules(rules);
         foreach (var node in _nodes.Values)
         {
             Recompile(node, now);
@@ -197,7 +202,8 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
         node.Subject = AlertSubject.Seed;
         node.Reason = configProblems;
         node.HasIdentity = true;
-        EvaluateSource(node, node.DerivedMetricsEvaluator, SeedMetrics.SeedSchema, sample, now);
+        node.QueryRules = QueryRules;
+        EvaluateSource(node, node.DerivedMetricsEvaluator, QueryRules.SeedSchema, QueryRules.AddHealth(sample), now);
     }
 
     public void RemoveNode(string nodeId)
@@ -206,6 +212,7 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
         {
             Revision++;
             _isolation.Remove(nodeId);
+            QueryRules.RemoveNode(nodeId);
             foreach (var conditionState in node.RuleInstances.Select(s => s.State).Concat(node.StateConditions))
             {
                 _transitions.Unschedule(conditionState.Key);
@@ -362,7 +369,8 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
         {
             // A pending condition must not fire after its series has disappeared.
             _transitions.Record(node, ruleInstance, ruleInstance.State, ruleInstance.State.MarkUnknown(now.MonotonicMs));
-            if (Rules.Find(ruleInstance.State.Key.Rule)?.ResolveFor(node.Subject.Name, node.Subject.Labels) is null)
+            if (Rules.Find(ruleInstance.State.Key.Rule)?.ResolveFor(node.Subject.Name, node.Subject.Labels) is null
+                or { Condition: QueryCondition })
             {
                 // The alert is resolved when its rule stops applying. Discard the state so that the rule starts over if it is added again.
                 source.Remove(ruleInstance.State.Key);

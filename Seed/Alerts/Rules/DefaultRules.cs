@@ -17,7 +17,7 @@ internal static class DefaultRules
     /// because a replay receives the block without the defaults.
     /// </summary>
     /// <param name="file">The user's file, merged over <see cref="Document"/>.</param>
-    public static HoconObject AdjustInheritedClearThresholds(HoconObject file) => file.Find(["rules"]) is HoconObject rules
+    public static HoconObject AdjustInheritedValues(HoconObject file) => file.Find(["rules"]) is HoconObject rules
         ? InheritedValues.WithField(file, "rules", InheritedValues.MapBlocks(rules, InheritedValues.Adjust))
         : file;
 

@@ -41,6 +41,9 @@ internal sealed record Rule(string Name, Condition Condition, HoconOrigin Origin
     /// <summary>The length of the trend window in milliseconds, or null if the condition uses only the current value.</summary>
     public long? TrendWindowMs => (Condition as SeriesCondition)?.TrendWindowMs;
 
+    /// <summary>The comparison with <c>above</c> or <c>below</c>, or null if the condition has none.</summary>
+    public ThresholdCondition? Comparison => Condition as ThresholdCondition ?? (Condition as QueryCondition)?.Threshold;
+
     /// <summary>The window of the moving average in milliseconds, or 0 if the rule tests single samples.</summary>
     public long AverageMs => (Condition as ThresholdCondition)?.AverageMs ?? 0;
 

@@ -58,7 +58,7 @@ internal static class RuleLinter
     public static string? GetMetricNameError(string name) =>
         name.Length > 0 && name.All(c => char.IsLetterOrDigit(c) || c is '_' or '.' or ':' or '-')
             ? null
-            : $"\"{name}\" is not a metric name; specify a single metric without operators, and select its series with attributes";
+            : $"\"{name}\" is not a metric name; select series with attributes, or use a query rule for an expression";
 
     /// <summary>Warns if a process pattern starts with an option, because a command line always starts with the program name.</summary>
     private static IEnumerable<string> LintProcess(string path, HoconScalar process)

@@ -57,6 +57,7 @@ internal sealed record RuleOverride(string Key, NodeSelector Nodes)
         LogCondition => "more-than",
         ProcessCondition process => process.Above ? "more-than" : "fewer-than",
         ThresholdCondition threshold => threshold.Above ? "above" : "below",
+        QueryCondition { Threshold: { } threshold } => GetThresholdKey(threshold),
         TrendCondition => "reaches",
         _ => null,
     };
@@ -80,7 +81,9 @@ internal sealed record RuleOverride(string Key, NodeSelector Nodes)
             Enabled = fields.Contains("enabled") ? fields.GetBoolean("enabled", defaultValue: true) : null,
             Threshold = threshold,
             ClearThreshold = thresholdKey is "above" or "below" ? ReadClearThreshold(fields, thresholdKey, threshold) : null,
-            AverageMs = thresholdKey is "above" or "below" ? ThresholdCondition.ReadAverageMs(fields) : null,
+            AverageMs = thresholdKey is "above" or "below" && condition is ThresholdCondition
+                ? ThresholdCondition.ReadAverageMs(fields)
+                : null,
             ForMs = fields.Contains("for") ? fields.ReadDurationMs("for", 0) : null,
             ClearForMs = fields.Contains("clear-for") ? fields.ReadDurationMs("clear-for", 0) : null,
             Severity = fields.Contains("severity") ? fields.GetChoice("severity", default, RuleReader.Severities) : null,

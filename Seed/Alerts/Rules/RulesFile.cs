@@ -180,7 +180,7 @@ internal sealed class RulesFile(string path, Func<string, string?> environment, 
     /// <param name="otherReceivers">The names of the receivers that are defined outside the document.</param>
     private RuleSet ReadRules(HoconObject root, IEnumerable<string> otherReceivers)
     {
-        var file = DefaultRules.AdjustInheritedClearThresholds(root);
+        var file = DefaultRules.AdjustInheritedValues(root);
         var rules = RuleSetReader.Read(file, otherReceivers);
         return rules with
         {

@@ -22,7 +22,7 @@ internal static class StoredRuleReader
     public static StoredRule ReadRule(string name, HoconObject body)
     {
         var defaults = DefaultRules.Document.Find([RulesDocument.RulesKey, name]) as HoconObject ?? HoconObject.Empty;
-        var file = DefaultRules.AdjustInheritedClearThresholds(RulesDocument.Wrap(RulesDocument.RulesKey, name, body.Over(defaults)));
+        var file = DefaultRules.AdjustInheritedValues(RulesDocument.Wrap(RulesDocument.RulesKey, name, body.Over(defaults)));
         var rule = RuleReader.Read(
             name, (HoconObject)file.Find([RulesDocument.RulesKey, name])!, DefaultRules.RuleSet.Rules.Select(r => r.Name));
         var rules = RuleSet.Empty with { Rules = rule is null ? [] : [rule] };

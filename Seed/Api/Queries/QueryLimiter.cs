@@ -6,27 +6,11 @@ namespace ClusterMonitor.Seed.Api.Queries;
 /// <summary>Limits the number of PromQL queries, rankings and backtests that run at the same time. Instances are thread-safe.</summary>
 internal sealed class QueryLimiter
 {
-    public const int MaxRunning = 4;
+    public const int MaxRunning = PromQLLimits.MaxConcurrentQueries;
     public const int MaxWaiting = 200;
-
-    /// <summary>A sample takes 20 bytes. The rest allows for buffers that are not yet collected.</summary>
-    private const int BytesPerSample = 32;
 
     private readonly SemaphoreSlim _slots = new(MaxRunning);
     private int _count;
-
-    /// <summary>Returns limits under which all running queries together use at most half of the memory.</summary>
-    public static PromQLLimits GetLimits(long memoryBytes)
-    {
-        var defaults = new PromQLLimits();
-        var samples = Math.Min(defaults.MaxSamples, memoryBytes / 2 / MaxRunning / BytesPerSample);
-        return new PromQLLimits
-        {
-            MaxSamples = samples,
-            MaxResultPoints = Math.Min(defaults.MaxResultPoints, samples / 4),
-            MaxSeries = (int)Math.Min(defaults.MaxSeries, samples / 100),
-        };
-    }
 
     /// <summary>Waits for a free slot and runs the query.</summary>
     /// <exception cref="QueryRefusedException">Too many queries are waiting.</exception>

@@ -22,7 +22,7 @@ internal sealed class QueryRunner(ICanTell membership, INodeHistory history, Tim
 
     private NodeList? _nodes;
 
-    public PromQLLimits Limits { get; } = QueryLimiter.GetLimits(MemoryBytes);
+    public PromQLLimits Limits { get; } = PromQLLimits.ForMemory(MemoryBytes);
 
     public SeriesCache Cache { get; } = new(Math.Min(MaxCacheBytes, MemoryBytes / 16), clock);
 

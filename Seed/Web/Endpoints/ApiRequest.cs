@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Text.Json;
 using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Auth.Accounts;
@@ -23,7 +24,7 @@ internal sealed class ApiRequest(HttpContext context, IActorRef router, TimeProv
     public CancellationToken RequestAborted => context.RequestAborted;
 
     /// <summary>Gets the identity of this request's queries, which is unique among all seeds.</summary>
-    public string Owner => field ??= Guid.NewGuid().ToString();
+    public string Owner => field ??= RandomNumberGenerator.GetHexString(32);
 
     /// <summary>Gets the first route value, which identifies a node, alert, silence or incident.</summary>
     public string Name => context.Request.RouteValues.Values.OfType<string>().FirstOrDefault("");

@@ -41,6 +41,7 @@ internal static class EntryCommands
         }
 
         new ConfigCommand(SeedLink.Open).AddTo(root.GetOrAddGroup("config"));
+        ImportCommand.AddTo(root.GetOrAddGroup("import"));
     }
 
     private static string GetStatusPagePath(string name) => name == "default" ? "/status" : $"/status/{name}";

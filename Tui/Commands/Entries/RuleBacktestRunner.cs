@@ -33,7 +33,9 @@ internal static class RuleBacktestRunner
         var targetKind = appliesToChecks ? "check" : "node";
         var firedCount = response.Firings.Select(f => f.NodeId).Distinct().Count();
         var times = response.Total == 1 ? "once" : $"{response.Total} times";
-        var targets = response.Nodes == 1 ? $"1 {targetKind}" : $"{firedCount} of {response.Nodes} {targetKind}s";
+        var targets = response.Total > 0 && response.Firings.All(f => f.NodeId == "seed") ? "the fleet"
+            : response.Nodes == 1 ? $"1 {targetKind}"
+            : $"{firedCount} of {response.Nodes} {targetKind}s";
         var summary = $"{query.Name} would have fired {times} on {targets} since {FormatTime(response.FromMs)}";
         await run.Context.Out.WriteLineAsync(summary).ConfigureAwait(false);
         if (response.Total > response.Firings.Count)

@@ -30,8 +30,8 @@ internal static class ConfigValueText
     public static HoconValue Parse(string key, string text)
     {
         // Templates ("{node} is down"), targets ("[::1]:80"), log patterns ("[error]") and passwords can also start with { or [.
-        var isLiteral = text is not ['[' or '{', ..] || key is "text" or "clear-text" or "log" || ConfigKind.CheckTypes.Contains(key)
-            || ConfigKind.IsSecret(key);
+        var isLiteral = text is not ['[' or '{', ..] || key is "text" or "clear-text" or "log" or "query"
+            || ConfigKind.CheckTypes.Contains(key) || ConfigKind.IsSecret(key);
         return isLiteral ? new HoconScalar(text, quoted: true, default) : HoconReader.Read($"value = {text}", key).Fields[0].Value;
     }
 

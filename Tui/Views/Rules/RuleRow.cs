@@ -40,6 +40,7 @@ internal sealed class RuleRow(ConfigItem item)
 
     public string Condition => (Get("metric") is { Length: > 0 } metric
         ? FormatSeries(metric)
+        : Get("query") is { Length: > 0 } query ? query
         : FormatSettings(_body.Fields.Where(f => !OptionKeys.Contains(f.Key) && !(f.Key == "within" && Get("times").Length > 0))))
         + (Get("times") is { Length: > 0 } times ? $", {times} times in {(Get("within") is { Length: > 0 } within ? within : "10m")}" : "");
 

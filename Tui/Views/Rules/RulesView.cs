@@ -1,4 +1,5 @@
 using ClusterMonitor.Messages.Metrics;
+using ClusterMonitor.Tui.Forms;
 using ClusterMonitor.Tui.Forms.Config;
 using ClusterMonitor.Tui.Views.Alerts;
 
@@ -36,6 +37,10 @@ internal sealed class RulesView : IView
             "create a threshold rule",
             new KeyboardShortcut(
                 'N', "new rule", 1, static state => state.Form = CommonKeys.CreateRuleForm(state)) { RequiresOperator = true }
+        },
+        {
+            "create a rule on a query",
+            new KeyboardShortcut('P', "new query rule", 8, static state => state.Form = new QueryRuleForm()) { RequiresOperator = true }
         },
         { "create a log rule", new KeyboardShortcut('T', "new log rule", 8, ConfigEditor.AddLogRule) { RequiresOperator = true } },
         { "edit or disable the rule", ConfigKeys.CreateEditKey(ConfigKind.Rules, () => _list.Selected?.Name, 2) },

@@ -44,7 +44,7 @@ public sealed class ContainerAlertTests
     public void Only_the_documented_absent_rule_fires_for_a_container_that_exits_without_a_crash()
     {
         var defaultRules = File.ReadAllText(Path.Combine(RepositoryPaths.Root, "hocon/rules.conf"));
-        var example = File.ReadAllText(Path.Combine(RepositoryPaths.Root, "docs/reference/collectors.md"))
+        var example = File.ReadAllText(Path.Combine(RepositoryPaths.Root, "docs/reference/containers.md"))
             .Split("```")
             .Single(block => block.Contains("\nrules.shop-down", StringComparison.Ordinal))["hocon".Length..];
         var memory = MetricDescriptor.Of("container.memory.working_set", "By", MetricKind.Gauge, 0, ("container", "shop"));

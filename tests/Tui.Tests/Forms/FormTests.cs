@@ -53,6 +53,24 @@ public sealed class FormTests : WindowTestBase
     }
 
     [Fact]
+    public void A_query_rule_starts_from_a_template()
+    {
+        Type(":rules\rP ");
+        Assert.Contains("rate(errors_total[5m])", GetActiveRequest<ReplayQuery>().Rule);
+
+        // Return to the first template, and replace the nodes.
+        Type("   \t\t\t\t\t\u0015role=web");
+        var replay = GetActiveRequest<ReplayQuery>();
+        Respond(replay, new ReplayAnswer { Nodes = 4, Total = 1, Firings = { new ReplayedFiring { NodeId = "seed", Node = "fleet" } } });
+        Assert.Contains("Would have fired once in the last 24 hours for the fleet", ScreenText);
+
+        Type("\t\t\t\r");
+        var save = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<KeepRule>().Single();
+        Assert.Equal("nodes-up", save.Name);
+        Assert.Matches(@"(?s)sum\(clustermonitor_node_up\).*below = ""3"".*role=web", save.Rule);
+    }
+
+    [Fact]
     public void Form_input_does_not_reach_the_view_and_Ctrl_C_still_quits()
     {
         Type(":receiver\r");

@@ -31,5 +31,5 @@ public sealed class QueryLimiterTests
     [InlineData(512L << 20, 2_097_152)]
     [InlineData(64L << 30, 20_000_000)]
     public void The_sample_limit_follows_the_memory(long memoryBytes, long samples) =>
-        Assert.Equal(samples, QueryLimiter.GetLimits(memoryBytes).MaxSamples);
+        Assert.Equal(samples, Seed.PromQL.PromQLLimits.ForMemory(memoryBytes).MaxSamples);
 }

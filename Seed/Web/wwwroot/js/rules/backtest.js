@@ -43,9 +43,10 @@ const MAX_LISTED_ALERTS = 5;
  * @param {string} noun
  */
 function getVerdict({ nodes, nodes_fired: nodesFired, alert_count: alertCount, series_count: seriesCount }, noun) {
+  const target = nodesFired === 0 ? 'for the fleet' : `on ${pluralize(nodesFired, noun)}`;
   return nodes === 0 ? `No ${noun}s match` : seriesCount === 0 ? 'No stored data for this condition'
     : alertCount === 0 ? 'Would not have fired'
-      : `Would have fired ${alertCount === 1 ? 'once' : pluralize(alertCount, 'time')} on ${pluralize(nodesFired, noun)}`;
+      : `Would have fired ${alertCount === 1 ? 'once' : pluralize(alertCount, 'time')} ${target}`;
 }
 
 /** @param {BacktestSeries} series */
@@ -165,7 +166,7 @@ export class Backtest {
       return;
     }
     const { result, noun } = this.#shown;
-    const relevant = result.series.filter(series => series.metrics.length > 0 || series.alert_count > 0);
+    const relevant = result.series.filter(series => series.values || series.metrics.length > 0 || series.alert_count > 0);
     const elements = relevant.slice(0, this.#chartCount)
       .map(series => series.values ? renderChart(series, series.values, result) : renderAlertList(series, noun));
     find('#series', this.#card).replaceChildren(...elements);

@@ -12,7 +12,7 @@ export const THRESHOLD_KEYS = ['above', 'below', 'reaches', 'fewer-than', 'more-
 
 /** The keys that are copied between the rule and the form without conversion. */
 const PLAIN_KEYS = ['metric', 'sum', 'state', 'service', 'service-warning', 'process', 'unit', 'within', 'over', 'for', 'clear-for',
-  'severity', 'text', 'clear-text', 'labels', 'remediate', 'log', 'in', 'average', 'times'];
+  'severity', 'text', 'clear-text', 'labels', 'remediate', 'log', 'in', 'average', 'times', 'query'];
 
 const FORM_KEYS = [...PLAIN_KEYS, ...THRESHOLD_KEYS, 'clear', 'absent', 'attributes', 'nodes', 'overrides', 'enabled'];
 
@@ -81,6 +81,7 @@ export function toFormValues(rule, isRatio) {
     ...toThresholds(rule),
     $type: type,
     $comparison: type === 'metric' ? key || 'absent' : 'above',
+    $queryComparison: type === 'query' ? key || 'any' : 'above',
     $count: type === 'process' ? key : 'fewer-than',
     attributes: formatAttributes(rule.attributes),
     nodes: getNodeTerms(rule).join(', '),
@@ -100,8 +101,9 @@ export function toFormValues(rule, isRatio) {
  * @param {FormValues} values
  * @returns {string}
  */
-export function getSelectedThresholdKey({ $type: type, $comparison: comparison, $count: count }) {
-  return type === 'process' ? count : type === 'log' ? 'more-than' : type === 'metric' && comparison !== 'absent' ? comparison : '';
+export function getSelectedThresholdKey({ $type: type, $comparison: comparison, $count: count, $queryComparison: queryComparison }) {
+  const key = { process: count, log: 'more-than', metric: comparison, query: queryComparison }[String(type)];
+  return key === 'absent' || key === 'any' ? '' : key ?? '';
 }
 
 /** @param {string} text */

@@ -14,6 +14,14 @@ import { deriveClear, getThresholdKey, mergeRule } from './model.js';
 const MAX_ATTRIBUTE_EXAMPLES = 4;
 const STATE_HINT = 'One or more of "unreachable", "down", "suspect", "left", "joining" and "up", separated by commas';
 
+/** @type {Record<string, Record<string, string>>} The field values of each template. */
+const QUERY_TEMPLATES = {
+  'Nodes up': { query: 'sum(clustermonitor_node_up)', $queryComparison: 'below', $threshold: '3' },
+  'Error ratio': { query: 'sum by (node) (rate(errors_total[5m]))\n  / sum by (node) (rate(requests_total[5m]))',
+    $queryComparison: 'above', $threshold: '5%' },
+  'Fleet average': { query: 'avg(avg_over_time(system_cpu_utilization_ratio[5m]))', $queryComparison: 'above', $threshold: '80%' },
+};
+
 /** @type {Record<string, string>} */
 const UNIT_HINTS = {
   By: 'a size, such as 10GiB', 'By/s': 'a size per second, such as 50MB', s: 'a duration, such as 500ms', Cel: 'a temperature in °C',
@@ -42,7 +50,9 @@ function renderCondition(values, metricNames) {
     h('div', { class: 'fields condition' },
       field({ path: '$type', label: 'Type', type: 'select', options: [['metric', 'Metric'], ['state', 'Node state'],
         ['service', 'Check state'], ['service-warning', 'Check warning'], ['process', 'Process'], ['unit', 'Unit'],
-        ['log', 'Log lines']] }),
+        ['log', 'Log lines'], ['query', 'Query: counts, ratios, sums']] }),
+      field({ when: 'query', path: '$template', label: 'Start from', type: 'select',
+        options: [['', 'Select a template'], ...Object.keys(QUERY_TEMPLATES)] }),
       field({ when: 'metric', path: 'metric', label: 'Metric', options: metricNames, required: true, placeholder: 'Type to search' }),
       field({ when: 'state', path: 'state', label: 'States', type: 'list', required: true, hint: STATE_HINT,
         options: ['unreachable, down', 'down', 'left'] }),
@@ -56,7 +66,11 @@ function renderCondition(values, metricNames) {
       field({ when: 'unit', path: 'unit', label: 'Unit name', required: true, hint: 'Fires while this unit or service is not running' })),
     field({ when: 'log', path: 'in', label: 'Log', required: true,
       hint: 'A unit such as "nginx.service", "kernel", "journald", "container:NAME" or "file:/PATH". The node must allow access' }),
+    field({ when: 'query', path: 'query', label: 'Query', type: 'textarea', required: true,
+      hint: 'A PromQL expression over the nodes in "Applies to". Each returned series has its own alert' }),
     h('div', { class: 'fields' },
+      field({ when: 'query', path: '$queryComparison', label: 'Fire when', type: 'select',
+        options: ['above', 'below', ['any', 'any result']] }),
       field({ when: 'metric', path: '$comparison', label: 'Fire when', type: 'select',
         options: ['above', 'below', ['reaches', 'forecast reaches'], ['absent', 'missing']] }),
       field({ when: 'process', path: '$count', label: 'Fire when', type: 'select',
@@ -65,7 +79,7 @@ function renderCondition(values, metricNames) {
       field({ when: 'state service recurring', path: 'times', label: 'Times', placeholder: '1' }),
       field({ when: 'reaches log recurring', path: 'within', label: 'Within' }),
       field({ when: 'reaches', path: 'over', label: 'Trend window', placeholder: '6h' }),
-      field({ when: 'above below', path: 'average', label: 'Average over', placeholder: 'Each sample' }),
+      field({ when: 'averaged', path: 'average', label: 'Average over', placeholder: 'Each sample' }),
       field({ path: 'for', label: 'For', placeholder: '0s' }),
       field({ when: 'above below', path: 'clear', label: 'Resolve below' })),
     h('p', { class: 'hint', id: 'unit-hint' }),
@@ -93,7 +107,7 @@ function renderOverride(id, values, onRemove) {
       field({ when: 'above below', path: 'clear', label: 'Resolve below' })),
     h('button', { type: 'button', class: 'btn ghost', 'aria-label': 'Remove override', onclick: onRemove }, '✕'),
     h('details', { open: isExpanded }, h('summary', {}, 'Duration, severity and state'), h('div', { class: 'fields' },
-      field({ when: 'above below', path: 'average', label: 'Average over' }),
+      field({ when: 'averaged', path: 'average', label: 'Average over' }),
       field({ path: 'for', label: 'For' }),
       field({ path: 'clear-for', label: 'Resolve after' }),
       field({ path: 'severity', label: 'Severity', type: 'select',
@@ -167,7 +181,7 @@ export class RuleForm {
     find('#overrides .row', form).append(h('button', { type: 'button', class: 'btn sm end', id: 'add-override', 'data-needs': 'configure',
       onclick: () => this.openOverride('') }, icon('plus'), 'Add override'));
     this.#getControl('nodes').setAttribute('list', 'targets');
-    this.#getControl('attributes').spellcheck = this.#getControl('$other').spellcheck = false;
+    ['attributes', 'query', '$other'].forEach(name => this.#getControl(name).spellcheck = false);
     this.#follow('');
     Object.keys(values.$overrides).forEach(id => this.#appendOverride(id));
     form.addEventListener('input', event => this.#handleInput(/** @type {HTMLInputElement} */ (event.target)));
@@ -255,12 +269,13 @@ export class RuleForm {
   }
 
   #getSelection() {
-    return Object.fromEntries(['$type', '$comparison', '$count', 'metric'].map(name => [name, this.#getControl(name).value.trim()]));
+    const names = ['$type', '$comparison', '$queryComparison', '$count', 'metric'];
+    return Object.fromEntries(names.map(name => [name, this.#getControl(name).value.trim()]));
   }
 
   #isRecurring() {
     const { $type: type, $comparison: comparison } = this.#getSelection();
-    const isSupported = type === 'metric' ? ['above', 'below'].includes(comparison) : !['log', 'service-warning'].includes(type);
+    const isSupported = type === 'metric' ? ['above', 'below'].includes(comparison) : !['log', 'service-warning', 'query'].includes(type);
     return isSupported && (this.#getControl('times').value.trim() !== '' || document.activeElement === this.#getControl('times'));
   }
 
@@ -301,6 +316,9 @@ export class RuleForm {
     if (control.name.startsWith('$overrides.')) {
       this.lastEditedTarget = this.#getControl(control.name.replace(/[^.]+$/, '$$target')).value.trim();
     }
+    if (control.name === '$template') {
+      Object.entries(QUERY_TEMPLATES[control.value] ?? {}).forEach(([name, value]) => this.#getControl(name).value = value);
+    }
     this.#followers.delete(control);
     for (const [clear, reference] of this.#followers) {
       if (control.name === '$comparison') {
@@ -332,7 +350,8 @@ export class RuleForm {
   #update() {
     const selection = this.#getSelection();
     const key = getSelectedThresholdKey(selection);
-    const features = [selection.$type, key, key && 'threshold', this.#isRecurring() && 'recurring'];
+    const features = [selection.$type, key, key && 'threshold', this.#isRecurring() && 'recurring',
+      selection.$type === 'metric' && ['above', 'below'].includes(key) && 'averaged'];
     findAll('[data-when]', this.#form)
       .forEach(element => element.hidden = !element.dataset.when?.split(' ').some(word => features.includes(word)));
 
@@ -360,7 +379,9 @@ export class RuleForm {
 
     this.#updatePlaceholders(key);
     if (!this.#options.name && !this.#isNameEdited) {
-      const subject = this.#getControl(selection.$type).value;
+      const subject = selection.$type === 'query'
+        ? this.#getControl('$template').value.toLowerCase() || /\w+_\w+/.exec(this.#getControl('query').value)?.[0] || 'query'
+        : this.#getControl(selection.$type).value;
       const parts = subject ? [this.#getControl('nodes').value, subject] : [];
       this.#getControl(NAME_FIELD).value = suggestName(parts, this.#options.existingNames);
     }

@@ -4,7 +4,7 @@
 /** @typedef {import('../lib/config.js').ConfigEntry} ConfigEntry */
 
 /** The keys that select the condition of a rule. */
-export const RULE_TYPES = ['metric', 'state', 'service', 'service-warning', 'process', 'unit', 'log'];
+export const RULE_TYPES = ['metric', 'state', 'service', 'service-warning', 'process', 'unit', 'log', 'query'];
 
 const MAX_LISTED_PATTERNS = 3;
 
@@ -109,7 +109,8 @@ export function getThresholdKey(rule) {
   const type = getRuleType(rule);
   return type === 'process' ? (rule['more-than'] == null ? 'fewer-than' : 'more-than')
     : type === 'log' ? 'more-than'
-      : type === 'metric' && rule.absent == null ? ['below', 'reaches'].find(key => rule[key] != null) ?? 'above' : '';
+      : type === 'query' ? ['above', 'below'].find(key => rule[key] != null) ?? ''
+        : type === 'metric' && rule.absent == null ? ['below', 'reaches'].find(key => rule[key] != null) ?? 'above' : '';
 }
 
 /**
@@ -208,6 +209,7 @@ export function describeCondition(rule) {
     'service-warning': value === 'unassigned' ? 'No agent can run the check' : `Check has a ${value} warning`,
     process: `Processes matching "${value}" ${OPERATORS[key]} ${rule[key] ?? 1}`,
     unit: `${value} is not running`,
+    query: key === '' ? value : `${value} ${OPERATORS[key]} ${rule[key]}`,
     log: `Lines matching "${value}" in ${rule.in} > ${rule[key] ?? 0} within ${rule.within ?? '5m'}`,
   }[type] ?? (rule.metric == null ? 'No condition' : describeMetricCondition(rule));
   const recurrence = rule.times ? ` ${rule.times} times within ${rule.within ?? '10m'}` : '';

@@ -1,0 +1,27 @@
+namespace ClusterMonitor.Client.Dtos;
+
+/// <summary>One line of the report of <c>clustermonitor import</c>.</summary>
+/// <param name="Source">The file and line that define the entry.</param>
+/// <param name="Status"><c>working</c>, <c>no-data</c> or <c>unsupported</c>.</param>
+/// <param name="Change"><c>created</c>, <c>updated</c>, <c>unchanged</c> or <c>skipped</c>.</param>
+/// <param name="Reason">The reason why the entry is not supported.</param>
+internal sealed record ImportedEntryDto(
+    string Kind,
+    string Name,
+    string Source,
+    string Status,
+    string Change,
+    string? Reason,
+    IReadOnlyList<string> MissingMetrics,
+    IReadOnlyList<string> Notes)
+{
+    public static ImportedEntryDto From(ImportedEntry entry) => new(
+        entry.Kind,
+        entry.Name,
+        entry.Source,
+        entry.Status switch { ImportStatus.Working => "working", ImportStatus.NoData => "no-data", _ => "unsupported" },
+        entry.Change.Length > 0 ? entry.Change : "skipped",
+        entry.Reason.Length > 0 ? entry.Reason : null,
+        entry.MissingMetrics,
+        entry.Notes);
+}

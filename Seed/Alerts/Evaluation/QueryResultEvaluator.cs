@@ -1,0 +1,154 @@
+using ClusterMonitor.Seed.Alerts.Conditions;
+using ClusterMonitor.Seed.Alerts.Queries;
+using ClusterMonitor.Seed.Alerts.Rules;
+using ClusterMonitor.Seed.PromQL;
+
+namespace ClusterMonitor.Seed.Alerts.Evaluation;
+
+/// <summary>Converts the results of one query rule into transitions. Only results that are pending or firing have a state.</summary>
+/// <param name="nodes">A live view of all nodes, by ID.</param>
+internal sealed class QueryResultEvaluator(IReadOnlyDictionary<string, NodeEvaluationState> nodes, TransitionLog transitions)
+{
+    /// <summary>An input is assumed to have contributed to a result if it had a value this long before the result's window.</summary>
+    private const long ContributionMarginMs = 30_000;
+
+    /// <summary>How long a missing input keeps a fleet alert open. Without a limit, one retired node would keep it open forever.</summary>
+    private const long MaxFleetGapMs = 3_600_000;
+
+    private static readonly NodeEvaluationState Fleet = new(AlertKey.SeedNode)
+    {
+        Subject = AlertSubject.Seed with { Name = QuerySubject.FleetName },
+    };
+
+    private readonly Dictionary<AlertKey, Entry> _entries = [];
+
+    /// <summary>The latest result without its series, or null before the first one.</summary>
+    public (bool IsWaiting, int InputCount, string? Error)? Status { get; private set; }
+
+    /// <summary>Creates the state of an alert that was open before the rule was first evaluated.</summary>
+    public void Restore(Rule rule, AlertInfo alert, ClockReading now)
+    {
+        var key = new AlertKey(alert.Rule, alert.NodeId, alert.Instance);
+        if (FindNode(key.NodeId) is { } node && !_entries.ContainsKey(key) && Resolve(rule, node) is { } resolved)
+        {
+            Add(resolved, key, [.. alert.Attributes]).Instance.State.RestoreFiring(alert.State == AlertState.Unknown, now.MonotonicMs);
+        }
+    }
+
+    public void Apply(Rule rule, QueryRuleResult result, Func<string, NodeEvaluationState?> findNodeByName, ClockReading now)
+    {
+        Status = (result is { Series: null, Error: null }, result.InputCount, result.Error);
+        RemoveWhere(key => FindNode(key.NodeId) is not { } node || Resolve(rule, node) is null);
+        var values = CollectValues(rule, result.Series ?? [], findNodeByName);
+        var gapsByNode = new Lazy<ILookup<string, InputGap>>(() => result.Gaps.ToLookup(gap => gap.NodeId, StringComparer.Ordinal));
+        foreach (var (key, entry) in _entries.ToList())
+        {
+            var (node, state) = (FindNode(key.NodeId)!, entry.Instance.State);
+            state.Rule = Resolve(rule, node)!;
+            var condition = (QueryCondition)state.Rule.Condition;
+            entry.Instance.Target = entry.Instance.Target with { Rule = state.Rule, Unit = condition.Unit };
+            var hasValue = values.TryGetValue(key, out var value);
+            state.Value = hasValue ? value : double.NaN;
+
+            // A missing result is no evidence that a value has risen above a lower bound.
+            var isTrue = result.Series is null ? null
+                : hasValue ? condition.Evaluate(value, state.IsTrue)
+                : condition.Threshold is { Above: false } && IsRecent(entry, node, now) ? null
+                : false;
+            if (isTrue is true)
+            {
+                entry.LastTrueMs = now.WallMs;
+            }
+            else if (isTrue is false && state.IsFiring
+                && HasMissingInput(entry, node, node == Fleet ? result.Gaps : gapsByNode.Value[key.NodeId], now))
+            {
+                isTrue = null;
+            }
+
+            var step = isTrue is null ? state.MarkUnknown(now.MonotonicMs) : state.Observe(isTrue, now.MonotonicMs);
+            transitions.Record(node, entry.Instance, state, step);
+        }
+
+        RemoveWhere(key => _entries[key].Instance.State.Phase == ConditionPhase.Clear);
+    }
+
+    public void RemoveWhere(Func<AlertKey, bool> predicate)
+    {
+        foreach (var key in _entries.Keys.Where(predicate).ToList())
+        {
+            _entries.Remove(key);
+            transitions.Unschedule(key);
+        }
+    }
+
+    private static Rule? Resolve(Rule rule, NodeEvaluationState node) =>
+        node == Fleet ? rule : rule.ResolveFor(node.Subject.Name, node.Subject.Labels);
+
+    private static bool IsRecent(Entry entry, NodeEvaluationState node, ClockReading now) =>
+        now.WallMs - (entry.LastTrueMs ??= now.WallMs) < (node == Fleet ? MaxFleetGapMs : RuleEvaluator.StaleTimeoutMs);
+
+    /// <summary>Returns whether the condition may be false only because a series that it was computed from has no value.</summary>
+    private static bool HasMissingInput(Entry entry, NodeEvaluationState node, IEnumerable<InputGap> gaps, ClockReading now)
+    {
+        var rangeMs = ((QueryCondition)entry.Instance.State.Rule.Condition).Selectors.Select(s => s.RangeMs).DefaultIfEmpty().Max();
+
+        // After a restart, it is not known when the condition was last true or when an input was lost.
+        var sinceMs = entry.LastTrueMs - rangeMs - ContributionMarginMs ?? 0;
+        sinceMs = node == Fleet ? Math.Max(sinceMs, now.WallMs - MaxFleetGapMs) : sinceMs;
+        return !node.IsReporting || gaps.Any(gap => gap.LastValueMs >= sinceMs
+            && entry.Instance.Target.Attributes.All(a => gap.Labels[a.Key] is var value && (value.Length == 0 || value == a.Value)));
+    }
+
+    /// <summary>Returns the values of the results that have a state, and adds a state for each result that has become true.</summary>
+    private Dictionary<AlertKey, double> CollectValues(
+        Rule rule, IReadOnlyList<Series> results, Func<string, NodeEvaluationState?> findNodeByName)
+    {
+        var values = new Dictionary<AlertKey, double>();
+        var nodesWithState = _entries.Keys.Select(key => key.NodeId).ToHashSet(StringComparer.Ordinal);
+        foreach (var series in results)
+        {
+            var node = findNodeByName(QuerySubject.GetNodeName(series.Labels)) ?? Fleet;
+            var value = series.Values.Span[0];
+            if (Resolve(rule, node) is not { Condition: QueryCondition condition } resolved)
+            {
+                continue;
+            }
+
+            var isTrue = condition.Evaluate(value, wasTrue: false) is true;
+            if (!isTrue && !nodesWithState.Contains(node.Subject.Id))
+            {
+                continue;
+            }
+
+            // Results that differ only in their metric name share an alert.
+            var attributes = QuerySubject.GetAttributes(series.Labels, node == Fleet ? null : node.Target);
+            var key = new AlertKey(rule.Name, node.Subject.Id, QuerySubject.GetInstance(attributes));
+            if (values.TryAdd(key, value) || isTrue)
+            {
+                values[key] = value;
+            }
+
+            if (isTrue && !_entries.ContainsKey(key))
+            {
+                Add(resolved, key, attributes);
+            }
+        }
+
+        return values;
+    }
+
+    private NodeEvaluationState? FindNode(string nodeId) =>
+        nodeId == AlertKey.SeedNode ? Fleet : nodes.GetValueOrDefault(nodeId) is { HasIdentity: true } node ? node : null;
+
+    private Entry Add(Rule rule, AlertKey key, ImmutableArray<KeyValuePair<string, string>> attributes)
+    {
+        var target = new RuleTarget(rule, [], key.Instance, attributes, "") { Inputs = null };
+        return _entries[key] = new Entry(new RuleInstance(target, new ConditionState(rule, key)));
+    }
+
+    private sealed record Entry(RuleInstance Instance)
+    {
+        /// <summary>The last time at which the condition was true, in Unix milliseconds, or null if that is not known.</summary>
+        public long? LastTrueMs { get; set; }
+    }
+}

@@ -1,0 +1,83 @@
+using ClusterMonitor.Seed.Alerts.Conditions;
+using ClusterMonitor.Seed.Alerts.Queries;
+using ClusterMonitor.Seed.Alerts.Rules;
+
+namespace ClusterMonitor.Seed.Alerts.Evaluation;
+
+/// <summary>Holds the conditions and the health of all query rules.</summary>
+/// <param name="nodes">A live view of all nodes, by ID.</param>
+internal sealed class QueryRuleStates(IReadOnlyDictionary<string, NodeEvaluationState> nodes, TransitionLog transitions)
+{
+    public const string FailingMetric = "monitor.query_rule.failing";
+    public const string FailingRuleAttribute = "query_rule";
+
+    private Dictionary<string, (Rule Rule, QueryResultEvaluator Evaluator)> _rules = [];
+    private Dictionary<string, NodeEvaluationState> _nodesByName = [];
+    private long _nodesRevision = -1;
+
+    /// <summary>The columns of <see cref="SeedMetrics.SeedSchema"/>, followed by one column per query rule.</summary>
+    public MetricSchema SeedSchema { get; private set; } = SeedMetrics.SeedSchema;
+
+    public QueryResultEvaluator? Find(string rule) => _rules.GetValueOrDefault(rule).Evaluator;
+
+    public void SetRules(RuleSet rules)
+    {
+        var previous = _rules;
+        _rules = rules.Rules.Where(rule => rule.Condition is QueryCondition).ToDictionary(
+            rule => rule.Name,
+            rule => (rule, previous.Remove(rule.Name, out var kept) ? kept.Evaluator : new QueryResultEvaluator(nodes, transitions)),
+            StringComparer.Ordinal);
+        foreach (var (_, removed) in previous.Values)
+        {
+            removed.RemoveWhere(_ => true);
+        }
+
+        SeedSchema = new MetricSchema(SeedMetrics.SeedSchema.Descriptors.Concat(
+            _rules.Keys.Select(name => MetricDescriptor.Of(FailingMetric, "{rule}", MetricKind.Gauge, 0, (FailingRuleAttribute, name)))));
+    }
+
+    public void RemoveNode(string nodeId)
+    {
+        foreach (var (_, evaluator) in _rules.Values)
+        {
+            evaluator.RemoveWhere(key => key.NodeId == nodeId);
+        }
+    }
+
+    /// <param name="openAlerts">The open alerts of the rule.</param>
+    /// <param name="nodesRevision">A number that changes whenever a node is added, renamed or removed.</param>
+    public void Apply(QueryRuleResult result, IEnumerable<AlertInfo> openAlerts, long nodesRevision, ClockReading now)
+    {
+        if (!_rules.TryGetValue(result.Rule.Name, out var current) || current.Rule.Definition != result.Rule.Definition)
+        {
+            return;
+        }
+
+        if (_nodesRevision != nodesRevision)
+        {
+            _nodesRevision = nodesRevision;
+            _nodesByName = nodes.Values.Where(node => node.IsQueryTarget).OrderByDescending(node => node.IsReporting)
+                .DistinctBy(node => node.Subject.Name).ToDictionary(node => node.Subject.Name, StringComparer.Ordinal);
+        }
+
+        foreach (var alert in openAlerts)
+        {
+            current.Evaluator.Restore(current.Rule, alert, now);
+        }
+
+        current.Evaluator.Apply(current.Rule, result, _nodesByName.GetValueOrDefault, now);
+    }
+
+    /// <summary>Extends a sample to <see cref="SeedSchema"/>.</summary>
+    public Sample AddHealth(Sample seedSample) => new(
+        seedSample.TimeMs,
+        [
+            .. seedSample.Values,
+            .. _rules.Values.Select(rule => rule.Evaluator.Status switch
+            {
+                null or { IsWaiting: true } => MetricValue.Missing,
+                { Error: var error } => error is null ? 0 : 1,
+            }),
+        ],
+        []);
+}

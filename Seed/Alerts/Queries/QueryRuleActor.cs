@@ -1,0 +1,112 @@
+using ClusterMonitor.Seed.Alerts.Rules;
+using ClusterMonitor.Seed.Metrics.Query;
+using ClusterMonitor.Seed.Metrics.Selection;
+using ClusterMonitor.Seed.PromQL;
+
+namespace ClusterMonitor.Seed.Alerts.Queries;
+
+/// <summary>
+/// Drives the <see cref="QueryRuleEngine"/> and sends each <see cref="QueryRuleResult"/> to its parent. It has its own thread, so an
+/// expensive expression cannot delay ingestion or other rules.
+/// </summary>
+internal sealed class QueryRuleActor : ReceiveActor
+{
+    private static readonly TimeSpan EvaluationTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ReadTimeout = TimeSpan.FromMinutes(1);
+
+    private static readonly long MemoryBytes = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+    private static readonly PromQLLimits Limits = PromQLLimits.ForMemory(MemoryBytes);
+
+    /// <summary>The result of a selector that is read from the history stays in memory.</summary>
+    private static readonly PromQLLimits StoredInputLimits = Limits with { MaxSamples = Limits.MaxSamples / 10 };
+
+    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly QueryRuleEngine _engine = new(maxSeries: (int)Math.Min(500_000, MemoryBytes / 4096));
+    private readonly Queue<Rule> _pending = [];
+    private readonly INodeHistory? _history;
+    private bool _isReading;
+
+    /// <param name="history">The history that fills the windows, or null to wait until they have been observed.</param>
+    public QueryRuleActor(INodeHistory? history)
+    {
+        _history = history;
+        Receive<QuerySamples>(_engine.Add);
+        Receive<QueryRound>(round =>
+        {
+            _engine.Begin(round);
+            StartRead();
+
+            // A round that takes longer than the interval delays the next one.
+            if (_pending.Count == 0)
+            {
+                round.Rules.ToList().ForEach(_pending.Enqueue);
+                Self.Tell(EvaluateNext.Instance);
+            }
+        });
+
+        // Each rule is a separate message, so that samples are processed in between.
+        Receive<EvaluateNext>(_ =>
+        {
+            if (_pending.TryDequeue(out var rule) && Evaluate(rule) is { } result)
+            {
+                Context.Parent.Tell(result);
+            }
+
+            if (_pending.Count > 0)
+            {
+                Self.Tell(EvaluateNext.Instance);
+            }
+        });
+        Receive<InputResponse>(response =>
+        {
+            if (response.Error is not null)
+            {
+                _log.Warning("Failed to read the history for a query rule: {Error}", response.Error);
+            }
+
+            _isReading = false;
+            _engine.Apply(response);
+            StartRead();
+        });
+    }
+
+    public static Props CreateProps(INodeHistory? history) =>
+        Props.Create(() => new QueryRuleActor(history)).WithDispatcher("akka.io.pinned-dispatcher");
+
+    private static async Task<InputResponse> ReadAsync(INodeHistory history, InputRequest request)
+    {
+        using var timeout = new CancellationTokenSource(ReadTimeout);
+        var querier = new HistoryQuerier(history, request.Nodes, scope: null, cache: null);
+        var context = new QueryContext(request.Input is StoredInput ? StoredInputLimits : Limits, timeout.Token);
+        var sets = await querier.SelectAsync([request.Selector], context).ConfigureAwait(false);
+        return new InputResponse(request, sets[0], querier.UnreadNodeIds);
+    }
+
+    private QueryRuleResult? Evaluate(Rule rule)
+    {
+        using var timeout = new CancellationTokenSource(EvaluationTimeout);
+        try
+        {
+            return _engine.Evaluate(rule, timeout.Token);
+        }
+        catch (OperationCanceledException)
+        {
+            return new QueryRuleResult(rule, null) { Error = $"it takes more than {EvaluationTimeout.TotalSeconds}s; select fewer series" };
+        }
+    }
+
+    private void StartRead()
+    {
+        if (!_isReading && _history is { } history && _engine.GetRequest() is { } request)
+        {
+            _isReading = true;
+            Task.Run(() => ReadAsync(history, request)).PipeTo(
+                Self, Self, failure: e => new InputResponse(request, null, ImmutableHashSet<string>.Empty, e.GetBaseException().Message));
+        }
+    }
+
+    private sealed record EvaluateNext
+    {
+        public static EvaluateNext Instance { get; } = new();
+    }
+}

@@ -1,0 +1,22 @@
+using ClusterMonitor.Seed.Metrics.Mapping;
+using ClusterMonitor.Seed.PromQL;
+
+namespace ClusterMonitor.Seed.Alerts.Queries;
+
+/// <summary>Derives the node, the attributes and the instance of an alert from the labels of a query result.</summary>
+internal static class QuerySubject
+{
+    /// <summary>The name of the subject of results that belong to no node.</summary>
+    public const string FleetName = "fleet";
+
+    public static string GetNodeName(LabelSet labels) =>
+        labels[SeriesNames.NodeLabel] is { Length: > 0 } name ? name : labels[SeriesNames.InstanceLabel];
+
+    /// <summary>Omits the labels of the node, because they can change while an alert is open.</summary>
+    /// <param name="node">The node that the result belongs to, or null.</param>
+    public static ImmutableArray<KeyValuePair<string, string>> GetAttributes(LabelSet labels, SeriesTarget? node) =>
+        labels.Pairs.RemoveAll(pair => pair.Key == LabelSet.NameLabel || node?.Labels[pair.Key] == pair.Value);
+
+    public static string GetInstance(ImmutableArray<KeyValuePair<string, string>> attributes) => string.Join(
+        ',', attributes.Where(a => a is not { Key: SeriesNames.JobLabel, Value: SeriesNames.HostJob }).Select(a => $"{a.Key}={a.Value}"));
+}

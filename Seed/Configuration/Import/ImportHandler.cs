@@ -1,0 +1,53 @@
+using ClusterMonitor.Seed.Alerts.Rules;
+using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Configuration.Store;
+
+namespace ClusterMonitor.Seed.Configuration.Import;
+
+/// <summary>Converts the files of another product, stores the entries as one change, and reports on each of them.</summary>
+internal sealed class ImportHandler(ConfigService service, RuleRequestHandler rules)
+{
+    public async Task<IMessage> ImportAsync(ImportConfig request, Caller caller)
+    {
+        var converted = request.Format == "prometheus-rules"
+            ? PrometheusRuleConverter.Convert(request.Files)
+            : throw new UserError($"unknown format \"{FreeTextTruncator.Truncate(request.Format)}\"; upgrade the seed");
+        var valid = converted.FindAll(item => item.Body is not null);
+        var (outcomes, warnings) = service.PutAll(
+            RulesDocument.RulesKey,
+            [.. valid.Select(item => new BatchEntry(item.Entry.Name, current => Merge(item.Body!, current)))],
+            request.DryRun,
+            request.Who,
+            caller);
+        var stored = valid.Zip(outcomes).Where(item => item.Second.Error is null)
+            .ToDictionary(item => item.First.Entry.Name, item => item.First.Body!, StringComparer.Ordinal);
+        var statuses = await rules.ValidateAsync(stored).ConfigureAwait(false);
+        foreach (var ((entry, _), outcome) in valid.Zip(outcomes))
+        {
+            entry.Change = outcome.Change;
+            entry.Reason = outcome.Error?.Replace($"rules.{entry.Name}.query", "expr", StringComparison.Ordinal) ?? "";
+            entry.MissingMetrics.Add((statuses as RuleStatusList)?.Rules.GetValueOrDefault(entry.Name)?.MissingMetrics ?? []);
+            entry.Status = outcome.Error is not null ? ImportStatus.Unsupported
+                : entry.MissingMetrics.Count > 0 || statuses is not RuleStatusList ? ImportStatus.NoData
+                : ImportStatus.Working;
+        }
+
+        warnings = statuses is QueryRefused refused ? [.. warnings, $"cannot verify which metrics exist: {refused.Text}"] : warnings;
+        return new ImportReport { Entries = { converted.Select(item => item.Entry) }, Warnings = { warnings } };
+    }
+
+    /// <summary>Keeps the settings that were added to a previously imported rule, such as overrides or <c>enabled</c>.</summary>
+    private static HoconObject Merge(HoconObject imported, ConfigItem? current)
+    {
+        if (current is null)
+        {
+            return imported;
+        }
+
+        var body = HoconReader.Read(current.Body, current.Name);
+        var added = body.Fields.Where(field => !PrometheusRuleConverter.ImportedKeys.Contains(field.Key)).ToList();
+        return current.DefaultBody.Length == 0 && body.TryGet("query", out _) && !added.Exists(field => field.Key is "above" or "below")
+            ? new HoconObject([.. imported.Fields, .. added], default)
+            : throw new ConfigError(QueryRefusal.Conflict, "a different rule has this name; rename the alert in the file");
+    }
+}

@@ -1,0 +1,205 @@
+using System.Text.RegularExpressions;
+using ClusterMonitor.Seed.Alerts.Rules;
+using ClusterMonitor.Seed.PromQL;
+
+namespace ClusterMonitor.Seed.Configuration.Import;
+
+/// <param name="Entry">The line of the report. Its reason is set if the rule cannot be converted.</param>
+/// <param name="Body">The settings of the rule, or null if it cannot be converted.</param>
+internal sealed record ConvertedEntry(ImportedEntry Entry, HoconObject? Body);
+
+/// <summary>Converts Prometheus rule files, and PrometheusRule resources of Kubernetes, to query rules.</summary>
+internal sealed partial class PrometheusRuleConverter
+{
+    /// <summary>The keys that an import sets. Other keys of an imported rule belong to the user.</summary>
+    public static readonly ImmutableArray<string> ImportedKeys = ["query", "for", "clear-for", "severity", "labels", "text"];
+
+    private const string OmittedActionNote = "some template actions are not supported and were omitted from the text";
+    private const int MaxRules = 5_000;
+    private const int MaxLabels = 100;
+
+    /// <summary>Limits the converted text, because aliases can repeat a large value in every rule.</summary>
+    private const int MaxTotalLength = 8 << 20;
+
+    /// <summary>Leaves room for a suffix that makes the name unique.</summary>
+    private const int MaxNameLength = 50;
+
+    private static readonly string[] RuleKeys = ["alert", "expr", "for", "keep_firing_for", "labels", "annotations"];
+    private static readonly string[] IgnoredGroupKeys = ["interval", "query_offset", "limit"];
+    private static readonly string[] TextAnnotations = ["summary", "description", "message"];
+
+    private readonly List<ConvertedEntry> _entries = [];
+    private readonly HashSet<string> _names = new(StringComparer.OrdinalIgnoreCase);
+    private readonly Dictionary<string, int> _duplicateCounts = new(StringComparer.OrdinalIgnoreCase);
+    private long _totalLength;
+
+    /// <exception cref="UserError">A file is not a rule file, or the files exceed a limit.</exception>
+    public static List<ConvertedEntry> Convert(IEnumerable<ImportFile> files)
+    {
+        var converter = new PrometheusRuleConverter();
+        foreach (var file in files)
+        {
+            var documents = YamlTree.Parse(file.Name, file.Text).Select(root => root["spec"] ?? root)
+                .Where(root => root.Fields?.ContainsKey("groups") ?? false).ToList();
+            if (documents.Count == 0)
+            {
+                throw new UserError($"{file.Name}: not a Prometheus rule file; expected a top-level \"groups\" list");
+            }
+
+            foreach (var group in documents.SelectMany(root => GetList(file, root, "groups")))
+            {
+                GetList(file, group, "rules").ForEach(rule => converter.Add(file, group, rule));
+            }
+        }
+
+        return converter._entries;
+    }
+
+    /// <summary>Converts a Go template to a text template. Actions that have no equivalent are omitted and added to the notes.</summary>
+    public static string ConvertTemplate(string template, ICollection<string> notes)
+    {
+        var text = new StringBuilder();
+        foreach (var (index, part) in ActionRegex().Split(template).Index())
+        {
+            var action = part.Trim().Trim('-').Trim();
+            if (index % 2 == 0)
+            {
+                text.Append(new StringBuilder(part).Replace("{", "{{").Replace("}", "}}"));
+            }
+            else if (GetPlaceholder(action) is { } placeholder)
+            {
+                text.Append('{').Append(placeholder).Append('}');
+            }
+            else if (!notes.Contains(OmittedActionNote))
+            {
+                notes.Add(OmittedActionNote);
+            }
+        }
+
+        return string.Join(' ', text.ToString().Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));
+    }
+
+    private static string? GetPlaceholder(string action) =>
+        action.Split(' ')[0] is "if" or "else" or "range" or "with" or "end" ? null
+        : LabelRegex().Match(action) is { Success: true, Groups: [_, { Value: var label }] } ? label == "instance" ? "node" : label
+        : action is "$labels" or ".Labels" ? "instance"
+        : !action.Contains("$value", StringComparison.Ordinal) && !action.Contains(".Value", StringComparison.Ordinal) ? null
+        : action.Contains("humanizePercentage", StringComparison.Ordinal) ? "percent"
+        : "value";
+
+    private static List<YamlValue> GetList(ImportFile file, YamlValue parent, string key) =>
+        parent.Fields is null ? throw new UserError($"{file.Name}:{parent.Line}: expected a mapping with a \"{key}\" list")
+        : parent[key] is { } value ? value.Items ?? throw new UserError($"{file.Name}:{value.Line}: \"{key}\" must be a list")
+        : parent.Fields.ContainsKey(key) ? []
+        : throw new UserError($"{file.Name}:{parent.Line}: missing \"{key}\" list");
+
+    private static string? FindError(YamlValue rule) =>
+        rule["record"] is not null ? "recording rules are not supported; use the expression in the alerting rules instead"
+        : rule["alert"]?.Text is null || rule["expr"]?.Text is null ? "a rule requires \"alert\" and \"expr\""
+        : rule.Fields!.Keys.FirstOrDefault(key => !RuleKeys.Contains(key)) is { } unknown
+            ? $"unknown key \"{FreeTextTruncator.Truncate(unknown)}\"{SpellingSuggester.FormatHint(unknown, RuleKeys)}"
+        : Array.Find(["for", "keep_firing_for"], key => rule[key] is { } value && ConvertDuration(value) is null) is { } duration
+            ? $"\"{duration}\" must be a duration, such as 5m or 1h30m"
+        : Array.Find(["labels", "annotations"], key => !IsTextMap(rule[key])) is { } map
+            ? $"\"{map}\" must map up to {MaxLabels} names to text"
+        : null;
+
+    private static bool IsTextMap(YamlValue? map) =>
+        map is null || (map.Fields is { Count: <= MaxLabels } fields && fields.Values.All(value => value.Text is not null));
+
+    private static string? ConvertDuration(YamlValue? value) =>
+        value?.Text is not { } text || !PromQLDuration.TryParse(text, out var ms) ? null
+        : ms % 3_600_000 == 0 && ms > 0 ? $"{ms / 3_600_000}h"
+        : ms % 60_000 == 0 && ms > 0 ? $"{ms / 60_000}m"
+        : ms % 1000 == 0 ? $"{ms / 1000}s"
+        : $"{ms}ms";
+
+    private static string? ConvertSeverity(string label) => label.ToUpperInvariant() switch
+    {
+        "CRITICAL" or "PAGE" or "ERROR" or "FATAL" or "EMERGENCY" or "HIGH" => "critical",
+        "WARNING" or "WARN" or "TICKET" or "MEDIUM" or "" => "warning",
+        "INFO" or "NONE" or "LOW" => "info",
+        _ => null,
+    };
+
+    private static HoconValue Quote(string text) => new HoconScalar(text, quoted: true, default);
+
+    private void Add(ImportFile file, YamlValue group, YamlValue rule)
+    {
+        var name = FreeTextTruncator.Truncate((rule["alert"] ?? rule["record"])?.Text ?? "");
+        var entry = new ImportedEntry { Kind = RulesDocument.RulesKey, Name = name, Source = $"{file.Name}:{rule.Line}" };
+        entry.Reason = FindError(rule) ?? (IsTextMap(group["labels"]) ? "" : "the labels of the group must map names to text");
+        _entries.Add(new ConvertedEntry(entry, entry.Reason.Length > 0 ? null : ConvertRule(group, rule, entry)));
+        if (_entries.Count > MaxRules || _totalLength > MaxTotalLength)
+        {
+            throw new UserError($"{entry.Source}: more than {MaxRules:N0} rules or {MaxTotalLength >> 20} MiB of text; import fewer files");
+        }
+    }
+
+    private HoconObject ConvertRule(YamlValue group, YamlValue rule, ImportedEntry entry)
+    {
+        // Annotations such as runbook_url become labels, so that they reach the receivers whole.
+        var labels = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        var annotations = rule["annotations"]?.Fields ?? [];
+        List<string> texts = [.. TextAnnotations.Select(key => annotations.GetValueOrDefault(key)?.Text).OfType<string>()];
+        var others = annotations.Where(annotation => !TextAnnotations.Contains(annotation.Key));
+        foreach (var (key, value) in others.Concat(group["labels"]?.Fields ?? []).Concat(rule["labels"]?.Fields ?? []))
+        {
+            _totalLength += key.Length + value.Text!.Length;
+            if (value.Text.Contains("{{", StringComparison.Ordinal))
+            {
+                texts.Add($"{key}: {value.Text}");
+                entry.Notes.Add($"\"{FreeTextTruncator.Truncate(key)}\" is a template, so it was added to the text instead of the labels");
+            }
+            else
+            {
+                labels[key] = value.Text;
+            }
+        }
+
+        var severity = ConvertSeverity(labels.GetValueOrDefault("severity", ""));
+        if (severity is null)
+        {
+            entry.Notes.Add($"unknown severity \"{FreeTextTruncator.Truncate(labels["severity"])}\" was imported as warning");
+        }
+        else
+        {
+            labels.Remove("severity");
+        }
+
+        entry.Notes.Add(IgnoredGroupKeys.Where(key => group[key] is not null).Select(key => $"\"{key}\" of the group is ignored"));
+        entry.Name = GetUniqueName(rule["alert"]!.Text!, severity ?? "warning");
+        _totalLength += rule["expr"]!.Text!.Length + texts.Sum(text => (long)text.Length);
+        var text = string.Join(" - ", texts.Select(t => _totalLength > MaxTotalLength ? "" : ConvertTemplate(t, entry.Notes)).Except([""]));
+        var labelBlock = new HoconObject([.. labels.Select(label => KeyValuePair.Create(label.Key, Quote(label.Value)))], default);
+        (string Key, HoconValue? Value)[] fields =
+        [
+            ("query", Quote(rule["expr"]!.Text!.Trim())),
+            ("for", ConvertDuration(rule["for"]) is { } duration ? Quote(duration) : null),
+            ("clear-for", ConvertDuration(rule["keep_firing_for"]) is { } delay ? Quote(delay) : null),
+            ("severity", Quote(severity ?? "warning")),
+            ("labels", labels.Count > 0 ? labelBlock : null),
+            ("text", text.Length > 0 ? Quote(text) : null),
+        ];
+        return new HoconObject([.. fields.Where(f => f.Value is not null).Select(f => KeyValuePair.Create(f.Key, f.Value!))], default);
+    }
+
+    /// <summary>Prometheus allows the same name for several rules, which is common for one alert with two severities.</summary>
+    private string GetUniqueName(string alert, string severity)
+    {
+        var name = string.Concat(alert.Trim().Take(MaxNameLength).Select(c => char.IsAsciiLetterOrDigit(c) || c is '_' ? c : '-'));
+        var unique = _names.Contains(name) ? $"{name}-{severity}" : name;
+        while (!_names.Add(unique))
+        {
+            unique = $"{name}-{_duplicateCounts[name] = _duplicateCounts.GetValueOrDefault(name, 1) + 1}";
+        }
+
+        return unique;
+    }
+
+    [GeneratedRegex(@"\{\{(.*?)\}\}", RegexOptions.Singleline | RegexOptions.NonBacktracking)]
+    private static partial Regex ActionRegex();
+
+    [GeneratedRegex(@"(?:\$labels|\.Labels)(?:\.|\s+"")(\w+)", RegexOptions.NonBacktracking)]
+    private static partial Regex LabelRegex();
+}

@@ -1,0 +1,126 @@
+using YamlDotNet.Core;
+using YamlDotNet.Core.Events;
+
+namespace ClusterMonitor.Seed.Configuration.Import;
+
+/// <summary>A YAML scalar, sequence or mapping. The representation model of YamlDotNet limits neither depth nor alias expansion.</summary>
+internal sealed record YamlValue(long Line)
+{
+    /// <summary>The text of a scalar, which is empty for null.</summary>
+    public string? Text { get; init; }
+
+    public List<YamlValue>? Items { get; init; }
+
+    public Dictionary<string, YamlValue>? Fields { get; init; }
+
+    public YamlValue? this[string key] => Fields?.GetValueOrDefault(key) is { Text: not "" } value ? value : null;
+}
+
+internal sealed class YamlTree
+{
+    private const int MaxDepth = 32;
+    private const int MaxMergedKeys = 1_000_000;
+
+    private readonly Dictionary<AnchorName, YamlValue> _anchors = [];
+    private readonly Parser _parser;
+    private int _mergedKeyCount;
+
+    private YamlTree(string text) => _parser = new Parser(new StringReader(text));
+
+    /// <summary>Returns the root of each document.</summary>
+    /// <exception cref="UserError">The text is not valid YAML.</exception>
+    public static List<YamlValue> Parse(string fileName, string text)
+    {
+        var tree = new YamlTree(text);
+        try
+        {
+            return tree.ReadDocuments();
+        }
+        catch (YamlException e)
+        {
+            throw new UserError($"{fileName}:{e.Start.Line}:{e.Start.Column}: invalid YAML: {e.Message}", e);
+        }
+        catch (Exception e) when (e is InvalidOperationException or ArgumentException)
+        {
+            // The scanner reports some malformed input with these exceptions.
+            throw new UserError($"{fileName}:{tree._parser.Current?.End.Line ?? 1}: invalid YAML", e);
+        }
+    }
+
+    private List<YamlValue> ReadDocuments()
+    {
+        List<YamlValue> documents = [];
+        _parser.Consume<StreamStart>();
+        while (_parser.TryConsume<DocumentStart>(out _))
+        {
+            documents.Add(Read(0));
+            _parser.Consume<DocumentEnd>();
+        }
+
+        _parser.Consume<StreamEnd>();
+        return documents;
+    }
+
+    private YamlValue Read(int depth)
+    {
+        if (_parser.TryConsume<AnchorAlias>(out var alias))
+        {
+            return _anchors.GetValueOrDefault(alias.Value) ?? throw CreateError(alias, $"unknown anchor {alias.Value}");
+        }
+
+        var start = _parser.Consume<NodeEvent>();
+        var value = start switch
+        {
+            _ when depth > MaxDepth => throw CreateError(start, $"nested more than {MaxDepth} levels deep"),
+            Scalar { Style: ScalarStyle.Plain, Value: "~" or "null" } => new YamlValue(start.Start.Line) { Text = "" },
+            Scalar scalar => new YamlValue(start.Start.Line) { Text = scalar.Value },
+            SequenceStart => new YamlValue(start.Start.Line) { Items = ReadItems(depth) },
+            _ => new YamlValue(start.Start.Line) { Fields = ReadFields(depth) },
+        };
+        return start.Anchor.IsEmpty ? value : _anchors[start.Anchor] = value;
+    }
+
+    private List<YamlValue> ReadItems(int depth)
+    {
+        List<YamlValue> items = [];
+        while (!_parser.TryConsume<SequenceEnd>(out _))
+        {
+            items.Add(Read(depth + 1));
+        }
+
+        return items;
+    }
+
+    private Dictionary<string, YamlValue> ReadFields(int depth)
+    {
+        var fields = new Dictionary<string, YamlValue>(StringComparer.Ordinal);
+        var start = _parser.Current!;
+        while (!_parser.TryConsume<MappingEnd>(out _))
+        {
+            var keyEvent = _parser.Current!;
+            var key = Read(depth + 1).Text ?? throw CreateError(keyEvent, "a key must be text; quote values that start with {{");
+            if (!fields.TryAdd(key, Read(depth + 1)))
+            {
+                throw CreateError(keyEvent, $"duplicate key {FreeTextTruncator.Truncate(key)}");
+            }
+        }
+
+        fields.Remove("<<", out var merge);
+        foreach (var source in merge is null ? [] : merge.Items ?? [merge])
+        {
+            if ((_mergedKeyCount += 1 + (source.Fields?.Count ?? 0)) > MaxMergedKeys)
+            {
+                throw CreateError(start, "too many merged keys");
+            }
+
+            foreach (var (key, value) in source.Fields ?? [])
+            {
+                fields.TryAdd(key, value);
+            }
+        }
+
+        return fields;
+    }
+
+    private static YamlException CreateError(ParsingEvent position, string message) => new(position.Start, position.End, message);
+}

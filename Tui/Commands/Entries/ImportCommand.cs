@@ -1,0 +1,102 @@
+using System.CommandLine;
+
+namespace ClusterMonitor.Tui.Commands.Entries;
+
+/// <summary>Implements <c>clustermonitor import</c>. The seed converts the files.</summary>
+internal static class ImportCommand
+{
+    private const string PrometheusRules = "prometheus-rules";
+
+    /// <summary>Keeps the request below the maximum message size.</summary>
+    private const int MaxTotalBytes = 2 << 20;
+
+    private static readonly TimeSpan ImportTimeout = TimeSpan.FromMinutes(1);
+
+    public static void AddTo(ProgramCommand group)
+    {
+        var command = group.AddCommand(PrometheusRules, "Import the alerting rules of Prometheus rule files");
+        var files = new Argument<string[]>("FILE") { Description = "Rule files in YAML format", Arity = ArgumentArity.OneOrMore };
+        var dryRun = new Option<bool>("--dry-run") { Description = "Print the report without changing anything" };
+        var json = new Option<bool>("--json") { Description = "Print one JSON object per rule" };
+        command.Add(files, dryRun, json);
+        command.SetHandler(run => RunAsync(
+            run,
+            new ImportConfig
+            {
+                Format = PrometheusRules,
+                Files = { ReadFiles(run.Arguments.GetValue(files)!) },
+                DryRun = run.Arguments.GetValue(dryRun),
+                Who = CurrentUser.GetName(run.Context.Environment.GetValueOrDefault),
+            },
+            run.Arguments.GetValue(json)));
+    }
+
+    private static List<ImportFile> ReadFiles(string[] paths)
+    {
+        List<ImportFile> files = [];
+        var buffer = new char[MaxTotalBytes + 1];
+        var totalBytes = 0;
+        foreach (var path in paths.DistinctBy(path => path.Length == 0 ? path : Path.GetFullPath(path)))
+        {
+            try
+            {
+                using var reader = new StreamReader(Directory.Exists(path) ? throw new IOException("it is a directory") : path);
+                var text = new string(buffer, 0, reader.ReadBlock(buffer));
+                totalBytes += Encoding.UTF8.GetByteCount(text);
+                files.Add(totalBytes <= MaxTotalBytes
+                    ? new ImportFile { Name = path, Text = text }
+                    : throw new UserError($"{path}: the files exceed {MaxTotalBytes >> 20} MiB in total; import fewer files at a time"));
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
+            {
+                throw new UserError($"cannot read {path}: {e.Message}", e);
+            }
+        }
+
+        return files;
+    }
+
+    private static async Task<int> RunAsync(CommandInvocation run, ImportConfig request, bool asJson)
+    {
+        await using var link = SeedLink.Open(run);
+        var report = await link.AskAsync<ImportReport>(request, ImportTimeout).ConfigureAwait(false);
+        var entries = report.Entries.Select(ImportedEntryDto.From).ToList();
+        foreach (var warning in report.Warnings)
+        {
+            run.Context.WriteError($"warning: {warning}");
+        }
+
+        if (asJson)
+        {
+            JsonLinesOutput.Write(run, entries);
+            return ExitCodes.Success;
+        }
+
+        foreach (var entry in entries)
+        {
+            await run.PrintAsync($"{entry.Status.Replace('-', ' '),-12} {entry.Name}").ConfigureAwait(false);
+            foreach (var detail in GetDetails(entry))
+            {
+                await run.PrintAsync($"{"",-14} {detail}").ConfigureAwait(false);
+            }
+        }
+
+        return await run.PrintAsync(
+            $"{Count(ImportStatus.Working)} working, {Count(ImportStatus.NoData)} lacking data, "
+                + $"{Count(ImportStatus.Unsupported)} unsupported. "
+                + $"{(request.DryRun ? "Would create" : "Created")} {CountChanges("created")}, "
+                + $"{(request.DryRun ? "update" : "updated")} {CountChanges("updated")}; {CountChanges("unchanged")} unchanged"
+                + (request.DryRun ? " (dry run)" : "")).ConfigureAwait(false);
+
+        int Count(ImportStatus status) => report.Entries.Count(entry => entry.Status == status);
+
+        int CountChanges(string change) => entries.Count(entry => entry.Change == change);
+    }
+
+    private static IEnumerable<string> GetDetails(ImportedEntryDto entry) =>
+    [
+        .. entry.Reason is null ? [] : new[] { $"{entry.Source}: {entry.Reason}" },
+        .. entry.MissingMetrics.Select(metric => $"no node reports {metric}"),
+        .. entry.Notes,
+    ];
+}
