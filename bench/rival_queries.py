@@ -101,7 +101,9 @@ def compare_one_series(servers: list[Server], names: list[str], node: str, end: 
         last = end + JOURNAL_SECONDS - 1000 + index
         return server.query(f'{names[index % 10 * 9]}{{node="{node}"}}', last - 3599, last, 1)
 
-    measure("warm-up", servers[:1], first, 300, 3590)
+    for request in (first, refresh, history, first):
+        measure("warm-up", servers[:1], request, 200, 3590)
+        time.sleep(1)  # Lets the JIT compiler finish.
     measure("one series, 1 h, repeated", servers, refresh, 400, 3590)
     measure("one series, 1 h, first time", servers, lambda server, index: first(server, 1000 + index), 400, 3590)
     measure("one series, 1 h, history route", servers, history, 400, 3590)
@@ -124,13 +126,13 @@ def compare_fleet(servers: list[Server], nodes: int, end: int, step: int, rounds
         return query(server, "", max(end, last - (2 * rounds - 1 - index) * step))
 
     points = nodes * (span // step - 1)
-    measure("warm-up", [seed], lambda server, index: first(server, 1000 + index), 5, points)
+    measure("warm-up", [seed], lambda server, index: first(server, 1000 + index), 10, points)
     measure(f"fleet, {label}, first time", servers, first, rounds, points)
     measure(f"fleet, {label}, repeated", [seed, victoria], refresh, rounds, points)
 
 
 def compare_fleets(servers: list[Server], nodes: int, end: int) -> None:
-    """Measure all fleet queries, and compare the values of one. Prometheus 2 includes the start of a window, so its window is 1 ms shorter."""
+    """Measure all fleet queries, and compare the values of one. Prometheus 2 includes the start of a window, so it gets 1 ms less."""
     seed, prometheus, victoria = servers
     compare_fleet(servers, nodes, end, 15, 15)
     compare_fleet(servers, nodes, end, 120, 5)
@@ -152,7 +154,8 @@ def start_peers(cluster: Cluster, find: Callable[[str], str]) -> list[Server]:
     with open(config, "w", encoding="utf-8"):
         ports = [free_port(), free_port()]
     prometheus = cluster.start(
-        find("prometheus"), f"--config.file={config}", f"--storage.tsdb.path={cluster.dir}/prometheus", "--web.enable-remote-write-receiver",
+        find("prometheus"), f"--config.file={config}", f"--storage.tsdb.path={cluster.dir}/prometheus",
+        "--web.enable-remote-write-receiver",
         "--storage.tsdb.min-block-duration=24h", "--storage.tsdb.max-block-duration=24h", f"--web.listen-address=127.0.0.1:{ports[0]}",
     )  # fmt: skip
     victoria = cluster.start(

@@ -9,6 +9,7 @@ internal static class PromQLResults
     public const string BadData = "bad_data";
     public const string Execution = "execution";
     public const string Timeout = "timeout";
+    public const string Unavailable = "unavailable";
 
     /// <summary>Exceeds the query timeout of the seed, whose error message is more helpful.</summary>
     public static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(40);

@@ -103,6 +103,9 @@ internal sealed class PrometheusJsonWriter(IBufferWriter<byte> output)
             yield return i;
         }
 
+        ArrayPool<byte>.Shared.Return(_timeSlots);
+        _timeSlots = [];
+        _formattedTimes = default;
         if (result.Type == PromQLResultType.String)
         {
             output.Write("["u8);
@@ -216,7 +219,8 @@ internal sealed class PrometheusJsonWriter(IBufferWriter<byte> output)
         var times = series.GetTimesMs();
         if (_timeSlots.Length < times.Length * TimeSlotBytes)
         {
-            _timeSlots = GC.AllocateUninitializedArray<byte>(times.Length * TimeSlotBytes);
+            ArrayPool<byte>.Shared.Return(_timeSlots);
+            _timeSlots = ArrayPool<byte>.Shared.Rent(times.Length * TimeSlotBytes);
         }
 
         for (var i = 0; i < times.Length; i++)

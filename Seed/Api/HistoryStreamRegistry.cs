@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using ClusterMonitor.Seed.Metrics.Query;
 
 namespace ClusterMonitor.Seed.Api;
@@ -67,7 +68,6 @@ internal sealed class HistoryStreamRegistry
     public const long IdleTimeoutMs = 60_000;
 
     private readonly Dictionary<ulong, HistoryStream> _streams = [];
-    private ulong _lastStreamId;
 
     public int Count => _streams.Count;
 
@@ -79,7 +79,9 @@ internal sealed class HistoryStreamRegistry
             return null;
         }
 
-        var stream = new HistoryStream(++_lastStreamId, owner, parts) { LastRequestMonotonicMs = monotonicMs };
+        // With a shared database, all clients of a seed have the same address, so the ID must not be predictable.
+        var id = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))) | 1;
+        var stream = new HistoryStream(id, owner, parts) { LastRequestMonotonicMs = monotonicMs };
         _streams.Add(stream.Id, stream);
         return stream;
     }

@@ -58,6 +58,30 @@ public sealed class DenseBlockTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public void Random_columns_of_every_width_and_density_round_trip()
+    {
+        var random = new Random(1);
+        for (var round = 0; round < 300; round++)
+        {
+            var (count, bits, density) = (random.Next(1, 400), random.Next(64), random.NextDouble());
+            var noise = Enumerable.Range(0, count)
+                .Select(_ => random.NextDouble() < density ? (random.NextInt64() >> bits) * (random.Next(3) - 1) : 0).ToArray();
+            var total = 0L;
+            long[][] columns =
+            [
+                noise,
+                [.. noise.Select(value => total = unchecked(total + value))],
+                [.. noise.Select(value => unchecked(value + random.Next(2)))],
+                [.. noise.Select(_ => noise[random.Next(Math.Min(count, 5))])],
+                [.. noise.Select(value => random.Next(9) == 0 ? MetricValue.Missing : value)],
+            ];
+            var block = DenseBlock.Encode(0, new SampleColumns([.. Enumerable.Range(0, count).Select(i => i * 1000L)], columns, [], []));
+
+            Assert.Equal(columns, SampleBlock.Open(block).ReadColumns().Values);
+        }
+    }
+
+    [Fact]
     public void Decodes_the_version_3_block_fixture()
     {
         var (schema, samples) = SampleBlockTests.CreateWireFixture();

@@ -56,43 +56,60 @@ internal sealed class DenseColumnReader
     {
         var model = _threadModel ??= new ResidualModel();
         model.Begin(_header.BaseBits, (_header.Flags & DenseColumn.IsSigned) != 0);
-        var decoder = new RangeDecoder(_bytes.Span[_header.SymbolRange], _bytes.Span[_header.RawBitsRange]);
-        var recent = _header.Model == DenseEncoding.Recent ? new RecentValues() : null;
         destination[0] = _header.FirstValue;
-        recent?.MoveToFront(_header.FirstValue, RecentValues.Capacity);
+        var isRecent = _header.Model == DenseEncoding.Recent;
+        var isValid = isRecent
+            ? TryReadRecent(model, destination, companionTrace, trace)
+            : TryReadResiduals(model, destination, companionTrace, trace);
+        if (!isValid)
+        {
+            throw new InvalidDataException("unexpected end of dense block column");
+        }
+
+        if (!isRecent)
+        {
+            Encoding.Integrate(_header.FirstValue, terms, destination);
+        }
+    }
+
+    private bool TryReadResiduals(ResidualModel model, Span<long> destination, byte[]? companionTrace, Span<byte> trace)
+    {
+        var decoder = new RangeDecoder(_bytes.Span[_header.SymbolRange], _bytes.Span[_header.RawBitsRange]);
+        var divisor = (long)_header.Divisor;
         for (var i = 1; i < destination.Length; i++)
         {
-            byte rowTrace = 0;
-            var recentIndex = recent is null ? RecentValues.Capacity : model.CodeRecentIndex(ref decoder, 0);
-            if (recentIndex == RecentValues.Capacity)
-            {
-                destination[i] = unchecked(model.Code(
-                    ref decoder, 0, companionTrace is null ? -1 : companionTrace[i], out rowTrace) * (long)_header.Divisor);
-            }
-
-            if (recent is not null)
-            {
-                destination[i] = recentIndex < RecentValues.Capacity
-                    ? recent.GetValue(recentIndex)
-                    : unchecked(destination[i - 1] + destination[i]);
-                recent.MoveToFront(destination[i], recentIndex);
-            }
-
+            var companion = companionTrace is null ? -1 : companionTrace[i];
+            destination[i] = unchecked(model.Code(ref decoder, 0, companion, out var rowTrace) * divisor);
             if (!trace.IsEmpty)
             {
                 trace[i] = rowTrace;
             }
         }
 
-        if (decoder.IsExhausted)
+        return !decoder.IsExhausted;
+    }
+
+    private bool TryReadRecent(ResidualModel model, Span<long> destination, byte[]? companionTrace, Span<byte> trace)
+    {
+        var decoder = new RangeDecoder(_bytes.Span[_header.SymbolRange], _bytes.Span[_header.RawBitsRange]);
+        var recent = new RecentValues();
+        recent.MoveToFront(_header.FirstValue, RecentValues.Capacity);
+        for (var i = 1; i < destination.Length; i++)
         {
-            throw new InvalidDataException("unexpected end of dense block column");
+            byte rowTrace = 0;
+            var companion = companionTrace is null ? -1 : companionTrace[i];
+            var index = model.CodeRecentIndex(ref decoder, 0);
+            destination[i] = index < RecentValues.Capacity
+                ? recent.GetValue(index)
+                : unchecked(destination[i - 1] + (model.Code(ref decoder, 0, companion, out rowTrace) * (long)_header.Divisor));
+            recent.MoveToFront(destination[i], index);
+            if (!trace.IsEmpty)
+            {
+                trace[i] = rowTrace;
+            }
         }
 
-        if (recent is null)
-        {
-            Encoding.Integrate(_header.FirstValue, terms, destination);
-        }
+        return !decoder.IsExhausted;
     }
 
     private void ReadSparse(Span<long> destination)

@@ -63,11 +63,12 @@ internal sealed record DenseEncoding(int Model, int CompanionDistance, DenseTerm
         values[0] = first;
         unchecked
         {
-            var delta = 0L;
-            for (var i = 1; i < values.Length; i++)
+            var (model, delta, baseline) = (Model, 0L, first);
+            foreach (ref var value in values[1..])
             {
-                delta = Model == DeltaOfDelta ? delta + values[i] : values[i];
-                values[i] = delta + values[Model == Level ? 0 : i - 1];
+                delta = model == DeltaOfDelta ? delta + value : value;
+                value = baseline + delta;
+                baseline = model == Level ? baseline : value;
             }
         }
     }

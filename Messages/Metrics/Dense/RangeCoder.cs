@@ -123,20 +123,23 @@ internal struct RangeEncoder(ByteBuffer output, BitWriter rawBits) : ISymbolCode
 }
 
 /// <summary>Decodes the output of <see cref="RangeEncoder"/>.</summary>
+/// <remarks>All instance methods are inlined and the slow paths are static, so that the JIT keeps the state in registers.</remarks>
 internal ref struct RangeDecoder : ISymbolCoder
 {
     private const int MaxOverreadBytes = 16;
 
     private readonly ReadOnlySpan<byte> _source;
-    private BitReader _rawBits;
+    private readonly ReadOnlySpan<byte> _rawBits;
+    private long _rawPosition;
     private ulong _range = ulong.MaxValue;
     private ulong _code;
     private int _offset;
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public RangeDecoder(ReadOnlySpan<byte> source, ReadOnlySpan<byte> rawBits)
     {
         _source = source;
-        _rawBits = new BitReader(rawBits);
+        _rawBits = rawBits;
         _code = ((ulong)ReadUInt32() << 32) | ReadUInt32();
     }
 
@@ -164,6 +167,15 @@ internal ref struct RangeDecoder : ISymbolCoder
     private int Code(Vector256<short> cdf)
     {
         var unit = _range >> RangeCode.PrecisionBits;
+
+        // Most residuals are zero. Testing for the first symbol avoids the division.
+        var firstFrequency = cdf.GetElement(1);
+        if (_code < unit * (uint)firstFrequency)
+        {
+            NarrowRange(unit, 0, firstFrequency);
+            return 0;
+        }
+
         var target = (short)Math.Min(_code / unit, RangeCode.TotalFrequency - 1);
         var decoded = BitOperations.PopCount(Vector256.LessThanOrEqual(cdf, Vector256.Create(target)).ExtractMostSignificantBits()) - 1;
         NarrowRange(
@@ -185,7 +197,18 @@ internal ref struct RangeDecoder : ISymbolCoder
 
     /// <inheritdoc/>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public ulong CodeRawBits(ulong bits, int count) => _rawBits.Read(count);
+    public ulong CodeRawBits(ulong bits, int count)
+    {
+        var position = _rawPosition;
+        _rawPosition += count;
+        return count <= 56 && (position >> 3) + sizeof(ulong) <= _rawBits.Length
+            ? (BinaryPrimitives.ReadUInt64LittleEndian(_rawBits[(int)(position >> 3)..]) >> (int)(position & 7)) & ((1UL << count) - 1)
+            : ReadRawBitsSlowly(_rawBits, position, count);
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static ulong ReadRawBitsSlowly(ReadOnlySpan<byte> bytes, long position, int count) =>
+        new BitReader(bytes, position).Read(count);
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void NarrowRange(ulong unit, int lower, int upper)
@@ -200,19 +223,21 @@ internal ref struct RangeDecoder : ISymbolCoder
     }
 
     /// <summary>Reads the next four bytes in big-endian order, padding with zeros past the end of the input.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private uint ReadUInt32()
     {
         var offset = _offset;
         _offset += 4;
-        if (offset + 4 <= _source.Length)
-        {
-            return BinaryPrimitives.ReadUInt32BigEndian(_source[offset..]);
-        }
+        return offset + 4 <= _source.Length ? BinaryPrimitives.ReadUInt32BigEndian(_source[offset..]) : ReadPadded(_source, offset);
+    }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static uint ReadPadded(ReadOnlySpan<byte> source, int offset)
+    {
         var result = 0u;
         for (var i = 0; i < 4; i++)
         {
-            result = (result << 8) | (offset + i < _source.Length ? _source[offset + i] : 0u);
+            result = (result << 8) | (offset + i < source.Length ? source[offset + i] : 0u);
         }
 
         return result;

@@ -76,6 +76,7 @@ internal sealed class ResidualModel
     public static ulong GetMagnitude(long value) => unchecked(value < 0 ? (ulong)-value : (ulong)value);
 
     /// <summary>Encodes or decodes an index into the list of recent values.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public int CodeRecentIndex<T>(ref T coder, int index)
         where T : struct, ISymbolCoder, allows ref struct => _lastRecentIndex = _recentIndexModel.Code(ref coder, _lastRecentIndex, index);
 

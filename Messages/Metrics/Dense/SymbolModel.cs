@@ -42,6 +42,7 @@ internal sealed class SymbolModel(int contextCount)
     }
 
     /// <summary>Returns the current cumulative frequencies of a context.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public ReadOnlySpan<short> GetCdf(int context) => _cdfs.AsSpan(context * SymbolCount, SymbolCount);
 
     /// <summary>Updates a context after the specified symbol has been coded.</summary>

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using ClusterMonitor.Seed.Metrics.Archive;
 using ClusterMonitor.Seed.Metrics.Mapping;
+using ClusterMonitor.Seed.Metrics.Query;
 using ClusterMonitor.Seed.Metrics.Selection;
 using ClusterMonitor.Seed.PromQL;
 
@@ -38,6 +39,10 @@ internal sealed class PromQLRequestExecutor(PromQLRequest request, HistoryQuerie
             }
 
             return failure;
+        }
+        catch (QueryRefusedException e)
+        {
+            return CreateError(PromQLResults.Unavailable, e.Refusal.Text);
         }
     }
 

@@ -31,7 +31,7 @@ internal sealed class QueryRunner(ICanTell membership, INodeHistory history, Tim
     public async Task<T> RunAsync<T>(ResolvedScope? scope, Func<HistoryQuerier, QueryContext, T> query, CancellationToken cancellationToken)
     {
         var querier = new HistoryQuerier(history, await GetNodesAsync(cancellationToken).ConfigureAwait(false), scope, Cache);
-        return await DedicatedThread.Run(() => query(querier, new QueryContext(Limits, cancellationToken))).ConfigureAwait(false);
+        return await QueryThreads.Run(() => query(querier, new QueryContext(Limits, cancellationToken))).ConfigureAwait(false);
     }
 
     /// <summary>Evaluates an expression on the calling thread. After an await, the evaluation would continue on the thread pool.</summary>

@@ -122,6 +122,11 @@ internal sealed record SampleRun(ulong Incarnation, bool IsSealedBySeed, MetricS
     /// <summary>Returns the samples in the range [<paramref name="fromMs"/>, <paramref name="toMs"/>), or null if there are none.</summary>
     public SampleRun? Slice(long fromMs, long toMs)
     {
+        if (FirstTimestampMs >= fromMs && LastTimestampMs < toMs)
+        {
+            return this;
+        }
+
         var first = FindLowerBound(fromMs);
         return Gather([new SamplePiece(0, first, FindLowerBound(toMs) - first)]);
     }

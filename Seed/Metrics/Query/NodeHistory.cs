@@ -83,18 +83,20 @@ internal sealed class NodeHistory(ICanTell nodes, INodeJournal journal, Action<s
 
             // Reads are blocking, so running them on the thread pool would starve the actors and delay seed heartbeats.
             var readers = Enumerable.Range(0, Math.Min(MaxConcurrency, batches.Count))
-                .Select(_ => DedicatedThread.Run(() => DrainBatches(batches)));
+                .Select(_ => QueryThreads.Run(() => DrainBatches(batches)));
             await Task.WhenAll(readers).ConfigureAwait(false);
         }
 
         return results;
 
-        void DrainBatches(ConcurrentQueue<HistoryContext[]> batches)
+        bool DrainBatches(ConcurrentQueue<HistoryContext[]> batches)
         {
             while (batches.TryDequeue(out var batch))
             {
                 ReadBatch(batch, read, results, cancellationToken);
             }
+
+            return true;
         }
     }
 

@@ -39,7 +39,7 @@ internal sealed class PrometheusEndpoints(IActorRef router, TimeProvider time)
                 StatusCodes.Status401Unauthorized => "unauthorized",
                 StatusCodes.Status403Forbidden => "forbidden",
                 StatusCodes.Status404NotFound => "not_found",
-                StatusCodes.Status503ServiceUnavailable => "unavailable",
+                StatusCodes.Status503ServiceUnavailable => PromQLResults.Unavailable,
                 >= StatusCodes.Status500InternalServerError => "internal",
                 _ => PromQLResults.BadData,
             },
@@ -146,7 +146,7 @@ internal sealed class PrometheusEndpoints(IActorRef router, TimeProvider time)
                 var statusCode = error.Type switch
                 {
                     PromQLResults.BadData => StatusCodes.Status400BadRequest,
-                    PromQLResults.Timeout => StatusCodes.Status503ServiceUnavailable,
+                    PromQLResults.Timeout or PromQLResults.Unavailable => StatusCodes.Status503ServiceUnavailable,
                     _ => StatusCodes.Status422UnprocessableEntity,
                 };
                 await WriteErrorAsync(context, statusCode, FormatError(request, error), error.Type).ConfigureAwait(false);

@@ -15,6 +15,12 @@ internal sealed class SampleBlockFuzzTarget : IFuzzTarget
         yield return SampleBlock.Encode(new MetricSchema([gauge]), CreateSamples(1, 1, false));
         yield return SampleBlock.Encode(new MetricSchema([gauge, counter]), CreateSamples(10, 2, true));
         yield return SampleBlock.Encode(new MetricSchema([gauge, counter]), CreateSamples(80, 2, false));
+
+        // The columns use the delta, recent-value and companion models.
+        var samples = SampleColumns.Of(2, CreateSamples(200, 2, true));
+        var values = samples.Values[0];
+        long[][] columns = [.. samples.Values, [.. values.Select(v => v % 3 * 1_000_003)], [.. values.Select(v => (v / 7) + (v % 2))]];
+        yield return Messages.Metrics.Dense.DenseBlock.Encode(0, samples with { Values = columns });
     }
 
     public byte[] FixUp(byte[] bytes) =>

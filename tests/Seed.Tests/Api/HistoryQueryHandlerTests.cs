@@ -249,10 +249,11 @@ public sealed class HistoryQueryHandlerTests : AkkaTestKit
     public void Stopping_a_history_stream_cancels_the_read_in_progress()
     {
         _history.Points["a"] = [[1, 1, 1], [2, 2, 2]];
-        _history.ReadGate = new TaskCompletionSource();
         _handler.Tell(new HistoryOpen { Query = new HistoryQuery { Node = "a" } }, TestActor);
-        AwaitAssert(() => Assert.True(_history.Token.CanBeCanceled));
-        _handler.Tell(new HistoryStop { Stream = 1 }, TestActor);
+        var stream = ExpectMsg<HistoryPart>().Stream;
+        _history.ReadGate = new TaskCompletionSource();
+        _handler.Tell(new HistoryNext { Stream = stream }, TestActor);
+        _handler.Tell(new HistoryStop { Stream = stream }, TestActor);
         AwaitAssert(() => Assert.True(_history.Token.IsCancellationRequested));
         _history.ReadGate.SetResult();
         AwaitAssert(() => Assert.True(_history.IsClosed));
@@ -325,6 +326,7 @@ public sealed class HistoryQueryHandlerTests : AkkaTestKit
 
                 foreach (var point in Points.GetValueOrDefault(query.Node, []))
                 {
+                    await (ReadGate?.Task ?? Task.CompletedTask);
                     PartsProduced++;
                     var series = new HistorySeries { Unit = "1" };
                     series.Add(query.FromMs + PartsProduced + (query.StepMs == 1000 ? PeakOffsetMs : 0), point[0], point[1], point[2]);

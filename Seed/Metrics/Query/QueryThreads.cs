@@ -1,0 +1,55 @@
+namespace ClusterMonitor.Seed.Metrics.Query;
+
+/// <summary>
+/// Runs blocking reads and evaluations outside the thread pool, where they would starve the actors. Threads are reused for a few seconds,
+/// because starting one costs a quarter of a small query. Callers limit their own concurrency.
+/// </summary>
+internal static class QueryThreads
+{
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(5);
+    private static readonly Queue<Action> Pending = [];
+    private static int _idleCount;
+
+    public static Task<T> Run<T>(Func<T> work)
+    {
+        var task = new Task<T>(work);
+        lock (Pending)
+        {
+            Pending.Enqueue(() => task.RunSynchronously(TaskScheduler.Default));
+            if (_idleCount >= Pending.Count)
+            {
+                Monitor.Pulse(Pending);
+                return task;
+            }
+        }
+
+        new Thread(Work) { IsBackground = true, Name = "query" }.UnsafeStart();
+        return task;
+    }
+
+    private static void Work()
+    {
+        while (RunNext())
+        {
+        }
+    }
+
+    private static bool RunNext()
+    {
+        Action? next;
+        lock (Pending)
+        {
+            if (Pending.Count == 0)
+            {
+                _idleCount++;
+                Monitor.Wait(Pending, IdleTimeout);
+                _idleCount--;
+            }
+
+            Pending.TryDequeue(out next);
+        }
+
+        next?.Invoke();
+        return next is not null;
+    }
+}
