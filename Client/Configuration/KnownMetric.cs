@@ -200,7 +200,7 @@ internal sealed record KnownMetric(string Name, string Unit, params string[] Att
         CreateRatio("monitor.seed.disk.utilization"),
         new("monitor.seed.lag", "s"),
         new("monitor.seed.database.up", "{database}"),
-        new("monitor.seed.config.failing", "{seed}"),
+        new("monitor.seed.config.failing", "{seed}", "source"),
     ]).ToFrozenDictionary(m => m.Name, StringComparer.Ordinal);
 
     /// <summary>Returns the unit to pass to <see cref="Quantity"/>. Flags and ratios are both reported with the unit 1.</summary>

@@ -3,6 +3,7 @@ using ClusterMonitor.Seed.Alerts.Lifecycle;
 using ClusterMonitor.Seed.Alerts.Queries;
 using ClusterMonitor.Seed.Alerts.Routing;
 using ClusterMonitor.Seed.Alerts.Rules;
+using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Notifications.Delivery;
 
 namespace ClusterMonitor.Seed.Alerts;
@@ -151,11 +152,13 @@ internal sealed class AlertEngine
     public void RemoveNode(string nodeId, ClockReading now) => RemoveNode(nodeId, "node removed", now);
 
     /// <param name="diskUsed">The used fraction of the seed's disk, from 0 to 1, or NaN if unknown.</param>
-    public void RecordSeedMetrics(double diskUsed, ClockReading now, bool isDatabaseUp = true, IReadOnlyList<string>? configProblems = null)
+    public void RecordSeedMetrics(double diskUsed, ClockReading now, bool isDatabaseUp = true, ConfigProblemReport? problems = null)
     {
+        problems ??= new ConfigProblemReport([], [], []);
         Evaluator.EvaluateSeedSample(
-            SeedMetrics.CreateSeedSample(now.WallMs, diskUsed, _maxEvaluationLagMs, isDatabaseUp, configProblems?.Count ?? 0),
-            string.Join("; ", configProblems ?? []),
+            SeedMetrics.CreateSeedSample(now.WallMs, diskUsed, _maxEvaluationLagMs, isDatabaseUp, problems.Seeds.Count),
+            problems,
+            State.OpenAlerts.Values,
             now);
         _maxEvaluationLagMs = 0;
         _hasChanges |= Evaluator.HasActiveMaintenance; // A maintenance window may have expired.

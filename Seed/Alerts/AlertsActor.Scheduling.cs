@@ -1,4 +1,5 @@
 using ClusterMonitor.Seed.Alerts.Routing;
+using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Notifications;
 using ClusterMonitor.Seed.Notifications.Delivery;
 
@@ -8,7 +9,7 @@ namespace ClusterMonitor.Seed.Alerts;
 internal sealed partial class AlertsActor
 {
     private string _configWarning = "";
-    private IReadOnlyList<string> _checkConfigProblems = [];
+    private IReadOnlyList<ConfigProblem>? _checkConfigProblems;
 
     private void RunScheduledTasks(ClockReading now)
     {
@@ -23,7 +24,7 @@ internal sealed partial class AlertsActor
     private void RecordSeedMetrics()
     {
         var seedProblems = _dependencies.GetConfigProblems();
-        IReadOnlyList<string> problems = [.. seedProblems, .. _dependencies.RulesFile.Problems, .. _checkConfigProblems];
+        var problems = new ConfigProblemReport(seedProblems, _dependencies.RulesFile.Problems, _checkConfigProblems);
         _engine.RecordSeedMetrics(_dependencies.GetDiskUsage(), Now, isDatabaseUp: !_dependencies.Journal.IsFailing, problems);
 
         // The problems with rules and checks have their own dashboard warnings.

@@ -215,4 +215,4 @@ internal sealed record CheckStatusChanged(string Name, IReadOnlyDictionary<strin
 internal sealed record RemediationStarted(MachineAction Action);
 
 /// <summary>Lists the configuration errors that prevent checks from running. Replaces the previous list.</summary>
-internal sealed record CheckConfigProblems(IReadOnlyList<string> Problems);
+internal sealed record CheckConfigProblems(IReadOnlyList<Configuration.Store.ConfigProblem> Problems);

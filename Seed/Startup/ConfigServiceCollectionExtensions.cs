@@ -24,18 +24,18 @@ internal static class ConfigServiceCollectionExtensions
                     options.RulesFile,
                     config,
                     () => new RulesFile(options.RulesFile, environment, CreateChannels(), config).ReadDocument(),
-                    () => new RulesFile(options.RulesFile, environment, CreateChannels(), config).ReadFallbackDocument(),
+                    new RulesFile(options.RulesFile, environment, CreateChannels(), config).CreateDocumentFallbackReader(),
                     () => RulesDocument.Default);
             })
             .AddSingleton(provider => new ConfigFileCache<Dictionary<string, HoconObject>>(
                 options.Folder.ChecksFile,
                 provider.GetRequiredService<IConfigSource>(),
                 () => ChecksFile.Parse(options.Folder.ChecksFile, environment).Entries,
-                () => FileFallback.Find(
-                    provider.GetRequiredService<IConfigSource>().Current,
+                new FileFallbackReader<Dictionary<string, HoconObject>>(
                     SharedFile.ChecksName,
                     options.Folder.ChecksFile,
-                    (overrides, filter) => ChecksFile.Parse(options.Folder.ChecksFile, environment, overrides, filter))?.Content.Entries,
+                    (overrides, filter) => ChecksFile.Parse(options.Folder.ChecksFile, environment, overrides, filter).Entries,
+                    ChecksFile.MergeEntries),
                 () => []))
             .AddSingleton(provider => new RoutesKind(GetRulesFile(provider), CreateChannels()))
             .AddSingleton<IConfigKind>(provider => provider.GetRequiredService<RoutesKind>())

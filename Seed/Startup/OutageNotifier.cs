@@ -95,7 +95,7 @@ internal sealed class OutageNotifier(SeedOptions options, IConfigSource config, 
         {
             return file.ReloadIfChanged() ?? file.Default;
         }
-        catch (HoconException) when (file.ReadFallbackDocument() is not null)
+        catch (HoconException) when (file.HasFallback)
         {
             return file.Default;
         }

@@ -20,7 +20,9 @@ internal static class AlertTemplateValues
             node.QueryRules?.Find(rule)?.Status?.Error,
         "reason" when instance?.Target is { Rule.Metric: "application.up", Attributes: var attributes } =>
             ApplicationErrorMetric.Format(node.AgentMetricsEvaluator.GetLatestValue(ApplicationErrorMetric.Name, attributes)),
+        "reason" when instance?.Target is { Rule.Metric: ConfigProblemSeries.Metric } target => node.ConfigProblems?.GetReason(target),
         "reason" => node.Reason,
+        "source" when instance?.Target is { Rule.Metric: ConfigProblemSeries.Metric } target => ConfigProblemSeries.GetSource(target),
         "warning" when node.Check is { IsUnassigned: true } => node.Reason,
         "warning" when state.Rule.Condition is ServiceWarningCondition { MatchesFlapping: true }
             && node.Check?.FlappingWarning is { Length: > 0 } flapping => flapping,

@@ -49,6 +49,9 @@ internal sealed class NodeEvaluationState(string nodeId)
     /// <summary>The health of the query rules. Set only for the seed itself.</summary>
     public QueryRuleStates? QueryRules { get; set; }
 
+    /// <summary>The invalid config files and entries. Set only for the seed itself.</summary>
+    public ConfigProblemSeries? ConfigProblems { get; set; }
+
     public IReadOnlyList<string> FailedCollectors { get; set; } = [];
     public NodeSampleEvaluator AgentMetricsEvaluator { get; } = new(isDerived: false);
 

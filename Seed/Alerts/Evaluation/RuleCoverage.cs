@@ -22,7 +22,8 @@ internal sealed class RuleCoverage(IReadOnlyCollection<NodeEvaluationState> node
         var waiting = new HashSet<string>(StringComparer.Ordinal);
         foreach (var node in nodes)
         {
-            foreach (var condition in node.State == AvailabilityState.AvailabilityUnknown ? [] : node.StateConditions)
+            var hasState = node is { StateSinceMs: not null, State: not AvailabilityState.AvailabilityUnknown };
+            foreach (var condition in hasState ? node.StateConditions : [])
             {
                 statuses[condition.Key.Rule].Series++;
             }
@@ -76,6 +77,12 @@ internal sealed class RuleCoverage(IReadOnlyCollection<NodeEvaluationState> node
             return null;
         }
 
+        if (GetDefaultCondition(rule) is { } inherited && !GetSeries(rule).Any(inherited.Matches))
+        {
+            // The default rule would have no data either, so the user's attributes are not the cause.
+            return null;
+        }
+
         if (GetSeries(rule).FirstOrDefault(series => series.Name == condition.Metric) is { } example)
         {
             return $"{path}.attributes: no series of {condition.Metric} matches {condition.Attributes}; "
@@ -92,14 +99,17 @@ internal sealed class RuleCoverage(IReadOnlyCollection<NodeEvaluationState> node
     }
 
     /// <summary>
-    /// Excludes default rules, which also cover software that is not in use, conditions whose series the agents create on request, and
-    /// names that <see cref="RuleLinter"/> reports.
+    /// Excludes default rules with unchanged attributes, which also cover software that is not in use, conditions whose series the agents
+    /// create on request, and names that <see cref="RuleLinter"/> reports.
     /// </summary>
     public static bool NeedsValidation(Rule rule) => rule.Condition is QueryCondition
-        || (rule.Condition is SeriesCondition { DetectsAbsence: false } and not (ProcessCondition or UnitCondition or LogCondition)
-        && DefaultRules.RuleSet.Find(rule.Name)?.Metric != rule.Metric && !CompanionMetrics.ContainsKey(rule.Metric)
-        && RuleLinter.GetMetricNameError(rule.Metric) is null
+        || (rule.Condition is SeriesCondition { DetectsAbsence: false } series and not (ProcessCondition or UnitCondition or LogCondition)
+        && GetDefaultCondition(rule)?.Attributes.ToString() != series.Attributes.ToString()
+        && !CompanionMetrics.ContainsKey(rule.Metric) && RuleLinter.GetMetricNameError(rule.Metric) is null
         && (!rule.Metric.Contains('.', StringComparison.Ordinal) || KnownMetric.All.ContainsKey(rule.Metric)));
+
+    private static SeriesCondition? GetDefaultCondition(Rule rule) =>
+        DefaultRules.RuleSet.Find(rule.Name)?.Condition is SeriesCondition condition && condition.Metric == rule.Metric ? condition : null;
 
     private bool IsCompanionReported(Rule rule) =>
         CompanionMetrics.TryGetValue(rule.Metric, out var companion) && GetSeries(rule).Any(series => series.Name == companion);

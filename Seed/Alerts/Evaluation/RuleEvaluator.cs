@@ -1,5 +1,6 @@
 using ClusterMonitor.Seed.Alerts.Conditions;
 using ClusterMonitor.Seed.Alerts.Rules;
+using ClusterMonitor.Seed.Configuration.Store;
 using static ClusterMonitor.Messages.AvailabilityState;
 
 namespace ClusterMonitor.Seed.Alerts.Evaluation;
@@ -195,15 +196,22 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
         EvaluateSource(node, node.DerivedMetricsEvaluator, node.LogRules?.Schema ?? SeedMetrics.NodeSchema, derivedSample, now);
     }
 
-    /// <param name="configProblems">The text to substitute for <c>{reason}</c> in alert templates.</param>
-    public void EvaluateSeedSample(Sample sample, string configProblems, ClockReading now)
+    public void EvaluateSeedSample(Sample sample, ConfigProblemReport problems, IEnumerable<AlertInfo> openAlerts, ClockReading now)
     {
         var node = GetOrAddNode(AlertKey.SeedNode);
         node.Subject = AlertSubject.Seed;
-        node.Reason = configProblems;
         node.HasIdentity = true;
         node.QueryRules = QueryRules;
-        EvaluateSource(node, node.DerivedMetricsEvaluator, QueryRules.SeedSchema, QueryRules.AddHealth(sample), now);
+        var hasNewText = (node.ConfigProblems ??= new ConfigProblemSeries()).Update(problems, openAlerts);
+        var (schema, extended) = node.ConfigProblems.Extend(QueryRules.SeedSchema, QueryRules.AddHealth(sample));
+        EvaluateSource(node, node.DerivedMetricsEvaluator, schema, extended, now);
+        foreach (var instance in hasNewText ? node.DerivedMetricsEvaluator.ActiveInstances : [])
+        {
+            if (instance.State is { Rule.Metric: ConfigProblemSeries.Metric, Phase: ConditionPhase.Firing, Value: > 0 })
+            {
+                _transitions.Record(node, instance, instance.State, ConditionTransition.Confirmed);
+            }
+        }
     }
 
     public void RemoveNode(string nodeId)

@@ -15,7 +15,7 @@ internal static class SeedMetrics
         MetricDescriptor.Of("monitor.seed.disk.utilization", "1", MetricKind.Gauge, -4),
         MetricDescriptor.Of("monitor.seed.lag", "s", MetricKind.Gauge, -3),
         MetricDescriptor.Of("monitor.seed.database.up", "{database}", MetricKind.Gauge, 0),
-        MetricDescriptor.Of("monitor.seed.config.failing", "{seed}", MetricKind.Gauge, 0),
+        MetricDescriptor.Of(ConfigProblemSeries.Metric, "{seed}", MetricKind.Gauge, 0),
     ]);
 
     public static Sample CreateNodeSample(long timeMs, long skewMs, int failedCollectors) =>

@@ -84,7 +84,12 @@ internal sealed class Inhibitor
             return node;
         }
 
-        var values = inhibition.EqualKeys.Select(key => key == "node" ? node : AlertFields.GetValue(alert, key)).ToList();
+        var values = inhibition.EqualKeys.Select(key => key switch
+        {
+            "node" => node,
+            "node_id" => alert.NodeId,
+            _ => AlertFields.GetValue(alert, key),
+        }).ToList();
         return values.Contains("") ? null : string.Join('\n', values);
     }
 }

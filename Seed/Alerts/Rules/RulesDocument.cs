@@ -31,6 +31,15 @@ internal sealed class RulesDocument(HoconObject root)
             HoconFile.ReadWithOverrides(path, environment, LegacyKeyMap.RulesFile.AddLegacyNames(DefaultRules.Document), getOverride),
             DefaultRules.Document));
 
+    /// <summary>Returns a copy that also has the rules that only the other document defines or overrides.</summary>
+    public RulesDocument AddRulesOf(RulesDocument other)
+    {
+        var added = other.Rules.Keys.Except(Rules.Keys).ToHashSet();
+        var fields = GetFields(root, RulesKey).Where(field => !added.Contains(field.Key))
+            .Concat(GetFields(other.Root, RulesKey).Where(field => added.Contains(field.Key)));
+        return new RulesDocument(InheritedValues.WithField(root, RulesKey, new HoconObject([.. fields], root.Origin)));
+    }
+
     public static Dictionary<string, HoconObject> GetBlocks(HoconObject root, string section) =>
         GetFields(root, section).Where(field => field.Value is HoconObject)
             .ToDictionary(field => field.Key, field => (HoconObject)field.Value);

@@ -21,7 +21,7 @@ internal interface IRulesFile
     string Effect => FileFallback.LastValidEffect;
 
     /// <summary>Gets the errors that disable configured rules, receivers, routes or maintenance schedules.</summary>
-    IReadOnlyList<string> Problems => [];
+    IReadOnlyList<ConfigProblem> Problems => [];
 
     /// <summary>Gets the rules that apply if the file is missing or fails to load.</summary>
     RuleSet Default { get; }
@@ -29,8 +29,7 @@ internal interface IRulesFile
 
 /// <summary>
 /// Combines the default rules, the user's rules file and the stored entries. The file is optional and can be created or deleted at runtime.
-/// If the file is invalid, the last valid version or a <see cref="FileFallback"/> is used, and changes to stored entries are still
-/// applied.
+/// If the file is invalid, a <see cref="FileFallback{T}"/> is used, and changes to stored entries are still applied.
 /// </summary>
 /// <param name="environment">Resolves <c>${?…}</c> substitutions, which are used for secrets.</param>
 internal sealed class RulesFile(string path, Func<string, string?> environment, ChannelDependencies channels, IConfigSource config)
@@ -47,11 +46,13 @@ internal sealed class RulesFile(string path, Func<string, string?> environment, 
 
     public RuleSet Default => _merger.Merge(Content.Rules, Content.Document, config.Current);
 
-    public string Effect => _fallback?.Effect ?? (_file is null ? FileFallback.NoEffect : FileFallback.LastValidEffect);
+    public string Effect => _fallback?.Effect ?? FileFallback.NoEffect;
 
-    public IReadOnlyList<string> Problems => ConfigProblems.Describe(SharedFile.RulesName, _fileError, Effect, _merger.Skipped);
+    public bool HasFallback => _fallback is not null;
 
-    private FileContent Content => _file ?? _fallback?.Content ?? new FileContent(DefaultRules.RuleSet, RulesDocument.Default);
+    public IReadOnlyList<ConfigProblem> Problems => ConfigProblems.Describe(SharedFile.RulesName, _fileError, _fallback, _merger.Skipped);
+
+    private FileContent Content => _fallback?.Content ?? _file ?? new FileContent(DefaultRules.RuleSet, RulesDocument.Default);
 
     public bool HasStoredChanges => !StoredRuleMerger.HasSameEntries(config.Current, _appliedSnapshot);
 
@@ -94,8 +95,12 @@ internal sealed class RulesFile(string path, Func<string, string?> environment, 
     /// <exception cref="HoconException">The file is invalid.</exception>
     public RulesDocument ReadDocument() => ReadFile(config.Current).Document;
 
-    /// <summary>Returns the syntax tree that is used in place of an invalid file at startup, or null if there is none.</summary>
-    public RulesDocument? ReadFallbackDocument() => FindFallback(config.Current)?.Content.Document;
+    /// <summary>Creates a reader for the syntax tree that is used in place of an invalid file.</summary>
+    public FileFallbackReader<RulesDocument> CreateDocumentFallbackReader() => new(
+        SharedFile.RulesName,
+        path,
+        (getOverride, filter) => ReadFile(config.Current, getOverride, filter).Document,
+        (lastValid, current) => lastValid.AddRulesOf(current));
 
     /// <summary>Like <see cref="Read"/>, but treats a missing file as empty.</summary>
     public RuleSet ReadOrDefault() => File.Exists(path) ? Read() : Default;
@@ -149,7 +154,7 @@ internal sealed class RulesFile(string path, Func<string, string?> environment, 
         catch (HoconException e)
         {
             _fileError = e.Message;
-            _fallback = _file is null ? FindFallback(snapshot) ?? _fallback : null;
+            _fallback = FindFallback(snapshot);
             _hasUnappliedFallback = _fallback is not null;
             if (shouldThrow)
             {
@@ -165,7 +170,18 @@ internal sealed class RulesFile(string path, Func<string, string?> environment, 
     }
 
     private FileFallback<FileContent>? FindFallback(ConfigSnapshot snapshot) =>
-        FileFallback.Find(snapshot, SharedFile.RulesName, path, (getOverride, filter) => ReadFile(snapshot, getOverride, filter));
+        new FileFallbackReader<FileContent>(
+            SharedFile.RulesName, path, (getOverride, filter) => ReadFile(snapshot, getOverride, filter), MergeRules)
+            .Find(snapshot, _file, _fallback);
+
+    /// <summary>Adds only rules. Receivers and routes depend on each other, so a partial change could misroute alerts.</summary>
+    private static FileContent MergeRules(FileContent lastValid, FileContent current)
+    {
+        var added = current.Document.Rules.Keys.Except(lastValid.Document.Rules.Keys).ToHashSet();
+        var rules = lastValid.Rules.Rules.Where(rule => !added.Contains(rule.Name))
+            .Concat(current.Rules.Rules.Where(rule => added.Contains(rule.Name)));
+        return new FileContent(lastValid.Rules with { Rules = [.. rules] }, lastValid.Document.AddRulesOf(current.Document));
+    }
 
     private FileContent ReadFile(ConfigSnapshot snapshot, Func<string, string?>? getOverride = null, InvalidEntryFilter? filter = null)
     {

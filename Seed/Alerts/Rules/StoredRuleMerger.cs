@@ -17,7 +17,8 @@ internal sealed class StoredRuleMerger(ChannelDependencies channels)
         new(RulesDocument.ReceiversKey, (name, body) => StoredRuleReader.ReadReceiver(name, body, channels));
 
     /// <summary>Gets a warning for each invalid entry that the last merge skipped.</summary>
-    public IReadOnlyList<string> Skipped => [.. _rules.Skipped, .. _receivers.Skipped, .. _routes.Skipped, .. _maintenance.Skipped];
+    public IReadOnlyList<ConfigProblem> Skipped =>
+        [.. _rules.Skipped, .. _receivers.Skipped, .. _routes.Skipped, .. _maintenance.Skipped];
 
     public static bool HasSameEntries(ConfigSnapshot first, ConfigSnapshot second) =>
         Kinds.All(kind => ReferenceEquals(first.GetAll(kind), second.GetAll(kind)));

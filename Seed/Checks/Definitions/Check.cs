@@ -32,6 +32,9 @@ internal sealed record Check(string Name, CheckTask Task)
     /// <summary>Whether the user turned off the vendor profile of the device.</summary>
     public bool IsProfileDisabled { get; init; }
 
+    /// <summary>The name prefixes of the built-in metrics that the check's custom OIDs and profiles produce.</summary>
+    public IReadOnlyList<string> CustomMetricPrefixes { get; init; } = [];
+
     /// <summary>The max result age: two intervals plus the timeout and a grace period for delivery.</summary>
     public long MaxResultAgeMs => (2L * Task.IntervalMs) + Task.TimeoutMs + 10_000;
 

@@ -80,6 +80,7 @@ internal static class CheckReader
             Labels = fields.GetDictionary("labels"),
             Host = target.Host,
             IsProfileDisabled = task.Snmp is not null && SnmpProfileSettings.IsProfileDisabled(fields),
+            CustomMetricPrefixes = task.Snmp is { Profiles.Length: > 0 } ? SnmpProfileSettings.GetMetricPrefixes(fields) : [],
         };
         fields.RejectUnknownKeys();
         if (check.IsDevice && LabelParser.Validate(check.Labels) is { } labelError)

@@ -5,7 +5,7 @@ namespace ClusterMonitor.Seed.Checks.Definitions;
 
 /// <summary>
 /// Combines the user's checks file and the stored checks. The file is optional and can be created or deleted at runtime. If the file is
-/// invalid, the last valid version or a <see cref="FileFallback"/> is used, and changes to stored checks are still applied.
+/// invalid, a <see cref="FileFallback{T}"/> is used, and changes to stored checks are still applied.
 /// </summary>
 /// <param name="environment">Resolves <c>${?…}</c> substitutions, which are used for secrets.</param>
 internal sealed class ChecksFile(string path, Func<string, string?> environment, IConfigSource config)
@@ -29,11 +29,10 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment,
     public string Error { get; private set; } = "";
 
     /// <summary>Gets a description of what is used in place of the file while it is invalid.</summary>
-    public string Effect =>
-        _fallback?.Effect ?? (_file is null or { Entries.Count: 0 } ? FileFallback.NoEffect : FileFallback.LastValidEffect);
+    public string Effect => _fallback?.Effect ?? FileFallback.NoEffect;
 
     /// <summary>Gets the errors that prevent configured checks from running.</summary>
-    public IReadOnlyList<string> Problems => ConfigProblems.Describe(SharedFile.ChecksName, Error, Effect, _storedChecks.Skipped);
+    public IReadOnlyList<ConfigProblem> Problems => ConfigProblems.Describe(SharedFile.ChecksName, Error, _fallback, _storedChecks.Skipped);
 
     /// <summary>Gets a warning for each stored check that was skipped during the last reload.</summary>
     public IReadOnlyList<string> Warnings { get; private set; } = [];
@@ -44,7 +43,7 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment,
     public IReadOnlyCollection<string> PausedNames { get; private set; } = [];
 
     /// <summary>Gets whether the last reload included all checks of a valid version of the file.</summary>
-    public bool IsComplete => _fallback is null ? _file is not null : _fallback.Skipped.Count == 0;
+    public bool IsComplete => _fallback?.IsComplete ?? _file is not null;
 
     /// <summary>Gets whether stored checks have changed since the last reload. Does not access the file.</summary>
     public bool HasStoredChanges => !ReferenceEquals(config.Current.GetAll(Kind), _appliedSnapshot.GetAll(Kind));
@@ -65,12 +64,9 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment,
             catch (HoconException e)
             {
                 Error = e.Message;
-                if (_file is null || ReferenceEquals(_file, FileContent.Empty))
-                {
-                    _fallback = FileFallback.Find(snapshot, SharedFile.ChecksName, path, ReadFile) ?? _fallback;
-                    _hasUnappliedFile = _fallback is not null;
-                }
-
+                _fallback = new FileFallbackReader<FileContent>(SharedFile.ChecksName, path, ReadFile, MergeContent)
+                    .Find(snapshot, ReferenceEquals(_file, FileContent.Empty) ? null : _file, _fallback);
+                _hasUnappliedFile = _fallback is not null;
                 throw;
             }
         }
@@ -158,9 +154,22 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment,
         }
         catch (HoconException e)
         {
-            throw new HoconException(e.Origin, CheckTarget.RedactMessage(e.Problem));
+            throw Redact(e);
         }
     }
+
+    /// <summary>Adds the new entries of an invalid file to its last valid version, unless the result exceeds the limit.</summary>
+    public static Dictionary<string, HoconObject> MergeEntries(
+        Dictionary<string, HoconObject> lastValid, Dictionary<string, HoconObject> current) =>
+        lastValid.UnionBy(current, entry => entry.Key).ToDictionary() is { Count: <= CheckReader.MaxChecks } merged ? merged : lastValid;
+
+    private static FileContent MergeContent(FileContent lastValid, FileContent current) =>
+        MergeEntries(lastValid.Entries, current.Entries) is var entries && entries == lastValid.Entries ? lastValid : new FileContent(
+            [.. lastValid.Checks, .. current.Checks.Where(check => !lastValid.Entries.ContainsKey(check.Name))],
+            [.. lastValid.Paused, .. current.Paused.Where(check => !lastValid.Entries.ContainsKey(check.Name))],
+            entries);
+
+    private static HoconException Redact(HoconException error) => new(error.Origin, CheckTarget.RedactMessage(error.Problem));
 
     private static HoconObject RemoveInvalidChecks(HoconObject file, InvalidEntryFilter filter)
     {
@@ -169,7 +178,15 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment,
 
         void Validate(KeyValuePair<string, HoconValue> field)
         {
-            count += CheckReader.Read(new HoconObject([field], file.Origin)).Count;
+            try
+            {
+                count += CheckReader.Read(new HoconObject([field], file.Origin)).Count;
+            }
+            catch (HoconException e)
+            {
+                throw Redact(e);
+            }
+
             if (count > CheckReader.MaxChecks)
             {
                 throw new HoconException(field.Value.Origin, TooManyChecksError);
@@ -204,8 +221,8 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment,
     }
 
     private sealed record FileContent(
-        IReadOnlyList<Check> Checks, IReadOnlyList<PausedCheck> Paused, IReadOnlyDictionary<string, HoconObject> Entries)
+        IReadOnlyList<Check> Checks, IReadOnlyList<PausedCheck> Paused, Dictionary<string, HoconObject> Entries)
     {
-        public static FileContent Empty { get; } = new([], [], ImmutableDictionary<string, HoconObject>.Empty);
+        public static FileContent Empty { get; } = new([], [], []);
     }
 }

@@ -9,6 +9,17 @@ internal static class SnmpProfileSettings
 
     public static bool IsProfileDisabled(ConfigBlock fields) => fields.GetOptionalString("profile") == SnmpProfileOptions.None;
 
+    public static IReadOnlyList<string> GetMetricPrefixes(ConfigBlock fields)
+    {
+        // A size mapping also produces the limit and utilization metrics.
+        var options = SnmpProfileReader.ReadOptions(fields);
+        return
+        [
+            .. options.Profiles.SelectMany(profile => profile.Mappings).Concat(options.Oids).Select(mapping => mapping.Metric)
+                .OfType<string>().Select(metric => metric.Replace(".usage", ".", StringComparison.Ordinal)).Distinct(),
+        ];
+    }
+
     /// <summary>Validates the profile settings of a check and returns them in the format of <see cref="SnmpOptions.Profiles"/>.</summary>
     public static string Read(ConfigBlock fields, HoconObject check)
     {

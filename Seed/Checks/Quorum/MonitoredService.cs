@@ -11,7 +11,18 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
 
     private readonly HashSet<string> _failedPollerIds = new(StringComparer.Ordinal);
 
-    public Check Check { get; set; } = check;
+    // The metrics of custom OIDs and profiles that an edit has removed. Their absence is not a failure of the device.
+    private IReadOnlyList<string> _removedMetricPrefixes = [];
+
+    public Check Check
+    {
+        get;
+        set
+        {
+            _removedMetricPrefixes = [.. _removedMetricPrefixes.Union(field.CustomMetricPrefixes).Except(value.CustomMetricPrefixes)];
+            field = value;
+        }
+    } = check;
 
     public AvailabilityHistory History => history;
 
@@ -112,7 +123,7 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
         Warning = Warning,
         FlappingWarning = FlappingWarning,
         IsDevice = Check.IsDevice,
-        ExcludedMetricPrefixes = SnmpMibs.GetExcludedPrefixes(Check),
+        ExcludedMetricPrefixes = [.. SnmpMibs.GetExcludedPrefixes(Check), .. _removedMetricPrefixes],
         IsUnassigned = IsUnassigned,
     };
 

@@ -2,17 +2,17 @@ using ClusterMonitor.Seed.Configuration.Store;
 
 namespace ClusterMonitor.Seed.Configuration.Kinds;
 
-/// <summary>Caches the last valid version of a config file, which stays in effect while the file is invalid. Thread-safe.</summary>
+/// <summary>Caches a config file, or the content that is in effect while the file is invalid. Thread-safe.</summary>
 /// <param name="read">Throws a <see cref="HoconException"/> if the file is invalid.</param>
-/// <param name="readFallback">Returns the <see cref="FileFallback"/> of an invalid file that has no valid version in memory.</param>
 /// <param name="getDefault">Returns the value for a file that is missing or has no fallback.</param>
-internal sealed class ConfigFileCache<T>(string path, IConfigSource config, Func<T> read, Func<T?> readFallback, Func<T> getDefault)
+internal sealed class ConfigFileCache<T>(
+    string path, IConfigSource config, Func<T> read, FileFallbackReader<T> fallbackReader, Func<T> getDefault)
     where T : class
 {
     private readonly Lock _lock = new();
     private FileStamp _stamp;
     private T? _value;
-    private T? _fallback;
+    private FileFallback<T>? _fallback;
 
     /// <summary>
     /// The snapshot at the last failed read. The read is retried when the snapshot changes, because adding a receiver that a route
@@ -36,7 +36,7 @@ internal sealed class ConfigFileCache<T>(string path, IConfigSource config, Func
                 }
             }
 
-            return _value ?? _fallback ?? getDefault();
+            return _fallback?.Content ?? _value ?? getDefault();
         }
     }
 
@@ -54,9 +54,9 @@ internal sealed class ConfigFileCache<T>(string path, IConfigSource config, Func
             {
                 _value = _stamp == default ? null : read();
             }
-            catch (HoconException) when (_value is null)
+            catch (HoconException)
             {
-                _fallback = readFallback() ?? _fallback;
+                _fallback = fallbackReader.Find(config.Current, _value, _fallback);
                 throw;
             }
 

@@ -1,9 +1,20 @@
 namespace ClusterMonitor.Seed.Configuration.Store;
 
+/// <param name="Source">The file or entry that has the problem.</param>
+internal sealed record ConfigProblem(string Source, string Text);
+
+/// <param name="Seeds">The reports of the seeds in a cluster with several seeds.</param>
+/// <param name="Checks">The problems with checks, or null if the checks have not been loaded yet.</param>
+internal sealed record ConfigProblemReport(
+    IReadOnlyList<string> Seeds, IReadOnlyList<ConfigProblem> Rules, IReadOnlyList<ConfigProblem>? Checks);
+
 /// <summary>Stores each seed's config file problems so that the leader can raise an alert.</summary>
 internal static class ConfigProblems
 {
     private const string Kind = "problems";
+
+    /// <summary>Limits the number of alerts when many entries have the same cause, such as a missing environment variable.</summary>
+    private const int MaxProblemsPerFile = 10;
 
     /// <summary>A report expires unless it is renewed, so that a stopped or removed seed does not keep the alert firing.</summary>
     private const long LifetimeMs = 10 * 60_000;
@@ -11,14 +22,24 @@ internal static class ConfigProblems
     public static IReadOnlyList<string> GetAll(ConfigSnapshot snapshot, long nowMs) =>
         [.. snapshot.GetAll(Kind).Values.Where(e => e.ExpiresMs > nowMs).Select(e => $"seed {e.Name}: {e.Body}")];
 
-    /// <summary>Describes an invalid file and the skipped stored entries for the <c>seed-config</c> alert.</summary>
+    /// <summary>Describes an invalid file and the skipped stored entries, each of which raises its own <c>seed-config</c> alert.</summary>
     /// <param name="error">The error in the file, or an empty string if the file is valid.</param>
-    /// <param name="effect">Describes what is used in place of the invalid file.</param>
-    public static IReadOnlyList<string> Describe(string fileName, string error, string effect, IReadOnlyList<string> skipped) =>
-    [
-        .. error.Length == 0 ? [] : new[] { $"{fileName} is invalid ({effect}): {error}" },
-        .. skipped.Take(1).Select(first => skipped.Count == 1 ? first : $"{first} (and {skipped.Count - 1} more)"),
-    ];
+    public static IReadOnlyList<ConfigProblem> Describe<T>(
+        string fileName, string error, FileFallback<T>? fallback, IReadOnlyList<ConfigProblem> skippedStoredEntries)
+    {
+        var prefix = $"{fileName} is invalid ({fallback?.Effect ?? FileFallback.NoEffect}): ";
+        List<ConfigProblem> problems =
+        [
+            .. error.Length == 0 || fallback is { ExplainsError: true } ? [] : new[] { new ConfigProblem(fileName, prefix + error) },
+            .. (fallback?.Skipped ?? []).Select(entry => new ConfigProblem($"{fileName} ({entry.Source})", prefix + entry.Text)),
+            .. skippedStoredEntries,
+        ];
+        return problems.Count <= MaxProblemsPerFile ? problems :
+        [
+            .. problems.Take(MaxProblemsPerFile),
+            new($"{fileName} (other entries)", $"{problems[MaxProblemsPerFile].Text} (and {problems.Count - MaxProblemsPerFile - 1} more)"),
+        ];
+    }
 
     public static string Get(ConfigSnapshot snapshot, string seedName) => snapshot.Find(Kind, seedName)?.Body ?? "";
 

@@ -3,14 +3,15 @@ namespace ClusterMonitor.Seed.Configuration.Store;
 /// <summary>Selects the valid entries of an invalid config file, and records the entries that are skipped.</summary>
 internal sealed class InvalidEntryFilter
 {
-    private const string UndefinedValue = "\0undefined\0";
+    /// <summary>Precedes and follows the name of an undefined variable in the value that replaces it.</summary>
+    private const string UndefinedMarker = "\0undefined\0";
 
     /// <summary>Limits the number of times that the file is parsed.</summary>
     private const int MaxUndefinedVariables = 100;
 
-    private readonly List<string> _skipped = [];
+    private readonly List<ConfigProblem> _skipped = [];
 
-    public IReadOnlyList<string> Skipped => _skipped;
+    public IReadOnlyList<ConfigProblem> Skipped => _skipped;
 
     /// <summary>Parses a file so that an undefined <c>${VARIABLE}</c> invalidates only the entries that use it.</summary>
     /// <param name="parse">Parses the file with the specified environment.</param>
@@ -24,7 +25,7 @@ internal sealed class InvalidEntryFilter
             string? lastName = null;
             try
             {
-                return parse(name => undefined.Contains(lastName = name) ? UndefinedValue : environment(name));
+                return parse(name => undefined.Contains(lastName = name) ? UndefinedMarker + name + UndefinedMarker : environment(name));
             }
             catch (HoconException) when (lastName is not null && environment(lastName) is null && !undefined.Contains(lastName)
                 && undefined.Count < MaxUndefinedVariables)
@@ -34,27 +35,27 @@ internal sealed class InvalidEntryFilter
         }
     }
 
-    /// <summary>Returns true if the entry is valid. Otherwise, adds its name to <see cref="Skipped"/>.</summary>
+    /// <summary>Returns true if the entry is valid. Otherwise, adds it to <see cref="Skipped"/>.</summary>
     /// <param name="validate">Throws <see cref="HoconException"/> if the entry is invalid.</param>
     public bool Accept(string name, HoconValue entry, Action validate)
     {
         try
         {
-            if (!entry.GetDescendants().Select(field => field.Value).Prepend(entry).Any(UsesUndefinedVariable))
+            foreach (var scalar in entry.GetDescendants().Select(field => field.Value).Prepend(entry).OfType<HoconScalar>())
             {
-                validate();
-                return true;
+                if (scalar.Text.Split(UndefinedMarker) is [_, var variable, ..])
+                {
+                    throw new HoconException(entry.Origin, $"cannot resolve ${{{variable}}}: it is undefined");
+                }
             }
+
+            validate();
+            return true;
         }
-        catch (HoconException)
+        catch (HoconException e)
         {
-            // The caller reports the first error in the file together with the names of all skipped entries.
+            _skipped.Add(new ConfigProblem(FreeTextTruncator.Truncate(name), e.Message));
+            return false;
         }
-
-        _skipped.Add(name);
-        return false;
     }
-
-    private static bool UsesUndefinedVariable(HoconValue value) =>
-        value is HoconScalar scalar && scalar.Text.Contains(UndefinedValue, StringComparison.Ordinal);
 }

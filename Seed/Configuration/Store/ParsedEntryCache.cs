@@ -5,10 +5,10 @@ namespace ClusterMonitor.Seed.Configuration.Store;
 internal sealed class ParsedEntryCache<T>(string kind, Func<string, HoconObject, T> parse)
 {
     private Dictionary<string, (ConfigEntry Entry, T? Value, string? Error)> _results = [];
-    private List<string> _skipped = [];
+    private List<ConfigProblem> _skipped = [];
 
     /// <summary>Gets the warnings for the invalid entries since the start of the last call to <see cref="GetAll"/>.</summary>
-    public IReadOnlyList<string> Skipped => _skipped;
+    public IReadOnlyList<ConfigProblem> Skipped => _skipped;
 
     /// <summary>Returns the valid entries in name order, and adds a warning for each entry that is skipped.</summary>
     /// <param name="fileEntries">The entries that are defined in a file, which take precedence.</param>
@@ -46,8 +46,8 @@ internal sealed class ParsedEntryCache<T>(string kind, Func<string, HoconObject,
     /// <summary>Records that an entry is skipped, and returns the warning.</summary>
     public string Skip(string name, string reason)
     {
-        _skipped.Add($"the stored entry {kind}/{name} is skipped: {reason}");
-        return _skipped[^1];
+        _skipped.Add(new ConfigProblem($"{kind}/{name}", $"the stored entry {kind}/{name} is skipped: {reason}"));
+        return _skipped[^1].Text;
     }
 
     private (ConfigEntry Entry, T? Value, string? Error) Parse(ConfigEntry entry)

@@ -3,6 +3,7 @@ using ClusterMonitor.Seed.Alerts.Evaluation;
 using ClusterMonitor.Seed.Alerts.Lifecycle;
 using ClusterMonitor.Seed.Alerts.Routing;
 using ClusterMonitor.Seed.Alerts.Rules;
+using ClusterMonitor.Seed.Configuration.Store;
 
 namespace ClusterMonitor.Seed.Tests.Alerts;
 
@@ -50,6 +51,8 @@ internal sealed class AlertScenario
     public long MonotonicMs { get; private set; } = 50_000;
 
     public IReadOnlyList<string> ConfigProblems { get; set; } = [];
+
+    public IReadOnlyList<ConfigProblem>? CheckProblems { get; set; } = [];
 
     public ClockReading Now => new(WallMs, MonotonicMs);
 
@@ -174,7 +177,7 @@ internal sealed class AlertScenario
             (WallMs, MonotonicMs) = (WallMs + stepMs, MonotonicMs + stepMs);
             if (MonotonicMs % 1000 == 0)
             {
-                _engine.RecordSeedMetrics(diskUsed: 0.5, Now, configProblems: ConfigProblems);
+                _engine.RecordSeedMetrics(diskUsed: 0.5, Now, problems: new(ConfigProblems, [], CheckProblems));
                 SendSamples();
             }
 

@@ -1,4 +1,6 @@
+using ClusterMonitor.Seed.Alerts;
 using ClusterMonitor.Seed.Alerts.Evaluation;
+using ClusterMonitor.Seed.Alerts.Rules;
 
 namespace ClusterMonitor.Seed.Tests.Alerts;
 
@@ -21,11 +23,27 @@ public sealed class RuleCoverageTests
     {
         var scenario = new AlertScenario($"rules.x {{ {rule} }}").AddNodes("a", "b", "c", "shop");
         scenario.SetDiskUsage("b", double.NaN).SetOnlyMetric("shop", MetricDescriptor.Of("shop_errors", "", MetricKind.Gauge, 0), 0);
-        scenario.Advance(5).SetNodeState("c", AvailabilityUnknown);
+        scenario.Advance(2).ReloadRules($"rules.x {{ {rule} }}").Advance(3).SetNodeState("c", AvailabilityUnknown);
 
         var status = new RuleCoverage(scenario.Evaluator.Nodes, scenario.Evaluator.QueryRules).GetStatus(scenario.Rules.Rules).Rules["x"];
 
         Assert.Equal((state, series, warning.Length > 0), (status.State, status.Series, status.Warning.Length > 0));
         Assert.Contains(warning, status.Warning);
+    }
+
+    [Theory]
+    [InlineData("filesystem-full", "attributes.mountpoint = /svr", true)]
+    [InlineData("filesystem-full", "attributes.mountpoint = /var", false)]
+    [InlineData("memory-full", "above = 80%", false)]
+    [InlineData("haproxy-server-down", "attributes.backend = shop", false)]
+    public void Attributes_that_leave_a_default_rule_without_series_are_reported(string name, string change, bool hasWarning)
+    {
+        var scenario = new AlertScenario(DefaultRules.RuleSet).AddNodes("a").Advance(2);
+        var rule = StoredRuleReader.ReadRule(name, HoconReader.Read(change, name)).Rule!;
+
+        var query = RuleStatusReader.CreateValidationQuery([rule]);
+        var warnings = query is null ? [] : RuleStatusReader.GetWarnings((RuleStatusList)RuleStatusReader.Read(query, scenario.Evaluator));
+
+        Assert.Equal(hasWarning, warnings.Any());
     }
 }

@@ -36,6 +36,23 @@ public sealed class DeviceCheckTests
     }
 
     [Fact]
+    public void Metrics_of_removed_oids_and_profiles_may_be_absent()
+    {
+        const string Device = "shop { snmp = sw, community = public }\n";
+        const string Inlet = "shop.oids.inlet { metric = hw.temperature, oid = 1.3.6.1.4.1.99.1.0 }\n";
+        const string Profile = "shop.profiles.acme { sys-object-id = 1.3.6.1.4.1.99, "
+            + "oids.ram { metric = system.memory.usage, used-oid = 1.3.6.1.4.1.99.2.0, free-oid = 1.3.6.1.4.1.99.3.0 } }";
+        var scenario = new ChecksScenario(Device + Inlet + Profile, "a");
+
+        Assert.Empty(GetExcludedPrefixes(Device + Inlet + Profile));
+        Assert.Equal(["system.memory."], GetExcludedPrefixes(Device + Inlet));
+        Assert.Equal(["system.memory.", "hw.temperature"], GetExcludedPrefixes(Device));
+        Assert.Equal(["system.memory."], GetExcludedPrefixes(Device + Inlet));
+
+        IEnumerable<string> GetExcludedPrefixes(string checks) => scenario.LoadChecks(checks).Shop.ToStatusChange(0).ExcludedMetricPrefixes;
+    }
+
+    [Fact]
     public void A_user_selects_version_3() => Assert.Equal(
         new SnmpOptions
         {

@@ -73,6 +73,21 @@ public sealed class FlappingCheckTests
         Assert.Empty(_alerts.Journal.OfType<AlertFired>());
     }
 
+    [Theory]
+    [InlineData("shop", false)]
+    [InlineData("blog", true)]
+    public void Only_an_outage_of_the_same_check_inhibits_the_warning(string failedCheck, bool isSent)
+    {
+        _alerts.AddNode("web").SetCheckState(failedCheck, AvailabilityDown, node: "web");
+        var status = new NodeStanding { State = failedCheck == "shop" ? AvailabilityDown : AvailabilityUp, SinceMs = _alerts.WallMs };
+        _alerts.Apply(new CheckStatusChanged("shop", new Dictionary<string, string>(), "web", status) { FlappingWarning = "50%" });
+
+        _alerts.Advance(60);
+
+        var warning = Assert.Single(_alerts.EngineState.OpenAlerts.Values, alert => alert.Rule == "check-flapping");
+        Assert.Equal(isSent, _alerts.Notifications.Any(notification => notification.Alerts.Contains(warning.Id)));
+    }
+
     [Fact]
     public void A_seed_restart_neither_resolves_nor_repeats_the_warning()
     {

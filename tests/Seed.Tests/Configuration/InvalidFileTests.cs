@@ -5,7 +5,7 @@ using ClusterMonitor.Seed.Configuration.Store;
 
 namespace ClusterMonitor.Seed.Tests.Configuration;
 
-/// <summary>Tests config files that are invalid and have no usable valid version.</summary>
+/// <summary>Tests config files that are invalid.</summary>
 public sealed class InvalidFileTests : ConfigTestBase
 {
     private const string Webhook = """type = webhook, url = "https://chat.example/hook" """;
@@ -23,12 +23,75 @@ public sealed class InvalidFileTests : ConfigTestBase
         Assert.Equal(["db", "shop"], Service.List("checks").Items.Select(item => item.Name));
         Assert.False(file.IsComplete);
         Assert.StartsWith(
-            $"checks.conf is invalid (its entries are in effect, except core): {Folder.ChecksFile}:2:", Assert.Single(file.Problems));
+            $"checks.conf is invalid (its entries are in effect, except core): {Folder.ChecksFile}:2:", Assert.Single(file.Problems).Text);
 
         File.WriteAllText(Folder.ChecksFile, "shop = shop.example");
         Assert.Null(file.ReloadIfChanged());
         Assert.Single(file.ReloadIfChanged()!);
         Assert.Empty(file.Problems);
+    }
+
+    [Fact]
+    public void Invalid_edit_adds_its_valid_checks_and_keeps_everything_else()
+    {
+        File.WriteAllText(Folder.ChecksFile, "broken = a.example\nchanged = a.example\nremoved = a.example");
+        var file = CreateChecksFile();
+        file.ReloadIfChanged();
+        Service.List("checks");
+
+        foreach (var (text, source) in new[]
+        {
+            ("added = b.example\nbroken.htpp = b.example\nchanged = b.example", "checks.conf (broken)"), ("oops {", "checks.conf"),
+        })
+        {
+            File.WriteAllText(Folder.ChecksFile, text);
+            Assert.Null(file.ReloadIfChanged());
+            Assert.Throws<HoconException>(file.ReloadIfChanged);
+
+            Assert.Equal(
+                ["added b.example", "broken a.example", "changed a.example", "removed a.example"],
+                file.ReloadIfChanged()!.Select(check => $"{check.Name} {check.Host}"));
+            Assert.Equal(["added", "broken", "changed", "removed"], Service.List("checks").Items.Select(item => item.Name));
+            Assert.Equal(source, file.Problems[0].Source);
+            Assert.True(file.IsComplete);
+        }
+    }
+
+    [Fact]
+    public void Invalid_edit_adds_its_valid_rules_and_keeps_everything_else()
+    {
+        File.WriteAllText(
+            Folder.RulesFile,
+            $"rules {{ old.state = down, node-left.enabled = off, swap-storm.for = 7m }}, receivers.chat {{ {Webhook} }}");
+        var file = CreateRulesFile();
+        file.ReloadIfChanged();
+        Service.List("rules");
+
+        File.WriteAllText(Folder.RulesFile, "rules { added.state = down, memory-full.enabled = off, swap-storm.for = soon }");
+        Assert.Null(file.ReloadIfChanged());
+        Assert.Throws<HoconException>(file.ReloadIfChanged);
+        var rules = file.ReloadIfChanged()!;
+
+        Assert.Equal(["added", "old"], new[] { "added", "old", "node-left", "memory-full" }.Where(name => rules.Find(name) is not null));
+        Assert.Equal(420_000, rules.Find("swap-storm")!.ForMs);
+        Assert.Equal(["chat"], rules.Channels.ByName.Keys);
+        Assert.Equal("rules.conf (rules.swap-storm)", Assert.Single(file.Problems).Source);
+        Assert.Equal(
+            ["added", "memory-full", "node-left", "old", "swap-storm"],
+            Service.List("rules").Items.Where(item => item.Source == ConfigItemSource.File).Select(item => item.Name));
+    }
+
+    [Fact]
+    public void Problems_are_limited_and_hide_secrets()
+    {
+        File.WriteAllLines(Folder.ChecksFile, Enumerable.Range(0, 30).Select(i => $"c{i}.http = \"ftp://a.example/?token=s3cret\""));
+        var file = CreateChecksFile();
+
+        Assert.Empty(ReloadInvalid(file));
+
+        Assert.Equal(11, file.Problems.Count);
+        Assert.EndsWith("(and 19 more)", file.Problems[^1].Text);
+        Assert.All(file.Problems, problem => Assert.DoesNotContain("s3cret", problem.Text));
     }
 
     [Fact]
@@ -56,9 +119,10 @@ public sealed class InvalidFileTests : ConfigTestBase
 
         Assert.Collection(
             checks.Problems,
-            problem => Assert.StartsWith("checks.conf is invalid (none of its entries are in effect): ", problem),
-            problem => Assert.Matches(@"^the stored entry checks/a is skipped: .* \(and 1 more\)$", problem));
-        Assert.Equal(["the stored entry routes/c is skipped: unknown receivers: gone"], rules.Problems);
+            problem => Assert.StartsWith("checks.conf is invalid (none of its entries are in effect): ", problem.Text),
+            problem => Assert.StartsWith("the stored entry checks/a is skipped: ", problem.Text),
+            problem => Assert.Equal("checks/b", problem.Source));
+        Assert.Equal([new("routes/c", "the stored entry routes/c is skipped: unknown receivers: gone")], rules.Problems);
 
         Delete("routes", "c");
         rules.ReloadIfChanged();
@@ -93,7 +157,7 @@ public sealed class InvalidFileTests : ConfigTestBase
         Assert.Equal(
             ["grouping", "receivers.pager", "route 1", "rules.filesystem-full", "rules.typo"],
             file.Effect.Split("except ")[1].Split(", ").Order(StringComparer.Ordinal));
-        Assert.Contains("cannot resolve ${PAGER_URL}", Assert.Single(file.Problems));
+        Assert.Contains("cannot resolve ${PAGER_URL}", file.Problems.Single(p => p.Source == "rules.conf (receivers.pager)").Text);
         Assert.Equal("chat", Assert.Single(Service.List("receivers").Items).Name);
     }
 
