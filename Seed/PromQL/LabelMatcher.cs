@@ -19,7 +19,9 @@ internal sealed class LabelMatcher
         Name = name;
         Operator = op;
         Value = value;
-        _isMatch = op is MatchOperator.Equal or MatchOperator.NotEqual ? value.Equals : Re2Pattern.CreatePredicate(value);
+        (_isMatch, PatternSize) = op is MatchOperator.Equal or MatchOperator.NotEqual
+            ? (new Func<string, bool>(value.Equals), 0)
+            : Re2Pattern.CreatePredicate(value);
     }
 
     public string Name { get; }
@@ -27,6 +29,9 @@ internal sealed class LabelMatcher
     public MatchOperator Operator { get; }
 
     public string Value { get; }
+
+    /// <inheritdoc cref="Re2Compiler.Size"/>
+    public int PatternSize { get; }
 
     public bool Matches(string value) => _isMatch(value) == (Operator is MatchOperator.Equal or MatchOperator.Regex);
 

@@ -15,6 +15,12 @@ internal sealed record PromQLLimits
     /// <summary>The maximum number of selectors in an expression.</summary>
     public const int MaxSelectors = 200;
 
+    /// <summary>The maximum number of label matchers in an expression.</summary>
+    public const int MaxMatchers = 2_000;
+
+    /// <summary>The maximum <see cref="Re2Compiler.Size"/> of a pattern, and of all matchers of an expression together.</summary>
+    public const int MaxPatternSize = 20_000;
+
     public const int MaxConcurrentQueries = 4;
 
     /// <summary>A sample takes 20 bytes. The rest allows for buffers that are not yet collected.</summary>

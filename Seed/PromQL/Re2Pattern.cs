@@ -1,55 +1,69 @@
-using System.Text.RegularExpressions;
-
 namespace ClusterMonitor.Seed.PromQL;
 
-/// <summary>Compiles the fully anchored RE2 patterns of PromQL. Matching takes linear time in the length of the input.</summary>
-internal static class Re2Pattern
+/// <summary>A fully anchored RE2 pattern. Matching takes linear time in the length of the input. Instances are thread-safe.</summary>
+/// <remarks>
+/// The non-backtracking engine of .NET is not used because a short pattern can take it seconds and megabytes to compile, and its state
+/// cache grows with the input.
+/// </remarks>
+internal sealed class Re2Pattern
 {
-    private const RegexOptions Options = RegexOptions.NonBacktracking | RegexOptions.Singleline | RegexOptions.CultureInvariant;
+    /// <summary>Each thread of a match has its own copy of the captures.</summary>
+    private const int MaxCapturedGroups = 100;
 
-    private static readonly Dictionary<string, string> PosixClasses = new(StringComparer.Ordinal)
-    {
-        ["alnum"] = "0-9A-Za-z",
-        ["alpha"] = "A-Za-z",
-        ["ascii"] = @"\x00-\x7F",
-        ["blank"] = @"\t ",
-        ["cntrl"] = @"\x00-\x1F\x7F",
-        ["digit"] = "0-9",
-        ["graph"] = "!-~",
-        ["lower"] = "a-z",
-        ["print"] = " -~",
-        ["punct"] = @"!-/:-@\[-`{-~",
-        ["space"] = @"\t-\r ",
-        ["upper"] = "A-Z",
-        ["word"] = "0-9A-Za-z_",
-        ["xdigit"] = "0-9A-Fa-f",
-    };
+    private readonly string _pattern;
 
-    /// <summary>Avoids compiling common patterns, which takes milliseconds and is limited to a few thousand characters.</summary>
-    public static Func<string, bool> CreatePredicate(string pattern) => pattern switch
-    {
-        ".*" => static _ => true,
-        ".+" => static value => value.Length > 0,
-        _ when TryParseLiterals(pattern) is { } literals => literals.Contains,
-        _ => Compile(pattern).IsMatch,
-    };
+    /// <summary>Repetition can make a program much larger than its pattern, and thousands of rules keep their patterns.</summary>
+    private readonly WeakReference<Re2Instruction[]> _program;
 
     /// <exception cref="PromQLException">The pattern is invalid or too large.</exception>
-    public static Regex Compile(string pattern)
+    public Re2Pattern(string pattern)
     {
-        try
+        var compiler = new Re2Compiler(pattern);
+        _pattern = pattern;
+        _program = new WeakReference<Re2Instruction[]>(compiler.Compile());
+        GroupNames = ["", .. compiler.GroupNames];
+        Size = compiler.Size;
+    }
+
+    /// <summary>Gets the name of each group by its number. Group 0 is the whole input.</summary>
+    public ImmutableArray<string> GroupNames { get; }
+
+    /// <inheritdoc cref="Re2Compiler.Size"/>
+    public int Size { get; }
+
+    /// <summary>Returns the test of a label value and its <see cref="Size"/>. Common patterns are not compiled.</summary>
+    /// <exception cref="PromQLException">The pattern is invalid or too large.</exception>
+    public static (Func<string, bool> IsMatch, int Size) CreatePredicate(string pattern)
+    {
+        Func<string, bool>? isMatch = pattern switch
         {
-            return new Regex($@"\A(?:{Translate(pattern)})\z", Options);
-        }
-        catch (RegexParseException e)
+            ".*" => static _ => true,
+            ".+" => static value => value.Length > 0,
+            _ when TryParseLiterals(pattern) is { } literals => literals.Contains,
+            _ => null,
+        };
+        if (isMatch is not null)
         {
-            throw new PromQLException(QueryErrorKind.BadData, $"invalid regular expression {LabelSet.Quote(pattern)}: {e.Error}");
+            return (isMatch, 0);
         }
-        catch (NotSupportedException)
+
+        var compiled = new Re2Pattern(pattern);
+        return (value => compiled.Run(value, [], CancellationToken.None) is not null, compiled.Size);
+    }
+
+    /// <summary>Returns the text of each group by its number, or null if the input does not match.</summary>
+    /// <exception cref="PromQLException">The pattern has too many groups.</exception>
+    public string[]? Match(string input, CancellationToken cancellationToken)
+    {
+        if (GroupNames.Length > MaxCapturedGroups + 1)
         {
             throw new PromQLException(
-                QueryErrorKind.BadData, "the regular expression is too large, or uses a backreference or lookaround; simplify it");
+                QueryErrorKind.BadData, $"the regular expression has more than {MaxCapturedGroups} groups; use (?:...) for the others");
         }
+
+        var empty = new int[GroupNames.Length * 2];
+        empty[1] = input.Length;
+        return Run(input, empty, cancellationToken) is { } slots ? [.. slots.Chunk(2).Select(range => input[range[0]..range[1]])] : null;
     }
 
     /// <summary>Parses alternatives such as <c>(web\-1|web\-2)</c>, which Grafana generates for a variable with many values.</summary>
@@ -83,61 +97,79 @@ internal static class Re2Pattern
         return literals;
     }
 
-    /// <summary>Rewrites the RE2 syntax that .NET lacks or interprets differently. In RE2, the Perl classes match only ASCII.</summary>
-    private static string Translate(string pattern)
+    private static bool IsAt(int assertion, string input, int position) => assertion switch
     {
-        var result = new StringBuilder();
-        var classStart = -1;
-        var depth = 0;
-        for (var i = 0; i < pattern.Length; i++)
+        'A' => position == 0,
+        'z' => position == input.Length,
+        '^' => position == 0 || input[position - 1] == '\n',
+        '$' => position == input.Length || input[position] == '\n',
+        _ => (IsWord(input, position - 1) != IsWord(input, position)) == (assertion == 'b'),
+    };
+
+    private static bool IsWord(string input, int index) =>
+        index >= 0 && index < input.Length && (char.IsAsciiLetterOrDigit(input[index]) || input[index] == '_');
+
+    /// <summary>Runs all threads of the NFA in lockstep and in order of priority (Pike's algorithm).</summary>
+    /// <param name="initialSlots">The start and end of each group, or an empty array to capture nothing.</param>
+    /// <returns>The slots of the preferred match, or null.</returns>
+    private int[]? Run(string input, int[] initialSlots, CancellationToken cancellationToken)
+    {
+        if (!_program.TryGetTarget(out var program))
         {
-            var rest = pattern.AsSpan(i);
-            var isInClass = classStart >= 0;
-            if (rest is ['\\', 'Q', ..] && !isInClass)
+            _program.SetTarget(program = new Re2Compiler(_pattern).Compile());
+        }
+
+        // An instruction runs at most once per position. Positions are stored plus one, so that 0 means never.
+        var visitedAt = program.Length <= 256 ? stackalloc int[program.Length] : new int[program.Length];
+        var pending = new Stack<(int Index, int[] Slots)>();
+        List<(int Index, int[] Slots)> advanced = [(0, initialSlots)];
+        for (int position = 0, length; advanced.Count > 0; position += length)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            _ = Rune.DecodeFromUtf16(input.AsSpan(position), out var rune, out length);
+            for (var i = advanced.Count - 1; i >= 0; i--)
             {
-                var end = pattern.IndexOf(@"\E", i + 2, StringComparison.Ordinal) is >= 0 and var index ? index : pattern.Length;
-                result.Append(Regex.Escape(pattern[(i + 2)..end]));
-                i = end + 1;
-            }
-            else if (rest is ['\\', var escaped, ..])
-            {
-                var range = escaped switch { 'd' or 'D' => "0-9", 'w' or 'W' => "0-9A-Za-z_", 's' or 'S' => @"\t\n\f\r ", _ => null };
-                result.Append(escaped == '_' ? "_"
-                    : range is null || (isInClass && char.IsUpper(escaped)) ? $@"\{escaped}"
-                    : isInClass ? range
-                    : $"[{(char.IsUpper(escaped) ? "^" : "")}{range}]");
-                i++;
-            }
-            else if (isInClass && rest is ['[', ':', .. var tail] && tail.IndexOf(":]") is >= 0 and var length
-                && PosixClasses.TryGetValue(tail[..length].ToString(), out var posix))
-            {
-                result.Append(posix);
-                i += length + 3;
-            }
-            else if (!isInClass && rest.StartsWith("(?P<"))
-            {
-                result.Append("(?<");
-                depth++;
-                i += 3;
-            }
-            else
-            {
-                // In .NET, a bracket inside a class can start a subtraction.
-                result.Append(isInClass && rest[0] == '[' ? @"\[" : rest[..1]);
-                classStart = !isInClass && rest[0] == '[' ? i + (rest is [_, '^', ..] ? 2 : 1)
-                    : rest[0] == ']' && i > classStart ? -1
-                    : classStart;
-                depth += isInClass ? 0 : rest[0] == '(' ? 1 : rest[0] == ')' ? -1 : 0;
+                pending.Push(advanced[i]);
             }
 
-            // A closing parenthesis would otherwise end the group that anchors the pattern.
-            if (depth is < 0 or > PromQLLimits.MaxDepth)
+            advanced.Clear();
+            while (pending.TryPop(out var thread))
             {
-                var problem = depth < 0 ? "unexpected )" : $"more than {PromQLLimits.MaxDepth} nested groups";
-                throw new PromQLException(QueryErrorKind.BadData, $"invalid regular expression: {problem}");
+                var (index, slots) = thread;
+                if (index == program.Length && position == input.Length)
+                {
+                    return slots;
+                }
+
+                if (index == program.Length || visitedAt[index] == position + 1)
+                {
+                    continue;
+                }
+
+                visitedAt[index] = position + 1;
+                var (opCode, x, y, test) = program[index];
+                switch (opCode)
+                {
+                    case Re2OpCode.Character when length > 0 && test!(rune.Value):
+                        advanced.Add((index + 1, slots));
+                        break;
+                    case Re2OpCode.Split:
+                        pending.Push((index + y, slots));
+                        pending.Push((index + x, slots));
+                        break;
+                    case Re2OpCode.Jump:
+                        pending.Push((index + x, slots));
+                        break;
+                    case Re2OpCode.Save:
+                        pending.Push((index + 1, slots.Length == 0 ? slots : [.. slots.AsSpan(0, x), position, .. slots.AsSpan(x + 1)]));
+                        break;
+                    case Re2OpCode.Assert when IsAt(x, input, position):
+                        pending.Push((index + 1, slots));
+                        break;
+                }
             }
         }
 
-        return result.ToString();
+        return null;
     }
 }

@@ -163,13 +163,18 @@ internal sealed partial class InstantFunctions(CallExpression call, TimeGrid gri
 
     private List<StepSeries> ReplaceLabel(List<StepSeries> input)
     {
-        var regex = Re2Pattern.Compile(GetText(4));
+        var regex = new Re2Pattern(GetText(4));
         var template = ReferenceRegex().Split(GetText(2));
-        return SetLabel(input, labels => regex.Match(labels[GetText(3)]) is { Success: true } match
-            ? JoinLimited("", template.Select((part, i) => i % 2 == 0 ? part : Expand(part, match)))
+        return SetLabel(input, labels => regex.Match(labels[GetText(3)], allocator.Context.CancellationToken) is { } groups
+            ? JoinLimited("", template.Select((part, i) => i % 2 == 0 ? part : Expand(part, groups)))
             : null);
 
-        static string Expand(string reference, Match match) => reference == "$$" ? "$" : match.Groups[reference.Trim('$', '{', '}')].Value;
+        string Expand(string reference, string[] groups)
+        {
+            var name = reference.Trim('$', '{', '}');
+            var index = int.TryParse(name, CultureInfo.InvariantCulture, out var number) ? number : regex.GroupNames.IndexOf(name);
+            return reference == "$$" ? "$" : groups.ElementAtOrDefault(index) ?? "";
+        }
     }
 
     /// <param name="getValue">Returns the new value of the destination label, or null to leave a series unchanged.</param>

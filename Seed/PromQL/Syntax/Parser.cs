@@ -20,7 +20,8 @@ internal sealed class Parser
     private readonly Scanner _scanner;
     private int _depth;
     private int _selectorCount;
-    private int _patternCount;
+    private int _matcherCount;
+    private int _patternSize;
 
     private Parser(string text) => _scanner = text.Length <= PromQLLimits.MaxLength
         ? new Scanner(text)
@@ -320,8 +321,6 @@ internal sealed class Parser
             throw Scanner.CreateError(position, $"unknown function {name}{hint}");
         }
 
-        _patternCount += name == "label_replace" ? 1 : 0;
-        CheckCount(_patternCount, "regular expressions", position);
         return new CallExpression(name, signature.Result, ParseArguments(name, signature, position));
     }
 
@@ -345,7 +344,7 @@ internal sealed class Parser
 
     private SelectorExpression ParseSelector(string name, int position)
     {
-        CheckCount(++_selectorCount, "selectors", position);
+        CheckCount(++_selectorCount, PromQLLimits.MaxSelectors, "selectors", position);
         if (_scanner.IsAt(".") && name.Length > 0)
         {
             throw Scanner.CreateError(_scanner.Position, "unexpected \".\"; use underscores in metric names, as in system_cpu_utilization");
@@ -364,6 +363,7 @@ internal sealed class Parser
 
     private LabelMatcher ParseMatcher()
     {
+        CheckCount(++_matcherCount, PromQLLimits.MaxMatchers, "label matchers", _scanner.Position);
         var isQuoted = _scanner.IsAtString;
         var name = ParseLabelName();
         if (isQuoted && _scanner.Current is ',' or '}')
@@ -378,11 +378,12 @@ internal sealed class Parser
             : throw _scanner.CreateUnexpectedError("=, !=, =~ or !~");
         var position = _scanner.Position;
         var value = _scanner.IsAtString ? _scanner.ReadString() : throw _scanner.CreateUnexpectedError("a label value in quotes");
-        _patternCount += op is MatchOperator.Regex or MatchOperator.NotRegex ? 1 : 0;
-        CheckCount(_patternCount, "regular expressions", position);
         try
         {
-            return new LabelMatcher(name, op, value);
+            var matcher = new LabelMatcher(name, op, value);
+            _patternSize += matcher.PatternSize;
+            Require(_patternSize <= PromQLLimits.MaxPatternSize, position, "the regular expressions are too large in total; simplify them");
+            return matcher;
         }
         catch (PromQLException e)
         {
@@ -390,6 +391,6 @@ internal sealed class Parser
         }
     }
 
-    private static void CheckCount(int count, string noun, int position) => Require(
-        count <= PromQLLimits.MaxSelectors, position, $"the expression has more than {PromQLLimits.MaxSelectors} {noun}; split it");
+    private static void CheckCount(int count, int max, string noun, int position) =>
+        Require(count <= max, position, $"the expression has more than {max:N0} {noun}; split it");
 }
