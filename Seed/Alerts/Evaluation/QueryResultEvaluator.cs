@@ -1,7 +1,6 @@
 using ClusterMonitor.Seed.Alerts.Conditions;
 using ClusterMonitor.Seed.Alerts.Queries;
 using ClusterMonitor.Seed.Alerts.Rules;
-using ClusterMonitor.Seed.PromQL;
 
 namespace ClusterMonitor.Seed.Alerts.Evaluation;
 
@@ -39,7 +38,7 @@ internal sealed class QueryResultEvaluator(IReadOnlyDictionary<string, NodeEvalu
     {
         Status = (result is { Series: null, Error: null }, result.InputCount, result.Error);
         RemoveWhere(key => FindNode(key.NodeId) is not { } node || Resolve(rule, node) is null);
-        var values = CollectValues(rule, result.Series ?? [], findNodeByName);
+        var values = CollectValues(rule, result, findNodeByName);
         var gapsByNode = new Lazy<ILookup<string, InputGap>>(() => result.Gaps.ToLookup(gap => gap.NodeId, StringComparer.Ordinal));
         foreach (var (key, entry) in _entries.ToList())
         {
@@ -101,11 +100,12 @@ internal sealed class QueryResultEvaluator(IReadOnlyDictionary<string, NodeEvalu
 
     /// <summary>Returns the values of the results that have a state, and adds a state for each result that has become true.</summary>
     private Dictionary<AlertKey, double> CollectValues(
-        Rule rule, IReadOnlyList<Series> results, Func<string, NodeEvaluationState?> findNodeByName)
+        Rule rule, QueryRuleResult result, Func<string, NodeEvaluationState?> findNodeByName)
     {
         var values = new Dictionary<AlertKey, double>();
         var nodesWithState = _entries.Keys.Select(key => key.NodeId).ToHashSet(StringComparer.Ordinal);
-        foreach (var series in results)
+        var loadingNodes = result.Gaps.Where(gap => gap.IsLoading).Select(gap => gap.NodeId).ToHashSet(StringComparer.Ordinal);
+        foreach (var series in result.Series ?? [])
         {
             var node = findNodeByName(QuerySubject.GetNodeName(series.Labels)) ?? Fleet;
             var value = series.Values.Span[0];
@@ -128,7 +128,9 @@ internal sealed class QueryResultEvaluator(IReadOnlyDictionary<string, NodeEvalu
                 values[key] = value;
             }
 
-            if (isTrue && !_entries.ContainsKey(key))
+            // Without the series that are being loaded, a sum is too low and absent_over_time is true.
+            var isComplete = node == Fleet ? loadingNodes.Count == 0 : !loadingNodes.Contains(node.Subject.Id);
+            if (isTrue && isComplete && !_entries.ContainsKey(key))
             {
                 Add(resolved, key, attributes);
             }

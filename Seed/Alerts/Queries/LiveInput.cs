@@ -81,7 +81,8 @@ internal sealed class LiveInput(SeriesSelector selector, long createdMs) : RuleI
                 : !node.HasReported && node.Info.Target.MayMatch(Selector.Matchers);
             if (isUnknown)
             {
-                gaps.Add(new InputGap(node.Id, node.Info.Target.Labels, node.Info.IsReporting is true ? nowMs : node.Info.StateSinceMs));
+                var lastValueMs = node.Info.IsReporting is true ? nowMs : node.Info.StateSinceMs;
+                gaps.Add(new InputGap(node.Id, node.Info.Target.Labels, lastValueMs, nowMs - entry?.CreatedMs < RetryIntervalMs));
                 continue;
             }
 

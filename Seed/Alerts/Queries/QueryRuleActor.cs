@@ -21,7 +21,7 @@ internal sealed class QueryRuleActor : ReceiveActor
     private static readonly PromQLLimits StoredInputLimits = Limits with { MaxSamples = Limits.MaxSamples / 10 };
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly QueryRuleEngine _engine = new(maxSeries: (int)Math.Min(500_000, MemoryBytes / 4096));
+    private readonly QueryRuleEngine _engine = new(maxSeries: (int)Math.Min(500_000, MemoryBytes / 4096), Limits);
     private readonly Queue<Rule> _pending = [];
     private readonly INodeHistory? _history;
     private bool _isReading;

@@ -7,11 +7,10 @@ namespace ClusterMonitor.Seed.Alerts.Queries;
 
 /// <summary>Evaluates the expressions of query rules on the live stream, without depending on clocks, storage or actors.</summary>
 /// <param name="maxSeries">The maximum number of series that are kept for all rules. Each takes up to 0.7 KB.</param>
-internal sealed class QueryRuleEngine(int maxSeries)
+/// <param name="limits">The limits of one evaluation. The sample limit also applies to all data that is kept from the history.</param>
+internal sealed class QueryRuleEngine(int maxSeries, PromQLLimits limits)
 {
     public const int MaxResults = 10_000;
-
-    private static readonly PromQLLimits Limits = new();
 
     private readonly Dictionary<string, LiveNode> _nodes = new(StringComparer.Ordinal);
     private Dictionary<string, RuleInput> _inputs = [];
@@ -82,11 +81,29 @@ internal sealed class QueryRuleEngine(int maxSeries)
     }
 
     /// <summary>Returns the next history read, or null if none is due. The response must be applied before the next call.</summary>
-    public InputRequest? GetRequest() => IsWaitingFor(_nodeList)
-        ? null
-        : _inputs.Values.Select(input => input.GetRequest(_nodeList, _nowMs)).FirstOrDefault(r => r is not null);
+    public InputRequest? GetRequest()
+    {
+        var request = IsWaitingFor(_nodeList)
+            ? null
+            : _inputs.Values.Select(input => input.GetRequest(_nodeList, _nowMs)).FirstOrDefault(r => r is not null);
+        if (request is null || StoredInput.GetLiveSelector(request.Input.Selector) is not { } live)
+        {
+            return request;
+        }
 
-    public void Apply(InputResponse response) => response.Request.Input.Apply(response, _nowMs);
+        List<InputGap> gaps = [];
+        _inputs[RuleInput.GetKey(live)].Read(_nodeList, _nowMs, gaps);
+        return request with { Gaps = gaps };
+    }
+
+    public void Apply(InputResponse response)
+    {
+        var input = response.Request.Input;
+        var isTooLarge = input is StoredInput && StoredInput.GetSize(response.Data)
+            + _inputs.Values.OfType<StoredInput>().Sum(other => other == input ? 0 : other.Size) > limits.MaxSamples;
+        var error = $"query rules read more than {limits.MaxSamples:N0} samples from the history; add label matchers or shorten the range";
+        input.Apply(isTooLarge ? response with { Data = null, Error = error } : response, _nowMs);
+    }
 
     /// <summary>Returns null if the rule has been changed or removed since the start of its round.</summary>
     /// <exception cref="OperationCanceledException">The token was canceled.</exception>
@@ -114,7 +131,7 @@ internal sealed class QueryRuleEngine(int maxSeries)
 
         try
         {
-            var series = condition.Query.Evaluate(QueryRange.At(_nowMs), data!, new QueryContext(Limits, cancellationToken)).Series;
+            var series = condition.Query.Evaluate(QueryRange.At(_nowMs), data!, new QueryContext(limits, cancellationToken)).Series;
             return series.Count(s => condition.Evaluate(s.Values.Span[0], wasTrue: false) is true) > MaxResults
                 ? new QueryRuleResult(rule, null) { Error = $"it is true for more than {MaxResults:N0} series; aggregate them with sum by" }
                 : new QueryRuleResult(rule, series) { Gaps = gaps, InputCount = data.Sum(set => set!.Series.Count) };
@@ -137,7 +154,9 @@ internal sealed class QueryRuleEngine(int maxSeries)
         _rules = rules;
 
         // An input that exceeded the series limit gets another chance, because other rules may have been removed.
-        _inputs = rules.SelectMany(rule => ((QueryCondition)rule.Condition).Selectors).DistinctBy(RuleInput.GetKey).ToDictionary(
+        var selectors = rules.SelectMany(rule => ((QueryCondition)rule.Condition).Selectors).ToList();
+        var liveSelectors = selectors.Select(StoredInput.GetLiveSelector).OfType<SeriesSelector>();
+        _inputs = selectors.Concat(liveSelectors).DistinctBy(RuleInput.GetKey).ToDictionary(
             RuleInput.GetKey,
             s => previous.GetValueOrDefault(RuleInput.GetKey(s)) is { Error: null } input ? input : RuleInput.Create(s, _nowMs),
             StringComparer.Ordinal);

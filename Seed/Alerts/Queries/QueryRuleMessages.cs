@@ -18,7 +18,8 @@ internal sealed record QueryRound(IReadOnlyList<Rule> Rules, IReadOnlyList<Query
 
 /// <summary>An input series, or all series of a node, whose current value is unknown.</summary>
 /// <param name="LastValueMs">The time of the last known value, in Unix milliseconds.</param>
-internal readonly record struct InputGap(string NodeId, LabelSet Labels, long LastValueMs);
+/// <param name="IsLoading">Whether the node has values, but its ranges are about to be filled from the history.</param>
+internal readonly record struct InputGap(string NodeId, LabelSet Labels, long LastValueMs, bool IsLoading = false);
 
 /// <param name="Series">The returned series with one value each, or null if the rule failed or is waiting for data.</param>
 internal sealed record QueryRuleResult(Rule Rule, IReadOnlyList<Series>? Series)
@@ -32,7 +33,11 @@ internal sealed record QueryRuleResult(Rule Rule, IReadOnlyList<Series>? Series)
 }
 
 /// <summary>Asks for the stored samples of one input of the query rules.</summary>
-internal sealed record InputRequest(RuleInput Input, SeriesSelector Selector, IReadOnlyList<SeriesTarget> Nodes, long TimeMs);
+internal sealed record InputRequest(RuleInput Input, SeriesSelector Selector, IReadOnlyList<SeriesTarget> Nodes, long TimeMs)
+{
+    /// <summary>The series that had no value on the live stream at the time of the request.</summary>
+    public IReadOnlyList<InputGap> Gaps { get; init; } = [];
+}
 
 /// <param name="Data">The series, or null if the history could not be read.</param>
 internal sealed record InputResponse(InputRequest Request, SeriesSet? Data, IReadOnlySet<string> UnreadNodeIds, string? Error = null);

@@ -19,11 +19,15 @@ internal sealed record YamlValue(long Line)
 internal sealed class YamlTree
 {
     private const int MaxDepth = 32;
-    private const int MaxMergedKeys = 1_000_000;
+    private const int MaxMergedKeys = 250_000;
+
+    /// <summary>A value takes about 100 bytes of memory, but only two in a file. A rule has about 20 values.</summary>
+    private const int MaxValues = 250_000;
 
     private readonly Dictionary<AnchorName, YamlValue> _anchors = [];
     private readonly Parser _parser;
     private int _mergedKeyCount;
+    private int _valueCount;
 
     private YamlTree(string text) => _parser = new Parser(new StringReader(text));
 
@@ -72,6 +76,7 @@ internal sealed class YamlTree
         var value = start switch
         {
             _ when depth > MaxDepth => throw CreateError(start, $"nested more than {MaxDepth} levels deep"),
+            _ when ++_valueCount > MaxValues => throw CreateError(start, $"more than {MaxValues:N0} values; split the file"),
             Scalar { Style: ScalarStyle.Plain, Value: "~" or "null" } => new YamlValue(start.Start.Line) { Text = "" },
             Scalar scalar => new YamlValue(start.Start.Line) { Text = scalar.Value },
             SequenceStart => new YamlValue(start.Start.Line) { Items = ReadItems(depth) },

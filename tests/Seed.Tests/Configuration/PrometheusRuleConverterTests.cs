@@ -65,12 +65,14 @@ public sealed class PrometheusRuleConverterTests
         Assert.Contains(error, Assert.Throws<UserError>(() => Convert(text)).Message);
 
     [Fact]
-    public void Depth_and_alias_expansion_are_limited()
+    public void Depth_size_and_alias_expansion_are_limited()
     {
         var aliases = string.Concat(Enumerable.Repeat(", *r", 1_000));
+        var list = string.Concat(Enumerable.Repeat("- a\n", 300_000));
         var repeated = $"groups: [&g {{ rules: [&r {{ alert: a, expr: b }}{aliases}] }}{aliases.Replace('r', 'g')}]";
 
         Assert.Contains("more than 5,000 rules", Assert.Throws<UserError>(() => Convert(repeated)).Message);
+        Assert.Contains("values; split", Assert.Throws<UserError>(() => Convert(list)).Message);
         Assert.Contains("levels deep", Assert.Throws<UserError>(() => Convert("groups: " + new string('[', 500_000))).Message);
     }
 

@@ -21,16 +21,18 @@ internal sealed class QueryRuleScenario
     private readonly Dictionary<string, Node> _nodes = [];
     private readonly List<IMessage> _journal = [];
     private readonly int _maxSeries;
+    private readonly PromQLLimits _limits;
     private RuleSet _rules;
     private List<Rule> _queryRules = [];
     private QueryRuleEngine _queries = null!;
     private long _second;
     private long _startSecond;
 
-    public QueryRuleScenario(string rules, int maxSeries = 1_000)
+    public QueryRuleScenario(string rules, int maxSeries = 1_000, long maxSamples = 1_000_000)
     {
         _rules = AlertScenario.ParseRules(AlertScenario.Receivers + rules + AlertScenario.Routes);
         _maxSeries = maxSeries;
+        _limits = new PromQLLimits { MaxSamples = maxSamples };
         Start(new AlertsState());
     }
 
@@ -117,7 +119,7 @@ internal sealed class QueryRuleScenario
     private void Start(AlertsState state)
     {
         _startSecond = _second;
-        _queries = new QueryRuleEngine(_maxSeries);
+        _queries = new QueryRuleEngine(_maxSeries, _limits);
         _queryRules = [.. _rules.Rules.Where(rule => rule.Condition is QueryCondition)];
         Engine = new AlertEngine(state, "", Now);
         Engine.Evaluator.SetRules(_rules, Now);
@@ -159,7 +161,7 @@ internal sealed class QueryRuleScenario
         private long _errors;
         private long _requests;
 
-        public NodeIdentity Identity => identity;
+        public NodeIdentity Identity { get; set; } = identity;
         public NodeStanding Status { get; set; } = new();
         public List<Sample> History { get; } = [];
         public int ErrorsPerSecond { get; set; }

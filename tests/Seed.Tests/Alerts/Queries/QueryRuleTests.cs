@@ -46,6 +46,8 @@ public sealed class QueryRuleTests
     [InlineData(Ratio + " > 0.01", "", false)]
     [InlineData(FleetRatio, "above = 1%", true)]
     [InlineData(FleetRatio + " > 0.01", "", false)]
+    [InlineData("changes(errors_total[1m]) > 0", "", false)]
+    [InlineData("sum(changes(errors_total[1m]))", "above = 1", true)]
     public void An_alert_whose_input_is_lost_is_unknown_until_the_input_returns(string query, string settings, bool isNodeDown)
     {
         var scenario = Create(query, settings);
@@ -58,8 +60,47 @@ public sealed class QueryRuleTests
 
         (scenario["web-1"].IsApplicationDown, scenario["web-1"].ErrorsPerSecond) = (false, 0);
         scenario.SetState("web-1", AvailabilityUp);
-        Assert.Empty(scenario.Run(30).Alerts);
+        Assert.Empty(scenario.Run(query.Contains("changes", StringComparison.Ordinal) ? 90 : 30).Alerts);
         Assert.Equal(1, scenario.FiredCount);
+    }
+
+    [Fact]
+    public void An_outage_in_the_past_does_not_resolve_a_comparison_with_an_offset()
+    {
+        var scenario = Create("requests_total > requests_total offset 10m", "nodes = web-1").Run(300);
+        scenario["web-1"].IsApplicationDown = true;
+        scenario.Run(200)["web-1"].IsApplicationDown = false;
+        Assert.Equal(AlertState.Firing, Assert.Single(scenario.Run(300).Alerts).State);
+
+        Assert.Single(scenario.Run(280).Alerts);
+        Assert.Equal(AlertState.Firing, Assert.Single(scenario.Run(200).Alerts).State);
+        Assert.Equal(1, scenario.FiredCount);
+    }
+
+    [Theory]
+    [InlineData("absent_over_time(queue_length{node='web-1'}[10m])", "")]
+    [InlineData("sum(rate(requests_total[10m]))", "below = 250")]
+    public void Nothing_fires_while_the_ranges_of_a_relabeled_node_are_loaded(string query, string settings)
+    {
+        var scenario = Create("vector(0) > 1", "").Run(700);
+        scenario.SetRules($"rules.x {{ query = \"{query}\"\n{settings} }}");
+
+        scenario.Run(30).IsHistoryAvailable = false;
+        scenario["web-1"].Identity = new NodeIdentity { Name = "web-1", Labels = { ["role"] = "canary" } };
+        scenario.SetState("web-1", AvailabilityUp);
+        scenario.Run(15).IsHistoryAvailable = true;
+
+        Assert.Equal(0, scenario.Run(60).FiredCount);
+    }
+
+    [Fact]
+    public void The_samples_that_all_rules_keep_from_the_history_are_limited()
+    {
+        var rules = "rules.a.query = \"changes(queue_length[1m]) > 0\"\nrules.b.query = \"changes(errors_total[1m]) > 0\"";
+
+        var scenario = new QueryRuleScenario(rules, maxSamples: 300).AddNodes("web", "web-1", "web-2", "web-3").Run(600);
+
+        Assert.Single(["a", "b"], rule => scenario.GetStatus(rule).Warning.Contains("more than 300 samples", StringComparison.Ordinal));
     }
 
     [Fact]
