@@ -18,12 +18,13 @@ internal static class UnmatchedNameWarnings
     /// <param name="labels">The labels of each node, check and rule.</param>
     /// <param name="metrics">The metrics that the rules evaluate.</param>
     public static string? ForAlertLabel(
-        string key, string pattern, List<IReadOnlyDictionary<string, string>> labels, IEnumerable<string> metrics)
+        string key, string pattern, List<IReadOnlyDictionary<string, string>> labels, IEnumerable<string> metrics, bool hasQueryRules)
     {
-        // The attributes of custom metrics are unknown.
+        // The attributes of custom metrics and of query results are unknown.
+        var hasUnknownAttributes = hasQueryRules || metrics.Any(m => m.Length > 0 && !KnownMetric.All.ContainsKey(m));
         var mayBeAttribute = key == "receiver"
             || KnownMetric.All.Values.Any(m => m.Attributes.Contains(key))
-            || (!labels.Exists(l => l.ContainsKey(key)) && metrics.Any(m => m.Length > 0 && !KnownMetric.All.ContainsKey(m)));
+            || (!labels.Exists(l => l.ContainsKey(key)) && hasUnknownAttributes);
         return mayBeAttribute ? null : ForLabel("node, check or rule", key, pattern, labels.Select(l => l.GetValueOrDefault(key, "")));
     }
 

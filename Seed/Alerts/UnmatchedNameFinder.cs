@@ -83,7 +83,8 @@ internal sealed class UnmatchedNameFinder(RuleSet rules, IReadOnlyList<AlertSubj
             key,
             pattern,
             [.. _combinedScope.Subjects.Select(s => s.Labels), .. rules.Rules.Select(r => r.Labels)],
-            rules.Rules.Select(r => r.Metric));
+            rules.Rules.Select(r => r.Metric),
+            rules.Rules.Any(r => r.Condition is QueryCondition));
     }
 
     private sealed record Scope(string SubjectKind, IReadOnlyList<AlertSubject> Subjects)

@@ -100,7 +100,8 @@ internal sealed class UnmatchedNameReporter(List<FleetRow> rows, ChecksFrame fra
             where !pattern.StartsWith('!')
             select term.Key == "node"
                 ? UnmatchedNameWarnings.ForName("node or check", pattern, subjects.Select(s => s.Name))
-                : UnmatchedNameWarnings.ForAlertLabel(term.Key, pattern, labels, rules.SelectMany(r => GetTerms(r, "metric")));
+                : UnmatchedNameWarnings.ForAlertLabel(
+                    term.Key, pattern, labels, rules.SelectMany(r => GetTerms(r, "metric")), rules.Any(r => GetTerms(r, "query").Any()));
     }
 
     private IEnumerable<string?> FindInScope(IEnumerable<string> nodes, IEnumerable<string> checks) =>

@@ -35,6 +35,7 @@ public sealed class UnmatchedNameTests
     [InlineData("routes = [ { match { node = [\"WEB-*\", shop, seed, \"!db-1\"], labels { dc = \"f*\", mountpoint = /srv } } } ]")]
     [InlineData("rules.x { state = down, labels.team = ops }, routes = [ { match.labels.team = ops } ]")]
     [InlineData("rules.x { metric = queue_length, above = 5 }, routes = [ { match.labels.queue = mail } ]")]
+    [InlineData("rules.x { query = queue_length, above = 5 }, routes = [ { match.labels.queue = mail } ]")]
     public void Does_not_report_matching_names_or_metric_attributes(string rules) => Assert.Empty(RunMonitor(rules));
 
     [Fact]
