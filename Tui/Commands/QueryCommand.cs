@@ -31,9 +31,7 @@ internal static class QueryCommand
             var request = CreateRequest(run, range, arguments.GetValue(at), arguments.GetValue(step));
             request.Expression = arguments.GetRequiredValue(expression);
             await using var link = SeedLink.Open(run);
-            var result = await PromQLResults
-                .RequestAsync(request, message => link.AskAsync<IPromQLResponse>(message, PromQLResults.RequestTimeout))
-                .ConfigureAwait(false);
+            var result = await SendAsync(request).ConfigureAwait(false);
             if (result.Error is { } error)
             {
                 WriteError(run.Context, request.Expression, error);
@@ -53,12 +51,19 @@ internal static class QueryCommand
                 await QueryResultWriter.WriteTextAsync(run, request, result, range.HasEnd(arguments)).ConfigureAwait(false);
             }
 
-            foreach (var warning in result.Warnings)
+            var hints = result is { Series.Count: 0, Strings.Count: 0 }
+                ? await QueryHints.FindUnknownMetricsAsync(request, SendAsync).ConfigureAwait(false)
+                : [];
+            foreach (var warning in result.Warnings.Concat(hints))
             {
                 run.Context.WriteError($"warning: {warning}");
             }
 
             return ExitCodes.Success;
+
+            async Task<PromQLResult> SendAsync(PromQLRequest query) => await PromQLResults
+                .RequestAsync(query, message => link.AskAsync<IPromQLResponse>(message, PromQLResults.RequestTimeout))
+                .ConfigureAwait(false);
         });
     }
 
@@ -83,7 +88,7 @@ internal static class QueryCommand
         var defaultStep = DefaultStepSeconds.FirstOrDefault(s => s >= minStepSeconds) is > 0 and var seconds
             ? TimeSpan.FromSeconds(seconds)
             : TimeSpan.FromHours(Math.Ceiling(minStepSeconds / 3600));
-        var stepMs = Math.Max(1, (long)TimeRangeOptions.ParseDuration("--step", step, defaultStep).TotalMilliseconds);
+        var stepMs = Math.Max(1, (long)TimeRangeOptions.ParsePeriod("--step", step, defaultStep).TotalMilliseconds);
 
         // Count back from the end, so that the last point is the current value.
         return new PromQLRequest { StartMs = toMs - ((toMs - fromMs) / stepMs * stepMs), EndMs = toMs, StepMs = stepMs };
@@ -91,7 +96,7 @@ internal static class QueryCommand
 
     private static void WriteError(ProgramContext context, string expression, PromQLError error)
     {
-        context.WriteError(error.Text);
+        context.WriteError(error.Text + QueryHints.FormatSyntaxHint(expression, error));
         if (error.HasPosition)
         {
             const int ContextLength = 60;

@@ -11,6 +11,13 @@ internal static class QueryResultWriter
 
     public static async Task WriteTextAsync(CommandInvocation run, PromQLRequest request, PromQLResult result, bool hasEnd)
     {
+        if (result.Type == PromQLResultType.Matrix)
+        {
+            // Keeps the letter of each line the same between runs. The order of a vector is preserved for sort and topk.
+            var sorted = result.Series.OrderBy(series => string.Join('\0', series.Labels), StringComparer.Ordinal).ToList();
+            result = new PromQLResult { Type = result.Type, Series = { sorted } };
+        }
+
         var labels = result.Series.Select(series => series.GetLabels()).ToList();
         var names = GetColumnNames(labels);
         string[] header = [.. names.Select(name => name == "__name__" ? "METRIC" : name)];
@@ -107,6 +114,11 @@ internal static class QueryResultWriter
             : DefaultWidth;
         width = Math.Clamp(width, 40, 200);
         var lines = result.Series.Take(MaxChartLines).Select(series => Resample(series, request, AreaChart.GetColumnCount(width))).ToList();
+        if (!lines.Exists(values => values.Any(double.IsFinite)))
+        {
+            return "";
+        }
+
         var min = lines.SelectMany(values => values).Where(value => value < 0).DefaultIfEmpty().Min();
         var offset = min < 0 ? -AreaChart.RoundUpAxisMax(-min) : 0;
 

@@ -14,7 +14,7 @@ internal static class RuleBacktestRunner
         HelpName = "TIME",
         Description = "Time range to replay, such as 1h, 24h or 7d",
         DefaultValueFactory = _ => "24h",
-        Validators = { OptionValidators.CreateValidator("--since", OptionValidators.ValidateDuration) },
+        Validators = { OptionValidators.CreateValidator("--since", OptionValidators.ValidateLifetime) },
     };
 
     /// <param name="query">The query, without a time range.</param>
