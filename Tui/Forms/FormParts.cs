@@ -7,27 +7,44 @@ namespace ClusterMonitor.Tui.Forms;
 
 internal sealed class FormTextField : TextField
 {
-    private readonly bool _isMasked;
+    private readonly FormField _field;
     private readonly Theme _theme;
     private readonly Action _onChanged;
+    private string? _loadedText;
+    private bool _isLoading;
 
     public FormTextField(FormField field, Theme theme, Action onChanged)
     {
-        _isMasked = field.IsMasked;
+        _field = field;
         _theme = theme;
         _onChanged = onChanged;
         Autocomplete = null;
-        Text = field.Text;
-        InsertionPoint = int.MaxValue;
+        LoadText();
 
         // Ctrl+C and Ctrl+Z are reserved as global dashboard shortcuts.
         KeyBindings.Remove(Key.C.WithCtrl);
         KeyBindings.Remove(Key.Z.WithCtrl);
         TextChanged += (_, _) =>
         {
-            field.Text = Text;
-            onChanged();
+            if (!_isLoading)
+            {
+                field.Text = _loadedText = Text;
+                field.OnEdited?.Invoke();
+                onChanged();
+            }
         };
+    }
+
+    /// <summary>Shows the text of the field if the form has changed it.</summary>
+    public void LoadText()
+    {
+        if (_loadedText != _field.Text)
+        {
+            _isLoading = true;
+            Text = _loadedText = _field.Text;
+            InsertionPoint = int.MaxValue;
+            _isLoading = false;
+        }
     }
 
     protected override bool OnKeyDown(Key key)
@@ -53,7 +70,7 @@ internal sealed class FormTextField : TextField
         InputLineRenderer.Draw(
             new Screen(App!.Driver!.GetOutputBuffer()),
             new Rect(bounds.X, bounds.Y, bounds.Width, 1),
-            _isMasked ? new string('*', Text.Length) : Text,
+            _field.IsMasked ? new string('*', Text.Length) : Text,
             HasFocus ? cursor : -1,
             _theme);
         return true;
@@ -142,6 +159,7 @@ internal sealed class FormOptionSelector(FormField field, Theme theme, Action on
         {
             var index = field.Options.ToList().IndexOf(field.Text);
             field.Text = field.Options[(index + delta + field.Options.Count) % field.Options.Count];
+            field.OnEdited?.Invoke();
         }
 
         onChanged();

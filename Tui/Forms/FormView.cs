@@ -89,6 +89,7 @@ internal sealed class FormView : View
         Frame = new System.Drawing.Rectangle((width - formWidth) / 2, (height - formHeight) / 2, formWidth, formHeight);
         foreach (var (field, view) in _fields)
         {
+            (view as FormTextField)?.LoadText();
             var row = visibleFields.FindIndex(f => f.Field == field) - firstVisible;
             view.Visible = row >= 0 && row < fieldRows;
             view.Frame = new System.Drawing.Rectangle(_labelWidth + 2, 1 + Math.Max(0, row), Math.Max(1, formWidth - _labelWidth - 4), 1);

@@ -22,11 +22,11 @@ internal sealed class QueryRuleForm : BacktestedRuleForm
     { Options = ["above", "below", AnyResult] };
     private readonly FormField _threshold = new("Threshold", "", "A value such as 3, 5% or 500ms");
     private readonly FormField _nodes = new("Nodes", "*", "The nodes that the query reads, such as web-* or role=web");
-    private string _appliedTemplate = "";
 
     public QueryRuleForm()
     {
         Fields = [_template, _query, _comparison, _threshold, Duration, _nodes, Severity, RuleName];
+        _template.OnEdited = ApplyTemplate;
         ApplyTemplate();
     }
 
@@ -38,7 +38,6 @@ internal sealed class QueryRuleForm : BacktestedRuleForm
 
     protected override (string Name, string Hocon)? CreateRule(out string error)
     {
-        ApplyTemplate();
         var hasThreshold = _comparison.Text != AnyResult;
         error = _query.Text.Trim().Length == 0 ? "query is required"
             : hasThreshold && _threshold.Text.Trim().Length == 0 ? "threshold is required"
@@ -60,11 +59,6 @@ internal sealed class QueryRuleForm : BacktestedRuleForm
         static HoconValue Quote(string text) => new HoconScalar(text, quoted: true, default);
     }
 
-    private void ApplyTemplate()
-    {
-        if (_appliedTemplate != _template.Text)
-        {
-            (_appliedTemplate, _query.Text, _comparison.Text, _threshold.Text) = Array.Find(Templates, t => t.Name == _template.Text);
-        }
-    }
+    private void ApplyTemplate() =>
+        (_, _query.Text, _comparison.Text, _threshold.Text) = Array.Find(Templates, t => t.Name == _template.Text);
 }

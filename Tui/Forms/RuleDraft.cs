@@ -22,7 +22,7 @@ internal sealed record RuleDraft
     /// <summary>Gets how long the condition must hold before the alert fires, as entered.</summary>
     public string Duration { get; init; } = "1m";
 
-    /// <summary>Gets the space-separated node name patterns. <c>*</c> matches all nodes.</summary>
+    /// <summary>Gets the node name patterns and labels, separated by spaces or commas. <c>*</c> matches all nodes.</summary>
     public string NodePatterns { get; init; } = "*";
 
     public string Severity { get; init; } = "warning";
@@ -50,11 +50,11 @@ internal sealed record RuleDraft
         }
 
         fields.Add(new("severity", CreateScalar(Severity)));
-        if (NodePatterns.Trim() is not ("" or "*"))
+        if (NodePatterns.Split([' ', ','], StringSplitOptions.RemoveEmptyEntries) is not ([] or ["*"]) and var terms)
         {
-            fields.Add(
-                new("nodes", new HoconObject(
-                    [new("name", CreateArray(NodePatterns.Split(' ', StringSplitOptions.RemoveEmptyEntries)))], Origin)));
+            // Under "name", a label would be read as a name pattern.
+            HoconValue nodes = CreateArray(terms);
+            fields.Add(new("nodes", NodePatterns.Contains('=') ? nodes : new HoconObject([new("name", nodes)], Origin)));
         }
 
         fields.Add(

@@ -10,8 +10,8 @@ internal sealed class RuleForm : BacktestedRuleForm
         "Condition", "above", "Space selects above or below")
     { Options = ["above", "below"] };
     private readonly FormField _threshold;
-    private readonly FormField _average = new("Average over", "", "Test the moving average, such as 5m. Leave empty to test each sample");
-    private readonly FormField _nodes = new("Nodes", "*", "Name patterns such as web-* db-1, or * for all nodes");
+    private readonly FormField _average = new("Average over", "", "A window such as 5m. Leave empty to test each sample");
+    private readonly FormField _nodes = new("Nodes", "*", "Names or labels, such as web-* or role=web, or * for all");
 
     /// <param name="value">The current value of the metric, or NaN if it is unknown.</param>
     public RuleForm(MetricSelection metric, double value, string unit)
@@ -19,6 +19,11 @@ internal sealed class RuleForm : BacktestedRuleForm
         _metric = new FormField("Metric", metric.Text, "cpu, mem, disk, rx, tx, load or any metric name");
         _threshold = new FormField("Threshold", RuleDraft.SuggestThreshold(value, unit), "A value such as 90%, 50MB or 16");
         Fields = [_metric, _comparison, _threshold, _average, Duration, _nodes, Severity, RuleName];
+
+        // The suggested duration would delay the alert beyond the window of the average.
+        var suggestedDuration = Duration.Text;
+        _average.OnEdited = () => Duration.Text = _average.Text.Trim().Length > 0 ? "" : suggestedDuration;
+        Duration.OnEdited = () => _average.OnEdited = null;
     }
 
     public override string Title => "New alert rule";

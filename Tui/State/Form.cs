@@ -18,6 +18,9 @@ internal sealed class FormField(string label, string text, string hint)
     /// <summary>Gets whether the text is masked on the screen.</summary>
     public bool IsMasked { get; init; }
 
+    /// <summary>Gets or sets a callback that runs after the user changes the text. It can change the text of other fields.</summary>
+    public Action? OnEdited { get; set; }
+
     /// <summary>Determines whether the field applies, given the values of the other fields.</summary>
     public Func<bool> IsApplicable { get; init; } = static () => true;
 }

@@ -22,6 +22,7 @@ public sealed class RulesBrowserTests : WebUiTestBase
         await FillAsync(("$name", "memory"));
         await FillAsync(("$threshold", "0"));
         await FillAsync(("average", "2s"));
+        await WaitForExpressionAsync("document.querySelector('[name=for]').value === ''");
         await WaitForBacktestToFireAsync();
         await Page.WaitForSelectorAsync("#backtest .band");
         await AssertAccessibleAsync();

@@ -8,6 +8,8 @@ namespace ClusterMonitor.Tui.Commands.Entries;
 /// <summary>Implements <c>clustermonitor rule</c>.</summary>
 internal static class RuleCommands
 {
+    private const int MaxListedQueryLength = 70;
+
     private static readonly EntryKind Kind = new(
         "rules",
         "rule",
@@ -15,7 +17,7 @@ internal static class RuleCommands
         new("STATE", entry => entry.IsEnabled ? "enabled" : "disabled"),
         new("SERIES", entry => FormatSeriesCount(new RuleRow(entry.Item))),
         new("SEVERITY", entry => new RuleRow(entry.Item).Severity),
-        new("CONDITION", entry => new RuleRow(entry.Item).Condition),
+        new("CONDITION", entry => FormatCondition(new RuleRow(entry.Item))),
         new("THRESHOLD", entry => new RuleRow(entry.Item).Threshold),
         new("FOR", entry => entry.Format("for")),
         new("OVERRIDES", entry => string.Join(", ", (entry.Settings.Find(["overrides"]) as HoconObject)?.Fields.Select(f => f.Key) ?? [])))
@@ -46,6 +48,10 @@ internal static class RuleCommands
     }
 
     public static bool AppliesToChecks(HoconObject rule) => rule.TryGet("service", out _) || rule.TryGet("service-warning", out _);
+
+    /// <summary>Truncates a long query, because every row is padded to the longest condition.</summary>
+    internal static string FormatCondition(RuleRow rule) =>
+        rule.Query is { Length: > MaxListedQueryLength } query ? $"{query[..(MaxListedQueryLength - 3)]}..." : rule.Condition;
 
     private static string FormatSeriesCount(RuleRow rule) =>
         rule.Item.RuleStatus is { State: not "ok" } ? rule.IdleState : rule.SeriesCount;

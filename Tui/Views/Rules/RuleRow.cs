@@ -38,9 +38,14 @@ internal sealed class RuleRow(ConfigItem item)
     /// <summary>Gets the state of an enabled rule that has no alerts.</summary>
     public string IdleState => item.RuleStatus?.State.Replace('-', ' ') ?? "inactive";
 
+    /// <summary>Gets the expression of a query rule on one line, or an empty string for other rules.</summary>
+    public string Query => _body.Find(["query"]) is HoconScalar { IsNull: false } query
+        ? string.Join(' ', query.Text.Split(['\r', '\n'], StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
+        : "";
+
     public string Condition => (Get("metric") is { Length: > 0 } metric
         ? FormatSeries(metric)
-        : Get("query") is { Length: > 0 } query ? query
+        : Query is { Length: > 0 } query ? query
         : FormatSettings(_body.Fields.Where(f => !OptionKeys.Contains(f.Key) && !(f.Key == "within" && Get("times").Length > 0))))
         + (Get("times") is { Length: > 0 } times ? $", {times} times in {(Get("within") is { Length: > 0 } within ? within : "10m")}" : "");
 

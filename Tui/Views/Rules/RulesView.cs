@@ -40,7 +40,8 @@ internal sealed class RulesView : IView
         },
         {
             "create a rule on a query",
-            new KeyboardShortcut('P', "new query rule", 8, static state => state.Form = new QueryRuleForm()) { RequiresOperator = true }
+            new KeyboardShortcut('Q', "new query rule", 1, static state => state.Form = new QueryRuleForm())
+            { RequiresOperator = true, ShortLabel = "new query" }
         },
         { "create a log rule", new KeyboardShortcut('T', "new log rule", 8, ConfigEditor.AddLogRule) { RequiresOperator = true } },
         { "edit or disable the rule", ConfigKeys.CreateEditKey(ConfigKind.Rules, () => _list.Selected?.Name, 2) },
@@ -70,7 +71,7 @@ internal sealed class RulesView : IView
         if (state.LiveFleet.Seed.SupportsConfig && state.Form is null)
         {
             yield return new SeedRequest(
-                "rules", new ListConfig { Kind = ConfigKind.Rules.Name }, HandleResponse)
+                "rules", new ListConfig { Kind = ConfigKind.Rules.Name }, response => HandleResponse(response, state))
             { Interval = PollInterval };
         }
     }
@@ -151,11 +152,12 @@ internal sealed class RulesView : IView
     private string GetError(AppState state) =>
         state.LiveFleet is { IsLoaded: true, Seed.SupportsConfig: false } ? ConfigEditor.UnsupportedMessage : _error;
 
-    private void HandleResponse(object response)
+    private void HandleResponse(object response, AppState state)
     {
         if (response is ConfigList list)
         {
-            _rules = [.. list.Items.Select(item => new RuleRow(item))];
+            var firing = state.Alerts.Alerts.Where(a => a.State == AlertState.Firing).Select(a => a.Rule).ToHashSet();
+            _rules = [.. list.Items.Select(item => new RuleRow(item)).OrderByDescending(rule => firing.Contains(rule.Name))];
             _error = "";
             SetFilter(_filter);
         }

@@ -61,6 +61,12 @@ public sealed class RuleScriptTests : IDisposable
         Assert.Equal(
             expected, _engine.Evaluate($"draft.getFieldName('{path}', {{ $overrides: {{ 3: {{ $target: 'a.b' }} }} }})").AsString());
 
+    [Theory]
+    [InlineData("0s", "up == 0")]
+    [InlineData("5m", "up == 0 for 5m")]
+    public void The_description_omits_a_duration_of_zero(string duration, string expected) =>
+        Assert.Equal(expected, _engine.Evaluate($"model.describeCondition({{ query: 'up == 0', for: '{duration}' }})").AsString());
+
     private string Edit(string ruleName, string stored, string edit) => _engine.Evaluate($$"""
         (() => {
           const [builtIn, changes] = [{{ConfigJson.Serialize((HoconObject)DefaultRules.Document.Find(["rules", ruleName])!)}}, {{stored}}];

@@ -1,6 +1,7 @@
 using ClusterMonitor.Tui.Fleet;
 using ClusterMonitor.Tui.Forms;
 using ClusterMonitor.Tui.Tests.Terminal;
+using ClusterMonitor.Tui.Views;
 
 namespace ClusterMonitor.Tui.Tests.Forms;
 
@@ -53,9 +54,44 @@ public sealed class FormTests : WindowTestBase
     }
 
     [Fact]
+    public void An_average_replaces_the_suggested_duration_but_not_a_typed_one()
+    {
+        Type("w\t\t\t10m");
+        Assert.DoesNotContain("for =", GetActiveRequest<ReplayQuery>().Rule);
+        Assert.DoesNotMatch("Duration +1m", ScreenText);
+
+        Type("\t2m");
+        _window.NewKeyDownEvent(Key.CursorUp);
+        Type("\u00155m");
+        Assert.Matches(@"(?s)average = ""5m"".*for = ""2m""\s", GetActiveRequest<ReplayQuery>().Rule);
+    }
+
+    [Fact]
+    public void A_threshold_rule_selects_nodes_by_label()
+    {
+        Type("w\t\t\t\t\t\u0015role=web, db-1");
+
+        Assert.Matches(@"nodes = \[\s*""role=web"",?\s+""db-1""", GetActiveRequest<ReplayQuery>().Rule);
+    }
+
+    [Fact]
+    public void No_view_binds_a_key_that_opens_another_view()
+    {
+        var globalKeys = ViewCatalog.Entries.Where(entry => entry.IsKeyGlobal).Select(entry => (int?)entry.Key).ToList();
+
+        Assert.Empty(
+            from view in ViewCatalog.Create()
+            from shortcut in view.Keys.Hints.Concat(view.Keys.HelpEntries.SelectMany(entry => entry.Keys))
+            where shortcut.Bindings.Any(binding => binding.Handler is not null && globalKeys.Contains(binding.Key.TypedRune?.Value))
+            select $"{view.Name}: {shortcut.Name}");
+    }
+
+    [Fact]
     public void A_query_rule_starts_from_a_template()
     {
-        Type(":rules\rP ");
+        Type("8Q ");
+        Assert.Contains("rate(errors_total[5m])", ScreenText);
+        Assert.Matches("Threshold +5%", ScreenText);
         Assert.Contains("rate(errors_total[5m])", GetActiveRequest<ReplayQuery>().Rule);
 
         // Return to the first template, and replace the nodes.

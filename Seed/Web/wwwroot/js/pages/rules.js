@@ -112,15 +112,18 @@ function renderRow(row) {
   const toggle = h('input', { type: 'checkbox', role: 'switch', 'aria-label': `Enable ${entry.name}`, checked: isEnabled(rule),
     disabled: !isEditable });
   toggle.addEventListener('change', () => setEnabled(entry, toggle));
+  const renderCondition = () => h('span', { class: 'clamped', title: condition }, condition);
+  const series = entry.status?.series ?? 0;
   return h('tr', {},
     h('td', { class: 'fit' }, toggle),
-    h('td', { class: 'wrap rule-name' }, h('a', { class: 'name', href }, entry.name), h('span', { class: 'sub only-narrow' }, condition)),
-    h('td', { class: 'wrap p2' }, condition,
+    h('td', { class: 'wrap rule-name' }, h('a', { class: 'name', href }, entry.name),
+      h('span', { class: 'sub only-narrow' }, renderCondition())),
+    h('td', { class: 'wrap p2' }, renderCondition(),
       entry.status?.warning && h('span', { class: 'sub' }, entry.status.warning.replace(/^\S+ /, ''))),
     h('td', { class: 'quiet p2' }, SEVERITIES[rule.severity ?? 'warning']?.label),
     h('td', { class: 'wrap targets p3' }, renderTargets(row)),
     h('td', { class: 'p2' }, renderRuleSource(entry)),
-    h('td', {}, renderState(row)),
+    h('td', {}, renderState(row), series > 0 && h('span', { class: 'sub only-narrow' }, `${series.toLocaleString('en')} series`)),
     h('td', { class: 'num p2' }, entry.status?.series.toLocaleString('en') ?? ''),
     h('td', { class: 'num p3' }, fired),
     h('td', { class: 'num fit p2' }, h('a', { class: 'btn sm', href, 'aria-label': `${action} ${entry.name}` }, action)));

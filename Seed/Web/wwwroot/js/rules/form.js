@@ -50,7 +50,7 @@ function renderCondition(values, metricNames) {
     h('div', { class: 'fields condition' },
       field({ path: '$type', label: 'Type', type: 'select', options: [['metric', 'Metric'], ['state', 'Node state'],
         ['service', 'Check state'], ['service-warning', 'Check warning'], ['process', 'Process'], ['unit', 'Unit'],
-        ['log', 'Log lines'], ['query', 'Query: counts, ratios, sums']] }),
+        ['log', 'Log lines'], ['query', 'Query or ratio']] }),
       field({ when: 'query', path: '$template', label: 'Start from', type: 'select',
         options: [['', 'Select a template'], ...Object.keys(QUERY_TEMPLATES)] }),
       field({ when: 'metric', path: 'metric', label: 'Metric', options: metricNames, required: true, placeholder: 'Type to search' }),
@@ -337,13 +337,16 @@ export class RuleForm {
   }
 
   /**
-   * Clears the suggested `for` of a new log rule. Otherwise a burst of lines would leave the window before the alert fires.
+   * Clears the suggested `for` of a new rule that has a window. Otherwise a burst of log lines would leave the window before the alert
+   * fires, and an average would fire later than its window implies.
    * @param {string} editedField
    */
   #updateSuggestedDuration(editedField) {
     this.#isDurationEdited ||= editedField === 'for';
-    if (editedField === '$type' && !this.#options.name && !this.#isDurationEdited) {
-      this.#getControl('for').value = this.#getSelection().$type === 'log' ? '' : this.#original.for ?? '';
+    if (['$type', '$comparison', 'average'].includes(editedField) && !this.#options.name && !this.#isDurationEdited) {
+      const { $type: type, $comparison: comparison } = this.#getSelection();
+      const isAveraged = type === 'metric' && ['above', 'below'].includes(comparison) && this.#getControl('average').value.trim() !== '';
+      this.#getControl('for').value = type === 'log' || isAveraged ? '' : this.#original.for ?? '';
     }
   }
 

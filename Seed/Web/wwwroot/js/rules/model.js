@@ -213,5 +213,5 @@ export function describeCondition(rule) {
     log: `Lines matching "${value}" in ${rule.in} > ${rule[key] ?? 0} within ${rule.within ?? '5m'}`,
   }[type] ?? (rule.metric == null ? 'No condition' : describeMetricCondition(rule));
   const recurrence = rule.times ? ` ${rule.times} times within ${rule.within ?? '10m'}` : '';
-  return `${condition}${recurrence}${rule.for ? ` for ${rule.for}` : ''}`;
+  return `${condition}${recurrence}${rule.for && parseQuantity(rule.for)?.value !== 0 ? ` for ${rule.for}` : ''}`;
 }

@@ -1,0 +1,29 @@
+using ClusterMonitor.Tui.Commands.Entries;
+using ClusterMonitor.Tui.Tests.Terminal;
+using ClusterMonitor.Tui.Views.Rules;
+
+namespace ClusterMonitor.Tui.Tests.Views;
+
+public sealed class RuleListTests() : WindowTestBase(80, 24)
+{
+    [Fact]
+    public void Firing_rules_are_listed_first()
+    {
+        _state.Alerts.Apply(SampleAlerts.CreateFrame());
+        _state.LiveFleet.Seed.SupportsConfig = true;
+        Type("8");
+        var quiet = new ConfigItem(SampleConfig.FileRule) { Name = "a-quiet-rule" };
+        _state.View.GetRequests(_state).Single().OnResponse(new ConfigList { Items = { quiet, SampleConfig.FileRule } });
+        Type("g");
+
+        Assert.Matches(@"(?s)cpu-busy +2 firing.*a-quiet-rule", ScreenText);
+    }
+
+    [Fact]
+    public void The_list_command_truncates_a_long_query_to_one_line()
+    {
+        var item = new ConfigItem { Source = ConfigItemSource.Store, Body = $$"""{"query":"a\n  / {{new string('b', 400)}}"}""" };
+
+        Assert.Equal($"a / {new string('b', 63)}...", RuleCommands.FormatCondition(new RuleRow(item)));
+    }
+}
