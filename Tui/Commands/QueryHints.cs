@@ -38,7 +38,9 @@ internal static partial class QueryHints
 
         // The aliases of node_exporter are listed only if a pattern contains their prefix.
         var all = await ListNamesAsync(["{__name__=~'.+'}", "{__name__=~'node_.+'}"]).ConfigureAwait(false);
-        return names.ConvertAll(name => $"no node reports {name}{SpellingSuggester.FormatHint(name, all.Strings)}");
+        return names.ConvertAll(name => all.Strings.Contains($"{name}_total")
+            ? $"no node reports {name}; did you mean {name}_total?"
+            : $"no node reports {name}{SpellingSuggester.FormatHint(name, all.Strings)}");
 
         Task<PromQLResult> ListNamesAsync(List<string> selectors) => send(new PromQLRequest
         {

@@ -8,7 +8,7 @@ namespace ClusterMonitor.Tui.Commands.Entries;
 /// <summary>Implements <c>clustermonitor rule</c>.</summary>
 internal static class RuleCommands
 {
-    private const int MaxListedQueryLength = 70;
+    private const int MaxConditionLength = 70;
 
     private static readonly EntryKind Kind = new(
         "rules",
@@ -49,9 +49,9 @@ internal static class RuleCommands
 
     public static bool AppliesToChecks(HoconObject rule) => rule.TryGet("service", out _) || rule.TryGet("service-warning", out _);
 
-    /// <summary>Truncates a long query, because every row is padded to the longest condition.</summary>
+    /// <summary>Truncates a long condition, because every row is padded to the longest one.</summary>
     internal static string FormatCondition(RuleRow rule) =>
-        rule.Query is { Length: > MaxListedQueryLength } query ? $"{query[..(MaxListedQueryLength - 3)]}..." : rule.Condition;
+        rule.Condition is { Length: > MaxConditionLength } text ? $"{text[..(MaxConditionLength - 3)]}..." : rule.Condition;
 
     private static string FormatSeriesCount(RuleRow rule) =>
         rule.Item.RuleStatus is { State: not "ok" } ? rule.IdleState : rule.SeriesCount;

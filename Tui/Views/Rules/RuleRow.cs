@@ -39,7 +39,7 @@ internal sealed class RuleRow(ConfigItem item)
     public string IdleState => item.RuleStatus?.State.Replace('-', ' ') ?? "inactive";
 
     /// <summary>Gets the expression of a query rule on one line, or an empty string for other rules.</summary>
-    public string Query => _body.Find(["query"]) is HoconScalar { IsNull: false } query
+    private string Query => _body.Find(["query"]) is HoconScalar { IsNull: false } query
         ? string.Join(' ', query.Text.Split(['\r', '\n'], StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
         : "";
 

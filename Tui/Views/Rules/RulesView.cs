@@ -13,7 +13,7 @@ internal sealed class RulesView : IView
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);
 
-    private readonly RowList<RuleRow> _list = new(static (a, b) => a.Name == b.Name);
+    private readonly RowList<RuleRow> _list = new(static (a, b) => a.Name == b.Name) { PinsFirstRow = true };
 
     private readonly ViewTable<RuleRow> _table = new()
     {
@@ -28,6 +28,7 @@ internal sealed class RulesView : IView
     };
 
     private List<RuleRow>? _rules;
+    private HashSet<string> _firingRules = [];
     private string _filter = "";
     private string _error = "";
 
@@ -71,7 +72,7 @@ internal sealed class RulesView : IView
         if (state.LiveFleet.Seed.SupportsConfig && state.Form is null)
         {
             yield return new SeedRequest(
-                "rules", new ListConfig { Kind = ConfigKind.Rules.Name }, response => HandleResponse(response, state))
+                "rules", new ListConfig { Kind = ConfigKind.Rules.Name }, HandleResponse)
             { Interval = PollInterval };
         }
     }
@@ -86,6 +87,13 @@ internal sealed class RulesView : IView
 
     public void Draw(Screen screen, Rect area, AppState state, Theme theme)
     {
+        var firingRules = state.Alerts.Alerts.Where(a => a.State == AlertState.Firing).Select(a => a.Rule).ToHashSet();
+        if (!firingRules.SetEquals(_firingRules))
+        {
+            _firingRules = firingRules;
+            SetFilter(_filter);
+        }
+
         var (upper, lower) = area.Height >= MinHeightForDetail && _list.Selected is not null
             ? area.SplitTop(area.Height - DetailHeight)
             : (area, default);
@@ -152,12 +160,11 @@ internal sealed class RulesView : IView
     private string GetError(AppState state) =>
         state.LiveFleet is { IsLoaded: true, Seed.SupportsConfig: false } ? ConfigEditor.UnsupportedMessage : _error;
 
-    private void HandleResponse(object response, AppState state)
+    private void HandleResponse(object response)
     {
         if (response is ConfigList list)
         {
-            var firing = state.Alerts.Alerts.Where(a => a.State == AlertState.Firing).Select(a => a.Rule).ToHashSet();
-            _rules = [.. list.Items.Select(item => new RuleRow(item)).OrderByDescending(rule => firing.Contains(rule.Name))];
+            _rules = [.. list.Items.Select(item => new RuleRow(item))];
             _error = "";
             SetFilter(_filter);
         }
@@ -170,7 +177,8 @@ internal sealed class RulesView : IView
     private void SetFilter(string text)
     {
         _filter = text;
-        _list.SetRows([.. (_rules ?? []).Where(rule => text.Length == 0 || rule.Matches(text))]);
+        var rules = (_rules ?? []).Where(rule => text.Length == 0 || rule.Matches(text));
+        _list.SetRows([.. rules.OrderByDescending(rule => _firingRules.Contains(rule.Name))]);
     }
 
     private void BeginFilter(AppState state) =>

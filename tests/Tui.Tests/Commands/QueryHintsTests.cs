@@ -6,10 +6,11 @@ namespace ClusterMonitor.Tui.Tests.Commands;
 
 public sealed class QueryHintsTests
 {
-    private static readonly string[] Metrics = ["node_load1", "up"];
+    private static readonly string[] Metrics = ["node_load1", "up", "errors_total"];
 
     [Theory]
     [InlineData("node_lod1", "no node reports node_lod1; did you mean node_load1?")]
+    [InlineData("rate(errors[5m])", "no node reports errors; did you mean errors_total?")]
     [InlineData("up==0 or job:errors:rate5m != 1e3", "no node reports job:errors:rate5m")]
     [InlineData("sum by (dc, rack) (rate(up{role=\"a b\", dc != 'x', job=~`y`}[5m:1m] offset 1w)) > bool Inf # comment", "")]
     [InlineData("avg(up) WITHOUT (node) * on (dc) group_left node_load1 unless vector(1)", "")]

@@ -9,11 +9,11 @@ public sealed class RuleListTests() : WindowTestBase(80, 24)
     [Fact]
     public void Firing_rules_are_listed_first()
     {
-        _state.Alerts.Apply(SampleAlerts.CreateFrame());
         _state.LiveFleet.Seed.SupportsConfig = true;
         Type("8");
         var quiet = new ConfigItem(SampleConfig.FileRule) { Name = "a-quiet-rule" };
         _state.View.GetRequests(_state).Single().OnResponse(new ConfigList { Items = { quiet, SampleConfig.FileRule } });
+        _state.Alerts.Apply(SampleAlerts.CreateFrame());
         Type("g");
 
         Assert.Matches(@"(?s)cpu-busy +2 firing.*a-quiet-rule", ScreenText);
