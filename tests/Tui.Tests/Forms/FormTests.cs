@@ -103,7 +103,7 @@ public sealed class FormTests : WindowTestBase
         Type("\t\t\t\r");
         var save = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<KeepRule>().Single();
         Assert.Equal("nodes-up", save.Name);
-        Assert.Matches(@"(?s)sum\(clustermonitor_node_up\).*below = ""3"".*role=web", save.Rule);
+        Assert.Matches(@"(?s)sum\(clustermonitor_node_up\).*below = 3\s.*role=web", save.Rule);
     }
 
     [Fact]
