@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using ClusterMonitor.Seed.PromQL;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Primitives;
@@ -6,10 +7,14 @@ namespace ClusterMonitor.Seed.Web.Endpoints;
 
 /// <summary>Converts the URL and form parameters of the Prometheus HTTP API to requests. Unknown parameters are ignored.</summary>
 /// <exception cref="BadHttpRequestException">A parameter is missing or invalid.</exception>
-internal sealed class PrometheusParameters(HttpRequest request, IFormCollection form, long nowMs)
+internal sealed partial class PrometheusParameters(HttpRequest request, IFormCollection form, long nowMs)
 {
     /// <summary>The end of the year 9999. Clients send much larger values to mean "no limit".</summary>
     private const double MaxTimeSeconds = 253_402_300_799;
+
+    /// <summary>Prometheus also accepts its own minimum and maximum time, although their years are not valid in RFC 3339.</summary>
+    private const string MinTime = "-292273086-05-16T16:47:06Z";
+    private const string MaxTime = "292277025-08-18T07:12:54.999999999Z";
 
     public PromQLRequest CreateInstantQuery()
     {
@@ -34,7 +39,7 @@ internal sealed class PrometheusParameters(HttpRequest request, IFormCollection 
             StartMs = GetTimeMs("start") ?? 0,
             EndMs = GetTimeMs("end") ?? nowMs,
             Label = request.RouteValues["name"] as string ?? "",
-            Limit = GetLimit(),
+            Limit = GetLimit(allowNegative: operation == PromQLOperation.Metadata),
             Selectors = { StringValues.Concat(form["match[]"], request.Query["match[]"]).OfType<string>() },
         };
         if (operation == PromQLOperation.Metadata && Get("metric") is { } metric)
@@ -54,6 +59,16 @@ internal sealed class PrometheusParameters(HttpRequest request, IFormCollection 
             ? (long)Math.Round(Math.Clamp(seconds, -MaxTimeSeconds, MaxTimeSeconds) * 1000)
             : null;
 
+    /// <summary>Truncates to milliseconds first, because <see cref="DateTimeOffset"/> would round 59.999999999 up.</summary>
+    private static long? ParseRfc3339(string text) =>
+        Rfc3339Regex().Match(text) is { Success: true } match
+        && DateTimeOffset.TryParse(match.Result("$1$2$3"), CultureInfo.InvariantCulture, out var time)
+            ? time.ToUnixTimeMilliseconds()
+            : null;
+
+    [GeneratedRegex(@"^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:(\.\d{1,3})\d*)?(Z|[+-]\d\d:\d\d)\z")]
+    private static partial Regex Rfc3339Regex();
+
     private PromQLRequest CreateQuery(long startMs, long endMs, long stepMs) => new()
     {
         Expression = Get("query") ?? throw CreateError("query", "an expression is required"),
@@ -61,24 +76,27 @@ internal sealed class PrometheusParameters(HttpRequest request, IFormCollection 
         EndMs = endMs,
         StepMs = stepMs,
         TimeoutMs = GetDurationMs("timeout") ?? 0,
-        Limit = GetLimit(),
+        Limit = GetLimit(allowNegative: false),
     };
 
     private string? Get(string name) =>
         (form[name].FirstOrDefault() ?? request.Query[name].FirstOrDefault()) is { Length: > 0 } text ? text : null;
 
-    private long? GetTimeMs(string name) => Get(name) is not { } text ? null
-        : ParseSeconds(text)
-            ?? (text.Contains('T', StringComparison.Ordinal)
-                && DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
-                ? time.ToUnixTimeMilliseconds()
-                : throw CreateError(name, "expected Unix seconds or an RFC 3339 time"));
+    private long? GetTimeMs(string name) => Get(name) switch
+    {
+        null => null,
+        MinTime => (long)-MaxTimeSeconds * 1000,
+        MaxTime => (long)MaxTimeSeconds * 1000,
+        var text => ParseSeconds(text) ?? ParseRfc3339(text)
+            ?? throw CreateError(name, "expected Unix seconds or an RFC 3339 time such as 2026-01-31T12:00:00Z"),
+    };
 
     private long? GetDurationMs(string name) => Get(name) is not { } text ? null
         : (ParseSeconds(text) ?? (PromQLDuration.TryParse(text, out var ms) ? ms : 0)) is > 0 and var durationMs ? durationMs
         : throw CreateError(name, "expected a positive number of seconds or a duration such as 15s");
 
-    private int GetLimit() => Get("limit") is not { } text ? 0
-        : long.TryParse(text, CultureInfo.InvariantCulture, out var limit) ? (int)Math.Clamp(limit, 0, int.MaxValue)
-        : throw CreateError("limit", "expected an integer");
+    private int GetLimit(bool allowNegative) => Get("limit") is not { } text ? 0
+        : long.TryParse(text, CultureInfo.InvariantCulture, out var limit) && (limit >= 0 || allowNegative)
+            ? (int)Math.Clamp(limit, 0, int.MaxValue)
+        : throw CreateError("limit", "expected a non-negative integer");
 }
