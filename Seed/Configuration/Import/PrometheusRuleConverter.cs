@@ -15,6 +15,7 @@ internal sealed partial class PrometheusRuleConverter
     public static readonly ImmutableArray<string> ImportedKeys = ["query", "for", "clear-for", "severity", "labels", "text"];
 
     private const string OmittedActionNote = "some template actions are not supported and were omitted from the text";
+    private const string ReservedLabelNote = "a label has the name of a built-in placeholder, so the text shows all labels in its place";
     private const int MaxRules = 5_000;
     private const int MaxLabels = 100;
 
@@ -27,6 +28,10 @@ internal sealed partial class PrometheusRuleConverter
     private static readonly string[] RuleKeys = ["alert", "expr", "for", "keep_firing_for", "labels", "annotations"];
     private static readonly string[] IgnoredGroupKeys = ["interval", "query_offset", "limit"];
     private static readonly string[] TextAnnotations = ["summary", "description", "message"];
+
+    /// <summary>The placeholders that take precedence over a label of the same name in the text of a query rule.</summary>
+    private static readonly string[] ReservedPlaceholders =
+        ["rule", "severity", "state", "reason", "standing", "collectors", "value", "percent", "limit", "trend"];
 
     private readonly List<ConvertedEntry> _entries = [];
     private readonly HashSet<string> _names = new(StringComparer.OrdinalIgnoreCase);
@@ -59,33 +64,70 @@ internal sealed partial class PrometheusRuleConverter
     public static string ConvertTemplate(string template, ICollection<string> notes)
     {
         var text = new StringBuilder();
-        foreach (var (index, part) in ActionRegex().Split(template).Index())
+        var parts = ActionRegex().Split(template);
+        var depth = 0;
+        for (var i = 0; i < parts.Length; i += 2)
         {
-            var action = part.Trim().Trim('-').Trim();
-            if (index % 2 == 0)
+            var action = i + 1 < parts.Length ? parts[i + 1] : "";
+            var literal = i > 0 && parts[i - 1].EndsWith('-') ? parts[i].TrimStart() : parts[i];
+            literal = action.StartsWith('-') ? literal.TrimEnd() : literal;
+            action = action.Trim('-').Trim();
+
+            // A block is omitted with its content, because it is not known which branch applies.
+            if (depth == 0)
             {
-                text.Append(new StringBuilder(part).Replace("{", "{{").Replace("}", "}}"));
+                text.Append(new StringBuilder(literal).Replace("{", "{{").Replace("}", "}}")).Append(ConvertAction(action, notes));
             }
-            else if (GetPlaceholder(action) is { } placeholder)
-            {
-                text.Append('{').Append(placeholder).Append('}');
-            }
-            else if (!notes.Contains(OmittedActionNote))
-            {
-                notes.Add(OmittedActionNote);
-            }
+
+            depth = BlockRegex().IsMatch(action) ? depth + 1 : action == "end" ? Math.Max(depth - 1, 0) : depth;
         }
 
         return string.Join(' ', text.ToString().Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));
     }
 
-    private static string? GetPlaceholder(string action) =>
-        action.Split(' ')[0] is "if" or "else" or "range" or "with" or "end" ? null
-        : LabelRegex().Match(action) is { Success: true, Groups: [_, { Value: var label }] } ? label == "instance" ? "node" : label
-        : action is "$labels" or ".Labels" ? "instance"
-        : !action.Contains("$value", StringComparison.Ordinal) && !action.Contains(".Value", StringComparison.Ordinal) ? null
-        : action.Contains("humanizePercentage", StringComparison.Ordinal) ? "percent"
-        : "value";
+    private static string ConvertAction(string action, ICollection<string> notes)
+    {
+        if (action.Length == 0 || action.StartsWith("/*", StringComparison.Ordinal))
+        {
+            return "";
+        }
+
+        var operands = OperandRegex().Matches(action);
+        if (operands.Count == 0 || BlockRegex().IsMatch(action) || UnsupportedActionRegex().IsMatch(action))
+        {
+            AddNote(OmittedActionNote);
+            return "";
+        }
+
+        var isPercentage = action.Contains("humanizePercentage", StringComparison.Ordinal);
+        var unit = action.Contains("humanizeDuration", StringComparison.Ordinal) ? "s" : "";
+        return string.Join(' ', operands.Select(operand => ConvertOperand(operand.Groups))) + unit;
+
+        string ConvertOperand(GroupCollection groups) =>
+            groups["seconds"].Success ? groups["seconds"].Value
+            : groups["value"].Success ? isPercentage ? "{percent}" : "{value}"
+            : groups["label"].Success ? ConvertLabel(groups["label"].Value)
+            : "{instance}";
+
+        string ConvertLabel(string label)
+        {
+            if (!ReservedPlaceholders.Contains(label))
+            {
+                return label == "instance" ? "{node}" : $"{{{label}}}";
+            }
+
+            AddNote(ReservedLabelNote);
+            return "{instance}";
+        }
+
+        void AddNote(string note)
+        {
+            if (!notes.Contains(note))
+            {
+                notes.Add(note);
+            }
+        }
+    }
 
     private static List<YamlValue> GetList(ImportFile file, YamlValue parent, string key) =>
         parent.Fields is null ? throw new UserError($"{file.Name}:{parent.Line}: expected a mapping with a \"{key}\" list")
@@ -200,6 +242,16 @@ internal sealed partial class PrometheusRuleConverter
     [GeneratedRegex(@"\{\{(.*?)\}\}", RegexOptions.Singleline | RegexOptions.NonBacktracking)]
     private static partial Regex ActionRegex();
 
-    [GeneratedRegex(@"(?:\$labels|\.Labels)(?:\.|\s+"")(\w+)", RegexOptions.NonBacktracking)]
-    private static partial Regex LabelRegex();
+    [GeneratedRegex(@"^(?:if|range|with|define|block)\b")]
+    private static partial Regex BlockRegex();
+
+    /// <summary>Matches an assignment, which prints nothing, and a query, which prints other series than that of the alert.</summary>
+    [GeneratedRegex(@"^\$\w+\s*:?=|(?:^|[\s(|])query\b", RegexOptions.NonBacktracking)]
+    private static partial Regex UnsupportedActionRegex();
+
+    [GeneratedRegex(
+        @"(?:^|[\s(])(?:(?:\$labels|\$?\.Labels)\b(?:(?:\.|\s+"")(?<label>\w+))?|(?<value>\$value|\$?\.Value)\b)"
+            + @"|^""?(?<seconds>\d+)""?\s*\|\s*humanizeDuration",
+        RegexOptions.NonBacktracking)]
+    private static partial Regex OperandRegex();
 }

@@ -45,8 +45,16 @@ public sealed class PrometheusRuleConverterTests
 
     [Theory]
     [InlineData("{{ $value | humanizePercentage }} full", "{percent} full", 0)]
-    [InlineData("{{- .Labels.job -}} {a}\n {{ index $labels \"le\" }} {{ $labels }}", "{job} {{a}} {le} {instance}", 0)]
-    [InlineData("{{ if gt $value 1.0 }}many{{ end }}", "many", 1)]
+    [InlineData("{{- .Labels.job -}} {a}\n {{ index $labels \"le\" }} {{ $labels }}", "{job}{{a}} {le} {instance}", 0)]
+    [InlineData("a {{ if gt $value 1.0 }}high{{ if .Value }}!{{ end }}{{ else }}low{{ end }} b", "a b", 1)]
+    [InlineData("full {{ with $labels.cluster -}} on {{ . }} {{- end }} now", "full now", 1)]
+    [InlineData("{{ range query \"up\" }}{{ .Labels.job }}={{ .Value }}{{ end }}", "", 1)]
+    [InlineData("max {{ printf `limit{job=\"%s\"}` $labels.job | query | first | value }}", "max", 1)]
+    [InlineData("{{ $v := $value }}a", "a", 1)]
+    [InlineData("{{/* $value */}}x {{- $value -}} y", "x{value}y", 0)]
+    [InlineData("{{ $value | humanizeDuration }} of {{ \"43200\" | humanizeDuration }}", "{value}s of 43200s", 0)]
+    [InlineData("{{ printf \"%s %s\" $labels.query $labels.instance }}", "{query} {node}", 0)]
+    [InlineData("reason: {{ $labels.reason }}", "reason: {instance}", 1)]
     public void Templates_become_placeholders(string template, string expected, int noteCount)
     {
         List<string> notes = [];
