@@ -226,6 +226,14 @@ internal sealed class PrometheusJsonWriter(IBufferWriter<byte> output)
         for (var i = 0; i < times.Length; i++)
         {
             var slot = _timeSlots.AsSpan(i * TimeSlotBytes, TimeSlotBytes);
+            if (i > 0 && times[i - 1] > 0 && times[i] - times[i - 1] == 1000 && times[i] % 10_000 >= 1000)
+            {
+                // Only the last digit of the seconds differs from the previous time.
+                _timeSlots.AsSpan((i - 1) * TimeSlotBytes, TimeSlotBytes).CopyTo(slot);
+                slot[slot[^1] - (times[i] % 1000 == 0 ? 3 : 7)]++;
+                continue;
+            }
+
             slot[0] = (byte)'[';
             var length = 1 + FormatTime(times[i], slot[1..]);
             ",\""u8.CopyTo(slot[length..]);

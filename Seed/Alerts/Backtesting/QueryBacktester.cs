@@ -74,7 +74,7 @@ internal static class QueryBacktester
         try
         {
             var data = await querier.SelectAsync(condition.Query.GetSelectors(range), context).ConfigureAwait(false);
-            return await DedicatedThread.Run(() => condition.Query.Evaluate(range, data, context).Series).ConfigureAwait(false);
+            return await QueryThreads.Run(() => condition.Query.Evaluate(range, data, context).Series).ConfigureAwait(false);
         }
         catch (PromQLException e)
         {

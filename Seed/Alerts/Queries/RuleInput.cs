@@ -15,7 +15,7 @@ internal abstract class RuleInput(SeriesSelector selector)
 
     /// <summary>Returns a key that is equal for selectors that read the same data.</summary>
     public static string GetKey(SeriesSelector selector) =>
-        $"{string.Join(',', selector.Matchers)} {selector.RangeMs} {selector.EndMs} {selector.Aggregation}";
+        $"{string.Join(',', selector.Matchers)} {selector.RangeMs} {selector.EndMs} {(int)selector.Aggregation}";
 
     public static RuleInput Create(SeriesSelector selector, long nowMs) =>
         selector is { EndMs: 0, Aggregation: not SampleAggregation.None } ? new LiveInput(selector, nowMs) : new StoredInput(selector);

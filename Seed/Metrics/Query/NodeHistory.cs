@@ -74,20 +74,24 @@ internal sealed class NodeHistory(ICanTell nodes, INodeJournal journal, Action<s
         {
             // Query the aggregates before the database. A block that is stored between the two queries is then read twice and deduplicated
             // instead of being missed.
-            var contexts = await Task.WhenAll(
-                ids.Select(id => TryGetContextAsync(new GetHistoryContext(id, fromMs, toMs), cancellationToken))).ConfigureAwait(false);
+            var contexts = await WaitAsync(Task.WhenAll(
+                ids.Select(id => TryGetContextAsync(new GetHistoryContext(id, fromMs, toMs), cancellationToken)))).ConfigureAwait(false);
             var availableContexts = contexts.OfType<HistoryContext>().ToArray();
             var batches = new ConcurrentQueue<HistoryContext[]>(
                 availableContexts.Chunk(
                     Math.Clamp((availableContexts.Length + MaxConcurrency - 1) / MaxConcurrency, 1, MaxNodesPerSession)));
 
             // Reads are blocking, so running them on the thread pool would starve the actors and delay seed heartbeats.
-            var readers = Enumerable.Range(0, Math.Min(MaxConcurrency, batches.Count))
-                .Select(_ => QueryThreads.Run(() => DrainBatches(batches)));
-            await Task.WhenAll(readers).ConfigureAwait(false);
+            var readers = Enumerable.Range(0, Math.Min(MaxConcurrency, batches.Count)).Reverse()
+                .Select(i => i == 0 ? QueryThreads.RunInline(() => DrainBatches(batches)) : QueryThreads.Run(() => DrainBatches(batches)));
+            await WaitAsync(Task.WhenAll(readers)).ConfigureAwait(false);
         }
 
         return results;
+
+        // A query thread waits for the result anyway, so it stays on the work instead of handing it to other threads.
+        static Task<TResult> WaitAsync<TResult>(Task<TResult> task) =>
+            QueryThreads.IsCurrent ? Task.FromResult(task.GetAwaiter().GetResult()) : task;
 
         bool DrainBatches(ConcurrentQueue<HistoryContext[]> batches)
         {

@@ -10,6 +10,10 @@ internal static class QueryThreads
     private static readonly Queue<Action> Pending = [];
     private static int _idleCount;
 
+    /// <summary>Gets whether the calling thread is a query thread, and may therefore block.</summary>
+    [field: ThreadStatic]
+    public static bool IsCurrent { get; private set; }
+
     public static Task<T> Run<T>(Func<T> work)
     {
         var task = new Task<T>(work);
@@ -27,8 +31,22 @@ internal static class QueryThreads
         return task;
     }
 
+    /// <summary>Runs the work before returning if the caller is a query thread, and like <see cref="Run"/> otherwise.</summary>
+    public static Task<T> RunInline<T>(Func<T> work)
+    {
+        if (!IsCurrent)
+        {
+            return Run(work);
+        }
+
+        var task = new Task<T>(work);
+        task.RunSynchronously(TaskScheduler.Default);
+        return task;
+    }
+
     private static void Work()
     {
+        IsCurrent = true;
         while (RunNext())
         {
         }

@@ -1,5 +1,9 @@
+using System.Buffers;
 using System.Globalization;
+using System.Runtime.InteropServices;
+using System.Text.Json.Nodes;
 using ClusterMonitor.Client.Dtos;
+using Google.Protobuf;
 
 namespace ClusterMonitor.Client.Tests.Dtos;
 
@@ -15,6 +19,27 @@ public sealed class PrometheusJsonWriterTests
     [InlineData(double.NaN, "NaN")]
     [InlineData(double.PositiveInfinity, "+Inf")]
     public void Formats_values(double value, string expected) => Assert.Equal(expected, PrometheusJsonWriter.FormatValue(value));
+
+    [Theory]
+    [InlineData(-15_500)]
+    [InlineData(1_799_999_985_000)]
+    [InlineData(1_799_999_985_040)]
+    public void Formats_consecutive_times(long startMs)
+    {
+        var times = Enumerable.Range(0, 30).Select(second => startMs + (second * 1000L)).ToArray();
+        var series = new PromQLSeries
+        {
+            TimesMs = ByteString.CopyFrom(MemoryMarshal.AsBytes(times.AsSpan())),
+            Values = ByteString.CopyFrom(new byte[times.Length * sizeof(double)]),
+        };
+        var output = new ArrayBufferWriter<byte>();
+
+        Assert.Single(new PrometheusJsonWriter(output).Write(
+            new PromQLRequest { Operation = PromQLOperation.Evaluate }, new() { Type = PromQLResultType.Matrix, Series = { series } }));
+
+        var points = JsonNode.Parse(output.WrittenSpan)!["data"]!["result"]![0]!["values"]!.AsArray();
+        Assert.Equal(times, points.Select(point => (long)((decimal)point![0]! * 1000)));
+    }
 
     [Fact]
     public void Stored_decimals_are_exact_and_other_values_keep_fourteen_digits()
