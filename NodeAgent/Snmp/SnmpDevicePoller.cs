@@ -92,7 +92,7 @@ internal sealed class SnmpDevicePoller(SnmpTarget target, TimeProvider timeProvi
         var isUnmatched = _profile is null && target.Profiles.Name == SnmpProfileOptions.Auto && !_sysObjectId.Parts.IsEmpty;
         return new SnmpPollResult(name.GetText(MaxTextChars), description, _uptime.Uptime, series, warnings)
         {
-            Errors = errors,
+            Errors = [.. errors, .. SnmpWarnings.GetLimitErrors(warnings)],
             Ports = portStates,
             Coverage = DeviceCoverage.Describe(series, sourceNames) + (isUnmatched ? $"; no profile for sysObjectID {_sysObjectId}" : ""),
         };

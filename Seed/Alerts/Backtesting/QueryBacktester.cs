@@ -59,13 +59,12 @@ internal static class QueryBacktester
         return answer;
     }
 
-    /// <summary>Aligns the steps with the stored aggregates.</summary>
+    /// <summary>Ends the steps at the current time, so that the newest samples are included.</summary>
     private static QueryRange GetRange(long fromMs, long toMs)
     {
         var minStepMs = (toMs - fromMs) / MaxSteps;
         var stepMs = StepsMs.FirstOrDefault(step => step >= minStepMs, ((minStepMs / 3_600_000) + 1) * 3_600_000);
-        var startMs = fromMs / stepMs * stepMs;
-        return new QueryRange(startMs, Math.Max(startMs, toMs), stepMs);
+        return new QueryRange(toMs - (Math.Max(0, toMs - fromMs) / stepMs * stepMs), toMs, stepMs);
     }
 
     private static async Task<IReadOnlyList<Series>> ExecuteAsync(

@@ -22,7 +22,7 @@ internal sealed class QueryResultEvaluator(IReadOnlyDictionary<string, NodeEvalu
     private readonly Dictionary<AlertKey, Entry> _entries = [];
 
     /// <summary>The latest result without its series, or null before the first one.</summary>
-    public (bool IsWaiting, int InputCount, string? Error)? Status { get; private set; }
+    public (bool IsWaiting, int InputCount, int ResultCount, string? Error)? Status { get; private set; }
 
     /// <summary>Creates the state of an alert that was open before the rule was first evaluated.</summary>
     public void Restore(Rule rule, AlertInfo alert, ClockReading now)
@@ -36,7 +36,7 @@ internal sealed class QueryResultEvaluator(IReadOnlyDictionary<string, NodeEvalu
 
     public void Apply(Rule rule, QueryRuleResult result, Func<string, NodeEvaluationState?> findNodeByName, ClockReading now)
     {
-        Status = (result is { Series: null, Error: null }, result.InputCount, result.Error);
+        Status = (result is { Series: null, Error: null }, result.InputCount, result.Series?.Count ?? 0, result.Error);
         RemoveWhere(key => FindNode(key.NodeId) is not { } node || Resolve(rule, node) is null);
         var values = CollectValues(rule, result, findNodeByName);
         var gapsByNode = new Lazy<ILookup<string, InputGap>>(() => result.Gaps.ToLookup(gap => gap.NodeId, StringComparer.Ordinal));

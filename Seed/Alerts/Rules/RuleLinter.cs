@@ -30,6 +30,9 @@ internal static class RuleLinter
         .. rules.SelectMany(r => file.Find(["rules", r.Name, "process"]) is HoconScalar process
             ? LintProcess($"rules.{r.Name}.process", process)
             : []),
+        .. rules.SelectMany(r => file.Find(["rules", r.Name, "query"]) is HoconScalar text && r.Condition is QueryCondition query
+            ? LintQuery($"rules.{r.Name}.query", text, query)
+            : []),
         .. LintDurations(file, ""),
     ];
 
@@ -69,6 +72,18 @@ internal static class RuleLinter
                 process,
                 $"{path}: \"{process.Text}\" starts with an option instead of a program name; "
                     + $"use \"* {process.Text}\" to match any program");
+        }
+    }
+
+    /// <summary>Warns if a query ignores the states of the CPU, whose average is constant because it includes idle time.</summary>
+    private static IEnumerable<string> LintQuery(string path, HoconScalar text, QueryCondition condition)
+    {
+        if (condition.Selectors.Any(selector => selector.MetricName == "system_cpu_utilization")
+            && !text.Text.Contains(MetricStates.Attribute, StringComparison.Ordinal))
+        {
+            yield return FormatWarning(
+                text,
+                $"{path}: system_cpu_utilization has a series per state, including idle; use system_cpu_utilization_ratio for busy CPU");
         }
     }
 

@@ -227,6 +227,25 @@ public sealed class QueryRuleTests
         Assert.Equal(warning.Length > 0 ? ("no-data", $"rules.x.query: {warning}") : ("ok", ""), (status.State, status.Warning));
     }
 
+    [Fact]
+    public void A_threshold_on_operands_whose_labels_never_match_is_reported()
+    {
+        var status = Create("queue_length / rate(requests_total[1m])", "above = 1").Run(30).GetStatus("x");
+
+        Assert.Equal("no-data", status.State);
+        Assert.Contains("matching labels", status.Warning);
+    }
+
+    [Theory]
+    [InlineData("avg(system_cpu_utilization)", 1)]
+    [InlineData("avg(system_cpu_utilization{state='steal'})", 0)]
+    public void A_query_that_mixes_idle_and_busy_CPU_has_a_warning(string query, int count)
+    {
+        var body = HoconReader.Read($"query = \"{query}\", above = 80%", "x");
+
+        Assert.Equal(count, Seed.Alerts.Rules.StoredRuleReader.ReadRule("x", body).Warnings.Length);
+    }
+
     [Theory]
     [InlineData("query = \"sum(a\"", "at character 6")]
     [InlineData("query = \"a[5m]\"", "must return an instant vector")]
