@@ -9,7 +9,14 @@ internal static class AlertTemplateValues
 
     public static string? Resolve(string name, NodeEvaluationState node, RuleInstance? instance, ConditionState state) => name switch
     {
+        "node" when state.Rule.Condition is QueryCondition && node.Subject.Id == AlertKey.SeedNode =>
+            FindAttribute(instance, "instance") ?? node.Subject.Name,
         "node" => node.Subject.Name,
+        "state" or "reason" or "warning" or "window" when state.Rule.Condition is QueryCondition => FindAttribute(instance, name),
+        "value" when state.Rule.Condition is QueryCondition { Unit: "" } && Math.Abs(state.Value) < 1 =>
+            state.Value.ToString("G3", CultureInfo.InvariantCulture),
+        "limit" when state.Rule.Condition is QueryCondition { Unit: "", ThresholdValue: { } small and > -1 and < 1 } =>
+            small.ToString(CultureInfo.InvariantCulture),
         "rule" => state.Rule.Name,
         "severity" => state.Rule.Severity.Word(),
         "instance" => state.Key.Instance,
@@ -38,8 +45,11 @@ internal static class AlertTemplateValues
         "percent" when state.Rule.Condition is QueryCondition => Quantity.Say(state.Value, "1"),
         "limit" => state.Rule.Condition.ThresholdValue is { } limit ? Quantity.Say(limit, instance?.Target.FormatUnit ?? "") : null,
         "trend" => instance?.Trend?.Format(state.Value, state.Rule.Condition.TrendTarget, instance.Target.FormatUnit),
-        _ => instance?.Target.Attributes.FirstOrDefault(a => a.Key == name).Value
+        _ => FindAttribute(instance, name)
             ?? state.Rule.Labels.GetValueOrDefault(name) ?? node.Subject.Labels.GetValueOrDefault(name)
             ?? (name == "window" ? "1s" : null), // An override can turn off the average that the text refers to.
     };
+
+    private static string? FindAttribute(RuleInstance? instance, string name) =>
+        instance?.Target.Attributes.FirstOrDefault(a => a.Key == name).Value;
 }

@@ -228,6 +228,16 @@ public sealed class QueryRuleTests
     }
 
     [Fact]
+    public void The_text_shows_small_values_and_the_labels_of_the_result()
+    {
+        const string Query = "label_replace(label_replace(vector(0.004), 'instance', 'db:9100', '', ''), 'state', 'failed', '', '')";
+
+        var alert = Assert.Single(Create(Query, "above = 0.001, text = \"{node} {state} {value} {limit}\"").Run(30).Alerts);
+
+        Assert.Equal("db:9100 failed 0.004 0.001", alert.Text);
+    }
+
+    [Fact]
     public void A_threshold_on_operands_whose_labels_never_match_is_reported()
     {
         var status = Create("queue_length / rate(requests_total[1m])", "above = 1").Run(30).GetStatus("x");
