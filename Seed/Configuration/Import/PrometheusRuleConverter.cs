@@ -132,7 +132,8 @@ internal sealed partial class PrometheusRuleConverter
     private static List<YamlValue> GetList(ImportFile file, YamlValue parent, string key) =>
         parent.Fields is null ? throw new UserError($"{file.Name}:{parent.Line}: expected a mapping with a \"{key}\" list")
         : parent[key] is { } value ? value.Items ?? throw new UserError($"{file.Name}:{value.Line}: \"{key}\" must be a list")
-        : parent.Fields.ContainsKey(key) ? []
+        : parent.Fields.ContainsKey(key) || parent.Fields.Keys.All(other => other is "name" or "labels" || IgnoredGroupKeys.Contains(other))
+            ? []
         : throw new UserError($"{file.Name}:{parent.Line}: missing \"{key}\" list");
 
     private static string? FindError(YamlValue rule) =>
