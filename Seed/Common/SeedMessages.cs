@@ -214,5 +214,8 @@ internal sealed record CheckStatusChanged(string Name, IReadOnlyDictionary<strin
 /// </summary>
 internal sealed record RemediationStarted(MachineAction Action);
 
+/// <param name="Source">The file or entry that has the problem.</param>
+internal sealed record ConfigProblem(string Source, string Text);
+
 /// <summary>Lists the configuration errors that prevent checks from running. Replaces the previous list.</summary>
-internal sealed record CheckConfigProblems(IReadOnlyList<Configuration.Store.ConfigProblem> Problems);
+internal sealed record CheckConfigProblems(IReadOnlyList<ConfigProblem> Problems);

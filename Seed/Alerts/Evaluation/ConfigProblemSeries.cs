@@ -33,7 +33,8 @@ internal sealed class ConfigProblemSeries
         ];
         if (!sources.SequenceEqual(_sources))
         {
-            (_sources, _schemas) = (sources, null);
+            _sources = sources;
+            _schemas = null;
         }
 
         if (report.Seeds.Count > 0)

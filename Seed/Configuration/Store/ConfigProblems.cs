@@ -1,8 +1,5 @@
 namespace ClusterMonitor.Seed.Configuration.Store;
 
-/// <param name="Source">The file or entry that has the problem.</param>
-internal sealed record ConfigProblem(string Source, string Text);
-
 /// <param name="Seeds">The reports of the seeds in a cluster with several seeds.</param>
 /// <param name="Checks">The problems with checks, or null if the checks have not been loaded yet.</param>
 internal sealed record ConfigProblemReport(

@@ -166,7 +166,7 @@ internal sealed class AlertsTestKit : AkkaTestKit
 
         public string Text { get; set; } = text;
         public ReceiverSet Channels { get; set; } = ReceiverSet.Empty;
-        public IReadOnlyList<Seed.Configuration.Store.ConfigProblem> Problems { get; set; } = [];
+        public IReadOnlyList<ConfigProblem> Problems { get; set; } = [];
         public RuleSet Default => RuleSet.Empty;
 
         /// <summary>Gets or sets whether the next poll throws an unexpected exception.</summary>
