@@ -81,9 +81,9 @@ public sealed class RulesBrowserTests : WebUiTestBase
         await WaitForSamplesAsync();
 
         await NavigateAsync("rule");
+        await FillAsync(("for", "0s"));
         await Page.SelectAsync("[name='$type']", "query");
         await Page.SelectAsync("[name='$template']", "Nodes up");
-        await FillAsync(("for", "0s"));
         await AssertAccessibleAsync();
         await SaveRuleAsync();
 
