@@ -11,7 +11,7 @@ internal sealed class StoredInput(SeriesSelector selector) : RuleInput(selector)
     /// <summary>How long the previous data is used while the history cannot be read.</summary>
     private const long MaxAgeMs = 300_000;
 
-    /// <summary>How long a series that disappears from the past is unknown. The history does not tell an outage from a removal.</summary>
+    /// <summary>How long a series that is missing from the history is unknown. An outage and a removal cannot be distinguished.</summary>
     private const long MaxPastGapMs = 3_600_000;
 
     /// <summary>The labels and buffers of a series take as much memory as this many samples.</summary>
