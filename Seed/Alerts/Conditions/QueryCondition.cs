@@ -37,7 +37,8 @@ internal sealed record QueryCondition(PromQLQuery Query, ThresholdCondition? Thr
         if (thresholdKey is null)
         {
             return query.Root.Type == QueryResultType.Scalar || query.Root is BinaryExpression { ReturnsBool: true }
-                ? throw fields.CreateError(Key, "always returns a value, so the rule would always fire; set above or below")
+                ? throw fields.CreateError(
+                    Key, "always returns a value, so the rule would always fire; compare a vector without bool, as in errors > 0")
                 : new QueryCondition(query, null, "");
         }
 

@@ -1,4 +1,6 @@
 using ClusterMonitor.Seed.Alerts.Conditions;
+using ClusterMonitor.Seed.Metrics.Mapping;
+using ClusterMonitor.Seed.PromQL;
 
 namespace ClusterMonitor.Seed.Alerts.Evaluation;
 
@@ -6,9 +8,13 @@ namespace ClusterMonitor.Seed.Alerts.Evaluation;
 internal static class AlertTemplateValues
 {
     private const int MaxListedCollectors = 8;
+    private const string LabelPrefix = "labels.";
 
     public static string? Resolve(string name, NodeEvaluationState node, RuleInstance? instance, ConditionState state) => name switch
     {
+        "labels" when state.Rule.Condition is QueryCondition => FormatLabels(node, instance),
+        _ when state.Rule.Condition is QueryCondition && name.StartsWith(LabelPrefix, StringComparison.Ordinal) =>
+            GetLabel(node, instance, name[LabelPrefix.Length..]),
         "node" when state.Rule.Condition is QueryCondition && node.Subject.Id == AlertKey.SeedNode =>
             FindAttribute(instance, "instance") ?? node.Subject.Name,
         "node" => node.Subject.Name,
@@ -49,6 +55,21 @@ internal static class AlertTemplateValues
             ?? state.Rule.Labels.GetValueOrDefault(name) ?? node.Subject.Labels.GetValueOrDefault(name)
             ?? (name == "window" ? "1s" : null), // An override can turn off the average that the text refers to.
     };
+
+    /// <summary>As in Prometheus, a missing label is empty. The attributes of an alert omit the labels of its node.</summary>
+    private static string GetLabel(NodeEvaluationState node, RuleInstance? instance, string name) =>
+        FindAttribute(instance, name) ?? (node.IsQueryTarget ? node.Target.Labels[name] : "");
+
+    private static string FormatLabels(NodeEvaluationState node, RuleInstance? instance)
+    {
+        var labels = new Dictionary<string, string>(instance?.Target.Attributes ?? [], StringComparer.Ordinal);
+        if (node.IsQueryTarget)
+        {
+            labels.TryAdd(SeriesNames.NodeLabel, node.Subject.Name);
+        }
+
+        return LabelSet.Create(labels).ToString();
+    }
 
     private static string? FindAttribute(RuleInstance? instance, string name) =>
         instance?.Target.Attributes.FirstOrDefault(a => a.Key == name).Value;

@@ -15,7 +15,6 @@ internal sealed partial class PrometheusRuleConverter
     public static readonly ImmutableArray<string> ImportedKeys = ["query", "for", "clear-for", "severity", "labels", "text"];
 
     private const string OmittedActionNote = "some template actions are not supported and were omitted from the text";
-    private const string ReservedLabelNote = "a label has the name of a built-in placeholder, so the text shows all labels in its place";
     private const int MaxRules = 5_000;
     private const int MaxLabels = 100;
 
@@ -28,10 +27,6 @@ internal sealed partial class PrometheusRuleConverter
     private static readonly string[] RuleKeys = ["alert", "expr", "for", "keep_firing_for", "labels", "annotations"];
     private static readonly string[] IgnoredGroupKeys = ["interval", "query_offset", "limit"];
     private static readonly string[] TextAnnotations = ["summary", "description", "message"];
-
-    /// <summary>The placeholders that take precedence over a label of the same name in the text of a query rule.</summary>
-    private static readonly string[] ReservedPlaceholders =
-        ["rule", "severity", "state", "reason", "standing", "collectors", "value", "percent", "limit", "trend"];
 
     private readonly List<ConvertedEntry> _entries = [];
     private readonly HashSet<string> _names = new(StringComparer.OrdinalIgnoreCase);
@@ -95,7 +90,11 @@ internal sealed partial class PrometheusRuleConverter
         var operands = OperandRegex().Matches(action);
         if (operands.Count == 0 || BlockRegex().IsMatch(action) || UnsupportedActionRegex().IsMatch(action))
         {
-            AddNote(OmittedActionNote);
+            if (!notes.Contains(OmittedActionNote))
+            {
+                notes.Add(OmittedActionNote);
+            }
+
             return "";
         }
 
@@ -106,27 +105,8 @@ internal sealed partial class PrometheusRuleConverter
         string ConvertOperand(GroupCollection groups) =>
             groups["seconds"].Success ? groups["seconds"].Value
             : groups["value"].Success ? isPercentage ? "{percent}" : "{value}"
-            : groups["label"].Success ? ConvertLabel(groups["label"].Value)
-            : "{instance}";
-
-        string ConvertLabel(string label)
-        {
-            if (!ReservedPlaceholders.Contains(label))
-            {
-                return label == "instance" ? "{node}" : $"{{{label}}}";
-            }
-
-            AddNote(ReservedLabelNote);
-            return "{instance}";
-        }
-
-        void AddNote(string note)
-        {
-            if (!notes.Contains(note))
-            {
-                notes.Add(note);
-            }
-        }
+            : groups["label"].Success ? $"{{labels.{groups["label"].Value}}}"
+            : "{labels}";
     }
 
     private static List<YamlValue> GetList(ImportFile file, YamlValue parent, string key) =>

@@ -36,7 +36,7 @@ public sealed class PrometheusRuleConverterTests
         var rule = RuleReader.Read("x", entries[0].Body!)!;
         Assert.Equal((5_400_000, 300_000, Severity.Critical), (rule.ForMs, rule.ClearForMs, rule.Severity));
         Assert.Equal([new("runbook_url", "https://wiki.example/queue?a={b}"), new("team", "shop")], rule.Labels.ToList());
-        Assert.Equal("NODE has VALUE items in QUEUE", rule.Text.Render(name => name.ToUpperInvariant()));
+        Assert.Equal("LABELS.INSTANCE has VALUE items in LABELS.QUEUE", rule.Text.Render(name => name.ToUpperInvariant()));
         Assert.Equal(["Queue-too-long", "Queue-too-long-warning", "job:queue_length:sum", "Typo"], entries.Select(e => e.Entry.Name));
         Assert.Equal(Severity.Warning, RuleReader.Read("x", entries[1].Body!)!.Severity);
         Assert.Contains("recording rules", entries[2].Entry.Reason);
@@ -45,7 +45,7 @@ public sealed class PrometheusRuleConverterTests
 
     [Theory]
     [InlineData("{{ $value | humanizePercentage }} full", "{percent} full", 0)]
-    [InlineData("{{- .Labels.job -}} {a}\n {{ index $labels \"le\" }} {{ $labels }}", "{job}{{a}} {le} {instance}", 0)]
+    [InlineData("{{- .Labels.job -}} {a}\n {{ index $labels \"le\" }} {{ $labels }}", "{labels.job}{{a}} {labels.le} {labels}", 0)]
     [InlineData("a {{ if gt $value 1.0 }}high{{ if .Value }}!{{ end }}{{ else }}low{{ end }} b", "a b", 1)]
     [InlineData("full {{ with $labels.cluster -}} on {{ . }} {{- end }} now", "full now", 1)]
     [InlineData("{{ range query \"up\" }}{{ .Labels.job }}={{ .Value }}{{ end }}", "", 1)]
@@ -53,8 +53,8 @@ public sealed class PrometheusRuleConverterTests
     [InlineData("{{ $v := $value }}a", "a", 1)]
     [InlineData("{{/* $value */}}x {{- $value -}} y", "x{value}y", 0)]
     [InlineData("{{ $value | humanizeDuration }} of {{ \"43200\" | humanizeDuration }}", "{value}s of 43200s", 0)]
-    [InlineData("{{ printf \"%s %s\" $labels.query $labels.instance }}", "{query} {node}", 0)]
-    [InlineData("reason: {{ $labels.reason }}", "reason: {instance}", 1)]
+    [InlineData("{{ printf \"%s %s\" $labels.query $labels.instance }}", "{labels.query} {labels.instance}", 0)]
+    [InlineData("{{ $labels.reason }} {{ $labels.value }}", "{labels.reason} {labels.value}", 0)]
     public void Templates_become_placeholders(string template, string expected, int noteCount)
     {
         List<string> notes = [];

@@ -237,6 +237,21 @@ public sealed class QueryRuleTests
         Assert.Equal("db:9100 failed 0.004 0.001", alert.Text);
     }
 
+    [Theory]
+    [InlineData("vector(1)", "/// {}")]
+    [InlineData("label_replace(vector(1), 'value', 'high', '', '')", "//high/ {value=\"high\"}")]
+    [InlineData("label_replace(vector(1), 'node', 'pool-1', '', '')", "/pool-1// {node=\"pool-1\"}")]
+    [InlineData("max by (instance) (queue_length)", "web-1/web-1// {node=\"web-1\"}")]
+    [InlineData(
+        "label_replace(max by (node) (queue_length), 'instance', 'db:9100', '', '')",
+        "db:9100/web-1// {instance=\"db:9100\", node=\"web-1\"}")]
+    public void Label_placeholders_show_only_labels(string query, string expected)
+    {
+        const string Text = "text = \"{labels.instance}/{labels.node}/{labels.value}/{labels.missing} {labels}\"";
+
+        Assert.Contains(expected, Create(query, Text).Run(30).Alerts.Select(alert => alert.Text));
+    }
+
     [Fact]
     public void A_threshold_on_operands_whose_labels_never_match_is_reported()
     {
@@ -261,7 +276,7 @@ public sealed class QueryRuleTests
     [InlineData("query = \"a[5m]\"", "must return an instant vector")]
     [InlineData("query = \"max_over_time(a[5m:1m]) > 1\"", "subqueries are not supported")]
     [InlineData("query = \"a @ 1 > 1\"", "@ modifier")]
-    [InlineData("query = \"a > bool 1\"", "would always fire")]
+    [InlineData("query = \"a > bool 1\"", "would always fire; compare a vector without bool")]
     [InlineData("query = a, above = 1, below = 2", "only one of")]
     [InlineData("query = a, above = 1, average = 5m", "average")]
     public void An_invalid_rule_is_refused(string settings, string error) =>
