@@ -14,7 +14,7 @@ internal sealed class HistoryQuerier(INodeHistory history, IReadOnlyList<SeriesT
 
     private ImmutableHashSet<string> _unreadNodeIds = [];
 
-    /// <summary>Gets the nodes that did not respond to any query so far. Their series are unknown, not absent.</summary>
+    /// <summary>Gets the nodes that did not respond or had corrupt data in a query so far. Their series are unknown, not absent.</summary>
     public IReadOnlySet<string> UnreadNodeIds => _unreadNodeIds;
 
     /// <exception cref="QueryRefusedException">The database is unavailable.</exception>
@@ -167,6 +167,11 @@ internal sealed class HistoryQuerier(INodeHistory history, IReadOnlyList<SeriesT
             }
 
             context.AddSeries(series.Count);
+        }
+
+        if (scanner.IsIncomplete)
+        {
+            ImmutableInterlocked.Update(ref _unreadNodeIds, ids => ids.Add(target.NodeId));
         }
 
         return results;

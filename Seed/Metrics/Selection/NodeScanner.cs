@@ -15,7 +15,9 @@ internal sealed class NodeScanner(NodeHistoryReader node, SeriesTarget target, S
     private readonly HistoryContext _context = node.Context;
     private readonly IHistorySession _session = node.Session;
     private readonly long _firstLiveMs = node.Context.Tail.Select(e => e.Sample.TimeMs).DefaultIfEmpty(long.MaxValue).Min();
-    private bool _isIncomplete;
+
+    /// <summary>Gets whether a scan skipped unreadable data.</summary>
+    public bool IsIncomplete { get; private set; }
 
     /// <summary>Gets the time after which the node has no samples.</summary>
     public long NowMs => Math.Max(_context.NowMs, _context.NewestTimestampMs + 1);
@@ -48,7 +50,7 @@ internal sealed class NodeScanner(NodeHistoryReader node, SeriesTarget target, S
         {
             var (scan, series) = (collector.Scan, collector.Build());
             results[index] = series;
-            if (!_isIncomplete && key is not null)
+            if (!IsIncomplete && key is not null)
             {
                 var validToMs = LimitToUnchanged(scan, ArchiveIntervals.Floor(toMs, scan.BucketMs), _firstLiveMs);
                 var scanToMs = _firstLiveMs > scan.ToMs ? scan.ToMs : (long?)null;
@@ -245,7 +247,7 @@ internal sealed class NodeScanner(NodeHistoryReader node, SeriesTarget target, S
 
     private void MarkIncomplete()
     {
-        _isIncomplete = true;
+        IsIncomplete = true;
         query.Warn($"part of the history of node {target.Name} is unreadable and is missing from the result; see the seed log");
     }
 

@@ -19,6 +19,7 @@ public sealed class HistoryQuerierTests : ArchiveTestBase
 
     private readonly SeriesCache _cache;
     private QueryContext _context = null!;
+    private HistoryQuerier _querier = null!;
     private IActorRef? _aggregate;
     private int _sequence;
 
@@ -224,6 +225,7 @@ public sealed class HistoryQuerierTests : ArchiveTestBase
         {
             await QueryAsync($"count_over_time({Load}[{window}])", QueryRange.At(T0 + 300_000), _cache);
             Assert.Contains("history of node web-1 is unreadable", Assert.Single(_context.Warnings), StringComparison.Ordinal);
+            Assert.Equal(Node.NodeId, Assert.Single(_querier.UnreadNodeIds));
         }
     }
 
@@ -288,7 +290,7 @@ public sealed class HistoryQuerierTests : ArchiveTestBase
         string expression, QueryRange range, SeriesCache? cache = null, SeriesTarget[]? nodes = null, ResolvedScope? scope = null)
     {
         _context = new QueryContext(new PromQLLimits(), CancellationToken.None);
-        var querier = new HistoryQuerier(new NodeHistory(Harness.Registry, History, Warnings.Add), nodes ?? [Node], scope, cache);
-        return (await PromQLQuery.Parse(expression).ExecuteAsync(range, querier, _context)).Series;
+        _querier = new HistoryQuerier(new NodeHistory(Harness.Registry, History, Warnings.Add), nodes ?? [Node], scope, cache);
+        return (await PromQLQuery.Parse(expression).ExecuteAsync(range, _querier, _context)).Series;
     }
 }
