@@ -20,9 +20,18 @@ internal static class QueryCommand
         var csv = new Option<bool>("--csv") { Description = "Output CSV with one row per point" };
         var range = new TimeRangeOptions("Draw a chart of this period, such as 1h");
         command.Add([expression, at, .. range.All, step, json, csv]);
+        command.Command.TreatUnmatchedTokensAsErrors = false;
         command.SetHandler(async run =>
         {
             var arguments = run.Arguments;
+            if (arguments.UnmatchedTokens is [var token, ..])
+            {
+                var options = command.Command.Options.Select(option => option.Name);
+                throw new UsageError(token is ['-', _, ..]
+                    ? $"unknown option {token}{SpellingSuggester.FormatHint(token.Split('=')[0], options)}"
+                    : $"unexpected argument \"{token}\"; enclose the expression in quotes, as in 'sum by (node) (up)'");
+            }
+
             if (arguments.GetValue(json) && arguments.GetValue(csv))
             {
                 throw new UsageError("--json cannot be used with --csv");

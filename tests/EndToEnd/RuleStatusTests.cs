@@ -22,6 +22,13 @@ public sealed class RuleStatusTests : IAsyncLifetime
         Assert.Contains(Warning, (await RunAsync("rule", "validate")).Error);
         Assert.Matches(@"typo +enabled +no data ", (await RunAsync("rule", "list")).Out);
         Assert.Contains("is not a metric name", (await RunAsync("rule", "add", "ratio", "metric=a_b/c_d", "above=1")).Error);
+
+        Assert.Contains(Warning, (await RunAsync("rule", "list")).Error);
+        await RunAsync("rule", "add", "first", "metric=first_total", "above=1");
+        await RunAsync("rule", "add", "second", "metric=second_total", "above=1");
+        await RunAsync("rule", "add", "third", "metric=third_total", "above=1");
+        Assert.Matches(@"^[^\n]*warning: 4 rules have no data[^\n]*\n$", (await RunAsync("rule", "list")).Error);
+        Assert.Contains(Warning, (await RunAsync("rule", "show", "typo")).Error);
     }
 
     [Fact]

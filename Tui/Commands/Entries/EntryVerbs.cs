@@ -6,6 +6,8 @@ namespace ClusterMonitor.Tui.Commands.Entries;
 /// <summary>Adds the verbs that work the same way for all kinds of entries to the command of one kind.</summary>
 internal sealed class EntryVerbs(ProgramCommand root, EntryKind kind)
 {
+    private const int MaxListedWarnings = 3;
+
     public ProgramCommand Group { get; } = root.GetOrAddGroup(kind.Command);
 
     public Argument<string> Name { get; } = new("NAME") { Description = $"Name of the {kind.Noun}" };
@@ -68,10 +70,13 @@ internal sealed class EntryVerbs(ProgramCommand root, EntryKind kind)
             session.Run.Context.WriteError($"warning: {kind.Noun} {item.Name}: {item.Problem}");
         }
 
-        foreach (var status in entries.Select(entry => entry.Item.RuleStatus).Where(status => status is { Warning.Length: > 0 }))
+        var warnings = entries.Select(entry => entry.Item.RuleStatus?.Warning ?? "").Where(warning => warning.Length > 0).ToList();
+        if (warnings.Count > MaxListedWarnings)
         {
-            session.Run.Context.WriteError($"warning: {status.Warning}");
+            warnings = [$"{warnings.Count} rules have no data; run `{UnifiedCli.Name} rule show NAME` to see why"];
         }
+
+        warnings.ForEach(warning => session.Run.Context.WriteError($"warning: {warning}"));
 
         return ExitCodes.Success;
     });
@@ -86,6 +91,13 @@ internal sealed class EntryVerbs(ProgramCommand root, EntryKind kind)
         else
         {
             session.PrintSettings(entry);
+
+            // Only the list has the status of a rule.
+            var listed = kind.Name == "rules" ? await session.ListAsync().ConfigureAwait(false) : [];
+            if (listed.Find(other => other.Item.Name == entry.Item.Name)?.Item.RuleStatus is { Warning.Length: > 0 } status)
+            {
+                session.Run.Context.WriteError($"warning: {status.Warning}");
+            }
         }
 
         return ExitCodes.Success;
