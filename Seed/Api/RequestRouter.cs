@@ -99,6 +99,8 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
+    private Address ClientAddress => ClientProxyName.GetClientAddress(Sender);
+
     private long MonotonicMs => ClockReading.From(_dependencies.Clock).MonotonicMs;
 
     protected override void PreStart()
@@ -152,7 +154,7 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
 
     private void HandleHello(DashboardHello hello)
     {
-        _viewers.Register(Sender.Path.Address, hello.Who, MonotonicMs);
+        _viewers.Register(ClientAddress, hello.Who, MonotonicMs);
         PublishViewerCount();
         var welcome = new DashboardWelcome
         {
@@ -183,7 +185,7 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
         }
     }
 
-    private void RecordViewerActivity() => _viewers.RecordActivity(Sender.Path.Address, MonotonicMs);
+    private void RecordViewerActivity() => _viewers.RecordActivity(ClientAddress, MonotonicMs);
 
     private void PublishViewerCount() => _dependencies.Fleet.Tell(new ViewerCountChanged(_viewers.Count));
 

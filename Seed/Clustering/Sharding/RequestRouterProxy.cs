@@ -7,6 +7,7 @@ namespace ClusterMonitor.Seed.Clustering.Sharding;
 internal sealed class RequestRouterProxy : ReceiveActor
 {
     private readonly Dictionary<IActorRef, IActorRef> _proxies = [];
+    private long _nextProxyId;
 
     /// <param name="defaultJobNode">
     /// The node for jobs that are reported without one. The singleton's node is unsuitable because it changes on every failover.
@@ -21,7 +22,12 @@ internal sealed class RequestRouterProxy : ReceiveActor
             if (!_proxies.TryGetValue(Sender, out var proxy))
             {
                 var dashboard = Sender;
-                proxy = Context.ActorOf(Props.Create(() => new DashboardProxy(dashboard, singleton)));
+
+                // Commands use Ask. They are not identified, because the singleton cannot see them disconnect and would count each one.
+                var name = dashboard.Path is { Address: { HasGlobalScope: true } client, Elements: not ["temp", ..] }
+                    ? ClientProxyName.Create(client, _nextProxyId++)
+                    : null;
+                proxy = Context.ActorOf(Props.Create(() => new DashboardProxy(dashboard, singleton)), name);
                 Context.WatchWith(proxy, new ProxyTerminated(dashboard));
                 _proxies.Add(dashboard, proxy);
             }
