@@ -30,6 +30,9 @@ internal sealed class MovingAverage(long windowMs)
     /// <summary>The time of the first value since the last long gap, or 0 if there is none.</summary>
     public long StartMs { get; private set; }
 
+    /// <summary>The time at which the window advances next.</summary>
+    public long BucketEndMs => _bucketEndMs;
+
     /// <summary>Whether enough of the window has been observed.</summary>
     public bool IsReady => StartMs > 0 && _lastMs + SampleIntervalMs - StartMs >= windowMs * MinCoverage;
 

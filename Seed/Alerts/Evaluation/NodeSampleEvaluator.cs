@@ -16,6 +16,9 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
 
     // Input columns, indexed like _activeInstances. Evaluation is skipped while they are unchanged; null disables skipping.
     private int[]?[] _idleInputs = [];
+
+    // Indexed like _activeInstances. Updating thousands of scattered moving averages with every sample is dominated by cache misses.
+    private DeferredSamples[] _deferred = [];
     private Sample? _latestSample;
 
     public bool IsDerived => isDerived;
@@ -42,6 +45,11 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
     public void SetSchema(
         CompiledSchema compiled, Func<Rule, string, ConditionState> createState, Action<RuleInstance> requestBackfill, long nowMs)
     {
+        for (var i = 0; i < _deferred.Length; i++)
+        {
+            AddDeferredSamples(i, _latestSample);
+        }
+
         if (CompiledSchema?.Schema.Hash != compiled.Schema.Hash)
         {
             // Convert the previous sample so that counter increases are not lost across a schema change.
@@ -91,6 +99,7 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
 
         _activeInstances = [.. instances];
         _idleInputs = new int[]?[instances.Count];
+        _deferred = new DeferredSamples[instances.Count];
         HasMissingInstances = _instancesByKey.Count > present.Count;
     }
 
@@ -121,9 +130,21 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
                 continue;
             }
 
+            var target = CompiledSchema!.Targets[i];
+            var value = ReadValue(target, sample, previous);
+
+            // Within a bucket, no sample leaves the window, so a value on the safe side of the threshold keeps the mean on that side.
+            ref var deferred = ref _deferred[i];
+            if (sample.TimeMs < deferred.UntilMs && sample.TimeMs >= previous!.TimeMs
+                && ((ThresholdCondition)target.Condition).Evaluate(value, wasTrue: false) is false)
+            {
+                deferred.Mean += (value - deferred.Mean) / ++deferred.Count;
+                continue;
+            }
+
+            AddDeferredSamples(i, previous);
             var instance = _activeInstances[i];
             var state = instance.State;
-            var value = ReadValue(instance.Target, sample, previous);
             var hasTrendChanged = instance.Trend?.Add(sample.TimeMs, value) ?? false;
             var isPresent = !double.IsNaN(value) || HasAnyValue(instance.Target.Columns, sample.Values);
             instance.NoValueSinceMs = isPresent ? null : instance.NoValueSinceMs ?? nowMs;
@@ -140,7 +161,11 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
                 new SeriesReading(value, isPresent, instance.Trend, hasTrendChanged, state.IsTrue));
             var staysClear = isTrue is not true && state is { Phase: ConditionPhase.Clear, IsOccurring: false };
             _idleInputs[i] = staysClear && instance is { Trend: null, Average: null } ? instance.Target.Inputs : null;
-            if (!staysClear)
+            if (staysClear && isPresent && isTrue is false && instance is { Trend: null, Average: not null })
+            {
+                deferred.UntilMs = instance.Average.BucketEndMs;
+            }
+            else if (!staysClear)
             {
                 onTransition(instance, Observe(instance, isTrue, node, now));
             }
@@ -176,6 +201,16 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
         }
 
         return false;
+    }
+
+    private void AddDeferredSamples(int index, Sample? last)
+    {
+        if (_deferred[index].Count > 0)
+        {
+            _activeInstances[index].Average!.Add(last!.TimeMs, _deferred[index].Mean, _deferred[index].Count);
+        }
+
+        _deferred[index] = default;
     }
 
     private ConditionTransition Observe(RuleInstance instance, bool? isTrue, NodeEvaluationState node, ClockReading now)
@@ -234,4 +269,8 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
 
         return hasCounters ? rates.Value : gauges.Value;
     }
+
+    /// <summary>The latest samples of an instance that have not been added to its moving average, because they cannot make it fire.</summary>
+    /// <param name="UntilMs">The end of the average's current bucket, or 0 if samples cannot be deferred.</param>
+    private record struct DeferredSamples(long UntilMs, double Mean, int Count);
 }

@@ -1,4 +1,5 @@
 using ClusterMonitor.Seed.Alerts.Conditions;
+using ClusterMonitor.Seed.Alerts.Evaluation;
 using ClusterMonitor.Seed.Alerts.Rules;
 
 namespace ClusterMonitor.Seed.Tests.Alerts;
@@ -31,6 +32,36 @@ public sealed class AverageRuleTests
         RunCpu(scenario, 900, second => second % 44 == 0 ? 0 : 10_000);
 
         Assert.Equal("cpu-sustained", Assert.Single(scenario.EngineState.OpenAlerts.Values).Rule);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void A_rule_fires_with_the_first_sample_that_raises_the_mean_above_the_threshold(int seed)
+    {
+        var random = new Random(seed);
+        var rule = AlertScenario.ParseRules("rules.x { metric = load, above = 50, average = 5m }").Find("x")!;
+        var schema = new MetricSchema([MetricDescriptor.Of(rule.Metric, "", MetricKind.Gauge, 0)]);
+        var state = new ConditionState(rule, new AlertKey("x", "a", ""));
+        var node = new NodeEvaluationState("a");
+        var evaluator = new NodeSampleEvaluator(isDerived: false);
+        var expected = new MovingAverage(rule.AverageMs);
+        for (var second = 1; !state.IsTrue; second++)
+        {
+            if (second % 97 == 1)
+            {
+                evaluator.SetSchema(CompiledSchema.Compile(schema, [rule], includeAbsenceRules: true), (_, _) => state, _ => { }, 0);
+            }
+
+            var value = random.Next(20) == 0 ? MetricValue.Missing : random.Next(60 + (second / 20));
+            var now = new ClockReading(1_700_000_000_000 + (second * 1000), second * 1000);
+            evaluator.Evaluate(new Sample(now.WallMs, [value], []), node, now, (_, _) => { });
+            expected.Add(now.WallMs, MetricValue.ToDouble(value, 0));
+            Assert.Equal(expected.Value > 50, state.IsTrue);
+        }
+
+        Assert.Equal(expected.Value, state.Value, 1e-9);
     }
 
     [Fact]
