@@ -6,6 +6,7 @@ internal sealed class LabelSet : IEquatable<LabelSet>, IComparable<LabelSet>
     public const string NameLabel = "__name__";
 
     private int _hashCode;
+    private LabelSet? _withoutName;
 
     private LabelSet(ImmutableArray<KeyValuePair<string, string>> pairs) => Pairs = pairs;
 
@@ -55,7 +56,8 @@ internal sealed class LabelSet : IEquatable<LabelSet>, IComparable<LabelSet>
     public LabelSet Where(Predicate<string> includeName) =>
         Pairs.RemoveAll(pair => !includeName(pair.Key)) is var kept && kept.Length < Pairs.Length ? new(kept) : this;
 
-    public LabelSet WithoutName() => Where(static name => name != NameLabel);
+    /// <summary>Removes the metric name. The result is cached, because rules evaluate the same series again and again.</summary>
+    public LabelSet WithoutName() => _withoutName ??= Where(static name => name != NameLabel);
 
     public bool Equals(LabelSet? other) =>
         ReferenceEquals(this, other) || (other is not null && GetHashCode() == other.GetHashCode() && CompareTo(other) == 0);

@@ -17,6 +17,7 @@ internal sealed class BucketWindow(long rangeMs, SampleAggregation aggregation)
     /// <summary>The number of the newest bucket, counted from the Unix epoch.</summary>
     private long _head;
 
+    private int _headSlot;
     private long _lastMs;
 
     private bool IsSum => aggregation is SampleAggregation.Mean or SampleAggregation.Rate;
@@ -24,14 +25,14 @@ internal sealed class BucketWindow(long rangeMs, SampleAggregation aggregation)
     /// <param name="value">The aggregate of <paramref name="count"/> samples.</param>
     public void Add(long timeMs, double value, int count = 1)
     {
-        var bucket = timeMs / _bucketMs;
+        var bucket = (ulong)(timeMs - (_head * _bucketMs)) < (ulong)_bucketMs ? _head : timeMs / _bucketMs;
         MoveTo(bucket);
         if (bucket <= _head - _values.Length || bucket < 0)
         {
             return;
         }
 
-        var slot = (int)(bucket % _values.Length);
+        var slot = GetSlot(bucket);
         var previous = _values[slot];
         _values[slot] = IsSum ? (_counts[slot] > 0 ? previous : 0) + (value * count)
             : _counts[slot] == 0 ? value
@@ -77,7 +78,7 @@ internal sealed class BucketWindow(long rangeMs, SampleAggregation aggregation)
         var (total, count, first) = (double.NaN, 0, -1L);
         for (var bucket = oldest; bucket <= _head; bucket++)
         {
-            var slot = (int)(bucket % _values.Length);
+            var slot = GetSlot(bucket);
             if (_counts[slot] == 0)
             {
                 continue;
@@ -112,14 +113,23 @@ internal sealed class BucketWindow(long rangeMs, SampleAggregation aggregation)
 
     private static int GetBucketCount(long rangeMs) => (int)((rangeMs + GetBucketMs(rangeMs) - 1) / GetBucketMs(rangeMs));
 
+    /// <summary>Returns the index of a bucket in the ring, without the cost of a 64-bit division.</summary>
+    private int GetSlot(long bucket) => _headSlot - (int)(_head - bucket) is var slot && slot < 0 ? slot + _values.Length : slot;
+
     private void MoveTo(long bucket)
     {
-        for (var next = Math.Max(_head + 1, bucket - _values.Length + 1); next <= bucket; next++)
+        if (bucket - _head >= _values.Length)
         {
-            _counts[next % _values.Length] = 0;
+            Array.Clear(_counts);
+            _head = bucket;
+            _headSlot = (int)(bucket % _values.Length);
         }
 
-        _head = Math.Max(_head, bucket);
+        for (; _head < bucket; _head++)
+        {
+            _headSlot = _headSlot + 1 < _values.Length ? _headSlot + 1 : 0;
+            _counts[_headSlot] = 0;
+        }
     }
 }
 

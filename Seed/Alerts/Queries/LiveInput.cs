@@ -18,9 +18,13 @@ internal sealed class LiveInput(SeriesSelector selector, long createdMs) : RuleI
 
     private readonly Dictionary<string, Entry> _entries = new(StringComparer.Ordinal);
     private bool _isFilled = selector.RangeMs == 0;
+    private int _seriesPerRequest = MaxSeriesPerRequest;
     private long _retryAtMs;
 
     public int SeriesCount { get; private set; }
+
+    /// <summary>The reason why the last history read failed, or null.</summary>
+    public string? FillError { get; private set; }
 
     /// <summary>Selects the series of a node again. Series that remain keep their windows.</summary>
     public void Update(LiveNode node, long nowMs)
@@ -41,7 +45,14 @@ internal sealed class LiveInput(SeriesSelector selector, long createdMs) : RuleI
             var series = previous.Remove(labels, out var existing) && existing.IsRate == isRate ? existing : CreateSeries(labels, isRate);
             series.Source = source;
             current.Add(series);
-            (series.Window is null ? null : source.IsNodeUp ? node.UpSeries : node.WindowedSeries)?.Add(series);
+            if (series.Window is not null && source.IsNodeUp)
+            {
+                node.UpSeries.Add(series);
+            }
+            else if (series.Window is not null)
+            {
+                node.Windows.Register(series);
+            }
         }
 
         foreach (var removed in previous.Values.Where(series => !HasExpired(series, nowMs)))
@@ -86,6 +97,7 @@ internal sealed class LiveInput(SeriesSelector selector, long createdMs) : RuleI
                 continue;
             }
 
+            node.Windows.Flush();
             foreach (var series in entry?.Series ?? [])
             {
                 Read(node, series, nowMs, points, gaps);
@@ -111,7 +123,7 @@ internal sealed class LiveInput(SeriesSelector selector, long createdMs) : RuleI
         foreach (var node in SeriesCount > 0 ? nodes : [])
         {
             var refillAtMs = node.ResumedAtMs + LateBlockDelayMs;
-            if (seriesCount < MaxSeriesPerRequest && _entries.GetValueOrDefault(node.Id) is { } entry
+            if (seriesCount < _seriesPerRequest && _entries.GetValueOrDefault(node.Id) is { } entry
                 && nowMs >= entry.RetryAtMs && (entry.ReadAtMs == 0 || (entry.ReadAtMs < refillAtMs && refillAtMs <= nowMs)))
             {
                 due.Add(node);
@@ -125,12 +137,16 @@ internal sealed class LiveInput(SeriesSelector selector, long createdMs) : RuleI
 
     public override void Apply(InputResponse response, long nowMs)
     {
+        FillError = response.Error;
         if (response.Data is null)
         {
+            // The read may have exceeded the sample limit or the timeout.
+            _seriesPerRequest = Math.Max(1, _seriesPerRequest / 4);
             _retryAtMs = nowMs + RetryIntervalMs;
             return;
         }
 
+        _seriesPerRequest = Math.Min(MaxSeriesPerRequest, _seriesPerRequest + (_seriesPerRequest / 8) + 1);
         var stored = response.Data.Series.DistinctBy(series => series.Labels).ToDictionary(series => series.Labels);
         foreach (var node in response.Request.Nodes)
         {

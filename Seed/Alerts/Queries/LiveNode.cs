@@ -21,8 +21,8 @@ internal sealed class LiveNode(QueryNode info)
 
     public MetricSchema Schema => _latest?.Schema ?? MetricSchema.Empty;
 
-    /// <summary>The series that have a window, which is updated with every sample.</summary>
-    public List<LiveSeries> WindowedSeries { get; } = [];
+    /// <summary>Updates the windows of the node's series. It must be flushed before they are read or filled.</summary>
+    public WindowWriter Windows { get; } = new();
 
     /// <summary>The series of the node's own availability that have a window, which is also updated while the node is down.</summary>
     public List<LiveSeries> UpSeries { get; } = [];
@@ -50,18 +50,6 @@ internal sealed class LiveNode(QueryNode info)
         return hasNewSchema;
     }
 
-    public void UpdateWindows()
-    {
-        foreach (var series in WindowedSeries)
-        {
-            if (GetValue(series) is var value && !double.IsNaN(value))
-            {
-                series.Window!.Add(ReceivedAtMs, value);
-                series.LastValueMs = ReceivedAtMs;
-            }
-        }
-    }
-
     /// <summary>Returns the value of a series in the latest sample, or NaN if it has none.</summary>
     public double GetValue(LiveSeries series) => series.Source switch
     {
@@ -83,7 +71,7 @@ internal sealed class LiveNode(QueryNode info)
     public void ClearSeries()
     {
         _labels.Clear();
-        WindowedSeries.Clear();
+        Windows.Clear();
         UpSeries.Clear();
     }
 }

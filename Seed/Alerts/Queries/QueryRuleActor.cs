@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using ClusterMonitor.Seed.Alerts.Rules;
 using ClusterMonitor.Seed.Metrics.Query;
 using ClusterMonitor.Seed.Metrics.Selection;
@@ -22,7 +23,7 @@ internal sealed class QueryRuleActor : ReceiveActor
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly QueryRuleEngine _engine = new(maxSeries: (int)Math.Min(500_000, MemoryBytes / 4096), Limits);
-    private readonly Queue<Rule> _pending = [];
+    private readonly EvaluationQueue _pending = new();
     private readonly INodeHistory? _history;
     private bool _isReading;
 
@@ -35,24 +36,28 @@ internal sealed class QueryRuleActor : ReceiveActor
         {
             _engine.Begin(round);
             StartRead();
-
-            // A round that takes longer than the interval delays the next one.
-            if (_pending.Count == 0)
+            if (_pending.IsEmpty)
             {
-                round.Rules.ToList().ForEach(_pending.Enqueue);
                 Self.Tell(EvaluateNext.Instance);
             }
+
+            _pending.Enqueue(round.Rules);
         });
 
         // Each rule is a separate message, so that samples are processed in between.
         Receive<EvaluateNext>(_ =>
         {
-            if (_pending.TryDequeue(out var rule) && Evaluate(rule) is { } result)
+            _pending.RunNext(rule =>
             {
-                Context.Parent.Tell(result);
-            }
+                var start = Stopwatch.GetTimestamp();
+                if (Evaluate(rule) is { } result)
+                {
+                    Context.Parent.Tell(result);
+                }
 
-            if (_pending.Count > 0)
+                return Stopwatch.GetElapsedTime(start);
+            });
+            if (!_pending.IsEmpty)
             {
                 Self.Tell(EvaluateNext.Instance);
             }

@@ -67,7 +67,7 @@ internal sealed class QueryRuleEngine(int maxSeries, PromQLLimits limits)
                     Update(node);
                 }
 
-                node.UpdateWindows();
+                node.Windows.Append(node);
             }
         }
 
@@ -98,6 +98,7 @@ internal sealed class QueryRuleEngine(int maxSeries, PromQLLimits limits)
 
     public void Apply(InputResponse response)
     {
+        _nodeList.ForEach(node => node.Windows.Flush());
         var input = response.Request.Input;
         var isTooLarge = input is StoredInput && StoredInput.GetSize(response.Data)
             + _inputs.Values.OfType<StoredInput>().Sum(other => other == input ? 0 : other.Size) > limits.MaxSamples;
@@ -126,7 +127,8 @@ internal sealed class QueryRuleEngine(int maxSeries, PromQLLimits limits)
         var data = IsWaitingFor(nodes) ? null : inputs.ConvertAll(input => input.Read(nodes, _nowMs, gaps));
         if (data is null || data.Contains(null))
         {
-            return new QueryRuleResult(rule, null);
+            var unfilled = inputs.Where((_, i) => data is not null && data[i] is null).OfType<LiveInput>();
+            return new QueryRuleResult(rule, null) { Error = unfilled.Select(input => input.FillError).FirstOrDefault(e => e is not null) };
         }
 
         try

@@ -131,7 +131,8 @@ public sealed class QueryRuleTests
             scenario.Run(15).SetState(name, AvailabilityUp);
         }
 
-        Assert.Equal(isHistoryAvailable ? "ok" : "waiting", scenario.Run(30).GetStatus("x").State);
+        var expected = isHistoryAvailable ? "" : "rules.x.query: cannot be evaluated: the database is down";
+        Assert.Equal(expected, scenario.Run(30).GetStatus("x").Warning);
         Assert.Equal(("ok", 0), (scenario.Run(700).GetStatus("x").State, scenario.FiredCount));
     }
 
