@@ -270,7 +270,7 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
         return hasCounters ? rates.Value : gauges.Value;
     }
 
-    /// <summary>The latest samples of an instance that have not been added to its moving average, because they cannot make it fire.</summary>
+    /// <summary>Samples that have not been added to a moving average yet, because they cannot make the rule fire.</summary>
     /// <param name="UntilMs">The end of the average's current bucket, or 0 if samples cannot be deferred.</param>
     private record struct DeferredSamples(long UntilMs, double Mean, int Count);
 }

@@ -105,10 +105,17 @@ internal sealed class QueryResultEvaluator(IReadOnlyDictionary<string, NodeEvalu
         var values = new Dictionary<AlertKey, double>();
         var nodesWithState = _entries.Keys.Select(key => key.NodeId).ToHashSet(StringComparer.Ordinal);
         var loadingNodes = result.Gaps.Where(gap => gap.IsLoading).Select(gap => gap.NodeId).ToHashSet(StringComparer.Ordinal);
+        var commonCondition = _entries.Count == 0 && rule.Overrides is [] ? (QueryCondition)rule.Condition : null;
         foreach (var series in result.Series ?? [])
         {
-            var node = findNodeByName(QuerySubject.GetNodeName(series.Labels)) ?? Fleet;
+            // Looking up the node of each result is the largest cost of a rule that does not fire.
             var value = series.Values.Span[0];
+            if (commonCondition is not null && commonCondition.Evaluate(value, wasTrue: false) is not true)
+            {
+                continue;
+            }
+
+            var node = findNodeByName(QuerySubject.GetNodeName(series.Labels)) ?? Fleet;
             if (Resolve(rule, node) is not { Condition: QueryCondition condition } resolved)
             {
                 continue;

@@ -62,8 +62,9 @@ internal sealed class CallExpression(string name, QueryResultType type, params E
 internal sealed record LabelGrouping(bool Includes, ImmutableHashSet<string> Names)
 {
     /// <summary>Returns the labels that identify the group of a series. Excluding labels also excludes the metric name.</summary>
-    public LabelSet GetKey(LabelSet labels) =>
-        labels.Where(name => Includes ? Names.Contains(name) : name != LabelSet.NameLabel && !Names.Contains(name));
+    public LabelSet GetKey(LabelSet labels) => Names.IsEmpty
+        ? Includes ? LabelSet.Empty : labels.WithoutName()
+        : labels.Where(name => Includes ? Names.Contains(name) : name != LabelSet.NameLabel && !Names.Contains(name));
 }
 
 /// <param name="arguments">The vector, preceded by the parameter if the operator has one.</param>
