@@ -20,6 +20,9 @@ from cluster import ROOT, Cluster, cpu_seconds, percentile, program, publish, un
 from screen import Screen
 
 KEYS = 20
+KEY_TARGET_MS = 50
+# Each sequence divides KEYS and ends in the node list. Backspace closes an empty command line.
+KEY_SEQUENCES = {"select a row": "jk", "switch tabs": "2371", "open a node": "\r1", "find by name": ":load" + "\x7f" * 5}
 SORT_BY_CPU = "s"
 BENCHMARKS = os.path.join(ROOT, "tests", "Benchmarks")
 
@@ -49,20 +52,20 @@ def drawing_seconds(pid):
 def start(c, columns, rows):
     began = time.time()
     screen = Screen([program("Tui"), "--seed", "%s:%d" % (c.host, c.port), "--data", c.data], columns, rows)
-    while "1/" not in screen.text().split("\n")[1] or "load" not in screen.text():
+    while "load-" not in screen.text():
         if not screen.read():
             raise SystemExit("the dashboard ended:\n" + screen.text())
     return screen, time.time() - began
 
 
-def answers(screen):
-    """From a key that moves the selection to the first byte that it causes, between two seconds, when nothing else is drawn."""
+def answers(screen, keys):
+    """From each of the keys, in turn, to the first byte that it causes, between two seconds, when nothing else is drawn."""
     times = []
     for i in range(KEYS):
         while select.select([screen.fd], [], [], 0.15)[0]:
             screen.read()
         sent = time.time()
-        screen.send("j" if i % 2 == 0 else "k")
+        screen.send(keys[i % len(keys)])
         select.select([screen.fd], [], [], 5)
         times.append(time.time() - sent)
         screen.read()
@@ -98,10 +101,10 @@ def on_a_slow_line(c, rate):
     times = []
     screen = Screen([program("Tui"), "--seed", "%s:%d" % (c.host, c.port), "--data", c.data], 120, 40)
     line = SlowLine(screen, rate)
-    line.until("load", 30)
+    line.until("load-", 30)
     for _ in range(3):
         line.until("nothing that is ever seen", 10)
-        screen.send("2")
+        screen.send("\r")
         times.append(line.until("disk used", 60))
         screen.send("1")
         line.until("LOAD", 60)
@@ -162,13 +165,15 @@ def main():
             print("%dx%d: %.1f KB/s; %.1f ms of processor a second, %.1f of them to draw" % (
                 screen.columns, screen.height, (screen.bytes - bytes_before) / took / 1e3,
                 (cpu_seconds(screen.pid) - cpu) / took * 1e3, (drawing_seconds(screen.pid) - drawing) / took * 1e3), flush=True)
-        times = answers(screens[0])
+        key_times = {name: answers(screens[0], keys) for name, keys in KEY_SEQUENCES.items()}
         screens[0].send(SORT_BY_CPU)
         drain(screens, 3)
         cpu, began = cpu_seconds(screens[0].pid), time.time()
         drain(screens, seconds)
         print("120x40, sorted by CPU: %.1f ms of processor a second" % ((cpu_seconds(screens[0].pid) - cpu) / (time.time() - began) * 1e3), flush=True)
-        print("a key: median %.0f ms, p95 %.0f ms" % (percentile(times, 50) * 1e3, percentile(times, 95) * 1e3), flush=True)
+        for name, times in key_times.items():
+            print("key latency, %s: median %.0f ms, p95 %.0f ms (target: %d ms)" % (
+                name, percentile(times, 50) * 1e3, percentile(times, 95) * 1e3, KEY_TARGET_MS), flush=True)
         if rate:
             times = on_a_slow_line(c, rate)
             print("a key on a line of %.0f KB/s: median %.1f s, most %.1f s" % (rate / 1e3, percentile(times, 50), max(times)), flush=True)

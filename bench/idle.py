@@ -159,7 +159,7 @@ def main():
         c.load("--nodes", "7", "--metrics", "120")
         until("8 nodes to be up", lambda: list(c.states().values()).count("up") == 8)
         screen, dashboard = left_open(program("Tui"), "--seed", "%s:%d" % (c.host, c.port), "--data", c.data)
-        until("the dashboard to draw", lambda: "load" in screen.text())
+        until("the dashboard to draw", lambda: "load-" in screen.text())
         opened = time.time()
         measure({"dashboard, 8 nodes, first half minute": dashboard}, 30)
         watched = {"dashboard, 8 nodes": dashboard}

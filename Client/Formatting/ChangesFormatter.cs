@@ -20,15 +20,19 @@ internal static class ChangesFormatter
         ? $"same change on {Quantity.FormatCount(nodes.Changed, "other node")} ({nodes.Compared:N0} of {nodes.Total:N0} compared)"
         : $"same change on {nodes.Changed} of {Quantity.FormatCount(nodes.Total, "other node")}";
 
+    public static bool IsPackage(ChangeEvent change) => change.Kind == ChangeEventKind.Package;
+
     /// <param name="glyphs">The chart characters, from lowest to highest.</param>
-    public static List<ChangesLine> GetLines(NodeChanges changes, Clock clock, string glyphs, int chartWidth)
+    /// <param name="collapsePackages">Whether to replace several package events with one line.</param>
+    public static List<ChangesLine> GetLines(NodeChanges changes, Clock clock, string glyphs, int chartWidth, bool collapsePackages = false)
     {
         List<ChangesLine> lines =
         [
             .. changes.Summary.Select(text => new ChangesLine("", text)),
             .. changes.Notes.Select(text => new ChangesLine("", text, ChangesLineStyle.Note)),
         ];
-        AddSection("Events", [.. changes.Events.Select(e => new ChangesLine($"{FormatTime(e.TimeMs, clock)}  ", e.Text))]);
+        var events = collapsePackages ? CollapsePackages(changes.Events) : changes.Events;
+        AddSection("Events", [.. events.Select(e => new ChangesLine($"{FormatTime(e.TimeMs, clock)}  ", e.Text))]);
         AddSection("Processes and containers", [.. changes.Workloads.Select(w => new ChangesLine("", w.Text))]);
         AddSection(
             $"Metrics, compared with the previous {Durations.Say(changes.BaselineMs)}", [.. changes.Metrics.SelectMany(FormatMetric)]);
@@ -50,6 +54,18 @@ internal static class ChangesFormatter
                 yield return new ChangesLine(new string(' ', chartWidth + 2), FormatComparison(nodes), ChangesLineStyle.Note);
             }
         }
+    }
+
+    private static IEnumerable<ChangeEvent> CollapsePackages(IEnumerable<ChangeEvent> events)
+    {
+        var packages = events.Where(IsPackage).ToList();
+        if (packages.Count < 2)
+        {
+            return events;
+        }
+
+        var summary = new ChangeEvent { TimeMs = packages[0].TimeMs, Text = $"{packages.Count} package changes (e to expand)" };
+        return events.Select(e => ReferenceEquals(e, packages[0]) ? summary : e).Where(e => !IsPackage(e));
     }
 
     private static string FormatTime(long timeMs, Clock clock) =>

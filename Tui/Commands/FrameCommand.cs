@@ -139,7 +139,7 @@ internal static class FrameCommand
 
         if (state.View != view)
         {
-            state.Show(view);
+            Navigator.Open(state, view);
         }
     }
 }

@@ -79,6 +79,7 @@ internal sealed record Theme : ThemeColors
     };
 
     public char DotGlyph => IsAscii ? '.' : '·';
+    public char BreadcrumbGlyph => Tier == GlyphTier.Full ? '›' : '>';
     public char DegreeGlyph => IsAscii ? ' ' : '°';
     public TextStyle SelectionAttributes => IsMonochrome ? TextStyle.Reverse : TextStyle.None;
     public Style HeadingStyle => new(Muted, 0, TextStyle.Bold);

@@ -31,6 +31,7 @@ internal sealed class AppState
 
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(20);
 
+    private readonly List<IView> _backStack = [];
     private Prompt? _activePrompt;
     private long _lastInputTimestamp;
 
@@ -75,10 +76,13 @@ internal sealed class AppState
 
     public IReadOnlyList<IView> Views { get; }
 
-    public IView View { get; set; }
+    public IView View { get; private set; }
 
-    /// <summary>The view to return to when the help view is closed.</summary>
-    public IView? PreviousView { get; set; }
+    /// <summary>The views that led to the current view, oldest first. Each view appears at most once.</summary>
+    public IReadOnlyList<IView> BackStack => _backStack;
+
+    /// <summary>The clickable parts of the header in the last frame.</summary>
+    public List<HeaderLink> HeaderLinks { get; } = [];
 
     public CommandLineInput CommandInput { get; }
     public Form? Form { get; set; }
@@ -171,9 +175,9 @@ internal sealed class AppState
             yield return historyRequest;
         }
 
-        if (CommandInput.Prompt is not null && Metrics.CreateRequest(LiveFleet) is { } metricsRequest)
+        foreach (var request in CommandInput.GetRequests(this))
         {
-            yield return metricsRequest;
+            yield return request;
         }
 
         foreach (var request in Form?.GetRequests(this) ?? [])
@@ -324,8 +328,32 @@ internal sealed class AppState
         prompt.Begin(text);
     }
 
+    /// <summary>Opens a view on top of the current one, or returns to it if it is in the back stack.</summary>
     public void Show(IView view)
     {
+        _backStack.Add(View);
+        ReplaceView(view);
+    }
+
+    /// <summary>Opens a view and clears the back stack.</summary>
+    public void SwitchTo(IView view)
+    {
+        _backStack.Clear();
+        ReplaceView(view);
+    }
+
+    /// <summary>Returns to the previous view, if there is one.</summary>
+    public void GoBack() => ReplaceView(_backStack.Count > 0 ? _backStack[^1] : View);
+
+    /// <summary>Opens a view without adding the current one to the back stack.</summary>
+    public void ReplaceView(IView view)
+    {
+        var index = view == Views[0] ? 0 : _backStack.IndexOf(view);
+        if (index >= 0)
+        {
+            _backStack.RemoveRange(index, _backStack.Count - index);
+        }
+
         View = view;
         if (Node.Id is null && Nodes.Selected is { } selected)
         {
@@ -349,7 +377,7 @@ internal sealed class AppState
         Show(checks);
     }
 
-    private IView GetView(string name) => Views.First(v => v.Name == name);
+    public IView GetView(string name) => Views.First(v => v.Name == name);
 
     /// <summary>Sets the command's <c>who</c> field, if it has one, to the current user.</summary>
     public IMessage WithUser(IMessage command)

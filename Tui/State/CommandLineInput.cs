@@ -2,10 +2,14 @@ using Terminal.Gui.Drivers;
 
 namespace ClusterMonitor.Tui.State;
 
-/// <summary>The command line opened with <c>:</c>. Suggestions for the typed text appear above the line, and Tab accepts one.</summary>
+/// <summary>
+/// The command line opened with <c>:</c>, which runs commands and finds items by name. Suggestions for the typed text appear above the
+/// line, and Tab accepts one.
+/// </summary>
 internal sealed class CommandLineInput(Func<AppState, IReadOnlyList<PaletteCommand>> getCommands)
 {
     private const int MaxVisibleSuggestions = 8;
+    private const int MaxSuggestions = 200;
     private const int MaxHistoryLength = 100;
 
     /// <summary>The command names of earlier releases, mapped to the current names. Legacy names are never suggested.</summary>
@@ -21,9 +25,11 @@ internal sealed class CommandLineInput(Func<AppState, IReadOnlyList<PaletteComma
         ["why-this-state"] = "state-details",
     };
 
-    private readonly Prompt _prompt = new(":", "enter a view or command; Tab to complete, Esc to cancel");
+    private readonly Prompt _prompt = new(":", "node, check, application, rule, view or command; Tab to complete");
     private readonly List<string> _history = [];
+    private readonly NameFinder _finder = new();
     private List<Suggestion> _suggestions = [];
+    private bool _isSearching;
     private int _historyIndex;
 
     public Prompt? Prompt => _prompt.IsActive ? _prompt : null;
@@ -34,8 +40,20 @@ internal sealed class CommandLineInput(Func<AppState, IReadOnlyList<PaletteComma
     public void Begin(AppState state)
     {
         _prompt.Begin("");
+        _finder.Invalidate();
         _historyIndex = _history.Count;
         UpdateSuggestions(state);
+    }
+
+    public IEnumerable<SeedRequest> GetRequests(AppState state)
+    {
+        if (!_prompt.IsActive)
+        {
+            return [];
+        }
+
+        var requests = _isSearching ? _finder.GetRequests(state, () => OnNamesLoaded(state)) : [];
+        return state.Metrics.CreateRequest(state.LiveFleet) is { } metrics ? requests.Append(metrics) : requests;
     }
 
     public void OnKey(AppState state, Key key)
@@ -84,7 +102,7 @@ internal sealed class CommandLineInput(Func<AppState, IReadOnlyList<PaletteComma
         screen.Fill(area, theme.IsMonochrome ? Rgb.Default : theme.Panel);
         for (var i = 0; i < rows; i++)
         {
-            var (text, description) = _suggestions[first + i];
+            var (text, description, _) = _suggestions[first + i];
             var isSelected = first + i == SelectedIndex;
             var style = isSelected ? new Style(theme.Text, theme.Selection, theme.SelectionAttributes) : new Style(theme.Text);
             screen.Fill(
@@ -99,29 +117,18 @@ internal sealed class CommandLineInput(Func<AppState, IReadOnlyList<PaletteComma
 
     private void Run(AppState state)
     {
+        var selected = _suggestions.ElementAtOrDefault(SelectedIndex);
         if (SelectedIndex >= 0)
         {
-            AcceptSuggestion(_suggestions[SelectedIndex]);
+            AcceptSuggestion(selected);
         }
 
         var text = _prompt.Text.Trim();
         if (text.Length == 0)
         {
             _prompt.Clear();
-            return;
         }
-
-        var (name, arguments) = Split(text);
-        var available = getCommands(state);
-        var command = available.FirstOrDefault(c => c.Name == name)
-            ?? available.FirstOrDefault(c => c.Name == LegacyNames.GetValueOrDefault(name))
-            ?? (available.Where(c => c.Name.StartsWith(name, StringComparison.Ordinal)).ToArray() is [var only] ? only : null);
-        if (command is null)
-        {
-            _prompt.Error =
-                $"unknown command \"{name}\"{Hosting.CommandLine.SpellingSuggester.FormatHint(name, available.Select(c => c.Name))}";
-        }
-        else if (command.Run(state, arguments) is { } error)
+        else if ((selected.Open is null ? Execute(state, text) : Open(state, selected)) is { } error)
         {
             _prompt.Error = error;
         }
@@ -130,6 +137,36 @@ internal sealed class CommandLineInput(Func<AppState, IReadOnlyList<PaletteComma
             AddToHistory(text);
             _prompt.Clear();
         }
+    }
+
+    /// <summary>
+    /// Tries a command name, an item name, a unique command prefix and the first suggestion, in that order. Returns an error message, or
+    /// null on success.
+    /// </summary>
+    private string? Execute(AppState state, string text)
+    {
+        var (name, arguments) = Split(text);
+        var available = getCommands(state);
+        var first = _suggestions.FirstOrDefault();
+        var command = available.FirstOrDefault(c => c.Name == name)
+            ?? available.FirstOrDefault(c => c.Name == LegacyNames.GetValueOrDefault(name));
+        if (command is null && !(first.Open is not null && first.Text.Equals(text, StringComparison.OrdinalIgnoreCase)))
+        {
+            command = available.Where(c => c.Name.StartsWith(name, StringComparison.Ordinal)).ToArray() is [var only]
+                ? only
+                : available.FirstOrDefault(c => c.IsView && first.Open is null && c.Name == first.Text);
+        }
+
+        return command is not null ? command.Run(state, arguments)
+            : first.Open is not null ? Open(state, first)
+            : _suggestions.Count > 0 ? "press Tab to complete, or select a suggestion"
+            : $"unknown command or name \"{name}\"{SpellingSuggester.FormatHint(name, available.Select(c => c.Name))}";
+    }
+
+    private static string? Open(AppState state, Suggestion item)
+    {
+        item.Open!(state);
+        return null;
     }
 
     private void AddToHistory(string text)
@@ -153,28 +190,44 @@ internal sealed class CommandLineInput(Func<AppState, IReadOnlyList<PaletteComma
             ? -1
             : SelectedIndex < 0 ? 0 : (SelectedIndex + offset + _suggestions.Count) % _suggestions.Count;
 
-    private void AcceptSuggestion(Suggestion suggestion) =>
-        _prompt.SetText(_prompt.Text[..(_prompt.Text.LastIndexOf(' ') + 1)] + suggestion.Text + " ");
+    private void AcceptSuggestion(Suggestion suggestion) => _prompt.SetText(
+        suggestion.Open is null ? _prompt.Text[..(_prompt.Text.LastIndexOf(' ') + 1)] + suggestion.Text + " " : suggestion.Text);
 
     private void UpdateSuggestions(AppState state)
     {
         SelectedIndex = -1;
+        _isSearching = false;
         _suggestions = _prompt.IsActive ? [.. GetSuggestions(state, _prompt.Text)] : [];
+    }
+
+    private void OnNamesLoaded(AppState state)
+    {
+        var selected = _suggestions.ElementAtOrDefault(SelectedIndex);
+        var wasNotFound = _isSearching && _suggestions.Count == 0 && _prompt.Error.Length > 0;
+        UpdateSuggestions(state);
+        SelectedIndex = _suggestions.FindIndex(s => (s.Text, s.Description) == (selected.Text, selected.Description));
+
+        // Enter was pressed before the names arrived.
+        if (wasNotFound && _suggestions.Count > 0)
+        {
+            Run(state);
+            UpdateSuggestions(state);
+        }
     }
 
     private IEnumerable<Suggestion> GetSuggestions(AppState state, string text)
     {
         var available = getCommands(state);
         var (name, _) = Split(text);
-        if (!text.Contains(' ', StringComparison.Ordinal))
+        var hasArguments = text.Contains(' ', StringComparison.Ordinal);
+        if (!hasArguments || available.FirstOrDefault(c => c.Name == name) is not { } command)
         {
-            return FilterSuggestions(available.Select(
-                c => new Suggestion(c.Name, c.Arguments.Length > 0 ? $"{c.Arguments}  {c.Description}" : c.Description)), text);
-        }
-
-        if (available.FirstOrDefault(c => c.Name == name) is not { } command)
-        {
-            return [];
+            // A single character matches too many names to be worth the requests.
+            text = text.Trim();
+            _isSearching = text.Length > 1;
+            var commands = available.Select(
+                c => new Suggestion(c.Name, c.Arguments.Length > 0 ? $"{c.Arguments}  {c.Description}" : c.Description));
+            return FilterSuggestions(commands.Concat(text.Length > 0 ? _finder.Find(state, text) : []), text);
         }
 
         var parts = text.Split(' ', StringSplitOptions.RemoveEmptyEntries);
@@ -186,11 +239,13 @@ internal sealed class CommandLineInput(Func<AppState, IReadOnlyList<PaletteComma
 
     private static IEnumerable<Suggestion> FilterSuggestions(IEnumerable<Suggestion> suggestions, string input) => suggestions
         .Where(s => s.Text.Contains(input, StringComparison.OrdinalIgnoreCase))
-        .OrderBy(s => !s.Text.StartsWith(input, StringComparison.OrdinalIgnoreCase))
-        .Take(200);
+        .OrderBy(s => !s.Text.Equals(input, StringComparison.OrdinalIgnoreCase))
+        .ThenBy(s => !s.Text.StartsWith(input, StringComparison.OrdinalIgnoreCase))
+        .Take(MaxSuggestions);
 
     private static (string Name, string Arguments) Split(string text) =>
         text.Split(' ', 2, StringSplitOptions.TrimEntries) is [var name, var rest] ? (name, rest) : (text, "");
 }
 
-internal readonly record struct Suggestion(string Text, string Description);
+/// <param name="Open">Opens the item that was found by name. Null for commands and their arguments.</param>
+internal readonly record struct Suggestion(string Text, string Description, Action<AppState>? Open = null);

@@ -3,11 +3,11 @@ namespace ClusterMonitor.Tui.State;
 /// <summary>Defines the key bindings, data requests and rendering of a dashboard view.</summary>
 internal interface IView
 {
-    /// <summary>The name shown on the tab and accepted by <c>Tui frame --view</c>.</summary>
+    /// <summary>The name accepted by the command line and by <c>dashboard frame --view</c>.</summary>
     string Name { get; }
 
-    /// <summary>Gets whether the view has a permanent, numbered tab. Other views appear in the header only while active.</summary>
-    bool IsTab => true;
+    /// <summary>Returns the text that represents the view in the breadcrumb.</summary>
+    string GetTitle(AppState state) => Name;
 
     /// <summary>Gets whether selecting a node in this view also opens that node for the other views.</summary>
     bool SelectsNodes => false;
@@ -39,6 +39,9 @@ internal interface IView
 
     /// <summary>Applies a command-line argument to the view. Returns an error message, or null on success.</summary>
     string? ApplyArgument(AppState state, string argument) => $"{Name} takes no arguments";
+
+    /// <summary>Selects an item that was found by name on the command line.</summary>
+    void ShowItem(AppState state, string name) => ApplyArgument(state, name);
 
     /// <summary>Returns true if the view's data has been loaded from the seed.</summary>
     bool IsReady(AppState state);

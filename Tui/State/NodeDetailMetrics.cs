@@ -27,6 +27,10 @@ internal sealed class NodeDetailMetrics
             .OrderBy(p => p.Link != 0)
             .ThenBy(p => p.Activity.Device, NaturalOrder.Comparer)];
         var applications = GetAttributeValues("application.up", "application").ToHashSet(StringComparer.Ordinal);
+        Applications = [.. applications
+            .Select(name => new ApplicationStatus(name, Find("application.up", ("application", name))))
+            .OrderBy(a => a.Up != 0)
+            .ThenBy(a => a.Name, NaturalOrder.Comparer)];
         CustomMetrics = [.. _values.Where(m => !m.Metric.Name.Contains('.', StringComparison.Ordinal))
             .Where(m => !applications.Contains(GetAttribute(m.Metric, "application") ?? ""))
             .Select(CreateCustomMetric)];
@@ -51,6 +55,9 @@ internal sealed class NodeDetailMetrics
 
     /// <summary>The ports of an SNMP device. Ports that are down come first.</summary>
     public IReadOnlyList<DevicePort> Ports { get; }
+
+    /// <summary>The monitored applications. Those that are down come first.</summary>
+    public IReadOnlyList<ApplicationStatus> Applications { get; }
 
     /// <summary>The metrics without a dot in their name, except for those that were scraped from an application.</summary>
     public IReadOnlyList<CustomMetric> CustomMetrics { get; }
@@ -241,3 +248,6 @@ internal readonly record struct TemperatureReading(string Name, double Celsius);
 
 /// <param name="Name">The metric name, including its labels.</param>
 internal sealed record CustomMetric(string Name, string Value);
+
+/// <param name="Up">1 if the application responds, 0 if it does not, or NaN if it is unknown.</param>
+internal sealed record ApplicationStatus(string Name, double Up);

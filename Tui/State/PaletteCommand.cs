@@ -14,5 +14,8 @@ internal sealed record PaletteCommand(string Name, string Arguments, string Desc
     {
     }
 
+    /// <summary>Gets whether the command only opens a view, so that it is safe to run after a partial match.</summary>
+    public bool IsView { get; init; }
+
     public Func<AppState, string[], IEnumerable<string>> GetCompletions { get; init; } = static (_, _) => [];
 }

@@ -98,7 +98,7 @@ internal sealed class DashboardWindow : Runnable
         }
         else
         {
-            InputDispatcher.OnMouse(_state, mouse, Frame.Width);
+            InputDispatcher.OnMouse(_state, mouse);
             OnStateChanged();
         }
 

@@ -13,6 +13,7 @@ internal static class CommonKeys
     public static readonly KeyboardShortcut Help = new('?', "help", 0);
     public static readonly KeyboardShortcut Quit = new('q', "quit", 0);
     public static readonly KeyboardShortcut NextView = new(Key.Tab, "view", 0);
+    public static readonly KeyboardShortcut Back = CreateBackKey(static () => false, static () => { });
     public static readonly KeyboardShortcut Command = new(':', "command", 0);
     public static readonly KeyboardShortcut Filter = new('/', "filter", 0, static state => state.ShowPrompt(
         new Prompt("filter", "web  rack=a7  state:down  cpu>80  !db") { OnTextChanged = state.FilterNodes }, state.Nodes.FilterText));
@@ -38,6 +39,20 @@ internal static class CommonKeys
 
     public static void ShowNodesView(AppState state) => state.ShowView<NodesView>();
 
+    /// <summary>Creates the Esc key for a view that first dismisses something of its own, such as a filter, and then goes back.</summary>
+    public static KeyboardShortcut CreateBackKey(Func<bool> canDismiss, Action dismiss) => new(Key.Esc, "back", 20, state =>
+    {
+        if (canDismiss())
+        {
+            dismiss();
+        }
+        else
+        {
+            state.GoBack();
+        }
+    })
+    { IsVisible = state => state.BackStack.Count > 0 || canDismiss() };
+
     public static void OpenSelected(AppState state)
     {
         if (state.Nodes.Selected is { } selected)
@@ -46,7 +61,7 @@ internal static class CommonKeys
         }
     }
 
-    /// <summary>Handles Esc in node lists. Clears the filter if one is set; otherwise returns to live data.</summary>
+    /// <summary>Handles Esc in node lists. Clears the filter if one is set; otherwise returns to live data or goes back.</summary>
     public static void ClearFilterOrReturnToLive(AppState state)
     {
         if (state.Nodes.FilterText.Length > 0)
@@ -55,15 +70,19 @@ internal static class CommonKeys
         }
         else
         {
-            ReturnToLive(state);
+            ReturnToLiveOrGoBack(state);
         }
     }
 
-    public static void ReturnToLive(AppState state)
+    public static void ReturnToLiveOrGoBack(AppState state)
     {
         if (state.TimeTravel.IsActive)
         {
             state.ReturnToLive();
+        }
+        else
+        {
+            state.GoBack();
         }
     }
 

@@ -1,37 +1,32 @@
 using ClusterMonitor.Tui.TimeTravel;
-using ClusterMonitor.Tui.Views.Alerts;
-using Terminal.Gui.Drawing;
 
 namespace ClusterMonitor.Tui.Views;
 
 /// <summary>
-/// Draws the top line of the screen with the product name, tabs, node counts by state and the clock. A banner below it shows connection
-/// errors and seed warnings.
+/// Draws the tabs and the clock on the first line, and the breadcrumb and node counts on the second. Short screens omit the breadcrumb and
+/// use one line. Banners follow below.
 /// </summary>
 internal static class Header
 {
     private const string ProductName = "ClusterMonitor";
-    private const string ShortProductName = "CM";
-    private const int MinWidthForInactiveTabs = 60;
+    private const int MinWidthForProductName = 130;
+    private const int MinHeightForBreadcrumb = 14;
+    private const int Gap = 2;
 
-    /// <summary>
-    /// The number of leading states in <see cref="StatePriority"/> that take precedence over the clock and inactive tabs.
-    /// </summary>
-    private const int EssentialStateCount = 3;
+    /// <summary>The number of leading states in <see cref="StatePriority"/> that take precedence over tabs and the breadcrumb.</summary>
+    private const int EssentialStateCount = 4;
 
     // States are listed in descending order of importance.
     private static readonly AvailabilityState[] StatePriority =
     [
-        AvailabilityUp, AvailabilityDown, AvailabilityUnreachable, AvailabilitySuspect, AvailabilityJoining, AvailabilityUnknown,
-        AvailabilityExpectedOff, AvailabilityLeft,
+        AvailabilityUp, AvailabilityDown, AvailabilityUnreachable, AvailabilityLeft, AvailabilitySuspect, AvailabilityJoining,
+        AvailabilityUnknown, AvailabilityExpectedOff,
     ];
 
     /// <summary>Draws the header and returns its height in lines.</summary>
     public static int Draw(Screen screen, AppState state, Theme theme)
     {
-        var x = DrawTabs(screen, state, theme);
-        DrawStatus(screen, x + 1, state, theme);
-        var lines = 1;
+        var lines = DrawNavigation(screen, state, theme);
         if (screen.Height >= 8)
         {
             lines += TimeTravelBar.Draw(screen, lines, state, theme) ? 1 : 0;
@@ -41,193 +36,89 @@ internal static class Header
         return lines;
     }
 
-    public static IView? GetTabAt(int x, int width, AppState state)
-    {
-        var start = GetTabsStart(width);
-        var tabLimit = GetTabLimit(width, state);
-        foreach (var view in state.Views.Where((_, i) => HasVisibleTab(i, tabLimit, state)))
-        {
-            var end = start + MeasureTab(view);
-            if (x >= start && x < end)
-            {
-                return view;
-            }
+    public static int CountDigits(int count) => (int)Math.Log10(count) + 1;
 
-            start = end;
+    private static int DrawNavigation(Screen screen, AppState state, Theme theme)
+    {
+        state.HeaderLinks.Clear();
+        var y = screen.Height >= MinHeightForBreadcrumb ? 1 : 0;
+        var right = screen.Width - 1;
+        var countsX = right - MeasureCounts(state, showLabels: false, EssentialStateCount);
+        var x = screen.Width >= MinWidthForProductName ? screen.DrawText(1, 0, ProductName, new Style(theme.Accent).Bold) + 1 : 0;
+
+        // The padding of the last tab may extend past the edge.
+        x = TabBar.Draw(screen, x, (y == 0 ? countsX : screen.Width) + 1, state, theme);
+        var hasClock = y > 0 && DrawClock(screen, 0, x + 1, right, state, theme) < right;
+        x = y > 0 ? Breadcrumb.Draw(screen, y, countsX, state, theme) : x - 1;
+        if (!hasClock)
+        {
+            right = DrawClock(screen, y, x + MeasureCounts(state, showLabels: false, StatePriority.Length) + Gap, right, state, theme);
         }
 
-        return null;
+        DrawCounts(screen, y, x, right, state, theme);
+        return y + 1;
     }
 
-    /// <summary>
-    /// Returns how many tabs fit, starting from the first, after reserving space for the active tab and the essential state counts.
-    /// </summary>
-    private static int GetTabLimit(int width, AppState state)
-    {
-        if (width < MinWidthForInactiveTabs)
-        {
-            return 0;
-        }
-
-        var remainingWidth = width - GetTabsStart(width) - MeasureEssentialCounts(state) - MeasureTab(state.View);
-        for (var i = 0; i < state.Views.Count; i++)
-        {
-            remainingWidth -= state.Views[i].IsTab && state.Views[i] != state.View ? MeasureTab(state.Views[i]) : 0;
-            if (remainingWidth < 0)
-            {
-                return i;
-            }
-        }
-
-        return state.Views.Count;
-    }
-
-    private static bool HasVisibleTab(int index, int tabLimit, AppState state) =>
-        state.Views[index] == state.View || (state.Views[index].IsTab && index < tabLimit);
-
-    private static int MeasureTab(IView view) => view.Name.Length + 2;
-
-    private static int MeasureEssentialCounts(AppState state) =>
-        MeasureCounts(state, showLabels: false, EssentialStateCount) + MeasureAlertCounts(state);
-
-    private static int MeasureAlertCounts(AppState state) =>
-        MeasureAlertCount(state.Alerts.Counts.Critical) + MeasureAlertCount(state.Alerts.Counts.Warning);
-
-    /// <summary>Returns the width of the severity glyph, the digits and the gap.</summary>
-    private static int MeasureAlertCount(int count) => count > 0 ? 1 + ((int)Math.Log10(count) + 1) + 2 : 0;
-
-    private static string GetProductName(int width) => width >= 100 ? ProductName : width >= 90 ? ShortProductName : "";
-
-    private static int GetTabsStart(int width) => GetProductName(width) is { Length: > 0 } name ? name.Length + 3 : 1;
-
-    private static int DrawTabs(Screen screen, AppState state, Theme theme)
-    {
-        screen.DrawText(1, 0, GetProductName(screen.Width), new Style(theme.Accent).Bold);
-        var x = GetTabsStart(screen.Width);
-        var tabLimit = GetTabLimit(screen.Width, state);
-        for (var i = 0; i < state.Views.Count; i++)
-        {
-            if (!HasVisibleTab(i, tabLimit, state))
-            {
-                continue;
-            }
-
-            var view = state.Views[i];
-            var isActive = view == state.View;
-            var style = isActive
-                ? new Style(theme.Text, theme.Selection, TextStyle.Bold | theme.SelectionAttributes)
-                : new Style(theme.Muted);
-            x = screen.DrawText(x, 0, " ", style);
-            x = screen.DrawText(x, 0, view.Name, style);
-            x = screen.DrawText(x, 0, " ", style);
-        }
-
-        return x;
-    }
-
-    private static void DrawStatus(Screen screen, int left, AppState state, Theme theme)
+    /// <summary>Draws the clock and the live indicator if they fit, and returns the right edge of the remaining space.</summary>
+    private static int DrawClock(Screen screen, int y, int left, int right, AppState state, Theme theme)
     {
         Span<char> buffer = stackalloc char[Quantity.BufferSize];
-        var right = screen.Width - 1;
         var clock = state.Clock.FormatTimeWithZone(state.Clock.SeedNowMs, buffer);
-        if (right - clock.Length - 1 - MeasureEssentialCounts(state) >= left)
+        var x = right - clock.Length;
+        if (x < left)
         {
-            right -= clock.Length;
-            screen.DrawText(right, 0, clock, new Style(theme.Muted));
-            right -= DrawLiveIndicator(screen, right - 1, left, state, theme) + 3;
+            return right;
         }
 
-        right -= DrawAlertCounts(screen, right, left, state, theme);
+        screen.DrawText(x, y, clock, new Style(theme.Muted));
+        var (label, color) = state.TimeTravel.IsActive ? ("now ", theme.Muted)
+            : state.Connection == ConnectionStatus.Live ? ("live ", theme.Success)
+            : ("", 0u);
+        if (x - label.Length >= left)
+        {
+            x -= label.Length;
+            screen.DrawText(x, y, label, new Style(color));
+        }
 
+        return x - Gap;
+    }
+
+    private static void DrawCounts(Screen screen, int y, int left, int right, AppState state, Theme theme)
+    {
         // If the counts do not fit, drop the labels first and then the least important states.
-        var showLabels = MeasureCounts(state, showLabels: true, StatePriority.Length) - 2 <= right - left;
+        var showLabels = MeasureCounts(state, showLabels: true, StatePriority.Length) <= right - left;
         var stateCount = StatePriority.Length;
-        while (!showLabels && stateCount > 0 && MeasureCounts(state, showLabels: false, stateCount) - 2 > right - left)
+        while (stateCount > 0 && MeasureCounts(state, showLabels, stateCount) - 1 > right - left)
         {
             stateCount--;
         }
 
-        for (var i = stateCount - 1; i >= 0; i--)
-        {
-            var count = state.Fleet.GetCount(StatePriority[i]);
-            if (count > 0)
-            {
-                right -= MeasureCount(StatePriority[i], count, showLabels);
-                DrawCount(screen, right, StatePriority[i], count, showLabels, state.IsStale, theme);
-                right -= 2;
-            }
-        }
-    }
-
-    /// <summary>Draws the number of unacknowledged firing alerts by severity and returns the width used.</summary>
-    private static int DrawAlertCounts(Screen screen, int right, int left, AppState state, Theme theme)
-    {
-        var x = right;
-        DrawSeverityCount(Severity.Warning, state.Alerts.Counts.Warning);
-        DrawSeverityCount(Severity.Critical, state.Alerts.Counts.Critical);
-        return right - x;
-
-        void DrawSeverityCount(Severity severity, int count)
-        {
-            Span<char> buffer = stackalloc char[Quantity.BufferSize];
-            buffer.TryWrite($"{AlertColors.GetGlyph(severity)}{count}", out var length);
-            if (count > 0 && x - length >= left)
-            {
-                x -= length;
-                screen.DrawText(
-                    x, 0, buffer[..length], new Style(state.IsStale ? theme.Muted : AlertColors.GetColor(severity, theme)).Bold);
-                x -= 2;
-            }
-        }
-    }
-
-    /// <summary>Draws a label that indicates whether the displayed data is live, if there is room, and returns the width used.</summary>
-    private static int DrawLiveIndicator(Screen screen, int right, int left, AppState state, Theme theme)
-    {
-        var (label, color) = state.TimeTravel.IsActive ? ("now", theme.Muted)
-            : state.Connection == ConnectionStatus.Live ? ("live", theme.Success)
-            : ("", 0u);
-        if (label.Length == 0
-            || right - label.Length - 3 - MeasureCounts(state, showLabels: false, StatePriority.Length) - MeasureAlertCounts(state) < left)
-        {
-            return 0;
-        }
-
-        screen.DrawTextRight(right, 0, label, new Style(color));
-        return label.Length + 1;
-    }
-
-    private static void DrawCount(
-        Screen screen, int x, AvailabilityState availability, int count, bool showLabels, bool isStale, Theme theme)
-    {
         Span<char> buffer = stackalloc char[Quantity.BufferSize];
-        var style = new Style(isStale ? theme.Muted : theme.GetStateColor(availability));
-        screen.Put(x, 0, theme.GetStateGlyph(availability), style);
-        buffer.TryWrite($"{count}", out var length);
-        x = screen.DrawText(x + 2, 0, buffer[..length], style);
-        if (showLabels)
+        var x = right - MeasureCounts(state, showLabels, stateCount);
+        foreach (var availability in StatePriority.AsSpan(0, stateCount))
         {
-            screen.DrawText(x + 1, 0, availability.Word(), style);
+            if (state.Fleet.GetCount(availability) is > 0 and var count)
+            {
+                var style = new Style(state.IsStale ? theme.Muted : theme.GetStateColor(availability));
+                screen.Put(x + Gap, y, theme.GetStateGlyph(availability), style);
+                count.TryFormat(buffer, out var length, default, CultureInfo.InvariantCulture);
+                x = screen.DrawText(x + Gap + 2, y, buffer[..length], style);
+                x = showLabels ? screen.DrawText(x + 1, y, availability.Word(), style) : x;
+            }
         }
     }
 
+    /// <summary>Returns the width of the node counts, including the gap before each.</summary>
     private static int MeasureCounts(AppState state, bool showLabels, int stateCount)
     {
         var sum = 0;
         foreach (var availability in StatePriority.AsSpan(0, stateCount))
         {
             var count = state.Fleet.GetCount(availability);
-            sum += count > 0 ? MeasureCount(availability, count, showLabels) + 2 : 0;
+            sum += count > 0 ? Gap + 2 + CountDigits(count) + (showLabels ? 1 + availability.Word().Length : 0) : 0;
         }
 
         return sum;
-    }
-
-    private static int MeasureCount(AvailabilityState availability, int count, bool showLabels)
-    {
-        Span<char> buffer = stackalloc char[Quantity.BufferSize];
-        count.TryFormat(buffer, out var digits);
-        return 2 + digits + (showLabels ? 1 + availability.Word().Length : 0);
     }
 
     private static bool DrawBanner(Screen screen, int y, AppState state, Theme theme)

@@ -1,9 +1,6 @@
 using ClusterMonitor.Tui.Forms;
 using ClusterMonitor.Tui.TimeTravel;
 using ClusterMonitor.Tui.Views.Alerts;
-using ClusterMonitor.Tui.Views.Help;
-using ClusterMonitor.Tui.Views.Logs;
-using ClusterMonitor.Tui.Views.NodeDetails;
 
 namespace ClusterMonitor.Tui.Views;
 
@@ -16,16 +13,19 @@ internal static class InputDispatcher
     public static readonly KeyMap GlobalKeys = AddViewKeys(new KeyMap
     {
         {
-            "next or previous view",
+            "next or previous sub-tab or tab",
             new KeyboardShortcut(
                 "Tab  Shift-Tab",
                 "",
                 0,
-                (Key.Tab, static state => CycleTab(state, 1)),
-                (Key.Tab.WithShift, static state => CycleTab(state, -1)))
+                (Key.Tab, static state => Navigator.Cycle(state, 1)),
+                (Key.Tab.WithShift, static state => Navigator.Cycle(state, -1)))
         },
-        { "toggle help", new KeyboardShortcut("?", "", 0, ('?', ToggleHelp), (Key.F1, ToggleHelp)) },
-        { "open the command line; Tab completes", new KeyboardShortcut(':', "", 0, static state => state.CommandInput.Begin(state)) },
+        { "toggle help", new KeyboardShortcut("?", "", 0, ('?', Navigator.ToggleHelp), (Key.F1, Navigator.ToggleHelp)) },
+        {
+            "find a node, check, application, rule or view by name, or run a command; Tab completes",
+            new KeyboardShortcut(':', "", 0, static state => state.CommandInput.Begin(state))
+        },
         { "redraw the screen", new KeyboardShortcut("Ctrl-L", "", 0, (Key.L.WithCtrl, static state => state.RedrawRequested = true)) },
         {
             "suspend to the shell; resume with fg",
@@ -83,12 +83,11 @@ internal static class InputDispatcher
         }
         else if (state.View.CapturesAllKeys || !(GlobalKeys.TryHandle(state, key) || TimeNavigationKeyHandler.TryHandle(state, key)))
         {
-            state.View.OnKey(state, key);
+            state.View.OnKey(state, key == Key.Backspace && !state.View.CapturesAllKeys ? Key.Esc : key);
         }
     }
 
-    /// <param name="width">The screen width in columns.</param>
-    public static void OnMouse(AppState state, Mouse mouse, int width)
+    public static void OnMouse(AppState state, Mouse mouse)
     {
         if (!mouse.IsLeftPress && mouse.WheelDelta == 0)
         {
@@ -102,13 +101,14 @@ internal static class InputDispatcher
             return;
         }
 
-        if (mouse.ScreenPosition.Y > 0)
+        var link = state.HeaderLinks.Find(l => l.Area.Contains(mouse.ScreenPosition.X, mouse.ScreenPosition.Y));
+        if (mouse.IsLeftPress && link != default)
+        {
+            link.Open(state, link.ViewName);
+        }
+        else if (mouse.ScreenPosition.Y > 0)
         {
             state.View.OnMouse(state, mouse);
-        }
-        else if (mouse.IsLeftPress && Header.GetTabAt(mouse.ScreenPosition.X, width, state) is { } tab)
-        {
-            state.Show(tab);
         }
 
         state.OpenSelected();
@@ -124,54 +124,17 @@ internal static class InputDispatcher
 
     private static KeyMap AddViewKeys(KeyMap keys)
     {
-        foreach (var entry in ViewCatalog.Entries.Where(e => e.IsKeyGlobal))
+        foreach (var tab in ViewCatalog.Tabs)
         {
-            keys.Add("", new KeyboardShortcut(entry.Key, "", 0, state => ShowView(state, entry.Name)));
+            keys.Add("", new KeyboardShortcut(tab.Key, "", 0, state => Navigator.OpenTab(state, tab.GetDefaultView(state).Name)));
+        }
+
+        foreach (var entry in ViewCatalog.Entries.Where(e => e is { IsKeyGlobal: true, Key: not null }))
+        {
+            keys.Add("", new KeyboardShortcut(entry.Key!.Value, "", 0, state => Navigator.OpenForSelection(state, entry.Name)));
         }
 
         return keys;
-    }
-
-    /// <summary>Opens a view. When opened from the node view, a list that supports a node filter shows only that node.</summary>
-    private static void ShowView(AppState state, string name)
-    {
-        var view = state.Views.First(v => v.Name == name);
-        if (view.ShowsAllByDefault && view != state.View)
-        {
-            view.ApplyArgument(state, state.View is NodeView ? state.Fleet.Find(state.Node.Id)?.Name ?? "" : "");
-        }
-        else if (view is LogsView logs && view != state.View)
-        {
-            if (LogsView.GetUnavailableReason(state) is { } reason)
-            {
-                state.Notice = (reason, false);
-                return;
-            }
-
-            logs.Open(state);
-        }
-
-        state.Show(view);
-    }
-
-    private static void CycleTab(AppState state, int offset)
-    {
-        var tabs = state.Views.Where(v => v.IsTab || v == state.View).ToList();
-        state.Show(tabs[(tabs.IndexOf(state.View) + offset + tabs.Count) % tabs.Count]);
-    }
-
-    private static void ToggleHelp(AppState state)
-    {
-        if (state.View is HelpView)
-        {
-            state.Show(state.PreviousView ?? state.Views[0]);
-        }
-        else
-        {
-            var previousView = state.View;
-            state.ShowView<HelpView>();
-            state.PreviousView = previousView;
-        }
     }
 
     public static void Quit(AppState state)

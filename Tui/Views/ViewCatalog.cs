@@ -17,41 +17,93 @@ using ClusterMonitor.Tui.Views.Workloads;
 
 namespace ClusterMonitor.Tui.Views;
 
-/// <param name="Key">The key that opens the view.</param>
+/// <param name="Key">The letter key that opens the view, if any.</param>
 /// <param name="IsKeyGlobal">False if each view binds the key itself, because the action depends on that view's state.</param>
-internal sealed record ViewEntry(string Name, char Key, string Description, Func<IView> Create, bool IsKeyGlobal = true);
+internal sealed record ViewEntry(string Name, string Description, Func<IView> Create, char? Key = null, bool IsKeyGlobal = true)
+{
+    /// <summary>Gets the text of the view's sub-tab.</summary>
+    public string Label { get; init; } = Name;
+
+    /// <summary>Gets a predicate that hides the tab from roles that cannot use it. If opened by name, the view explains why.</summary>
+    public Func<AppState, bool> IsAvailable { get; init; } = static _ => true;
+}
+
+/// <summary>A numbered tab. If it has several views, they appear as sub-tabs.</summary>
+internal sealed record ViewTab(char Key, string Name, params ViewEntry[] Views)
+{
+    public ViewEntry GetDefaultView(AppState state)
+    {
+        foreach (var entry in Views)
+        {
+            if (entry.IsAvailable(state))
+            {
+                return entry;
+            }
+        }
+
+        return Views[0];
+    }
+}
 
 internal static class ViewCatalog
 {
     // Views are created lazily because most commands need only their names. Creating a view initializes the UI library, which doubles the
-    // run time of a command.
-    public static IReadOnlyList<ViewEntry> Entries { get; } =
+    // run time of a command. Tab 6 is reserved for boards.
+    public static readonly ViewTab[] Tabs =
     [
-        new("nodes", '1', "all nodes", static () => new NodesView()),
-        new("node", '2', "details of the selected node", static () => new NodeView()),
-        new("events", '3', "state changes and actions", static () => new EventsView()),
-        new("top", '4', "nodes ranked by a metric", static () => new TopView()),
-        new("map", '5', "one tile per node", static () => new MapView()),
-        new("alerts", '6', "active and past alerts", static () => new AlertsView()),
-        new("checks", '7', "websites, ports and DNS", static () => new ChecksView()),
-        new("rules", '8', "alert rules", static () => new RulesView()),
-        new("applications", 'P', "databases, web servers and exporters", static () => new ApplicationsView()),
-        new("containers", 'd', "Docker, Podman and other containers", static () => new ContainersView()),
-        new("units", 'U', "systemd units and Windows services", static () => new UnitsView()),
-        new("jobs", 'J', "scheduled jobs", static () => new JobsView()),
-        new("mesh", 'M', "latency between agents", static () => new MeshView()),
-        new("logs", 'L', "search the logs of nodes", static () => new LogsView()),
-        new("actions", 'X', "actions allowed on the selected node", static () => new ActionsView()),
-        new("output", 'O', "output of the last action or log request", static () => new OutputView()),
-        new("processes", 'p', "top processes (from nodes, node, top or map)", static () => new ProcessesView(), IsKeyGlobal: false),
-        new("changes", 'W', "what changed (from alerts, nodes or node)", static () => new ChangesView(), IsKeyGlobal: false),
-        new("compare", 'v', "compare nodes (from nodes, node or map)", static () => new CompareView(), IsKeyGlobal: false),
-        new("help", '?', "this view", static () => new HelpView(), IsKeyGlobal: false),
+        new('1', "nodes",
+        [
+            new("nodes", "all nodes", static () => new NodesView()) { Label = "list" },
+            new("map", "one tile per node", static () => new MapView()),
+            new("mesh", "latency between agents", static () => new MeshView(), 'M'),
+        ]),
+        new('2', "checks", [new("checks", "websites, ports and DNS", static () => new ChecksView())]),
+        new('3', "alerts", [new("alerts", "active and past alerts", static () => new AlertsView())]),
+        new('4', "workloads",
+        [
+            new("applications", "databases, web servers and exporters", static () => new ApplicationsView(), 'P'),
+            new("containers", "Docker, Podman and other containers", static () => new ContainersView(), 'd'),
+            new("units", "systemd units and Windows services", static () => new UnitsView(), 'U'),
+            new("jobs", "scheduled jobs", static () => new JobsView(), 'J'),
+        ]),
+        new('5', "metrics",
+        [
+            new("top", "nodes ranked by a metric", static () => new TopView()),
+            new("compare", "charts of the marked nodes", static () => new CompareView(), 'v', IsKeyGlobal: false),
+        ]),
+        new('7', "events", [new("events", "state changes and actions", static () => new EventsView())]),
+        new('8', "logs",
+        [
+            new("logs", "search the logs of nodes", static () => new LogsView(), 'L') { IsAvailable = static state => state.IsOperator },
+        ]),
+        new('9', "settings",
+        [
+            new("rules", "alert rules", static () => new RulesView()),
+        ]),
     ];
+
+    /// <summary>The views that have no tab and open on top of the current view.</summary>
+    public static readonly ViewEntry[] Details =
+    [
+        new("node", "details of the selected node", static () => new NodeView()),
+        new("processes", "processes of the selected node", static () => new ProcessesView(), 'p', IsKeyGlobal: false),
+        new("changes", "what changed on a node or before an alert", static () => new ChangesView(), 'W', IsKeyGlobal: false),
+        new("actions", "actions allowed on the selected node", static () => new ActionsView(), 'X'),
+        new("output", "output of the last action or log request", static () => new OutputView(), 'O'),
+        new("help", "keys and symbols", static () => new HelpView(), '?', IsKeyGlobal: false),
+    ];
+
+    private static readonly Dictionary<string, ViewTab> TabsByViewName =
+        Tabs.SelectMany(tab => tab.Views, (tab, entry) => (entry.Name, tab)).ToDictionary(StringComparer.Ordinal);
+
+    public static IReadOnlyList<ViewEntry> Entries { get; } = [.. Tabs.SelectMany(tab => tab.Views), .. Details];
 
     public static IEnumerable<string> Names => Entries.Select(v => v.Name);
 
     public static ViewSet Default => new(Create(), PaletteCommands.GetAll);
 
     public static IReadOnlyList<IView> Create() => [.. Entries.Select(v => v.Create())];
+
+    /// <summary>Returns the tab that contains a view, or null for a detail view.</summary>
+    public static ViewTab? FindTab(string viewName) => TabsByViewName.GetValueOrDefault(viewName);
 }

@@ -26,7 +26,7 @@ public sealed class ActionTests : WebUiTestBase
         await terminal.SendLineAsync($"{string.Join(' ', Programs.GetCommand(Programs.Tui))} --seed {Fleet.Address} --data {Fleet.Data}");
         await terminal.WaitForTextAsync(Node);
         var first = await HangWebServerAsync(machine);
-        (string, string)[] steps = [("6", "web is down"), ("x", "web.service"), ("Enter", "Confirm restart?"), ("y", "succeeded: active")];
+        (string, string)[] steps = [("3", "web is down"), ("x", "web.service"), ("Enter", "Confirm restart?"), ("y", "succeeded: active")];
         foreach (var (key, expectedOutput) in steps)
         {
             await terminal.SendKeysAsync(key);
@@ -34,7 +34,7 @@ public sealed class ActionTests : WebUiTestBase
         }
 
         await terminal.WaitForTextAsync($"{first} is resolved");
-        await terminal.SendKeysAsync("3");
+        await terminal.SendKeysAsync("7");
         await terminal.WaitForTextAsync($"restarted web.service on {Node}");
 
         await SignInAsync("operator", initScript: "{ const now = Date.now; Date.now = () => now() + 86_400_000; }");

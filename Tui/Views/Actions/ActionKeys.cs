@@ -5,24 +5,24 @@ internal static class ActionKeys
 {
     /// <param name="getTarget">Returns the selected target, or null if nothing is selected.</param>
     public static KeyboardShortcut CreateActionKey(Func<AppState, ActionTarget?> getTarget, int position) =>
-        new('x', "action", position, state => Open(state, getTarget(state), ShowConfirmation)) { RequiresOperator = true };
+        new('x', "action", position, state => Open(state, getTarget(state), isLog: false)) { RequiresOperator = true };
 
     public static KeyboardShortcut CreateLogKey(Func<AppState, ActionTarget?> getTarget, int position) =>
-        new('l', "log", position, state => Open(state, getTarget(state), ShowLog)) { RequiresOperator = true };
+        new('l', "log", position, state => Open(state, getTarget(state), isLog: true)) { RequiresOperator = true };
 
-    private static void ShowConfirmation(AppState state, ActionTarget target) => state.Form = new ActionForm(target);
-
-    private static void ShowLog(AppState state, ActionTarget target) => OutputView.Start(state, target, OutputView.LogCommand);
-
-    private static void Open(AppState state, ActionTarget? target, Action<AppState, ActionTarget> handler)
+    private static void Open(AppState state, ActionTarget? target, bool isLog)
     {
         if (target is { Target: "", Process: null })
         {
-            state.Views.OfType<ActionsView>().First().Open(state, target);
+            state.Views.OfType<ActionsView>().First().Open(state, target, isLog);
+        }
+        else if (target is not null && isLog)
+        {
+            OutputView.Start(state, target, OutputView.LogCommand);
         }
         else if (target is not null)
         {
-            handler(state, target);
+            state.Form = new ActionForm(target);
         }
     }
 }

@@ -28,7 +28,8 @@ internal sealed record ActionTarget(FleetRow Node, string Target)
     private static string GetTarget(WorkloadLine workload) => workload.Engine switch
     {
         "systemd" => workload.Name,
-        "" => "", // Jobs have no target.
+        "" when workload.Application is { Container.Length: > 0 } application => FormatContainerTarget(application.Container),
+        "" => "", // Jobs and other applications have no target.
         _ => FormatContainerTarget(workload.Name),
     };
 

@@ -1,4 +1,3 @@
-using ClusterMonitor.Tui.Views.Alerts;
 using ClusterMonitor.Tui.Views.CommandPalette;
 using ClusterMonitor.Tui.Views.NodeDetails;
 using ClusterMonitor.Tui.Views.Processes;
@@ -18,6 +17,7 @@ internal sealed class ActionsView : IView
     private string _loadedNodeId = "?";
     private string _filter = "";
     private string _error = "";
+    private bool _showsOnlyLogs;
 
     public ActionsView()
     {
@@ -28,7 +28,7 @@ internal sealed class ActionsView : IView
                 KeyboardShortcut.ForRowSelection(_ => _rows),
                 new KeyboardShortcut(Key.Enter, "run", 1, RunSelected) { RequiresOperator = true }
             },
-            { "", new('/', "filter", 2, BeginFilter), new(Key.Esc, "back", 3, GoBack) },
+            { "", new('/', "filter", 2, BeginFilter), CommonKeys.CreateBackKey(() => _filter.Length > 0, () => SetFilter("")) },
         };
         _table = new ViewTable<AllowedAction>
         {
@@ -46,9 +46,11 @@ internal sealed class ActionsView : IView
 
     public string Name => "actions";
 
-    public bool IsTab => false;
+    public string GetTitle(AppState state) => _showsOnlyLogs ? "allowed logs" : Name;
 
     public string ArgumentName => "NODE";
+
+    public bool ShowsAllByDefault => true;
 
     public KeyMap Keys { get; }
 
@@ -58,12 +60,15 @@ internal sealed class ActionsView : IView
     public string? ApplyArgument(AppState state, string argument)
     {
         _alert = null;
-        return NodeView.OpenByName(state, argument);
+        _showsOnlyLogs = false;
+        UpdateRows();
+        return argument.Length == 0 ? null : NodeView.OpenByName(state, argument);
     }
 
-    /// <summary>Shows the actions that are allowed on the target's node.</summary>
-    public void Open(AppState state, ActionTarget actionTarget)
+    /// <summary>Shows the actions, or only the logs, that are allowed on the target's node.</summary>
+    public void Open(AppState state, ActionTarget actionTarget, bool showOnlyLogs)
     {
+        _showsOnlyLogs = showOnlyLogs;
         state.Node.Open(actionTarget.Node.Id);
         _alert = state.Alerts.Alerts.FirstOrDefault(a => a.Id.Length > 0 && a.Id == actionTarget.AlertId);
         _loadedNodeId = "?"; // Force a reload to re-sort the rows.
@@ -95,7 +100,7 @@ internal sealed class ActionsView : IView
     public void Draw(Screen screen, Rect area, AppState state, Theme theme)
     {
         var nodeName = state.LiveFleet.Find(state.Node.Id)?.Name ?? "";
-        var title = $"actions on {nodeName}{(_filter.Length > 0 ? $": {_filter}" : "")}";
+        var title = $"{GetTitle(state)} on {nodeName}{(_filter.Length > 0 ? $": {_filter}" : "")}";
         var inner = Panel.Draw(screen, area, theme, title, _rows.Rows.Count > 0 && IsReady(state) ? $"{_rows.Rows.Count}" : "");
         if (_alert is { } alert)
         {
@@ -111,7 +116,8 @@ internal sealed class ActionsView : IView
         var text = state.Node.Id is null ? "no node selected; select one in the nodes view (1)"
             : !IsReady(state) ? $"loading actions from {nodeName} {theme.Ellipsis}"
             : _error.Length > 0 ? _error
-            : "no actions match the filter";
+            : _filter.Length > 0 || !_showsOnlyLogs ? "no actions match the filter"
+            : $"{nodeName} does not allow reading any log; add the unit to monitor.agent.actions.log in its agent.conf";
         Panel.DrawMessage(screen, inner, text, theme);
     }
 
@@ -136,6 +142,7 @@ internal sealed class ActionsView : IView
     private void UpdateRows() => _rows.SetRows(
     [
         .. (_allowedActions?.Actions ?? [])
+            .Where(a => !_showsOnlyLogs || a.Verb == OutputView.LogCommand)
             .Where(a => $"{ActionVerbs.ToName(a.Verb)} {a.Target} {a.State}".Contains(_filter, StringComparison.OrdinalIgnoreCase))
             .OrderBy(a => _alert is { } alert && MentionsTarget(alert, a.Target) ? 0 : 1),
     ]);
@@ -166,22 +173,6 @@ internal sealed class ActionsView : IView
         else
         {
             state.Form = new ActionForm(actionTarget, action);
-        }
-    }
-
-    private void GoBack(AppState state)
-    {
-        if (_filter.Length > 0)
-        {
-            SetFilter("");
-        }
-        else if (_alert is null)
-        {
-            state.ShowView<NodeView>();
-        }
-        else
-        {
-            state.ShowView<AlertsView>();
         }
     }
 

@@ -10,20 +10,17 @@ internal sealed class OutputView : IView
 
     private ActionTarget? _target;
     private ActionSession? _session;
-    private IView? _previousView;
     private long _lastLineCount;
     private int _scrollOffset;
     private int _height;
 
     public OutputView() => Keys = new KeyMap
     {
-        { "", new(Key.Esc, "back", 1, GoBack), new('/', "filter log", 3, BeginFilter) },
+        { "", CommonKeys.Back, new('/', "filter log", 3, BeginFilter) },
         { "", KeyboardShortcut.ForScrolling(Scroll, () => _height, 2) },
     };
 
     public string Name => "output";
-
-    public bool IsTab => false;
 
     public KeyMap Keys { get; }
 
@@ -31,7 +28,6 @@ internal sealed class OutputView : IView
     public static void Start(AppState state, ActionTarget target, string command)
     {
         var view = state.Views.OfType<OutputView>().First();
-        view._previousView = state.View is OutputView ? view._previousView : state.View;
         view._target = target;
         view.StartSession(state, new DoAction
         {
@@ -83,12 +79,12 @@ internal sealed class OutputView : IView
         var resultLines = _scrollOffset > 0 ? [] : GetResultLines(session, state, theme).ToList();
         var rows = resultLines.AsEnumerable().Reverse()
             .Concat(session.Lines.AsEnumerable().Reverse().Skip(_scrollOffset).Select(line => (Text: line, Color: theme.Text)))
-            .SelectMany(line => WrapLine(line.Text, inner.Width - 2).AsEnumerable().Reverse().Select(part => line with { Text = part }))
+            .SelectMany(line => LogRow.Wrap(line.Text, inner.Width - 2, line.Color).AsEnumerable().Reverse())
             .Take(inner.Height)
             .Reverse();
         foreach (var (i, row) in rows.Index())
         {
-            screen.DrawText(inner.X + 1, inner.Y + i, row.Text, new Style(row.Color), inner.Width - 2);
+            row.Draw(screen, new Rect(inner.X + 1, inner.Y + i, inner.Width - 2, 1), action.Filter, theme);
         }
     }
 
@@ -124,31 +120,6 @@ internal sealed class OutputView : IView
         }
     }
 
-    /// <summary>Splits a line into rows of at most the given width in columns.</summary>
-    public static List<string> WrapLine(string line, int width)
-    {
-        var rows = new List<string>();
-        var start = 0;
-        var usedWidth = 0;
-        for (var i = 0; i < line.Length && width > 1;)
-        {
-            var length = StringInfo.GetNextTextElementLength(line, i);
-            var columns = Math.Max(0, DisplayWidth.GetTextWidth(line.AsSpan(i, length)));
-            if (usedWidth + columns > width)
-            {
-                rows.Add(line[start..i]);
-                start = i;
-                usedWidth = 0;
-            }
-
-            usedWidth += columns;
-            i += length;
-        }
-
-        rows.Add(line[start..]);
-        return rows;
-    }
-
     private void StartSession(AppState state, DoAction action)
     {
         _session = new ActionSession(action, state.Clock.Time);
@@ -175,6 +146,4 @@ internal sealed class OutputView : IView
         StartSession(state, new DoAction(action) { Ticket = 0, Filter = text });
         return null;
     }
-
-    private void GoBack(AppState state) => state.Show(_previousView ?? state.Views[0]);
 }

@@ -72,7 +72,8 @@ internal sealed class AlertsView : IView
             { "run an action; show the log", ActionKeys.CreateActionKey(GetActionTarget, 3), ActionKeys.CreateLogKey(GetActionTarget, 8) },
             { "search the logs around the alert", Logs.LogsView.CreateKey(3) },
             { "", KeyboardShortcut.ForRowSelection(_ => _list) },
-            { "", new KeyboardShortcut(Key.Esc, "", 0, _ => _list.Filter = "") },
+            { "open the alert rules", new KeyboardShortcut('R', "rules", 4, static state => state.Show(state.GetView("rules"))) },
+            { "", CommonKeys.CreateBackKey(() => _list.Filter.Length > 0, () => _list.Filter = "") },
         };
     }
 

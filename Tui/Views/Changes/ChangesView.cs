@@ -8,24 +8,31 @@ internal sealed class ChangesView : IView
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(10);
 
-    private IView? _previousView;
     private long? _previousTimeMs;
     private AlertInfo? _alert;
     private (ChangesQuery? Query, object? Response) _loaded;
     private int _scrollOffset;
     private int _height;
+    private bool _showsPackages;
 
     public ChangesView() => Keys = new KeyMap
     {
-        { "", new KeyboardShortcut(Key.Esc, "back", 1, GoBack) },
-        { "", KeyboardShortcut.ForScrolling(Scroll, () => _height, 2) },
+        { "", CommonKeys.Back with { Bindings = [(Key.Esc, GoBack)] } },
+        {
+            "expand or collapse the package changes",
+            new KeyboardShortcut('e', "packages", 1, _ => _showsPackages = !_showsPackages)
+            {
+                IsVisible = state => GetResponse(state) is NodeChanges changes && changes.Events.Count(ChangesFormatter.IsPackage) > 1,
+            }
+        },
+        { "", KeyboardShortcut.ForScrolling(Scroll, () => _height, 6) },
         { "", new(Key.Enter, "node", 3, static state => state.ShowView<NodeView>()), CommonKeys.TimeNavigation.WithPosition(4) },
         { "", Logs.LogsView.CreateKey(5) },
     };
 
     public string Name => "changes";
 
-    public bool IsTab => false;
+    public string GetTitle(AppState state) => "what changed";
 
     public string ArgumentName => "NODE";
 
@@ -107,7 +114,8 @@ internal sealed class ChangesView : IView
 
         var inner = Panel.Draw(screen, area, theme, $"what changed on {changes.Node}", ChangesFormatter.FormatPeriod(changes, state.Clock));
         var width = inner.Width - 2;
-        var rows = ChangesFormatter.GetLines(changes, state.Clock, theme.SparklineGlyphs, Math.Clamp(width / 5, 1, 30))
+        var rows = ChangesFormatter
+            .GetLines(changes, state.Clock, theme.SparklineGlyphs, Math.Clamp(width / 5, 1, 30), collapsePackages: !_showsPackages)
             .SelectMany(line => TextWrapper.Wrap(line.Text, Math.Max(1, width - line.Prefix.Length)).DefaultIfEmpty("")
                 .Select((text, i) => line with { Prefix = i == 0 ? line.Prefix : new string(' ', line.Prefix.Length), Text = text }))
             .ToList();
@@ -132,10 +140,10 @@ internal sealed class ChangesView : IView
     private static void Open(AppState state, string nodeId, AlertInfo? alert)
     {
         var view = state.Views.OfType<ChangesView>().First();
-        view._previousView = state.View;
         view._previousTimeMs = state.TimeTravel.SelectedTimeMs;
         view._alert = alert;
         view._scrollOffset = 0;
+        view._showsPackages = false;
         state.Nodes.Select(nodeId);
         state.Node.Open(nodeId);
         state.Show(view);
@@ -155,11 +163,11 @@ internal sealed class ChangesView : IView
 
     private void GoBack(AppState state)
     {
-        if (_alert is not null && _previousTimeMs is null)
+        if (_alert is not null && _previousTimeMs is null && state.TimeTravel.IsActive)
         {
-            CommonKeys.ReturnToLive(state);
+            state.ReturnToLive();
         }
 
-        state.Show(_previousView ?? state.Views[0]);
+        state.GoBack();
     }
 }

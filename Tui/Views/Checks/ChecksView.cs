@@ -1,5 +1,4 @@
 using ClusterMonitor.Tui.Forms.Config;
-using ClusterMonitor.Tui.Views.Nodes;
 
 namespace ClusterMonitor.Tui.Views.Checks;
 
@@ -49,8 +48,8 @@ internal sealed class ChecksView : IView
             new('S', "", 0, _ => _chart.CyclePhase(-1))
         },
         { "", KeyboardShortcut.ForZoom(static (state, offset) => state.Node.Zoom(offset), 7), new('/', "filter", 4, BeginFilter) },
-        { "", new(Key.Esc, "back", 8, GoBack), new(Key.Backspace, "", 0, CommonKeys.ShowNodesView) },
-        { "", KeyboardShortcut.ForRowSelection(_ => _list, 9), CommonKeys.NextView.WithPosition(10) },
+        { "", CommonKeys.CreateBackKey(() => _list.Filter.Length > 0, () => _list.SetFilter("")) },
+        { "", KeyboardShortcut.ForRowSelection(_ => _list, 9) },
     };
 
     public string Name => "checks";
@@ -130,16 +129,6 @@ internal sealed class ChecksView : IView
         var okCount = check.Places.Count(p => p.Says == PlaceSays.Good);
         cell.DrawNumber(
             $"{okCount}/{check.Places.Count}", okCount == check.Places.Count ? cell.MutedStyle : cell.GetStyle(cell.Theme.Warning));
-    }
-
-    private void GoBack(AppState state)
-    {
-        if (_list.Filter.Length == 0)
-        {
-            state.ShowView<NodesView>();
-        }
-
-        _list.SetFilter("");
     }
 
     private void BeginFilter(AppState state) =>

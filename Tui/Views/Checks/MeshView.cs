@@ -28,12 +28,10 @@ internal sealed class MeshView : IView
     public MeshView() => Keys = new KeyMap
     {
         { "", KeyboardShortcut.ForRowSelection(_ => _pairs, 1), new(Key.Enter, "open", 2, OpenSourceNode) },
-        { "", new(Key.Esc, "back", 3, CommonKeys.ShowNodesView), new(Key.Backspace, "", 0, CommonKeys.ShowNodesView) },
-        { "", CommonKeys.NextView.WithPosition(4) },
+        { "", CommonKeys.Back },
     };
 
     public string Name => "mesh";
-    public bool IsTab => false;
     public KeyMap Keys { get; }
 
     public bool IsReady(AppState state) => _isLoaded;

@@ -71,25 +71,30 @@ internal static class PaletteCommands
 
     /// <summary>Returns the available commands. A built-in command takes precedence over a key binding with the same name.</summary>
     public static IReadOnlyList<PaletteCommand> GetAll(AppState state) =>
-        [.. state.Views.Select(CreateViewCommand).Concat(BuiltInCommands).Concat(CreateKeyCommands(state)).DistinctBy(c => c.Name)];
+        [.. CreateViewCommands(state).Concat(BuiltInCommands).Concat(CreateKeyCommands(state)).DistinctBy(c => c.Name)];
 
     public static IEnumerable<string> GetNodeNames(AppState state) =>
         state.Fleet.Rows.Select(r => r.Name).Order(Comparer<string>.Create(static (a, b) => NaturalOrder.Compare(a, b)));
 
     public static IEnumerable<string> DurationChoices => SuggestedDurations;
 
-    private static PaletteCommand CreateViewCommand(IView view) =>
-        new(view.Name, view.ArgumentName, $"open the {view.Name} view", (state, argument) =>
+    private static IEnumerable<PaletteCommand> CreateViewCommands(AppState state) => ViewCatalog.Entries
+        .Select(entry => CreateViewCommand(entry.Name, entry.Description, state.GetView(entry.Name)))
+        .Concat(ViewCatalog.Tabs.Select(tab => CreateViewCommand(
+            tab.Name, string.Join(", ", tab.Views.Select(v => v.Label)), state.GetView(tab.GetDefaultView(state).Name))));
+
+    private static PaletteCommand CreateViewCommand(string name, string description, IView view) =>
+        new(name, view.ArgumentName, description, (state, argument) =>
         {
             var error = argument.Length == 0 && !view.ShowsAllByDefault ? null : view.ApplyArgument(state, argument);
             if (error is null)
             {
-                state.Show(view);
+                Navigator.Open(state, view);
             }
 
             return error;
         })
-        { GetCompletions = view.GetCompletions };
+        { GetCompletions = view.GetCompletions, IsView = true };
 
     /// <summary>Creates a command for each key hint in the footer, named after the hint's label (for example, <c>:reverse</c>).</summary>
     private static IEnumerable<PaletteCommand> CreateKeyCommands(AppState state) =>

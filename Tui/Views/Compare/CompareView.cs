@@ -23,12 +23,12 @@ internal sealed class CompareView : IView, IMetricView
     {
         { "", new('s', "metric", 1, _ => CycleMetric(1)), new('S', "", 0, _ => CycleMetric(-1)) },
         { "", KeyboardShortcut.ForZoom(static (state, offset) => state.Node.Zoom(offset), 2), CommonKeys.TimeNavigation.WithPosition(6) },
-        { "", new(Key.Esc, "back", 3, CommonKeys.ShowNodesView), new(Key.Backspace, "", 0, CommonKeys.ShowNodesView) },
+        { "", CommonKeys.Back },
         {
-            "", new KeyboardShortcut('u', "unmark all", 7, static state =>
+            "", new KeyboardShortcut('u', "unmark all", 3, static state =>
             {
                 state.Nodes.MarkedIds.Clear();
-                CommonKeys.ShowNodesView(state);
+                state.SwitchTo(state.Views[0]);
             })
         },
         {
@@ -39,8 +39,6 @@ internal sealed class CompareView : IView, IMetricView
     };
 
     public string Name => "compare";
-
-    public bool IsTab => false;
 
     public long? GetArrowStepMs(AppState state) => state.Node.Range.PanStepMs;
 

@@ -1,5 +1,3 @@
-using ClusterMonitor.Tui.Views.Checks;
-
 namespace ClusterMonitor.Tui.Views.Events;
 
 internal sealed class EventsView : IView
@@ -23,9 +21,8 @@ internal sealed class EventsView : IView
             "",
             KeyboardShortcut.ForRowSelection(_ => _lines, 1),
             new('/', "filter", 3, BeginFilter),
-            new(Key.Esc, "", 0, _ => _filter = "")
+            CommonKeys.CreateBackKey(() => _filter.Length > 0, () => _filter = "")
         },
-        { "", CommonKeys.NextView.WithPosition(4) },
     };
 
     public string Name => "events";
@@ -164,8 +161,7 @@ internal sealed class EventsView : IView
 
         if (line.IsCheck)
         {
-            state.ShowView<ChecksView>();
-            state.View.ApplyArgument(state, line.Name);
+            state.OpenCheck(line.Name);
         }
         else if (state.Fleet.Find(line.NodeId) is { } node)
         {

@@ -5,55 +5,46 @@ namespace ClusterMonitor.Tui.Views.Help;
 internal sealed class HelpView : IView
 {
     private const int TextIndent = 18;
+    private const int MinWidthForTwoColumns = 110;
 
-    private static readonly AvailabilityState[] States =
-    [
-        AvailabilityJoining, AvailabilityUp, AvailabilitySuspect, AvailabilityUnreachable, AvailabilityDown, AvailabilityLeft,
-        AvailabilityExpectedOff, AvailabilityUnknown,
-    ];
-
+    private IView? _subject;
     private int _scrollOffset;
-    private int _lineCount;
     private int _height;
 
-    public HelpView() => Keys = new KeyMap
-    {
-        { "", new(Key.Esc, "back", 1, CommonKeys.ShowNodesView), CommonKeys.NextView.WithPosition(3) },
-        { "", KeyboardShortcut.ForScrolling(
-            offset => _scrollOffset = Math.Clamp(_scrollOffset + offset, 0, Math.Max(0, _lineCount - _height)), () => _height, 2) },
-    };
+    public HelpView() => Keys = new KeyMap { { "", KeyboardShortcut.ForScrolling(Scroll, () => _height, 1), CommonKeys.Back } };
 
     public string Name => "help";
-
-    public bool IsTab => false;
 
     public KeyMap Keys { get; }
 
     public bool IsReady(AppState state) => true;
 
+    public void OnMouse(AppState state, Mouse mouse) => Scroll(Math.Sign(mouse.WheelDelta) * 3);
+
     public void Draw(Screen screen, Rect area, AppState state, Theme theme)
     {
-        var inner = Panel.Draw(screen, area, theme, "help");
-        var keys = CreateKeyLines(state, theme);
-        var states = CreateStateLines(theme, state.LiveFleet.Seed.Pages);
-        _height = inner.Height;
-        if (inner.Width >= 96)
-        {
-            var (left, right) = inner.SplitLeft(inner.Width / 2);
-            keys = Wrap(keys, left.Width);
-            states = Wrap(states, right.Width);
-            _lineCount = Math.Max(keys.Count, states.Count);
-            _scrollOffset = Math.Clamp(_scrollOffset, 0, Math.Max(0, _lineCount - _height));
-            DrawLines(screen, left, keys, theme);
-            DrawLines(screen, right, states, theme);
-            return;
-        }
-
-        keys = Wrap([.. keys, default, .. states], inner.Width);
-        _lineCount = keys.Count;
-        _scrollOffset = Math.Clamp(_scrollOffset, 0, Math.Max(0, _lineCount - _height));
-        DrawLines(screen, inner, keys, theme);
+        var subject = state.BackStack.Count > 0 ? state.BackStack[^1] : state.Views[0];
+        _scrollOffset = subject == _subject ? _scrollOffset : 0;
+        _subject = subject;
+        var (left, right) = area.Inner.SplitLeft(area.Width >= MinWidthForTwoColumns ? area.Inner.Width / 2 : area.Width);
+        var keys = CreateSection($"keys in {subject.Name}", subject.Keys, state, theme);
+        var navigation = CreateNavigationLines(state, theme);
+        List<HelpLine> symbols = [.. SymbolLegend.Create(theme), default];
+        var reference = CreateReferenceLines(state, theme);
+        var otherViews = CreateOtherViewLines(subject, state, theme);
+        var leftLines = Wrap(
+            right.IsEmpty ? [.. keys, .. symbols, .. navigation, .. reference, .. otherViews] : [.. keys, .. navigation, .. otherViews],
+            left.Width);
+        var rightLines = right.IsEmpty ? [] : Wrap([.. symbols, .. reference], right.Width);
+        var lineCount = Math.Max(leftLines.Count, rightLines.Count);
+        _height = left.Height;
+        _scrollOffset = Math.Clamp(_scrollOffset, 0, Math.Max(0, lineCount - _height));
+        Panel.Draw(screen, area, theme, Name, $"{_scrollOffset + 1}-{Math.Min(lineCount, _scrollOffset + _height)} of {lineCount}");
+        DrawLines(screen, left, leftLines, theme);
+        DrawLines(screen, right, rightLines, theme);
     }
+
+    private void Scroll(int lineCount) => _scrollOffset = Math.Max(0, _scrollOffset + lineCount);
 
     private void DrawLines(Screen screen, Rect area, List<HelpLine> lines, Theme theme)
     {
@@ -84,69 +75,60 @@ internal sealed class HelpView : IView
                 .Select((text, i) => line with { Key = i == 0 ? line.Key : "", Text = text })),
     ];
 
-    private static List<HelpLine> CreateKeyLines(AppState state, Theme theme) =>
+    private static List<HelpLine> CreateNavigationLines(AppState state, Theme theme) =>
     [
-        new("views"),
-        .. ViewCatalog.Entries.Select(e => new HelpLine(e.Key.ToString(), $"{e.Name}: {e.Description}")),
+        new("tabs"),
+        .. ViewCatalog.Tabs.Select(tab => new HelpLine(
+            $"{tab.Key} {tab.Name}",
+            tab.Views is [var only] ? Describe(only, state) : string.Join(", ", tab.Views.Select(v => v.Label)))),
         default,
-        .. CreateSection("global", InputDispatcher.GlobalKeys, theme),
-        .. state.Views
-            .Where(v => v is not HelpView)
-            .GroupBy(v => v is WorkloadsView and not ApplicationsView ? "containers, units, jobs" : v.Name)
-            .SelectMany(views => CreateSection(views.Key, views.First().Keys, theme)),
+        .. CreateSection("global keys", InputDispatcher.GlobalKeys, state, theme).SkipLast(1),
+        new("Esc  Backspace", "clear the filter, or go back"),
+        new(theme.UpDownKeysLabel, "select or scroll (also j k, PgUp PgDn, Home End)"),
+        default,
+        new("views"),
+        .. ViewCatalog.Entries.Select(e => new HelpLine(e.Key?.ToString() ?? $":{e.Name}", $"{e.Name}: {Describe(e, state)}")),
+        default,
+    ];
+
+    private static string Describe(ViewEntry entry, AppState state) =>
+        entry.IsAvailable(state) ? entry.Description : $"{entry.Description} (not available to your role)";
+
+    private static List<HelpLine> CreateReferenceLines(AppState state, Theme theme) =>
+    [
         new("history (nodes, node, top and map)"),
         new(theme.LeftRightKeysLabel, "step 1 second, or 1/10 of the chart range"),
         new("[ ] { }", "step 10 seconds or 1 minute (Shift/Ctrl+arrow)"),
         new("( ) < >", "step 10 minutes or 1 hour (Alt/Alt+Shift+arrow)"),
         new("t", "go to time: 20:15, 2026-11-20 08:00, 10m (ago)"),
         new("n  Esc", "return to live data"),
+        default,
+        new("node filter (all terms must match)"),
+        new("web", "match name, address or OS"),
+        new("rack=a7", "match a label; rack=a* matches a prefix"),
+        new("state:down", "match a state or state prefix"),
+        new("cpu>80 mem<20", "compare cpu, mem, swap, disk (%) or load"),
+        new("!word", "exclude matches"),
+        default,
+        .. state.LiveFleet.Seed.Pages is { Length: > 0 } url
+            ? [new("web UI"), new("address", url), new("sign-in link", "clustermonitor user invite NAME"), default]
+            : Array.Empty<HelpLine>(),
     ];
 
+    private static IEnumerable<HelpLine> CreateOtherViewLines(IView subject, AppState state, Theme theme) => state.Views
+        .Where(v => v is not HelpView && v != subject)
+        .GroupBy(v => v is WorkloadsView and not ApplicationsView ? "containers, units, jobs" : v.Name)
+        .SelectMany(views => CreateSection($"keys in {views.Key}", views.First().Keys, state, theme));
+
     /// <summary>Lists the keys that have a description, followed by the remaining footer keys with their labels.</summary>
-    private static IEnumerable<HelpLine> CreateSection(string heading, KeyMap keys, Theme theme) => keys.HelpEntries
+    private static IEnumerable<HelpLine> CreateSection(string heading, KeyMap keys, AppState state, Theme theme) => keys.HelpEntries
         .Concat(keys.Hints
             .Except(keys.HelpEntries.SelectMany(entry => entry.Keys))
-            .Where(k => k.Name is not ("Tab" or "↑↓"))
+            .Where(k => k.Name is not ("Esc" or "↑↓"))
             .Select(k => (Keys: new[] { k }, Text: k.Label)))
+        .Where(line => state.IsOperator || !Array.TrueForAll(line.Keys, k => k.RequiresOperator))
         .Select(line =>
             new HelpLine(string.Join(' ', line.Keys.Select(k => k.Name == "Enter" ? k.Name : theme.FormatKeyName(k.Name))), line.Text))
         .Prepend(new HelpLine(heading))
         .Append(default);
-
-    private static List<HelpLine> CreateStateLines(Theme theme, string webUrl)
-    {
-        var lines = new List<HelpLine> { new("states") };
-        lines.AddRange(States.Select(s => new HelpLine($"{theme.GetStateGlyph(s)} {s.Word()}", GetDescription(s), theme.GetStateColor(s))));
-        lines.AddRange(
-        [
-            default,
-            new("filter (all terms must match)"),
-            new("web", "match name, address or OS"),
-            new("rack=a7", "match a label; rack=a* matches a prefix"),
-            new("state:down", "match a state or state prefix"),
-            new("cpu>80 mem<20", "compare cpu, mem, swap, disk (%) or load"),
-            new("!word", "exclude matches"),
-        ]);
-        if (webUrl.Length > 0)
-        {
-            lines.AddRange([default, new("web UI"), new("address", webUrl), new("sign-in link", "clustermonitor user invite NAME")]);
-        }
-
-        return lines;
-    }
-
-    private static string GetDescription(AvailabilityState state) => state switch
-    {
-        AvailabilityJoining => "connected, waiting for the first sample",
-        AvailabilityUp => "reporting",
-        AvailabilitySuspect => "connection lost or heartbeat overdue",
-        AvailabilityUnreachable => "no heartbeat",
-        AvailabilityDown => "unreachable for too long",
-        AvailabilityLeft => "agent shut down",
-        AvailabilityExpectedOff => "in maintenance",
-        _ => "no data: seed offline",
-    };
-
-    /// <summary>A key and its description. A line without text is a heading, and the default value is a blank line.</summary>
-    private readonly record struct HelpLine(string? Key, string? Text = null, uint Color = 0);
 }

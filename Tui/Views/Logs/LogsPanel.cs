@@ -1,14 +1,12 @@
-using ClusterMonitor.Tui.Views.Actions;
-
 namespace ClusterMonitor.Tui.Views.Logs;
 
 /// <summary>Draws the parameters, warnings and lines of a log search, with the newest line at the bottom.</summary>
 internal sealed class LogsPanel
 {
-    private const int MaxWarningRows = 3;
+    private const string WarningsHint = " (w for details)";
 
     private int _rowsFromEnd;
-    private Func<LogLine, IEnumerable<Row>> _wrap = _ => [];
+    private Func<LogLine, IEnumerable<LogRow>> _wrap = _ => [];
 
     public int Height { get; private set; }
 
@@ -36,58 +34,83 @@ internal sealed class LogsPanel
     {
         var status = session.NextMessage switch { LogSearch => "searching", LogPoll => $"live, {session.Summary}", _ => session.Summary };
         var inner = Panel.Draw(screen, area, theme, session.Search.Text.Length > 0 ? $"logs: {session.Search.Text}" : "logs", status);
-        var width = Math.Max(2, inner.Width - 2);
-        var header = CreateHeader(session, width, clock, theme);
-        Height = Math.Max(1, inner.Height - header.Count);
+        Panel.DrawFooter(screen, area, FormatScope(session.Search, clock), theme.Accent, theme);
+        var body = new Rect(inner.X + 1, inner.Y, Math.Max(2, inner.Width - 2), inner.Height);
+        var width = body.Width;
+        if (session.Error.Length > 0)
+        {
+            body = DrawRows(screen, body, LogRow.Wrap(session.Error, width, theme.Error), "", theme);
+        }
+
+        if (!ShowsAllWarnings && session.Warnings.Count > 0)
+        {
+            // Without lines, the warnings usually explain the result, and there is room for them.
+            body = session.Lines.Count == 0 && WrapWarnings(session, width, theme).Take(body.Height).ToList() is var all
+                && all.Count < body.Height - 1
+                    ? DrawRows(screen, body, all, "", theme)
+                    : DrawWarningSummary(screen, body, session.Warnings, theme);
+        }
+
+        Height = Math.Max(1, body.Height);
         _wrap = line => WrapLine(line, width, clock, theme);
         var newestFirst = ShowsAllWarnings
             ? WrapWarnings(session, width, theme).Reverse()
             : session.Lines.AsEnumerable().Reverse().SelectMany(line => _wrap(line).Reverse());
         var rows = newestFirst.Take(_rowsFromEnd + Height).ToList();
         _rowsFromEnd = Math.Max(0, rows.Count - Height);
-        if (rows.Count == 0 && session is { NextMessage: not LogSearch, Error: "" })
+        if (rows.Count > 0)
+        {
+            DrawRows(screen, body, rows.Skip(_rowsFromEnd).Reverse(), ShowsAllWarnings ? "" : session.Search.Text, theme);
+        }
+        else if (session is { NextMessage: not LogSearch, Error: "" })
         {
             var message = ShowsAllWarnings ? "no warnings"
                 : session.SearchedNodes == 0 ? "no nodes were searched"
                 : $"no matching lines in the searched logs{session.NoMatchHint}";
-            rows.AddRange(TextWrapper.Wrap(message, width).Select(text => new Row(text, theme.Muted)).Reverse());
-        }
-
-        foreach (var (i, row) in header.Concat(rows.Skip(_rowsFromEnd).Reverse()).Take(inner.Height).Index())
-        {
-            screen.DrawText(inner.X + 1, inner.Y + i, row.Text, new Style(row.Color), width);
-            screen.DrawText(inner.X + 1, inner.Y + i, row.Text.AsSpan(0, row.PrefixLength), new Style(theme.Muted), width);
+            Panel.DrawMessage(screen, body, message, theme);
         }
     }
 
-    private List<Row> CreateHeader(LogSearchSession session, int width, Clock clock, Theme theme)
+    /// <summary>Draws as many rows as fit, and returns the area below them.</summary>
+    private static Rect DrawRows(Screen screen, Rect area, IEnumerable<LogRow> rows, string match, Theme theme)
     {
-        var search = session.Search;
-        var parameters = $"{(search.Sources.Count > 0 ? string.Join(',', search.Sources) : "allowed logs")} "
+        foreach (var row in rows.Take(area.Height))
+        {
+            row.Draw(screen, area, match, theme);
+            area = area.SplitTop(1).Below;
+        }
+
+        return area;
+    }
+
+    private static Rect DrawWarningSummary(Screen screen, Rect area, List<LogWarning> warnings, Theme theme)
+    {
+        var text = warnings is [{ Nodes.Count: <= 1 } only]
+            ? LogSearchSession.Format(only)
+            : string.Join("; ", warnings.GroupBy(w => w.Kind).Select(kind => kind.SelectMany(w => w.Nodes).Distinct().ToList() switch
+            {
+                { Count: > 2 } nodes => $"{kind.Key}: {nodes.Count} nodes",
+                var nodes => $"{kind.Key}: {string.Join(", ", nodes)}",
+            }));
+        var style = new Style(theme.Warning);
+        var x = screen.DrawField(area.X, area.Y, text, Math.Min(DisplayWidth.GetTextWidth(text), area.Width - WarningsHint.Length), style);
+        screen.DrawText(x, area.Y, WarningsHint, new Style(theme.Muted), area.Right - x);
+        return area.SplitTop(1).Below;
+    }
+
+    private static string FormatScope(LogSearch search, Clock clock) =>
+        $"{(search.Sources.Count > 0 ? string.Join(',', search.Sources) : "allowed logs")} "
             + $"on {(search.Nodes.Count > 0 ? string.Join(',', search.Nodes) : "all nodes")}, "
             + $"{FormatTime(search.FromMs, clock)} to {(search.Follow ? "now" : FormatTime(search.ToMs, clock))}";
-        var warnings = ShowsAllWarnings ? [] : WrapWarnings(session, width, theme).Take(MaxWarningRows + 2).ToList();
-        if (warnings.Count > MaxWarningRows + 1)
-        {
-            warnings = [.. warnings.Take(MaxWarningRows), new Row("press w to show all warnings", theme.Warning)];
-        }
 
-        var errors = session.Error.Length > 0 ? TextWrapper.Wrap(session.Error, width) : [];
-        return [new Row(parameters, theme.Accent), .. errors.Select(text => new Row(text, theme.Error)), .. warnings];
-    }
+    private static IEnumerable<LogRow> WrapWarnings(LogSearchSession session, int width, Theme theme) =>
+        session.Warnings.SelectMany(w => LogRow.Wrap(LogSearchSession.Format(w), width, theme.Warning));
 
-    private static IEnumerable<Row> WrapWarnings(LogSearchSession session, int width, Theme theme) =>
-        session.Warnings.SelectMany(w => TextWrapper.Wrap(LogSearchSession.Format(w), width)).Select(text => new Row(text, theme.Warning));
-
-    private static IEnumerable<Row> WrapLine(LogLine line, int width, Clock clock, Theme theme)
+    private static List<LogRow> WrapLine(LogLine line, int width, Clock clock, Theme theme)
     {
         var prefix = $"{(line.TimeEstimated ? "~" : "")}{FormatTime(line.TimeUs / 1000, clock)} {line.Node} {line.Source} ";
-        return OutputView.WrapLine(prefix + line.Text, width)
-            .Select((text, i) => new Row(text, theme.Text, i == 0 ? Math.Min(prefix.Length, text.Length) : 0));
+        return LogRow.Wrap(prefix + line.Text, width, theme.Text, prefix.Length);
     }
 
     private static string FormatTime(long timeMs, Clock clock) => clock.FormatTimestamp(timeMs, stackalloc char[48]).ToString();
-
-    /// <param name="PrefixLength">The number of leading characters that show the time, node and source.</param>
-    private readonly record struct Row(string Text, uint Color, int PrefixLength = 0);
 }

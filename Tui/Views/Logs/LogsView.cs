@@ -21,12 +21,11 @@ internal sealed class LogsView : IView
     private long? _endMs;
     private LogSearchSession? _session;
     private int _sessionCount;
-    private IView? _previousView;
     private bool _isForSelection;
 
     public LogsView() => Keys = new KeyMap
     {
-        { "", new KeyboardShortcut(Key.Esc, "back", 1, GoBack) },
+        { "", CommonKeys.CreateBackKey(() => _panel.ShowsAllWarnings, _panel.ToggleWarnings) },
         { "search for text; search again", new('/', "search", 2, EditText), new(Key.Enter, "", 0, Start) },
         { "start or stop following new lines", new KeyboardShortcut('f', "follow", 3, ToggleFollow) },
         {
@@ -41,8 +40,6 @@ internal sealed class LogsView : IView
     };
 
     public string Name => "logs";
-
-    public bool IsTab => false;
 
     public KeyMap Keys { get; }
 
@@ -67,21 +64,23 @@ internal sealed class LogsView : IView
         _ => null,
     };
 
-    /// <summary>Prepares the view for the selected alert or the open node, if any.</summary>
-    public void Open(AppState state)
+    /// <summary>Discards the filters and time range of an earlier alert or node, because they would hide matches.</summary>
+    public void ClearSelection()
     {
-        _previousView = state.View;
+        if (_isForSelection)
+        {
+            Reset();
+        }
+    }
+
+    /// <summary>Starts a search for the selected alert or the open node. Returns false if there is neither.</summary>
+    public bool TrySearchSelection(AppState state)
+    {
         var (alert, node) = GetSelection(state);
         var target = alert is null ? null : ActionTarget.From(alert, state);
         if (alert is null && node is null)
         {
-            // The filters and time range of an earlier alert or node would hide matches.
-            if (_isForSelection)
-            {
-                Reset();
-            }
-
-            return;
+            return false;
         }
 
         _isForSelection = true;
@@ -96,6 +95,7 @@ internal sealed class LogsView : IView
         _endMs = alert is null ? state.Clock.SelectedTimeMs : Math.Max(alert.FiredMs, alert.SinceMs) + AfterAlertMs;
         _rangeMs = alert is null ? LogSearchSession.DefaultRangeMs : _endMs!.Value - alert.SinceMs + Math.Max(BeforeAlertMs, windowMs);
         Start(state);
+        return true;
     }
 
     public bool IsReady(AppState state) => _session?.NextMessage is not LogSearch;
@@ -139,17 +139,6 @@ internal sealed class LogsView : IView
         _session = null;
         _isForSelection = false;
         _panel.Reset();
-    }
-
-    private void GoBack(AppState state)
-    {
-        if (_panel.ShowsAllWarnings)
-        {
-            _panel.ToggleWarnings();
-            return;
-        }
-
-        state.Show(_previousView ?? state.Views[0]);
     }
 
     private void Start(AppState state)

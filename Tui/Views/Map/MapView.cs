@@ -27,7 +27,7 @@ internal sealed class MapView : IView, IMetricView
     {
         { "next or previous metric", new('s', "metric", 2, _ => CycleMetric(1)), new('S', "", 0, _ => CycleMetric(-1)) },
         { "group by the next label", new KeyboardShortcut('g', "group", 3, CycleGroupLabel) },
-        { "", new(Key.Enter, "open", 1, CommonKeys.OpenSelected), CommonKeys.Filter.WithPosition(4), CommonKeys.NextView.WithPosition(5) },
+        { "", new(Key.Enter, "open", 1, CommonKeys.OpenSelected), CommonKeys.Filter.WithPosition(4) },
         {
             "",
             CommonKeys.NewAlert,

@@ -6,7 +6,7 @@ namespace ClusterMonitor.Tui.Views.NodeDetails;
 internal static class NodeAlertLines
 {
     /// <summary>Limits the list to one alert per this many rows, to leave room for the charts.</summary>
-    private const int RowsPerAlert = 7;
+    private const int RowsPerAlert = 6;
 
     private const int MinWidthForNote = 60;
 

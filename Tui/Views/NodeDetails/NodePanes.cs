@@ -73,6 +73,7 @@ internal sealed class NodePanes
                 _tables.DrawProcesses));
         }
 
+        AddPane("applications", metrics.Applications.Count, _tables.DrawApplications);
         if (metrics.CoreUtilization.Count > 0)
         {
             panes.Add(new Pane(

@@ -88,6 +88,16 @@ internal sealed class NodeTables
         },
     };
 
+    private readonly ViewTable<ApplicationStatus> _applications = new()
+    {
+        { new("", 10, 20, 40, 0), (cell, application, _) => cell.DrawText(application.Name, cell.DefaultStyle) },
+        {
+            new("", 9, 9, 9, 0),
+            (cell, application, _) =>
+                cell.DrawState(application.Up switch { 1 => AvailabilityUp, 0 => AvailabilityDown, _ => AvailabilityUnknown })
+        },
+    };
+
     private readonly ViewTable<CustomMetric> _customMetrics = new()
     {
         { new("", 10, 30, 60, 0), (cell, metric, _) => cell.DrawText(metric.Name, cell.DefaultStyle) },
@@ -124,6 +134,9 @@ internal sealed class NodeTables
 
     public void DrawHardware(Screen screen, Rect inner, IEnumerable<HardwareComponent> components, AppState state, Theme theme) =>
         _hardware.Draw(screen, RemovePadding(inner), components, state, theme);
+
+    public void DrawApplications(Screen screen, Rect inner, AppState state, Theme theme) =>
+        _applications.Draw(screen, RemovePadding(inner), state.Node.Metrics!.Applications, state, theme);
 
     public void DrawCustomMetrics(Screen screen, Rect inner, AppState state, Theme theme) =>
         _customMetrics.Draw(screen, RemovePadding(inner), state.Node.Metrics!.CustomMetrics, state, theme);

@@ -1,6 +1,5 @@
 using ClusterMonitor.Tui.Views.Changes;
 using ClusterMonitor.Tui.Views.CommandPalette;
-using ClusterMonitor.Tui.Views.Nodes;
 
 namespace ClusterMonitor.Tui.Views.NodeDetails;
 
@@ -27,17 +26,20 @@ internal sealed class NodeView : IView
             "show state details and recent state changes",
             new KeyboardShortcut('e', "state details", 7, _ => _showDiagnostics = !_showDiagnostics)
         },
-        { "back to the node list", new KeyboardShortcut(Key.Esc, "back", 4, GoBack) },
+        { "show the node's applications", new KeyboardShortcut('P', "applications", 2) { ShortLabel = "apps" } },
+        { "search the node's logs", Logs.LogsView.CreateKey(4) },
         {
             "",
             CommonKeys.Processes with { Position = 2, ShortLabel = "procs" },
             CommonKeys.NewAlert.WithPosition(3),
             CommonKeys.TimeNavigation.WithPosition(8)
         },
-        { "", new(Key.Backspace, "", 0, GoBack), CommonKeys.Compare },
+        { "", CommonKeys.CreateBackKey(() => _showDiagnostics, () => _showDiagnostics = false), CommonKeys.Compare },
     };
 
     public string Name => "node";
+
+    public string GetTitle(AppState state) => state.LiveFleet.Find(state.Node.Id)?.Name ?? Name;
 
     public IEnumerable<SeedRequest> GetRequests(AppState state) => state.Node.GetRequests();
 
@@ -85,18 +87,6 @@ internal sealed class NodeView : IView
         if (_showDiagnostics)
         {
             NodeDiagnosticsPanel.Draw(screen, area, row, state, theme);
-        }
-    }
-
-    private void GoBack(AppState state)
-    {
-        if (_showDiagnostics)
-        {
-            _showDiagnostics = false;
-        }
-        else
-        {
-            state.ShowView<NodesView>();
         }
     }
 

@@ -39,7 +39,7 @@ internal sealed class ProcessesView : IView
             { "", new('T', "tree", 2, _ => _rows.ToggleTree()), new('v', "", 0, _ => _rows.ToggleTree()) },
             { "", new KeyboardShortcut('/', "filter", 3, BeginFilter) },
             { "", ActionKeys.CreateActionKey(GetSelectedTarget, 4) },
-            { "", new(Key.Esc, "back", 4, GoBack), new(Key.Backspace, "", 0, static state => state.ShowView<NodeView>()) },
+            { "", CommonKeys.CreateBackKey(() => _rows.Filter.Length > 0, () => _rows.SetFilter("")) },
             {
                 "",
                 NodeView.AdjacentNodeKeys.WithPosition(7),
@@ -76,8 +76,6 @@ internal sealed class ProcessesView : IView
     }
 
     public string Name => "processes";
-
-    public bool IsTab => false;
 
     public long? GetArrowStepMs(AppState state) => 1000;
 
@@ -202,16 +200,6 @@ internal sealed class ProcessesView : IView
         return _rows.Selected?.Process is { } process && state.LiveFleet.Find(state.Node.Id) is { } node
             ? new ActionTarget(node, "") { Process = process }
             : null;
-    }
-
-    private void GoBack(AppState state)
-    {
-        if (_rows.Filter.Length == 0)
-        {
-            state.ShowView<NodeView>();
-        }
-
-        _rows.SetFilter("");
     }
 
     private void BeginFilter(AppState state) =>

@@ -48,8 +48,9 @@ internal sealed class RulesView : IView
         { "edit or disable the rule", ConfigKeys.CreateEditKey(ConfigKind.Rules, () => _list.Selected?.Name, 2) },
         { "delete the rule, or reset a built-in rule", ConfigKeys.CreateDeleteKey(ConfigKind.Rules, () => _list.Selected?.Name, 3) },
         { "show the rule's alerts", new KeyboardShortcut(Key.Enter, "alerts", 5, ShowAlerts) },
-        { "", new('/', "filter", 4, BeginFilter), new(Key.Esc, "", 0, _ => SetFilter("")), CommonKeys.NewAlert },
-        { "", KeyboardShortcut.ForRowSelection(_ => _list, 6), CommonKeys.NextView.WithPosition(7) },
+        { "", new('/', "filter", 4, BeginFilter), CommonKeys.NewAlert },
+        { "", CommonKeys.CreateBackKey(() => _filter.Length > 0, () => SetFilter("")) },
+        { "", KeyboardShortcut.ForRowSelection(_ => _list, 6) },
     };
 
     public string Name => "rules";

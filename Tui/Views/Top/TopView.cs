@@ -29,7 +29,7 @@ internal sealed class TopView : IView
         { "change the time range (1m to 30d)", KeyboardShortcut.ForZoom(static (state, offset) => state.Top.Zoom(offset), 3, "range") },
         {
             "rank by mean, max, min or last; reverse the order",
-            new('b', "rank", 7, static state => state.Top.CycleAggregation()),
+            new('b', "rank", 3, static state => state.Top.CycleAggregation()),
             new('r', "reverse", 8, static state => state.Top.Reverse())
         },
         {
@@ -37,8 +37,9 @@ internal sealed class TopView : IView
             new(Key.Enter, "open", 1, OpenSelected),
             CommonKeys.NewAlert.WithPosition(4)
         },
-        { "", CommonKeys.TimeNavigation.WithPosition(9), CommonKeys.NextView.WithPosition(10), CommonKeys.Processes },
-        { "", new(Key.Esc, "", 0, CommonKeys.ReturnToLive), KeyboardShortcut.ForRowSelection(static state => state.Top.Entries) },
+        { "", CommonKeys.TimeNavigation.WithPosition(9), CommonKeys.Processes },
+        { "", new KeyboardShortcut(Key.Esc, "", 0, CommonKeys.ReturnToLiveOrGoBack) },
+        { "", KeyboardShortcut.ForRowSelection(static state => state.Top.Entries) },
     };
 
     public string Name => "top";

@@ -1,6 +1,5 @@
 using ClusterMonitor.Tui.Views.Actions;
 using ClusterMonitor.Tui.Views.CommandPalette;
-using ClusterMonitor.Tui.Views.Nodes;
 
 namespace ClusterMonitor.Tui.Views.Workloads;
 
@@ -17,7 +16,6 @@ internal abstract class WorkloadsView : IView
     private readonly WorkloadKind _kind;
     private readonly ViewTable<WorkloadLine> _table;
     private readonly WorkloadOrder?[] _sortOrders;
-    private string _nodeName = "";
     private string _loadedNodeName = "?";
     private WorkloadList? _list;
     private string _error = "";
@@ -34,20 +32,21 @@ internal abstract class WorkloadsView : IView
             { "", KeyboardShortcut.ForRowSelection(_ => Rows), new(Key.Enter, "node", 1, OpenNode) },
             {
                 "",
-                new('s', "sort", 2, _ => Rows.CycleSortOrder(1)),
+                new('s', "sort", 4, _ => Rows.CycleSortOrder(1)),
                 new('S', "", 0, _ => Rows.CycleSortOrder(-1)),
                 new('r', "", 0, _ => Rows.Reverse())
             },
-            { "", new KeyboardShortcut('/', "filter", 3, BeginFilter) },
-            { "", ActionKeys.CreateActionKey(GetSelectedTarget, 3), ActionKeys.CreateLogKey(GetSelectedTarget, 3) },
-            { "", new(Key.Esc, "back", 4, GoBack), new(Key.Backspace, "", 0, CommonKeys.ShowNodesView) },
-            { "", CommonKeys.NextView.WithPosition(7) },
+            { "", new KeyboardShortcut('/', "filter", 2, BeginFilter) },
+            { "run an action", ActionKeys.CreateActionKey(GetSelectedTarget, 3) },
+            { "follow the log", ActionKeys.CreateLogKey(GetSelectedTarget, 3) },
+            { "", CommonKeys.CreateBackKey(() => Rows.Filter.Length > 0, () => Rows.SetFilter("")) },
         };
     }
 
     public string Name { get; }
 
-    public bool IsTab => false;
+    /// <summary>Gets the node whose workloads are listed, or an empty string for all nodes.</summary>
+    public string NodeName { get; private set; } = "";
 
     public string ArgumentName => "NODE";
 
@@ -68,15 +67,21 @@ internal abstract class WorkloadsView : IView
             return $"unknown node \"{argument}\"{SpellingSuggester.FormatHint(argument, PaletteCommands.GetNodeNames(state))}";
         }
 
-        _nodeName = argument;
+        NodeName = argument;
         return null;
     }
 
-    public bool IsReady(AppState state) => _loadedNodeName == _nodeName;
+    public void ShowItem(AppState state, string name)
+    {
+        NodeName = "";
+        Rows.SetFilter(name);
+    }
+
+    public bool IsReady(AppState state) => _loadedNodeName == NodeName;
 
     public virtual IEnumerable<SeedRequest> GetRequests(AppState state)
     {
-        var node = _nodeName;
+        var node = NodeName;
         yield return new SeedRequest(
             $"{Name} {node}", new WorkloadsQuery { Node = node, Kind = _kind }, response => HandleResponse(node, response))
         {
@@ -100,14 +105,14 @@ internal abstract class WorkloadsView : IView
 
     public virtual void Draw(Screen screen, Rect area, AppState state, Theme theme)
     {
-        var list = _loadedNodeName == _nodeName ? _list : null;
+        var list = _loadedNodeName == NodeName ? _list : null;
         var note = list is null ? "" : Rows.Rows.Count == list.Total ? $"{list.Total}" : $"{Rows.Rows.Count} of {list.Total}";
         var unresponsiveSuffix = list is { Silent: > 0 } ? $", {list.Silent} not responding" : "";
-        var title = $"{Name} on {(_nodeName.Length > 0 ? _nodeName : "all nodes")}{(Rows.Filter.Length > 0 ? $": {Rows.Filter}" : "")}";
+        var title = $"{Name} on {(NodeName.Length > 0 ? NodeName : "all nodes")}{(Rows.Filter.Length > 0 ? $": {Rows.Filter}" : "")}";
         var inner = Panel.Draw(screen, area, theme, title, note + unresponsiveSuffix);
         if (list is null || Rows.Rows.Count == 0)
         {
-            var text = _loadedNodeName != _nodeName ? $"loading from {(_nodeName.Length > 0 ? _nodeName : "all nodes")} {theme.Ellipsis}"
+            var text = _loadedNodeName != NodeName ? $"loading from {(NodeName.Length > 0 ? NodeName : "all nodes")} {theme.Ellipsis}"
                 : _error.Length > 0 ? _error
                 : Rows.Filter.Length > 0 ? $"no {Name} match the filter"
                 : $"no {Name} found";
@@ -151,16 +156,6 @@ internal abstract class WorkloadsView : IView
         {
             OpenNode(state, workload);
         }
-    }
-
-    private void GoBack(AppState state)
-    {
-        if (Rows.Filter.Length == 0)
-        {
-            state.ShowView<NodesView>();
-        }
-
-        Rows.SetFilter("");
     }
 
     private void BeginFilter(AppState state) =>

@@ -8,7 +8,7 @@ public sealed class ConfigFormTests : ViewTestBase
 {
     public ConfigFormTests()
     {
-        Type("8");
+        Type("9");
         SampleConfig.LoadRules(_state);
     }
 
@@ -122,7 +122,7 @@ public sealed class ConfigFormTests : ViewTestBase
     [Fact]
     public void Deleting_requires_confirmation_and_sends_the_revision()
     {
-        Type("7");
+        Type("2");
         SampleViews.LoadChecks(_state);
         Open('D', SampleConfig.Check);
         Assert.Equal("Cancel", _state.Form!.Actions[0].Name);
@@ -136,7 +136,7 @@ public sealed class ConfigFormTests : ViewTestBase
     [Fact]
     public void A_new_check_does_not_replace_an_existing_one()
     {
-        Type("7N");
+        Type("2N");
         Set("name", "db");
         Set("type", "tcp");
         Set("target", "[::1]:5432");
@@ -151,7 +151,7 @@ public sealed class ConfigFormTests : ViewTestBase
     [InlineData("ping", "ping = sw")]
     public void Only_a_device_has_credentials(string type, string expected)
     {
-        Type("7N");
+        Type("2N");
         Set("name", "switch-1");
         Set("target", "sw");
         Set("community", "[secret");

@@ -78,6 +78,7 @@ public sealed class FormTests : WindowTestBase
     public void No_view_binds_a_key_that_opens_another_view()
     {
         var globalKeys = ViewCatalog.Entries.Where(entry => entry.IsKeyGlobal).Select(entry => (int?)entry.Key).ToList();
+        globalKeys.RemoveAll(key => key is null);
 
         Assert.Empty(
             from view in ViewCatalog.Create()
@@ -89,7 +90,7 @@ public sealed class FormTests : WindowTestBase
     [Fact]
     public void A_query_rule_starts_from_a_template()
     {
-        Type("8Q ");
+        Type("9Q ");
         Assert.Contains("rate(errors_total[5m])", ScreenText);
         Assert.Matches("Threshold +5%", ScreenText);
         Assert.Contains("rate(errors_total[5m])", GetActiveRequest<ReplayQuery>().Rule);

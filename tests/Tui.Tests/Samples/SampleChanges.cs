@@ -16,7 +16,13 @@ internal static class SampleChanges
             BaselineMs = 1_200_000,
             Summary = { Package, Process, Disk },
             Notes = { "Short history: usual ranges are based on only 20m." },
-            Events = { new ChangeEvent { TimeMs = nowMs - 300_000, Text = Package } },
+            Events =
+            {
+                new ChangeEvent { TimeMs = nowMs - 290_000, Kind = ChangeEventKind.Unit, Text = "unit postgresql.service restarted" },
+                new ChangeEvent { TimeMs = nowMs - 300_000, Kind = ChangeEventKind.Package, Text = Package },
+                Enumerable.Range(1, 19).Select(i =>
+                    new ChangeEvent { TimeMs = nowMs - 301_000, Kind = ChangeEventKind.Package, Text = $"package lib{i} upgraded" }),
+            },
             Workloads = { new BusyWorkload { Text = Process } },
             Metrics =
             {

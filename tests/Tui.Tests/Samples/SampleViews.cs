@@ -108,6 +108,26 @@ internal static class SampleViews
         };
     }
 
+    public static void LoadLogs(AppState state) => state.View.GetRequests(state).Single().OnResponse(new LogResults
+    {
+        SearchedNodes = 2,
+        Lines =
+        {
+            Enumerable.Range(0, 12).Select(i => new LogLine
+            {
+                TimeUs = (SampleFleet.Now.ToUnixTimeMilliseconds() - 60_000 + (i * 1000)) * 1000,
+                Node = $"web-{i % 2}",
+                Source = "nginx.service",
+                Text = i % 3 == 0 ? "connect() failed (111: Connection refused) while connecting to upstream" : "Refused a request",
+            }),
+        },
+        Warnings =
+        {
+            new LogWarning { Kind = "refused", Message = "no logs are allowed", Nodes = { "db-1", "db-2", "db-3" } },
+            new LogWarning { Kind = "offline", Message = "the node is not connected", Nodes = { "web-9" } },
+        },
+    });
+
     public static void LoadJobs(AppState state)
     {
         var now = SampleFleet.Now.ToUnixTimeMilliseconds();

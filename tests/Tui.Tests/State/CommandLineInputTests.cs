@@ -42,6 +42,52 @@ public sealed class CommandLineInputTests : ViewTestBase
         Assert.Null(_state.Prompt);
     }
 
+    [Theory]
+    [InlineData("a002", "node", "gpu-a002.hall1")]
+    [InlineData("SHOP", "checks", "checks")]
+    [InlineData("edis", "applications", "applications on all nodes: redis")]
+    [InlineData("busy", "rules", "rules: cpu-busy")]
+    [InlineData("tainer", "containers", "containers on all nodes")]
+    [InlineData("settings", "rules", "rules")]
+    public void Enter_opens_the_best_match_even_before_the_names_have_loaded(string text, string view, string expected)
+    {
+        _state.LiveFleet.Seed.SupportsConfig = true;
+        Type($":{text}\n");
+        LoadNames();
+
+        Assert.Equal((view, null), (_state.View.Name, _state.Prompt));
+        Assert.Contains(expected, ScreenText, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_command_wins_over_an_item_with_the_same_name_unless_the_item_is_selected()
+    {
+        Type(":map");
+        LoadNames();
+        Type("\n");
+        Assert.Equal("map", _state.View.Name);
+
+        Type(":map");
+        Press(Key.CursorDown);
+        Press(Key.CursorDown);
+        LoadNames();
+        Type("\n");
+        Assert.Equal("checks", _state.View.Name);
+    }
+
+    [Fact]
+    public void Names_are_requested_only_while_the_user_searches()
+    {
+        Type(":s");
+        Assert.Empty(GetNameRequests());
+        Type("h");
+        Assert.Equal(["check names ", "application names"], GetNameRequests().Select(r => r.Key));
+        GetNameRequests()[0].OnResponse(new ChecksFrame { Next = "m" });
+        Assert.Equal("m", ((ChecksPull)GetNameRequests()[0].Request).After);
+        LoadNames();
+        Assert.Empty(GetNameRequests());
+    }
+
     [Fact]
     public void The_silence_command_parses_target_duration_and_reason()
     {
@@ -164,6 +210,18 @@ public sealed class CommandLineInputTests : ViewTestBase
             Directory.Delete(folder, recursive: true);
         }
     }
+
+    private List<SeedRequest> GetNameRequests() => [.. _state.GetRequests().Where(r => r.Key.Contains(" names", StringComparison.Ordinal))];
+
+    private void LoadNames() => GetNameRequests().ForEach(request => request.OnResponse(request.Request switch
+    {
+        ChecksPull => new ChecksFrame
+        {
+            Services = { new ServiceInfo { Name = "shop.example", Standing = new() }, new ServiceInfo { Name = "map", Standing = new() } },
+        },
+        ListConfig => new ConfigList { Items = { new ConfigItem { Name = "cpu-busy" } } },
+        _ => (object)new WorkloadList { Workloads = { new WorkloadLine { Name = "redis", Node = "db-1" } } },
+    }));
 
     private void RunCommand(string command)
     {

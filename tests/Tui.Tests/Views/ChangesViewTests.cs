@@ -11,7 +11,7 @@ public sealed class ChangesViewTests : ViewTestBase
         var firedMs = _state.Clock.SeedNowMs - 300_400;
         var alert = new AlertInfo { Id = "a1", NodeId = node.Id, State = AlertState.Firing, SinceMs = firedMs - 60_000, FiredMs = firedMs };
         _state.Alerts.Apply(new AlertsFrame { Full = true, Version = 1, Alerts = { alert } });
-        Type("6");
+        Type("3");
         Type("W");
         Assert.Equal(new ChangesQuery { Node = node.Id, AtMs = firedMs, WindowMs = 660_000 }, Query);
         Type("L");
@@ -33,9 +33,19 @@ public sealed class ChangesViewTests : ViewTestBase
         Assert.DoesNotContain("pg_dump", ScreenText, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void Package_changes_are_collapsed_until_they_are_expanded()
+    {
+        Type("W");
+        SampleChanges.Load(_state);
+        Assert.Matches(@"restarted.*\n.*20 package changes.*\n.*\n.*Processes and containers", ScreenText);
+        Type("e");
+        Assert.Contains("package lib19 upgraded", ScreenText, StringComparison.Ordinal);
+    }
+
     [Theory]
-    [InlineData("6")]
-    [InlineData("8")]
+    [InlineData("3")]
+    [InlineData("9")]
     [InlineData("L")]
     public void The_now_key_returns_to_live_data_in_views_without_time_travel(string viewKey)
     {

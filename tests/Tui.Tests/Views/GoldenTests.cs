@@ -67,7 +67,7 @@ public sealed class GoldenTests
             ]),
         ("alerts-none", [s => s.Alerts.Apply(new AlertsFrame { SeedIncarnation = 77, Version = 1, Full = true }), Show<AlertsView>]),
         ("checks", [Show<ChecksView>, SampleViews.LoadChecks]),
-        ("rules", [ApplySampleAlerts, Type("8"), SampleConfig.LoadRules]),
+        ("rules", [ApplySampleAlerts, Type("9"), SampleConfig.LoadRules]),
         ("mesh", [Show<MeshView>, SampleViews.LoadMesh]),
         ("help", [Show<HelpView>]),
         ("command", [Type(":sile")]),
@@ -76,6 +76,7 @@ public sealed class GoldenTests
         ("applications", [Type("P"), SampleViews.LoadApplications]),
         ("containers", [Type("d"), SampleViews.LoadContainers]),
         ("jobs", [Show<JobsView>, SampleViews.LoadJobs]),
+        ("logs", [Type("8/refused\n"), SampleViews.LoadLogs]),
         ("changes", [Type("W"), SampleChanges.Load]),
         ("actions", [Show<ActionsView>, SampleActions.LoadActionList]),
         ("output", [SampleActions.OpenLog]),
@@ -149,7 +150,7 @@ public sealed class GoldenTests
     }
 
     private static void Show<T>(AppState state)
-        where T : IView => state.ShowView<T>();
+        where T : IView => Navigator.Open(state, state.Views.OfType<T>().Single());
 
     private static void ApplySampleAlerts(AppState state) => state.Alerts.Apply(SampleAlerts.CreateFrame());
 

@@ -12,24 +12,6 @@ namespace ClusterMonitor.Tui.Tests.Views;
 public sealed class InputDispatcherTests : ViewTestBase
 {
     [Fact]
-    public void Navigation_keys_switch_between_views()
-    {
-        Press(Key.Tab);
-        Assert.Equal("node", _state.View.Name);
-        Assert.Equal(_state.Nodes.Selected!.Id, _state.Node.Id);
-        Press('3');
-        Assert.Equal("events", _state.View.Name);
-        Press('?');
-        Assert.Equal("help", _state.View.Name);
-        Press('?');
-        Assert.Equal("events", _state.View.Name);
-        Press(Key.Tab.WithShift);
-        Assert.Equal("node", _state.View.Name);
-        Press(Key.Esc);
-        Assert.Equal("nodes", _state.View.Name);
-    }
-
-    [Fact]
     public void Catalog_names_match_the_view_names() =>
         Assert.Equal(ViewCatalog.Create().Select(v => v.Name), ViewCatalog.Names);
 
@@ -88,7 +70,7 @@ public sealed class InputDispatcherTests : ViewTestBase
         Assert.Contains($"node {_state.Nodes.Rows[0].Id}", GetRequestKeys());
         Press('-');
         Assert.Contains(GetRequestKeys(), k => k.StartsWith($"chart {_state.Nodes.Rows[0].Id} 0 15m", StringComparison.Ordinal));
-        Press('3');
+        Press('7');
         Assert.Equal(["fleet", "alerts", "events", "actions of all nodes"], GetRequestKeys());
 
         string[] GetRequestKeys() => [.. _state.GetRequests().Select(q => q.Key)];
@@ -204,18 +186,18 @@ public sealed class InputDispatcherTests : ViewTestBase
     {
         var screen = new Screen(120, 40);
         DashboardRenderer.Draw(screen, _state);
-        var heading = screen.Dump().Split('\n')[2];
-        Click(heading.IndexOf("MEM", StringComparison.Ordinal), 2);
+        var heading = screen.Dump().Split('\n')[3];
+        Click(heading.IndexOf("MEM", StringComparison.Ordinal), 3);
         Assert.Equal(NodeColumn.FromSummary(SummaryColumn.Find("mem")!), _state.Nodes.SortColumn);
-        Click(30, 6);
+        Click(30, 7);
         Assert.Equal(3, _state.Nodes.SelectedIndex);
-        Click(30, 6);
+        Click(30, 7);
         Assert.Equal("node", _state.View.Name);
         Click(screen.Dump().Split('\n')[0].IndexOf("events", StringComparison.Ordinal), 0);
         Assert.Equal("events", _state.View.Name);
 
         void Click(int x, int y) =>
-            InputDispatcher.OnMouse(_state, new Mouse { Flags = MouseFlags.LeftButtonPressed, ScreenPosition = new Point(x, y) }, 120);
+            InputDispatcher.OnMouse(_state, new Mouse { Flags = MouseFlags.LeftButtonPressed, ScreenPosition = new Point(x, y) });
     }
 
     [Fact]

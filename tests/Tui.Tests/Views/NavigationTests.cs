@@ -1,17 +1,116 @@
+using System.Drawing;
 using ClusterMonitor.Tui.Views;
+using Terminal.Gui.Input;
 
 namespace ClusterMonitor.Tui.Tests.Views;
 
 public sealed class NavigationTests : ViewTestBase
 {
+    private string Path => string.Join(' ', _state.BackStack.Append(_state.View).Select(v => v.Name));
+
     [Fact]
-    public void Every_view_has_a_key_that_is_listed_in_help() => Assert.All(ViewCatalog.Entries, entry =>
+    public void Every_view_is_listed_in_help_with_a_key_or_command_that_opens_it() => Assert.All(ViewCatalog.Entries, entry =>
     {
+        var keys = entry.Key?.ToString() ?? $":{entry.Name}";
         Type("1?");
-        Assert.Contains($"{entry.Key,-16}{entry.Name}: ", ScreenText, StringComparison.Ordinal);
-        Type($"1{entry.Key}");
+        Assert.Contains($"{keys,-16}{entry.Name}: ", string.Concat(Draw(80, 400)), StringComparison.Ordinal);
+        Type(entry.Key is null ? $"1{keys}\n" : $"1{keys}");
         Assert.Equal(entry.Name, _state.View.Name);
     });
+
+    [Fact]
+    public void Number_keys_open_tabs_and_Tab_visits_every_sub_tab()
+    {
+        Assert.All(ViewCatalog.Tabs, tab =>
+        {
+            Type($"1\n{tab.Key}");
+            Assert.Equal(tab.Views[0].Name, Path);
+        });
+        Type("1");
+        Assert.All(ViewCatalog.Tabs.SelectMany(tab => tab.Views).Where(entry => entry.IsAvailable(_state)), entry =>
+        {
+            Assert.Equal(entry.Name, Path);
+            Press(Key.Tab);
+        });
+        Assert.Equal("nodes", Path);
+    }
+
+    [Fact]
+    public void Esc_and_Backspace_retrace_the_breadcrumb()
+    {
+        _state.Alerts.Apply(SampleAlerts.CreateFrame());
+        Type("3\np?");
+        Assert.Contains($" alerts > {_state.Fleet.Find(_state.Node.Id)!.Name} > processes > help", ScreenText, StringComparison.Ordinal);
+        Press(Key.Esc);
+        Assert.Equal("alerts node processes", Path);
+        Press(Key.Backspace);
+        Press(Key.Esc);
+        Assert.Equal("alerts", Path);
+        Type("R");
+        Assert.Equal("alerts rules", Path);
+    }
+
+    [Fact]
+    public void Esc_goes_back_from_every_view() => Assert.All(_state.Views.Skip(1).Where(v => v.Name != "events"), view =>
+    {
+        Type("7");
+        _state.Show(view);
+        Press(Key.Esc);
+        Assert.Equal("events", Path);
+    });
+
+    [Fact]
+    public void Sub_tabs_and_the_breadcrumb_are_clickable_and_keep_the_node()
+    {
+        Type("\nP");
+        Press(Key.Tab.WithShift);
+        Assert.Equal("nodes node jobs", Path);
+        Click("units");
+        Assert.Contains($"units on {_state.Nodes.Selected!.Name}", ScreenText, StringComparison.Ordinal);
+        Click(_state.Nodes.Selected.Name);
+        Assert.Equal("nodes node", Path);
+
+        void Click(string text)
+        {
+            var position = new Point(ScreenText.Split('\n')[1].IndexOf(text, StringComparison.Ordinal), 1);
+            InputDispatcher.OnMouse(_state, new Mouse { Flags = MouseFlags.LeftButtonPressed, ScreenPosition = position });
+        }
+    }
+
+    [Theory]
+    [InlineData(100, " 1 nodes  2 checks  3 alerts  4 workloads  5 metrics  7 events  8 logs  9 settings")]
+    [InlineData(80, " 1 nodes  2 checks  3 alerts  4 workloads  5 metrics  7  8 logs  9 settings")]
+    [InlineData(30, " 1 nodes  2  3  4  5  7  8  9")]
+    public void Tabs_drop_their_names_before_they_disappear(int width, string expected) =>
+        Assert.StartsWith(expected, Draw(width, 24)[0], StringComparison.Ordinal);
+
+    [Fact]
+    public void The_logs_tab_is_hidden_from_viewers_and_its_key_explains_why()
+    {
+        var state = new AppState(new Clock(_time), "seed", _state.Theme, ViewCatalog.Default) { IsOperator = false };
+        var screen = new Screen(120, 24);
+        DashboardRenderer.Draw(screen, state);
+        Assert.DoesNotContain("8 logs", screen.Dump(), StringComparison.Ordinal);
+        SampleViews.Type(state, "8");
+        DashboardRenderer.Draw(screen, state);
+        Assert.Contains(OperatorKeyFilter.AccessDeniedMessage, screen.Dump(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_node_view_lists_the_applications_of_the_node()
+    {
+        SampleFleet.OpenNode(_state, 2);
+        var detail = SampleFleet.CreateDetail(2);
+        detail.Metrics.Add(new MetricDescriptorProto
+        {
+            Name = "application.up",
+            Attributes = { new MetricAttribute { Key = "application", Value = "redis" } },
+        });
+        detail.Current.Add(0);
+        _state.Node.ApplyDetail(detail);
+
+        Assert.Matches(@"applications.*\n.*redis +x down", string.Join('\n', Draw(80, 24)));
+    }
 
     [Fact]
     public void The_setup_snippet_of_the_selected_application_is_copied()
@@ -34,9 +133,9 @@ public sealed class NavigationTests : ViewTestBase
     [Theory]
     [InlineData("1N", "Add node")]
     [InlineData("1a", "Add node")]
-    [InlineData("6N", "New receiver")]
-    [InlineData("6n", "New receiver")]
-    [InlineData("8N", "New alert rule")]
+    [InlineData("3N", "New receiver")]
+    [InlineData("3n", "New receiver")]
+    [InlineData("9N", "New alert rule")]
     public void Keys_and_their_aliases_open_the_same_form(string keys, string title)
     {
         Type(keys);
@@ -49,7 +148,7 @@ public sealed class NavigationTests : ViewTestBase
     public void Help_is_never_truncated_and_every_footer_has_the_global_keys(int width)
     {
         Press('?');
-        Assert.DoesNotMatch(@"\S~", string.Concat(Draw(width, 300))); // "~" is the ASCII ellipsis, and after a space the suspect glyph.
+        Assert.DoesNotMatch(@"\S~", string.Concat(Draw(width, 400))); // "~" is the ASCII ellipsis, and after a space the suspect glyph.
         Assert.All(_state.Views, view =>
         {
             _state.Show(view);
@@ -62,15 +161,16 @@ public sealed class NavigationTests : ViewTestBase
     [InlineData(60)]
     [InlineData(80)]
     [InlineData(110)]
-    public void The_header_keeps_the_down_count_and_alert_counts_in_every_view(int width)
+    public void The_header_keeps_the_nodes_that_are_off_and_the_alert_counts_in_every_view(int width)
     {
         _state.Alerts.Apply(SampleAlerts.CreateFrame());
         Assert.All(_state.Views, view =>
         {
             _state.Show(view);
-            var header = Draw(width, 24)[0];
+            var header = string.Concat(Draw(width, 24)[..2]);
             Assert.Contains($"{_state.Theme.GetStateGlyph(AvailabilityDown)} 1", header, StringComparison.Ordinal);
-            Assert.Contains("!2  *1", header, StringComparison.Ordinal);
+            Assert.Contains($"{_state.Theme.GetStateGlyph(AvailabilityLeft)} 1", header, StringComparison.Ordinal);
+            Assert.Contains("!2*1", header, StringComparison.Ordinal);
         });
     }
 
@@ -89,8 +189,8 @@ public sealed class NavigationTests : ViewTestBase
         SampleFleet.OpenNode(_state, 2);
 
         var lines = Draw(80, 24);
-        Assert.StartsWith(" ! a17  /var is 93 % full", lines[2], StringComparison.Ordinal);
-        Assert.EndsWith("+2 more", lines[4], StringComparison.Ordinal);
+        Assert.StartsWith(" ! a17  /var is 93 % full", lines[3], StringComparison.Ordinal);
+        Assert.EndsWith("+2 more", lines[5], StringComparison.Ordinal);
     }
 
     private string[] Draw(int width, int height)

@@ -10,7 +10,7 @@ public sealed class RuleListTests() : WindowTestBase(80, 24)
     public void Firing_rules_are_listed_first()
     {
         _state.LiveFleet.Seed.SupportsConfig = true;
-        Type("8");
+        Type("9");
         var quiet = new ConfigItem(SampleConfig.FileRule) { Name = "a-quiet-rule" };
         _state.View.GetRequests(_state).Single().OnResponse(new ConfigList { Items = { quiet, SampleConfig.FileRule } });
         _state.Alerts.Apply(SampleAlerts.CreateFrame());

@@ -14,7 +14,7 @@ public sealed class RemoteActionTests : WindowTestBase
     public void Restarts_a_failed_unit_from_its_alert_and_shows_the_result()
     {
         RaiseAlert("unit", "nginx.service");
-        Type("6x");
+        Type("3x");
         Respond(GetActiveRequest<ActionsQuery>(), SampleActions.Allowed);
         Assert.Contains($"nginx.service on {_node.Name}: failed (Result: exit-code)", ScreenText);
 
@@ -39,7 +39,7 @@ public sealed class RemoteActionTests : WindowTestBase
     public void An_alert_without_a_unit_lists_the_node_actions_with_the_best_match_first()
     {
         RaiseAlert("url", "http://nginx.example/");
-        Type("6x");
+        Type("3x");
         Respond(GetActiveRequest<ActionsQuery>(), SampleActions.Allowed);
         Assert.Contains("alert a70", ScreenText);
         Type("\r");
@@ -50,13 +50,30 @@ public sealed class RemoteActionTests : WindowTestBase
             GetActiveRequest<DoAction>().Alert));
     }
 
+    [Fact]
+    public void The_log_key_lists_only_logs_and_explains_if_there_are_none()
+    {
+        RaiseAlert("application", "nginx");
+        Type("3l");
+        Respond(GetActiveRequest<ActionsQuery>(), new ActionsAllowed { Actions = { SampleActions.Allowed.Actions[1] } });
+        Assert.Contains("does not allow reading any log", ScreenText);
+
+        Respond(GetActiveRequest<ActionsQuery>(), SampleActions.Allowed);
+        Assert.Contains("nginx.service", ScreenText);
+        Assert.DoesNotContain("restart", ScreenText);
+
+        Type("1X");
+        Respond(GetActiveRequest<ActionsQuery>(), SampleActions.Allowed);
+        Assert.Contains("restart", ScreenText);
+    }
+
     [Theory]
     [InlineData("cron.service", "", "does not allow any action on cron.service")]
     [InlineData("cron.service", "no actions are allowed on this node", "no actions are allowed on this node")]
     public void Shows_the_reason_and_offers_no_action_when_none_is_allowed(string unit, string problem, string reason)
     {
         RaiseAlert("unit", unit);
-        Type("6x");
+        Type("3x");
         Respond(GetActiveRequest<ActionsQuery>(), problem.Length > 0 ? new ActionsAllowed { Problem = problem } : SampleActions.Allowed);
         Assert.Contains(reason, ScreenText);
         Type("y");

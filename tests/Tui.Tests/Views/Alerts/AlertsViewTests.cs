@@ -201,7 +201,7 @@ public sealed class AlertsViewTests : ViewTestBase
         _state.ShowView<NodesView>();
         var lines = ScreenText.Split('\n');
 
-        Assert.Contains("!2  *1", lines[0], StringComparison.Ordinal);
+        Assert.Contains("alerts!2*1", lines[0], StringComparison.Ordinal);
         Assert.Contains(lines, l => l.Contains("!gpu-a002.hall1", StringComparison.Ordinal));
         Assert.Contains(lines, l => l.Contains(" gpu-a008.hall1", StringComparison.Ordinal));
     }

@@ -19,7 +19,7 @@ public sealed class LogsViewTests() : WindowTestBase(80, 24)
             Attributes = { ["pattern"] = "timed out", ["source"] = "nginx.service", ["window"] = "30m" },
         };
         _window.Post(s => s.Alerts.Apply(new AlertsFrame { SeedIncarnation = 77, Version = 1, Full = true, Alerts = { alert } }));
-        Type("6");
+        Type("3");
         Assert.Contains("a70", ScreenText);
 
         Type("L");
@@ -85,7 +85,7 @@ public sealed class LogsViewTests() : WindowTestBase(80, 24)
         node.Identity.IsDevice = isDevice;
         var alert = new AlertInfo { Id = "a70", NodeId = isDevice ? node.Id : "service:shop", State = AlertState.Firing };
         _window.Post(s => s.Alerts.Apply(new AlertsFrame { SeedIncarnation = 77, Version = 1, Full = true, Alerts = { alert } }));
-        Type("6");
+        Type("3");
         Assert.DoesNotContain("L logs", ScreenText);
 
         Type("L");
@@ -114,8 +114,8 @@ public sealed class LogsViewTests() : WindowTestBase(80, 24)
     }
 
     [Theory]
-    [InlineData("6", "a ack  W changes  m silence  x action  L logs")]
-    [InlineData("\r", "W changes  w new alert  Esc back")]
+    [InlineData("3", "a ack  W changes  m silence  x action  L logs")]
+    [InlineData("\r", "P apps  p procs  W changes  w new alert")]
     public void The_footer_fits_the_investigation_keys_in_80_columns(string keys, string expected)
     {
         Type(keys);

@@ -24,7 +24,7 @@ public sealed class NodesViewTests : ViewTestBase
         _state.Nodes.Refresh(_state.Fleet);
         Assert.Equal([high.Id, low.Id], _state.Nodes.Rows.Take(2).Select(r => r.Id));
         Assert.Contains("9.00 MB", ScreenText, StringComparison.Ordinal);
-        Type("3");
+        Type("7");
         Assert.DoesNotContain(_state.GetRequests(), q => q.Request is TopQuery);
     }
 

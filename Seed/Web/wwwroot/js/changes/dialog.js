@@ -16,6 +16,8 @@ import { getPageUrl } from '../lib/url.js';
  * @property {{ text: string } | null} other_nodes
  */
 
+/** @typedef {{ time: string, kind: string, text: string }} ChangeEvent */
+
 /**
  * The response of /api/v1/nodes/NAME/changes.
  * @typedef {object} Changes
@@ -25,7 +27,7 @@ import { getPageUrl } from '../lib/url.js';
  * @property {number} baseline_seconds
  * @property {string[]} summary
  * @property {string[]} notes
- * @property {{ time: string, text: string }[]} events
+ * @property {ChangeEvent[]} events
  * @property {{ text: string }[]} workloads
  * @property {MetricChange[]} metrics
  */
@@ -71,14 +73,34 @@ function renderSection(title, items) {
   return items.length > 0 && h('section', { class: 'stack tight' }, h('h3', {}, title), h('ul', { class: 'stack tight' }, items));
 }
 
+/**
+ * @param {string} time
+ * @param {string | HTMLElement} content
+ */
+function renderEvent(time, content) {
+  return h('li', {}, h('time', { class: 'quiet', datetime: time }, formatTime(time)), content);
+}
+
+/**
+ * Collapses package changes into one line, because a system upgrade would push the other findings out of view.
+ * @param {ChangeEvent[]} events
+ */
+function renderEvents(events) {
+  const packages = events.filter(event => event.kind === 'package');
+  const collapsed = packages.length > 1 ? packages : [];
+  return events.filter(event => collapsed.indexOf(event) <= 0).map(event => renderEvent(event.time, event === collapsed[0]
+    ? h('details', {}, h('summary', {}, `${collapsed.length} package changes`),
+      h('ul', { class: 'stack tight' }, collapsed.map(({ time, text }) => renderEvent(time, text))))
+    : event.text));
+}
+
 /** @param {Changes} changes */
 function renderChanges(changes) {
   return h('div', { class: 'stack' },
     h('p', { class: 'quiet' }, `${changes.node}, ${formatDateTime(changes.from, true)} – ${formatTime(changes.to)}`),
     h('ul', { class: 'stack tight summary' }, changes.summary.map(line => h('li', {}, line))),
     changes.notes.length > 0 && h('ul', { class: 'quiet' }, changes.notes.map(note => h('li', {}, note))),
-    renderSection('Events', changes.events.map(({ time, text }) =>
-      h('li', {}, h('time', { class: 'quiet', datetime: time }, formatTime(time)), text))),
+    renderSection('Events', renderEvents(changes.events)),
     renderSection('Processes and containers', changes.workloads.map(({ text }) => h('li', {}, text))),
     renderSection(`Metrics, compared with the previous ${formatDuration(changes.baseline_seconds * SECOND)}`,
       changes.metrics.map(change => renderMetric(change, changes))));

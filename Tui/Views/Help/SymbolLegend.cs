@@ -1,0 +1,55 @@
+using ClusterMonitor.Tui.Views.Alerts;
+
+namespace ClusterMonitor.Tui.Views.Help;
+
+/// <summary>A key or symbol and its description. A line without text is a heading, and the default value is a blank line.</summary>
+internal readonly record struct HelpLine(string? Key, string? Text = null, uint Color = 0);
+
+/// <summary>Explains the symbols that the dashboard draws.</summary>
+internal static class SymbolLegend
+{
+    private static readonly (AvailabilityState State, string Description)[] States =
+    [
+        (AvailabilityUp, "reporting"),
+        (AvailabilitySuspect, "connection lost or heartbeat overdue"),
+        (AvailabilityUnreachable, "no heartbeat"),
+        (AvailabilityDown, "unreachable for too long, or a failing check"),
+        (AvailabilityLeft, "agent shut down"),
+        (AvailabilityExpectedOff, "in maintenance"),
+        (AvailabilityJoining, "connected, waiting for the first sample"),
+        (AvailabilityUnknown, "no data: seed offline"),
+    ];
+
+    public static List<HelpLine> Create(Theme theme)
+    {
+        var (critical, warning) = (AlertColors.GetGlyph(Severity.Critical), AlertColors.GetGlyph(Severity.Warning));
+        var (up, down) = (theme.GetStateGlyph(AvailabilityUp), theme.GetStateGlyph(AvailabilityDown));
+        return
+        [
+            new("header"),
+            new($"checks{down}5", "5 checks are down", theme.Error),
+            new($"alerts{critical}2{warning}1", "2 critical alerts and 1 warning are firing and unacknowledged", theme.Error),
+            new($"{up} 19  {down} 1", "number of nodes in each state", theme.Success),
+            new("live 18:04:02", "the data is current; time on the seed", theme.Success),
+            new($"nodes {theme.BreadcrumbGlyph} db-1", "path to this view; Esc goes back"),
+            new("HISTORY", "showing a past time; n returns to live data", theme.Warning),
+            default,
+            new("states"),
+            .. States.Select(s =>
+                new HelpLine($"{theme.GetStateGlyph(s.State)} {s.State.Word()}", s.Description, theme.GetStateColor(s.State))),
+            default,
+            new("symbols"),
+            new($"{critical}", "critical alert, or a failed action in events", theme.Error),
+            new($"{warning}", "warning alert", theme.Warning),
+            new($"{AlertColors.GetGlyph(Severity.Info)}", "informational alert"),
+            new($"{critical} {warning} o", "below a chart: an alert fired or resolved (o)"),
+            new($"{theme.MarkGlyph}", "node marked for comparison"),
+            new($"{theme.SortAscendingGlyph} {theme.SortDescendingGlyph}", "beside a heading: sort order"),
+            new($"{theme.StateTimelineGlyph}", "in the 24h timeline: up; outages use the state symbols", theme.Success),
+            new($"{theme.DotGlyph} -", "no data"),
+            new(">", "in events: an action that succeeded"),
+            new("~", "before the time of a log line: estimated"),
+            new($"{theme.Ellipsis}", "truncated text, or still loading"),
+        ];
+    }
+}

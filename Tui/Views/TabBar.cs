@@ -1,0 +1,115 @@
+using ClusterMonitor.Tui.Views.Alerts;
+using Terminal.Gui.Drawing;
+
+namespace ClusterMonitor.Tui.Views;
+
+/// <summary>Draws the numbered tabs, with the number of failing checks and unacknowledged alerts as badges.</summary>
+internal static class TabBar
+{
+    /// <summary>The order in which inactive tabs drop their names, and then disappear, if space is limited.</summary>
+    private const string ShrinkOrder = "765849123";
+
+    private enum TabSize
+    {
+        Full,
+        Number,
+        Hidden,
+    }
+
+    /// <summary>Draws the tabs on the first line between two columns, and returns the next column.</summary>
+    public static int Draw(Screen screen, int x, int right, AppState state, Theme theme)
+    {
+        var active = ViewCatalog.FindTab(Navigator.GetActiveTabView(state).Name);
+        Span<TabSize> sizes = stackalloc TabSize[ViewCatalog.Tabs.Length];
+        Arrange(sizes, right - x, active, state);
+        for (var i = 0; i < sizes.Length; i++)
+        {
+            if (sizes[i] != TabSize.Hidden)
+            {
+                var tab = ViewCatalog.Tabs[i];
+                var end = DrawTab(screen, x, tab, sizes[i], tab == active, state, theme);
+                state.HeaderLinks.Add(new HeaderLink(new Rect(x, 0, end - x, 1), tab.GetDefaultView(state).Name, Navigator.OpenTab));
+                x = end;
+            }
+        }
+
+        return x;
+    }
+
+    public static Style GetActiveStyle(Theme theme) => new(theme.Text, theme.Selection, TextStyle.Bold | theme.SelectionAttributes);
+
+    private static void Arrange(Span<TabSize> sizes, int width, ViewTab? active, AppState state)
+    {
+        var tabs = ViewCatalog.Tabs;
+        var excess = -width;
+        for (var i = 0; i < tabs.Length; i++)
+        {
+            sizes[i] = tabs[i] == active || tabs[i].GetDefaultView(state).IsAvailable(state) ? TabSize.Full : TabSize.Hidden;
+            excess += Measure(tabs[i], sizes[i], state);
+        }
+
+        Shrink(sizes, TabSize.Number, isActive: false);
+        Shrink(sizes, TabSize.Hidden, isActive: false);
+        Shrink(sizes, TabSize.Number, isActive: true);
+
+        void Shrink(Span<TabSize> current, TabSize size, bool isActive)
+        {
+            foreach (var key in ShrinkOrder)
+            {
+                for (var i = 0; i < tabs.Length && excess > 0; i++)
+                {
+                    if (tabs[i].Key == key && tabs[i] == active == isActive && current[i] < size
+                        && (size != TabSize.Hidden || GetBadges(tabs[i], state) == default))
+                    {
+                        excess -= Measure(tabs[i], current[i], state) - Measure(tabs[i], size, state);
+                        current[i] = size;
+                    }
+                }
+            }
+        }
+    }
+
+    private static (int Down, int Critical, int Warning) GetBadges(ViewTab tab, AppState state) => tab.Name switch
+    {
+        "alerts" => (0, state.Alerts.Counts.Critical, state.Alerts.Counts.Warning),
+        _ => default,
+    };
+
+    private static int Measure(ViewTab tab, TabSize size, AppState state)
+    {
+        var (down, critical, warning) = GetBadges(tab, state);
+        return size == TabSize.Hidden
+            ? 0
+            : 3 + (size == TabSize.Full ? 1 + tab.Name.Length : 0) + MeasureBadge(down) + MeasureBadge(critical) + MeasureBadge(warning);
+
+        static int MeasureBadge(int count) => count > 0 ? 1 + Header.CountDigits(count) : 0;
+    }
+
+    private static int DrawTab(Screen screen, int x, ViewTab tab, TabSize size, bool isActive, AppState state, Theme theme)
+    {
+        var style = isActive ? GetActiveStyle(theme) : new Style(theme.Muted);
+        x = screen.DrawText(x, 0, " ", style);
+        screen.Put(x++, 0, tab.Key, isActive ? style : new Style(theme.Accent).Bold);
+        if (size == TabSize.Full)
+        {
+            x = screen.DrawText(screen.DrawText(x, 0, " ", style), 0, tab.Name, style);
+        }
+
+        var (down, critical, warning) = GetBadges(tab, state);
+        DrawBadge(theme.GetStateGlyph(AvailabilityDown), down, theme.Error);
+        DrawBadge(AlertColors.GetGlyph(Severity.Critical), critical, theme.Error);
+        DrawBadge(AlertColors.GetGlyph(Severity.Warning), warning, theme.Warning);
+        return screen.DrawText(x, 0, " ", style);
+
+        void DrawBadge(char glyph, int count, uint color)
+        {
+            if (count > 0)
+            {
+                Span<char> buffer = stackalloc char[Quantity.BufferSize];
+                buffer[0] = glyph;
+                count.TryFormat(buffer[1..], out var length, default, CultureInfo.InvariantCulture);
+                x = screen.DrawText(x, 0, buffer[..(length + 1)], style.Bold with { Foreground = state.IsStale ? theme.Muted : color });
+            }
+        }
+    }
+}
