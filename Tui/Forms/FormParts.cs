@@ -28,8 +28,7 @@ internal sealed class FormTextField : TextField
         {
             if (!_isLoading)
             {
-                field.Text = _loadedText = Text;
-                field.OnEdited?.Invoke();
+                field.Edit(_loadedText = Text);
                 onChanged();
             }
         };
@@ -50,14 +49,7 @@ internal sealed class FormTextField : TextField
     protected override bool OnKeyDown(Key key)
     {
         SetNeedsDraw(); // Redraw because the cursor may move.
-        if (key != Key.Enter)
-        {
-            return base.OnKeyDown(key);
-        }
-
-        SuperView?.AdvanceFocus(NavigationDirection.Forward, TabBehavior.TabStop);
-        _onChanged();
-        return true;
+        return base.OnKeyDown(key);
     }
 
     protected override bool OnClearingViewport() => true;
@@ -67,30 +59,82 @@ internal sealed class FormTextField : TextField
         var bounds = FrameToScreen();
         var textElements = StringInfo.ParseCombiningCharacters(Text);
         var cursor = InsertionPoint < textElements.Length ? textElements[InsertionPoint] : Text.Length;
-        InputLineRenderer.Draw(
-            new Screen(App!.Driver!.GetOutputBuffer()),
-            new Rect(bounds.X, bounds.Y, bounds.Width, 1),
-            _field.IsMasked ? new string('*', Text.Length) : Text,
-            HasFocus ? cursor : -1,
-            _theme);
+        var screen = new Screen(App!.Driver!.GetOutputBuffer()) { Ellipsis = _theme.Ellipsis };
+        var text = _field.IsMasked && Text != ConfigFields.SecretPlaceholder ? new string('*', Text.Length) : Text;
+        var width = Math.Min(bounds.Width, DisplayWidth.GetTextWidth(text));
+        var x = bounds.X + width;
+        if (!HasFocus)
+        {
+            screen.DrawField(bounds.X, bounds.Y, text, width, new Style(_theme.Text));
+        }
+        else if (width > 0 && SelectedLength >= textElements.Length)
+        {
+            screen.DrawField(bounds.X, bounds.Y, text, width, new Style(_theme.Text, Attributes: TextStyle.Reverse));
+        }
+        else
+        {
+            x = InputLineRenderer.Draw(screen, new Rect(bounds.X, bounds.Y, bounds.Width, 1), text, cursor, _theme);
+        }
+
+        var note = Text.Length > 0 ? (FormField.IsNumber(Text.Trim()) ? _field.Unit : "")
+            : _field.Default.Length > 0 ? $"(default: {_field.Default})"
+            : _field.IsRequired ? "(required)" : "";
+        x += x > bounds.X ? 1 : 0;
+        screen.DrawText(x, bounds.Y, note, new Style(_theme.Muted), Math.Max(0, bounds.Right - x));
         return true;
     }
 }
 
+internal sealed class FormCheckBox : CheckBox
+{
+    private readonly FormField _field;
+    private readonly Theme _theme;
+
+    public FormCheckBox(FormField field, Theme theme, Action onChanged)
+    {
+        _field = field;
+        _theme = theme;
+        LoadValue();
+        ValueChanged += (_, _) =>
+        {
+            if ((Value == CheckState.Checked) != field.IsChecked)
+            {
+                field.Edit(field.IsChecked ? FormField.Off : FormField.On);
+                onChanged();
+            }
+        };
+    }
+
+    public void LoadValue() => Value = _field.IsChecked ? CheckState.Checked : CheckState.UnChecked;
+
+    protected override bool OnClearingViewport()
+    {
+        var bounds = FrameToScreen();
+        var style = new Style(_theme.Text, Attributes: HasFocus ? TextStyle.Reverse : TextStyle.None);
+        new Screen(App!.Driver!.GetOutputBuffer()).DrawText(bounds.X, bounds.Y, _field.IsChecked ? "[x]" : "[ ]", style);
+        return true;
+    }
+
+    protected override bool OnDrawingText(DrawContext? context) => true;
+}
+
+/// <summary>Shows the options on one line, in pages. Terminal.Gui's selector needs a view per option and cannot scroll.</summary>
 internal sealed class FormOptionSelector(FormField field, Theme theme, Action onChanged) : View
 {
+    private IReadOnlyList<string> Labels => @field.OptionLabels.Count > 0 ? @field.OptionLabels : @field.Options;
+
     protected override bool OnKeyDown(Key key)
     {
         var delta = key == Key.CursorRight || key == Key.Space ? 1
             : key == Key.CursorLeft ? -1
+            : key.TypedRune is { } typed ? GetDistanceTo(typed.ToString())
             : 0;
-        if (key == Key.Enter)
+        if (delta != 0)
         {
-            SuperView?.AdvanceFocus(NavigationDirection.Forward, TabBehavior.TabStop);
+            MoveSelection(delta);
         }
 
-        MoveSelection(delta);
-        return delta != 0 || key == Key.Enter;
+        return delta != 0;
     }
 
     protected override bool OnMouseEvent(Mouse mouse)
@@ -116,13 +160,13 @@ internal sealed class FormOptionSelector(FormField field, Theme theme, Action on
             screen.DrawText(bounds.Right - 1, bounds.Y, ">", new Style(theme.Accent));
         }
 
-        foreach (var option in field.Options.Skip(first).Take(count))
+        foreach (var (option, label) in field.Options.Zip(Labels).Skip(first).Take(count))
         {
             var isSelected = option == field.Text;
             var style = isSelected
                 ? new Style(theme.Text, theme.Selection, (HasFocus ? TextStyle.Bold : TextStyle.None) | theme.SelectionAttributes)
                 : new Style(theme.Muted);
-            x = screen.DrawText(x, bounds.Y, $" {option} ", style, bounds.Right - x) + 1;
+            x = screen.DrawText(x, bounds.Y, isSelected ? $"[{label}]" : $" {label} ", style, bounds.Right - x) + 1;
         }
 
         return true;
@@ -135,7 +179,7 @@ internal sealed class FormOptionSelector(FormField field, Theme theme, Action on
         int first = 0, usedWidth = 0;
         for (var i = 0; i < field.Options.Count; i++)
         {
-            var optionWidth = field.Options[i].Length + 3;
+            var optionWidth = Labels[i].Length + 3;
             if (i > first && usedWidth + optionWidth > width - 1)
             {
                 if (selected < i)
@@ -153,15 +197,18 @@ internal sealed class FormOptionSelector(FormField field, Theme theme, Action on
         return (first, field.Options.Count - first);
     }
 
+    /// <summary>Returns the distance to the next option whose label starts with a prefix, or 0 if there is none.</summary>
+    private int GetDistanceTo(string prefix)
+    {
+        var selected = field.Options.ToList().IndexOf(field.Text);
+        return Enumerable.Range(1, Labels.Count)
+            .FirstOrDefault(delta => Labels[(selected + delta) % Labels.Count].StartsWith(prefix, StringComparison.OrdinalIgnoreCase));
+    }
+
     private void MoveSelection(int delta)
     {
-        if (delta != 0)
-        {
-            var index = field.Options.ToList().IndexOf(field.Text);
-            field.Text = field.Options[(index + delta + field.Options.Count) % field.Options.Count];
-            field.OnEdited?.Invoke();
-        }
-
+        var index = field.Options.ToList().IndexOf(field.Text);
+        field.Edit(field.Options[(index + delta + field.Options.Count) % field.Options.Count]);
         onChanged();
     }
 }

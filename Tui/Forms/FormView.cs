@@ -1,22 +1,34 @@
+using Terminal.Gui.Input;
 using Terminal.Gui.ViewBase;
 using Terminal.Gui.Views;
 
 namespace ClusterMonitor.Tui.Forms;
 
-/// <summary>Displays a form using the dashboard theme. Terminal.Gui handles fields, buttons, focus and mouse input.</summary>
+/// <summary>Displays a form using the dashboard theme. Terminal.Gui handles editing, buttons, focus and mouse input.</summary>
 internal sealed class FormView : View
 {
     private const int DefaultWidth = 92;
     private const int MinLabelWidth = 14;
-    private const int MaxLabelWidth = 20;
+    private const int MaxLabelWidth = 26;
+    private const int MaxErrorLines = 3;
 
     private readonly AppState _state;
     private readonly Theme _theme;
     private readonly Action _onChanged;
-    private readonly List<(FormField Field, View View)> _fields = [];
+    private readonly FormAction? _saveAction;
+
+    /// <summary>The controls are created when they first become visible, because a form has fields for every type of its entry.</summary>
+    private readonly Dictionary<FormField, View> _controls = [];
     private readonly List<Button> _buttons = [];
-    private readonly int _labelWidth;
+
+    /// <summary>The lines of the scrolling area. Each field has one line, followed by the lines of its error.</summary>
+    private readonly List<(FormField Field, string? Error)> _lines = [];
     private Button? _pressedButton;
+    private int _labelWidth = MinLabelWidth;
+    private int _firstLine;
+    private int _fieldRows;
+    private int _hintRows;
+    private int _top = int.MaxValue;
 
     /// <param name="onChanged">Called after a field changes or an action runs.</param>
     public FormView(Form form, AppState state, Theme theme, Action onChanged)
@@ -25,17 +37,9 @@ internal sealed class FormView : View
         _state = state;
         _theme = theme;
         _onChanged = onChanged;
-        _labelWidth = Math.Clamp(form.Fields.Select(f => f.Label.Length + 2).DefaultIfEmpty().Max(), MinLabelWidth, MaxLabelWidth);
+        _saveAction = form.Actions.FirstOrDefault(action => action.Name == "Save");
         CanFocus = true;
-        foreach (var field in form.Fields)
-        {
-            View view = field.Options.Count > 0
-                ? new FormOptionSelector(field, theme, onChanged) { CanFocus = true }
-                : new FormTextField(field, theme, onChanged);
-            _fields.Add((field, view));
-            Add(view);
-        }
-
+        form.FieldToFocus ??= form.Fields.FirstOrDefault(field => field.IsVisible);
         foreach (var action in form.Actions)
         {
             var button = new FormButton(theme) { Text = action.Name, ShadowStyle = null };
@@ -43,8 +47,7 @@ internal sealed class FormView : View
             {
                 e.Handled = true;
                 _pressedButton = button;
-                action.Run(state);
-                onChanged();
+                Run(action);
             };
             _buttons.Add(button);
             Add(button);
@@ -53,47 +56,38 @@ internal sealed class FormView : View
 
     public Form Form { get; }
 
-    private void FocusNextButtonOnSuccess()
-    {
-        if (_pressedButton is not { } pressed || Form.Message.IsSuccess is not { } succeeded)
-        {
-            return;
-        }
-
-        _pressedButton = null;
-        if (succeeded && pressed.HasFocus)
-        {
-            _buttons.ElementAtOrDefault(_buttons.IndexOf(pressed) + 1)?.SetFocus();
-        }
-    }
+    private FormField? FocusedField => _controls.FirstOrDefault(control => control.Value.HasFocus).Key;
 
     /// <summary>Lays out the form for the specified screen size.</summary>
     public void Arrange(int width, int height)
     {
         FocusNextButtonOnSuccess();
-        var visibleFields = _fields.Where(f => f.Field.IsApplicable()).ToList();
+        var fields = Form.Fields.Where(field => field.IsVisible).ToList();
 
         // Widen the form so that a join command fits on one line and is easy to copy.
         var joinCommandWidth = Form.Message.Text.Split('\n').Max(l => l.Contains("--token", StringComparison.Ordinal) ? l.Length + 4 : 0);
         var formWidth = Math.Min(Math.Max(DefaultWidth, joinCommandWidth), width);
-        var messageLines = TextWrapper.Wrap(Form.Message.Text, formWidth - 4);
-
-        // The height includes the border, fields, hint, message and buttons. On a small screen, the message is clipped first, then the
-        // fields farthest from the focus.
-        var formHeight = Math.Min(height, visibleFields.Count + Math.Max(1, messageLines.Count) + Form.PreviewHeight + 5);
-        var fieldRows = Math.Max(1, formHeight - 4);
-        var focused = Math.Max(0, visibleFields.FindIndex(f => f.View.HasFocus));
-
-        // Keep the next field visible, because a hidden field cannot receive the focus.
-        var firstVisible = Math.Clamp(focused - fieldRows + Math.Min(2, fieldRows), 0, Math.Max(0, visibleFields.Count - fieldRows));
-        Frame = new System.Drawing.Rectangle((width - formWidth) / 2, (height - formHeight) / 2, formWidth, formHeight);
-        foreach (var (field, view) in _fields)
+        var longestLabel = fields.Select(field => field.Label.Length + 2).DefaultIfEmpty().Max();
+        _labelWidth = Math.Min(Math.Max(_labelWidth, longestLabel), Math.Clamp(formWidth / 2, MinLabelWidth, MaxLabelWidth));
+        var valueWidth = Math.Max(1, formWidth - _labelWidth - 4);
+        _lines.Clear();
+        foreach (var field in fields)
         {
-            (view as FormTextField)?.LoadText();
-            var row = visibleFields.FindIndex(f => f.Field == field) - firstVisible;
-            view.Visible = row >= 0 && row < fieldRows;
-            view.Frame = new System.Drawing.Rectangle(_labelWidth + 2, 1 + Math.Max(0, row), Math.Max(1, formWidth - _labelWidth - 4), 1);
+            _lines.Add((field, null));
+            _lines.AddRange(TextWrapper.Wrap(field.Error, valueWidth - 2).Take(MaxErrorLines).Select(line => (field, (string?)line)));
         }
+
+        // The border and the buttons take 3 rows. The preview is clipped first. The message leaves half of the rest to the fields.
+        _hintRows = height >= 20 && fields.Exists(field => GetHint(field).Length > formWidth - 4) ? 2 : 1;
+        var messageRows = Math.Max(1, TextWrapper.Wrap(Form.Message.Text, formWidth - 4).Count);
+        var freeRows = height - 3 - _hintRows;
+        _fieldRows = Math.Min(_lines.Count, Math.Max(1, Math.Max(freeRows - messageRows, freeRows / 2)));
+        var formHeight = Math.Min(height, _lines.Count + _hintRows + messageRows + Form.PreviewHeight + 4);
+
+        // The form does not move down when it shrinks, so that the focused field stays in place.
+        _top = Math.Min(_top, (height - formHeight) / 2);
+        Frame = new System.Drawing.Rectangle((width - formWidth) / 2, _top, formWidth, formHeight);
+        ArrangeFields(valueWidth);
 
         var x = 2;
         foreach (var button in _buttons)
@@ -109,38 +103,27 @@ internal sealed class FormView : View
         var bounds = FrameToScreen();
         var area = new Rect(bounds.X, bounds.Y, bounds.Width, bounds.Height);
         screen.Fill(area, _theme.IsMonochrome ? Rgb.Default : _theme.Panel);
-        var inner = Panel.Draw(
-            screen, area, _theme, Form.Title, _fields.Count > 0 ? "Tab next  Esc cancel" : "Esc cancel", highlighted: true);
-        var nextRow = inner.Y;
-        foreach (var (field, view) in _fields.Where(f => f.View.Visible))
-        {
-            var y = area.Y + view.Frame.Y;
-            screen.DrawField(
-                inner.X + 1, y, field.Label, _labelWidth - 1, view.HasFocus ? new Style(_theme.Accent).Bold : new Style(_theme.Muted));
-            nextRow = y + 1;
-        }
+        var keys = _lines.Count == 0 ? "Esc cancel" : _saveAction is null ? "Tab next  Esc cancel" : "Tab next  Ctrl+S save  Esc cancel";
+        var inner = Panel.Draw(screen, area, _theme, Form.Title, keys, highlighted: true);
+        DrawFields(screen, inner);
 
-        var hint = _fields.FirstOrDefault(f => f.View.HasFocus).Field?.Hint ?? (Form.Fields.Count > 0 ? "Press Enter to confirm" : "");
-        if (nextRow < inner.Bottom - 1)
-        {
-            screen.DrawField(
-                inner.X + _labelWidth + 1, nextRow++, hint, Math.Max(0, inner.Width - _labelWidth - 2), new Style(_theme.Muted));
-        }
-
-        var messageStyle = new Style(Form.Message.IsSuccess switch { true => _theme.Success, false => _theme.Error, _ => _theme.Text });
-        foreach (var line in TextWrapper.Wrap(Form.Message.Text, inner.Width - 2))
-        {
-            if (nextRow >= inner.Bottom - 1)
-            {
-                break;
-            }
-
-            screen.DrawText(inner.X + 1, nextRow++, line, messageStyle, inner.Width - 2);
-        }
-
+        var nextRow = inner.Y + _fieldRows;
+        var hint = FocusedField is { } focused ? GetHint(focused) : _lines.Count > 0 ? "Press Enter to confirm" : "";
+        DrawLines(TextWrapper.Wrap(hint, inner.Width - 2).Take(_hintRows), _theme.Muted);
+        nextRow = inner.Y + _fieldRows + _hintRows;
+        DrawLines(
+            TextWrapper.Wrap(Form.Message.Text, inner.Width - 2),
+            Form.Message.IsSuccess switch { true => _theme.Success, false => _theme.Error, _ => _theme.Text });
         Form.DrawPreview(screen, new Rect(inner.X, nextRow, inner.Width, Math.Max(0, inner.Bottom - 1 - nextRow)), _theme);
-
         return true;
+
+        void DrawLines(IEnumerable<string> lines, uint color)
+        {
+            foreach (var line in lines.Take(inner.Bottom - 1 - nextRow))
+            {
+                screen.DrawText(inner.X + 1, nextRow++, line, new Style(color), inner.Width - 2);
+            }
+        }
     }
 
     protected override bool OnKeyDown(Key key)
@@ -152,23 +135,163 @@ internal sealed class FormView : View
             return true;
         }
 
-        if (key.TypedRune is { } typed && Form.Actions.FirstOrDefault(a => a.ShortcutKeys.EnumerateRunes().Contains(typed)) is { } action)
+        var action = key == Key.S.WithCtrl ? _saveAction
+            : key.TypedRune is { } typed ? Form.Actions.FirstOrDefault(a => a.ShortcutKeys.EnumerateRunes().Contains(typed))
+            : null;
+        if (action is not null)
         {
-            action.Run(_state);
-            _onChanged();
+            Run(action);
             return true;
         }
 
-        var navigation = key == Key.Tab || key == Key.CursorDown || key == Key.CursorRight ? NavigationDirection.Forward
-            : key == Key.Tab.WithShift || key == Key.CursorUp || key == Key.CursorLeft ? NavigationDirection.Backward
-            : (NavigationDirection?)null;
-        if (navigation is not { } direction)
+        var delta = key == Key.Tab || key == Key.CursorDown ? 1
+            : key == Key.Tab.WithShift || key == Key.CursorUp ? -1
+            : FocusedField is not null ? 0
+            : key == Key.CursorRight ? 1
+            : key == Key.CursorLeft ? -1
+            : 0;
+        if (delta != 0)
         {
-            return false;
+            MoveFocus(delta);
         }
 
-        AdvanceFocus(direction, TabBehavior.TabStop);
-        _onChanged();
+        return delta != 0;
+    }
+
+    protected override bool OnMouseEvent(Mouse mouse)
+    {
+        var delta = mouse.Flags.HasFlag(MouseFlags.WheeledDown) ? 1 : mouse.Flags.HasFlag(MouseFlags.WheeledUp) ? -1 : 0;
+        if (delta != 0)
+        {
+            MoveFocus(delta);
+        }
+
         return true;
+    }
+
+    private static string GetHint(FormField field) => field.Hint.Length > 0 ? field.Hint
+        : field.IsCheckBox ? "Space turns this on or off"
+        : field.Options.Count > 0 ? "Select with Left, Right or the first letter"
+        : "";
+
+    private void Run(FormAction action)
+    {
+        action.Run(_state);
+        _onChanged();
+    }
+
+    private void FocusNextButtonOnSuccess()
+    {
+        if (_pressedButton is not { } pressed || Form.Message.IsSuccess is not { } succeeded)
+        {
+            return;
+        }
+
+        _pressedButton = null;
+        if (succeeded && pressed.HasFocus)
+        {
+            _buttons.ElementAtOrDefault(_buttons.IndexOf(pressed) + 1)?.SetFocus();
+        }
+    }
+
+    private void MoveFocus(int delta)
+    {
+        var fields = Form.Fields.Where(field => field.IsVisible).ToList();
+        var count = fields.Count + _buttons.Count;
+        var current = FocusedField is { } focused ? fields.IndexOf(focused) : fields.Count + _buttons.FindIndex(button => button.HasFocus);
+        var next = (current + delta + count) % Math.Max(1, count);
+        Form.FieldToFocus = fields.ElementAtOrDefault(next);
+        _buttons.ElementAtOrDefault(next - fields.Count)?.SetFocus();
+        _onChanged();
+    }
+
+    private void ArrangeFields(int valueWidth)
+    {
+        if ((Form.FieldToFocus ?? FocusedField) is { } target && _lines.FindIndex(line => line.Field == target) is >= 0 and var first)
+        {
+            // Also show the error of the focused field and the line after it.
+            var last = _lines.FindLastIndex(line => line.Field == target) + 1;
+            _firstLine = Math.Min(first, Math.Max(_firstLine, last - _fieldRows + 1));
+        }
+
+        _firstLine = Math.Clamp(_firstLine, 0, _lines.Count - _fieldRows);
+        var shown = new HashSet<View>();
+        foreach (var (row, (field, _)) in _lines.Skip(_firstLine).Take(_fieldRows).Index().Where(line => line.Item.Error is null))
+        {
+            var control = GetControl(field);
+            (control as FormTextField)?.LoadText();
+            (control as FormCheckBox)?.LoadValue();
+            control.Visible = true;
+            control.Frame = new System.Drawing.Rectangle(_labelWidth + 2, 1 + row, valueWidth, 1);
+            shown.Add(control);
+        }
+
+        // A view cannot have the focus until it is added to the window.
+        if (SuperView is not null && Form.FieldToFocus is { } requested)
+        {
+            Form.FieldToFocus = null;
+            if (_controls.GetValueOrDefault(requested) is { HasFocus: false } control)
+            {
+                control.SetFocus();
+                (control as TextField)?.SelectAll();
+            }
+        }
+
+        foreach (var control in _controls.Values.Except(shown))
+        {
+            control.Visible = false;
+        }
+    }
+
+    private View GetControl(FormField field)
+    {
+        if (!_controls.TryGetValue(field, out var control))
+        {
+            control = field.IsCheckBox ? new FormCheckBox(field, _theme, _onChanged)
+                : field.Options.Count > 0 ? new FormOptionSelector(field, _theme, _onChanged) { CanFocus = true }
+                : new FormTextField(field, _theme, _onChanged);
+            control.KeyDown += (_, key) =>
+            {
+                if (key == Key.Enter)
+                {
+                    key.Handled = true;
+                    MoveFocus(1);
+                }
+            };
+            _controls.Add(field, control);
+            Add(control);
+        }
+
+        return control;
+    }
+
+    private void DrawFields(Screen screen, Rect inner)
+    {
+        var focused = FocusedField;
+        for (var row = 0; row < _fieldRows; row++)
+        {
+            var (field, error) = _lines[_firstLine + row];
+            var (x, y) = (inner.X + 1, inner.Y + row);
+            if (error is null)
+            {
+                var style = new Style(field.Error.Length > 0 ? _theme.Error : field == focused ? _theme.Accent : _theme.Muted);
+                screen.DrawField(x, y, field.Label, _labelWidth - 1, field == focused ? style.Bold : style);
+            }
+            else
+            {
+                var marker = _lines[_firstLine + row - 1].Error is null ? "! " : "  ";
+                screen.DrawText(x + _labelWidth, y, marker + error, new Style(_theme.Error), Math.Max(0, inner.Width - _labelWidth - 2));
+            }
+        }
+
+        if (_firstLine > 0)
+        {
+            screen.Put(inner.Right, inner.Y, _theme.SortAscendingGlyph, new Style(_theme.Accent));
+        }
+
+        if (_firstLine + _fieldRows < _lines.Count)
+        {
+            screen.Put(inner.Right, inner.Y + _fieldRows - 1, _theme.SortDescendingGlyph, new Style(_theme.Accent));
+        }
     }
 }

@@ -14,9 +14,9 @@ internal sealed class TokenForm : Form
 
     public TokenForm(AppState state)
     {
-        _allowLogs = new FormField("Allow logs", "no", "Lets operators read logs. Requires the Linux package")
+        _allowLogs = new FormField("Allow logs", FormField.Off, "Lets operators read logs. Requires the Linux package")
         {
-            Options = ["no", "yes"],
+            IsCheckBox = true,
             IsApplicable = () => _role.Text == "agent",
         };
         Fields = [_role, _lifetime, _namePattern, _allowLogs];
@@ -57,7 +57,7 @@ internal sealed class TokenForm : Form
             () =>
             {
                 var lines = UnifiedCli.ConvertJoinCommand(Message.Text).Split('\n');
-                _joinCommand = _allowLogs.IsApplicable() && _allowLogs.Text == "yes" ? $"sudo {lines[0]} --allow-logs" : lines[0];
+                _joinCommand = _allowLogs.IsApplicable() && _allowLogs.IsChecked ? $"sudo {lines[0]} --allow-logs" : lines[0];
                 Message = Message with { Text = string.Join('\n', lines.Skip(1).Prepend(_joinCommand)) };
             });
     }

@@ -42,5 +42,7 @@ internal sealed record ConfigKind(string Name, string Noun, params (string Key, 
         ("overrides", "Per-node settings: { db-1.above = 95% }"),
         ("enabled", "off disables the rule"));
 
+    public static readonly ConfigKind Receivers = new("receivers", "receiver");
+
     public static bool IsSecret(string key) => key is "community" or "auth-password" or "privacy-password";
 }
