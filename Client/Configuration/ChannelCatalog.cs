@@ -1,11 +1,12 @@
 using System.Collections.Frozen;
 using System.Collections.Immutable;
+using static ClusterMonitor.Client.Configuration.FieldDefinition;
 
 namespace ClusterMonitor.Client.Configuration;
 
 /// <summary>Describes a type of notification channel.</summary>
 /// <param name="Fields">The keys that the channel accepts, excluding those common to all receivers.</param>
-internal sealed record ChannelType(string Description, params ImmutableArray<ChannelField> Fields)
+internal sealed record ChannelType(string Description, params ImmutableArray<FieldDefinition> Fields)
 {
     /// <summary>Whether the channel runs programs or writes files, in which case it cannot be configured remotely.</summary>
     public bool AccessesSeedHost { get; init; }
@@ -19,9 +20,9 @@ internal static class ChannelCatalog
     /// <summary>This key refers to a file on the seed host, so it is only allowed in configuration files.</summary>
     public const string CaFileKey = "tls-ca";
 
-    private static readonly ChannelField CaFile = Advanced(CaFileKey, "CA certificate file", "PEM file for a private CA");
+    private static readonly FieldDefinition CaFile = Advanced(CaFileKey, "CA certificate file", "PEM file for a private CA");
 
-    private static readonly ChannelField Authorization =
+    private static readonly FieldDefinition Authorization =
         Advanced("authorization", "Authorization header", "complete value, such as Bearer TOKEN") with { IsSecret = true };
 
     public static FrozenDictionary<string, ChannelType> Types { get; } = new Dictionary<string, ChannelType>
@@ -30,7 +31,7 @@ internal static class ChannelCatalog
             "Email",
             new("server", "SMTP server", "HOST or HOST:PORT"),
             new("from", "Sender address"),
-            new("to", "Recipient address") { Type = ChannelFieldType.List },
+            new("to", "Recipient address") { Type = FieldType.List },
             new("user", "SMTP username") { IsOptional = true },
             Secret("password", "SMTP password") with { IsOptional = true },
             Choice(
@@ -57,7 +58,7 @@ internal static class ChannelCatalog
             new("account", "Account SID"),
             Secret("token", "Auth token"),
             new("from", "Sender phone number"),
-            new("to", "Recipient phone number", "such as +4930123456") { Type = ChannelFieldType.List },
+            new("to", "Recipient phone number", "such as +4930123456") { Type = FieldType.List },
             Advanced("key", "API key SID", "required if the token is an API key secret"),
             Number("max-length", "Maximum length", "306"),
             CaFile),
@@ -126,8 +127,8 @@ internal static class ChannelCatalog
         },
         ["command"] = new(
             "Custom command",
-            new("command", "Absolute path of the executable") { Type = ChannelFieldType.List },
-            Advanced("environment", "Environment variables") with { Type = ChannelFieldType.Map })
+            new("command", "Absolute path of the executable") { Type = FieldType.List },
+            Advanced("environment", "Environment variables") with { Type = FieldType.Map })
         {
             AccessesSeedHost = true,
         },
@@ -135,19 +136,4 @@ internal static class ChannelCatalog
 
     private static ChannelType CreateChatWebhook(string description) =>
         new(description, Secret("url", "Incoming webhook URL"), Authorization, CaFile);
-
-    private static ChannelField Secret(string key, string label, string hint = "") => new(key, label, hint) { IsSecret = true };
-
-    private static ChannelField Advanced(string key, string label, string hint = "") =>
-        new(key, label, hint) { IsOptional = true, IsAdvanced = true };
-
-    private static ChannelField Number(string key, string label, string defaultValue) =>
-        Advanced(key, label) with { Type = ChannelFieldType.Number, Default = defaultValue };
-
-    private static ChannelField Switch(string key, string label, string defaultValue) =>
-        Advanced(key, label) with { Type = ChannelFieldType.Boolean, Default = defaultValue };
-
-    /// <param name="choices">The allowed values, starting with the default.</param>
-    private static ChannelField Choice(string key, string label, params ImmutableArray<(string Value, string Label)> choices) =>
-        new(key, label) { Type = ChannelFieldType.Choice, IsOptional = true, Choices = choices, Default = choices[0].Value };
 }

@@ -73,21 +73,21 @@ internal readonly partial record struct CheckTarget(CheckKind Kind, string Text,
             return (null, $"must be 1 to {MaxLength} printable characters");
         }
 
-        switch (kind)
+        var type = CheckCatalog.Get(kind);
+        switch (type.Syntax)
         {
-            case CheckKind.Http or CheckKind.Version:
+            case TargetSyntax.Url:
                 return !HostNames.TryParseUrl(text, out var url)
                     ? (null, "must be a URL such as https://shop.example/ or http://10.0.0.5:8080/health")
                     : url.UserInfo.Length > 0
                     ? (null, "must not contain credentials because the URL is visible to all users; use headers "
                         + "{ Authorization = … } instead")
                     : (new CheckTarget(kind, text, url.IdnHost.Trim('[', ']')), "");
-            case CheckKind.Tcp or CheckKind.Tls or CheckKind.Snmp:
-                int? defaultPort = kind switch { CheckKind.Tls => 443, CheckKind.Snmp => 161, _ => null };
-                return HostPort.TryParse(text, defaultPort, out var endpoint, out var parseError)
+            case TargetSyntax.HostPort:
+                return HostPort.TryParse(text, type.DefaultPort, out var endpoint, out var parseError)
                     ? (new CheckTarget(kind, endpoint.ToString(), endpoint.Host), "")
                     : (null, parseError);
-            case CheckKind.Dns or CheckKind.Ping:
+            case TargetSyntax.Host:
                 return HostNames.ToAscii(text) is { } host
                     ? (new CheckTarget(kind, host, host), "")
                     : (null, "must be a host name or IP address");

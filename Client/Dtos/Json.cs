@@ -84,6 +84,7 @@ internal static class Json
 [JsonSerializable(typeof(MaintenanceWindowDto))]
 [JsonSerializable(typeof(OutputStatusDto))]
 [JsonSerializable(typeof(IEnumerable<ReceiverTypeDto>))]
+[JsonSerializable(typeof(IEnumerable<EntryTypeDto>))]
 [JsonSerializable(typeof(IEnumerable<ReceiverStatusDto>))]
 [JsonSerializable(typeof(CommandResultDto))]
 [JsonSerializable(typeof(IEnumerable<SeedStatusDto>))]

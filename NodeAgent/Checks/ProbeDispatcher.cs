@@ -43,6 +43,10 @@ internal sealed class ProbeDispatcher
         };
     }
 
+    /// <summary>Gets the check kinds that the agent announces to the seed. Each kind that the agent knows has a prober.</summary>
+    public static IEnumerable<int> SupportedKinds =>
+        Enum.GetValues<CheckKind>().Where(kind => kind != CheckKind.Unspecified).Select(kind => (int)kind);
+
     public async Task<CheckResult> ProbeAsync(CheckTask task)
     {
         using var timeoutSource = new CancellationTokenSource(TimeSpan.FromMilliseconds(task.TimeoutMs), _timeProvider);

@@ -154,6 +154,7 @@ internal sealed class AgentState(AgentProfile profile, ISampleSource source, Out
             TakesActions = ActionRunner is not null,
             PollsDevices = CheckRunner is not null,
         };
+        hello.CheckKinds.Add(CheckRunner is null ? [] : ProbeDispatcher.SupportedKinds);
         hello.Labels.Add(profile.Labels);
         hello.FailedCollectors.Add(Source.Failures);
         return hello;

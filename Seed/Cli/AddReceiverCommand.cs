@@ -17,7 +17,7 @@ internal sealed class AddReceiverCommand
     private readonly string _name;
     private readonly ChannelDependencies _dependencies;
     private readonly Dictionary<string, string> _secrets = new(StringComparer.Ordinal);
-    private readonly List<(ChannelField Field, string Value)> _fieldValues = [];
+    private readonly List<(FieldDefinition Field, string Value)> _fieldValues = [];
 
     private AddReceiverCommand(CommandInvocation run, string type, string name)
     {

@@ -30,12 +30,17 @@ internal sealed partial class ConfigService(IEnumerable<IConfigKind> kinds, Conf
 
     public IConfigKind? FindKind(string name) => _kinds.GetValueOrDefault(name);
 
-    public ConfigKindList ListKinds(Caller caller) => new()
+    public ConfigKindList ListKinds(Caller caller, string typesOf = "") => new()
     {
         Kinds =
         {
             _kinds.Values.Where(kind => caller.Has(kind.ReadPermission))
-                .Select(kind => new ConfigKindInfo { Name = kind.Name, Writable = caller.Has(kind.WritePermission) }),
+                .Select(kind => new ConfigKindInfo
+                {
+                    Name = kind.Name,
+                    Writable = caller.Has(kind.WritePermission),
+                    EntryTypes = { kind.Name == typesOf ? EntryTypes.Describe(typesOf) : [] },
+                }),
         },
     };
 

@@ -132,6 +132,7 @@ internal sealed class NodeRecord
             BootedMs = Hello.BootedMs,
             StartedMs = Hello.StartedMs,
             PollsDevices = Hello.PollsDevices,
+            CheckKinds = { Hello.CheckKinds },
             IsDevice = IsDevice,
         };
         identity.Labels.Add(Hello.Labels);

@@ -51,7 +51,7 @@ internal static class ConfigServiceCollectionExtensions
                 options.RulesFile,
                 CreateChannels(),
                 new Random(options.Random.Next())))
-            .AddHandler<ConfigService, ListConfigKinds>((service, _, caller) => service.ListKinds(caller))
+            .AddHandler<ConfigService, ListConfigKinds>((service, request, caller) => service.ListKinds(caller, request.TypesOf))
             .AddSingleton(provider =>
                 new RuleRequestHandler(provider.GetRequiredService<ActorSystem>().SelectTopLevelActor(SeedPaths.Router)))
             .AddRequestHandler<ListConfig>((provider, request, _) => provider.GetRequiredService<RuleRequestHandler>()
@@ -69,7 +69,7 @@ internal static class ConfigServiceCollectionExtensions
                 .AddWarningsAsync(request, provider.GetRequiredService<ConfigCommandHandler>().Save(request, caller)))
             .AddHandler<ConfigCommandHandler, KeepReceiver>((handler, request, caller) => handler.Save(request, caller))
             .AddHandler<ConfigCommandHandler, KeepMaintenance>((handler, request, caller) => handler.Save(request, caller))
-            .AddHandler<ConfigCommandHandler, ListReceiverTypes>((_, _, _) => StorableReceiverTypes.List())
+            .AddHandler<ConfigCommandHandler, ListReceiverTypes>((_, _, _) => EntryTypes.ListReceivers())
             .AddRequestHandler<TestReceiver>((provider, request, caller) =>
                 provider.GetRequiredService<ConfigCommandHandler>().TestAsync(request, caller));
 

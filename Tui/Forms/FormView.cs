@@ -258,6 +258,9 @@ internal sealed class FormView : View
                     MoveFocus(1);
                 }
             };
+
+            // Terminal.Gui would move the focus to a visible view that is added.
+            control.Visible = false;
             _controls.Add(field, control);
             Add(control);
         }

@@ -1,129 +1,75 @@
+using ClusterMonitor.Tui.Forms.Config;
+using Google.Protobuf;
 using Hocon;
 
 namespace ClusterMonitor.Tui.Forms;
 
-/// <summary>Adds a receiver. The types and their settings come from the seed's channel catalog.</summary>
-internal sealed class ReceiverForm : Form
+internal sealed class ReceiverForm : EntryForm
 {
-    public const string FormTitle = "New receiver";
-
     private const string EmailType = "email";
 
-    /// <summary>The types offered for a seed that predates the configuration store and cannot list its catalog.</summary>
-    private static readonly ReceiverTypeInfo[] LegacyTypes =
-    [
-        new()
-        {
-            Name = EmailType,
-            Fields =
-            {
-                Require("to", "Recipient address"),
-                Require("server", "SMTP server (HOST:PORT)"),
-                Require("from", "Sender address"),
-            },
-        },
-        new() { Name = "ntfy", Fields = { Require("topic", "Topic"), new ReceiverFieldInfo { Key = "url", Description = "Server URL" } } },
-        new()
-        {
-            Name = "webhook",
-            Fields = { Require("url", "Webhook URL"), new ReceiverFieldInfo { Key = "format", Description = "json, slack or mattermost" } },
-        },
-    ];
+    private readonly string _seedName;
 
-    private readonly FormField _typeField;
-    private readonly FormField _nameField = new("name", "ops", "Name used in rules and routes");
-    private readonly List<(ReceiverFieldInfo Info, FormField Field)> _settings;
-
-    public ReceiverForm(AppState state, IReadOnlyList<ReceiverTypeInfo> types)
+    public ReceiverForm(string seedName, ConfigItem? item, IReadOnlyList<ReceiverTypeInfo>? catalog = null)
+        : base(ConfigKind.Receivers, item, catalog)
     {
-        _typeField = new FormField("type", EmailType, $"Left, Right or Space selects one of {types.Count} types")
+        _seedName = seedName;
+        Message = new FormMessage("Send a test notification to verify the settings before you save.");
+        if (item is not null || TypeField.Text != EmailType || Settings.Find("tls")?.Field is not { } tls)
         {
-            Options = [.. types.Select(type => type.Name).OrderBy(name => name != EmailType)],
-        };
-        _settings = [.. types.SelectMany(
-            type => type.Fields.Where(info => !info.Advanced).Select(info => (info, CreateField(state, type, info))))];
-        Fields = [_typeField, .. _settings.Select(setting => setting.Field), _nameField];
-        Actions = [new FormAction("Send test", SendTest), new FormAction("Save", Save)];
-        Message = new FormMessage("A receiver is required for alert notifications. Send a test to verify the settings.");
-    }
-
-    public override string Title => FormTitle;
-
-    public override IReadOnlyList<FormField> Fields { get; }
-
-    public override IReadOnlyList<FormAction> Actions { get; }
-
-    public static Form Create(AppState state) =>
-        state.LiveFleet.Seed.SupportsConfig ? new ReceiverTypesLoader() : new ReceiverForm(state, LegacyTypes);
-
-    public string ToHocon()
-    {
-        var values = _settings
-            .Where(setting => setting.Field.IsApplicable() && setting.Field.Text.Trim().Length > 0)
-            .Select(setting => (setting.Info.Key, Text: setting.Field.Text.Trim()))
-            .Prepend((Key: "type", _typeField.Text))
-            .ToList();
-
-        // Local mail relays rarely support STARTTLS, which is the default TLS mode.
-        if (_typeField.Text == EmailType
-            && !values.Exists(value => value.Key == "tls")
-            && values.Exists(value => value.Key == "server" && HostAddress.IsLoopback(value.Text)))
-        {
-            values.Add(("tls", "none"));
+            return;
         }
 
-        if (_typeField.Text == EmailType && values.Contains(("tls", "none")))
-        {
-            values = values.ConvertAll(value => value.Key == "server" ? (value.Key, SmtpRelay.AddDefaultPort(value.Text)) : value);
-        }
+        Settings.Find("from")?.Field.Text = $"monitor@{(seedName.Length > 0 ? seedName : "localhost")}";
 
-        return new HoconObject(
-            [.. values.Select(
-                value => new KeyValuePair<string, HoconValue>(value.Key, new HoconScalar(value.Text, quoted: true, default)))],
-            default).ToHocon();
+        // Local relays rarely support STARTTLS, and port 465 requires implicit TLS.
+        var server = Settings.Find("server")!.Field;
+        Action selectTls = () => tls.Text = HostAddress.IsLoopback(server.Text.Trim()) ? "none"
+            : server.Text.Trim().EndsWith(":465", StringComparison.Ordinal) ? "implicit"
+            : "starttls";
+        server.OnEdited += selectTls;
+        tls.OnEdited += () => server.OnEdited -= selectTls;
+        server.Edit("localhost:25");
     }
 
-    private static ReceiverFieldInfo Require(string key, string description) =>
-        new() { Key = key, Description = description, Required = true };
+    public override IReadOnlyList<FormAction> Actions => [new FormAction("Send test", SendTest), .. base.Actions];
 
-    private FormField CreateField(AppState state, ReceiverTypeInfo type, ReceiverFieldInfo info)
+    public static Form Create(AppState state) => new ReceiverForm(state.LiveFleet.Seed.Name, item: null);
+
+    protected override EntryForm Recreate(ConfigItem? item, IReadOnlyList<ReceiverTypeInfo> catalog) =>
+        new ReceiverForm(_seedName, item, catalog);
+
+    protected override string SuggestName() => TypeField.Text;
+
+    protected override IMessage CreateLegacyRequest(string body) => new KeepReceiver { Name = Name, Receiver = body };
+
+    protected override HoconObject CreateBody(Func<FormField, bool> isOmitted)
     {
-        var text = (type.Name, info.Key) switch
-        {
-            (EmailType, "server") => "localhost:25",
-            (EmailType, "from") => $"monitor@{(state.LiveFleet.Seed.Name.Length > 0 ? state.LiveFleet.Seed.Name : "localhost")}",
-            _ => "",
-        };
-        return new FormField(info.Key, text, info.Required ? info.Description : $"Optional. {info.Description}")
-        {
-            // Do not mask URLs, so that users can check them for typos.
-            IsMasked = info.Secret && info.Key != "url",
-            IsApplicable = () => _typeField.Text == type.Name,
-        };
+        var body = base.CreateBody(isOmitted).WithValue(["type"], FieldText.Quote(TypeField.Text));
+
+        // An unchanged server is kept as it is, because the seed would require the password again.
+        var isRelay = TypeField.Text == EmailType && Settings.GetText("tls") == "none"
+            && Settings.Fields.Any(entry => entry is { Info.Key: "server" or "tls", IsChanged: true });
+        return isRelay ? body.WithValue(["server"], FieldText.Quote(SmtpRelay.AddDefaultPort(Settings.GetText("server")))) : body;
     }
 
     private void SendTest(AppState state)
     {
-        if (Validate())
+        if (!Validate(state))
         {
-            SendCommand(state, new TestReceiver { Name = _nameField.Text.Trim(), Receiver = ToHocon() });
+            return;
         }
-    }
 
-    private void Save(AppState state)
-    {
-        if (Validate())
+        Message = new FormMessage("sending a test notification");
+        state.Send(state.WithUser(new TestReceiver { Name = Name, Receiver = ConfigJson.Serialize(CreateBody(_ => false)) }), response =>
         {
-            var name = _nameField.Text.Trim();
-            SendCommand(
-                state, CreateAddRequest(state, "receivers", name, ToHocon()) ?? new KeepReceiver { Name = name, Receiver = ToHocon() });
-        }
-    }
-
-    private bool Validate()
-    {
-        var missing = _settings.Find(s => s.Info.Required && s.Field.IsApplicable() && s.Field.Text.Trim().Length == 0).Info;
-        Message = missing is null ? Message : new FormMessage($"\"{missing.Key}\" is required: {missing.Description}", false);
-        return missing is null;
+            Message = response is OperatorDone done
+                ? new FormMessage(done.Text, true)
+                : new FormMessage((response as QueryRefused)?.Text ?? "no response; check the address of the destination", false);
+            if (response is QueryRefused rejection)
+            {
+                OnRejected(state, rejection);
+            }
+        });
     }
 }

@@ -1,56 +1,273 @@
 using ClusterMonitor.Tui.Fleet;
+using ClusterMonitor.Tui.Forms.Config;
+using Google.Protobuf;
+using Hocon;
 
 namespace ClusterMonitor.Tui.Forms;
 
-/// <summary>Creates a threshold alert rule for the selected metric.</summary>
-internal sealed class RuleForm : BacktestedRuleForm
+/// <summary>Adds or edits an alert rule. During editing, the form shows how often the rule would have fired in the last 24 hours.</summary>
+internal sealed class RuleForm : EntryForm
 {
-    private readonly FormField _metric;
-    private readonly FormField _comparison = new(
-        "Condition", "above", "Space selects above or below")
-    { Options = ["above", "below"] };
-    private readonly FormField _threshold;
-    private readonly FormField _average = new("Average over", "", "A window such as 5m. Leave empty to test each sample");
-    private readonly FormField _nodes = new("Nodes", "*", "Names or labels, such as web-* or role=web, or * for all");
+    private const string MetricKey = "metric";
+    private const string OverridesKey = "overrides";
+    private const string AverageKey = "average";
+    private const string SuggestedDuration = "1m";
 
-    /// <param name="value">The current value of the metric, or NaN if it is unknown.</param>
-    public RuleForm(MetricSelection metric, double value, string unit)
+    private readonly List<RuleOverrideFields> _overrides = [];
+    private ReplayAnswer? _replay;
+    private bool _isDurationEdited;
+
+    public RuleForm(ConfigItem? item, IReadOnlyList<ReceiverTypeInfo>? catalog = null)
+        : base(ConfigKind.Rules, item, catalog)
     {
-        _metric = new FormField("Metric", metric.Text, "cpu, mem, disk, rx, tx, load or any metric name");
-        _threshold = new FormField("Threshold", RuleDraft.SuggestThreshold(value, unit), "A value such as 90%, 50MB or 16");
-        Fields = [_metric, _comparison, _threshold, _average, Duration, _nodes, Severity, RuleName];
-
-        // The suggested duration would delay the alert beyond the window of the average.
-        var suggestedDuration = Duration.Text;
-        _average.OnEdited = () => Duration.Text = _average.Text.Trim().Length > 0 ? "" : suggestedDuration;
-        Duration.OnEdited = () => _average.OnEdited = null;
-    }
-
-    public override string Title => "New alert rule";
-
-    public override IReadOnlyList<FormField> Fields { get; }
-
-    protected override bool IsAbove => _comparison.Text == "above";
-
-    protected override (string Name, string Hocon)? CreateRule(out string error)
-    {
-        var metric = MetricSelection.Parse(_metric.Text.Trim(), out error);
-        error = error.Length == 0 && _threshold.Text.Trim().Length == 0 ? "threshold is required" : error;
-        if (error.Length > 0)
+        foreach (var entry in AllSettings)
         {
-            return null;
+            ConfigureThreshold(entry);
+            if (entry.Info.Key == MetricKey)
+            {
+                entry.Field.Validate = text => entry.IsChanged && MetricSelection.Parse(text, out var error) is null ? error : null;
+            }
         }
 
-        var draft = new RuleDraft
+        if (item is null)
         {
-            Metric = metric!,
-            FiresAboveThreshold = IsAbove,
-            Threshold = _threshold.Text.Trim(),
-            Average = _average.Text.Trim(),
-            Duration = Duration.Text.Trim(),
-            NodePatterns = _nodes.Text,
-            Severity = Severity.Text,
+            AddSuggestions();
+            return;
+        }
+
+        foreach (var (key, value) in (Stored.Find([OverridesKey]) as HoconObject)?.Fields ?? [])
+        {
+            if (value is HoconObject block)
+            {
+                AddOverride(key, block);
+            }
+        }
+
+        AddOverride("", HoconObject.Empty);
+    }
+
+    /// <summary>Creates a form for a threshold rule on a metric.</summary>
+    /// <param name="value">The current value of the metric, or NaN if it is unknown.</param>
+    public RuleForm(MetricSelection metric, double value, string unit)
+        : this(item: null)
+    {
+        Settings.Find(MetricKey)!.Field.Edit(metric.Text);
+        Settings.Find("above")!.Field.Edit(MetricRule.SuggestThreshold(value, unit));
+    }
+
+    public override string Title => Item is null ? "New alert rule" : base.Title;
+
+    public override int PreviewHeight => _replay?.Series is [{ Values.TimeMs.Count: > 0 }, ..] ? BacktestChart.Height : 0;
+
+    protected override IEnumerable<FormField> ExtraFields => _overrides.SelectMany(row => row.Fields);
+
+    private string Comparison => Settings.GetText(RuleCatalog.ComparisonKey);
+
+    private string SubjectNoun => TypeField.Text.StartsWith("service", StringComparison.Ordinal) ? "check" : "node";
+
+    /// <summary>Gets the metric that the user entered, or null if it is unchanged or invalid.</summary>
+    private MetricSelection? EnteredMetric =>
+        Settings.Find(MetricKey) is { IsChanged: true } entry ? MetricSelection.Parse(entry.Field.Text.Trim(), out _) : null;
+
+    private bool IsRatio => EnteredMetric is { } metric
+        ? metric.Column?.Unit == "1" || metric.GetSelector().Metric.EndsWith("utilization", StringComparison.Ordinal)
+        : TypeField.Text == MetricKey && Settings.Fields.Any(entry => IsThreshold(entry) && entry.InitialText.EndsWith('%'));
+
+    /// <param name="type">The key of a type in <see cref="RuleCatalog"/>.</param>
+    public static RuleForm CreateForType(string type)
+    {
+        var form = new RuleForm(item: null);
+        form.TypeField.Edit(type);
+        form.FieldToFocus = form.Settings.Fields[0].Field;
+        return form;
+    }
+
+    public override IEnumerable<SeedRequest> GetRequests(AppState state) => CreateDraft() is { } rule
+        ? base.GetRequests(state).Append(RuleBacktest.CreateRequest(Name, rule, Item is not null, state.Clock.SeedNowMs, response =>
+        {
+            // Ignore a stale response, and do not hide an error of the last submission.
+            if (CreateDraft() == rule)
+            {
+                _replay = response as ReplayAnswer;
+                Message = Fields.Any(field => field.Error.Length > 0) ? Message : RuleBacktest.Describe(response, SubjectNoun);
+            }
+        }))
+        : base.GetRequests(state);
+
+    public override void DrawPreview(Screen screen, Rect area, Theme theme)
+    {
+        if (_replay?.Series is [var series, ..])
+        {
+            BacktestChart.Draw(screen, area, theme, series, _replay.ToMs, isAbove: Comparison is not ("below" or "fewer-than"));
+        }
+    }
+
+    protected override EntryForm Recreate(ConfigItem? item, IReadOnlyList<ReceiverTypeInfo> catalog) => new RuleForm(item, catalog);
+
+    protected override IMessage CreateLegacyRequest(string body) => new KeepRule { Name = Name, Rule = body, Remark = Message.Text };
+
+    protected override string SuggestName()
+    {
+        var subject = Settings.GetText(TypeField.Text);
+        var template = Settings.Find(RuleCatalog.TemplateKey)?.Info.Choices.FirstOrDefault(c => c.Presets.Values.Contains(subject));
+        return (subject.Length == 0 ? "" : TypeField.Text switch
+        {
+            MetricKey => $"{subject.Split('{')[0].Replace("system.", "", StringComparison.Ordinal)} {Comparison} {GetThreshold()}",
+            "query" => template?.Label ?? "query",
+            var type => $"{type} {subject}",
+        }).Replace('.', '-').ToLowerInvariant();
+
+        string GetThreshold() => Settings.Find(Comparison) is { IsFlag: false } threshold ? threshold.Field.Text : "";
+    }
+
+    protected override HoconObject CreateBody(Func<FormField, bool> isOmitted)
+    {
+        var body = base.CreateBody(isOmitted);
+        if (EnteredMetric is { } metric)
+        {
+            var selection = new HoconObject(MetricRule.GetMetricFields(metric), default);
+            body = body.WithValue([MetricKey], null).Over(selection);
+            if (Item is null && Comparison is "above" or "below" && !body.TryGet("text", out _))
+            {
+                body = body.WithValue(["text"], FieldText.Quote($"{{node}}: {metric.Title} is {{value}}, {Comparison} {{limit}}"));
+            }
+        }
+
+        // The seed shortens an inherited window if the entry sets "for", so store the window that the form shows.
+        if (Settings.Find("for") is { IsChanged: true } && !body.TryGet(AverageKey, out _) && Inherited.Find([AverageKey]) is { } window)
+        {
+            body = body.WithValue([AverageKey], window);
+        }
+
+        if (_overrides.TrueForAll(row => row.Key == row.StoredKey && row.Settings.Fields.All(entry => IsUnchanged(entry))))
+        {
+            return body;
+        }
+
+        // The order is preserved, because the last matching pattern wins.
+        var overrides = _overrides.Where(row => row.Key.Length > 0 && !isOmitted(row.Target))
+            .Select(row => KeyValuePair.Create(row.Key, (HoconValue)row.Settings.CreateBody(isOmitted)))
+            .DistinctBy(row => row.Key)
+            .ToList();
+        return body.WithValue([OverridesKey], overrides.Count > 0 ? new HoconObject(overrides, default) : null);
+
+        static bool IsUnchanged(EntryField entry) => !entry.Field.IsApplicable() ? !entry.WasApplicable : !entry.IsChanged;
+    }
+
+    protected override FormField? FindField(IReadOnlyList<string> path) =>
+        path is [OverridesKey, var key, ..] && _overrides.Find(row => row.Key == key) is { } match
+            ? (path.Count > 2 ? match.Settings.Find(path[2])?.Field : null) ?? match.Target
+            : base.FindField(path);
+
+    protected override List<string> CopyChanges(EntryForm previous)
+    {
+        var overwritten = base.CopyChanges(previous);
+        foreach (var source in ((RuleForm)previous)._overrides)
+        {
+            var target = _overrides.Find(row => row.StoredKey.Length > 0 && (row.StoredKey == source.StoredKey || row.Key == source.Key));
+            if (source.Key != source.StoredKey || source.Settings.Fields.Any(entry => entry.IsChanged && entry.Field.IsApplicable()))
+            {
+                target ??= _overrides[^1];
+                target.Target.Edit(source.Target.Text);
+                overwritten.AddRange(CopyChanges(source.Settings, target.Settings));
+            }
+        }
+
+        return overwritten;
+    }
+
+    protected override IEnumerable<string> GetWarnings(AppState state) => SubjectNoun != "node" ? [] : FindUnmatchedNodes(
+        state,
+        FieldText.SplitTerms(Settings.Find("nodes") is { IsChanged: true } nodes ? nodes.Field.Text : "")
+            .Concat(_overrides.Where(row => row.Key.Length > 0 && row.Key != row.StoredKey).Select(row => row.Key)));
+
+    private static bool IsThreshold(EntryField entry) => entry.Info.Key is "above" or "below" or "reaches" or "clear";
+
+    /// <summary>Returns the rule to backtest, or null if a field is invalid.</summary>
+    private string? CreateDraft() => Fields.All(field => field.FindError().Length == 0) ? CreateBody(_ => false).ToHocon() : null;
+
+    /// <summary>Reads a bare number from 1 upward as a percentage if the metric is a ratio, which cannot exceed 1.</summary>
+    private void ConfigureThreshold(EntryField entry)
+    {
+        if (IsThreshold(entry))
+        {
+            entry.Normalize = text =>
+                IsRatio && FormField.IsNumber(text) && double.Parse(text, CultureInfo.InvariantCulture) >= 1 ? text + "%" : text;
+            entry.Field.OnEdited += () => entry.Field.Unit = entry.Normalize(entry.Field.Text.Trim()).EndsWith('%') ? "%" : "";
+        }
+    }
+
+    private void AddSuggestions()
+    {
+        foreach (var (info, field) in AllSettings)
+        {
+            field.OnEdited += info.Key switch
+            {
+                "for" => () => _isDurationEdited = true,
+                AverageKey or RuleCatalog.ComparisonKey => SuggestDuration,
+                RuleCatalog.TemplateKey => ApplyTemplate,
+                _ => null,
+            };
+        }
+
+        TypeField.OnEdited = () =>
+        {
+            _replay = null;
+            Message = new FormMessage("");
+            SuggestDuration();
+            if (Settings.GetText(TypeField.Text).Length == 0)
+            {
+                ApplyTemplate();
+            }
         };
-        return (draft.Name, draft.ToHocon());
+        SuggestDuration();
+    }
+
+    /// <summary>
+    /// Suggests no duration for a rule that has a window. Otherwise, a burst of log lines would leave the window before the alert fires,
+    /// and an average would fire later than its window implies.
+    /// </summary>
+    private void SuggestDuration()
+    {
+        var hasWindow = TypeField.Text == "log"
+            || Settings.Find(AverageKey)?.Field is { Text.Length: > 0 } average && average.IsApplicable();
+        if (!_isDurationEdited)
+        {
+            Settings.Find("for")?.Field.Text = hasWindow ? "" : SuggestedDuration;
+        }
+    }
+
+    private void ApplyTemplate()
+    {
+        var template = Settings.Find(RuleCatalog.TemplateKey);
+        foreach (var (key, text) in template?.Info.Choices.First(choice => choice.Value == template.Field.Text).Presets ?? [])
+        {
+            Settings.Find(key)?.Field.Edit(text);
+        }
+    }
+
+    /// <summary>Adds the fields of an override. The list always ends with an empty override, so that another one can be entered.</summary>
+    private void AddOverride(string key, HoconObject stored)
+    {
+        var row = new RuleOverrideFields(key, stored, Settings, ShowAdvanced, SubjectNoun);
+        _overrides.Add(row);
+        foreach (var entry in row.Settings.Fields)
+        {
+            ConfigureThreshold(entry);
+        }
+
+        row.Target.Validate = text =>
+            text != key && text.AsSpan().ContainsAny(',', ' ') ? "must be one name, pattern or label; add an override for each"
+            : _overrides.Find(other => other.Key == text) != row ? "already has an override"
+            : text != key && row.Settings.CreateBody(field => field.FindError().Length > 0).Fields.Count == 0
+                && row.Settings.Fields.All(entry => !entry.IsChanged) ? "change at least one of the settings below, or clear this field"
+            : null;
+        row.Target.OnEdited = () =>
+        {
+            if (row == _overrides[^1] && row.Key.Length > 0)
+            {
+                AddOverride("", HoconObject.Empty);
+            }
+        };
     }
 }

@@ -11,7 +11,6 @@ internal static class CheckReader
 
     private const int MaxNameLength = 64;
     private const int DefaultExpiryDays = 14;
-    private const int DefaultLocationCount = 3;
 
     /// <exception cref="HoconException">The file is invalid. The message includes the source position, key and allowed values.</exception>
     public static IReadOnlyList<Check> Read(HoconObject file)
@@ -69,12 +68,13 @@ internal static class CheckReader
         ExpectationReader.Read(fields, task);
         task.Snmp?.Profiles = SnmpProfileSettings.Read(fields, block);
 
-        var (from, locationCount) = ReadLocations(fields, target.Kind);
+        var type = CheckCatalog.Get(target.Kind);
+        var (from, locationCount) = ReadLocations(fields, type);
         var check = new Check(name, task)
         {
             LocationSelector = from,
             LocationCount = locationCount,
-            Quorum = fields.GetInt32("quorum", GetDefaultQuorum(target.Kind, locationCount), min: 1),
+            Quorum = fields.GetInt32("quorum", type.DefaultQuorum ?? locationCount, min: 1),
             MaxResponseTimeMs = fields.Contains("slower-than") ? ReadDurationMs(fields, "slower-than", 0, 1, task.TimeoutMs) : 0,
             HostNodeName = fields.GetOptionalString("runs-on") ?? "",
             Labels = fields.GetDictionary("labels"),
@@ -113,13 +113,9 @@ internal static class CheckReader
         Check = name,
         Kind = target.Kind,
         Target = target.Text,
-        IntervalMs = target.Kind == CheckKind.Snmp ? 30_000 : 10_000,
-        TimeoutMs = target.Kind == CheckKind.Snmp ? 10_000 : 5_000,
+        IntervalMs = CheckCatalog.Get(target.Kind).DefaultIntervalMs,
+        TimeoutMs = CheckCatalog.Get(target.Kind).DefaultTimeoutMs,
     };
-
-    /// <summary>Devices often accept SNMP from only a few addresses, so a device is down only if all of its locations fail.</summary>
-    private static int GetDefaultQuorum(CheckKind kind, int locationCount) =>
-        kind == CheckKind.Snmp ? locationCount : IsPerNodeCheck(kind) ? 1 : 2;
 
     private static Check ApplyRevisionAndDefaults(Check check, bool hasMinDaysValid)
     {
@@ -131,9 +127,6 @@ internal static class CheckReader
         check.Task.AllowWarnings = usesDefault || check.Task.Kind == CheckKind.Version || check.Task.Tls is { Days: > 0 };
         return check;
     }
-
-    /// <summary>Returns true for check kinds that inspect each node individually instead of a shared target.</summary>
-    private static bool IsPerNodeCheck(CheckKind kind) => kind is CheckKind.Process or CheckKind.Command;
 
     private static int ReadDurationMs(ConfigBlock fields, string key, int defaultMs, int minMs, int maxMs) =>
         fields.ReadDurationMs(key, defaultMs) is var durationMs && durationMs >= minMs && durationMs <= maxMs ? (int)durationMs
@@ -148,16 +141,16 @@ internal static class CheckReader
     private static string FormatLimit(int durationMs) => ConfigBlock.FormatDuration(TimeSpan.FromMilliseconds(durationMs));
 
     /// <summary>Reads the <c>from</c> selector (<c>all</c>, names or labels) and the number of <c>locations</c>.</summary>
-    private static (NodeSelector From, int Locations) ReadLocations(ConfigBlock fields, CheckKind kind)
+    private static (NodeSelector From, int Locations) ReadLocations(ConfigBlock fields, CheckType type)
     {
-        if (IsPerNodeCheck(kind) && !fields.Contains("from"))
+        if (type.IsPerNode && !fields.Contains("from"))
         {
             throw fields.CreateError(
                 "\"from\" is required for this check type; set from = all, from = \"web-*\" or from { LABEL = VALUE }");
         }
 
         var from = NodeSelector.All;
-        var locationCount = DefaultLocationCount;
+        var locationCount = CheckType.DefaultLocationCount;
         if (fields.IsBlock("from"))
         {
             from = new NodeSelector(Patterns.Any, fields.ReadKeyedPatterns("from"));
@@ -170,7 +163,7 @@ internal static class CheckReader
                 : (new NodeSelector(fields.ReadHostPatterns("from"), KeyedPatterns.Any), Math.Max(locationCount, names.Length));
         }
 
-        locationCount = IsPerNodeCheck(kind) ? int.MaxValue : locationCount;
+        locationCount = type.IsPerNode ? int.MaxValue : locationCount;
         return fields.GetOptionalString("locations") switch
         {
             null => (from, locationCount),

@@ -72,7 +72,9 @@ internal static class ExpectationReader
                 && statusCode is >= 100 and <= 599
                 ? statusCode
                 : throw fields.CreateError(
-                    "status", $"has invalid value \"{status}\"; expected HTTP status codes such as 200 or [200, 301]"));
+                    "status",
+                    $"has invalid value \"{status}\"; expected HTTP status codes such as 200 or [200, 301]. "
+                        + "If it is not set, 200 to 399 are accepted"));
         }
 
         ReadJson(fields, http);

@@ -10,10 +10,17 @@ internal sealed record ProbeLocation(
     /// <summary>Whether the node is a device, which can host the target of a check but cannot run checks.</summary>
     public bool IsDevice => DeviceNode.IsDeviceId(NodeId);
 
-    /// <summary>Whether the agent supports SNMP checks.</summary>
+    /// <summary>Whether an agent without <see cref="CheckKinds"/> supports SNMP checks.</summary>
     public bool PollsDevices { get; init; }
+
+    /// <summary>The <see cref="CheckKind"/> values that the agent announced. Empty for an agent that predates this list.</summary>
+    public ImmutableArray<int> CheckKinds { get; init; } = [];
 
     public bool CanProbe => Status.State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect;
 
     public bool IsUnavailable => Status.State is AvailabilityState.AvailabilityUnreachable or AvailabilityState.AvailabilityDown;
+
+    public bool Supports(CheckKind kind) => CheckKinds.IsEmpty
+        ? kind <= CheckKind.Version || (kind == CheckKind.Snmp && PollsDevices)
+        : CheckKinds.Contains((int)kind);
 }

@@ -44,6 +44,7 @@ internal sealed class ProbeLocationRegistry(string localNodeName)
                 Incarnation = identity.Incarnation,
                 Host = ParseHost(identity.Address),
                 PollsDevices = identity.PollsDevices,
+                CheckKinds = [.. identity.CheckKinds],
             };
         }
 
@@ -139,7 +140,7 @@ internal sealed class ProbeLocationRegistry(string localNodeName)
         .OrderBy(p => p.NodeId, StringComparer.Ordinal);
 
     public bool CanRun(Check check, ProbeLocation location, ClockReading now) =>
-        (location.PollsDevices || !check.IsDevice)
+        location.Supports(check.Task.Kind)
             && (FindRejection(check, location) is not { } rejection || now.MonotonicMs >= rejection.RetryAtMonotonicMs);
 
     public IEnumerable<PlaceSeen> GetRejectedResults(Check check) =>
@@ -149,11 +150,11 @@ internal sealed class ProbeLocationRegistry(string localNodeName)
         !All.Any() ? "no agent has reported yet"
         : GetRejectedResults(check).FirstOrDefault() is { } rejected
             ? $"no agent can run this check: {rejected.Node}: {rejected.Last?.Reason}"
-        : All.Any(p => p.CanProbe && (p.PollsDevices || !check.IsDevice) && check.LocationSelector.Matches(p.Name, p.Labels))
+        : All.Any(p => p.CanProbe && p.Supports(check.Task.Kind) && check.LocationSelector.Matches(p.Name, p.Labels))
             ? $"the selected agents have reached the limit of {CheckAssignmentPlanner.MaxChecksPerAgent} checks or "
                 + $"{CheckAssignmentPlanner.MaxBytesPerAgent >> 20} MiB of check settings; add agents or reduce \"locations\""
         : All.Any(p => p.CanProbe && check.LocationSelector.Matches(p.Name, p.Labels))
-            ? "the selected agents do not support SNMP; upgrade them"
+            ? $"the selected agents do not support {CheckCatalog.Get(check.Task.Kind).Label} checks; upgrade them"
         : All.Any(p => check.LocationSelector.Matches(p.Name, p.Labels)) ? AgentsOfflineReason
         : "no node matches the check's \"from\" setting";
 

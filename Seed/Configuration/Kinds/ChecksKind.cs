@@ -12,12 +12,12 @@ internal sealed class ChecksKind(ConfigFileCache<Dictionary<string, HoconObject>
     /// </summary>
     private static readonly FrozenSet<string> PublicKeys =
     [
-        .. Enum.GetValues<CheckKind>().Where(kind => kind != CheckKind.Unspecified).Select(kind => kind.Word()),
-        "enabled", "every", "timeout", "from", "locations", "quorum", "slower-than", "runs-on", "labels", "min-days-valid",
-        "tls-skip-verify", "name", "type", "server", "values", "match", "current-version", "text", "json", "method", "min-size", "max-size",
-        "response-headers", "status", "snmp-version", "user", "auth-protocol", "privacy-protocol", "exclude-mibs",
-        "profile", "profiles", "oids",
+        ConfigBody.EnabledKey,
+        .. GetKeys(field => !field.IsSecret).Except(GetKeys(field => field.IsSecret)),
     ];
+
+    /// <summary>Includes <c>any-chain</c>, the legacy name of <c>tls-skip-verify</c>.</summary>
+    private static readonly string[] AllDestinationKeys = [.. GetKeys(field => field.IsDestination), "any-chain"];
 
     public string Name => ChecksFile.Kind;
 
@@ -25,15 +25,12 @@ internal sealed class ChecksKind(ConfigFileCache<Dictionary<string, HoconObject>
 
     public Permission WritePermission => Permission.Configure;
 
-    /// <summary>
-    /// Includes <c>any-chain</c>, the legacy name of <c>tls-skip-verify</c>, and custom OIDs, which can read a device's community table.
-    /// </summary>
-    public IEnumerable<string> DestinationKeys =>
-        ["http", "version", "tls-skip-verify", "any-chain", "snmp", "auth-protocol", "privacy-protocol", "profiles", "oids"];
+    public IEnumerable<string> DestinationKeys => AllDestinationKeys;
 
     public IReadOnlyDictionary<string, HoconObject> GetFileEntries(ConfigSnapshot snapshot) => file.Get();
 
-    public bool IsSecret(HoconObject body, IReadOnlyList<string> path) => path is ["http" or "version"]
+    public bool IsSecret(HoconObject body, IReadOnlyList<string> path) =>
+        path is [var key] && CheckCatalog.Find(key)?.Syntax == TargetSyntax.Url
         ? body.Find(path) is HoconScalar url && CheckTarget.RedactTokens(url.Text) != url.Text
         : !PublicKeys.Contains(path[0]) && LegacyKeyMap.ChecksFile.Upgrade(body, [Name]).TryGet(path[0], out _);
 
@@ -65,6 +62,9 @@ internal sealed class ChecksKind(ConfigFileCache<Dictionary<string, HoconObject>
 
     public string Export(IReadOnlyList<KeyValuePair<string, HoconObject>> entries) =>
         new HoconObject([.. entries.Select(entry => KeyValuePair.Create(entry.Key, (HoconValue)entry.Value))], default).ToHocon();
+
+    private static IEnumerable<string> GetKeys(Func<FieldDefinition, bool> predicate) =>
+        CheckCatalog.Types.SelectMany(type => type.Fields).Where(predicate).Select(field => field.RootKey).Distinct();
 
     /// <summary>Parses a check even if it is paused. Returns null if the check is invalid, because such a check does not run.</summary>
     private static Check? TryRead(string name, Func<HoconObject> getBody)

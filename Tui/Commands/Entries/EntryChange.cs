@@ -28,7 +28,8 @@ internal sealed record EntryChange(IReadOnlyList<string> Path, HoconValue? Value
         try
         {
             // Booleans and integers are unquoted so that the API returns them with their JSON type.
-            var isTyped = !ConfigKind.IsSecret(key) && (text is "true" or "false" || (text.Length > 0 && text.All(char.IsAsciiDigit)));
+            var isTyped = !ConfigValueText.IsSecretText(key)
+                && (text is "true" or "false" || (text.Length > 0 && text.All(char.IsAsciiDigit)));
             return new EntryChange(path, isTyped ? new HoconScalar(text, quoted: false, default) : ConfigValueText.Parse(key, text));
         }
         catch (HoconException)

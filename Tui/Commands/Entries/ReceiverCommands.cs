@@ -81,8 +81,8 @@ internal static class ReceiverCommands
         return await session.AddAsync(name, body).ConfigureAwait(false);
     }
 
-    private static EntryChange ToChange((ChannelField Field, string Value) setting) =>
-        setting.Field.Type == ChannelFieldType.List && setting.Value.Split(',', StringSplitOptions.TrimEntries) is { Length: > 1 } items
+    private static EntryChange ToChange((FieldDefinition Field, string Value) setting) =>
+        setting.Field.Type == FieldType.List && setting.Value.Split(',', StringSplitOptions.TrimEntries) is { Length: > 1 } items
             ? new([setting.Field.Key], new HoconArray([.. items.Select(item => new HoconScalar(item, quoted: true, default))], default))
             : EntryChange.Set(setting.Field.Key, setting.Value);
 

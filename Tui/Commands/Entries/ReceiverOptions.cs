@@ -6,7 +6,7 @@ namespace ClusterMonitor.Tui.Commands.Entries;
 internal sealed class ReceiverOptions
 {
     private readonly Option<string> _name;
-    private readonly List<(ChannelField Field, Option<string?> Option)> _options;
+    private readonly List<(FieldDefinition Field, Option<string?> Option)> _options;
     private readonly bool _isStored;
 
     /// <param name="isStored">Whether the receiver is saved in the store instead of the rules file.</param>
@@ -27,7 +27,7 @@ internal sealed class ReceiverOptions
         _options =
         [
             .. channel.Fields
-                .Where(field => field.Type != ChannelFieldType.Map && !(isStored && field.Key == ChannelCatalog.CaFileKey))
+                .Where(field => field.Type != FieldType.Map && !(isStored && field.Key == ChannelCatalog.CaFileKey))
                 .Select(field => isStored ? AdaptForStore(field) : field)
                 .Select(field => (field, CreateOption(field))),
         ];
@@ -44,12 +44,12 @@ internal sealed class ReceiverOptions
     /// <summary>Returns the settings that have a value. On a terminal, prompts for those that are not given as options.</summary>
     /// <param name="findChat">Discovers the chat of a Telegram receiver, or null to prompt for it.</param>
     /// <exception cref="UsageError">A required setting is missing.</exception>
-    public async Task<List<(ChannelField Field, string Value)>> ReadAsync(CommandInvocation run, TelegramChatFinder? findChat)
+    public async Task<List<(FieldDefinition Field, string Value)>> ReadAsync(CommandInvocation run, TelegramChatFinder? findChat)
     {
         // For compatibility, `Seed notify add` prompts for optional settings even if all required options are given.
         var canPrompt = run.Context.Terminals.IsInputTerminal
             && (!run.Context.IsUnifiedCli || _options.Exists(o => !o.Field.IsOptional && run.Arguments.GetValue(o.Option) is null));
-        var values = new List<(ChannelField Field, string Value)>();
+        var values = new List<(FieldDefinition Field, string Value)>();
         foreach (var (field, option) in _options)
         {
             var value = run.Arguments.GetValue(option);
@@ -72,14 +72,14 @@ internal sealed class ReceiverOptions
         string? Find(string key) => values.Find(entry => entry.Field.Key == key).Value;
     }
 
-    private ChannelField AdaptForStore(ChannelField field) => field switch
+    private FieldDefinition AdaptForStore(FieldDefinition field) => field switch
     {
         { Key: "from" } when Type == "email" => field with { IsOptional = true, Default = "monitor@SEED-NAME" },
-        { Type: ChannelFieldType.List } => field with { Hint = $"{field.Hint}{(field.Hint.Length > 0 ? "; " : "")}comma-separated" },
+        { Type: FieldType.List } => field with { Hint = $"{field.Hint}{(field.Hint.Length > 0 ? "; " : "")}comma-separated" },
         _ => field,
     };
 
-    private Option<string?> CreateOption(ChannelField field) => new($"--{field.Key}")
+    private Option<string?> CreateOption(FieldDefinition field) => new($"--{field.Key}")
     {
         HelpName = field.IsSecret ? "SECRET" : "TEXT",
         Description = field.IsSecret && !_isStored
@@ -88,7 +88,7 @@ internal sealed class ReceiverOptions
     };
 
     /// <returns>The entered value, or an empty string if an optional field was skipped.</returns>
-    private string Prompt(ProgramContext context, ChannelField field, bool canPrompt)
+    private string Prompt(ProgramContext context, FieldDefinition field, bool canPrompt)
     {
         if (canPrompt && !field.IsAdvanced)
         {

@@ -66,7 +66,7 @@ internal static class RuleCommands
         // A shorthand selects its own series, so clear the previous metric's series filter.
         string[] replacedKeys = selection.Column is null ? [] : ["attributes", "sum"];
         return replacedKeys.Select(key => new EntryChange([key], null) { IsOptional = true })
-            .Concat(new RuleDraft { Metric = selection }.GetMetricFields().Select(field => new EntryChange([field.Key], field.Value)));
+            .Concat(MetricRule.GetMetricFields(selection).Select(field => new EntryChange([field.Key], field.Value)));
     }
 
     private static async Task<int> TestAsync(EntrySession session, string name, List<EntryChange> changes, string since)

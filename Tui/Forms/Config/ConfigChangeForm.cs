@@ -24,20 +24,35 @@ internal abstract class ConfigChangeForm : Form
             var text = response switch
             {
                 ConfigResult result => string.Join("\nWarning: ", result.Warnings.Prepend(successText)),
+                OperatorDone done => done.Text,
                 QueryRefused { Reason: QueryRefusal.PreconditionFailed } when conflictText is not null => conflictText,
                 QueryRefused refused => refused.Text,
                 _ => AppState.UnknownOutcomeMessage,
             };
-            Message = new FormMessage(text, response is ConfigResult);
+            var succeeded = response is ConfigResult or OperatorDone;
+            Message = new FormMessage(text, succeeded);
             if (state.Form != this)
             {
-                state.Notice = (text.Replace('\n', ' '), response is ConfigResult);
+                state.Notice = (text.Replace('\n', ' '), succeeded);
             }
-            else if (response is ConfigResult saved)
+            else if (response is QueryRefused rejection)
             {
-                state.Form = saved.Warnings.Count > 0 ? new MessageForm(Title, text) : null;
-                state.Notice = (successText, true);
+                OnRejected(state, rejection);
+            }
+            else if (succeeded)
+            {
+                var warnings = ((response as ConfigResult)?.Warnings ?? []).Concat(GetWarnings(state)).Distinct().ToList();
+                state.Form = warnings.Count > 0 ? new MessageForm(Title, string.Join("\nWarning: ", warnings.Prepend(successText))) : null;
+                state.Notice = (response is OperatorDone ? text : successText, true);
             }
         });
     }
+
+    /// <summary>Called after the seed has rejected the change and the form shows its message.</summary>
+    protected virtual void OnRejected(AppState state, QueryRefused rejection)
+    {
+    }
+
+    /// <summary>Returns the warnings to show after the change is saved, in addition to those of the seed.</summary>
+    protected virtual IEnumerable<string> GetWarnings(AppState state) => [];
 }

@@ -9,7 +9,7 @@ internal static class ConfigEditor
     {
         if (EnsureSupported(state))
         {
-            state.Form = new ConfigEntryForm(kind, item: null);
+            state.Form = CreateForm(state, kind, item: null);
         }
     }
 
@@ -17,21 +17,27 @@ internal static class ConfigEditor
     {
         if (EnsureSupported(state))
         {
-            state.Form = new LogRuleForm();
+            state.Form = RuleForm.CreateForType("log");
         }
     }
 
     public static void Edit(AppState state, ConfigKind kind, string name) =>
-        Load(state, kind, name, item => new ConfigEntryForm(kind, item));
+        Load(state, kind, name, item => CreateForm(state, kind, item));
 
     public static void Delete(AppState state, ConfigKind kind, string name) => Load(state, kind, name, item =>
         item.Source == ConfigItemSource.Default
             ? new MessageForm(
                 $"Built-in {kind.Noun}",
-                $"{name} is built in and cannot be deleted. To disable it, edit it and set \"enabled\" to off.")
+                $"{name} is built in and cannot be deleted. To disable it, edit it and clear \"Enabled\".")
             : new DeleteEntryForm(kind, item));
 
     public static string FormatLocation(ConfigItem item) => item.Line > 0 ? $"{item.File}:{item.Line}" : item.File;
+
+    private static EntryForm CreateForm(AppState state, ConfigKind kind, ConfigItem? item) =>
+        kind == ConfigKind.Checks ? new CheckForm(item)
+        : kind == ConfigKind.Receivers ? new ReceiverForm(state.LiveFleet.Seed.Name, item)
+        : item is null ? RuleForm.CreateForType("metric")
+        : new RuleForm(item);
 
     private static bool EnsureSupported(AppState state)
     {

@@ -41,7 +41,7 @@ internal sealed class RulesView : IView
         },
         {
             "create a rule on a query",
-            new KeyboardShortcut('Q', "new query rule", 1, static state => state.Form = new QueryRuleForm())
+            new KeyboardShortcut('Q', "new query rule", 1, static state => state.Form = RuleForm.CreateForType("query"))
             { RequiresOperator = true, ShortLabel = "new query" }
         },
         { "create a log rule", new KeyboardShortcut('T', "new log rule", 8, ConfigEditor.AddLogRule) { RequiresOperator = true } },

@@ -107,11 +107,25 @@ public sealed class DeviceCheckTests
     }
 
     [Fact]
+    public void Assigns_a_check_only_to_agents_that_announce_its_type()
+    {
+        var scenario = new ChecksScenario("shop = \"https://shop.example/\"");
+        foreach (var (name, kind) in new[] { ("http", CheckKind.Http), ("ping", CheckKind.Ping) })
+        {
+            var identity = new NodeIdentity { Name = name, Incarnation = 1, PollsDevices = true, CheckKinds = { (int)kind } };
+            scenario.Engine.Apply(new NodeStatusChanged("id-" + name, identity, new NodeStanding { State = AvailabilityUp }));
+        }
+
+        var assignments = scenario.SetNodeState("old", AvailabilityUp, pollsDevices: false).Engine.GetAssignments([]);
+        Assert.Equal(["id-http", "id-old"], assignments.Where(a => a.Value.Tasks.Count > 0).Select(a => a.Key).Order());
+    }
+
+    [Fact]
     public void Assigns_only_agents_that_support_snmp()
     {
         var scenario = new ChecksScenario(Device).SetNodeState("old", AvailabilityUp, pollsDevices: false);
         Assert.Empty(scenario.Engine.GetAssignments([])["id-old"].Tasks);
-        Assert.Equal("the selected agents do not support SNMP; upgrade them", scenario.Shop.Reason);
+        Assert.Equal("the selected agents do not support SNMP device checks; upgrade them", scenario.Shop.Reason);
 
         Assert.Equal(["new"], scenario.SetNodeState("new", AvailabilityUp).Locations);
     }

@@ -40,7 +40,7 @@ public sealed class ChannelCatalogTests : ConfigTestBase
     [Theory]
     [MemberData(nameof(Types))]
     public void Api_hides_exactly_the_fields_that_are_marked_as_secret(string type) =>
-        Assert.All(ChannelCatalog.Types[type].Fields.Where(field => field.Type != ChannelFieldType.Map), field =>
+        Assert.All(ChannelCatalog.Types[type].Fields.Where(field => field.Type != FieldType.Map), field =>
         {
             var body = HoconReader.Read($"type = {type}, url = \"https://service.example\"", "test");
             Assert.Equal(field.IsSecret, Service.FindKind("receivers")!.IsSecret(body, [field.Key]));
@@ -54,7 +54,7 @@ public sealed class ChannelCatalogTests : ConfigTestBase
         return ReceiverSet.Read(HoconReader.Read(text, "test"), NotificationTestData.CreateDependencies());
     }
 
-    private string GetExample(string type, ChannelField field) => (type, field.Key) switch
+    private string GetExample(string type, FieldDefinition field) => (type, field.Key) switch
     {
         _ when field.IsSecret => "env:SECRET",
         (_, "url") => "https://service.example",

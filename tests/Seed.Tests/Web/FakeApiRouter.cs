@@ -367,7 +367,7 @@ internal sealed class FakeApiRouter : ReceiveActor
         ReplyTo<PutConfig>(new ConfigResult { Item = stored });
         ReplyTo<DeleteConfig>(new ConfigResult());
         ReplyTo<ListReceiverTypes>(
-            new ReceiverTypeList { Items = { Seed.Configuration.StorableReceiverTypes.List().Items.Single(t => t.Name == "webhook") } });
+            new ReceiverTypeList { Items = { Client.Configuration.EntryTypes.ListReceivers().Items.Single(t => t.Name == "webhook") } });
         ReplyTo<ReceiverStatusQuery>(new ReceiverStatusList
         {
             Items =

@@ -1,10 +1,8 @@
 using ClusterMonitor.Tui.Forms.Config;
-using ClusterMonitor.Tui.Tests.Views;
-using Hocon;
 
 namespace ClusterMonitor.Tui.Tests.Forms;
 
-public sealed class ConfigFormTests : ViewTestBase
+public sealed class ConfigFormTests : EntryFormTestBase
 {
     public ConfigFormTests()
     {
@@ -16,14 +14,15 @@ public sealed class ConfigFormTests : ViewTestBase
     public void Editing_a_built_in_rule_stores_only_the_changed_keys()
     {
         Open('E', SampleConfig.BuiltInRule);
-        Set("above", "80%");
-        Set("severity", "");
-        Set("text", "{node} is full");
-        Set("overrides", "{ db-1.above = 95% }");
+        Set("Threshold", "80");
+        Set("For", "");
+        Set("Summary", "{node} is full");
+        Set("Override for node", "role=db");
+        Set("  Threshold", "95");
         var put = Run<PutConfig>("Save", new ConfigResult());
 
         Assert.Equal(("rules", "filesystem-full", "d1"), (put.Kind, put.Name, put.Precondition.IfMatch.Single()));
-        AssertBody("above = 80%, severity = null, text = \"{node} is full\", overrides.db-1.above = 95%", put);
+        AssertBody("above = 80%, for = null, text = \"{node} is full\", overrides.\"role=db\".above = 95%", put);
         Assert.Null(_state.Form);
         Assert.Equal(("Saved rule filesystem-full", true), _state.Notice);
     }
@@ -40,9 +39,9 @@ public sealed class ConfigFormTests : ViewTestBase
     public void A_new_log_rule_stores_its_pattern_as_text()
     {
         Type("T");
-        Set("name", "errors");
-        Set("log", "[error] ${HOME}");
-        Set("in", "file:/var/log/app.log");
+        Set("Name", "errors");
+        Set("Text", "[error] ${HOME}");
+        Set("Log", "file:/var/log/app.log");
         AssertBody("log = \"[error] ${HOME}\", in = \"file:/var/log/app.log\"", Run<PutConfig>("Save", new ConfigResult()));
     }
 
@@ -67,8 +66,8 @@ public sealed class ConfigFormTests : ViewTestBase
     public void Entering_the_built_in_value_removes_the_override()
     {
         Open('E', SampleConfig.ModifiedRule);
-        Assert.DoesNotContain(_state.Form!.Fields, f => f.Label == "clear");
-        Set("above", "97%");
+        Assert.Equal("", GetField("Resolve at").Text);
+        Set("Threshold", "97%");
         AssertBody("for = 1m", Run<PutConfig>("Save", new ConfigResult()));
     }
 
@@ -77,8 +76,8 @@ public sealed class ConfigFormTests : ViewTestBase
     {
         Type(":edit-check shop\n");
         Respond<GetConfig>(SampleConfig.Check);
-        Set("every", "");
-        Set("other keys", "status = [200, 301]");
+        Set("Interval", "");
+        Set("Expected status codes", "200, 301");
         AssertBody(
             "http = \"https://shop.example/\", headers.Authorization = \"<secret>\", status = [200, 301]",
             Run<PutConfig>("Save", new ConfigResult()));
@@ -88,25 +87,17 @@ public sealed class ConfigFormTests : ViewTestBase
     public void A_concurrent_change_is_reported_and_reloading_keeps_the_input()
     {
         Open('E', SampleConfig.BuiltInRule);
-        Set("above", "85%");
+        Set("Threshold", "85%");
+        Set("Override for node", "db-1");
+        Set("  Enabled", "off");
         Run<PutConfig>("Save", new QueryRefused { Reason = QueryRefusal.PreconditionFailed });
         Assert.StartsWith("Someone else has changed", _state.Form!.Message.Text, StringComparison.Ordinal);
 
         Run<GetConfig>("Reload", SampleConfig.ModifiedRule);
-        Assert.Contains("replaces the current value of \"above\": 80%", _state.Form.Message.Text, StringComparison.Ordinal);
+        Assert.Contains("replaces the current value of \"Threshold\": 80%", _state.Form.Message.Text, StringComparison.Ordinal);
         var put = Run<PutConfig>("Save", new ConfigResult());
         Assert.Equal("7", put.Precondition.IfMatch.Single());
-        AssertBody("above = 85%, for = 1m", put);
-    }
-
-    [Fact]
-    public void Malformed_input_names_the_field_and_is_not_sent()
-    {
-        Open('E', SampleConfig.BuiltInRule);
-        Set("nodes", "[web-1");
-        _state.Form!.Actions[0].Run(_state);
-        Assert.StartsWith("nodes: ", _state.Form.Message.Text, StringComparison.Ordinal);
-        Assert.Empty(_state.PendingCommands);
+        AssertBody("above = 85%, for = 1m, overrides.db-1.enabled = false", put);
     }
 
     [Theory]
@@ -133,34 +124,6 @@ public sealed class ConfigFormTests : ViewTestBase
         Assert.Equal(("Deleted check shop", true), _state.Notice);
     }
 
-    [Fact]
-    public void A_new_check_does_not_replace_an_existing_one()
-    {
-        Type("2N");
-        Set("name", "db");
-        Set("type", "tcp");
-        Set("target", "[::1]:5432");
-        var put = Run<PutConfig>("Save", new QueryRefused { Reason = QueryRefusal.PreconditionFailed, Text = "checks/db already exists" });
-        Assert.Equal(("db", "*"), (put.Name, put.Precondition.IfNoneMatch.Single()));
-        AssertBody("tcp = \"[::1]:5432\"", put);
-        Assert.Equal(new FormMessage("checks/db already exists", false), _state.Form!.Message);
-    }
-
-    [Theory]
-    [InlineData("snmp", "snmp = sw, community = \"[secret\"")]
-    [InlineData("ping", "ping = sw")]
-    public void Only_a_device_has_credentials(string type, string expected)
-    {
-        Type("2N");
-        Set("name", "switch-1");
-        Set("target", "sw");
-        Set("community", "[secret");
-        Set("type", type);
-        var community = _state.Form!.Fields.Single(f => f.Label == "community");
-        Assert.Equal((true, type == "snmp"), (community.IsMasked, community.IsApplicable()));
-        AssertBody(expected, Run<PutConfig>("Save", new ConfigResult()));
-    }
-
     [Theory]
     [InlineData("""{"v":{"a.b":["!nfs*","null",1.5,"","${x}"],"n":null}}""")]
     [InlineData("""{"v":[{"rules":"filesystem-*","same":["node"]}]}""")]
@@ -170,27 +133,9 @@ public sealed class ConfigFormTests : ViewTestBase
         Assert.Equal(value.ToHocon(), ConfigValueText.Parse("v", ConfigValueText.Format(value)).ToHocon());
     }
 
-    private static void AssertBody(string expected, PutConfig put) =>
-        Assert.Equal(HoconReader.Read(expected, "expected").ToHocon(), put.Body);
-
     private void Open(char key, ConfigItem item)
     {
         Press(key);
         Respond<GetConfig>(item);
-    }
-
-    private void Set(string label, string text) => _state.Form!.Fields.Single(f => f.Label == label).Text = text;
-
-    private T Run<T>(string action, object response)
-    {
-        _state.Form!.Actions.Single(a => a.Name == action).Run(_state);
-        return Respond<T>(response);
-    }
-
-    private T Respond<T>(object response)
-    {
-        var request = _state.PendingCommands.Dequeue();
-        _state.Apply(request, response);
-        return Assert.IsType<T>(request.Request);
     }
 }

@@ -8,6 +8,8 @@ namespace ClusterMonitor.Tui.Tests.Forms;
 /// <summary>Tests forms in the Terminal.Gui main loop with simulated keyboard input.</summary>
 public sealed class FormTests : WindowTestBase
 {
+    private const string CtrlS = "\u0013";
+
     public FormTests()
         : base(100, 30)
     {
@@ -22,9 +24,9 @@ public sealed class FormTests : WindowTestBase
         var replay = GetActiveRequest<ReplayQuery>();
         Assert.Equal(86_400_000, replay.ToMs - replay.FromMs);
 
-        // Move past the metric and comparison fields, then clear the threshold field.
-        Type("\r\r\u0015");
-        Type("75%");
+        // Move past the type, metric and comparison. Typing replaces the suggested threshold.
+        Type("\r\r\r75");
+        Assert.Matches("Threshold +75 +%", ScreenText);
         replay = GetActiveRequest<ReplayQuery>();
         Assert.Contains("above = \"75%\"", replay.Rule, StringComparison.Ordinal);
         var values = new HistorySeries { TimeMs = { 0, 60_000 }, Avg = { 0.2, 0.8 } };
@@ -41,35 +43,31 @@ public sealed class FormTests : WindowTestBase
         Assert.Contains("Would have fired 2 times", ScreenText);
         Assert.Contains("─ db-1 ─", ScreenText);
 
-        // Tab past the remaining fields to the first button.
-        Type("\t\t\t\t\t\t\r");
+        Type(CtrlS);
         var save = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<KeepRule>().Single();
-        Assert.Equal(("cpu-above-75", replay.Rule), (save.Name, save.Rule));
+        Assert.Equal(("cpu-above-75", replay.Rule), (save.Name, Hocon.HoconReader.Read(save.Rule, "rule").ToHocon()));
         Respond(save, new OperatorDone { Text = "rule cpu-above-75 saved" });
         Assert.Contains("cpu-above-75 saved", ScreenText);
-        Type("\r");
-        Assert.Contains("New receiver", ScreenText); // focus moved to the next button
-        _window.NewKeyDownEvent(Key.Esc);
-        Assert.DoesNotContain("Metric", ScreenText);
+        Assert.Null(_state.Form);
     }
 
     [Fact]
     public void An_average_replaces_the_suggested_duration_but_not_a_typed_one()
     {
-        Type("w\t\t\t10m");
+        Type("w\t\t\t\t10m");
         Assert.DoesNotContain("for =", GetActiveRequest<ReplayQuery>().Rule);
-        Assert.DoesNotMatch("Duration +1m", ScreenText);
+        Assert.DoesNotMatch("For +1m", ScreenText);
 
         Type("\t2m");
         _window.NewKeyDownEvent(Key.CursorUp);
-        Type("\u00155m");
+        Type("5m");
         Assert.Matches(@"(?s)average = ""5m"".*for = ""2m""\s", GetActiveRequest<ReplayQuery>().Rule);
     }
 
     [Fact]
     public void A_threshold_rule_selects_nodes_by_label()
     {
-        Type("w\t\t\t\t\t\u0015role=web, db-1");
+        Type("w\t\t\t\t\t\trole=web, db-1");
 
         Assert.Matches(@"nodes = \[\s*""role=web"",?\s+""db-1""", GetActiveRequest<ReplayQuery>().Rule);
     }
@@ -96,15 +94,15 @@ public sealed class FormTests : WindowTestBase
         Assert.Contains("rate(errors_total[5m])", GetActiveRequest<ReplayQuery>().Rule);
 
         // Return to the first template, and replace the nodes.
-        Type("   \t\t\t\t\t\u0015role=web");
+        Type("  \t\t\t\t\trole=web");
         var replay = GetActiveRequest<ReplayQuery>();
         Respond(replay, new ReplayAnswer { Nodes = 4, Total = 1, Firings = { new ReplayedFiring { NodeId = "seed", Node = "fleet" } } });
         Assert.Contains("Would have fired once in the last 24 hours for the fleet", ScreenText);
 
-        Type("\t\t\t\r");
+        Type(CtrlS);
         var save = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<KeepRule>().Single();
         Assert.Equal("nodes-up", save.Name);
-        Assert.Matches(@"(?s)sum\(clustermonitor_node_up\).*below = 3\s.*role=web", save.Rule);
+        Assert.Matches(@"sum\(clustermonitor_node_up\).*""below"":""3"".*role=web", save.Rule);
     }
 
     [Fact]
@@ -121,26 +119,39 @@ public sealed class FormTests : WindowTestBase
     }
 
     [Fact]
-    public void The_receiver_form_offers_the_types_of_the_seed_and_masks_secrets()
+    public void A_type_is_selected_by_its_first_letter_and_secrets_are_masked()
     {
         _state.LiveFleet.Seed.SupportsConfig = true;
-        var types = new ReceiverTypeList { Items = { new ReceiverTypeInfo { Name = "email" } } };
-        types.Items.Add(Enumerable.Range(1, 20).Select(i => new ReceiverTypeInfo
-        {
-            Name = $"pager-{i}",
-            Fields = { new ReceiverFieldInfo { Key = $"token-{i}", Required = true, Secret = true } },
-        }));
-        Type(":receiver\r");
-        Assert.Contains("loading receiver types", ScreenText);
-        Respond(GetActiveRequest<ListReceiverTypes>(), types);
+        Type(":receiver\rp\thunter2");
+        Assert.Contains("[PagerDuty]", ScreenText);
+        Assert.DoesNotContain("hunter2", ScreenText);
+        Assert.Contains("*******", ScreenText);
 
-        Type(new string(' ', 20));
-        Assert.Contains(" pager-20 ", ScreenText);
-        Type("\thunter2");
-        Assert.Contains("token-20      *******", ScreenText);
-        Type("\t\t\t\r");
+        Type(CtrlS);
         var put = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<PutConfig>().Single();
-        Assert.Equal("type = \"pager-20\"\ntoken-20 = \"hunter2\"\n", put.Body);
+        Assert.Equal(("pagerduty", """{"key":"hunter2","type":"pagerduty"}"""), (put.Name, put.Body));
+    }
+
+    [Fact]
+    public void A_long_form_scrolls_and_shows_errors_below_their_fields()
+    {
+        _app.Driver!.SetScreenSize(80, 24);
+        _state.Form = new CheckForm(item: null);
+        _window.Post(_ => { });
+        Assert.Matches(@"Interval +\(default: 10s\)", ScreenText);
+        Assert.DoesNotContain("Timeout", ScreenText);
+
+        Type("\t\tsoon\t\t\t ");
+        Assert.Matches(@"More options +\[x\]", ScreenText);
+        Assert.DoesNotContain("Labels", ScreenText);
+        Type(new string('\t', _state.Form.Fields.Count(field => field.IsVisible) - 6) + "team");
+        Assert.Matches("Labels +team", ScreenText);
+
+        Type(CtrlS);
+        Assert.Matches(@"URL .*\n.*! required.*\n.*Interval +soon.*\n.*! must be a duration", ScreenText);
+        Assert.Contains("Correct these fields: URL, Interval, Labels", ScreenText);
+        Type("shop.example");
+        Assert.DoesNotContain("! required", ScreenText);
     }
 
     [Fact]
@@ -205,9 +216,9 @@ public sealed class FormTests : WindowTestBase
     {
         _app.Driver!.SetScreenSize(width, height);
         Type("w");
-        for (var i = 0; i < 8; i++)
+        foreach (var field in _state.Form!.Fields.Where(field => field.IsVisible))
         {
-            Assert.Contains(((RuleForm)_state.Form!).Fields[i].Label, ScreenText, StringComparison.Ordinal);
+            Assert.Contains(field.Label, ScreenText, StringComparison.Ordinal);
             Type("\t");
         }
 

@@ -14,10 +14,11 @@ import { renderStatus } from '../lib/states.js';
 import { DAY, MINUTE, SECOND, formatDate, formatDateTime, formatDuration, now } from '../lib/time.js';
 import { getPageUrl } from '../lib/url.js';
 import { currentUser } from '../lib/user.js';
+import { getFieldLabel, getType } from './catalog.js';
 import { createResponseCharts } from './charts.js';
-import { getFieldLabel, openCheckEditor } from './editor.js';
+import { openCheckEditor } from './editor.js';
 import {
-  KINDS, RESULTS, STATUSES, createIdleCheck, getActiveLocations, getAvailability, getCertificateExpiry, getResponseTime, getStatus,
+  RESULTS, STATUSES, createIdleCheck, getActiveLocations, getAvailability, getCertificateExpiry, getResponseTime, getStatus,
   getTimeInState,
 } from './model.js';
 import { loadTimelines } from './timelines.js';
@@ -93,7 +94,7 @@ function renderStats(check, periods) {
 function describe(check) {
   const count = getActiveLocations(check).length;
   return [
-    `${KINDS[check.kind] ?? ''} ${check.target}`,
+    `${getType(check.kind)?.description ?? ''} ${check.target}`,
     check.interval_s && `every ${formatDuration(check.interval_s * SECOND)}`,
     count > 1 && `down when ${Math.min(count, check.quorum ?? count)} of ${count} locations fail`,
   ].filter(Boolean).join(' · ');

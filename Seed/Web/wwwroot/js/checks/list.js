@@ -10,9 +10,10 @@ import { renderStatus } from '../lib/states.js';
 import { DAY, MINUTE, SECOND, now } from '../lib/time.js';
 import { bindParam, getPageUrl, getParam, onUrlChange } from '../lib/url.js';
 import { currentUser } from '../lib/user.js';
+import { getType } from './catalog.js';
 import { openCheckEditor } from './editor.js';
 import {
-  KINDS, STATUSES, compareChecks, createIdleCheck, getActiveLocations, getAvailability, getCertificateExpiry, getResponseTime, getStatus,
+  STATUSES, compareChecks, createIdleCheck, getActiveLocations, getAvailability, getCertificateExpiry, getResponseTime, getStatus,
 } from './model.js';
 import { loadTimelines } from './timelines.js';
 
@@ -93,7 +94,7 @@ export function showCheckList() {
         h('a', { class: 'name', href: getPageUrl('checks', { name: check.name }, null) }, check.name),
         h('span', { class: 'sub', title: check.target }, status === 'down' || status === 'unknown' ? check.reason : check.target)),
       h('td', { title: check.reason }, renderStatus(STATUSES[status])),
-      h('td', { class: 'quiet p3' }, KINDS[check.kind]),
+      h('td', { class: 'quiet p3' }, getType(check.kind)?.description),
       h('td', {}, renderBars(check, timelines.get(check.name)?.periods)),
       h('td', { class: 'num p2' }, formatAvailability(check.availability['30d'])),
       h('td', { class: 'num p2' }, getFormatter('s')(getResponseTime(check))),

@@ -1,4 +1,5 @@
 // Derives the displayed status of checks. This module does not use the DOM.
+import { findType } from './catalog.js';
 
 /**
  * @typedef {object} Location
@@ -27,12 +28,6 @@
  * @property {Partial<Record<'1h' | '24h' | '7d' | '30d', number | null>>} availability
  * @property {Location[]} places
  */
-
-/** @type {Record<string, string>} The display names of the check types, keyed by config key. */
-export const KINDS = {
-  http: 'HTTP', tcp: 'TCP', tls: 'TLS', dns: 'DNS', ping: 'Ping', process: 'Process', command: 'Command', version: 'Version',
-  snmp: 'SNMP device',
-};
 
 /** Ordered from most to least severe. */
 export const STATUSES = {
@@ -127,7 +122,7 @@ export function getTimeInState(periods, state, since) {
  * @returns {Check}
  */
 export function createIdleCheck({ name, body }, isEnabled) {
-  const kind = Object.keys(KINDS).find(key => body[key] !== undefined) ?? '';
+  const kind = findType(body)?.name ?? '';
   return {
     name, kind, target: String(body[kind] ?? ''), state: isEnabled ? 'joining' : 'paused', since: null, reason: '', availability: {},
     places: [],

@@ -10,6 +10,7 @@ import { h } from './dom.js';
  * @property {(string | [value: string, label: string])[]} [options] The choices of a `select`, or suggestions for other types.
  * @property {string} [hint]
  * @property {string} [placeholder]
+ * @property {string} [unit] Appended to a bare number.
  * @property {boolean} [required]
  * @property {boolean} [readonly]
  * @property {boolean} [default] The state of a `checkbox` when the value is absent.
@@ -159,7 +160,7 @@ export class FieldError extends Error {
  * @param {FieldSpec} spec
  * @param {string} state
  */
-function parseValue({ path, type, default: checkedByDefault = false }, state) {
+function parseValue({ path, type, unit, default: checkedByDefault = false }, state) {
   const text = type === 'secret' ? state : state.trim();
   if (text === '') {
     return undefined;
@@ -183,7 +184,7 @@ function parseValue({ path, type, default: checkedByDefault = false }, state) {
         return [match[1], match[2]];
       }));
     default:
-      return text;
+      return unit && /^\d+(\.\d+)?$/.test(text) ? text + unit : text;
   }
 }
 

@@ -1,4 +1,5 @@
 import { get, getErrorMessage, post } from '../lib/api.js';
+import { SECRET_PLACEHOLDER, toFieldSpec } from '../lib/catalog.js';
 import { find, h, setText } from '../lib/dom.js';
 import { NAME_FIELD, openEditor } from '../lib/editor.js';
 import { FieldError, renderField, setPath } from '../lib/fields.js';
@@ -6,7 +7,6 @@ import { runFormAction, showFormNotice } from '../lib/form.js';
 import { showToast } from '../lib/notices.js';
 import { createRows } from '../lib/rows.js';
 import { currentUser } from '../lib/user.js';
-import { SECRET_PLACEHOLDER, toFieldSpec } from './catalog.js';
 import { needsImplicitTls, resolveServer } from './email.js';
 
 /** @typedef {import('../lib/config.js').ConfigBody} ConfigBody */

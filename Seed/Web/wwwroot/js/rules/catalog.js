@@ -6,27 +6,39 @@ import { isReporting } from '../lib/states.js';
 import { formatQuantity, getThresholdKey, groupBy } from './model.js';
 
 /** @typedef {import('./model.js').Rule} Rule */
+/** @typedef {import('../lib/catalog.js').EntryType} EntryType */
 /** @typedef {import('../node/metrics.js').Metric} Metric */
-/** @typedef {{ metrics: Metric[], targets: string[], rules: Rule[] }} Catalog */
+/** @typedef {{ metrics: Metric[], targets: string[], rules: Rule[], types: EntryType[] }} Catalog */
 
 const MAX_TARGET_SUGGESTIONS = 1000;
 const MAX_NAME_LENGTH = 64;
 
 /**
- * Loads the names and labels of all nodes, and the metrics of one sample node.
+ * Loads the rule types, the names and labels of all nodes, and the metrics of one sample node.
  * @param {string} preferredNode
  * @returns {Promise<Omit<Catalog, 'rules'>>}
  */
 export async function loadCatalog(preferredNode) {
-  /** @type {{ seed: { name: string }, nodes: { name: string, state: string, labels: Record<string, string> }[] }} */
-  const { seed, nodes } = await get('nodes');
+  /** @type {[{ seed: { name: string }, nodes: { name: string, state: string, labels: Record<string, string> }[] }, EntryType[]]} */
+  const [{ seed, nodes }, types] = await Promise.all([get('nodes'), get('rule-types')]);
   const reporting = nodes.filter(node => isReporting(node.state));
   const sample = nodes.find(node => node.name === preferredNode) ?? reporting.find(node => node.name === seed.name) ?? reporting[0];
   const labels = new Set(nodes.flatMap(node => Object.entries(node.labels).map(pair => pair.join('='))));
   return {
+    types,
     metrics: sample ? (await get(`nodes/${encodeURIComponent(sample.name)}`)).metrics : [],
     targets: [nodes.map(node => node.name), [...labels].sort()].flatMap(list => list.slice(0, MAX_TARGET_SUGGESTIONS)),
   };
+}
+
+/**
+ * Returns the seed's description of a field.
+ * @param {Catalog} catalog
+ * @param {string} type
+ * @param {string} key
+ */
+export function getField({ types }, type, key) {
+  return /** @type {EntryType['fields'][0]} */ (types.find(({ name }) => name === type)?.fields.find(field => field.key === key));
 }
 
 /** @param {Catalog} catalog */

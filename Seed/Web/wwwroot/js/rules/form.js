@@ -1,26 +1,19 @@
 // The fields of the rule page.
+import { toFieldSpec } from '../lib/catalog.js';
 import { find, findAll, h, icon, setText } from '../lib/dom.js';
 import { NAME_FIELD } from '../lib/editor.js';
 import { FieldError, readFields, renderField } from '../lib/fields.js';
 import { SEVERITIES } from '../lib/states.js';
-import { getAttributeValues, getMetricNames, getMetricUnit, suggestName } from './catalog.js';
+import { getAttributeValues, getField, getMetricNames, getMetricUnit, suggestName } from './catalog.js';
 import { DraftError, addPercentSign, getBaseline, getFieldName, getSelectedThresholdKey, toChanges, toFormValues } from './draft.js';
 import { deriveClear, getThresholdKey, mergeRule } from './model.js';
 
 /** @typedef {import('./model.js').Rule} Rule */
+/** @typedef {import('./catalog.js').Catalog} Catalog */
 /** @typedef {import('./draft.js').FormValues} FormValues */
 /** @typedef {import('../lib/fields.js').FieldSpec} FieldSpec */
 
 const MAX_ATTRIBUTE_EXAMPLES = 4;
-const STATE_HINT = 'One or more of "unreachable", "down", "suspect", "left", "joining" and "up", separated by commas';
-
-/** @type {Record<string, Record<string, string>>} The field values of each template. */
-const QUERY_TEMPLATES = {
-  'Nodes up': { query: 'sum(clustermonitor_node_up)', $queryComparison: 'below', $threshold: '3' },
-  'Error ratio': { query: 'sum by (node) (rate(errors_total[5m]))\n  / sum by (node) (rate(requests_total[5m]))',
-    $queryComparison: 'above', $threshold: '5%' },
-  'Fleet average': { query: 'avg(avg_over_time(system_cpu_utilization_ratio[5m]))', $queryComparison: 'above', $threshold: '80%' },
-};
 
 /** @type {Record<string, string>} */
 const UNIT_HINTS = {
@@ -42,39 +35,31 @@ function renderConditional({ when, ...spec }, values) {
 
 /**
  * @param {FormValues} values
- * @param {string[]} metricNames
+ * @param {Catalog} catalog
  */
-function renderCondition(values, metricNames) {
+function renderCondition(values, catalog) {
   const field = (/** @type {Parameters<typeof renderConditional>[0]} */ spec) => renderConditional(spec, values);
+  const describe = (/** @type {string} */ type, key = type) => ({ ...toFieldSpec(getField(catalog, type, key)), when: type });
+  const select = (/** @type {string} */ type, /** @type {string} */ key, path = key) => ({
+    ...describe(type, key),
+    path,
+    options: getField(catalog, type, key).choices.map(({ value, label }) => /** @type {[string, string]} */ ([value, label])),
+  });
+  const template = select('query', '$template');
   return [
     h('div', { class: 'fields condition' },
-      field({ path: '$type', label: 'Type', type: 'select', options: [['metric', 'Metric'], ['state', 'Node state'],
-        ['service', 'Check state'], ['service-warning', 'Check warning'], ['process', 'Process'], ['unit', 'Unit'],
-        ['log', 'Log lines'], ['query', 'Query or ratio']] }),
-      field({ when: 'query', path: '$template', label: 'Start from', type: 'select',
-        options: [['', 'Select a template'], ...Object.keys(QUERY_TEMPLATES)] }),
-      field({ when: 'metric', path: 'metric', label: 'Metric', options: metricNames, required: true, placeholder: 'Type to search' }),
-      field({ when: 'state', path: 'state', label: 'States', type: 'list', required: true, hint: STATE_HINT,
-        options: ['unreachable, down', 'down', 'left'] }),
-      field({ when: 'service', path: 'service', label: 'States', type: 'list', required: true, hint: STATE_HINT, options: ['down'] }),
-      field({ when: 'service-warning', path: 'service-warning', label: 'Warnings', type: 'list', required: true,
-        hint: 'Any of "certificate", "version", "flapping" and "unassigned"',
-        options: ['certificate', 'version', 'flapping', 'unassigned'] }),
-      field({ when: 'process', path: 'process', label: 'Command', required: true,
-        hint: 'For example, "nginx" or "java * server.properties"' }),
-      field({ when: 'log', path: 'log', label: 'Text', required: true, hint: 'Counts the lines that contain this text, ignoring case' }),
-      field({ when: 'unit', path: 'unit', label: 'Unit name', required: true, hint: 'Fires while this unit or service is not running' })),
-    field({ when: 'log', path: 'in', label: 'Log', required: true,
-      hint: 'A unit such as "nginx.service", "kernel", "journald", "container:NAME" or "file:/PATH". The node must allow access' }),
-    field({ when: 'query', path: 'query', label: 'Query', type: 'textarea', required: true,
-      hint: 'A PromQL expression over the nodes in "Applies to". Each returned series has its own alert' }),
+      field({ path: '$type', label: 'Type', type: 'select', options: catalog.types.map(type => [type.name, type.description]) }),
+      field({ ...template, options: [['', 'Select a template'], ...template.options] }),
+      field({ ...describe('metric'), options: getMetricNames(catalog), placeholder: 'Type to search', hint: undefined }),
+      field({ ...describe('state'), options: ['unreachable, down', 'down', 'left'] }),
+      field({ ...describe('service'), options: ['down'] }),
+      ['service-warning', 'process', 'log', 'unit'].map(type => field(describe(type)))),
+    field(describe('log', 'in')),
+    field({ ...describe('query'), type: 'textarea' }),
     h('div', { class: 'fields' },
-      field({ when: 'query', path: '$queryComparison', label: 'Fire when', type: 'select',
-        options: ['above', 'below', ['any', 'any result']] }),
-      field({ when: 'metric', path: '$comparison', label: 'Fire when', type: 'select',
-        options: ['above', 'below', ['reaches', 'forecast reaches'], ['absent', 'missing']] }),
-      field({ when: 'process', path: '$count', label: 'Fire when', type: 'select',
-        options: [['fewer-than', 'fewer than'], ['more-than', 'more than']] }),
+      field(select('query', '$comparison', '$queryComparison')),
+      field(select('metric', '$comparison')),
+      field(select('process', '$comparison', '$count')),
       field({ when: 'threshold', path: '$threshold', label: 'Threshold' }),
       field({ when: 'state service recurring', path: 'times', label: 'Times', placeholder: '1' }),
       field({ when: 'reaches log recurring', path: 'within', label: 'Within' }),
@@ -118,8 +103,11 @@ function renderOverride(id, values, onRemove) {
   return element;
 }
 
-/** @param {FormValues} values */
-function renderNotification(values) {
+/**
+ * @param {FormValues} values
+ * @param {Catalog} catalog
+ */
+function renderNotification(values, catalog) {
   return [
     h('div', { class: 'field' }, 'Severity', h('div', {}, h('div', { class: 'seg', role: 'radiogroup', 'aria-label': 'Severity' },
       Object.entries(SEVERITIES).reverse().map(([value, { label }]) =>
@@ -127,11 +115,7 @@ function renderNotification(values) {
           label))))),
     renderField({ path: 'text', label: 'Summary', placeholder: 'Optional, e.g. {node} is at {value}', hint: ' ' }, values),
     h('details', {}, h('summary', {}, 'Advanced'), h('div', { class: 'stack' },
-      renderField({ path: 'clear-text', label: 'Summary when resolved', placeholder: 'Generated' }, values),
-      renderField({ path: 'clear-for', label: 'Resolve after', placeholder: '0s', hint: 'How long the condition must be false' }, values),
-      renderField({ path: 'labels', label: 'Alert labels', type: 'map', hint: 'One name=value per line. Used for routing' }, values),
-      renderField({ path: 'remediate', label: 'Remediation', hint: 'An action to try before notifying, such as "restart nginx.service"' },
-        values),
+      ['clear-text', 'clear-for', 'labels', 'remediate'].map(key => renderField(toFieldSpec(getField(catalog, 'metric', key)), values)),
       renderField({ path: '$other', label: 'Other keys', type: 'textarea', hint: 'Additional keys as JSON, such as "inhibits"' }, values))),
   ];
 }
@@ -157,7 +141,7 @@ export class RuleForm {
    * @param {string} options.name Empty for a new rule.
    * @param {Rule | null} options.builtIn
    * @param {Rule} options.changes
-   * @param {import('./catalog.js').Catalog} options.catalog
+   * @param {Catalog} options.catalog
    * @param {string[]} options.existingNames
    */
   constructor(form, options) {
@@ -169,8 +153,8 @@ export class RuleForm {
     this.#wasRatio = getMetricUnit(catalog, this.#original.metric) === '1';
     const values = this.#values = toFormValues(this.#original, this.#wasRatio);
 
-    find('#condition', form).append(...renderCondition(values, getMetricNames(catalog)));
-    find('#notification', form).append(...renderNotification(values));
+    find('#condition', form).append(...renderCondition(values, catalog));
+    find('#notification', form).append(...renderNotification(values, catalog));
     if (!name) {
       const field = renderField({ path: NAME_FIELD, label: 'Name', placeholder: 'Suggested from the condition' });
       find('fieldset', form).prepend(h('div', { class: 'body' }, field));
@@ -317,7 +301,12 @@ export class RuleForm {
       this.lastEditedTarget = this.#getControl(control.name.replace(/[^.]+$/, '$$target')).value.trim();
     }
     if (control.name === '$template') {
-      Object.entries(QUERY_TEMPLATES[control.value] ?? {}).forEach(([name, value]) => this.#getControl(name).value = value);
+      const presets = getField(this.#options.catalog, 'query', '$template').choices.find(({ value }) => value === control.value)?.presets;
+      if (presets) {
+        this.#getControl('query').value = presets.query;
+        this.#getControl('$queryComparison').value = presets.$comparison;
+        this.#getControl('$threshold').value = presets[presets.$comparison];
+      }
     }
     this.#followers.delete(control);
     for (const [clear, reference] of this.#followers) {

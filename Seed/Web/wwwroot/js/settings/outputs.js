@@ -1,8 +1,8 @@
+import { SECRET_PLACEHOLDER } from '../lib/catalog.js';
 import { listEntries } from '../lib/config.js';
 import { find, h } from '../lib/dom.js';
 import { confirmDelete, openEditor, renderSource } from '../lib/editor.js';
 import { renderField } from '../lib/fields.js';
-import { SECRET_PLACEHOLDER } from '../receivers/catalog.js';
 import { selectSecretPlaceholder, validateName } from '../receivers/editor.js';
 import { createTable, handle, renderButton, renderMenu } from './table.js';
 

@@ -1,14 +1,13 @@
 using ClusterMonitor.Client.Configuration;
-using ClusterMonitor.Seed.Configuration;
 
 namespace ClusterMonitor.Seed.Tests.Configuration;
 
-public sealed class StorableReceiverTypesTests
+public sealed class EntryTypesTests
 {
     [Fact]
     public void Lists_every_channel_and_setting_that_does_not_access_the_seed_host()
     {
-        var types = StorableReceiverTypes.List().Items;
+        var types = EntryTypes.ListReceivers().Items;
 
         Assert.Equal(["atom", "command"], ChannelCatalog.Types.Keys.Except(types.Select(t => t.Name)).Order(StringComparer.Ordinal));
         var email = types.Single(t => t.Name == "email").Fields;

@@ -1,0 +1,16 @@
+using ClusterMonitor.Seed.Auth;
+
+namespace ClusterMonitor.Seed.Web.Endpoints;
+
+/// <summary>Maps the endpoints that describe the fields of checks and rules. Their responses are the same for all users.</summary>
+internal static class CatalogEndpoints
+{
+    public static void Map(ApiRoutes routes)
+    {
+        routes.Get(Permission.Read, "/check-types", "List the check types with their fields", _ => DescribeAsync("checks"));
+        routes.Get(Permission.Read, "/rule-types", "List the rule conditions with their fields", _ => DescribeAsync("rules"));
+    }
+
+    private static Task<IEnumerable<EntryTypeDto>> DescribeAsync(string kind) =>
+        Task.FromResult(EntryTypes.Describe(kind).Select(EntryTypeDto.From));
+}

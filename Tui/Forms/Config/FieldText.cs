@@ -1,0 +1,90 @@
+using System.Text.RegularExpressions;
+using Hocon;
+
+namespace ClusterMonitor.Tui.Forms.Config;
+
+/// <summary>Converts between the value of a catalog field and the text that the user edits.</summary>
+internal static partial class FieldText
+{
+    public static HoconScalar Null { get; } = new("null", quoted: false, default);
+
+    public static HoconScalar Quote(string text) => new(text, quoted: true, default);
+
+    /// <summary>Returns false if the text of the field could not represent the value without loss.</summary>
+    public static bool CanEdit(ReceiverFieldInfo info, HoconValue? value) => info.Type != "block"
+        && !(info.Type == "map" && value is HoconObject map && map.Fields.Any(field => field.Value is HoconObject));
+
+    public static string Format(ReceiverFieldInfo info, HoconValue? value) => value switch
+    {
+        null or HoconScalar { IsNull: true } => "",
+        HoconScalar flag when info.Type == "boolean" =>
+            HoconUnits.TryBoolean(flag.Text, out var isOn) && isOn ? FormField.On : FormField.Off,
+        HoconScalar number when info.Type == "duration" && FormField.IsNumber(number.Text) && number.Text != "0" => number.Text + "ms",
+
+        // A field has one line. Comments are removed from a query, because they would extend to its end.
+        HoconScalar query when info.Key == "query" => LineBreakRegex().Replace(query.Text, " ").Trim(),
+        HoconScalar scalar => ConfigValueText.Format(scalar),
+        HoconObject selector when info.Type == "selector" => string.Join(", ", selector.Fields.SelectMany(
+            field => field.Key is "name" or "labels" ? GetTerms(field.Value) : GetTerms(field.Value).Select(t => $"{field.Key}={t}"))),
+        _ => string.Join(", ", GetTerms(value)),
+    };
+
+    /// <summary>Parses trimmed, non-empty text. The error does not repeat the text, which can be a secret.</summary>
+    /// <returns>The value, or null and an error message.</returns>
+    public static (HoconValue? Value, string? Error) Parse(ReceiverFieldInfo info, string text) => info.Type switch
+    {
+        "boolean" => (new HoconScalar(text == FormField.On ? "true" : "false", quoted: false, default), null),
+        "number" => long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out _)
+            ? (new HoconScalar(text, quoted: false, default), null)
+            : (null, "must be a whole number"),
+        "duration" => FormField.IsNumber(text) ? (Quote(text + info.Unit), null)
+            : text == FormField.Off || HoconUnits.TryDuration(text, out _) ? (Quote(text), null)
+            : (null, "must be a duration such as 30s, 5m or 1h"),
+        "list" => (ToList(Split(text is ['[', .. var items, ']'] ? items : text, ',')), null),
+        "selector" => (ToList(SplitTerms(text)), null),
+        "locations" => SplitTerms(text) is var terms && terms.Count(term => term.Contains('=', StringComparison.Ordinal)) is var labels
+            && labels == 0 ? (ToList(terms), null)
+            : labels == terms.Length ? ParseMap(terms)
+            : (null, "must be either node names or labels, not both"),
+        "map" => ParseMap(PairSeparatorRegex().Split(text)),
+        _ when text != ConfigFields.SecretPlaceholder && text.Contains(ConfigFields.SecretPlaceholder, StringComparison.Ordinal) =>
+            (null, "clear the field with Ctrl+U, then enter the new value"),
+        _ => (Quote(text), null),
+    };
+
+    public static string[] SplitTerms(string text) => Split(SpacedEqualsRegex().Replace(text, "="), ',', ' ');
+
+    private static string[] Split(string text, params char[] separators) =>
+        text.Split(separators, StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+
+    private static HoconValue ToList(string[] items) =>
+        items is [var item] ? Quote(item) : new HoconArray([.. items.Select(Quote)], default);
+
+    /// <summary>Parses <c>name=value</c> or <c>name: value</c> pairs. The values of a repeated name form a list.</summary>
+    private static (HoconValue? Value, string? Error) ParseMap(string[] terms)
+    {
+        var pairs = Array.ConvertAll(terms, term => term.Split(['=', ':'], 2, StringSplitOptions.TrimEntries));
+        var fields = pairs.GroupBy(pair => pair[0], pair => pair[1]).Select(name => KeyValuePair.Create(name.Key, ToList([.. name])));
+        return Array.TrueForAll(pairs, pair => pair is [{ Length: > 0 }, _])
+            ? (new HoconObject([.. fields], default), null)
+            : (null, "must be name=value pairs, separated by commas");
+    }
+
+    private static IEnumerable<string> GetTerms(HoconValue value) => value switch
+    {
+        HoconArray list => list.Items.SelectMany(GetTerms),
+        HoconObject block => block.Fields.SelectMany(field => GetTerms(field.Value).Select(term => $"{field.Key}={term}")),
+        HoconScalar { IsNull: false } scalar => [ConfigValueText.Format(scalar)],
+        _ => [],
+    };
+
+    /// <summary>Matches a comma only before the next name, because a header value can contain commas.</summary>
+    [GeneratedRegex(@",\s*(?=[\w.-]+\s*(?:=|:\s))")]
+    private static partial Regex PairSeparatorRegex();
+
+    [GeneratedRegex(@"\s*=\s*")]
+    private static partial Regex SpacedEqualsRegex();
+
+    [GeneratedRegex("""(#[^"'`\n]*)?\s*\n\s*""")]
+    private static partial Regex LineBreakRegex();
+}

@@ -1,0 +1,213 @@
+using ClusterMonitor.Tui.Forms;
+using ClusterMonitor.Tui.Forms.Config;
+
+namespace ClusterMonitor.Tui.Tests.Forms;
+
+public sealed class EntryFormTests : EntryFormTestBase
+{
+    [Fact]
+    public void Obvious_input_is_completed()
+    {
+        ConfigEditor.Add(_state, ConfigKind.Checks);
+        Set("URL", "www.shop.example/health");
+        Assert.Equal("shop.example", GetField("Name").Default);
+        Set("Name", " My Shop ");
+        Set("Interval", "60");
+        Set("Fail if slower than", "800");
+        Set("Request headers", "Accept: text/html, text/plain, X-Token=a=b");
+        var put = Save();
+
+        Assert.Equal(("My-Shop", "*"), (put.Name, put.Precondition.IfNoneMatch.Single()));
+        AssertBody(
+            """
+            http = "https://www.shop.example/health", every = 60s, slower-than = 800ms
+            headers { Accept = "text/html, text/plain", X-Token = "a=b" }
+            """,
+            put);
+    }
+
+    [Fact]
+    public void One_save_shows_the_errors_of_the_form_and_of_the_seed()
+    {
+        ConfigEditor.Add(_state, ConfigKind.Checks);
+        Set("URL", "https://shop.example/");
+        Set("Name", "shop/eu");
+        Set("Interval", "often");
+        Set("Expected status codes", "200-299");
+        Set("Quorum", "9");
+
+        var first = Run<PutConfig>("Save", new QueryRefused { Field = "status", Text = "check.status has invalid value" });
+        var second = Respond<PutConfig>(new QueryRefused { Field = "quorum", Text = "check.quorum is too large" });
+        Respond<PutConfig>(new ConfigResult());
+
+        Assert.True(first.DryRun && second.DryRun);
+        AssertBody("http = \"https://shop.example/\", quorum = 9", second);
+        Assert.Equal("Correct these fields: Interval, Name, Expected status codes, Quorum", _state.Form!.Message.Text);
+        Assert.Equal(("has invalid value", "is too large"), (GetField("Expected status codes").Error, GetField("Quorum").Error));
+        Assert.EndsWith("such as shop-eu", GetField("Name").Error, StringComparison.Ordinal);
+        Assert.Empty(_state.PendingCommands);
+    }
+
+    [Fact]
+    public void A_name_that_is_in_use_is_reported_at_its_field()
+    {
+        ConfigEditor.Add(_state, ConfigKind.Checks);
+        Set("Type", "tcp");
+        Set("Host and port", "db:5432");
+        Run<PutConfig>("Save", new QueryRefused { Reason = QueryRefusal.PreconditionFailed });
+        Assert.Equal("db already exists; enter a different name", GetField("Name").Error);
+    }
+
+    [Fact]
+    public void A_device_has_only_the_credentials_of_its_SNMP_version()
+    {
+        Edit(ConfigKind.Checks, """snmp = sw, user = ann, auth-password = "<secret>", profiles.acme.sys-object-id = "1.3" """);
+        Assert.Equal(
+            ["Device address", "SNMP version", "User", "Authentication", "Authentication password", "Privacy password"],
+            VisibleLabels.Take(6));
+
+        Set("SNMP version", "2c");
+        Assert.Equal(["Device address", "SNMP version", "Community", "Interval"], VisibleLabels.Take(4));
+        Set("Community", "[secret");
+        Assert.True(GetField("Community").IsMasked);
+        AssertBody("""snmp = sw, community = "[secret", profiles.acme.sys-object-id = "1.3" """, Save());
+    }
+
+    [Theory]
+    [InlineData("web-* db-1", "from = [\"web-*\", db-1]")]
+    [InlineData("site = fra, site=ams", "from.site = [fra, ams]")]
+    public void Locations_are_names_or_labels(string text, string expected)
+    {
+        Edit(ConfigKind.Checks, "ping = gw");
+        Set("Run from", text);
+        AssertBody("ping = gw, " + expected, Save());
+    }
+
+    [Fact]
+    public void A_different_catalog_of_the_seed_replaces_the_form_and_keeps_the_input()
+    {
+        ConfigEditor.Add(_state, ConfigKind.Checks);
+        Set("Name", "cache");
+        var redis = new ReceiverTypeInfo { Name = "redis", Fields = { new ReceiverFieldInfo { Key = "redis", Label = "Server" } } };
+        _state.Form!.GetRequests(_state).Single()
+            .OnResponse(new ConfigKindList { Kinds = { new ConfigKindInfo { EntryTypes = { redis } } } });
+        Set("Server", "db:6379");
+
+        Assert.Empty(_state.Form.GetRequests(_state));
+        var put = Save();
+        Assert.Equal("cache", put.Name);
+        AssertBody("redis = \"db:6379\"", put);
+    }
+
+    [Fact]
+    public void A_seed_without_a_catalog_keeps_the_form()
+    {
+        ConfigEditor.Add(_state, ConfigKind.Checks);
+        var form = _state.Form!;
+        form.GetRequests(_state).Single().OnResponse(new ConfigKindList { Kinds = { new ConfigKindInfo { Name = "checks" } } });
+        Assert.Same(form, _state.Form);
+        Assert.Empty(form.GetRequests(_state));
+    }
+
+    [Fact]
+    public void Each_built_in_rule_is_valid_and_unchanged_in_its_form()
+    {
+        using var reader = new StreamReader(Path.Combine(RepositoryPaths.Root, "hocon", "rules.conf"));
+        var rules = (Hocon.HoconObject)Hocon.HoconReader.Read(reader.ReadToEnd(), "rules.conf").Find(["rules"])!;
+        Assert.All(rules.Fields, rule =>
+        {
+            _state.Form = null;
+            Edit(ConfigKind.Rules, "", rule.Value.ToHocon());
+            Assert.DoesNotContain("Type", VisibleLabels);
+            _state.Form!.Actions[0].Run(_state);
+            Assert.Null(_state.Form);
+            Assert.Empty(_state.PendingCommands);
+        });
+    }
+
+    [Fact]
+    public void Changing_the_comparison_moves_the_thresholds()
+    {
+        Edit(ConfigKind.Rules, "overrides.db-1.above = 5, inhibits.rules = x", builtIn: "metric = a.b, above = 3");
+        Set("Fire when", "below");
+        AssertBody("above = null, below = 3, overrides.db-1.below = 5, inhibits.rules = x", Save());
+    }
+
+    [Fact]
+    public void Overrides_are_renamed_removed_and_added_in_order()
+    {
+        Edit(ConfigKind.Rules, """state = down, overrides { "a*" { for = 1m }, b { for = 2m }, "c*" { for = 3m } }""");
+        Set("Override for node", "role=db");
+        Set("Override for node", "", index: 1);
+        Set("Override for node", "nope.example", index: 3);
+        Set("  Severity", "critical", index: 2);
+
+        Assert.EndsWith(
+            """{"role=db":{"for":"1m"},"c*":{"for":"3m"},"nope.example":{"severity":"critical"}}}""",
+            Save().Body,
+            StringComparison.Ordinal);
+        Assert.Contains("no node matches \"nope.example\"", _state.Form!.Message.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void An_error_in_an_override_is_shown_at_its_field()
+    {
+        Edit(ConfigKind.Rules, "process = nginx, overrides.\"db.example\".fewer-than = 2");
+        Set("  Count", "0");
+        const string Path = "overrides.\"db.example\".fewer-than";
+        Run<PutConfig>("Save", new QueryRefused { Field = Path, Text = "rules.test.overrides.db.example.fewer-than must be at least 1" });
+        Assert.Equal("must be at least 1", GetField("  Count").Error);
+    }
+
+    [Theory]
+    [InlineData("metric", "Metric", "mem_free", "missing", "metric = mem_free, absent = true, for = 1m")]
+    [InlineData("process", "Command", "nginx", null, "process = nginx, for = 1m")]
+    [InlineData("state", "States", "down, left", null, "state = [down, left], for = 1m")]
+    [InlineData("unit", "Unit name", "nginx", null, "unit = nginx, for = 1m")]
+    [InlineData("query", "Query", "up == 0", "any result", "query = \"up == 0\", for = 1m")]
+    public void A_rule_needs_only_its_condition(string type, string label, string text, string? comparison, string expected)
+    {
+        _state.Form = RuleForm.CreateForType(type);
+        Set(label, text);
+        if (comparison is not null)
+        {
+            var choice = GetField("Fire when");
+            choice.Edit(choice.Options.Zip(choice.OptionLabels).Single(option => option.Second == comparison).First);
+        }
+
+        AssertBody(expected, Save());
+    }
+
+    [Theory]
+    [InlineData("mx", "none", "server = \"mx:25\", tls = none")]
+    [InlineData("mx:587", "none", "server = \"mx:587\", tls = none")]
+    [InlineData("localhost", null, "server = \"localhost:25\", tls = none")]
+    [InlineData("mx:465", null, "server = \"mx:465\", tls = implicit")]
+    [InlineData("mx", null, "server = mx")]
+    public void The_encryption_and_the_port_of_a_mail_server_match(string server, string? tls, string expected)
+    {
+        ConfigEditor.Add(_state, ConfigKind.Receivers);
+        Set("SMTP server", server);
+        Set("Sender address", "a");
+        Set("Recipient address", "b, c");
+        if (tls is not null)
+        {
+            Set("Encryption", tls);
+        }
+
+        AssertBody($"type = email, from = a, to = [b, c], {expected}", Save());
+    }
+
+    [Fact]
+    public void Editing_a_receiver_tests_and_saves_it_with_its_secret()
+    {
+        Edit(ConfigKind.Receivers, """type = email, server = mx, tls = none, from = a, to = b, password = "<secret>", quiet.to = x""");
+        Set("Recipient address", "c");
+        var test = Run<TestReceiver>("Send test", new OperatorDone { Text = "delivered" });
+        Assert.Equal(new FormMessage("delivered", true), _state.Form!.Message);
+
+        var put = Save();
+        Assert.Equal(put.Body, test.Receiver);
+        AssertBody("""type = email, server = mx, tls = none, from = a, to = c, password = "<secret>", quiet.to = x""", put);
+    }
+}
