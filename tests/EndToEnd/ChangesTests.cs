@@ -19,8 +19,23 @@ public sealed class ChangesTests : WebUiTestBase
         await AssertAccessibleAsync();
 
         await NavigateAsync("node?name=db-1");
+
+        // The agent reads the package log of the host, so add the package events to the response instead.
+        await Page.EvaluateExpressionAsync("""
+            const originalFetch = fetch;
+            window.fetch = async (url, options) => {
+              const response = await originalFetch(url, options);
+              if (!String(url).includes('/changes')) return response;
+              const changes = await response.json();
+              const packages = ['libc6', 'nginx'].map(name => ({ time: changes.to, kind: 'package', text: `package ${name} upgraded` }));
+              return Response.json({ ...changes, events: [...packages, ...changes.events.filter(event => event.kind !== 'package')] });
+            };
+            """);
         await ClickAsync("[data-command=changes]");
         await WaitForTextAsync("dialog .changes", Expected);
+        await WaitForTextAsync("dialog .changes summary", "2 package changes");
+        await ClickAsync("dialog .changes summary");
+        await WaitForTextAsync("dialog .changes details[open]", "package nginx upgraded");
         await AssertNoOverflowAsync(360);
     }
 }

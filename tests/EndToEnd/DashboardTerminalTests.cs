@@ -45,6 +45,9 @@ public sealed class DashboardTerminalTests : IAsyncLifetime
         await terminal.WaitForTextAsync("1/1");
         await terminal.SendKeysAsync("Enter");
         await terminal.WaitForTextAsync("availability");
+        await terminal.SendLineAsync(":sustained");
+        await terminal.WaitForTextAsync("cpu-sustained");
+        await terminal.WaitForTextAsync("THRESHOLD");
         await terminal.SendLineAsync(":events");
         await terminal.WaitForTextAsync("REASON");
         await terminal.SendKeysAsync("q");

@@ -40,10 +40,12 @@ internal sealed class WorkloadRowList : RowList<WorkloadLine>
         UpdateRows();
     }
 
-    public void CycleSortOrder(int offset)
+    /// <param name="available">The orders that have a column in the table.</param>
+    public void CycleSortOrder(int offset, WorkloadOrder?[] available)
     {
-        var count = Enum.GetValues<WorkloadOrder>().Length;
-        Order = (WorkloadOrder)(((int)Order + offset + count) % count);
+        // The default order is always included, because it lists failures first in tables without a CPU column.
+        var orders = Enum.GetValues<WorkloadOrder>().Where(o => o == default || available.Contains(o)).ToList();
+        Order = orders[(orders.IndexOf(Order) + offset + orders.Count) % orders.Count];
         IsReversed = false;
         UpdateRows();
     }

@@ -32,8 +32,8 @@ internal abstract class WorkloadsView : IView
             { "", KeyboardShortcut.ForRowSelection(_ => Rows), new(Key.Enter, "node", 1, OpenNode) },
             {
                 "",
-                new('s', "sort", 4, _ => Rows.CycleSortOrder(1)),
-                new('S', "", 0, _ => Rows.CycleSortOrder(-1)),
+                new('s', "sort", 4, _ => Rows.CycleSortOrder(1, sortOrders)),
+                new('S', "", 0, _ => Rows.CycleSortOrder(-1, sortOrders)),
                 new('r', "", 0, _ => Rows.Reverse())
             },
             { "", new KeyboardShortcut('/', "filter", 2, BeginFilter) },

@@ -122,6 +122,16 @@ public sealed class NavigationTests : ViewTestBase
     }
 
     [Fact]
+    public void The_sort_key_skips_columns_that_applications_do_not_have()
+    {
+        Type("P");
+        SampleViews.LoadApplications(_state);
+        Assert.Matches("sessions.*\n.*cache", ScreenText);
+        Type("s");
+        Assert.Matches("cache.*\n.*sessions", ScreenText);
+    }
+
+    [Fact]
     public void Workload_keys_in_the_node_view_select_the_open_node()
     {
         Type("\nU");
