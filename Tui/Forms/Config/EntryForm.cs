@@ -27,7 +27,8 @@ internal abstract partial class EntryForm : ConfigChangeForm
     /// <param name="catalog">The types that the seed serves, or null if they are not known yet.</param>
     protected EntryForm(ConfigKind kind, ConfigItem? item, IReadOnlyList<ReceiverTypeInfo>? catalog)
     {
-        (Kind, Item) = (kind, item);
+        Kind = kind;
+        Item = item;
         _catalog = catalog ?? [.. EntryTypes.Describe(kind.Name)];
         _isCatalogConfirmed = catalog is not null;
         Stored = ConfigValueText.ParseBody(item is { Source: ConfigItemSource.Store } ? item.Body : "");
@@ -137,7 +138,8 @@ internal abstract partial class EntryForm : ConfigChangeForm
     /// <summary>Copies the user's changes from a form that this form replaces. Returns the values that they would overwrite.</summary>
     protected virtual List<string> CopyChanges(EntryForm previous)
     {
-        (_name.Text, ShowAdvanced.Text) = (previous._name.Text, previous.ShowAdvanced.Text);
+        _name.Text = previous._name.Text;
+        ShowAdvanced.Text = previous.ShowAdvanced.Text;
         TypeField.Text = _groups.ContainsKey(previous.TypeField.Text) ? previous.TypeField.Text : TypeField.Text;
         return CopyChanges(previous.Settings, Settings);
     }

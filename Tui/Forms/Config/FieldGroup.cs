@@ -39,7 +39,9 @@ internal sealed class FieldGroup
         FormField showAdvanced,
         FieldGroup? parent = null)
     {
-        (_stored, _inherited, _parent) = (stored, inherited, parent);
+        _stored = stored;
+        _inherited = inherited;
+        _parent = parent;
         var effective = stored.Over(inherited);
         var editable = infos.Where(info => FieldText.CanEdit(info, Find(effective, info))).ToList();
         Fields = editable.ConvertAll(info =>
