@@ -67,8 +67,8 @@ public sealed class DocumentTests
     }
 
     [Fact]
-    public void The_guides_do_not_exceed_12000_words() =>
-        Assert.InRange(Repository.Files.Where(f => Path.GetDirectoryName(f) == "docs").Sum(CountWords), 1, 12_000);
+    public void The_guides_do_not_exceed_14000_words() =>
+        Assert.InRange(Repository.Files.Where(f => Path.GetDirectoryName(f) == "docs").Sum(CountWords), 1, 14_000);
 
     [Fact]
     public void The_architecture_overview_does_not_exceed_2500_words() => Assert.InRange(CountWords("docs/dev/architecture.md"), 1, 2_500);

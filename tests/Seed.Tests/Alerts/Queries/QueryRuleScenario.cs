@@ -11,7 +11,7 @@ namespace ClusterMonitor.Seed.Tests.Alerts.Queries;
 /// <summary>Drives the query engine and the alert engine with a simulated clock and an in-memory history.</summary>
 internal sealed class QueryRuleScenario
 {
-    private static readonly MetricSchema Schema = new(
+    private static readonly MetricSchema DefaultSchema = new(
     [
         MetricDescriptor.Of("errors_total", "", MetricKind.Counter, 0, ("application", "shop")),
         MetricDescriptor.Of("requests_total", "", MetricKind.Counter, 0, ("application", "shop")),
@@ -29,8 +29,13 @@ internal sealed class QueryRuleScenario
     private long _startSecond;
 
     public QueryRuleScenario(string rules, int maxSeries = 1_000, long maxSamples = 1_000_000)
+        : this(AlertScenario.ParseRules(AlertScenario.Receivers + rules + AlertScenario.Routes), maxSeries, maxSamples)
     {
-        _rules = AlertScenario.ParseRules(AlertScenario.Receivers + rules + AlertScenario.Routes);
+    }
+
+    public QueryRuleScenario(RuleSet rules, int maxSeries = 1_000, long maxSamples = 1_000_000)
+    {
+        _rules = rules;
         _maxSeries = maxSeries;
         _limits = new PromQLLimits { MaxSamples = maxSamples };
         Start(new AlertsState());
@@ -96,7 +101,7 @@ internal sealed class QueryRuleScenario
             List<NodeSampleReceived> samples = [];
             foreach (var (name, node) in _nodes.Where(node => node.Value.Status.State is AvailabilityUp or AvailabilityUnknown))
             {
-                var sampled = NodeSampledFactory.Create(name, Schema, node.TakeSample(Now.WallMs), [], Now.WallMs);
+                var sampled = NodeSampledFactory.Create(name, node.Schema, node.TakeSample(Now.WallMs), [], Now.WallMs);
                 samples.AddRange(node.Status.State == AvailabilityUp ? [sampled] : []);
             }
 
@@ -140,7 +145,7 @@ internal sealed class QueryRuleScenario
     private IEnumerable<Series> ReadHistory(SeriesSelector selector, SeriesTarget target)
     {
         var samples = _nodes[target.NodeId].History;
-        foreach (var series in SeriesMap.ForSchema(Schema).Select(selector.Matchers, target))
+        foreach (var series in SeriesMap.ForSchema(_nodes[target.NodeId].Schema).Select(selector.Matchers, target))
         {
             var isRate = selector.Aggregation == SampleAggregation.Rate && series.Rate is not null;
             var points = samples.Zip(samples.Prepend(null))
@@ -155,7 +160,7 @@ internal sealed class QueryRuleScenario
         }
     }
 
-    /// <summary>A node that serves 100 requests per second.</summary>
+    /// <summary>A node that serves 100 requests per second, unless <see cref="GetValues"/> is set.</summary>
     internal sealed class Node(NodeIdentity identity)
     {
         private long _errors;
@@ -167,6 +172,8 @@ internal sealed class QueryRuleScenario
         public int ErrorsPerSecond { get; set; }
         public long QueueLength { get; set; }
         public bool IsApplicationDown { get; set; }
+        public MetricSchema Schema { get; set; } = DefaultSchema;
+        public Func<long[]>? GetValues { get; set; }
 
         public Sample TakeSample(long timeMs)
         {
@@ -176,7 +183,7 @@ internal sealed class QueryRuleScenario
                 : IsApplicationDown ? MetricValue.Missing
                 : d.Name == "errors_total" ? _errors
                 : _requests);
-            History.Add(new Sample(timeMs, [.. values], []));
+            History.Add(new Sample(timeMs, GetValues?.Invoke() ?? [.. values], []));
             return History[^1];
         }
     }
