@@ -29,6 +29,7 @@ internal readonly struct NodeDto(FleetRow row)
     public string State => row.State.Word();
     public DateTimeOffset? Since => Json.ToTimestamp(row.Status.SinceMs);
     public string Reason => row.Status.Reason;
+    public DateTimeOffset? MaintenanceUntil => Json.ToTimestamp(row.Status.MaintenanceUntilMs);
     public DateTimeOffset? LastSample => Json.ToTimestamp(row.Metrics.TimeMs);
 
     /// <summary>Gets the incarnation as a hex string, because some JSON parsers lose precision on 64-bit integers.</summary>

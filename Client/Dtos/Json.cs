@@ -52,6 +52,7 @@ internal static class Json
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower, Converters = [typeof(UtcTimestampConverter)])]
 [JsonSerializable(typeof(FleetDto))]
+[JsonSerializable(typeof(StatusDto))]
 [JsonSerializable(typeof(NodeDetailDto))]
 [JsonSerializable(typeof(IEnumerable<SeriesDto>))]
 [JsonSerializable(typeof(TopDto))]

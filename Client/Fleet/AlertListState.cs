@@ -16,7 +16,6 @@ internal sealed class AlertListState
 {
     private const int MaxWaitMs = 10_000;
     private readonly Dictionary<string, AlertInfo> _alertsByKey = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, Severity> _severityByNode = new(StringComparer.Ordinal);
     private ulong _incarnation;
     private long _seedVersion;
 
@@ -99,7 +98,6 @@ internal sealed class AlertListState
         RulesError = frame.RulesProblem;
         IsLoaded = true;
         Version++;
-        UpdateNodeSeverities();
         return true;
     }
 
@@ -111,22 +109,5 @@ internal sealed class AlertListState
         Version++;
     }
 
-    /// <summary>
-    /// Returns the highest severity among a node's firing alerts, excluding acknowledged and muted alerts. The severity is unspecified if
-    /// no alerts match.
-    /// </summary>
-    public Severity GetHighestSeverity(string nodeId) => _severityByNode.GetValueOrDefault(nodeId);
-
-    private void UpdateNodeSeverities()
-    {
-        _severityByNode.Clear();
-        foreach (var alert in _alertsByKey.Values)
-        {
-            if (alert.State == AlertState.Firing && GetCategory(alert) == AlertCategory.Firing
-                && alert.Severity > _severityByNode.GetValueOrDefault(alert.NodeId))
-            {
-                _severityByNode[alert.NodeId] = alert.Severity;
-            }
-        }
-    }
+    public AlertInfo? Find(string id) => _alertsByKey.GetValueOrDefault(id);
 }

@@ -31,6 +31,15 @@ internal sealed class FleetRow(string id)
 
     public bool IsUnavailable => State is AvailabilityState.AvailabilityDown or AvailabilityState.AvailabilityUnreachable;
 
+    /// <summary>Gets the state to display, which is "expected off" for a node that is up during maintenance.</summary>
+    public AvailabilityState DisplayState => IsUpInMaintenance ? AvailabilityState.AvailabilityExpectedOff : State;
+
+    public string DisplayStateName => IsUpInMaintenance ? "maintenance" : State.Word();
+
+    public bool IsInMaintenance => Status.MaintenanceUntilMs > 0;
+
+    private bool IsUpInMaintenance => State == AvailabilityState.AvailabilityUp && IsInMaintenance;
+
     /// <summary>Gets a value indicating whether the metrics are current. Only nodes that are up or suspect have current metrics.</summary>
     public bool HasCurrentMetrics =>
         State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect && Metrics.TimeMs > 0;

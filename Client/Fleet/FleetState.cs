@@ -5,6 +5,7 @@ internal sealed class FleetState
 {
     private readonly Dictionary<string, FleetRow> _rows = new(StringComparer.Ordinal);
     private readonly List<FleetRow> _changedRows = [];
+    private readonly Dictionary<string, NodeUrgency> _urgencyById = new(StringComparer.Ordinal);
     private FleetCounts? _counts;
     private int _nextRowIndex;
 
@@ -25,8 +26,17 @@ internal sealed class FleetState
     /// <summary>Gets the members of the seed's cluster. The list is empty unless the last request included members.</summary>
     public IReadOnlyList<ClusterMember> Members { get; private set; } = [];
 
-    public static FleetState From(FleetAt snapshot) =>
-        From(new FleetFrame { Full = true, TimeMs = snapshot.TimeMs, Seed = snapshot.Seed, Nodes = { snapshot.Nodes } });
+    /// <summary>Gets whether pull requests ask for the <see cref="Status"/>.</summary>
+    public bool IncludesStatus { get; init; }
+
+    /// <summary>Gets the seed's status, or null if it was not requested or the seed is too old to compute it.</summary>
+    public StatusSummary? Status { get; private set; }
+
+    /// <summary>Gets the number of checks that are down, or 0 if there is no <see cref="Status"/>.</summary>
+    public int ChecksDown { get; private set; }
+
+    public static FleetState From(FleetAt past) =>
+        From(new FleetFrame { Full = true, TimeMs = past.TimeMs, Seed = past.Seed, Status = past.Status, Nodes = { past.Nodes } });
 
     public static FleetState From(FleetFrame frame)
     {
@@ -49,6 +59,8 @@ internal sealed class FleetState
         Parts = true,
         After = _continuationId,
         Sight = viewport,
+        IncludeStatus = IncludesStatus,
+        StatusVersion = Status?.Version ?? 0,
     };
 
     public bool IsLoaded => TimeMs > 0;
@@ -79,6 +91,13 @@ internal sealed class FleetState
 
     public int GetCount(AvailabilityState state) => Counts.GetCount(state);
 
+    /// <summary>Returns the seed's ranking of a node. Without a status, only unavailable nodes rank above the others.</summary>
+    public NodeUrgency GetUrgency(FleetRow row) =>
+        Status is null ? new NodeUrgency(row.IsUnavailable ? 1 : 0, Severity.Unspecified) : _urgencyById.GetValueOrDefault(row.Id);
+
+    public IEnumerable<FleetRow> GetRowsByUrgency() =>
+        Rows.OrderByDescending(row => GetUrgency(row).Rank).ThenBy(row => row.Name, NaturalOrder.Comparer);
+
     /// <returns>False if the frame is a delta from a different seed incarnation and the full state must be requested again.</returns>
     public bool Apply(FleetFrame frame)
     {
@@ -95,12 +114,15 @@ internal sealed class FleetState
             _firstPartVersion = frame.Version;
             _receivedIds = frame.Full ? new HashSet<string>(StringComparer.Ordinal) : null;
             Members = frame.Members;
+            if (frame.Full || frame.Status is not null)
+            {
+                SetStatus(frame.Status);
+            }
         }
 
         FrameCount++;
         _changedRows.Clear();
         var previousStructureVersion = StructureVersion;
-        var previousSeedVersion = Seed.Version;
         foreach (var change in frame.Nodes)
         {
             _receivedIds?.Add(change.NodeId);
@@ -115,8 +137,7 @@ internal sealed class FleetState
                 StructureVersion++;
             }
 
-            if (change.Identity is not null
-                || (change.Standing is { } status && (status.State, status.SinceMs) != (row.State, row.Status.SinceMs)))
+            if (change.Standing is { } status && status.State != row.State)
             {
                 _counts = null;
             }
@@ -140,12 +161,26 @@ internal sealed class FleetState
             Seed = frame.Seed ?? Seed;
         }
 
-        if (StructureVersion != previousStructureVersion || Seed.Version != previousSeedVersion)
+        if (StructureVersion != previousStructureVersion)
         {
             _counts = null;
         }
 
         return true;
+    }
+
+    private void SetStatus(StatusSummary? status)
+    {
+        Status = status;
+        ChecksDown = status?.Checks.FirstOrDefault(checks => checks.State == AvailabilityState.AvailabilityDown)?.Count ?? 0;
+        _urgencyById.Clear();
+        for (var i = 0; i < status?.Urgency.Count; i++)
+        {
+            foreach (var id in status.Urgency[i].NodeIds)
+            {
+                _urgencyById[id] = new NodeUrgency(status.Urgency.Count - i, status.Urgency[i].AlertSeverity);
+            }
+        }
     }
 
     /// <summary>Removes the rows missing from a full frame. The remaining rows are reused so that their CPU history is preserved.</summary>
@@ -160,3 +195,7 @@ internal sealed class FleetState
         _receivedIds = null;
     }
 }
+
+/// <param name="Rank">Higher for more urgent nodes, and 0 for nodes that need no attention.</param>
+/// <param name="AlertSeverity">The highest severity among the node's firing alerts, excluding acknowledged and muted alerts.</param>
+internal readonly record struct NodeUrgency(int Rank, Severity AlertSeverity);

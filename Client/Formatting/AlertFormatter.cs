@@ -11,6 +11,42 @@ internal static class AlertFormatter
     /// <summary>Returns the number of unacknowledged critical and warning alerts, as displayed in menus.</summary>
     public static int CountFiring(AlertCounts counts) => counts.Critical + counts.Warning;
 
+    public static AlertCounts Count(IEnumerable<AlertInfo> alerts)
+    {
+        var counts = new AlertCounts();
+        foreach (var alert in alerts)
+        {
+            switch (alert)
+            {
+                case { State: AlertState.Resolved }:
+                    break;
+                case { State: AlertState.Pending }:
+                    counts.Pending++;
+                    break;
+                case { Acknowledged: not null }:
+                    counts.Acknowledged++;
+                    break;
+                case { SilencedUntilMs: > 0 } or { Held: true } or { Cause.Length: > 0 }:
+                    counts.Silenced++;
+                    break;
+                case { State: AlertState.Unknown }:
+                    counts.Unknown++;
+                    break;
+                case { Severity: Severity.Critical }:
+                    counts.Critical++;
+                    break;
+                case { Severity: Severity.Warning }:
+                    counts.Warning++;
+                    break;
+                default:
+                    counts.Info++;
+                    break;
+            }
+        }
+
+        return counts;
+    }
+
     public static IEnumerable<string> FormatErrors(IEnumerable<ReceiverTrouble> receivers, string rulesError) =>
     [
         .. receivers.Select(r => $"receiver {r.Receiver} is unreachable: {r.Error}"),

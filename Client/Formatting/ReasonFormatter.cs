@@ -11,6 +11,11 @@ internal static partial class ReasonFormatter
     /// </summary>
     public static string FormatCurrent(string reason) => OutageDurationRegex().Replace(reason, "");
 
+    /// <summary>Formats the end and the reason of a node's maintenance window.</summary>
+    public static string FormatMaintenance(NodeStanding status, Clock clock) =>
+        $"in maintenance until {clock.FormatShortTime(status.MaintenanceUntilMs, stackalloc char[Quantity.BufferSize])}"
+        + (status.MaintenanceReason.Length > 0 ? $": {status.MaintenanceReason}" : "");
+
     /// <summary>Shortens actor system addresses in the text to host:port.</summary>
     public static string ShortenAddresses(string text) => ActorSystemPrefixRegex().Replace(text, "");
 

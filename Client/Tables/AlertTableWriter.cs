@@ -34,6 +34,15 @@ internal static class AlertTableWriter
         }
     }
 
+    /// <summary>Writes to standard error, so that the warnings do not affect programs that parse the output.</summary>
+    public static void WriteWarnings(ProgramContext context, IEnumerable<NotificationWarning> warnings)
+    {
+        foreach (var warning in warnings)
+        {
+            context.WriteError($"warning: {warning.Text}");
+        }
+    }
+
     private static string FormatStatus(AlertInfo alert) => alert switch
     {
         { State: AlertState.Resolved, Ended.Length: > 0 } => $"resolved: {alert.Ended}",

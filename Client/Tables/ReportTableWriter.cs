@@ -15,23 +15,30 @@ internal static class ReportTableWriter
         var members = fleet.Members.ToDictionary(m => m.Address, StringComparer.Ordinal);
         var rows = new List<string[]>();
         var buffer = new char[Quantity.BufferSize];
-        foreach (var row in fleet.Rows.OrderBy(r => r.Name, NaturalOrder.Comparer))
+        foreach (var row in fleet.GetRowsByUrgency())
         {
             rows.Add(
             [
                 row.Name,
-                row.State.Word(),
+                row.DisplayStateName,
                 clock.FormatShortTime(row.Status.SinceMs, buffer).ToString(),
                 .. columns.Select(c => Quantity.Summary(row.GetValue(c), c.Unit, buffer).ToString()),
                 Quantity.Availability(row.Status.Availability24H, buffer).ToString(),
                 members.Remove(row.Identity.Address, out var member) ? FormatMember(member) : "",
-                ReasonFormatter.FormatCurrent(row.Status.Reason),
+                row.IsInMaintenance
+                    ? ReasonFormatter.FormatMaintenance(row.Status, clock)
+                    : ReasonFormatter.FormatCurrent(row.Status.Reason),
             ]);
         }
 
         Write(context, headers, rows, firstNumericColumn: 3, lastNumericColumn: 3 + columns.Count);
         var timeSuffix = clock.SelectedTimeMs is { } at ? $" at {clock.FormatTimestamp(at, buffer)}" : "";
         context.Out.WriteLine(FormatSummary(fleet, timeSuffix));
+        foreach (var line in fleet is { Status: { } status, Count: > 0 } ? FormatStatus(status, clock) : [])
+        {
+            context.Out.WriteLine(ControlCharEscaper.Escape(line));
+        }
+
         foreach (var member in members.Values)
         {
             var address = ReasonFormatter.ShortenAddresses(member.Address);
@@ -128,6 +135,26 @@ internal static class ReportTableWriter
     private static string FormatMember(ClusterMember member) =>
         string.Join(' ', [ReasonFormatter.FormatMemberStatus(member.Status), .. member.Roles])
         + (member.Unreachable ? ", unreachable" : "");
+
+    private static IEnumerable<string> FormatStatus(StatusSummary status, Clock clock)
+    {
+        yield return status.Detail.Length > 0 ? $"status: {status.Text}; {status.Detail}" : $"status: {status.Text}";
+        var buffer = new char[Quantity.BufferSize];
+        foreach (var problem in status.Problems)
+        {
+            var omitted = problem.Count > problem.Names.Count ? $" and {problem.Count - problem.Names.Count} more" : "";
+            var note = problem.AcknowledgedBy.Length > 0 ? $" (acknowledged by {problem.AcknowledgedBy})"
+                : problem.Silenced ? " (silenced)"
+                : "";
+            yield return $"  {problem.Severity.Word()}: {string.Join(", ", problem.Names)}{omitted}: {problem.Cause} since "
+                + $"{clock.FormatShortTime(problem.SinceMs, buffer)}: {problem.Text}{note}";
+        }
+
+        if (status.ProblemCount > status.Problems.Count)
+        {
+            yield return $"  and {status.ProblemCount - status.Problems.Count} more";
+        }
+    }
 
     private static string FormatSummary(FleetState fleet, string timeSuffix)
     {

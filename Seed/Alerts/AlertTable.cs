@@ -20,6 +20,12 @@ internal sealed class AlertTable(ulong seedIncarnation)
     /// <summary>The version of the most recent change. Starts at 1 because clients send 0 when they have no frame.</summary>
     public long Version { get; private set; } = 1;
 
+    /// <summary>Gets or sets the notification warnings for the next update.</summary>
+    public IReadOnlyList<NotificationWarning> Warnings { get; set; } = [];
+
+    /// <summary>Gets all open alerts as of the most recent change, or null before the first update. Not truncated like the rows.</summary>
+    public OpenAlerts? OpenAlerts { get; private set; }
+
     /// <summary>Returns the row key: the alert ID, or the rule, node and instance for a pending alert that has no ID yet.</summary>
     public static string GetRowKey(AlertInfo alert) => alert.Id.Length > 0 ? alert.Id : AlertsState.GetKey(alert).ToString();
 
@@ -27,17 +33,26 @@ internal sealed class AlertTable(ulong seedIncarnation)
     public bool Update(AlertSuppressions suppressions, IEnumerable<ReceiverTrouble> receiverErrors, string rulesError, long nowMs)
     {
         var view = new AlertView(suppressions, ScopeMatcher.All);
-        var (alerts, counts) = SelectRows(view, nowMs);
-        return Update(
-            alerts,
-            new AlertsFrame { RulesProblem = rulesError, Counts = counts, Silences = { view.Silences }, Troubles = { receiverErrors } });
+        var open = view.OpenAlerts.ToList();
+        var (alerts, counts) = SelectRows(view, open, nowMs);
+        var summary = new AlertsFrame
+        {
+            RulesProblem = rulesError,
+            Counts = counts,
+            Silences = { view.Silences },
+            Troubles = { receiverErrors },
+            Warnings = { Warnings },
+        };
+        var hasChanged = Update(alerts, summary);
+        OpenAlerts = hasChanged || OpenAlerts is null ? new OpenAlerts(open, Warnings) : OpenAlerts;
+        return hasChanged;
     }
 
     /// <summary>Creates a full frame for a scope. Does not reuse the shared rows, because they may have been truncated.</summary>
     public AlertsFrame CreateScopedFrame(AlertSuppressions suppressions, ResolvedScope scope, long nowMs)
     {
         var view = new AlertView(suppressions, new ScopeMatcher(scope));
-        var (alerts, counts) = SelectRows(view, nowMs);
+        var (alerts, counts) = SelectRows(view, [.. view.OpenAlerts], nowMs);
         return new AlertsFrame
         {
             SeedIncarnation = seedIncarnation,
@@ -49,12 +64,11 @@ internal sealed class AlertTable(ulong seedIncarnation)
         };
     }
 
-    private static (List<AlertInfo> Alerts, AlertCounts Counts) SelectRows(AlertView view, long nowMs)
+    private static (List<AlertInfo> Alerts, AlertCounts Counts) SelectRows(AlertView view, List<AlertInfo> open, long nowMs)
     {
-        var open = view.OpenAlerts.ToList();
         var pending = view.PendingAlerts.Take(MaxPendingAlerts).ToList();
         var resolved = view.GetRecentlyResolved(nowMs - ResolvedRetentionMs).Take(MaxResolvedAlerts);
-        var counts = CountAlerts(open.Concat(pending));
+        var counts = AlertFormatter.Count(open.Concat(pending));
         if (open.Count > MaxOpenAlerts)
         {
             // Limit the frame size. The counts still include all open alerts.
@@ -113,41 +127,5 @@ internal sealed class AlertTable(ulong seedIncarnation)
         }
 
         return frame;
-    }
-
-    private static AlertCounts CountAlerts(IEnumerable<AlertInfo> alerts)
-    {
-        var counts = new AlertCounts();
-        foreach (var alert in alerts)
-        {
-            switch (alert)
-            {
-                case { State: AlertState.Resolved }:
-                    break;
-                case { State: AlertState.Pending }:
-                    counts.Pending++;
-                    break;
-                case { Acknowledged: not null }:
-                    counts.Acknowledged++;
-                    break;
-                case { SilencedUntilMs: > 0 } or { Held: true } or { Cause.Length: > 0 }:
-                    counts.Silenced++;
-                    break;
-                case { State: AlertState.Unknown }:
-                    counts.Unknown++;
-                    break;
-                case { Severity: Severity.Critical }:
-                    counts.Critical++;
-                    break;
-                case { Severity: Severity.Warning }:
-                    counts.Warning++;
-                    break;
-                default:
-                    counts.Info++;
-                    break;
-            }
-        }
-
-        return counts;
     }
 }

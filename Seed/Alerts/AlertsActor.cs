@@ -230,12 +230,19 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
             _dependencies.Fleet.Tell(new WarningRaised(SeedPaths.Alerts + "-rules", _rulesReloader.Warning), Self);
             _engine.MarkChanged();
             _throttledUntilMs = 0; // Bypass the throttle, because a user is waiting for the change.
+            if (IsFollower)
+            {
+                RefreshView();
+            }
         }
+
+        PublishOpenAlerts();
     }
 
     private void ApplyRules(RuleSet rules)
     {
         _engine.Evaluator.SetRules(rules, Now);
+        _table.Warnings = NotificationWarnings.Find(rules);
         _dependencies.Reports.Tell(new QuotasUpdated(rules.Quotas), Self);
         UpdateDeadMansSwitch();
         _dependencies.Nodes.Tell(new ProcessWatchListChanged(rules.GetWatchList), Self);
@@ -248,9 +255,19 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
 
     private void UpdateView(ClockReading now)
     {
-        if (_table.Update(_engine.Suppressions, _engine.ReceiverErrors, _rulesReloader.Error, now.WallMs))
+        var isFirstUpdate = _table.OpenAlerts is null;
+        if (_table.Update(_engine.Suppressions, _engine.ReceiverErrors, _rulesReloader.Error, now.WallMs) || isFirstUpdate)
         {
             _subscribers.RespondToAll();
+            PublishOpenAlerts();
+        }
+    }
+
+    private void PublishOpenAlerts()
+    {
+        if (_table.OpenAlerts is { } alerts)
+        {
+            _dependencies.Fleet.Tell(alerts, Self);
         }
     }
 

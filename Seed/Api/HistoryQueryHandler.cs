@@ -23,6 +23,7 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
 
     private readonly ICanTell _membership;
     private readonly ICanTell _checks;
+    private readonly ICanTell _alerts;
     private readonly INodeHistory _history;
     private readonly SeedIdentity _seed;
     private readonly TimeProvider _clock;
@@ -32,10 +33,12 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
     private readonly QueryRunner _runner;
     private readonly ResultPartStore _resultParts;
 
-    public HistoryQueryHandler(ICanTell membership, ICanTell checks, INodeHistory history, SeedIdentity seed, TimeProvider clock)
+    public HistoryQueryHandler(
+        ICanTell membership, ICanTell checks, ICanTell alerts, INodeHistory history, SeedIdentity seed, TimeProvider clock)
     {
         _membership = membership;
         _checks = checks;
+        _alerts = alerts;
         _history = history;
         _seed = seed;
         _clock = clock;
@@ -140,7 +143,22 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
             More = nextCursor,
             Seed = new SeedInfo { Name = _seed.Name, Address = _seed.Address, Version = _seed.Version, StartedMs = _seed.StartedAtMs },
             Nodes = { nodes },
+            Status = query is { IncludeStatus: true, After: "" }
+                ? await GetPastStatusAsync(query, nodesInScope, maxPageBytes).ConfigureAwait(false)
+                : null,
         };
+    }
+
+    /// <summary>Omits checks or alerts that are still loading, so that the nodes can be shown anyway.</summary>
+    private async Task<StatusSummary> GetPastStatusAsync(FleetAtQuery query, IReadOnlyList<FleetNode> nodes, int maxPageBytes)
+    {
+        var alertsQuery = new AlertsQuery { FromMs = query.TimeMs + 1, ToMs = query.TimeMs + 1, Limit = int.MaxValue, Scope = query.Scope };
+        var responses = await Task.WhenAll(
+            _checks.Ask<object>(new CheckStatesQuery(query.TimeMs), RequestTimeout), _alerts.Ask<object>(alertsQuery, RequestTimeout))
+            .ConfigureAwait(false);
+        var input = StatusInput.FromHistory(
+            query.TimeMs, nodes, (responses[0] as CheckStates)?.Checks ?? [], (responses[1] as AlertsAnswer)?.Alerts);
+        return StatusCalculator.Calculate(input.Restrict(query.Scope), FleetFramePaginator.GetMaxUrgencyBytes(maxPageBytes));
     }
 
     /// <param name="statusSource">The membership actor for nodes, or the checks actor for checks.</param>

@@ -14,14 +14,14 @@ internal static class RequestCatalog
     private static readonly Dictionary<Type, RequestDefinition> Definitions = new[]
     {
         Query<DashboardHello>(ReadMetrics, RequestTarget.Router),
-        Query<FleetPull>(ReadMetrics, RequestTarget.Fleet, NodeScopeRules.ApplyAsync),
+        Query<FleetPull>(r => r.IncludeStatus ? Read : ReadMetrics, RequestTarget.Fleet, NodeScopeRules.ApplyAsync),
         Query<ApplicationSeriesQuery>(ReadMetrics, RequestTarget.Fleet, NodeScopeRules.ApplyAsync),
         Query<NodeQuery>(ReadMetrics, RequestTarget.Router, NodeScopeRules.ApplyAsync),
         Query<HistoryQuery>(ReadMetrics, RequestTarget.Router, NodeScopeRules.ApplyAsync),
         Query<HistoryOpen>(ReadMetrics, RequestTarget.Router),
         Query<HistoryNext>(ReadMetrics, RequestTarget.History),
         Query<HistoryStop>(ReadMetrics, RequestTarget.History),
-        Query<FleetAtQuery>(ReadMetrics, RequestTarget.History, NodeScopeRules.ApplyAsync),
+        Query<FleetAtQuery>(r => r.IncludeStatus ? Read : ReadMetrics, RequestTarget.History, NodeScopeRules.ApplyAsync),
         Query<TopQuery>(ReadMetrics, RequestTarget.History, NodeScopeRules.ApplyAsync),
         Query<PromQLRequest>(ReadMetrics, RequestTarget.History, NodeScopeRules.ApplyAsync),
         Query<PromQLNextPart>(ReadMetrics, RequestTarget.History, (next, context) => context.SendAsync(next)),

@@ -66,7 +66,7 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
         var seed = dependencies.Seed;
         var clock = dependencies.Clock;
         var historyQueries = Context.ActorOf(
-            Props.Create(() => new HistoryQueryHandler(membership, checks, history, seed, clock)), "past");
+            Props.Create(() => new HistoryQueryHandler(membership, checks, dependencies.Alerts, history, seed, clock)), "past");
         RouteByNode<HistoryOpen>(o => o.Query?.Node ?? "", (o, id) => (o.Query ??= new HistoryQuery()).Node = id, historyQueries);
         Receive<CancelQueries>(historyQueries.Forward);
         var changesReader = new ChangesReader(history, dependencies.Fleet, nodes, membership, dependencies.Alerts, clock);

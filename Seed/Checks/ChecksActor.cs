@@ -20,6 +20,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
     private AgentMesh? _mesh;
     private ChecksEngine _engine;
     private long _publishedVersion;
+    private bool _haveStatesChanged;
     private string _configError = "";
     private string _storedCheckWarning = "";
     private IReadOnlyList<string> _seedsWithDifferentConfig = [];
@@ -80,7 +81,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
     private void HandleDuringRecovery(object message)
     {
         if (message is ChecksPull or MeshPull or TryCheck or SetMaintenance or EventsQuery or FleetStatusQuery or StateTimelinesQuery
-            or ScopeMatchQuery or CheckTimelinesQuery)
+            or ScopeMatchQuery or CheckTimelinesQuery or CheckStatesQuery)
         {
             Sender.Tell(new QueryRefused
             {
@@ -121,6 +122,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
                 default:
                     RecordLiveness();
                     PublishDevices();
+                    _haveStatesChanged = true;
                     break;
             }
         });
@@ -159,6 +161,8 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
         Receive<EventsQuery>(query => Sender.Tell(QueryEvents(query)));
         Receive<FleetStatusQuery>(query => Sender.Tell(
             new FleetStatus([.. _engine.Services.Values.Where(s => !s.Check.IsDevice).Select(s => s.ToNode(query.TimeMs))])));
+        Receive<CheckStatesQuery>(
+            query => Sender.Tell(new CheckStates([.. _engine.Services.Values.Select(s => s.ToStateAt(query.TimeMs))])));
         Receive<ScopeMatchQuery>(query => Sender.Tell(new ScopeMatches(_engine.Services.Values
             .Where(s => query.Matches(s.Check.Name, s.Check.Labels))
             .ToDictionary(s => s.Check.Name, s => s.Check.Name, StringComparer.Ordinal))));
@@ -222,6 +226,12 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
         }
 
         PublishChanges();
+        if (_haveStatesChanged)
+        {
+            _haveStatesChanged = false;
+            _dependencies.Fleet.Tell(new CheckStates([.. _engine.Services.Values.Select(s => s.ToState())]), Self);
+        }
+
         if (_publishedVersion != _engine.Version)
         {
             _publishedVersion = _engine.Version;
@@ -271,6 +281,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
             new WarningRaised(SeedPaths.Checks + "-file", _configError.Length == 0 ? "" : "invalid checks file: " + _configError), Self);
         PublishProblems();
         _engine.IncrementVersion();
+        _haveStatesChanged = true;
         OnTick();
     }
 
@@ -311,6 +322,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
     {
         foreach (var service in services)
         {
+            _haveStatesChanged = true;
             _dependencies.Alerts.Tell(service.ToStatusChange(Now.WallMs), Self);
             if (service.Check.IsDevice)
             {

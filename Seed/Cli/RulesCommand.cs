@@ -56,12 +56,12 @@ internal static class RulesCommand
             run.Context.WriteError(warning);
         }
 
-        if (rules.Receivers.IsEmpty)
+        // Alerts without a route have been listed above in more detail.
+        foreach (var warning in NotificationWarnings.Find(rules).Where(warning => warning.Kind != NotificationWarningKind.NoRoute))
         {
-            run.Context.WriteError(rules.PausedReceivers.IsEmpty
-                ? "no receivers are configured, so no notifications will be sent; "
-                    + "add receivers { NAME { type = … } } (see docs/notifications.md)"
-                : "all receivers are paused, so no notifications will be sent; remove \"enabled = false\" from a receiver");
+            run.Context.WriteError(warning.Kind == NotificationWarningKind.NoReceivers
+                ? $"{warning.Text}; add receivers {{ NAME {{ type = … }} }} (see docs/notifications.md)"
+                : $"{warning.Text}; remove \"enabled = false\" from a receiver");
         }
 
         return ExitCodes.Success;

@@ -9,4 +9,8 @@ internal static class AlertTargets
         alert.NodeId.StartsWith(CheckPrefix, StringComparison.Ordinal) ? ("", alert.NodeId[CheckPrefix.Length..])
         : alert.NodeId == "seed" ? ("", "")
         : (alert.Node, "");
+
+    /// <summary>Returns the check name of a check alert, or the node ID of any other alert. The other value is empty.</summary>
+    public static (string Check, string NodeId) GetCheckOrNodeId(AlertInfo alert) =>
+        alert.NodeId.StartsWith(CheckPrefix, StringComparison.Ordinal) ? (alert.NodeId[CheckPrefix.Length..], "") : ("", alert.NodeId);
 }

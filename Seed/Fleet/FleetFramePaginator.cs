@@ -4,10 +4,13 @@ namespace ClusterMonitor.Seed.Fleet;
 internal static class FleetFramePaginator
 {
     /// <summary>
-    /// Returns the maximum total size of the node entries in a page. Half of the frame size is reserved for seed information and cluster
-    /// members.
+    /// Returns the maximum total size of the node entries in a page. Half of the frame size is reserved for seed information, cluster
+    /// members and the status.
     /// </summary>
     public static int GetMaxPageBytes(Config config) => config.GetInt(LinkSettings.Section + ".maximum-frame-size", 4 << 20) / 2;
+
+    /// <summary>Returns the maximum total size of the ranked node IDs in a status.</summary>
+    public static int GetMaxUrgencyBytes(int maxPageBytes) => maxPageBytes / 4;
 
     /// <summary>Returns the next page, or the whole frame if it fits.</summary>
     /// <param name="afterNodeId">The ID of the last node on the previous page, or empty for the first page.</param>

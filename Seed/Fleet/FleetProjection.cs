@@ -25,6 +25,7 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
     private readonly Dictionary<IActorRef, FleetPull> _pendingPulls = [];
     private readonly Func<IEnumerable<ClusterMember>>? _getMembers;
     private readonly int _maxPageBytes;
+    private readonly StatusCache _status;
     private HistorySizeReport _historySize = new(0, 0);
     private int _viewerCount;
 
@@ -47,6 +48,7 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
         _clock = clock;
         _subscribers = new LongPollSubscribers<FleetFrame>(seed.Incarnation, CreateFrame, this, AdaptFrame);
         _maxPageBytes = FleetFramePaginator.GetMaxPageBytes(Context.System.Settings.Config);
+        _status = new StatusCache(_table, seed.Version, FleetFramePaginator.GetMaxUrgencyBytes(_maxPageBytes));
         Receive<NodeSampleReceived>(sampled =>
         {
             _table.Apply(sampled);
@@ -84,7 +86,9 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
             _droppedSamples.RemoveNode(r.NodeId);
             ScheduleFlush();
         });
-        Receive<FleetPull>(pull => Sender.Tell(CreateScopedFrame(pull)), pull => pull.Scope is not null);
+        Receive<OpenAlerts>(alerts => _status.Alerts = alerts);
+        Receive<CheckStates>(checks => _status.Checks = checks);
+        Receive<FleetPull>(pull => Sender.Tell(WithStatus(CreateScopedFrame(pull), pull)), pull => pull.Scope is not null);
         Receive<FleetPull>(HandlePull);
         Receive<ApplicationSeriesQuery>(HandleApplicationSeriesQuery);
         Receive<ScopeMatchQuery>(query => Sender.Tell(_table.Match(query)));
@@ -120,7 +124,8 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
                 frame.Members.Add(_getMembers?.Invoke() ?? ClusterMemberMapper.From(AgentClusterManager.Get(Context.System)));
             }
 
-            Sender.Tell(pull.Parts ? FleetFramePaginator.GetPage(frame, after, _maxPageBytes) : frame);
+            var page = pull.Parts ? FleetFramePaginator.GetPage(frame, after, _maxPageBytes) : frame;
+            Sender.Tell(after.Length == 0 ? WithStatus(page, pull) : page);
         }
         else
         {
@@ -162,9 +167,29 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
         }
     }
 
-    private FleetFrame AdaptFrame(IActorRef viewer, FleetFrame frame) => _pendingPulls.Remove(viewer, out var pull) && pull.Parts
-        ? FleetFramePaginator.GetPage(FleetViewportFilter.Filter(frame, pull.Sight, _table), afterNodeId: "", _maxPageBytes)
-        : frame;
+    private FleetFrame AdaptFrame(IActorRef viewer, FleetFrame frame) =>
+        !_pendingPulls.Remove(viewer, out var pull) ? frame
+        : !pull.Parts ? WithStatus(frame, pull)
+        : WithStatus(
+            FleetFramePaginator.GetPage(FleetViewportFilter.Filter(frame, pull.Sight, _table), afterNodeId: "", _maxPageBytes), pull);
+
+    /// <summary>Adds the status to a copy of the frame, which other viewers may share, unless the viewer already has it.</summary>
+    private FleetFrame WithStatus(FleetFrame frame, FleetPull pull)
+    {
+        var status = pull.IncludeStatus ? _status.Get(pull.Scope, NowMs) : null;
+        if (status is null || (!frame.Full && status.Version == pull.StatusVersion))
+        {
+            return frame;
+        }
+
+        var copy = FleetFramePaginator.CopyHeader(frame);
+        copy.Nodes.Add(frame.Nodes);
+        copy.Removed.Add(frame.Removed);
+        copy.Members.Add(frame.Members);
+        copy.More = frame.More;
+        copy.Status = status;
+        return copy;
+    }
 
     private void StartCpuHistoryRead()
     {

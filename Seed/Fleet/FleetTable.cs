@@ -17,12 +17,20 @@ internal sealed class FleetTable
     /// <summary>The version of the latest change. Starts at 1 because clients use 0 to indicate that they have no frame.</summary>
     public long Version { get; private set; } = 1;
 
+    /// <summary>The version of the latest change that can affect the <see cref="StatusSummary"/>.</summary>
+    public long StatusVersion { get; private set; }
+
     public int Count => _rows.Count;
 
     public void Apply(NodeStatusChanged change)
     {
         var row = GetOrAddRow(change.NodeId);
         Version++;
+        if (change.Identity is not null || (change.Status is not null && GetStatusKey(change.Status) != GetStatusKey(row.Status)))
+        {
+            StatusVersion = Version;
+        }
+
         if (change.Identity is not null)
         {
             row.Identity = change.Identity;
@@ -70,6 +78,7 @@ internal sealed class FleetTable
 
         _matchesByScope.Clear();
         _tombstones.Add((++Version, removed.NodeId));
+        StatusVersion = Version;
         if (_tombstones.Count > MaxTombstones)
         {
             _minDeltaVersion = _tombstones[0].Version;
@@ -109,6 +118,10 @@ internal sealed class FleetTable
         [.. _rows.Values.Where(r => r is { IsConnected: true, ApplicationSample: not null })
             .Select(r => (r.Identity!.Name, r.ApplicationSample!))];
 
+    public List<NodeStatus> GetStatuses() =>
+        [.. _rows.Values.Where(r => r is { Identity: not null, Status: not null })
+            .Select(r => new NodeStatus(r.NodeId, r.Identity!, r.Status!))];
+
     public ByteString GetCpuHistory(string nodeId) => UnsafeByteOperations.UnsafeWrap(_rows[nodeId].CpuHistory.ToArray());
 
     /// <summary>
@@ -141,6 +154,10 @@ internal sealed class FleetTable
         };
         return frame;
     }
+
+    /// <summary>Omits the availability ratios and the clock skew, which change continuously.</summary>
+    private static (AvailabilityState, long, string, long)? GetStatusKey(NodeStanding? status) =>
+        status is null ? null : (status.State, status.SinceMs, status.Reason, status.MaintenanceUntilMs);
 
     private static int CountContainers(IEnumerable<Row> rows) => rows.Where(r => r.IsConnected).Sum(r => r.SummaryMetrics?.Containers ?? 0);
 

@@ -167,8 +167,13 @@ internal sealed class NodeRecord
             return null;
         }
 
+        // A later window replaces an earlier one.
+        var window = History.MaintenanceWindows.FindLast(m => m.FromMs <= timeMs);
+        var maintenance = timeMs < window?.ToMs ? window : null;
         return new NodeStanding
         {
+            MaintenanceUntilMs = maintenance?.ToMs ?? 0,
+            MaintenanceReason = maintenance?.Why ?? "",
             State = change?.To ?? AvailabilityState.AvailabilityUnknown,
             SinceMs = change?.TimeMs ?? FirstSeenMs,
             Reason = change?.Reason ?? "no data: outside the retention period",

@@ -23,6 +23,7 @@ internal static class AlertsCommand
                 AlertTableWriter.WriteTable(run.Context, alerts, currentFrame, new Clock(time));
             }
 
+            AlertTableWriter.WriteWarnings(run.Context, currentFrame?.Warnings ?? []);
             return ExitCodes.Success;
         });
     }

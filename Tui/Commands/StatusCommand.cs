@@ -31,9 +31,10 @@ internal static class StatusCommand
             }
 
             var clock = new Clock(run.Context.Time);
+            var includeStatus = !run.Arguments.GetValue(json);
             var fleet = requestedTime is { } timestamp
-                ? await GetFleetAtAsync(link, timestamp, clock).ConfigureAwait(false)
-                : await GetCurrentFleetAsync(link, clock).ConfigureAwait(false);
+                ? await GetFleetAtAsync(link, timestamp, includeStatus, clock).ConfigureAwait(false)
+                : await GetCurrentFleetAsync(link, includeStatus, clock).ConfigureAwait(false);
             if (run.Arguments.GetValue(json))
             {
                 WriteJson(run, fleet);
@@ -41,15 +42,16 @@ internal static class StatusCommand
             else
             {
                 ReportTableWriter.WriteStatus(run.Context, fleet, clock);
+                AlertTableWriter.WriteWarnings(run.Context, fleet.Status?.Warnings ?? []);
             }
 
             return ExitCodes.Success;
         });
     }
 
-    private static async Task<FleetState> GetCurrentFleetAsync(SeedLink link, Clock clock)
+    private static async Task<FleetState> GetCurrentFleetAsync(SeedLink link, bool includeStatus, Clock clock)
     {
-        var fleet = new FleetState();
+        var fleet = new FleetState { IncludesStatus = includeStatus };
         await link.UpdateFleetAsync(fleet, includeMembers: true).ConfigureAwait(false);
         clock.SyncWithSeed(fleet.TimeMs);
         return fleet;
@@ -83,9 +85,9 @@ internal static class StatusCommand
         }
     }
 
-    private static async Task<FleetState> GetFleetAtAsync(SeedLink link, DateTimeOffset timestamp, Clock clock)
+    private static async Task<FleetState> GetFleetAtAsync(SeedLink link, DateTimeOffset timestamp, bool includeStatus, Clock clock)
     {
-        var query = new FleetAtQuery { TimeMs = timestamp.ToUnixTimeMilliseconds(), Parts = true };
+        var query = new FleetAtQuery { TimeMs = timestamp.ToUnixTimeMilliseconds(), Parts = true, IncludeStatus = includeStatus };
         var response = await link.AskAsync<FleetAt>(query, QueryTimeout).ConfigureAwait(false);
         while (response.More.Length > 0)
         {

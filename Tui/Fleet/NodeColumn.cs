@@ -87,7 +87,7 @@ internal abstract class NodeColumn(string key, string heading, string unit = "")
         public override Column Layout => new(Heading, 12, 12, 12, 3);
 
         public override void Draw(TableCell cell, FleetRow row, FleetFreshness freshness) =>
-            cell.DrawText(row.State.Word(), cell.GetStyle(freshness.GetColor(cell.Theme.GetStateColor(row.State), cell.Theme)));
+            cell.DrawText(row.DisplayStateName, cell.GetStyle(freshness.GetColor(cell.Theme.GetStateColor(row.DisplayState), cell.Theme)));
     }
 
     private sealed class NameColumn() : NodeColumn("name", "NAME")

@@ -32,11 +32,11 @@ internal sealed record Theme : ThemeColors
         }
 
         // The state glyphs are ordered as unspecified, joining, up, suspect, unreachable, down, left, expected-off, unknown.
-        (var stateGlyphs, SparklineGlyphs, BoxGlyphs) = tier switch
+        (var stateGlyphs, LevelGlyphs, SparklineGlyphs, BoxGlyphs) = tier switch
         {
-            GlyphTier.Full => ("?◌●◐▲▼○◇?", "▁▂▃▄▅▆▇█", "╭╮╰╯─│"),
-            GlyphTier.Basic => ("?+•~▲▼○-?", "·░▒▓█", "┌┐└┘─│"),
-            _ => ("?+*~!x-=?", "_.-=+*#", "++++-|"),
+            GlyphTier.Full => ("?◌●◐▲▼○◇?", "▁▂▃▄▅▆▇█", "▁▂▃▄▅▆▇", "╭╮╰╯─│"),
+            GlyphTier.Basic => ("?+•~▲▼○-?", "·░▒▓█", "_.-=■", "┌┐└┘─│"),
+            _ => ("?+*~!x-=?", "_.-=+*#", "_.-=+*#", "++++-|"),
         };
         _stateGlyphs = stateGlyphs.ToCharArray();
     }
@@ -46,7 +46,10 @@ internal sealed record Theme : ThemeColors
     public bool IsMonochrome => Depth == ColorDepth.None;
     public bool IsAscii => Tier == GlyphTier.Ascii;
 
-    /// <summary>The sparkline glyphs, ordered from lowest to highest.</summary>
+    /// <summary>The glyphs that show a value in a single cell, ordered from lowest to highest.</summary>
+    public string LevelGlyphs { get; }
+
+    /// <summary>The sparkline glyphs, from lowest to highest. None fills its cell, so that adjacent rows do not merge.</summary>
     public string SparklineGlyphs { get; }
 
     /// <summary>The border glyphs in this order: top left, top right, bottom left, bottom right, horizontal, vertical.</summary>

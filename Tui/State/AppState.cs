@@ -42,11 +42,6 @@ internal sealed class AppState
         Theme = theme;
         ConfirmQuit = confirmQuit;
         TimeTravel = new TimeTravelState(clock);
-        Nodes = new NodeList
-        {
-            GetAlertSeverity = id => TimeTravel.IsActive ? Severity.Unspecified : Alerts.GetHighestSeverity(id),
-            GetAlertsVersion = () => TimeTravel.IsActive ? -1 : Alerts.Version,
-        };
         Node = new NodeViewState(ChartDefinition.GetDefaults(theme), clock);
         Views = viewSet.Views;
         CommandInput = new CommandLineInput(viewSet.Commands);
@@ -88,13 +83,13 @@ internal sealed class AppState
     public Form? Form { get; set; }
     public Prompt? Prompt => CommandInput.Prompt ?? (_activePrompt is { IsActive: true } ? _activePrompt : null);
     public MetricNameCache Metrics { get; } = new();
-    public FleetState LiveFleet { get; } = new();
+    public FleetState LiveFleet { get; } = new() { IncludesStatus = true };
     public TimeTravelState TimeTravel { get; }
 
     /// <summary>The fleet being displayed, either live or historical.</summary>
     public FleetState Fleet => TimeTravel.Fleet ?? LiveFleet;
 
-    public NodeList Nodes { get; }
+    public NodeList Nodes { get; } = new();
     public NodeViewState Node { get; }
     public TopViewState Top { get; } = new();
     public EventLog Events { get; } = new();

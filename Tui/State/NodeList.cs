@@ -10,20 +10,13 @@ namespace ClusterMonitor.Tui.State;
 /// </remarks>
 internal sealed class NodeList : RowList<FleetRow>
 {
-    /// <summary>The states in ascending order of urgency.</summary>
-    private static readonly AvailabilityState[] StatesByUrgency =
-    [
-        AvailabilityLeft, AvailabilityExpectedOff, AvailabilityUp, AvailabilityJoining, AvailabilityUnknown, AvailabilitySuspect,
-        AvailabilityUnreachable, AvailabilityDown,
-    ];
-
     private readonly SortedFleetRows _sortedRows = new();
     private NodeFilter _filter = NodeFilter.None;
     private FleetState? _fleet;
     private int _structureVersion = -1;
     private long _frameCount;
     private long _lastSortSecond;
-    private (FleetCounts? Fleet, int Alerts) _lastSortInputs;
+    private (FleetCounts? Counts, ulong? Status) _lastSortInputs;
     private bool _needsSort = true;
 
     public NodeList()
@@ -33,12 +26,6 @@ internal sealed class NodeList : RowList<FleetRow>
     public IReadOnlyList<NodeColumn> Columns { get; set; } = NodeColumn.DefaultColumns;
 
     public IEnumerable<NodeColumn> SortableColumns => [NodeColumn.State, .. Columns.Where(c => c.IsNumeric), NodeColumn.Name];
-
-    /// <summary>Returns the highest severity among a node's unacknowledged alerts. Used to sort nodes that have the same state.</summary>
-    public Func<string, Severity> GetAlertSeverity { get; init; } = static _ => Severity.Unspecified;
-
-    /// <summary>Returns a version number that changes whenever the result of <see cref="GetAlertSeverity"/> may change.</summary>
-    public Func<int> GetAlertsVersion { get; init; } = static () => 0;
 
     /// <summary>The IDs of the marked nodes, in the order in which they were marked.</summary>
     public List<string> MarkedIds { get; } = [];
@@ -105,7 +92,7 @@ internal sealed class NodeList : RowList<FleetRow>
         _fleet = fleet;
         _structureVersion = fleet.StructureVersion;
         _frameCount = fleet.FrameCount;
-        var rankInputs = (fleet.Counts, GetAlertsVersion());
+        var rankInputs = (fleet.Counts, fleet.Status?.Version);
         var orderMayHaveChanged = _filter.Text.Length > 0 || SortColumn.IsNumeric
             || (SortColumn == NodeColumn.State && rankInputs != _lastSortInputs);
         if (nodeSetChanged || _needsSort || (orderMayHaveChanged && second != _lastSortSecond))
@@ -157,5 +144,5 @@ internal sealed class NodeList : RowList<FleetRow>
 
     private double GetSortKey(FleetRow row, int nameRank) => SortColumn == NodeColumn.Name ? nameRank
         : SortColumn.IsNumeric ? SortColumn.GetValue(row)
-        : -((Array.IndexOf(StatesByUrgency, row.State) * 8) + (int)GetAlertSeverity(row.Id));
+        : -_fleet!.GetUrgency(row).Rank;
 }

@@ -58,8 +58,9 @@ internal sealed class TimeTravelState(Clock clock)
 
         var partialFleet = _partialFleet?.TimeMs == atMs ? _partialFleet : null;
         var continuationToken = partialFleet?.More ?? "";
+        var query = new FleetAtQuery { TimeMs = atMs, Parts = true, After = continuationToken, IncludeStatus = true };
         return new SeedRequest(
-            $"past {atMs} {continuationToken}", new FleetAtQuery { TimeMs = atMs, Parts = true, After = continuationToken }, response =>
+            $"past {atMs} {continuationToken}", query, response =>
             {
                 if (response is FleetAt part)
                 {

@@ -30,7 +30,7 @@ internal static class Header
         if (screen.Height >= 8)
         {
             lines += TimeTravelBar.Draw(screen, lines, state, theme) ? 1 : 0;
-            lines += DrawBanner(screen, lines, state, theme) ? 1 : 0;
+            lines += StatusBanner.Draw(screen, lines, state, theme);
         }
 
         return lines;
@@ -119,37 +119,5 @@ internal static class Header
         }
 
         return sum;
-    }
-
-    private static bool DrawBanner(Screen screen, int y, AppState state, Theme theme)
-    {
-        var (text, color) = state switch
-        {
-            { IsConnectionLost: true } => (FormatStaleMessage(state), theme.Error),
-            { LiveFleet.Seed.Warning.Length: > 0 } => ($"seed {state.LiveFleet.Seed.Name}: {state.LiveFleet.Seed.Warning}", theme.Warning),
-            { LiveFleet.Seed.FramesShed: > 0 } =>
-                ($"{Quantity.Say(state.LiveFleet.Seed.FramesShed, "{sample}")} dropped in the last minute: "
-                    + $"an agent exceeded its rate limit", theme.Warning),
-            _ => ("", 0u),
-        };
-        if (text.Length == 0)
-        {
-            return false;
-        }
-
-        screen.Put(1, y, '!', new Style(color).Bold);
-        screen.DrawField(3, y, text, screen.Width - 4, new Style(color));
-        return true;
-    }
-
-    private static string FormatStaleMessage(AppState state)
-    {
-        Span<char> buffer = stackalloc char[Quantity.BufferSize];
-        var age = Durations.Write(state.Clock.Now - state.LastFrameAt, buffer).ToString();
-        var reasonSuffix = state.ConnectionError.Length > 0 ? ": " + state.ConnectionError : "";
-        return state.TimeTravel.Fleet is not null
-            ? $"seed {state.SeedAddress} unreachable for {age}{reasonSuffix}"
-            : $"seed {state.SeedAddress} unreachable for {age}, data from "
-                + $"{state.Clock.FormatTimeOfDay(state.LiveFleet.TimeMs, buffer)}{reasonSuffix}";
     }
 }

@@ -71,6 +71,7 @@ internal static class TabBar
 
     private static (int Down, int Critical, int Warning) GetBadges(ViewTab tab, AppState state) => tab.Name switch
     {
+        "checks" => (state.LiveFleet.ChecksDown, 0, 0),
         "alerts" => (0, state.Alerts.Counts.Critical, state.Alerts.Counts.Warning),
         _ => default,
     };

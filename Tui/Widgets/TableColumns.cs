@@ -43,14 +43,16 @@ internal sealed class TableColumns(params Column[] columns)
     }
 
     /// <param name="list">The list to display, which is scrolled to keep its selected row visible.</param>
-    public IEnumerable<(TableCell Row, T Item)> GetVisibleRows<T>(Screen screen, Rect area, RowList<T> list, Theme theme)
+    /// <param name="hasFocus">False to hide the selection because another list has it.</param>
+    public IEnumerable<(TableCell Row, T Item)> GetVisibleRows<T>(
+        Screen screen, Rect area, RowList<T> list, Theme theme, bool hasFocus = true)
         where T : class
     {
         list.SetBounds(area);
         var first = list.RowOffset;
         for (var i = 0; i < area.Height && first + i < list.Rows.Count; i++)
         {
-            yield return (BeginRow(screen, area, area.Y + i, first + i == list.SelectedIndex, theme), list.Rows[first + i]);
+            yield return (BeginRow(screen, area, area.Y + i, hasFocus && first + i == list.SelectedIndex, theme), list.Rows[first + i]);
         }
     }
 

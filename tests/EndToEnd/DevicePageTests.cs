@@ -30,7 +30,7 @@ public sealed class DevicePageTests : WebUiTestBase
         await Fleet.WaitForStateAsync("switch-1", "down");
         await NavigateAsync("./");
         await WaitForTextAsync("#stat-checks", "1 down");
-        await WaitForExpressionAsync("/^1 node down(?!.*check)/.test(document.querySelector('#headline').textContent)");
+        await WaitForExpressionAsync("/^switch-1 is down$/.test(document.querySelector('#headline').textContent)");
         AssertNoBrowserErrors();
     }
 }

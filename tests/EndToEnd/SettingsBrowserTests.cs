@@ -26,7 +26,7 @@ public sealed class SettingsBrowserTests : WebUiTestBase
         await SaveAsync();
         await WaitForExpressionAsync("!document.querySelector('main > .notice')");
         await ClickAsync("[aria-label='chat enabled']");
-        await WaitForTextAsync("main > .notice", "All receivers are paused");
+        await WaitForTextAsync("main > .notice", "Nobody will be notified: receiver chat is paused");
         await AssertAccessibleAsync();
 
         await ClickAsync("[href='#routes']");

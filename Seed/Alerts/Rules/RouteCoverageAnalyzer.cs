@@ -15,14 +15,25 @@ internal static class RouteCoverageAnalyzer
     /// <summary>
     /// Returns at most two warnings per severity. Returns none if no receivers are configured, because that case has a separate warning.
     /// </summary>
-    public static IEnumerable<string> GetWarnings(RuleSet rules) => rules.Receivers.IsEmpty ? [] :
-        from rule in rules.Rules
+    public static IEnumerable<string> GetWarnings(RuleSet rules) =>
+        FindGaps(rules).Select(gap => FormatWarning(gap.Key.Coverage, gap.Key.Severity, [.. gap]));
+
+    /// <summary>Describes the most important alerts that match no route in a few words. Returns null if there are none.</summary>
+    public static string? DescribeUnroutedAlerts(RuleSet rules) => FindGaps(rules).FirstOrDefault() switch
+    {
+        null => null,
+        { Key: (Coverage.DependsOnLabels, _) } => "alerts that match no route: add a catch-all route",
+        var gap => $"{gap.Key.Severity.Word()} alerts from {(gap.Count() == 1 ? gap.First() : $"{gap.Count()} rules")}: no route matches",
+    };
+
+    private static IEnumerable<IGrouping<(Coverage Coverage, Severity Severity), string>> FindGaps(RuleSet rules) =>
+        from rule in rules.Receivers.IsEmpty ? [] : rules.Rules
         from severity in rule.Overrides.Select(o => o.Severity ?? rule.Severity).Append(rule.Severity).Distinct()
         let coverage = rules.Routes.Select(route => GetCoverage(route, rule, severity)).DefaultIfEmpty(Coverage.None).Max()
         where coverage != Coverage.Full
         group rule.Name by (Coverage: coverage, Severity: severity) into gap
         orderby gap.Key.Coverage, gap.Key.Severity descending
-        select FormatWarning(gap.Key.Coverage, gap.Key.Severity, [.. gap]);
+        select gap;
 
     private static Coverage GetCoverage(Route route, Rule rule, Severity severity)
     {

@@ -115,11 +115,20 @@ internal sealed record Route(
     long RepeatIntervalMs,
     bool Continue)
 {
+    /// <summary>Routes in the file have no names, so they are listed as <c>file-1</c>, <c>file-2</c> and so on.</summary>
+    public const string FileRoutePrefix = "file-";
+
+    /// <summary>The name of a stored route, or the result of <see cref="GetFileRouteName"/>. Empty for the implicit route.</summary>
+    public string Name { get; init; } = "";
+
     /// <summary>Whether this is the implicit route to all receivers, which exists only if no route is configured.</summary>
     public bool IsDefault { get; init; }
 
     /// <summary>False for a paused route, which is validated but omitted from the <see cref="RuleSet"/>.</summary>
     public bool IsEnabled { get; init; } = true;
+
+    /// <param name="index">The zero-based position of the route in the rules file.</param>
+    public static string GetFileRouteName(int index) => $"{FileRoutePrefix}{index + 1}";
 }
 
 /// <param name="AfterMs">The escalation delay, or 0 for the initial step.</param>

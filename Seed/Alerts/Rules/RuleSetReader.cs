@@ -32,7 +32,11 @@ internal static class RuleSetReader
         var receiverNames = receivers.Keys.Union(storedReceiverNames).ToList();
         var set = new RuleSet(
             [.. ReadBlocks(root, file, "rules", (name, block) => RuleReader.Read(name, block, ruleNames)).Values],
-            [.. root.GetSections("routes").Select(r => ReadRoute(r, grouping, receiverNames)).Where(route => route.IsEnabled)],
+            [
+                .. root.GetSections("routes")
+                    .Select((r, index) => ReadRoute(r, grouping, receiverNames) with { Name = Route.GetFileRouteName(index) })
+                    .Where(route => route.IsEnabled),
+            ],
             grouping,
             root.ReadBlock("flapping", ReadFlapping),
             receivers,

@@ -75,7 +75,7 @@ internal sealed class StoredRuleMerger(ChannelDependencies channels)
             {
                 var (parsed, warning) = StoredRuleReader.ResolveRoute(name, route, rules.Grouping, receiverNames);
                 warnings.AddRange(warning is null ? [] : [$"{RulesDocument.RoutesKey}/{name} {warning}"]);
-                routes.AddRange(parsed.IsEnabled ? [parsed] : []);
+                routes.AddRange(parsed.IsEnabled ? [parsed with { Name = name }] : []);
             }
             catch (HoconException e)
             {

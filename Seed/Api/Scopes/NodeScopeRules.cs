@@ -4,7 +4,14 @@ namespace ClusterMonitor.Seed.Api.Scopes;
 internal static class NodeScopeRules
 {
     public static Task<IMessage> ApplyAsync(FleetPull pull, ScopeContext context) => context.SendAsync<FleetFrame>(
-        new FleetPull { SeedIncarnation = pull.SeedIncarnation, KnownVersion = pull.KnownVersion, Scope = context.Resolved },
+        new FleetPull
+        {
+            SeedIncarnation = pull.SeedIncarnation,
+            KnownVersion = pull.KnownVersion,
+            IncludeStatus = pull.IncludeStatus,
+            StatusVersion = pull.StatusVersion,
+            Scope = context.Resolved,
+        },
         context.Responses.Filter);
 
     public static Task<IMessage> ApplyAsync(FleetAtQuery query, ScopeContext context) =>

@@ -14,6 +14,7 @@ internal sealed class ResponseFilter(ScopeMatcher scope)
         Full = frame.Full,
         TimeMs = frame.TimeMs,
         Seed = Filter(frame.Seed),
+        Status = Filter(frame.Status),
         Nodes = { scope.Filter(frame.Nodes).Select(Filter) },
     };
 
@@ -23,6 +24,7 @@ internal sealed class ResponseFilter(ScopeMatcher scope)
         NowMs = snapshot.NowMs,
         More = snapshot.More,
         Seed = Filter(snapshot.Seed),
+        Status = Filter(snapshot.Status),
         Nodes = { scope.Filter(snapshot.Nodes).Select(Filter) },
     };
 
@@ -125,6 +127,18 @@ internal sealed class ResponseFilter(ScopeMatcher scope)
         AgentsConnected = seed.AgentsConnected,
         Containers = seed.Containers,
     };
+
+    /// <summary>Redacts the problems of a status that was computed for the scope.</summary>
+    private StatusSummary? Filter(StatusSummary? status)
+    {
+        var copy = status?.Clone();
+        foreach (var problem in copy?.Problems ?? [])
+        {
+            problem.Text = Redact(problem.Text);
+        }
+
+        return copy;
+    }
 
     private FleetNode Filter(FleetNode node) => new()
     {

@@ -127,6 +127,13 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
         IsUnassigned = IsUnassigned,
     };
 
+    public CheckState ToState() => new(
+        Check.Name, history.State, history.Transitions.LastOrDefault()?.TimeMs ?? 0, Reason, HostNode?.NodeId ?? "", Check.IsDevice);
+
+    public CheckState ToStateAt(long timeMs) => history.GetTransitionAt(timeMs) is { } change
+        ? ToState() with { State = change.To, SinceMs = change.TimeMs, Reason = change.Reason }
+        : ToState() with { State = AvailabilityState.AvailabilityUnknown, SinceMs = 0, Reason = "" };
+
     /// <summary>Returns the check's state at the given time as a fleet node.</summary>
     public FleetNode ToNode(long timeMs) => new()
     {

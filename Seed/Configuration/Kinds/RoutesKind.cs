@@ -10,9 +10,6 @@ namespace ClusterMonitor.Seed.Configuration.Kinds;
 /// </summary>
 internal sealed class RoutesKind(ConfigFileCache<RulesDocument> file, ChannelDependencies channels) : IConfigKind
 {
-    /// <summary>Routes in the file have no names, so they are listed as <c>file-1</c>, <c>file-2</c> and so on.</summary>
-    private const string FileRoutePrefix = "file-";
-
     private readonly Lock _lock = new();
     private readonly ParsedEntryCache<StoredRoute> _stored = new(RulesDocument.RoutesKey, StoredRuleReader.ReadRouteOrder);
     private readonly ParsedEntryCache<StoredReceiver> _receivers =
@@ -36,11 +33,11 @@ internal sealed class RoutesKind(ConfigFileCache<RulesDocument> file, ChannelDep
             return KindHelpers.CreateChange(Name, name, null);
         }
 
-        if (!NodeName.IsValid(name) || (name.StartsWith(FileRoutePrefix, StringComparison.Ordinal) && char.IsAsciiDigit(name[^1])
-            && name[FileRoutePrefix.Length..].All(char.IsAsciiDigit)))
+        if (!NodeName.IsValid(name) || (name.StartsWith(Route.FileRoutePrefix, StringComparison.Ordinal) && char.IsAsciiDigit(name[^1])
+            && name[Route.FileRoutePrefix.Length..].All(char.IsAsciiDigit)))
         {
             throw new HoconException(
-                body.Origin, $"route name must be {NodeName.ExpectedFormat}; {FileRoutePrefix}NUMBER is reserved for the rules file");
+                body.Origin, $"route name must be {NodeName.ExpectedFormat}; {Route.FileRoutePrefix}NUMBER is reserved for the rules file");
         }
 
         var document = file.Get();
@@ -141,7 +138,7 @@ internal sealed class RoutesKind(ConfigFileCache<RulesDocument> file, ChannelDep
     }
 
     private IEnumerable<(string Name, HoconObject Block)> GetFileRoutes() =>
-        file.Get().Routes.Select((route, index) => ($"{FileRoutePrefix}{index + 1}", route));
+        file.Get().Routes.Select((route, index) => (Route.GetFileRouteName(index), route));
 
     private IEnumerable<string> GetCoverageWarnings(string name, ConfigSnapshot snapshot)
     {

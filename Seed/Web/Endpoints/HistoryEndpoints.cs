@@ -10,9 +10,13 @@ internal static class HistoryEndpoints
     public static string FormatTimestamp(long ms) =>
         DateTimeOffset.FromUnixTimeMilliseconds(ms).ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
 
-    public static async Task<FleetDto> GetFleetAsync(ApiRequest request) => new(request.PointInTimeMs is { } atMs
-        ? FleetState.From(await request.AskAsync<FleetAt>(new FleetAtQuery { TimeMs = atMs }).ConfigureAwait(false))
-        : FleetState.From(await request.AskAsync<FleetFrame>(new FleetPull()).ConfigureAwait(false)));
+    public static async Task<FleetDto> GetFleetAsync(ApiRequest request) =>
+        new(await ReadFleetAsync(request, includeStatus: false).ConfigureAwait(false));
+
+    public static async Task<StatusDto> GetStatusAsync(ApiRequest request) =>
+        await ReadFleetAsync(request, includeStatus: true).ConfigureAwait(false) is { Status: { } status } fleet
+            ? new StatusDto(fleet, status)
+            : throw new UserError("the status is unavailable until every seed has been upgraded");
 
     public static async Task<NodeDetailDto> GetNodeAsync(ApiRequest request) => new(request.PointInTimeMs is { } atMs
         ? await HistoricalNodeReader.ReadAsync(request.Router, request.Caller, request.Name, atMs, request.RequestAborted)
@@ -117,4 +121,9 @@ internal static class HistoryEndpoints
         return alerts.Deeds.Concat(maintenanceEntries).Concat(scheduleEntries)
             .OrderBy(d => d.Word.TimeMs).Select(d => new OperatorEventDto(d));
     }
+
+    private static async Task<FleetState> ReadFleetAsync(ApiRequest request, bool includeStatus) => request.PointInTimeMs is { } atMs
+        ? FleetState.From(
+            await request.AskAsync<FleetAt>(new FleetAtQuery { TimeMs = atMs, IncludeStatus = includeStatus }).ConfigureAwait(false))
+        : FleetState.From(await request.AskAsync<FleetFrame>(new FleetPull { IncludeStatus = includeStatus }).ConfigureAwait(false));
 }

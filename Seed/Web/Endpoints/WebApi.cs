@@ -29,6 +29,12 @@ internal sealed class WebApi(IActorRef router, AccountEndpoints accounts, TimePr
         var since = ("since", "Start of the time range, as an absolute time or a duration before now");
         var until = ("until", "End of the time range");
         var metric = ("metric", "Metric name with optional attributes, for example system.network.io{direction=receive}");
+        routes.Get(
+            Permission.Read,
+            "/status",
+            "Get the summary, the problems grouped by cause, the most urgent nodes and notification warnings",
+            HistoryEndpoints.GetStatusAsync,
+            at);
         routes.Get(Permission.ReadMetrics, "/nodes", "List nodes", HistoryEndpoints.GetFleetAsync, at);
         routes.Get(
             Permission.ReadMetrics,

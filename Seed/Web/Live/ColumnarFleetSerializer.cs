@@ -21,10 +21,15 @@ internal sealed class ColumnarFleetSerializer
     private List<FleetRow> _rows = [];
     private int _structureVersion = -1;
     private long _rowsChangedFrame;
+    private (StatusSummary? Value, long ChangedFrame) _status;
     private Dictionary<string, NodeAlertSummary> _alertsByNodeId = [];
 
     public ColumnarFleetSerializer() => _columns =
-        [.. CreateColumns(), new Column<NodeAlertSummary?>("alert", r => _alertsByNodeId.GetValueOrDefault(r.Id), NodeAlertSummary.Write)];
+    [
+        .. CreateColumns(),
+        new Column<NodeAlertSummary?>("alert", r => _alertsByNodeId.GetValueOrDefault(r.Id), NodeAlertSummary.Write),
+        new Column<double>("urgency", r => _fleet.GetUrgency(r).Rank, WriteNumber),
+    ];
 
     /// <summary>Gets the number of the latest frame.</summary>
     public long FrameNumber { get; private set; }
@@ -35,6 +40,7 @@ internal sealed class ColumnarFleetSerializer
         FrameNumber++;
         _alerts = alerts;
         _alertsByNodeId = NodeAlertSummary.GetByNodeId(alerts);
+        _status = ReferenceEquals(_status.Value, fleet.Status) ? _status : (fleet.Status, FrameNumber);
         if (_fleet != fleet || _structureVersion != fleet.StructureVersion)
         {
             _fleet = fleet;
@@ -54,14 +60,17 @@ internal sealed class ColumnarFleetSerializer
     /// The last frame that the client received, or 0 for a full snapshot that includes the last minute of CPU usage.
     /// </param>
     /// <param name="includeExtraColumns">Whether to include the numeric columns that the table does not display.</param>
-    /// <param name="checks">The check states, or null for a historical snapshot.</param>
-    public void Write(Utf8JsonWriter writer, long sinceFrame = 0, bool includeExtraColumns = false, CheckStateCounter? checks = null)
+    public void Write(Utf8JsonWriter writer, long sinceFrame = 0, bool includeExtraColumns = false)
     {
         writer.WriteStartObject();
-        WriteHeader(writer, _fleet, _alerts, checks);
-        WriteCounts(writer, _alerts, checks);
+        WriteHeader(writer, _fleet, _alerts);
+        WriteCounts(writer, _alerts, _fleet.Status);
         writer.WriteNumber("frame", FrameNumber);
-        WriteSummary(writer, StatusSummary.From(_fleet, _alerts));
+        if (_status.Value is { } status && (sinceFrame < _status.ChangedFrame || sinceFrame > FrameNumber))
+        {
+            WriteStatus(writer, status);
+        }
+
         writer.WriteString("warning", _fleet.Seed.Warning);
         foreach (var column in includeExtraColumns ? _columns.Concat(_extraColumns) : _columns)
         {
@@ -83,9 +92,10 @@ internal sealed class ColumnarFleetSerializer
     }
 
     /// <summary>
-    /// Writes the header data shown on every page: the seed name and time, the container count and the counts for the navigation menu.
+    /// Writes the header data shown on every page: the seed name and time, the container count, the counts for the navigation menu and
+    /// the notification warnings.
     /// </summary>
-    public static void WriteHeader(Utf8JsonWriter writer, FleetState fleet, AlertListState? alerts, CheckStateCounter? checks)
+    public static void WriteHeader(Utf8JsonWriter writer, FleetState fleet, AlertListState? alerts)
     {
         writer.WriteString("seed", fleet.Seed.Name);
         writer.WriteNumber("time", fleet.TimeMs);
@@ -96,13 +106,14 @@ internal sealed class ColumnarFleetSerializer
         }
 
         writer.WriteNumber("nodes_down", fleet.Counts.UnavailableCount);
-        if (checks?.DownCount is { } checksDown)
+        if (fleet.Status is { } status)
         {
-            writer.WriteNumber("checks_down", checksDown);
+            writer.WriteNumber("checks_down", fleet.ChecksDown);
+            Json.Write(writer, "warnings", status.Warnings.Select(warning => new NotificationWarningDto(warning)));
         }
     }
 
-    private static void WriteCounts(Utf8JsonWriter writer, AlertListState? alerts, CheckStateCounter? checks)
+    private static void WriteCounts(Utf8JsonWriter writer, AlertListState? alerts, StatusSummary? status)
     {
         if (alerts is { IsLoaded: true, Counts: var counts })
         {
@@ -114,30 +125,28 @@ internal sealed class ColumnarFleetSerializer
             writer.WriteEndObject();
         }
 
-        if (checks?.Counts is { } states)
+        if (status is not null)
         {
-            writer.WriteNumber("devices_down", checks.DownDeviceCount);
             writer.WriteStartObject("check_counts");
-            foreach (var (state, count) in states)
+            foreach (var checks in status.Checks)
             {
-                writer.WriteNumber(state.Word(), count);
+                writer.WriteNumber(checks.State.Word(), checks.Count);
             }
 
             writer.WriteEndObject();
         }
     }
 
-    /// <summary>Writes the status summary in parts so that the browser can format the timestamp in its local time zone.</summary>
-    private static void WriteSummary(Utf8JsonWriter writer, StatusSummary summary)
+    private static void WriteStatus(Utf8JsonWriter writer, StatusSummary status)
     {
-        writer.WriteStartObject("answer");
-        writer.WriteString("level", summary.Level switch { StatusLevel.Ok => "good", StatusLevel.Warning => "warn", _ => "bad" });
+        writer.WriteStartObject("status");
 
-        // A critical summary starts with a number or a node name, whose case must be preserved.
-        var text = summary.Level == StatusLevel.Critical ? summary.Text : char.ToUpperInvariant(summary.Text[0]) + summary.Text[1..];
-        writer.WriteString("text", text);
-        writer.WriteNumber("since", summary.SinceMs);
-        writer.WriteString("rest", summary.Suffix);
+        // The summary of an outage can start with a node name, whose case must be preserved.
+        var hasNodeProblem = status.Problems.Any(problem => problem.Kind == ProblemKind.Node);
+        writer.WriteString("summary", hasNodeProblem ? status.Text : char.ToUpperInvariant(status.Text[0]) + status.Text[1..]);
+        writer.WriteString("detail", status.Detail);
+        writer.WriteNumber("problem_count", status.ProblemCount);
+        Json.Write(writer, "problems", status.Problems.Select(problem => new ProblemDto(problem)));
         writer.WriteEndObject();
     }
 

@@ -30,7 +30,6 @@ internal sealed class LiveFeed(IActorRef router, TimeProvider time, Caller? call
     private readonly AlertChangeTracker _alertTracker = new();
     private readonly ColumnarFleetSerializer _fleetSerializer = new();
     private readonly Dictionary<(string Kind, long SinceFrame), byte[]> _messageCache = [];
-    private readonly CheckStateCounter _checks = new(pull => PullAsync(router, WithCaller(caller, pull), FleetTimeout), time);
     private LiveFrame? _latestFrame;
     private Task<LiveFrame>? _pendingPoll;
 
@@ -45,22 +44,19 @@ internal sealed class LiveFeed(IActorRef router, TimeProvider time, Caller? call
             ? latest
             : await GetOrStartPoll().WaitAsync(cancellationToken).ConfigureAwait(false);
 
-    /// <summary>Starts a background refresh of the check counts if one is due. Later messages include the new counts.</summary>
-    public void RefreshCheckCounts() => _ = _checks.RefreshIfDueAsync();
-
     /// <summary>Returns the fleet changes since the specified frame as a gzip-compressed message.</summary>
     /// <param name="sinceFrame">The last frame that the client received, or 0 if none.</param>
     /// <param name="includeExtraColumns">Whether to include the numeric columns that the table does not display.</param>
     public byte[] GetFleetMessage(long sinceFrame, bool includeExtraColumns = false) => GetOrCreateMessage(
         includeExtraColumns ? "numbers" : "fleet",
         sinceFrame,
-        writer => _fleetSerializer.Write(writer, sinceFrame, includeExtraColumns, _checks));
+        writer => _fleetSerializer.Write(writer, sinceFrame, includeExtraColumns));
 
     /// <summary>Returns a header-only message for pages that display neither the fleet nor alerts.</summary>
     public byte[] GetHeaderMessage() => GetOrCreateMessage("time", sinceFrame: 0, writer =>
     {
         writer.WriteStartObject();
-        ColumnarFleetSerializer.WriteHeader(writer, _fleet, _alertTracker.State, _checks);
+        ColumnarFleetSerializer.WriteHeader(writer, _fleet, _alertTracker.State);
         writer.WriteEndObject();
     });
 
@@ -69,7 +65,7 @@ internal sealed class LiveFeed(IActorRef router, TimeProvider time, Caller? call
     public byte[] GetAlertsMessage(long sinceFrame) => GetOrCreateMessage("alerts", sinceFrame, writer =>
     {
         writer.WriteStartObject();
-        ColumnarFleetSerializer.WriteHeader(writer, _fleet, _alertTracker.State, _checks);
+        ColumnarFleetSerializer.WriteHeader(writer, _fleet, _alertTracker.State);
         writer.WriteNumber("frame", _fleetSerializer.FrameNumber);
         _alertTracker.Write(writer, sinceFrame > _fleetSerializer.FrameNumber ? 0 : sinceFrame);
         writer.WriteEndObject();
@@ -86,7 +82,7 @@ internal sealed class LiveFeed(IActorRef router, TimeProvider time, Caller? call
             {
                 Seed = _fleet.Seed.Name,
                 NodesDown = _fleet.Counts.UnavailableCount,
-                ChecksDown = _checks.DownCount,
+                ChecksDown = _fleet.Status is null ? null : _fleet.ChecksDown,
             };
         }
 
@@ -102,7 +98,7 @@ internal sealed class LiveFeed(IActorRef router, TimeProvider time, Caller? call
         writer.WriteStartObject();
         lock (_stateLock)
         {
-            ColumnarFleetSerializer.WriteHeader(writer, _fleet, _alertTracker.State, _checks);
+            ColumnarFleetSerializer.WriteHeader(writer, _fleet, _alertTracker.State);
         }
 
         Json.Write(writer, "detail", new NodeDetailDto(detail, includeMetrics: false));
@@ -152,7 +148,7 @@ internal sealed class LiveFeed(IActorRef router, TimeProvider time, Caller? call
     private async Task<LiveFrame> PollAsync()
     {
         // After an idle period, request a full snapshot, which includes the last minute of samples.
-        var pull = IsActive ? null : new FleetPull();
+        var pull = IsActive ? null : new FleetPull { IncludeStatus = true };
         while (true)
         {
             if (pull is null)
@@ -161,10 +157,17 @@ internal sealed class LiveFeed(IActorRef router, TimeProvider time, Caller? call
                     .ConfigureAwait(false);
             }
 
-            pull ??= new FleetPull { SeedIncarnation = _fleet.SeedIncarnation, KnownVersion = _fleet.Version };
+            pull ??= new FleetPull
+            {
+                SeedIncarnation = _fleet.SeedIncarnation,
+                KnownVersion = _fleet.Version,
+                IncludeStatus = true,
+                StatusVersion = _fleet.Status?.Version ?? 0,
+            };
             var changes = await router.AskAsync<FleetFrame>(WithCaller(caller, pull), CancellationToken.None, FleetTimeout)
                 .ConfigureAwait(false);
-            if (changes.Nodes.Count + changes.Removed.Count > 0 || changes.TimeMs / 1_000 != _latestFrame?.TimeMs / 1_000)
+            if (changes.Nodes.Count + changes.Removed.Count > 0 || changes.Status is not null
+                || changes.TimeMs / 1_000 != _latestFrame?.TimeMs / 1_000)
             {
                 var alertsPull = WithCaller(caller, _alertTracker.State.CreatePullRequest());
                 if (ApplyChanges(changes, await PullAsync(router, alertsPull, AlertsTimeout).ConfigureAwait(false)) is { } frame)
@@ -178,8 +181,8 @@ internal sealed class LiveFeed(IActorRef router, TimeProvider time, Caller? call
     }
 
     /// <summary>
-    /// Sends a request. A timeout is returned as a result instead of being thrown, so that fleet updates continue even if alerts or checks
-    /// are unavailable.
+    /// Sends a request. A timeout is returned as a result instead of being thrown, so that fleet updates continue even if alerts are
+    /// unavailable.
     /// </summary>
     private static async Task<object> PullAsync(IActorRef router, object request, TimeSpan timeout)
     {

@@ -75,7 +75,6 @@ internal sealed class LiveWebSocketHandler(
         while (request is not null)
         {
             slot.RecordActivity();
-            lease.Feed.RefreshCheckCounts();
             var (command, argument) = SplitFirstWord(request);
             lastFrame = await WaitForUpdateAsync(lease.Feed, command, argument, lastFrame, context.RequestAborted).ConfigureAwait(false);
             var response = await CreateResponseAsync(lease.Feed, caller, command, argument, sentMetrics, context.RequestAborted)
@@ -153,8 +152,8 @@ internal sealed class LiveWebSocketHandler(
                 case "numbers":
                     return feed.GetFleetMessage(ParseInt64OrZero(argument), includeExtraColumns: true);
                 case "past":
-                    var snapshot = await router.AskAsync<FleetAt>(
-                        new CallerRequest(caller, new FleetAtQuery { TimeMs = ParseInt64OrZero(argument) }), cancellationToken)
+                    var query = new FleetAtQuery { TimeMs = ParseInt64OrZero(argument), IncludeStatus = true };
+                    var snapshot = await router.AskAsync<FleetAt>(new CallerRequest(caller, query), cancellationToken)
                         .ConfigureAwait(false);
                     return CompressedResponse.CreateLiveMessage(writer => WriteSnapshot(writer, snapshot));
                 case "node" or "node-values":

@@ -49,6 +49,13 @@ internal sealed class EntryVerbs(ProgramCommand root, EntryKind kind)
     public void AddList() => Add("list", $"List {kind.Noun}s", [Json], async session =>
     {
         var entries = await session.ListAsync().ConfigureAwait(false);
+
+        // The seed refuses the request while its alerts are loading. The list is still useful without the warnings.
+        if (kind.Name == "routes" && await session.Link.AskAsync<object>(new AlertsPull()).ConfigureAwait(false) is AlertsFrame alerts)
+        {
+            AlertTableWriter.WriteWarnings(session.Run.Context, alerts.Warnings);
+        }
+
         if (session.Run.Arguments.GetValue(Json))
         {
             JsonLinesOutput.Write(session.Run, entries.Select(entry => entry.ToDto()));

@@ -118,6 +118,20 @@ internal sealed class AlertsView : IView
         return null;
     }
 
+    /// <summary>Shows the view with an alert selected.</summary>
+    public void Open(AppState state, AlertInfo alert, string filter)
+    {
+        _list.Filter = filter;
+        if (_list.Category != AlertListState.GetCategory(alert))
+        {
+            _list.SelectCategory(AlertListState.GetCategory(alert));
+        }
+
+        _list.Refresh(state.Alerts);
+        _list.TrySelect(alert);
+        state.Show(this);
+    }
+
     public bool IsReady(AppState state) => state.Alerts.IsLoaded;
 
     public void OnKey(AppState state, Key key)

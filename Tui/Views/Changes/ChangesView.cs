@@ -137,7 +137,7 @@ internal sealed class ChangesView : IView
     private static KeyboardShortcut CreateKey(int position, Action<AppState> open) =>
         new('W', "what changed", position, open) { ShortLabel = "changes" };
 
-    private static void Open(AppState state, string nodeId, AlertInfo? alert)
+    public static void Open(AppState state, string nodeId, AlertInfo? alert)
     {
         var view = state.Views.OfType<ChangesView>().First();
         view._previousTimeMs = state.TimeTravel.SelectedTimeMs;

@@ -64,6 +64,8 @@ internal sealed class ChecksView : IView
             ? null
             : $"unknown check \"{argument}\"{SpellingSuggester.FormatHint(argument, _list.Rows.Select(s => s.Name))}";
 
+    public void ClearFilter() => _list.SetFilter("");
+
     public bool IsReady(AppState state) => _list.IsLoaded && (_list.Selected is not { } check || _chart.IsReady(check));
 
     public IEnumerable<SeedRequest> GetRequests(AppState state)
@@ -127,8 +129,8 @@ internal sealed class ChecksView : IView
     private static void DrawLocationCount(TableCell cell, ServiceInfo check)
     {
         var okCount = check.Places.Count(p => p.Says == PlaceSays.Good);
-        cell.DrawNumber(
-            $"{okCount}/{check.Places.Count}", okCount == check.Places.Count ? cell.MutedStyle : cell.GetStyle(cell.Theme.Warning));
+        var count = check.Places.Count(p => p.Says != PlaceSays.NotDone);
+        cell.DrawNumber($"{okCount}/{count}", okCount == count ? cell.MutedStyle : cell.GetStyle(cell.Theme.Warning));
     }
 
     private void BeginFilter(AppState state) =>

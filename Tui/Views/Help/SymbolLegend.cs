@@ -42,6 +42,8 @@ internal static class SymbolLegend
             new($"{critical}", "critical alert, or a failed action in events", theme.Error),
             new($"{warning}", "warning alert", theme.Warning),
             new($"{AlertColors.GetGlyph(Severity.Info)}", "informational alert"),
+            new("web-1 +4", "in problems: 4 more nodes or checks have the same cause"),
+            new("ack: ann", "in problems: acknowledged by ann"),
             new($"{critical} {warning} o", "below a chart: an alert fired or resolved (o)"),
             new($"{theme.MarkGlyph}", "node marked for comparison"),
             new($"{theme.SortAscendingGlyph} {theme.SortDescendingGlyph}", "beside a heading: sort order"),

@@ -127,7 +127,9 @@ internal sealed class LogsView : IView
     }
 
     private static (AlertInfo? Alert, FleetRow? Node) GetSelection(AppState state) =>
-        ((state.View as AlertsView)?.SelectedAlert ?? (state.View as ChangesView)?.GetAlert(state)) is { } alert
+        state.View is Nodes.NodesView { SelectedProblem: { } problem }
+            ? (Nodes.ProblemsPanel.FindAlert(problem, state), state.Fleet.Find(problem.NodeId))
+        : ((state.View as AlertsView)?.SelectedAlert ?? (state.View as ChangesView)?.GetAlert(state)) is { } alert
             ? (alert, ActionTarget.From(alert, state)?.Node)
             : (null, state.View is NodeView or ChangesView ? state.Fleet.Find(state.Node.Id) : null);
 

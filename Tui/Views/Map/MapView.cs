@@ -1,4 +1,5 @@
 using ClusterMonitor.Tui.Fleet;
+using ClusterMonitor.Tui.Views.Alerts;
 using ClusterMonitor.Tui.Views.Nodes;
 using Terminal.Gui.Drawing;
 
@@ -107,7 +108,9 @@ internal sealed class MapView : IView, IMetricView
         var metric = SummaryColumn.All[_metricIndex];
         var filter = state.Nodes.FilterText.Length > 0 ? $", {state.Nodes.FilterText}" : "";
         var title = $"map: {metric.Title}{(_groupLabel is null ? "" : $" by {_groupLabel}")}{filter}";
-        var inner = Panel.Draw(screen, area, theme, title, $"{_layout.Tiles.Count}");
+        var note = $"{_layout.Tiles.Count}";
+        var inner = Panel.Draw(screen, area, theme, title, note);
+        StatusSummaryLine.Draw(screen, area, title, note.Length, state, theme);
         if (_layout.Tiles.Count == 0)
         {
             Panel.DrawMessage(screen, inner, "no nodes", theme);
@@ -129,7 +132,7 @@ internal sealed class MapView : IView, IMetricView
             {
                 var bounds = new Rect(
                     _area.X + _layout.Indent + (column * _layout.TileWidth), _area.Y + line - _scrollOffset, _layout.TileWidth, 1);
-                DrawTile(screen, bounds, _layout.Tiles[i], metric, i == selected, state.IsStale, theme);
+                DrawTile(screen, bounds, _layout.Tiles[i], metric, i == selected, state);
             }
         }
 
@@ -184,18 +187,34 @@ internal sealed class MapView : IView, IMetricView
         };
     }
 
-    private static void DrawTile(Screen screen, Rect bounds, FleetRow row, SummaryColumn metric, bool isSelected, bool isStale, Theme theme)
+    private static void DrawTile(Screen screen, Rect bounds, FleetRow row, SummaryColumn metric, bool isSelected, AppState state)
     {
+        var theme = state.Theme;
         var heat = GetNormalizedValue(metric, row);
         var style = theme.IsMonochrome
             ? new Style(0, 0, heat >= 0.9 ? TextStyle.Bold : TextStyle.None)
-            : new Style(theme.Text, isStale || !row.HasCurrentMetrics ? Rgb.Default : theme.GetTileColor(heat));
+            : new Style(theme.Text, state.IsStale || !row.HasCurrentMetrics ? Rgb.Default : theme.GetTileColor(heat));
         style = !row.HasCurrentMetrics ? style with { Foreground = theme.GetStateColor(row.State) } : style;
         style = isSelected
             ? new Style(
                 theme.IsMonochrome ? 0 : theme.Panel, theme.IsMonochrome ? 0 : theme.Text, theme.SelectionAttributes | TextStyle.Bold)
             : style;
         screen.Fill(bounds, style.Background, style.Attributes);
+
+        // The marker has its own cell in wide tiles and replaces the value in the others.
+        var severity = state.Fleet.GetUrgency(row).AlertSeverity;
+        var (marker, color) = severity != Severity.Unspecified ? (AlertColors.GetGlyph(severity), AlertColors.GetColor(severity, theme))
+            : row.HasCurrentMetrics && row.IsInMaintenance ? (theme.GetStateGlyph(AvailabilityExpectedOff), theme.Mauve)
+            : ('\0', 0u);
+        if (marker != '\0')
+        {
+            screen.Put(bounds.X, bounds.Y, marker, (isSelected || state.IsStale ? style : style with { Foreground = color }).Bold);
+            if (bounds.Width < (row.HasCurrentMetrics ? MinWidthForName : MinWidthForValue) && !row.IsUnavailable)
+            {
+                return;
+            }
+        }
+
         Span<char> buffer = stackalloc char[Quantity.BufferSize];
         var text = !row.HasCurrentMetrics ? ""
             : metric.Unit == "1" ? Quantity.Percent(row.GetValue(metric), buffer)
@@ -227,9 +246,9 @@ internal sealed class MapView : IView, IMetricView
     private static void DrawSelectedNodeSummary(Screen screen, int x, int y, int width, FleetRow row, AppState state, Theme theme)
     {
         var end = x + width;
-        screen.Put(x, y, theme.GetStateGlyph(row.State), new Style(theme.GetStateColor(row.State)));
+        screen.Put(x, y, theme.GetStateGlyph(row.DisplayState), new Style(theme.GetStateColor(row.DisplayState)));
         x = screen.DrawField(x + 2, y, row.Name, Math.Min(DisplayWidth.GetTextWidth(row.Name), width / 3), new Style(theme.Text).Bold);
-        x = screen.DrawText(x + 1, y, row.State.Word(), new Style(theme.GetStateColor(row.State)), end - x - 1);
+        x = screen.DrawText(x + 1, y, row.DisplayStateName, new Style(theme.GetStateColor(row.DisplayState)), end - x - 1);
         if (!row.HasCurrentMetrics)
         {
             screen.DrawField(x + 2, y, ReasonFormatter.FormatCurrent(row.Status.Reason), end - x - 2, new Style(theme.Muted));

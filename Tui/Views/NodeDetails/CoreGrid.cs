@@ -44,11 +44,11 @@ internal static class CoreGrid
                 continue;
             }
 
-            var level = Math.Clamp((int)(cores[i] * theme.SparklineGlyphs.Length), 0, theme.SparklineGlyphs.Length - 1);
+            var level = Math.Clamp((int)(cores[i] * theme.LevelGlyphs.Length), 0, theme.LevelGlyphs.Length - 1);
             screen.Put(
                 inner.X + (i % inner.Width),
                 inner.Y + (i / inner.Width),
-                theme.SparklineGlyphs[level],
+                theme.LevelGlyphs[level],
                 new Style(state.IsStale ? theme.Muted : theme.GetHeatColor(cores[i])));
         }
     }

@@ -12,7 +12,14 @@ internal static class NodeHeaderRenderer
     {
         var y = area.Y;
         DrawState(screen, area, y++, row, state, theme);
-        y += NodeAlertLines.Draw(screen, area.SplitTop(1).Below, row, state, theme);
+        if (row.IsInMaintenance && area.Height >= 4)
+        {
+            var style = new Style(state.IsStale ? theme.Muted : theme.GetStateColor(AvailabilityExpectedOff));
+            screen.Put(area.X + 1, y, theme.GetStateGlyph(AvailabilityExpectedOff), style);
+            screen.DrawField(area.X + 3, y++, ReasonFormatter.FormatMaintenance(row.Status, state.Clock), area.Width - 4, style);
+        }
+
+        y += NodeAlertLines.Draw(screen, area.SplitTop(y - area.Y).Below, row, state, theme);
         y += CollectorErrorLines.Draw(screen, area.SplitTop(y - area.Y).Below, state, theme);
         if (area.Height >= 14)
         {

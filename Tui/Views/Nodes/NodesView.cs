@@ -11,9 +11,10 @@ namespace ClusterMonitor.Tui.Views.Nodes;
 internal sealed class NodesView : IView
 {
     private readonly NodePreview _preview = new();
-    private readonly StatusSummaryLine _statusLine = new();
+    private readonly ProblemsPanel _problems = new();
     private readonly ColumnChooser _columnChooser = new();
     private IReadOnlyList<NodeColumn>? _configuredColumns;
+    private (FleetCounts? Counts, string Text) _upCount = (null, "");
     private NodeColumn[] _columns = [];
     private TableColumns _table = new();
 
@@ -25,6 +26,7 @@ internal sealed class NodesView : IView
             new("PgUp PgDn", "", 0)
         },
         { "open the node (or double-click)", new KeyboardShortcut(Key.Enter, "open", 1, CommonKeys.OpenSelected) },
+        { "select a problem; then Enter, W or L", new KeyboardShortcut('!', "", 0, _ => _problems.Select(0)) },
         {
             "sort by the next or previous column, or click a heading",
             new('s', "sort", 3, static state => CycleSortColumn(state, 1)),
@@ -45,7 +47,8 @@ internal sealed class NodesView : IView
             CommonKeys.Compare.WithPosition(9)
         },
         { "show the node's processes", CommonKeys.Processes.WithPosition(10) },
-        { "show what changed on the node", ChangesView.CreateNodeKey(0) },
+        { "show what changed on the node", ChangesView.CreateNodeKey(1) with { IsVisible = _ => _problems.HasFocus } },
+        { "", Logs.LogsView.CreateKey(1) with { IsVisible = _ => _problems.HasFocus } },
         { "create an alert rule for the current metric", CommonKeys.NewAlert.WithPosition(4) },
         { "add a node (create a join command)", CommonKeys.AddNode.WithPosition(5) },
         { "", CommonKeys.AddNode.CreateAlias('a') },
@@ -60,6 +63,8 @@ internal sealed class NodesView : IView
 
     public bool SelectsNodes => true;
 
+    public StatusProblem? SelectedProblem => _problems.Selected;
+
     public IEnumerable<SeedRequest> GetRequests(AppState state) => state.Nodes.Columns
         .OfType<MetricColumn>()
         .Select(column => column.CreateRequest(state.TimeTravel.SelectedTimeMs, state.Clock.SeedNowMs))
@@ -73,6 +78,7 @@ internal sealed class NodesView : IView
 
     public string? ApplyArgument(AppState state, string argument)
     {
+        _problems.HasFocus = false;
         state.FilterNodes(argument);
         return null;
     }
@@ -85,7 +91,7 @@ internal sealed class NodesView : IView
         {
             _columnChooser.OnKey(state, key);
         }
-        else
+        else if (!_problems.OnKey(state, key))
         {
             Keys.TryHandle(state, key);
         }
@@ -93,6 +99,11 @@ internal sealed class NodesView : IView
 
     public void OnMouse(AppState state, Mouse mouse)
     {
+        if (_problems.OnMouse(state, mouse))
+        {
+            return;
+        }
+
         var x = mouse.ScreenPosition.X;
         var y = mouse.ScreenPosition.Y;
         if (mouse.IsLeftPress && _table.GetHeadingAt(x, y) is { } heading)
@@ -109,6 +120,7 @@ internal sealed class NodesView : IView
     public void Draw(Screen screen, Rect area, AppState state, Theme theme)
     {
         var list = state.Nodes;
+        area = _problems.Draw(screen, area, state, theme);
 
         // Add three lines for the borders and the heading row.
         area = _preview.Draw(screen, area, Math.Max(list.Rows.Count, 1) + 3, state, theme);
@@ -136,7 +148,20 @@ internal sealed class NodesView : IView
             EmptyNodeListMessage.DrawMessage(screen, inner, theme, "no nodes match the filter", "press Esc to clear the filter");
         }
 
-        _statusLine.Draw(screen, area.Y, area.X + 5 + DisplayWidth.GetTextWidth(title), area.Right - length - 5, state, theme);
+        if (_problems.IsVisible || state.Fleet.Status is null)
+        {
+            if (_upCount.Counts != state.Fleet.Counts)
+            {
+                _upCount = (state.Fleet.Counts, $"{state.Fleet.GetCount(AvailabilityUp)} of {state.Fleet.Count} up");
+            }
+
+            StatusSummaryLine.DrawSubtitle(screen, area, title, length, _upCount.Text, theme);
+        }
+        else
+        {
+            StatusSummaryLine.Draw(screen, area, title, length, state, theme);
+        }
+
         DrawRows(screen, inner, state, theme);
         Panel.DrawFooter(
             screen, area, list.Columns.OfType<MetricColumn>().FirstOrDefault(c => c.Error.Length > 0)?.Error ?? "", theme.Warning, theme);
@@ -170,7 +195,7 @@ internal sealed class NodesView : IView
 
         var second = state.TimeTravel.Fleet is { } pastFleet ? pastFleet.TimeMs / 1000 : (state.Clock.SeedNowMs / 1000) - 1;
         var freshness = new FleetFreshness(second, state.IsStale);
-        foreach (var (line, row) in _table.GetVisibleRows(screen, rows, list, theme))
+        foreach (var (line, row) in _table.GetVisibleRows(screen, rows, list, theme, hasFocus: !_problems.HasFocus))
         {
             DrawRow(line, inner, row, freshness, state);
         }
@@ -184,9 +209,9 @@ internal sealed class NodesView : IView
             line.Screen.Put(inner.X, line.Y, theme.MarkGlyph, line.GetStyle(theme.Accent).Bold);
         }
 
-        var color = freshness.GetColor(theme.GetStateColor(row.State), theme);
-        line.Screen.Put(_table[0].X, line.Y, theme.GetStateGlyph(row.State), line.GetStyle(color));
-        if (!state.TimeTravel.IsActive && state.Alerts.GetHighestSeverity(row.Id) is var severity and not Severity.Unspecified)
+        var color = freshness.GetColor(theme.GetStateColor(row.DisplayState), theme);
+        line.Screen.Put(_table[0].X, line.Y, theme.GetStateGlyph(row.DisplayState), line.GetStyle(color));
+        if (state.Fleet.GetUrgency(row).AlertSeverity is var severity and not Severity.Unspecified)
         {
             // Draw the alert glyph in the gap before the name, so that it does not need its own column.
             line.Screen.Put(

@@ -43,7 +43,5 @@ public sealed class FleetCountsTests
         Assert.Same(before, fleet.Counts);
     }
 
-    private static string Format(FleetCounts t) =>
-        $"{t.GetCount(AvailabilityUp)} {t.UnavailableCount} {t.VersionMismatchCount} {t.UnavailableNodeName} {t.CommonLabel} "
-            + $"{t.UnavailableSinceMs}";
+    private static string Format(FleetCounts t) => $"{t.GetCount(AvailabilityUp)} {t.UnavailableCount}";
 }

@@ -26,6 +26,28 @@ public sealed class RouteCoverageAnalyzerTests
     [InlineData("{ match.labels.team = db, receivers = ops }, { match.rule = b, receivers = ops }")]
     public void Does_not_warn_when_routes_cover_all_alerts(string routes) => Assert.Empty(GetWarnings(routes));
 
+    [Theory]
+    [InlineData("", "nobody will be notified: no receivers are configured")]
+    [InlineData("receivers.ops.enabled = false", "nobody will be notified: receiver ops is paused")]
+    [InlineData("receivers { a.enabled = false, b.enabled = false }", "nobody will be notified: all receivers are paused")]
+    [InlineData("receivers { a.enabled = false, b {} }", null)]
+    [InlineData("receivers.a {}, routes = [{ receivers = [] }]", null)]
+    [InlineData("receivers { a.enabled = false, b {} }, routes = [{ receivers = [a, b] }]", null)]
+    [InlineData(
+        "receivers { a.enabled = false, b {} }, routes = [{ receivers = b, enabled = false }, { receivers = a }]",
+        "nobody will be notified by route file-2: receiver a is paused")]
+    [InlineData(
+        "receivers { a.enabled = false, b {} }, routes = [{ receivers = a, escalate = [{ receivers = b }] }]",
+        "nobody will be notified by route file-1 until it escalates: receiver a is paused")]
+    [InlineData(
+        "receivers.a {}, routes = [{ match.severity = critical, receivers = a }]",
+        "nobody will be notified of warning alerts from x: no route matches")]
+    [InlineData(
+        "receivers.a {}, routes = [{ match.node = db-1, receivers = a }]",
+        "nobody will be notified of alerts that match no route: add a catch-all route")]
+    public void Reports_why_nobody_will_be_notified(string config, string? expected) => Assert.Equal(
+        expected, NotificationWarnings.Find(AlertScenario.ParseRules($"rules.x.state = down\n{config}")).SingleOrDefault()?.Text);
+
     private static IEnumerable<string> GetWarnings(string routes) =>
         RouteCoverageAnalyzer.GetWarnings(AlertScenario.ParseRules($"{Rules}routes = [ {routes} ]"));
 }

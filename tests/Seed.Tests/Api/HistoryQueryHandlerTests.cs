@@ -19,7 +19,8 @@ public sealed class HistoryQueryHandlerTests : AkkaTestKit
     {
         (_membership, _checks) = (CreateTestProbe(), CreateTestProbe());
         var (membership, checks, history) = (_membership.Ref, _checks.Ref, _history);
-        _handler = Sys.ActorOf(Props.Create(() => new HistoryQueryHandler(membership, checks, history, Identity, TimeProvider.System)));
+        _handler = Sys.ActorOf(
+            Props.Create(() => new HistoryQueryHandler(membership, checks, ActorRefs.Nobody, history, Identity, TimeProvider.System)));
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using ClusterMonitor.Client.Fleet;
 using ClusterMonitor.Seed.Fleet;
 
 namespace ClusterMonitor.Seed.Tests.Fleet;
@@ -44,6 +45,34 @@ public sealed class FleetProjectionTests : AkkaTestKit
     }
 
     private void Advance(int ms) => ((TestScheduler)Sys.Scheduler).Advance(TimeSpan.FromMilliseconds(ms));
+
+    [Fact]
+    public void The_status_is_sent_only_on_request_and_after_it_changes()
+    {
+        _fleet.Tell(CreateStatusChange("a"), TestActor);
+        Assert.Null(Pull().Status);
+        var client = new FleetState { IncludesStatus = true };
+        Assert.Equal("1 node is up", Update()?.Text);
+
+        _fleet.Tell(new OpenAlerts([], []), TestActor);
+        Assert.Equal("1 node is healthy", Update()?.Text);
+
+        _fleet.Tell(new CheckStates([]), TestActor);
+        _fleet.Tell(new NodeStatusChanged("a", null, new NodeStanding { State = AvailabilityUp, ClockSkewMs = 9 }), TestActor);
+        Assert.Null(Update());
+        Assert.NotNull(client.Status);
+
+        _fleet.Tell(new CheckStates([new CheckState("shop", AvailabilityDown, 1, "refused", "", IsDevice: false)]), TestActor);
+        Assert.Equal(("check shop is down", 1), (Update()?.Text, client.ChecksDown));
+
+        StatusSummary? Update()
+        {
+            _fleet.Tell(client.CreatePullRequest(), TestActor);
+            var frame = ExpectMsg<FleetFrame>();
+            client.Apply(frame);
+            return frame.Status;
+        }
+    }
 
     [Fact]
     public void First_pull_immediately_returns_a_full_frame_with_seed_info()

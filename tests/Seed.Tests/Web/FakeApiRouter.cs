@@ -56,8 +56,39 @@ internal sealed class FakeApiRouter : ReceiveActor
             },
         };
         var minimal = new FleetNode { NodeId = "n-2 \"a\\b\"", Standing = EmptyStatus };
+        var status = new StatusSummary
+        {
+            Severity = Severity.Critical,
+            Text = "check shop is down",
+            Detail = "1 critical",
+            ProblemCount = 1,
+            Problems =
+            {
+                new StatusProblem
+                {
+                    Kind = ProblemKind.Check,
+                    Severity = Severity.Critical,
+                    Cause = "down",
+                    Names = { "shop" },
+                    Count = 1,
+                    SinceMs = NowMs,
+                    Text = "connection refused (from oslo)",
+                    AlertId = "a17",
+                },
+            },
+            Urgency = { new UrgencyGroup { NodeIds = { full.NodeId } } },
+            Warnings =
+            {
+                new NotificationWarning
+                {
+                    Kind = NotificationWarningKind.ReceiversPaused,
+                    Text = "nobody will be notified: receiver oncall is paused",
+                },
+            },
+        };
         ReplyTo<FleetPull>(new FleetFrame
         {
+            Status = status,
             SeedIncarnation = 1,
             Version = 1,
             Full = true,
@@ -66,7 +97,7 @@ internal sealed class FakeApiRouter : ReceiveActor
             Nodes = { full, minimal },
             Members = { new ClusterMember { Address = "10.0.0.7:1", Status = "up", Roles = { "agent" } } },
         });
-        ReplyTo<FleetAtQuery>(new FleetAt { TimeMs = NowMs, Nodes = { full }, Seed = new SeedInfo { Name = "seed-1" } });
+        ReplyTo<FleetAtQuery>(new FleetAt { TimeMs = NowMs, Nodes = { full }, Status = status, Seed = new SeedInfo { Name = "seed-1" } });
         Receive<NodeQuery>(query => query.Node == "nonsense", _ => Sender.Tell("nonsense"));
         Receive<NodeQuery>(query => query.Node == "web-9", _ => Sender.Tell(
             new QueryRefused

@@ -26,12 +26,12 @@ public sealed class LiveFeedTests : AkkaTestKit
             new FleetNode { NodeId = "n-1", Identity = new NodeIdentity { Name = "web-1" } },
             new FleetNode { NodeId = "n-2", Identity = new NodeIdentity { Name = "web-2" } });
         fullFrame.Full = true;
+        fullFrame.Status = new StatusSummary { Version = 5, Text = "1 critical alert" };
         _router.Reply(fullFrame);
         Assert.Equal(0, _router.ExpectMsg<AlertsPull>().MaxWaitMs);
         _router.Reply(new AlertsFrame { Full = true, Version = 1, Counts = new AlertCounts { Critical = 1 } });
         var firstTick = await first;
-        Assert.Equal(
-            "1 unacknowledged alert", Decompress(_feed.GetFleetMessage(0)).GetProperty("answer").GetProperty("text").GetString());
+        Assert.Equal("1 critical alert", Decompress(_feed.GetFleetMessage(0)).GetProperty("status").GetProperty("summary").GetString());
         Assert.Equal(1, Decompress(_feed.GetHeaderMessage()).GetProperty("firing").GetInt32());
 
         // Two waiting clients share a single poll.
@@ -39,7 +39,7 @@ public sealed class LiveFeedTests : AkkaTestKit
             _feed.GetNextFrameAsync(firstTick, CancellationToken.None));
         Assert.Equal(1, _router.ExpectMsg<FleetPull>().KnownVersion);
         _router.Reply(CreateFrame(1));
-        Assert.Equal(1, _router.ExpectMsg<FleetPull>().KnownVersion);
+        Assert.True(_router.ExpectMsg<FleetPull>() is { KnownVersion: 1, StatusVersion: 5 });
         Assert.False(next.IsCompleted);
         _router.Reply(CreateFrame(2, new FleetNode { NodeId = "n-2", Vitals = new NodeVitals { TimeMs = _timeMs, Cpu = 0.5f } }));
         _router.ExpectMsg<AlertsPull>();
@@ -47,6 +47,7 @@ public sealed class LiveFeedTests : AkkaTestKit
         Assert.Equal(["web-2"], (await next).UpdatedNodes);
         Assert.Same(await next, await concurrent);
         Assert.Same(_feed.GetFleetMessage(1), _feed.GetFleetMessage(1));
+        Assert.False(Decompress(_feed.GetFleetMessage(1)).TryGetProperty("status", out _));
         Assert.Same(_feed.GetAlertsMessage(1), _feed.GetAlertsMessage(1));
         Assert.Equal("alerts are still loading", Decompress(_feed.GetAlertsMessage(1)).GetProperty("error").GetString());
         Assert.False(Decompress(_feed.GetHeaderMessage()).TryGetProperty("firing", out _));

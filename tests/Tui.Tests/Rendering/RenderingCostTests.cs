@@ -20,6 +20,7 @@ public sealed class RenderingCostTests(ITestOutputHelper output)
         var time = new ManualTimeProvider(SampleFleet.Now);
         var theme = new Theme(depth, GlyphTier.Full);
         var state = SampleFleet.CreateState(theme, time, NodeCount);
+        SampleStatus.ApplyProblems(state);
         var screen = new Screen(width, height);
         var writer = new AnsiWriter(depth, utf8: true);
         var bytes = Draw();

@@ -47,6 +47,7 @@ internal static class SampleFleet
             frame.Nodes.Add(CreateNode(i));
         }
 
+        frame.Status = SampleStatus.Create(frame.Nodes);
         return frame;
     }
 
@@ -197,6 +198,7 @@ internal static class SampleFleet
             snapshot.Nodes.Add(node);
         }
 
+        snapshot.Status = SampleStatus.Create(snapshot.Nodes);
         return snapshot;
     }
 

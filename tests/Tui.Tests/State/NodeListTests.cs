@@ -22,21 +22,16 @@ public sealed class NodeListTests : ViewTestBase
     }
 
     [Fact]
-    public void The_default_order_puts_down_and_alerting_nodes_first()
+    public void The_default_order_follows_the_ranking_of_the_seed()
     {
         var state = SampleFleet.CreateUnconnectedState(new ManualTimeProvider(SampleFleet.Now));
         state.Apply(SampleFleet.CreateFrame(26));
         Assert.Equal(AvailabilityDown, state.Nodes.Rows[0].State);
 
-        var healthy = state.Nodes.Rows.Last(r => r.State == AvailabilityUp);
-        state.Alerts.Apply(new AlertsFrame
-        {
-            SeedIncarnation = 77,
-            Full = true,
-            Alerts = { new AlertInfo { Id = "a1", NodeId = healthy.Id, State = AlertState.Firing, Severity = Severity.Critical } },
-        });
-        state.Apply(SampleFleet.CreateDeltaFrame(26, 1));
-        Assert.Equal(healthy.Id, state.Nodes.Rows.First(r => r.State == AvailabilityUp).Id);
+        var frame = SampleFleet.CreateDeltaFrame(26, 1);
+        frame.Status = new StatusSummary { Version = 2, Urgency = { new UrgencyGroup { NodeIds = { "id-17" } } } };
+        state.Apply(frame);
+        Assert.Equal("id-17", state.Nodes.Rows[0].Id);
     }
 
     [Fact]

@@ -84,7 +84,7 @@ public sealed class ScopeTests : DataFolderTestBase
             new HashSet<string>(
             [
                 "/nodes", "/nodes/{name}", "/top", "/events", "/alerts", "/alerts/history", "/checks", "/check-states", "/jobs",
-                "/applications", "/maintenance", "/metrics", "/report", "/audit", "/config/{kind}",
+                "/applications", "/maintenance", "/metrics", "/report", "/audit", "/config/{kind}", "/status",
             ]),
             revealing);
         Assert.Equal(2, (await GetAsync(_scopedViewer, "nodes"))["nodes"]!.AsArray().Count);

@@ -198,6 +198,7 @@ public sealed class AlertsViewTests : ViewTestBase
     [Fact]
     public void The_header_and_node_rows_show_markers_for_firing_alerts()
     {
+        SampleStatus.ApplyProblems(_state);
         _state.ShowView<NodesView>();
         var lines = ScreenText.Split('\n');
 

@@ -9,20 +9,25 @@ import { isReporting } from '../lib/states.js';
 /** @typedef {{ id: string, rule: string, severity: string, status: 'firing' | 'acknowledged' | 'silenced', count: number }} NodeAlert */
 
 /**
+ * @typedef {{ kind: 'node' | 'check' | 'alert', severity: string, cause: string, names: string[], count: number, since: string,
+ *   text: string, acknowledged_by: string | null, silenced: boolean, alert: string | null }} Problem
+ */
+
+/**
  * @typedef {object} FleetColumns
  * @property {number} frame
  * @property {number} time
  * @property {string} seed
  * @property {string} warning
- * @property {{ level: string, text: string, since: number, rest: string }} answer
+ * @property {{ summary: string, detail: string, problem_count: number, problems: Problem[] }} [status]
  * @property {Record<string, number>} [alert_counts]
  * @property {Record<string, number>} [check_counts]
- * @property {number} [devices_down] The number of down checks that are also counted as nodes.
  * @property {string[]} name
  * @property {string[]} address
  * @property {string[]} os
  * @property {string[]} state
  * @property {string[]} reason
+ * @property {number[]} urgency The rank that the seed assigns to each node. Higher is more urgent.
  * @property {number[]} since
  * @property {number[]} booted
  * @property {number[]} maintenance_until

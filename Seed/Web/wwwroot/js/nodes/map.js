@@ -50,9 +50,11 @@ export function createNodeMap(container, fleet) {
     const { label, tone } = STATES[state];
     const percent = isReporting(state) ? fleet[metric][index] : null;
     const alert = fleet.alert[index]?.status === 'firing' ? fleet.alert[index] : null;
+    const isInMaintenance = state === 'up' && fleet.maintenance_until[index] > fleet.time;
     setText(value, isReporting(state) ? formatPercent(percent).replace('%', isDense ? '' : '%') : label);
-    value.className = state !== 'up' ? `status ${tone}` : alert ? `status ${SEVERITIES[alert.severity].tone}` : '';
-    link.title = alert ? `${name}: ${alert.rule}` : name;
+    const markerTone = state !== 'up' ? tone : alert ? SEVERITIES[alert.severity].tone : isInMaintenance ? 'maint' : '';
+    value.className = markerTone && `status ${markerTone}`;
+    link.title = alert ? `${name}: ${alert.rule}` : isInMaintenance ? `${name}: in maintenance` : name;
     link.className = `tile ${percent === null ? tone : `heat-${getHeatLevel(percent)}`}`;
   }
 

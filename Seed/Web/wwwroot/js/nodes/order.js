@@ -1,4 +1,4 @@
-import { SEVERITIES, STATES } from '../lib/states.js';
+import { SEVERITIES } from '../lib/states.js';
 import { getLabel } from './fleet.js';
 
 /** @typedef {import('./fleet.js').Fleet} Fleet */
@@ -8,7 +8,6 @@ import { getLabel } from './fleet.js';
 /** @type {Record<string, import('./fleet.js').MetricColumn>} The values of the `sort` parameter that refer to a metric. */
 export const METRIC_SORT_KEYS = { cpu: 'cpu', mem: 'mem', disk: 'disk', rx: 'rx_bytes_per_s', tx: 'tx_bytes_per_s', load: 'load1' };
 
-const STATE_ORDER = Object.keys(STATES);
 const SEVERITY_ORDER = Object.keys(SEVERITIES);
 
 export const compareText = new Intl.Collator('en', { numeric: true }).compare;
@@ -49,12 +48,7 @@ function createRanking(fleet, key) {
     case 'uptime':
       return index => fleet.booted[index] || Number.MAX_SAFE_INTEGER;
     case 'state':
-      // Unavailable nodes come first, then nodes with alerts, then the remaining states.
-      return index => {
-        const state = STATE_ORDER.indexOf(fleet.state[index]);
-        const isUnavailable = state <= STATE_ORDER.indexOf('suspect');
-        return isUnavailable ? state : (1 + getAlertRank(fleet.alert[index])) * STATE_ORDER.length + state;
-      };
+      return index => -fleet.urgency[index];
     default: {
       const values = fleet.name.map((_, index) => getLabel(fleet, index, key) ?? '');
       const ranks = new Map([...new Set(values)].sort(compareText).map((value, rank) => [value, rank]));

@@ -1,9 +1,9 @@
-// The heading and the statistics above the node list.
+// The heading, the problems and the statistics above the node list.
 import { find, h, setText } from '../lib/dom.js';
 import { NO_DATA, formatPercent, formatSize, pluralize } from '../lib/format.js';
-import { STATES, isReporting } from '../lib/states.js';
+import { SEVERITIES, STATES, isReporting } from '../lib/states.js';
 import { formatDateTime } from '../lib/time.js';
-import { getPinnedTime } from '../lib/url.js';
+import { getPageUrl, getPinnedTime } from '../lib/url.js';
 import { STATE_PREFIX } from './filter.js';
 import { countStates, getCpuHistory } from './fleet.js';
 import { createSparkline } from './sparkline.js';
@@ -11,23 +11,38 @@ import { createSparkline } from './sparkline.js';
 /** @typedef {import('./fleet.js').Fleet} Fleet */
 /** @typedef {{ count?: number, text: string, tone: string, term?: string }} StatDetail */
 
+const MAX_PROBLEMS = 5;
+
+/** @type {Fleet['status']} */
+let renderedStatus;
+
 const sparkline = createSparkline();
 find('#stat-cpu .row').append(sparkline.element);
 
-/**
- * Returns the two most important problems, or an empty string if there are no problems.
- * @param {Fleet} fleet
- * @param {Record<string, number>} states
- */
-function describeProblems({ alert_counts: alerts, check_counts: checks, devices_down: devicesDown = 0 }, states) {
-  const checksDown = (checks?.down ?? 0) - Math.min(devicesDown, (states.down ?? 0) + (states.unreachable ?? 0));
-  return [
-    states.down && `${pluralize(states.down, 'node')} down`,
-    states.unreachable && `${pluralize(states.unreachable, 'node')} unreachable`,
-    checksDown > 0 && `${pluralize(checksDown, 'check')} down`,
-    alerts?.critical && pluralize(alerts.critical, 'critical alert'),
-    alerts?.warning && pluralize(alerts.warning, 'warning'),
-  ].filter(Boolean).slice(0, 2).join(', ');
+/** @param {import('./fleet.js').Problem} problem */
+function renderProblem({ kind, severity, cause, names, count, since, text, acknowledged_by: user, silenced, alert }) {
+  const href = kind === 'node' ? getPageUrl('node', { name: names[0] })
+    : kind === 'check' ? getPageUrl('checks', { name: names[0] }, null)
+    : getPageUrl('alerts', count > 1 ? { filter: cause } : { id: alert ?? '' }, null);
+  const note = user ? `Acknowledged by ${user}` : silenced ? 'Silenced' : '';
+  return h('li', {},
+    h('span', { class: `status ${note ? 'off' : SEVERITIES[severity].tone}` }, cause),
+    h('a', { href }, names.join(', '), count > names.length ? ` and ${count - names.length} more` : ''),
+    h('span', { class: 'grow' }, text),
+    h('span', { class: 'quiet p2' }, note || `since ${formatDateTime(since)}`));
+}
+
+/** @param {NonNullable<Fleet['status']>} status */
+function renderFleetStatus({ summary, detail, problem_count: count, problems }) {
+  setText(find('#headline'), summary);
+  setText(find('#details'), detail);
+  find('#details').hidden = !detail;
+  document.title = `${count ? summary : 'Nodes'} · ClusterMonitor`;
+  const omitted = count - MAX_PROBLEMS;
+  find('#problems').hidden = !count;
+  find('#problems').replaceChildren(
+    ...problems.slice(0, MAX_PROBLEMS).map(renderProblem),
+    ...omitted > 0 ? [h('li', {}, h('a', { href: 'alerts' }, pluralize(omitted, 'more problem')))] : []);
 }
 
 /**
@@ -69,16 +84,13 @@ function renderUsage(fleet) {
 
 /** @param {Fleet} fleet */
 export function renderSummary(fleet) {
-  const { answer, alert_counts: alerts, check_counts: checks } = fleet;
-  const states = countStates(fleet);
-  const problems = describeProblems(fleet, states);
-  const sentence = `${answer.text}${answer.since ? formatDateTime(answer.since) : ''}${answer.rest}`;
-  const details = find('#details');
-  setText(find('#headline'), problems || sentence);
-  setText(details, sentence);
-  details.hidden = !answer.since;
-  document.title = `${problems || 'Nodes'} · ClusterMonitor`;
+  const { status, alert_counts: alerts, check_counts: checks } = fleet;
+  if (status && status !== renderedStatus) {
+    renderedStatus = status;
+    renderFleetStatus(status);
+  }
 
+  const states = countStates(fleet);
   renderStat('nodes', states.up ?? 0, `of ${fleet.name.length.toLocaleString('en')} up`, Object.entries(STATES)
     .filter(([state]) => state !== 'up')
     .map(([state, { label, tone }]) => ({

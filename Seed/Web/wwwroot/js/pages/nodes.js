@@ -139,7 +139,7 @@ function render(frame) {
   if (frame.label_map) {
     renderFacets(fleet);
   }
-  if (frame.name || frame.state || frame.alert || frame.label_map) {
+  if (frame.name || frame.state || frame.urgency || frame.alert || frame.label_map) {
     arrangeAt = 0;
   }
   if (isFirstFrame || (lastFrameAt >= arrangeAt && !(isMapView() ? map : table).isInUse())) {

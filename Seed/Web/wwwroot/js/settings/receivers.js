@@ -38,7 +38,6 @@ export function initTab(user) {
   let types = [];
   /** @type {Row[]} */
   let rows = [];
-  let enabledState = '';
   const updateTable = createTable(card, renderRow);
   const getTestKey = (/** @type {Row} */ row) => `${row.name}/${row.revision}`;
   const render = () => updateTable(rows.map(row => ({ ...row, test: tests.get(getTestKey(row)) })));
@@ -89,10 +88,5 @@ export function initTab(user) {
     types = allTypes;
     rows = entries.map(entry => ({ ...entry, status: statusByName.get(entry.name) }));
     render();
-    const previousState = enabledState;
-    enabledState = `${entries.length > 0} ${entries.some(isEnabled)}`;
-    if (previousState && previousState !== enabledState) {
-      dispatchEvent(new Event('receiverschange'));
-    }
   };
 }

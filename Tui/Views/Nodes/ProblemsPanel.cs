@@ -1,0 +1,251 @@
+using ClusterMonitor.Tui.Views.Alerts;
+using ClusterMonitor.Tui.Views.Changes;
+using ClusterMonitor.Tui.Views.Checks;
+
+namespace ClusterMonitor.Tui.Views.Nodes;
+
+/// <summary>Lists the seed's problems above the node list. The panel is hidden if there are none.</summary>
+internal sealed class ProblemsPanel
+{
+    private const int MinAreaHeight = 12;
+    private const int MaxRows = 8;
+
+    private readonly RowList<Row> _list = new(static (a, b) => a.Key == b.Key) { PinsFirstRow = true };
+    private TableColumns _table = new();
+    private (StatusSummary? Status, int Width) _source;
+    private Rect _area;
+    private bool _hasBeenDrawn;
+
+    /// <summary>Gets or sets whether the selection is in this panel instead of the node list.</summary>
+    public bool HasFocus { get => field && IsVisible; set; }
+
+    public bool IsVisible => _area.Height > 0;
+
+    public StatusProblem? Selected => HasFocus ? _list.Selected?.Problem : null;
+
+    /// <summary>Returns the alert of a problem, or null if it has none or the alert is no longer listed.</summary>
+    public static AlertInfo? FindAlert(StatusProblem problem, AppState state) =>
+        problem.AlertId.Length == 0 || state.TimeTravel.IsActive ? null : state.Alerts.Find(problem.AlertId);
+
+    /// <summary>Moves the selection between the problems and the first node. Returns false if the node list must handle the key.</summary>
+    public bool OnKey(AppState state, Key key)
+    {
+        if (key == Key.CursorUp || key == 'k')
+        {
+            if (HasFocus || state.Nodes.SelectedIndex == 0)
+            {
+                Select(HasFocus ? _list.SelectedIndex - 1 : int.MaxValue);
+            }
+
+            return HasFocus;
+        }
+
+        if (Selected is not { } problem)
+        {
+            return false;
+        }
+
+        if (key == Key.CursorDown || key == 'j')
+        {
+            HasFocus = _list.SelectedIndex < _list.Rows.Count - 1;
+            _list.MoveSelection(1);
+            state.Nodes.Select(0);
+        }
+        else if (key == Key.Enter)
+        {
+            Open(problem, state);
+        }
+        else if (key.TypedRune?.Value == 'W')
+        {
+            ShowChanges(problem, state);
+        }
+        else
+        {
+            // The other keys act on a node, so continue with the problem's node.
+            HasFocus = false;
+            if (key.TypedRune?.Value is 'p' or ' ')
+            {
+                state.Nodes.Select(problem.NodeId);
+            }
+
+            return false;
+        }
+
+        return true;
+    }
+
+    public void Select(int index)
+    {
+        HasFocus = IsVisible;
+        _list.Select(index);
+    }
+
+    /// <summary>Returns true if the event was within the panel.</summary>
+    public bool OnMouse(AppState state, Mouse mouse)
+    {
+        var hadFocus = HasFocus;
+        HasFocus = _area.Contains(mouse.ScreenPosition.X, mouse.ScreenPosition.Y);
+        if (HasFocus && _list.OnMouse(mouse) && hadFocus)
+        {
+            Open(Selected!, state);
+        }
+
+        return HasFocus;
+    }
+
+    /// <summary>Draws the panel at the top of the area and returns the remaining area.</summary>
+    public Rect Draw(Screen screen, Rect area, AppState state, Theme theme)
+    {
+        var status = state.Fleet.Status;
+        if (!ReferenceEquals(status, _source.Status) || area.Width != _source.Width)
+        {
+            _source = (status, area.Width);
+            UpdateRows(status?.Problems ?? [], area.Width);
+        }
+
+        var rowCount = area.Height < MinAreaHeight ? 0 : Math.Min(_list.Rows.Count, Math.Min(area.Height / 4, MaxRows));
+        (_area, var below) = area.SplitTop(rowCount == 0 ? 0 : rowCount + 2);
+
+        // The first screen opens on the most urgent problem. Later problems do not take the selection away from the node list.
+        HasFocus = IsVisible && (_hasBeenDrawn ? HasFocus : state.Nodes.SelectedIndex == 0);
+        _hasBeenDrawn |= status is not null;
+        if (!IsVisible)
+        {
+            return area;
+        }
+
+        var inner = Panel.Draw(screen, _area, theme, title: "");
+        StatusSummaryLine.Draw(screen, _area, title: "", noteLength: 0, state, theme);
+        var rows = _table.Draw(screen, inner, theme);
+        if (!HasFocus && _list.SelectedIndex > 0)
+        {
+            _list.Select(0);
+        }
+
+        _list.SetBounds(rows);
+        var (first, selected) = (_list.RowOffset, HasFocus ? _list.SelectedIndex : -1);
+        for (var i = first; i < Math.Min(first + rows.Height, _list.Rows.Count); i++)
+        {
+            DrawRow(_table.BeginRow(screen, rows, rows.Y + i - first, i == selected, theme), _list.Rows[i], state);
+        }
+
+        DrawFooter(screen, status!.ProblemCount - first - rows.Height, theme);
+        return below;
+    }
+
+    private static void Open(StatusProblem problem, AppState state)
+    {
+        if (problem.Kind == ProblemKind.Check)
+        {
+            state.Views.OfType<ChecksView>().First().ClearFilter();
+            state.OpenCheck(problem.Names[0]);
+        }
+        else if (problem.Kind == ProblemKind.Alert && FindAlert(problem, state) is { } alert)
+        {
+            state.Views.OfType<AlertsView>().First().Open(state, alert, filter: problem.Count > 1 ? problem.Cause : "");
+        }
+        else if (state.Fleet.Find(problem.NodeId) is not null)
+        {
+            state.OpenNode(problem.NodeId);
+        }
+        else
+        {
+            state.ShowView<AlertsView>();
+        }
+    }
+
+    private static void ShowChanges(StatusProblem problem, AppState state)
+    {
+        if (state.LiveFleet.Find(problem.NodeId) is null)
+        {
+            state.Notice = ($"{problem.Names[0]} does not belong to a monitored node", false);
+            return;
+        }
+
+        ChangesView.Open(state, problem.NodeId, FindAlert(problem, state));
+    }
+
+    /// <summary>Lists as many names as fit, followed by the number of omitted names.</summary>
+    private static Row CreateRow(StatusProblem problem, int maxWidth)
+    {
+        for (var count = problem.Names.Count; ; count--)
+        {
+            var names = string.Join(", ", problem.Names.Take(count));
+            var omitted = problem.Count > count ? $" +{problem.Count - count}" : "";
+            if (count <= 1 || DisplayWidth.GetTextWidth(names) + omitted.Length <= maxWidth)
+            {
+                return new Row(problem, names, omitted);
+            }
+        }
+    }
+
+    /// <summary>Uses whole minutes at most, so that a row is not sent to the terminal every second.</summary>
+    private static ReadOnlySpan<char> FormatAge(long ageMs, Span<char> buffer)
+    {
+        var minutes = ageMs / 60_000;
+        var (value, unit) = minutes < 60 ? (minutes, 'm') : minutes < 48 * 60 ? (minutes / 60, 'h') : (minutes / (24 * 60), 'd');
+        value.TryFormat(buffer, out var length, default, CultureInfo.InvariantCulture);
+        buffer[length] = unit;
+        return minutes < 1 ? "<1m" : buffer[..(length + 1)];
+    }
+
+    private void UpdateRows(IList<StatusProblem> problems, int width)
+    {
+        List<Row> rows = [.. problems.Select(problem => CreateRow(problem, width / 4))];
+        var namesWidth = Measure(row => DisplayWidth.GetTextWidth(row.Names) + row.Omitted.Length, width / 4);
+        var causeWidth = Measure(row => DisplayWidth.GetTextWidth(row.Problem.Cause), width / 5);
+        _table = new TableColumns(
+            new Column("", namesWidth + 2, namesWidth + 2, namesWidth + 2, 0),
+            new Column("", causeWidth, causeWidth, causeWidth, 0),
+            new Column("", 3, 3, 4, 2, RightAligned: true),
+            new Column("", 8, 1_000, 1_000, 1));
+        _list.SetRows(rows);
+
+        int Measure(Func<Row, int> getWidth, int maxWidth) => Math.Min(rows.Select(getWidth).DefaultIfEmpty().Max(), maxWidth);
+    }
+
+    private void DrawRow(TableCell line, Row row, AppState state)
+    {
+        var (screen, theme, problem) = (line.Screen, line.Theme, row.Problem);
+        var isMuted = state.IsStale || row.Note.Length > 0;
+        var style = line.GetStyle(isMuted ? theme.Muted : AlertColors.GetColor(problem.Severity, theme));
+        screen.Put(_table[0].X, line.Y, AlertColors.GetGlyph(problem.Severity), style.Bold);
+        var namesWidth = Math.Min(DisplayWidth.GetTextWidth(row.Names), _table[0].Width - 2 - row.Omitted.Length);
+        var x = screen.DrawField(_table[0].X + 2, line.Y, row.Names, namesWidth, line.NameStyle);
+        screen.DrawText(x, line.Y, row.Omitted, line.MutedStyle);
+        (line with { Position = _table[1] }).DrawText(problem.Cause, style);
+        var timeMs = state.TimeTravel.Fleet?.TimeMs ?? state.Clock.SeedNowMs;
+        (line with { Position = _table[2] }).DrawNumber(FormatAge(timeMs - problem.SinceMs, line.Buffer), line.MutedStyle);
+
+        var text = _table[3];
+        var noteWidth = Math.Min(DisplayWidth.GetTextWidth(row.Note), text.Width / 2);
+        var textWidth = Math.Max(0, text.Width - (noteWidth > 0 ? noteWidth + 1 : 0));
+        screen.DrawField(text.X, line.Y, problem.Text, textWidth, isMuted ? line.MutedStyle : line.DefaultStyle);
+        screen.DrawField(text.Right - noteWidth, line.Y, row.Note, noteWidth, line.GetStyle(theme.Accent));
+    }
+
+    private void DrawFooter(Screen screen, int hiddenCount, Theme theme)
+    {
+        Span<char> buffer = stackalloc char[Quantity.BufferSize];
+        var y = _area.Bottom - 1;
+        if (!HasFocus && _area.Width >= 60)
+        {
+            var x = screen.DrawText(_area.X + 2, y, " !", new Style(theme.Accent).Bold);
+            screen.DrawText(x, y, " select ", new Style(theme.Muted));
+        }
+
+        if (hiddenCount > 0 && buffer.TryWrite($" {hiddenCount} more ", out var length))
+        {
+            screen.DrawTextRight(_area.Right - 2, y, buffer[..length], new Style(theme.Muted));
+        }
+    }
+
+    private sealed record Row(StatusProblem Problem, string Names, string Omitted)
+    {
+        /// <summary>Identifies the row across updates. The selection stays on a problem when its alert is acknowledged.</summary>
+        public (ProblemKind, string, string) Key => (Problem.Kind, Problem.Cause, Problem.Names[0]);
+
+        public string Note { get; } =
+            Problem.AcknowledgedBy.Length > 0 ? $"ack: {Problem.AcknowledgedBy}" : Problem.Silenced ? "silenced" : "";
+    }
+}

@@ -1,0 +1,148 @@
+using ClusterMonitor.Seed.Fleet;
+
+namespace ClusterMonitor.Seed.Tests.Fleet;
+
+public sealed class StatusCalculatorTests
+{
+    private const long SinceMs = 1_000_000;
+
+    private readonly List<NodeStatus> _nodes = [.. Enumerable.Range(0, 4).Select(CreateNode)];
+    private readonly List<CheckState> _checks = [];
+    private readonly List<AlertInfo> _alerts = [];
+
+    private StatusInput Input => new(_nodes, _checks, _alerts) { SeedVersion = "0.2.0" };
+
+    private StatusSummary Current => StatusCalculator.Calculate(Input);
+
+    [Fact]
+    public void Reports_healthy_only_if_the_alerts_are_loaded_and_none_is_open()
+    {
+        Assert.Equal(("all 4 nodes are healthy", "", Severity.Unspecified), (Current.Text, Current.Detail, Current.Severity));
+        Assert.Equal("all 4 nodes are up", StatusCalculator.Calculate(Input with { Alerts = null }).Text);
+
+        AddAlert("n1", "disk").SilencedUntilMs = 1;
+        _nodes[2].Status.MaintenanceUntilMs = 1;
+        _nodes[3].Identity.AgentVersion = "0.1.0";
+        Assert.Equal(
+            ("all 4 nodes are up", "1 alert silenced, 1 node in maintenance, 1 agent version mismatch"), (Current.Text, Current.Detail));
+        Assert.Empty(Current.Problems);
+    }
+
+    [Theory]
+    [InlineData(AvailabilityDown, 1, "n0 is down")]
+    [InlineData(AvailabilityUnreachable, 2, "2 nodes unreachable")]
+    [InlineData(AvailabilityUnknown, 1, "1 of 4 nodes has not reported yet")]
+    [InlineData(AvailabilityLeft, 1, "3 of 4 nodes are up")]
+    [InlineData(AvailabilityExpectedOff, 2, "2 of 4 nodes are up")]
+    public void Describes_nodes_that_are_not_up(AvailabilityState state, int count, string expected)
+    {
+        _nodes.Take(count).ToList().ForEach(node => node.Status.State = state);
+        Assert.Equal(expected, Current.Text);
+    }
+
+    [Fact]
+    public void A_node_that_left_with_a_critical_alert_is_a_problem_and_ranks_above_alerting_nodes()
+    {
+        _nodes[3].Status.State = AvailabilityLeft;
+        AddAlert("n3", "node-left", Severity.Critical);
+        AddAlert("n0", "cpu");
+        AddAlert("n1", "disk", Severity.Critical).Acknowledged = new AlertWord { Who = "ann" };
+        AddCheck("shop", "HTTP 502");
+        Assert.Equal(("check shop is down, n3 is off", "2 critical, 1 warning, 1 alert acknowledged"), (Current.Text, Current.Detail));
+        Assert.Equal(["n3 left", "shop down", "n0 cpu", "n1 disk ann"], Describe(Current));
+        Assert.Equal(["n3", "n0", "n1"], Current.Urgency.SelectMany(group => group.NodeIds));
+        Assert.Equal([Severity.Critical, Severity.Warning, Severity.Unspecified], Current.Urgency.Select(group => group.AlertSeverity));
+    }
+
+    [Fact]
+    public void An_outage_is_one_problem_with_the_common_label_and_the_hosted_checks()
+    {
+        _nodes[0].Status.State = _nodes[1].Status.State = AvailabilityDown;
+        var outage = AddAlert("n0", "node-unreachable", Severity.Critical);
+        AddAlert("n0", "disk").Cause = outage.Id;
+        AddCheck("shop", "node n1 is down; refused (from n2)", host: "n1");
+        var problem = Assert.Single(Current.Problems);
+        Assert.Equal(("all in rack a0; no heartbeat; 1 check down", outage.Id, 2), (problem.Text, problem.AlertId, problem.Count));
+    }
+
+    [Fact]
+    public void Checks_are_grouped_by_reason_and_a_device_is_counted_as_a_node()
+    {
+        AddCheck("shop", "HTTP 502 (from n0, n1)");
+        AddCheck("api", "HTTP 502 (from n2)");
+        AddCheck("mail", "refused (from n2)");
+        _checks.Add(new CheckState("switch", AvailabilityDown, SinceMs, "timeout", "", IsDevice: true));
+        Assert.Equal(["api,shop down", "mail down"], Describe(Current));
+        Assert.Equal(("3 checks down", 4), (Current.Text, Assert.Single(Current.Checks).Count));
+    }
+
+    [Fact]
+    public void Many_alerts_in_a_large_fleet_remain_a_summary()
+    {
+        _nodes.AddRange(Enumerable.Range(4, 996).Select(CreateNode));
+        foreach (var i in Enumerable.Range(0, 200))
+        {
+            AddAlert($"n{i}", i < 170 ? "cpu" : $"rule-{i}", i < 170 ? Severity.Critical : Severity.Warning);
+        }
+
+        var status = StatusCalculator.Calculate(Input, maxUrgencyBytes: 100);
+        Assert.Equal(("170 critical alerts, 30 warnings", 31), (status.Text, status.ProblemCount));
+        Assert.Equal((StatusCalculator.MaxProblems, "n0,n1,n2,n3,n4 cpu"), (status.Problems.Count, Describe(status)[0]));
+        Assert.InRange(status.Urgency.Sum(group => group.NodeIds.Count), 1, 25);
+    }
+
+    [Fact]
+    public void A_scope_hides_other_nodes_checks_and_warnings()
+    {
+        _nodes[0].Status.State = AvailabilityDown;
+        AddCheck("shop", "refused", host: "n0");
+        AddCheck("hidden", "refused");
+        AddAlert("n1", "cpu").Cause = AddAlert("n0", "node-unreachable", Severity.Critical).Id;
+        var input = Input with { Warnings = [new NotificationWarning()] };
+        var status = StatusCalculator.Calculate(input.Restrict(new ResolvedScope { Nodes = { ["n1"] = "n1" }, Checks = { "shop" } }));
+        Assert.Equal(["shop down", "n1 cpu"], Describe(status));
+        Assert.DoesNotMatch("n0|hidden|warnings", status.ToString());
+    }
+
+    [Fact]
+    public void A_past_status_shows_alerts_as_they_were_at_that_time()
+    {
+        _nodes[0].Status.State = AvailabilityDown;
+        var alert = AddAlert("n1", "disk");
+        (alert.State, alert.ResolvedMs, alert.Text) = (AlertState.Resolved, SinceMs + 600_000, "usage dropped");
+        alert.Acknowledged = new AlertWord { Who = "ann", TimeMs = SinceMs + 5_000 };
+        var nodes = _nodes.Select(node => new FleetNode { NodeId = node.Id, Identity = node.Identity, Standing = node.Status });
+        var status = StatusCalculator.Calculate(StatusInput.FromHistory(SinceMs + 1_000, nodes, [], _alerts));
+        Assert.Equal(["n0 down", "n1 disk"], Describe(status));
+        Assert.Equal(("n0 was down", "resolved after 10m"), (status.Text, status.Problems[1].Text));
+    }
+
+    private static string[] Describe(StatusSummary status) =>
+        [.. status.Problems.Select(problem => $"{string.Join(',', problem.Names)} {problem.Cause} {problem.AcknowledgedBy}".TrimEnd())];
+
+    private static NodeStatus CreateNode(int i) => new(
+        $"n{i}",
+        new NodeIdentity { Name = $"n{i}", AgentVersion = "0.2.7", Labels = { ["system"] = "linux", ["rack"] = $"a{i / 2}" } },
+        new NodeStanding { State = AvailabilityUp, SinceMs = SinceMs, Reason = "no heartbeat for 21s" });
+
+    private void AddCheck(string name, string reason, string host = "")
+    {
+        _checks.Add(new CheckState(name, AvailabilityDown, SinceMs, reason, host, IsDevice: false));
+        AddAlert($"service:{name}", "service-down", Severity.Critical).MachineId = host;
+    }
+
+    private AlertInfo AddAlert(string node, string rule, Severity severity = Severity.Warning)
+    {
+        _alerts.Add(new AlertInfo
+        {
+            Id = $"a{_alerts.Count}",
+            Rule = rule,
+            NodeId = node,
+            Node = node,
+            Severity = severity,
+            State = AlertState.Firing,
+            FiredMs = SinceMs,
+        });
+        return _alerts[^1];
+    }
+}

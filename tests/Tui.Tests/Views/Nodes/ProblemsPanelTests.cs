@@ -1,0 +1,96 @@
+using ClusterMonitor.Tui.Views;
+using ClusterMonitor.Tui.Views.Alerts;
+using ClusterMonitor.Tui.Views.Nodes;
+
+namespace ClusterMonitor.Tui.Tests.Views.Nodes;
+
+public sealed class ProblemsPanelTests : ViewTestBase
+{
+    private StatusProblem? SelectedProblem => ((NodesView)_state.View).SelectedProblem;
+
+    [Fact]
+    public void The_first_screen_selects_the_most_urgent_problem_and_the_arrow_keys_continue_into_the_node_list()
+    {
+        ShowProblems();
+        Assert.Equal("id-5", SelectedProblem?.NodeId);
+        Type("jjjjjj");
+        Assert.Equal((null, 0), (SelectedProblem, _state.Nodes.SelectedIndex));
+        Press(Key.CursorUp);
+        Assert.Equal("memory-pressure", SelectedProblem?.Cause);
+        Press(Key.End);
+        Assert.Null(SelectedProblem);
+        Type("!");
+        Assert.Equal("id-5", SelectedProblem?.NodeId);
+    }
+
+    [Fact]
+    public void A_later_problem_does_not_take_the_selection()
+    {
+        Assert.DoesNotContain("checks down", ScreenText, StringComparison.Ordinal);
+        ShowProblems();
+        Assert.Null(SelectedProblem);
+    }
+
+    [Theory]
+    [InlineData("\n", "node", "id-5")]
+    [InlineData("jp", "processes", "id-12")]
+    [InlineData("W", "changes", "id-5")]
+    [InlineData("jjjW", "changes", "id-2")]
+    [InlineData("jj\n", "checks", null)]
+    [InlineData("jjW", "nodes", null)]
+    public void One_key_opens_the_selected_problem(string keys, string view, string? nodeId)
+    {
+        ShowProblems();
+        Type(keys);
+        Assert.Equal((view, nodeId ?? _state.Node.Id), (_state.View.Name, _state.Node.Id));
+    }
+
+    [Fact]
+    public void An_acknowledged_alert_is_opened_in_its_own_list()
+    {
+        ShowProblems();
+        Type("jjjjj\n");
+        Assert.Equal("a9", Assert.IsType<AlertsView>(_state.View).SelectedAlert?.Id);
+    }
+
+    [Theory]
+    [InlineData("L", "gpu-a005.hall1")]
+    [InlineData("jjjL", "gpu-a002.hall1")]
+    public void The_logs_key_searches_the_node_of_the_problem(string keys, string node)
+    {
+        ShowProblems();
+        Type(keys);
+        Assert.Equal([node], _state.GetRequests().Select(request => request.Request).OfType<LogSearch>().Single().Nodes);
+    }
+
+    [Fact]
+    public void Ages_change_at_most_once_per_minute()
+    {
+        ShowProblems();
+        var before = GetProblemLines();
+        _time.Advance(TimeSpan.FromSeconds(50));
+        Assert.Equal(before, GetProblemLines());
+        _time.Advance(TimeSpan.FromSeconds(10));
+        Assert.NotEqual(before, GetProblemLines());
+
+        string[] GetProblemLines() => [.. ScreenText.Split('\n').Where(line => line.StartsWith("| ! ", StringComparison.Ordinal)).Take(4)];
+    }
+
+    [Fact]
+    public void A_seed_without_a_status_gets_an_upgrade_hint_and_its_down_nodes_stay_first()
+    {
+        var state = SampleFleet.CreateUnconnectedState(_time);
+        state.Apply(SampleFleet.CreateFrame(26));
+        state.Apply(new FleetFrame(SampleFleet.CreateFrame(26)) { Status = null, TimeMs = state.Fleet.TimeMs + 1000 });
+        var screen = new Screen(80, 24);
+        DashboardRenderer.Draw(screen, state);
+        Assert.Contains("upgrade the seed", screen.Dump(), StringComparison.Ordinal);
+        Assert.True(state.Nodes.Rows[0].IsUnavailable);
+    }
+
+    private void ShowProblems()
+    {
+        SampleStatus.ApplyProblems(_state);
+        Assert.Contains("5 checks down", ScreenText, StringComparison.Ordinal);
+    }
+}
