@@ -57,6 +57,10 @@ internal sealed class AppState
     public string User { get; init; } = "";
 
     public bool IsOperator { get; init; } = true;
+
+    /// <summary>Gets or sets whether the seed lets the user manage users and labels, or null until the seed has responded.</summary>
+    public bool? IsAdmin { get; set; }
+
     public Func<QuitDecision>? ConfirmQuit { get; }
 
     /// <summary>
@@ -126,6 +130,9 @@ internal sealed class AppState
 
     public long HandledResponseCount { get; set; }
 
+    /// <summary>Gets the number of commands that have completed. Lists include it in their request keys to reload after a change.</summary>
+    public long CompletedCommandCount { get; private set; }
+
     /// <summary>
     /// Gets or sets whether the latest fleet frame is still waiting to be drawn. No new frame is requested until it is drawn, so a slow
     /// terminal receives fewer, larger frames.
@@ -165,6 +172,13 @@ internal sealed class AppState
             })
         { IsRequired = true, IsPaused = IsFramePending, Interval = CoalesceInterval };
         yield return Alerts.CreateRequest();
+        if (IsAdmin is null && IsOperator && LiveFleet.Seed.SupportsConfig)
+        {
+            yield return new SeedRequest("role", new ListConfigKinds(), response =>
+                IsAdmin = (response as ConfigKindList)?.Kinds.Any(kind => kind is { Name: "users", Writable: true }))
+            { Interval = TimeSpan.FromSeconds(5) };
+        }
+
         if (TimeTravel.CreateRequest(Apply) is { } historyRequest)
         {
             yield return historyRequest;
@@ -246,8 +260,12 @@ internal sealed class AppState
         });
 
     /// <summary>Queues a request that is not retried if the connection is lost.</summary>
-    public void Send(IMessage request, Action<object> onResponse) =>
-        PendingCommands.Enqueue(new SeedRequest("order", request, onResponse) { Timeout = CommandTimeout });
+    public void Send(IMessage request, Action<object> onResponse) => PendingCommands.Enqueue(new SeedRequest("order", request, response =>
+    {
+        CompletedCommandCount++;
+        onResponse(response);
+    })
+    { Timeout = CommandTimeout });
 
     public bool TrySetTheme(string name)
     {

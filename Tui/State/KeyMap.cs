@@ -43,8 +43,9 @@ internal sealed class KeyMap : IEnumerable
         }
     }
 
-    public bool RequiresOperator(Key key) =>
-        key.TypedRune is { } typed && _keys.Any(k => k.RequiresOperator && k.Bindings.Any(a => a.Key.TypedRune == typed));
+    /// <summary>Returns the shortcut of a key that the user's role cannot use, or null if the key is allowed.</summary>
+    public KeyboardShortcut? FindDenied(AppState state, Key key) => _keys.Find(shortcut => !shortcut.IsAllowed(state)
+        && shortcut.Bindings.Any(b => key.TypedRune is { } typed ? b.Key.TypedRune == typed : b.Key == key.WithoutModifiers));
 
     IEnumerator IEnumerable.GetEnumerator() => _keys.GetEnumerator();
 

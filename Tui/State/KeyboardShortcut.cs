@@ -23,6 +23,9 @@ internal sealed record KeyboardShortcut(string Name, string Label, int Position,
     /// <summary>Gets whether the key is hidden and disabled for viewers.</summary>
     public bool RequiresOperator { get; init; }
 
+    /// <summary>Gets whether the key is hidden and disabled for viewers and operators.</summary>
+    public bool RequiresAdmin { get; init; }
+
     /// <summary>Gets a predicate that hides the footer hint when the key does not apply to the selection.</summary>
     public Func<AppState, bool> IsVisible { get; init; } = static _ => true;
 
@@ -35,7 +38,10 @@ internal sealed record KeyboardShortcut(string Name, string Label, int Position,
     public KeyboardShortcut WithPosition(int position) => this with { Position = position };
 
     /// <summary>Creates an alias for this shortcut. Aliases are not shown in the footer.</summary>
-    public KeyboardShortcut CreateAlias(Key key) => new(key, "", 0, Bindings[0].Handler) { RequiresOperator = RequiresOperator };
+    public KeyboardShortcut CreateAlias(Key key) =>
+        new(key, "", 0, Bindings[0].Handler) { RequiresOperator = RequiresOperator, RequiresAdmin = RequiresAdmin };
+
+    public bool IsAllowed(AppState state) => RequiresAdmin ? state.IsAdmin is true : state.IsOperator || !RequiresOperator;
 
     /// <param name="getList">Returns the Terminal.Gui view that handles the navigation commands.</param>
     public static KeyboardShortcut ForRowSelection(Func<AppState, View> getList, int position = 0) =>

@@ -1,8 +1,9 @@
 using ClusterMonitor.Tui.Forms.Config;
+using ClusterMonitor.Tui.Forms.Settings;
 
 namespace ClusterMonitor.Tui.Views;
 
-/// <summary>Creates the key bindings that change the selected check or rule.</summary>
+/// <summary>Creates the key bindings that change the selected configuration entry.</summary>
 internal static class ConfigKeys
 {
     /// <param name="getName">Returns the name of the selected entry, or null if nothing is selected.</param>
@@ -12,7 +13,10 @@ internal static class ConfigKeys
     public static KeyboardShortcut CreateDeleteKey(ConfigKind kind, Func<string?> getName, int position) =>
         Create('D', "delete", position, getName, (state, name) => ConfigEditor.Delete(state, kind, name));
 
-    private static KeyboardShortcut Create(char key, string label, int position, Func<string?> getName, Action<AppState, string> open) =>
+    public static KeyboardShortcut CreatePauseKey(ConfigKind kind, Func<string?> getName, int position) =>
+        Create(Key.Space, "pause", position, getName, (state, name) => EntryActions.TogglePause(state, kind, name));
+
+    public static KeyboardShortcut Create(Key key, string label, int position, Func<string?> getName, Action<AppState, string> open) =>
         new(key, label, position, state =>
         {
             if (getName() is { } name)
@@ -20,5 +24,5 @@ internal static class ConfigKeys
                 open(state, name);
             }
         })
-        { RequiresOperator = true };
+        { RequiresOperator = true, IsVisible = _ => getName() is not null };
 }

@@ -77,9 +77,9 @@ internal static class InputDispatcher
             // The history banner shows this key in every view, so it takes precedence over the view's own keys.
             state.ReturnToLive();
         }
-        else if (!state.View.CapturesAllKeys && OperatorKeyFilter.IsDenied(state, key))
+        else if (!state.View.CapturesAllKeys && OperatorKeyFilter.GetDenial(state, key) is { } denial)
         {
-            state.Notice = (OperatorKeyFilter.AccessDeniedMessage, false);
+            state.Notice = (denial, false);
         }
         else if (state.View.CapturesAllKeys || !(GlobalKeys.TryHandle(state, key) || TimeNavigationKeyHandler.TryHandle(state, key)))
         {

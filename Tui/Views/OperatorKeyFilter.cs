@@ -1,12 +1,16 @@
 namespace ClusterMonitor.Tui.Views;
 
-/// <summary>Hides and blocks the keys that require the operator role, because the seed rejects those commands from viewers.</summary>
+/// <summary>Hides and blocks the keys that the user's role cannot use, because the seed rejects their commands.</summary>
 internal static class OperatorKeyFilter
 {
     public const string AccessDeniedMessage = "operator role required; run `clustermonitor join-token create --role operator` and rejoin";
 
-    public static IReadOnlyList<KeyboardShortcut> GetAvailableKeys(AppState state) =>
-        state.IsOperator ? state.View.Keys.Hints : [.. state.View.Keys.Hints.Where(k => !k.RequiresOperator)];
+    private const string AdminRequiredMessage = "admin role required; run `clustermonitor join-token create --role admin` and rejoin";
 
-    public static bool IsDenied(AppState state, Key key) => !state.IsOperator && state.View.Keys.RequiresOperator(key);
+    public static IReadOnlyList<KeyboardShortcut> GetAvailableKeys(AppState state) =>
+        state is { IsOperator: true, IsAdmin: true } ? state.View.Keys.Hints : [.. state.View.Keys.Hints.Where(k => k.IsAllowed(state))];
+
+    /// <summary>Returns the reason why a key cannot be used, or null if it can.</summary>
+    public static string? GetDenial(AppState state, Key key) =>
+        state.View.Keys.FindDenied(state, key) is not { } denied ? null : denied.RequiresAdmin ? AdminRequiredMessage : AccessDeniedMessage;
 }

@@ -12,6 +12,7 @@ using ClusterMonitor.Tui.Views.NodeDetails;
 using ClusterMonitor.Tui.Views.Nodes;
 using ClusterMonitor.Tui.Views.Processes;
 using ClusterMonitor.Tui.Views.Rules;
+using ClusterMonitor.Tui.Views.Settings;
 using ClusterMonitor.Tui.Views.Top;
 using ClusterMonitor.Tui.Views.Workloads;
 
@@ -79,6 +80,10 @@ internal static class ViewCatalog
         new('9', "settings",
         [
             new("rules", "alert rules", static () => new RulesView()),
+            new("receivers", "where notifications are sent", static () => new ReceiversView()),
+            new("routes", "which receivers get which alerts", static () => new RoutesView()),
+            new("maintenance-windows", "active and scheduled maintenance", static () => new MaintenanceView()) { Label = "maintenance" },
+            new("users", "users of the web UI", static () => new UsersView()) { IsAvailable = static state => state.IsAdmin is true },
         ]),
     ];
 

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
-using Hocon;
 using static ClusterMonitor.Tui.Commands.Access.AccessCommands;
 
 namespace ClusterMonitor.Tui.Commands.Access;
@@ -20,7 +19,7 @@ internal static class AccountCommands
             "List users",
             run => ReadAsync(run, UsersKind),
             ["NAME", "ROLE", "SIGN-IN", "EXPIRES", "SCOPE"],
-            u => [u.Name, u.Role, u.SignIn!, FormatTime(u.Expires), FormatScope(u.Scope)]);
+            u => [u.Name, u.Role, u.SignIn!, FormatTime(u.Expires), AccountEntry.FormatScope(u.Scope)]);
         ConfigureEdit(user.AddCommand("edit", "Change the role, scope or expiration date of a user"));
         AddWithArgument(
             user.AddCommand("remove", "Remove a user and end their sessions"),
@@ -35,7 +34,7 @@ internal static class AccountCommands
             "List API tokens",
             run => ReadAsync(run, TokensKind),
             ["NAME", "ROLE", "PURPOSE", "EXPIRES", "SCOPE"],
-            t => [t.Name, t.Role, t.Purpose ?? "-", FormatTime(t.Expires), FormatScope(t.Scope)]);
+            t => [t.Name, t.Role, t.Purpose ?? "-", FormatTime(t.Expires), AccountEntry.FormatScope(t.Scope)]);
         AddWithArgument(
             token.AddCommand("revoke", "Revoke an API token immediately"),
             "NAME",
@@ -56,9 +55,7 @@ internal static class AccountCommands
             var link = await seed.AskAsync<SignInLink>(invitation, RequestTimeout).ConfigureAwait(false);
             await UnmatchedNameReporter.ReportAsync(run, seed, invitation).ConfigureAwait(false);
             await run.PrintAsync(link.Url).ConfigureAwait(false);
-            var effect = link.IsGuest ? $"signs in one browser as a guest with the {link.Role} role"
-                : link.IsExistingUser ? $"lets {link.Name} set a new password and sign in with the {link.Role} role"
-                : $"lets {link.Name} set a password and sign in with the {link.Role} role";
+            var effect = AccountEntry.DescribeEffect(link);
             PrintNote(run, $"This link {effect}. It works once and expires at {FormatTime(Json.ToTimestamp(link.ExpiresMs))}.");
             if (link.UserExpiresMs > 0)
             {
@@ -122,7 +119,7 @@ internal static class AccountCommands
             var result = await PutAsync(run, TokensKind, options.GetName(run), body, new ConfigPrecondition { IfNoneMatch = { "*" } })
                 .ConfigureAwait(false);
             await run.PrintAsync(result.GeneratedSecret).ConfigureAwait(false);
-            var token = ToDto(TokensKind, result.Item);
+            var token = AccountEntry.Read(result.Item, isToken: true);
             PrintNote(run, $"The token has the {token.Role} role and expires at {FormatTime(token.Expires)}. It cannot be shown again.");
             return ExitCodes.Success;
         });
@@ -163,24 +160,6 @@ internal static class AccountCommands
     }
 
     private static async Task<IEnumerable<AccountDto>> ReadAsync(CommandInvocation run, string kind) =>
-        (await AskAsync<ConfigList>(run, new ListConfig { Kind = kind }).ConfigureAwait(false)).Items.Select(item => ToDto(kind, item));
-
-    private static AccountDto ToDto(string kind, ConfigItem item)
-    {
-        var block = new ConfigBlock(HoconReader.Read(item.Body, item.Name), "");
-        return new AccountDto(
-            item.Name,
-            block.GetOptionalString("role") ?? "viewer",
-            kind == TokensKind ? null : block.Contains("issuer") ? "sso" : block.Contains("password-hash") ? "password" : "invitation",
-            block.GetOptionalString("purpose"),
-            block.Contains("nodes") || block.Contains("checks")
-                ? new ScopeDto(block.GetStrings("nodes"), block.GetStrings("checks"))
-                : null,
-            block.GetOptionalString("expires") is { } expires ? DateTimeOffset.Parse(expires, CultureInfo.InvariantCulture) : null);
-    }
-
-    private static string FormatScope(ScopeDto? scope) =>
-        scope is null ? "all" : $"nodes {FormatTerms(scope.Nodes)}, checks {FormatTerms(scope.Checks)}";
-
-    private static string FormatTerms(IReadOnlyList<string> terms) => terms.Count == 0 ? "none" : string.Join(',', terms);
+        (await AskAsync<ConfigList>(run, new ListConfig { Kind = kind }).ConfigureAwait(false)).Items
+        .Select(item => AccountEntry.Read(item, isToken: kind == TokensKind));
 }

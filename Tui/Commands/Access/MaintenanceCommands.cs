@@ -3,13 +3,6 @@ using static ClusterMonitor.Tui.Commands.Access.AccessCommands;
 
 namespace ClusterMonitor.Tui.Commands.Access;
 
-/// <summary>A node or check.</summary>
-internal sealed record MaintenanceSubject(string Name, IReadOnlyDictionary<string, string> Labels, bool IsCheck, NodeStanding Status)
-{
-    /// <summary>Gets the end of the latest maintenance window, or 0 if there was none.</summary>
-    public long UntilMs => Status.MaintenanceUntilMs;
-}
-
 /// <summary>Implements <c>maintenance</c>.</summary>
 internal static class MaintenanceCommands
 {
@@ -56,14 +49,9 @@ internal static class MaintenanceCommands
         var fleet = new FleetState();
         await link.UpdateFleetAsync(fleet).ConfigureAwait(false);
         var checks = await link.GetChecksAsync().ConfigureAwait(false);
-        return
-        [
-            .. fleet.Rows.Select(n => new MaintenanceSubject(n.Name, n.Identity.Labels, IsCheck: false, n.Status)),
-            .. checks.Services.Select(s => new MaintenanceSubject(s.Name, s.Labels, IsCheck: true, s.Standing)),
-        ];
+        return MaintenanceSubject.GetAll(fleet, checks.Services);
     }
 
-    /// <returns>The matches, and a message for the first term that matches nothing, if any.</returns>
     private static async Task<(List<MaintenanceSubject> Matches, string? Problem)> SelectAsync(SeedLink link, string nodes)
     {
         var terms = nodes.Split([',', ' '], StringSplitOptions.RemoveEmptyEntries);
@@ -72,18 +60,7 @@ internal static class MaintenanceCommands
             throw new UsageError("NODES must not be empty; to select all nodes and checks, use '*'");
         }
 
-        var subjects = await ReadSubjectsAsync(link).ConfigureAwait(false);
-        var matches = Match(terms);
-        var unmatched = terms.FirstOrDefault(term => Match([term]).Count == 0) ?? (matches.Count == 0 ? nodes : null);
-        return (matches, unmatched is null
-            ? null
-            : $"no node or check matches \"{unmatched}\"{SpellingSuggester.FormatHint(unmatched, subjects.Select(s => s.Name))}");
-
-        List<MaintenanceSubject> Match(string[] selected)
-        {
-            var selector = NodeSelector.Parse(selected);
-            return subjects.FindAll(s => selector.Matches(s.Name, s.Labels));
-        }
+        return MaintenanceSubject.Select(await ReadSubjectsAsync(link).ConfigureAwait(false), terms);
     }
 
     private static async Task<int> SetAsync(CommandInvocation run, string nodes, long durationMs, string reason)

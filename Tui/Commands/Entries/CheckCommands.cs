@@ -118,7 +118,7 @@ internal static class CheckCommands
 
         // The settings of all checks can exceed the frame size. Older seeds ignore the filter.
         var entries = await session.ListAsync(disabledOnly: true).ConfigureAwait(false);
-        var paused = entries.Where(entry => !entry.IsEnabled).Select(DescribePaused);
+        var paused = entries.Where(entry => !entry.IsEnabled).Select(entry => entry.ToPausedCheck());
         if (asJson)
         {
             JsonLinesOutput.Write(session.Run, frame.Services.Select(check => new CheckDto(check)));
@@ -138,7 +138,7 @@ internal static class CheckCommands
         var entry = await session.GetAsync(name).ConfigureAwait(false);
         var check = entry.IsEnabled
             ? (await session.Link.AskAsync<ChecksFrame>(new ChecksPull { Check = name }).ConfigureAwait(false)).Services[0]
-            : DescribePaused(entry);
+            : entry.ToPausedCheck();
         if (asJson)
         {
             JsonLinesOutput.Write(session.Run, [new CheckDto(check, includeHistory: true, isPaused: !entry.IsEnabled)]);
@@ -157,12 +157,5 @@ internal static class CheckCommands
         session.Print("");
         session.PrintSettings(entry);
         return ExitCodes.Success;
-    }
-
-    /// <summary>The seed reports no status for a paused check, so its target is read from the entry.</summary>
-    private static ServiceInfo DescribePaused(LoadedEntry entry)
-    {
-        var (key, kind) = CheckTarget.Kinds.FirstOrDefault(kind => entry.Settings.TryGet(kind.Key, out _), CheckTarget.Kinds[0]);
-        return new ServiceInfo { Name = entry.Item.Name, Kind = kind, Target = entry.Format(key) };
     }
 }

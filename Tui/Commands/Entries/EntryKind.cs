@@ -1,6 +1,4 @@
-using System.Text.Json;
 using ClusterMonitor.Tui.Forms.Config;
-using Hocon;
 
 namespace ClusterMonitor.Tui.Commands.Entries;
 
@@ -24,31 +22,3 @@ internal sealed record EntryKind(string Name, string Command, string Example, pa
 }
 
 internal sealed record EntryColumn(string Header, Func<LoadedEntry, string> GetText);
-
-/// <summary>A configuration entry as returned by the seed, with a placeholder for each secret.</summary>
-internal sealed class LoadedEntry(ConfigItem item)
-{
-    public ConfigItem Item => item;
-
-    /// <summary>Gets the effective settings, including those inherited from the default entry.</summary>
-    public HoconObject Settings { get; } = ConfigValueText.GetEffectiveBody(item);
-
-    /// <summary>Gets the settings that are not inherited from the default entry.</summary>
-    public HoconObject OwnSettings => ConfigValueText.ParseBody(item.Source == ConfigItemSource.Default ? "" : item.Body);
-
-    /// <summary>Gets the default entry, or an empty object if there is none.</summary>
-    public HoconObject Defaults => ConfigValueText.ParseBody(item.Source == ConfigItemSource.Default ? item.Body : item.DefaultBody);
-
-    public bool IsEnabled => Settings.IsEnabled();
-
-    public string Source => item switch
-    {
-        { Source: ConfigItemSource.File } => ConfigEditor.FormatLocation(item),
-        { Source: ConfigItemSource.Store, DefaultBody.Length: > 0 } => "modified",
-        _ => ConfigItemDto.GetSourceName(item.Source),
-    };
-
-    public string Format(string key) => ConfigValueText.Format(Settings.Find([key]));
-
-    public ConfigItemDto ToDto() => ConfigItemDto.From(item) with { Body = JsonElement.Parse(ConfigJson.Serialize(Settings)) };
-}

@@ -1,3 +1,4 @@
+using ClusterMonitor.Tui.Forms.Config;
 using Hocon;
 
 namespace ClusterMonitor.Tui.Commands.Entries;

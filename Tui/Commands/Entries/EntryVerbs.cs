@@ -1,4 +1,5 @@
 using System.CommandLine;
+using ClusterMonitor.Tui.Forms.Config;
 using Hocon;
 
 namespace ClusterMonitor.Tui.Commands.Entries;

@@ -9,15 +9,13 @@ internal static class ReceiverCommands
     /// <summary>Exceeds the seed's 2-minute timeout for commands, so that the seed's error is reported.</summary>
     private static readonly TimeSpan TestTimeout = TimeSpan.FromSeconds(130);
 
-    private static readonly string[] DestinationKeys = ["to", "topic", "chat", "room", "file"];
-
     private static readonly EntryKind Kind = new(
         "receivers",
         "receiver",
         "timeout=10s",
         new("STATE", entry => entry.IsEnabled ? "enabled" : "paused"),
         new("TYPE", entry => entry.Format("type")),
-        new("DESTINATION", entry => string.Join(' ', DestinationKeys.Select(entry.Format).Where(text => text.Length > 0))))
+        new("DESTINATION", entry => entry.Destination))
     {
         AddUsage = "TYPE",
     };

@@ -28,24 +28,11 @@ internal static class ConfigEditor
         item.Source == ConfigItemSource.Default
             ? new MessageForm(
                 $"Built-in {kind.Noun}",
-                $"{name} is built in and cannot be deleted. To disable it, edit it and clear \"Enabled\".")
+                $"{name} is built in and cannot be deleted. To pause it, press Space.")
             : new DeleteEntryForm(kind, item));
 
-    public static string FormatLocation(ConfigItem item) => item.Line > 0 ? $"{item.File}:{item.Line}" : item.File;
-
-    private static EntryForm CreateForm(AppState state, ConfigKind kind, ConfigItem? item) =>
-        kind == ConfigKind.Checks ? new CheckForm(item)
-        : kind == ConfigKind.Receivers ? new ReceiverForm(state.LiveFleet.Seed.Name, item)
-        : item is null ? RuleForm.CreateForType("metric")
-        : new RuleForm(item);
-
-    private static bool EnsureSupported(AppState state)
-    {
-        state.Notice = state.LiveFleet.Seed.SupportsConfig ? state.Notice : (UnsupportedMessage, false);
-        return state.LiveFleet.Seed.SupportsConfig;
-    }
-
-    private static void Load(AppState state, ConfigKind kind, string name, Func<ConfigItem, Form> createForm)
+    /// <summary>Loads an entry that can be changed, and shows the form that the callback returns, if any.</summary>
+    public static void Load(AppState state, ConfigKind kind, string name, Func<ConfigItem, Form?> createForm)
     {
         if (!EnsureSupported(state))
         {
@@ -66,5 +53,19 @@ internal static class ConfigEditor
                     : createForm(item);
             }
         });
+    }
+
+    public static string FormatLocation(ConfigItem item) => item.Line > 0 ? $"{item.File}:{item.Line}" : item.File;
+
+    private static EntryForm CreateForm(AppState state, ConfigKind kind, ConfigItem? item) =>
+        kind == ConfigKind.Checks ? new CheckForm(item)
+        : kind == ConfigKind.Receivers ? new ReceiverForm(state.LiveFleet.Seed.Name, item)
+        : item is null ? RuleForm.CreateForType("metric")
+        : new RuleForm(item);
+
+    private static bool EnsureSupported(AppState state)
+    {
+        state.Notice = state.LiveFleet.Seed.SupportsConfig ? state.Notice : (UnsupportedMessage, false);
+        return state.LiveFleet.Seed.SupportsConfig;
     }
 }

@@ -1,9 +1,14 @@
+using ClusterMonitor.Tui.Forms.Config;
+
 namespace ClusterMonitor.Tui.Views.Checks;
 
 /// <summary>A selectable list of checks, built from the seed's frames, with failing checks first.</summary>
 internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.Name == b.Name)
 {
+    private static readonly NodeStanding PausedStatus = new() { Availability24H = double.NaN };
+
     private readonly Dictionary<string, ServiceInfo> _byName = new(StringComparer.Ordinal);
+    private List<ServiceInfo> _paused = [];
     private ulong _incarnation;
     private long _version;
     private string _nextPage = "";
@@ -16,6 +21,8 @@ internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.N
 
     /// <summary>A warning that lists the seeds with a different checks file, or an empty string if all seeds match.</summary>
     public string ConfigMismatchWarning { get; private set; } = "";
+
+    public int ActiveCount => _byName.Count;
 
     public string Filter { get; private set; } = "";
 
@@ -57,6 +64,16 @@ internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.N
         UpdateRows();
     }
 
+    /// <summary>Returns true for a check that is listed from its configuration, because the seed reports no status for it.</summary>
+    public static bool IsPaused(ServiceInfo check) => ReferenceEquals(check.Standing, PausedStatus);
+
+    public void SetPaused(ConfigList list)
+    {
+        _paused = [.. list.Items.Select(item => new LoadedEntry(item)).Where(e => !e.IsEnabled).Select(entry => entry.ToPausedCheck())];
+        _paused.ForEach(check => check.Standing = PausedStatus);
+        UpdateRows();
+    }
+
     public void SetFilter(string text)
     {
         Filter = text;
@@ -75,7 +92,8 @@ internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.N
     private void UpdateRows()
     {
         var nameComparer = Comparer<string>.Create((a, b) => NaturalOrder.Compare(a, b));
-        SetRows([.. _byName.Values.Where(MatchesFilter).OrderBy(GetSortRank).ThenBy(s => s.Name, nameComparer)]);
+        var checks = _byName.Values.Concat(_paused.Where(check => !_byName.ContainsKey(check.Name)));
+        SetRows([.. checks.Where(MatchesFilter).OrderBy(GetSortRank).ThenBy(s => s.Name, nameComparer)]);
         if (_pendingSelection.Length > 0)
         {
             Select(_pendingSelection);
@@ -85,7 +103,7 @@ internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.N
     private bool MatchesFilter(ServiceInfo check)
     {
         return Filter.Length == 0 || ContainsFilter(check.Name) || ContainsFilter(check.Target)
-            || ContainsFilter(check.Standing.State.Word())
+            || ContainsFilter(IsPaused(check) ? "paused" : check.Standing.State.Word())
             || ContainsFilter(check.Standing.Reason);
 
         bool ContainsFilter(string text) => text.Contains(Filter, StringComparison.OrdinalIgnoreCase);
@@ -93,6 +111,7 @@ internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.N
 
     private static int GetSortRank(ServiceInfo check) => check.Standing.State switch
     {
+        _ when IsPaused(check) => 4,
         AvailabilityDown => 0,
         AvailabilityUp when check.Places.Any(p => p.Says is PlaceSays.Bad or PlaceSays.Slow) => 1,
         AvailabilityUp => 3,

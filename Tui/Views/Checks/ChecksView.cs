@@ -1,4 +1,5 @@
 using ClusterMonitor.Tui.Forms.Config;
+using ClusterMonitor.Tui.Forms.Settings;
 
 namespace ClusterMonitor.Tui.Views.Checks;
 
@@ -7,6 +8,7 @@ internal sealed class ChecksView : IView
     private const int MinHeightForLocations = 16;
     private const int MaxWaitMs = 1000;
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan PausedPollInterval = TimeSpan.FromSeconds(30);
 
     private readonly CheckRowList _list = new();
     private readonly CheckLatencyChart _chart = new();
@@ -14,10 +16,12 @@ internal sealed class ChecksView : IView
     private readonly ViewTable<ServiceInfo> _table = new()
     {
         { new("CHECK", 10, 20, 40, 0), (cell, check, _) => cell.DrawText(check.Name, cell.DefaultStyle.Bold) },
-        { new("STATE", 14, 14, 14, 0), (cell, check, _) => cell.DrawState(check.Standing.State) },
+        { new("STATE", 14, 14, 14, 0), (cell, check, _) => DrawState(cell, check) },
         {
             new("SINCE", 6, 8, 12, 3, MinTableWidth: 86),
-            (cell, check, state) => cell.DrawText(Durations.Write(state.Clock.GetAge(check.Standing.SinceMs), cell.Buffer), cell.MutedStyle)
+            (cell, check, state) => cell.DrawText(
+                CheckRowList.IsPaused(check) ? "" : Durations.Write(state.Clock.GetAge(check.Standing.SinceMs), cell.Buffer),
+                cell.MutedStyle)
         },
         {
             new("24h", 6, 7, 8, 2, RightAligned: true),
@@ -41,6 +45,8 @@ internal sealed class ChecksView : IView
         },
         { "edit the check", ConfigKeys.CreateEditKey(ConfigKind.Checks, () => _list.Selected?.Name, 2) },
         { "delete the check", ConfigKeys.CreateDeleteKey(ConfigKind.Checks, () => _list.Selected?.Name, 3) },
+        { "pause or resume the check", ConfigKeys.CreatePauseKey(ConfigKind.Checks, () => _list.Selected?.Name, 3) },
+        { "run the check now", ConfigKeys.Create('t', "test", 2, () => _list.Selected?.Name, EntryActions.TestCheck) },
         { "open the node that hosts the check", new KeyboardShortcut(Key.Enter, "node", 5, OpenNode) },
         {
             "chart the next or previous phase",
@@ -56,6 +62,8 @@ internal sealed class ChecksView : IView
     public string ArgumentName => "CHECK";
     public KeyMap Keys { get; }
 
+    private ServiceInfo? ActiveCheck => _list.Selected is { } check && !CheckRowList.IsPaused(check) ? check : null;
+
     public IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) =>
         completedArgs.Length == 0 ? _list.Rows.Select(s => s.Name) : [];
 
@@ -66,7 +74,7 @@ internal sealed class ChecksView : IView
 
     public void ClearFilter() => _list.SetFilter("");
 
-    public bool IsReady(AppState state) => _list.IsLoaded && (_list.Selected is not { } check || _chart.IsReady(check));
+    public bool IsReady(AppState state) => _list.IsLoaded && (ActiveCheck is not { } check || _chart.IsReady(check));
 
     public IEnumerable<SeedRequest> GetRequests(AppState state)
     {
@@ -78,7 +86,21 @@ internal sealed class ChecksView : IView
             }
         })
         { Interval = PollInterval };
-        foreach (var request in _list.Selected is { } check ? _chart.GetRequests(check, state) : [])
+        if (state.LiveFleet.Seed.SupportsConfig)
+        {
+            // A check that is paused elsewhere leaves the frames, which changes the key.
+            var key = $"paused checks {state.CompletedCommandCount} {_list.ActiveCount}";
+            yield return new SeedRequest(key, new ListConfig { Kind = ConfigKind.Checks.Name, DisabledOnly = true }, response =>
+            {
+                if (response is ConfigList list)
+                {
+                    _list.SetPaused(list);
+                }
+            })
+            { Interval = PausedPollInterval };
+        }
+
+        foreach (var request in ActiveCheck is { } check ? _chart.GetRequests(check, state) : [])
         {
             yield return request;
         }
@@ -94,7 +116,7 @@ internal sealed class ChecksView : IView
 
     public void Draw(Screen screen, Rect area, AppState state, Theme theme)
     {
-        var (upper, lower) = area.Height >= MinHeightForLocations && _list.Selected is { } current
+        var (upper, lower) = area.Height >= MinHeightForLocations && ActiveCheck is { } current
             ? area.SplitTop(area.Height - Math.Min(area.Height / 2, 4 + Math.Max(1, current.Places.Count)))
             : (area, default);
         (upper, var chart) = lower.Height > 0 ? CheckLatencyChart.Split(upper, _list.Rows.Count) : (upper, default);
@@ -123,6 +145,18 @@ internal sealed class ChecksView : IView
         if (chart.Height > 0)
         {
             _chart.Draw(screen, chart, selected, state, theme);
+        }
+    }
+
+    private static void DrawState(TableCell cell, ServiceInfo check)
+    {
+        if (CheckRowList.IsPaused(check))
+        {
+            cell.DrawLabel(' ', "paused", cell.Theme.Muted);
+        }
+        else
+        {
+            cell.DrawState(check.Standing.State);
         }
     }
 

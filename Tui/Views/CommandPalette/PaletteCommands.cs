@@ -1,6 +1,7 @@
 using ClusterMonitor.Tui.Fleet;
 using ClusterMonitor.Tui.Forms;
 using ClusterMonitor.Tui.Forms.Config;
+using ClusterMonitor.Tui.Views.Settings;
 using ClusterMonitor.Tui.Views.Top;
 
 namespace ClusterMonitor.Tui.Views.CommandPalette;
@@ -11,6 +12,9 @@ namespace ClusterMonitor.Tui.Views.CommandPalette;
 internal static class PaletteCommands
 {
     private static readonly string[] SuggestedDurations = ["30m", "1h", "2h", "8h", "1d", "7d"];
+
+    private static readonly string[] OperatorCommands =
+        ["ack", "unack", "silence", "unsilence", "maintenance", "rule", "receiver", "edit-check", "token"];
 
     private static readonly PaletteCommand[] BuiltInCommands =
     [
@@ -71,12 +75,15 @@ internal static class PaletteCommands
 
     /// <summary>Returns the available commands. A built-in command takes precedence over a key binding with the same name.</summary>
     public static IReadOnlyList<PaletteCommand> GetAll(AppState state) =>
-        [.. CreateViewCommands(state).Concat(BuiltInCommands).Concat(CreateKeyCommands(state)).DistinctBy(c => c.Name)];
+        [.. CreateViewCommands(state).Concat(GetBuiltInCommands(state)).Concat(CreateKeyCommands(state)).DistinctBy(c => c.Name)];
 
     public static IEnumerable<string> GetNodeNames(AppState state) =>
         state.Fleet.Rows.Select(r => r.Name).Order(Comparer<string>.Create(static (a, b) => NaturalOrder.Compare(a, b)));
 
     public static IEnumerable<string> DurationChoices => SuggestedDurations;
+
+    private static IEnumerable<PaletteCommand> GetBuiltInCommands(AppState state) =>
+        BuiltInCommands.Where(command => state.IsOperator || !OperatorCommands.Contains(command.Name));
 
     private static IEnumerable<PaletteCommand> CreateViewCommands(AppState state) => ViewCatalog.Entries
         .Select(entry => CreateViewCommand(entry.Name, entry.Description, state.GetView(entry.Name)))
@@ -98,7 +105,7 @@ internal static class PaletteCommands
 
     /// <summary>Creates a command for each key hint in the footer, named after the hint's label (for example, <c>:reverse</c>).</summary>
     private static IEnumerable<PaletteCommand> CreateKeyCommands(AppState state) =>
-        from hint in state.View.Keys.Hints
+        from hint in OperatorKeyFilter.GetAvailableKeys(state)
         where hint.Name is [not ':'] && hint.ClickKey is not null
         select new PaletteCommand(
             hint.Label.Replace(' ', '-'), $"same as pressing {hint.Name}", current => current.View.OnKey(current, hint.ClickKey!));
@@ -190,6 +197,12 @@ internal static class PaletteCommands
     private static string? RunMaintenance(AppState state, string text)
     {
         var parts = text.Split(' ', 3, StringSplitOptions.RemoveEmptyEntries);
+        if (parts is [])
+        {
+            Navigator.Open(state, state.Views.OfType<MaintenanceView>().First());
+            return null;
+        }
+
         if (parts is [var nodes, "every", var rest])
         {
             var error = $"invalid schedule; expected a value such as \"{nodes} {MaintenanceDraft.Example}\"";

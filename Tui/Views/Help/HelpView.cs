@@ -126,7 +126,7 @@ internal sealed class HelpView : IView
             .Except(keys.HelpEntries.SelectMany(entry => entry.Keys))
             .Where(k => k.Name is not ("Esc" or "↑↓"))
             .Select(k => (Keys: new[] { k }, Text: k.Label)))
-        .Where(line => state.IsOperator || !Array.TrueForAll(line.Keys, k => k.RequiresOperator))
+        .Where(line => Array.Exists(line.Keys, k => k.IsAllowed(state)))
         .Select(line =>
             new HelpLine(string.Join(' ', line.Keys.Select(k => k.Name == "Enter" ? k.Name : theme.FormatKeyName(k.Name))), line.Text))
         .Prepend(new HelpLine(heading))

@@ -27,6 +27,9 @@ internal sealed class NodeView : IView
             new KeyboardShortcut('e', "state details", 7, _ => _showDiagnostics = !_showDiagnostics)
         },
         { "show the node's applications", new KeyboardShortcut('P', "applications", 2) { ShortLabel = "apps" } },
+        { "start maintenance", Settings.NodeKeys.Maintenance.WithPosition(5) },
+        { "edit the node's labels", Settings.NodeKeys.Labels.WithPosition(6) },
+        { "remove a stopped node", Settings.NodeKeys.Remove.WithPosition(1) },
         { "search the node's logs", Logs.LogsView.CreateKey(4) },
         {
             "",

@@ -52,6 +52,9 @@ internal sealed class NodesView : IView
         { "create an alert rule for the current metric", CommonKeys.NewAlert.WithPosition(4) },
         { "add a node (create a join command)", CommonKeys.AddNode.WithPosition(5) },
         { "", CommonKeys.AddNode.CreateAlias('a') },
+        { "start maintenance for the selected or marked nodes", Settings.NodeKeys.Maintenance.WithPosition(12) },
+        { "edit the node's labels", Settings.NodeKeys.Labels.WithPosition(13) },
+        { "remove a stopped node", Settings.NodeKeys.Remove.WithPosition(2) },
         {
             "",
             CommonKeys.TimeNavigation.WithPosition(7)

@@ -4,7 +4,7 @@ using Hocon;
 namespace ClusterMonitor.Tui.Views.Rules;
 
 /// <summary>A rule and its column values in the rules view.</summary>
-internal sealed class RuleRow(ConfigItem item)
+internal sealed class RuleRow(ConfigItem item) : LoadedEntry(item)
 {
     private static readonly (string Key, string Operator)[] ThresholdKeys =
         [("above", ">"), ("below", "<"), ("more-than", ">"), ("fewer-than", "<"), ("reaches", "->")];
@@ -17,50 +17,32 @@ internal sealed class RuleRow(ConfigItem item)
         "attributes", "average", "times",
     ];
 
-    private readonly HoconObject _body = ConfigValueText.GetEffectiveBody(item);
+    public string Severity => Format("severity") is { Length: > 0 } severity ? severity : "warning";
 
-    public ConfigItem Item => item;
-
-    public string Name => item.Name;
-
-    public bool IsEnabled => Get("enabled") is not ("off" or "false" or "no");
-
-    public string Severity => Get("severity") is { Length: > 0 } severity ? severity : "warning";
-
-    public string Duration => Get("for");
+    public string Duration => Format("for");
 
     public string Threshold =>
-        string.Join(' ', ThresholdKeys.Where(t => Get(t.Key).Length > 0).Select(t => $"{t.Operator} {Get(t.Key)}"));
+        string.Join(' ', ThresholdKeys.Where(t => Format(t.Key).Length > 0).Select(t => $"{t.Operator} {Format(t.Key)}"));
 
     /// <summary>Gets the number of evaluated series, or an empty string if the rule is disabled or its status is unavailable.</summary>
-    public string SeriesCount => item.RuleStatus?.Series.ToString(CultureInfo.InvariantCulture) ?? "";
+    public string SeriesCount => Item.RuleStatus?.Series.ToString(CultureInfo.InvariantCulture) ?? "";
 
     /// <summary>Gets the state of an enabled rule that has no alerts.</summary>
-    public string IdleState => item.RuleStatus?.State.Replace('-', ' ') ?? "inactive";
+    public string IdleState => Item.RuleStatus?.State.Replace('-', ' ') ?? "inactive";
 
     /// <summary>Gets the expression of a query rule on one line, or an empty string for other rules.</summary>
-    private string Query => _body.Find(["query"]) is HoconScalar { IsNull: false } query
+    private string Query => Settings.Find(["query"]) is HoconScalar { IsNull: false } query
         ? string.Join(' ', query.Text.Split(['\r', '\n'], StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
         : "";
 
-    public string Condition => (Get("metric") is { Length: > 0 } metric
+    public string Condition => (Format("metric") is { Length: > 0 } metric
         ? FormatSeries(metric)
         : Query is { Length: > 0 } query ? query
-        : FormatSettings(_body.Fields.Where(f => !OptionKeys.Contains(f.Key) && !(f.Key == "within" && Get("times").Length > 0))))
-        + (Get("times") is { Length: > 0 } times ? $", {times} times in {(Get("within") is { Length: > 0 } within ? within : "10m")}" : "");
+        : FormatSettings(Settings.Fields.Where(f => !OptionKeys.Contains(f.Key) && !(f.Key == "within" && Format("times").Length > 0))))
+        + (Format("times") is [_, ..] times ? $", {times} times in {(Format("within") is [_, ..] within ? within : "10m")}" : "");
 
-    public string Source => item switch
-    {
-        { Source: ConfigItemSource.File } => "file",
-        { Source: ConfigItemSource.Default } => "default",
-        { DefaultBody.Length: > 0 } => "modified",
-        _ => "store",
-    };
-
-    public string Definition => FormatSettings(_body.Fields);
-
-    public bool Matches(string filter) =>
-        $"{Name} {Source} {Severity} {Definition}".Contains(filter, StringComparison.OrdinalIgnoreCase);
+    public IEnumerable<string> Overrides => ((Settings.Find(["overrides"]) as HoconObject)?.Fields ?? [])
+        .Select(nodes => $"{nodes.Key}: {FormatSettings((nodes.Value as HoconObject)?.Fields ?? [])}");
 
     private static string FormatSettings(IEnumerable<KeyValuePair<string, HoconValue>> fields) => string.Join(
         ", ",
@@ -69,10 +51,8 @@ internal sealed class RuleRow(ConfigItem item)
     private string FormatSeries(string metric)
     {
         var name = metric.StartsWith("system.", StringComparison.Ordinal) ? metric["system.".Length..] : metric;
-        var attributes = (_body.Find(["attributes"]) as HoconObject)?.Fields.Select(f => $"{f.Key}={ConfigValueText.Format(f.Value)}");
-        var average = Get("average") is "" or "off" or "0" or "0s" or "false" or "no" ? "" : $", avg {Get("average")}";
+        var attributes = (Settings.Find(["attributes"]) as HoconObject)?.Fields.Select(f => $"{f.Key}={ConfigValueText.Format(f.Value)}");
+        var average = Format("average") is "" or "off" or "0" or "0s" or "false" or "no" ? "" : $", avg {Format("average")}";
         return name + average + (attributes is null ? "" : $" {{{string.Join(", ", attributes)}}}");
     }
-
-    private string Get(string key) => ConfigValueText.Format(_body.Find([key]));
 }

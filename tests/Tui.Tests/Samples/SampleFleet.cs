@@ -15,6 +15,7 @@ internal static class SampleFleet
     public static AppState CreateState(Theme theme, TimeProvider? time = null, int nodes = 26)
     {
         var state = new AppState(new Clock(time ?? new ManualTimeProvider(Now)), "10.0.0.5:4053", theme, ViewCatalog.Default);
+        state.IsAdmin = true;
         state.Nodes.SortBy(NodeColumn.Name, descending: false);
         state.Apply(CreateFrame(nodes));
         state.Alerts.Apply(new AlertsFrame { Full = true });

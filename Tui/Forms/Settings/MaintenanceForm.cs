@@ -1,0 +1,155 @@
+using ClusterMonitor.Tui.Forms.Config;
+using Hocon;
+
+namespace ClusterMonitor.Tui.Forms.Settings;
+
+/// <summary>Starts maintenance now, or adds or edits a recurring schedule.</summary>
+internal sealed class MaintenanceForm : SettingsForm
+{
+    private const string Recurring = "recurring";
+    private const string TimeFormat = "H:mm";
+
+    private readonly MaintenanceSubjects _subjects = new();
+    private readonly FormField _when = new("When", "now", "Left, Right or Space changes the choice") { Options = ["now", Recurring] };
+    private readonly FormField _nodes;
+    private readonly FormField _days;
+    private readonly FormField _start;
+    private readonly FormField _zone;
+    private readonly FormField _duration;
+    private readonly FormField _reason;
+    private readonly FormField _announcement;
+    private readonly FormField _name;
+
+    public MaintenanceForm(AppState state, LoadedEntry? entry = null, string nodes = "", string reason = "")
+        : base(SettingsKinds.Maintenance, entry)
+    {
+        _when.Text = entry is null ? _when.Text : Recurring;
+        nodes = entry is null ? nodes : SettingText.FormatSelector(entry.Settings.Find(["nodes"])) is [_, ..] selector ? selector : "*";
+        _nodes = new FormField("Nodes or checks", nodes, "Names, patterns or labels: db-1, web-*, role=db; * selects all")
+        {
+            IsRequired = true,
+            Validate = text => FieldText.SplitTerms(text) is [] ? "required" : IsRecurring() ? null : Select(state).Problem,
+        };
+        _days = new FormField("Days", string.Join(", ", entry?.GetStrings("days") ?? []), "sunday, first sunday, monday to friday, 15")
+        {
+            Default = "every day",
+            IsApplicable = IsRecurring,
+        };
+        _start = new FormField("Start time", Get("from", entry is null ? "02:00" : "00:00"), "For example, 02:00")
+        {
+            IsRequired = true,
+            Validate = text => ParseTime(text) is null ? "must be a time of day, such as 02:00 or 22:30" : null,
+            IsApplicable = IsRecurring,
+        };
+        _zone = new FormField("Time zone", Get("zone", entry is null ? state.Clock.Zone.Id : ""), "For example, Europe/Berlin")
+        {
+            Default = "UTC",
+            IsApplicable = IsRecurring,
+        };
+        _duration = new FormField("Duration", entry is null ? "1h" : Get("for", GetDuration(entry)), "For example, 30m, 2h or 1d")
+        {
+            IsRequired = true,
+            Validate = text => ValidateDuration(text) ?? (ParseDuration(text) > TimeSpan.Zero ? null : "must be positive"),
+        };
+        _reason = new FormField("Reason", Get("reason", reason), "Shown with the nodes");
+        _announcement = new FormField("Announcement", Get("public"), "Published on the status page") { IsApplicable = IsRecurring };
+        _name = new FormField("Name", "", "The name of the schedule")
+        {
+            Default = "derived from the nodes and days",
+            Validate = OptionValidators.ValidateNodeName,
+            IsApplicable = () => IsRecurring() && entry is null,
+        };
+        FormField[] when = entry is null ? [_when] : [];
+        Fields = [_nodes, .. when, _days, _start, _zone, _duration, _reason, _announcement, _name];
+        Actions = [new FormAction("Save", Save)];
+        Message = new FormMessage("Notifications are postponed until maintenance ends.");
+
+        string Get(string key, string defaultText = "") => entry?.Format(key) is { Length: > 0 } text ? text : defaultText;
+    }
+
+    public override string Title => Entry is null ? "New maintenance" : base.Title;
+
+    public override IReadOnlyList<FormField> Fields { get; }
+
+    public override IReadOnlyList<FormAction> Actions { get; }
+
+    public override IEnumerable<SeedRequest> GetRequests(AppState state) => _subjects.IsLoaded ? [] : [_subjects.CreateRequest(state)];
+
+    protected override FormField? FindField(string key) => key switch { "days" => _days, "zone" => _zone, _ => null };
+
+    protected override IEnumerable<string> GetWarnings(AppState state) => Select(state).Problem is { } problem ? [problem] : [];
+
+    private static TimeOnly? ParseTime(string text) =>
+        TimeOnly.TryParseExact(text.Trim(), TimeFormat, CultureInfo.InvariantCulture, DateTimeStyles.None, out var time) ? time : null;
+
+    private static TimeSpan ParseDuration(string text) => HoconUnits.TryDuration(text.Trim(), out var duration) ? duration : default;
+
+    /// <summary>A window without times, or one that ends at its start time, lasts a whole day.</summary>
+    private static string GetDuration(LoadedEntry entry) =>
+        (int)((ParseTime(entry.Format("to")) ?? default) - (ParseTime(entry.Format("from")) ?? default)).TotalMinutes switch
+        {
+            0 => "1d",
+            var minutes when minutes % 60 == 0 => $"{minutes / 60}h",
+            var minutes => $"{minutes}m",
+        };
+
+    private bool IsRecurring() => _when.Text == Recurring;
+
+    private (List<MaintenanceSubject> Matches, string? Problem) Select(AppState state) =>
+        MaintenanceSubject.Select(_subjects.GetAll(state), FieldText.SplitTerms(_nodes.Text));
+
+    private void Save(AppState state)
+    {
+        if (!ValidateFields())
+        {
+            return;
+        }
+
+        if (IsRecurring())
+        {
+            SaveSchedule(state);
+        }
+        else if (_subjects.IsLoaded)
+        {
+            Start(state);
+        }
+        else
+        {
+            Message = new FormMessage("the seed has not listed the checks yet; try again", false);
+        }
+    }
+
+    private void Start(AppState state)
+    {
+        var matches = Select(state).Matches;
+        var durationMs = (long)ParseDuration(_duration.Text).TotalMilliseconds;
+        Message = new FormMessage("waiting for a response from the seed");
+        MaintenanceSubjects.SetMaintenance(state, matches, durationMs, _reason.Text.Trim(), error =>
+        {
+            Message = new FormMessage(error ?? $"Started maintenance for {MaintenanceSubjects.FormatNames(matches)}", error is null);
+            state.Form = error is null && state.Form == this ? null : state.Form;
+            state.Notice = (Message.Text, error is null);
+        });
+    }
+
+    private void SaveSchedule(AppState state)
+    {
+        var start = ParseTime(_start.Text)!.Value.ToString("HH:mm", CultureInfo.InvariantCulture);
+        var days = _days.Text.Trim() is "every day" or "daily" ? "" : _days.Text.Trim();
+        var draft = new MaintenanceDraft(_nodes.Text, days, start, _duration.Text.Trim(), _zone.Text.Trim(), _reason.Text.Trim())
+        {
+            Announcement = _announcement.Text.Trim(),
+        };
+        if (draft.ToCommand(_name.Text.Trim(), "", out var error) is { } schedule)
+        {
+            var body = HoconReader.Read(schedule.Maintenance, schedule.Name);
+            string[] enabled = [ConfigBody.EnabledKey];
+            Put(state, schedule.Name, ConfigJson.Serialize(body.WithValue(enabled, Entry?.Settings.Find(enabled))));
+        }
+        else
+        {
+            _duration.Error = error!;
+            ShowFieldErrors();
+        }
+    }
+}

@@ -1,0 +1,54 @@
+namespace ClusterMonitor.Tui.Forms.Settings;
+
+/// <summary>Provides the nodes and checks that can be put into maintenance, and keeps the checks up to date.</summary>
+internal sealed class MaintenanceSubjects
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan PageInterval = TimeSpan.FromMilliseconds(200);
+
+    private readonly List<ServiceInfo> _loading = [];
+    private List<ServiceInfo>? _checks;
+    private string _page = "";
+
+    public bool IsLoaded => _checks is not null;
+
+    /// <summary>Starts or, with a duration of 0, ends maintenance. Reports the first error, or null, after the last response.</summary>
+    public static void SetMaintenance(
+        AppState state, List<MaintenanceSubject> subjects, long durationMs, string reason, Action<string?> onCompleted)
+    {
+        var remaining = subjects.Count;
+        string? error = null;
+        foreach (var subject in subjects)
+        {
+            var request = new SetMaintenance { Node = subject.Name, IsCheck = subject.IsCheck, ForMs = durationMs, Why = reason };
+            state.SendCommand(request, (text, succeeded) =>
+            {
+                error ??= succeeded ? null : $"{subject.Name}: {text}";
+                if (--remaining == 0)
+                {
+                    onCompleted(error);
+                }
+            });
+        }
+    }
+
+    public static string FormatNames(List<MaintenanceSubject> subjects) =>
+        string.Join(", ", subjects.Take(3).Select(s => s.Name)) + (subjects.Count > 3 ? $" and {subjects.Count - 3} more" : "");
+
+    public List<MaintenanceSubject> GetAll(AppState state) => MaintenanceSubject.GetAll(state.LiveFleet, _checks ?? []);
+
+    public SeedRequest CreateRequest(AppState state, Action? onLoaded = null) => new(
+        $"maintenance checks {state.CompletedCommandCount}", new ChecksPull { After = _page }, response =>
+        {
+            var frame = response as ChecksFrame;
+            _loading.AddRange(frame?.Services ?? []);
+            _page = frame?.Next ?? "";
+            if (_page.Length == 0)
+            {
+                _checks = frame is null ? _checks : [.. _loading];
+                _loading.Clear();
+                onLoaded?.Invoke();
+            }
+        })
+    { Interval = _page.Length > 0 || !IsLoaded ? PageInterval : PollInterval };
+}

@@ -1,0 +1,134 @@
+using ClusterMonitor.Tui.Forms.Config;
+using Hocon;
+
+namespace ClusterMonitor.Tui.Forms.Settings;
+
+/// <summary>Invites a user of the web UI, or changes the role, scope and expiration date of an existing user.</summary>
+internal sealed class UserForm : SettingsForm
+{
+    private readonly FormField _name = new("Name", "", "Shown in events and in the audit log")
+    {
+        IsRequired = true,
+        Validate = AccountValidators.ValidateName,
+    };
+
+    private readonly FormField _role;
+    private readonly FormField _nodes;
+    private readonly FormField _checks;
+    private readonly FormField _lifetime;
+
+    public UserForm(LoadedEntry? entry)
+        : base(SettingsKinds.Users, entry)
+    {
+        var role = entry?.Format("role") is { Length: > 0 } current ? current : AccountValidators.Roles[0];
+        _role = new FormField("Role", role, "Viewers read, operators also configure, admins also manage users")
+        {
+            Options = AccountValidators.Roles,
+        };
+        _nodes = CreateScopeField("Nodes", "nodes", "web-*, team=shop");
+        _checks = CreateScopeField("Checks", "checks", "shop.*");
+        _lifetime = new FormField("Access ends in", "", "For example, 12h or 30d, or never")
+        {
+            Default = entry?.Format("expires") is { Length: > 0 } ? "unchanged" : "never",
+            Validate = text => text == "never" ? null : OptionValidators.ValidateLifetime(text) ?? ValidateDuration(text),
+        };
+        FormField[] identity = entry is null ? [_name] : [];
+        Fields = [.. identity, _role, _nodes, _checks, _lifetime];
+        Actions = [entry is null ? new FormAction("Create sign-in link", Invite) : new FormAction("Save", Save)];
+        Message = new FormMessage("If you limit either nodes or checks, the user sees only what you list.");
+    }
+
+    public override string Title => Entry is null ? "Invite user" : base.Title;
+
+    public override IReadOnlyList<FormField> Fields { get; }
+
+    public override IReadOnlyList<FormAction> Actions { get; }
+
+    private TimeSpan? Lifetime => HoconUnits.TryDuration(_lifetime.Text.Trim(), out var lifetime) ? lifetime : null;
+
+    /// <summary>Requests a sign-in link and shows it, unless another form has been opened in the meantime.</summary>
+    public static void SendInvitation(AppState state, InviteUser request, Action<string> onError)
+    {
+        var form = state.Form;
+        state.Send(state.WithUser(request), response =>
+        {
+            if (response is not SignInLink link)
+            {
+                onError(EntryActions.GetError(response));
+            }
+            else if (state.Form is null || state.Form == form)
+            {
+                state.Form = new SignInLinkForm(link, state.Clock);
+            }
+        });
+    }
+
+    private FormField CreateScopeField(string label, string key, string example) =>
+        new(label, string.Join(", ", Entry?.GetStrings(key) ?? []), $"Limits access to these names or labels: {example}")
+        {
+            Default = "no limit",
+            Validate = text => FieldText.SplitTerms(text).Select(AccountValidators.ValidateScopeTerm).FirstOrDefault(e => e is not null),
+        };
+
+    private void Invite(AppState state)
+    {
+        if (!ValidateFields())
+        {
+            return;
+        }
+
+        var request = new InviteUser
+        {
+            Name = _name.Text.Trim(),
+            Role = _role.Text,
+            Nodes = { FieldText.SplitTerms(_nodes.Text) },
+            Checks = { FieldText.SplitTerms(_checks.Text) },
+        };
+        if (Lifetime is { } lifetime)
+        {
+            request.ForMs = (long)lifetime.TotalMilliseconds;
+        }
+
+        SendInvitation(state, request, error => Message = new FormMessage(error, false));
+    }
+
+    private void Save(AppState state)
+    {
+        if (!ValidateFields())
+        {
+            return;
+        }
+
+        var body = Entry!.Settings.WithValue(["role"], SettingText.ToScalar(_role.Text))
+            .WithValue(["nodes"], SettingText.ToList(FieldText.SplitTerms(_nodes.Text)))
+            .WithValue(["checks"], SettingText.ToList(FieldText.SplitTerms(_checks.Text)));
+        var expires = (state.Clock.Now + Lifetime)?.ToString("O", CultureInfo.InvariantCulture) ?? "";
+        body = _lifetime.Text.Trim().Length > 0 ? body.WithValue(["expires"], SettingText.ToScalar(expires)) : body;
+        Put(state, Entry.Name, ConfigJson.Serialize(body));
+    }
+
+    private sealed class SignInLinkForm : Form
+    {
+        public SignInLinkForm(SignInLink link, Clock clock)
+        {
+            var expires = clock.FormatLongTime(link.ExpiresMs, stackalloc char[Quantity.BufferSize]);
+            var text = $"{link.Url}\nThis link {AccountEntry.DescribeEffect(link)}. It works once and expires at {expires}.";
+            Message = new FormMessage(text);
+            Actions =
+            [
+                new FormAction("Copy", state =>
+                {
+                    state.PendingClipboardText = link.Url;
+                    Message = new FormMessage($"{text}\nSent to the terminal clipboard, if the terminal supports it.", true);
+                }),
+                new FormAction("Close", state => state.Form = null),
+            ];
+        }
+
+        public override string Title => "Sign-in link";
+
+        public override IReadOnlyList<FormField> Fields => [];
+
+        public override IReadOnlyList<FormAction> Actions { get; }
+    }
+}

@@ -1,0 +1,129 @@
+using ClusterMonitor.Tui.Forms;
+using ClusterMonitor.Tui.Forms.Config;
+using ClusterMonitor.Tui.Forms.Settings;
+
+namespace ClusterMonitor.Tui.Views.Settings;
+
+/// <summary>Lists the nodes and checks that are in maintenance, followed by the recurring schedules.</summary>
+internal sealed class MaintenanceView : EntryListView<LoadedEntry>
+{
+    private readonly MaintenanceSubjects _subjects = new();
+    private Dictionary<string, PlannedMaintenance> _plans = [];
+
+    public MaintenanceView()
+        : base(SettingsKinds.Maintenance)
+    {
+        Table = new()
+        {
+            { new("NAME", 12, 24, 48, 0), DrawName },
+            { new("STATE", 9, 9, 9, 1), DrawState },
+            { new("WHEN", 18, 44, 70, 2), (cell, row, state) => cell.DrawText(FormatWhen(row, state), cell.DefaultStyle) },
+            { new("REASON", 8, 30, 400, 3), (cell, row, _) => cell.DrawText(GetReason(row), cell.MutedStyle) },
+        };
+        var edit = CreateKey('E', "edit", 2, Edit);
+        Keys = new KeyMap
+        {
+            {
+                "start or schedule maintenance",
+                new KeyboardShortcut('N', "new", 1, static state => state.Form = new MaintenanceForm(state)) { RequiresOperator = true }
+            },
+            { "edit the schedule, or change the end of active maintenance", edit, edit.CreateAlias(Key.Enter) },
+            {
+                "pause or resume the schedule",
+                ConfigKeys.CreatePauseKey(SettingsKinds.Maintenance, () => Selected is ActiveWindow ? null : Selected?.Name, 4)
+            },
+            { "end active maintenance, or delete the schedule", CreateKey('D', "end or delete", 3, Delete) },
+            { "", ListKeys },
+        };
+    }
+
+    /// <summary>Gets the name of the view. The command line already has a <c>maintenance</c> command.</summary>
+    public override string Name => "maintenance-windows";
+
+    public override KeyMap Keys { get; }
+
+    protected override ViewTable<LoadedEntry> Table { get; }
+
+    protected override string EmptyText => "no maintenance window or schedule";
+
+    protected override LoadedEntry CreateRow(ConfigItem item) => new(item);
+
+    /// <summary>Nodes that were put into maintenance together share a row. Their windows end within moments of each other.</summary>
+    protected override IEnumerable<LoadedEntry> GetRows(AppState state) => _subjects.GetAll(state)
+        .Where(subject => subject.UntilMs > state.Clock.SeedNowMs)
+        .OrderBy(subject => subject.Name, NaturalOrder.Comparer)
+        .GroupBy(subject => (subject.Status.MaintenanceReason, subject.UntilMs / 60_000))
+        .Select(group => new ActiveWindow([.. group]))
+        .Concat(Entries);
+
+    protected override IEnumerable<SeedRequest> GetOtherRequests(AppState state) =>
+    [
+        _subjects.CreateRequest(state, () => Refresh(state)),
+        Poll(state, "maintenance plans", new MaintenanceQuery(), response =>
+            _plans = (response as PlannedMaintenances)?.Plans.DistinctBy(plan => plan.Name).ToDictionary(plan => plan.Name) ?? _plans),
+    ];
+
+    protected override IEnumerable<(string Label, string Text)> GetDetails(LoadedEntry row, AppState state) =>
+    [
+        ("When", FormatWhen(row, state)),
+        ("Next window", GetPlan(row) is { FromMs: > 0 } plan ? $"{FormatTime(plan.FromMs, state)} to {FormatTime(plan.ToMs, state)}" : ""),
+        ("Reason", GetReason(row)),
+        ("Public text", row.Format("public")),
+        ("Applies to", row is ActiveWindow window ? window.Names : SettingText.FormatSelector(row.Settings.Find(["nodes"]))),
+    ];
+
+    private static string FormatTime(long timeMs, AppState state) =>
+        state.Clock.FormatShortTime(timeMs, stackalloc char[Quantity.BufferSize]).ToString();
+
+    private static string GetReason(LoadedEntry row) => (row as ActiveWindow)?.Subjects[0].Status.MaintenanceReason ?? row.Format("reason");
+
+    private static void Edit(AppState state, LoadedEntry row)
+    {
+        if (row is ActiveWindow window)
+        {
+            state.Form = new MaintenanceForm(state, nodes: window.Names, reason: GetReason(row));
+        }
+        else
+        {
+            ConfigEditor.Load(state, SettingsKinds.Maintenance, row.Name, item => new MaintenanceForm(state, new(item)));
+        }
+    }
+
+    private static void Delete(AppState state, LoadedEntry row)
+    {
+        if (row is ActiveWindow window)
+        {
+            state.Form = new ConfirmationForm("End maintenance", $"End maintenance for {row.Name} now?", "End", (current, complete) =>
+                MaintenanceSubjects.SetMaintenance(
+                    current, window.Subjects, 0, "", error => complete(error ?? $"Ended maintenance for {row.Name}", error is null)));
+        }
+        else
+        {
+            ConfigEditor.Delete(state, SettingsKinds.Maintenance, row.Name);
+        }
+    }
+
+    private static void DrawState(TableCell cell, LoadedEntry row, AppState state)
+    {
+        var (text, color) = row is ActiveWindow ? ("active", cell.Theme.Accent)
+            : row.Item.Problem.Length > 0 ? ("invalid", cell.Theme.Error)
+            : row.IsEnabled ? ("scheduled", cell.Theme.Success)
+            : ("paused", cell.Theme.Warning);
+        cell.DrawText(text, cell.GetStyle(color));
+    }
+
+    private PlannedMaintenance? GetPlan(LoadedEntry row) =>
+        row is ActiveWindow || !row.IsEnabled ? null : _plans.GetValueOrDefault(row.Name);
+
+    private string FormatWhen(LoadedEntry row, AppState state) => row is ActiveWindow window
+        ? $"until {FormatTime(window.Subjects[0].UntilMs, state)}"
+        : GetPlan(row)?.When ?? $"{string.Join(", ", row.GetStrings("days").DefaultIfEmpty("every day"))} {row.Format("from")}";
+
+    private sealed class ActiveWindow(List<MaintenanceSubject> subjects)
+        : LoadedEntry(new ConfigItem { Name = MaintenanceSubjects.FormatNames(subjects) })
+    {
+        public List<MaintenanceSubject> Subjects { get; } = subjects;
+
+        public string Names { get; } = string.Join(", ", subjects.Select(subject => subject.Name));
+    }
+}

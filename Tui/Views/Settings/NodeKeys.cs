@@ -1,0 +1,37 @@
+using ClusterMonitor.Tui.Forms;
+using ClusterMonitor.Tui.Forms.Settings;
+
+namespace ClusterMonitor.Tui.Views.Settings;
+
+/// <summary>The keys that manage the selected or open node.</summary>
+internal static class NodeKeys
+{
+    public static readonly KeyboardShortcut Maintenance = Create('m', "maintenance", static (state, node) =>
+    {
+        var marked = state.View.SelectsNodes ? state.LiveFleet.Rows.Where(row => state.Nodes.MarkedIds.Contains(row.Id)) : [];
+        state.Form = new MaintenanceForm(state, nodes: string.Join(", ", marked.DefaultIfEmpty(node).Select(row => row.Name)));
+    });
+
+    public static readonly KeyboardShortcut Labels = Create('E', "labels", NodeLabelsForm.Open) with { RequiresAdmin = true };
+
+    public static readonly KeyboardShortcut Remove = Create('D', "remove", static (state, node) => state.Form = new ConfirmationForm(
+        "Remove node",
+        $"Remove {node.Name}, delete its history and revoke its certificate? Its agent must be stopped.",
+        "Remove",
+        (current, complete) => current.SendCommand(new ForgetNode { Node = node.Id }, complete))) with
+    {
+        IsVisible = static state => GetNode(state) is { HasCurrentMetrics: false },
+    };
+
+    private static FleetRow? GetNode(AppState state) =>
+        state.LiveFleet.Find(state.View.SelectsNodes ? state.Nodes.Selected?.Id : state.Node.Id);
+
+    private static KeyboardShortcut Create(char key, string label, Action<AppState, FleetRow> run) => new(key, label, 0, state =>
+    {
+        if (GetNode(state) is { } node)
+        {
+            run(state, node);
+        }
+    })
+    { RequiresOperator = true };
+}

@@ -1,0 +1,75 @@
+using ClusterMonitor.Tui.Forms.Config;
+using ClusterMonitor.Tui.Forms.Settings;
+
+namespace ClusterMonitor.Tui.Views.Settings;
+
+/// <summary>Lists the receivers of notifications with their delivery status.</summary>
+internal sealed class ReceiversView : EntryListView<LoadedEntry>
+{
+    private Dictionary<string, ReceiverStatus> _statuses = [];
+
+    public ReceiversView()
+        : base(ConfigKind.Receivers)
+    {
+        Table = new()
+        {
+            { new("RECEIVER", 10, 16, 40, 0), DrawName },
+            { new("TYPE", 8, 10, 12, 2), (cell, row, _) => cell.DrawText(row.Format("type"), cell.DefaultStyle) },
+            { new("STATE", 22, 26, 30, 1), DrawState },
+            { new("DESTINATION", 12, 40, 400, 3), (cell, row, _) => cell.DrawText(row.Destination, cell.MutedStyle) },
+            { new("SOURCE", 6, 6, 6, 4), (cell, row, _) => cell.DrawText(row.SourceKind, cell.MutedStyle) },
+        };
+        Keys = new KeyMap
+        {
+            {
+                "add a receiver",
+                new KeyboardShortcut('N', "new", 1, static state => ConfigEditor.Add(state, ConfigKind.Receivers))
+                { RequiresOperator = true }
+            },
+            { "edit the receiver (also Enter)", ConfigKeys.CreateEditKey(ConfigKind.Receivers, () => Selected?.Name, 2) },
+            { "", CreateKey(Key.Enter, "", 0, static (state, row) => ConfigEditor.Edit(state, ConfigKind.Receivers, row.Name)) },
+            { "send a test notification", CreateKey('t', "test", 3, static (state, row) => EntryActions.TestReceiver(state, row.Name)) },
+            { "pause or resume the receiver", ConfigKeys.CreatePauseKey(ConfigKind.Receivers, () => Selected?.Name, 4) },
+            { "delete the receiver", ConfigKeys.CreateDeleteKey(ConfigKind.Receivers, () => Selected?.Name, 5) },
+            { "", ListKeys },
+        };
+    }
+
+    public override KeyMap Keys { get; }
+
+    protected override ViewTable<LoadedEntry> Table { get; }
+
+    protected override string EmptyText => "nobody is notified without a receiver";
+
+    protected override LoadedEntry CreateRow(ConfigItem item) => new(item);
+
+    protected override IEnumerable<SeedRequest> GetOtherRequests(AppState state) =>
+    [
+        Poll(state, "receiver status", new ReceiverStatusQuery(), response =>
+            _statuses = (response as ReceiverStatusList)?.Items.ToDictionary(status => status.Name) ?? _statuses),
+    ];
+
+    protected override IEnumerable<(string Label, string Text)> GetDetails(LoadedEntry row, AppState state) =>
+    [
+        ("Error", GetStatus(row)?.Error ?? ""),
+        ("Queued", GetStatus(row) is { Queued: > 0 } status ? Quantity.Say(status.Queued, "{notification}") : ""),
+        ("Destination", row.Destination is "" ? row.Format("type") : $"{row.Format("type")}, {row.Destination}"),
+        ("Quiet hours", string.Join(", ", SettingText.GetTerms(row.Settings.Find(["quiet"])))),
+        ("Reports", row.Format("report")),
+    ];
+
+    private ReceiverStatus? GetStatus(LoadedEntry row) => row.IsEnabled ? _statuses.GetValueOrDefault(row.Name) : null;
+
+    private void DrawState(TableCell cell, LoadedEntry row, AppState state)
+    {
+        var (text, timeMs, color) = GetStatus(row) switch
+        {
+            _ when row.Item.Problem.Length > 0 => ("invalid", 0L, cell.Theme.Error),
+            _ when !row.IsEnabled => ("paused", 0L, cell.Theme.Warning),
+            { FailingSinceMs: > 0 } status => ("failing since", status.FailingSinceMs, cell.Theme.Error),
+            { LastDeliveryMs: > 0 } status => ("delivered", status.LastDeliveryMs, cell.Theme.Success),
+            _ => ("no alert sent yet", 0L, cell.Theme.Muted),
+        };
+        cell.DrawText(timeMs > 0 ? $"{text} {state.Clock.FormatShortTime(timeMs, cell.Buffer)}" : text, cell.GetStyle(color));
+    }
+}

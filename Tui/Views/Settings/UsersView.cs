@@ -1,0 +1,54 @@
+using ClusterMonitor.Tui.Forms;
+using ClusterMonitor.Tui.Forms.Config;
+using ClusterMonitor.Tui.Forms.Settings;
+
+namespace ClusterMonitor.Tui.Views.Settings;
+
+/// <summary>Lists the users of the web UI.</summary>
+internal sealed class UsersView : EntryListView<UsersView.Row>
+{
+    public UsersView()
+        : base(SettingsKinds.Users)
+    {
+        var edit = CreateKey('E', "edit", 2, static (state, row) =>
+            ConfigEditor.Load(state, SettingsKinds.Users, row.Name, item => new UserForm(new(item)))) with { RequiresAdmin = true };
+        Keys = new KeyMap
+        {
+            { "invite a user", new KeyboardShortcut('N', "invite", 1, static s => s.Form = new UserForm(null)) { RequiresAdmin = true } },
+            { "change the role, scope or expiration date", edit, edit.CreateAlias(Key.Enter) },
+            { "create a link that sets a new password", CreateKey('i', "new link", 3, CreateLink) with { RequiresAdmin = true } },
+            { "remove the user", ConfigKeys.CreateDeleteKey(SettingsKinds.Users, () => Selected?.Name, 4) with { RequiresAdmin = true } },
+            { "", ListKeys },
+        };
+    }
+
+    public override KeyMap Keys { get; }
+
+    protected override ViewTable<Row> Table { get; } = new()
+    {
+        { new("USER", 10, 20, 40, 0), DrawName },
+        { new("ROLE", 8, 8, 8, 1), (cell, row, _) => cell.DrawText(row.Account.Role, cell.DefaultStyle) },
+        { new("SIGN-IN", 10, 10, 10, 3), (cell, row, _) => cell.DrawText(row.Account.SignIn, cell.MutedStyle) },
+        { new("EXPIRES", 12, 16, 16, 4), (cell, row, state) => cell.DrawText(FormatExpiration(row, state), cell.MutedStyle) },
+        { new("SCOPE", 10, 40, 400, 2), (cell, row, _) => cell.DrawText(AccountEntry.FormatScope(row.Account.Scope), cell.MutedStyle) },
+    };
+
+    protected override string EmptyText => "the web UI has no user";
+
+    protected override Row CreateRow(ConfigItem item) => new(item);
+
+    protected override IEnumerable<(string Label, string Text)> GetDetails(Row row, AppState state) =>
+        [("Role", row.Account.Role), ("Scope", AccountEntry.FormatScope(row.Account.Scope)), ("Expires", FormatExpiration(row, state))];
+
+    private static string FormatExpiration(Row row, AppState state) => row.Account.Expires is { } expires
+        ? TimeZoneInfo.ConvertTime(expires, state.Clock.Zone).ToString("yyyy-MM-dd HH:mm", CultureInfo.InvariantCulture)
+        : "never";
+
+    private static void CreateLink(AppState state, Row row) => UserForm.SendInvitation(
+        state, new InviteUser { Name = row.Name }, error => state.Form ??= new MessageForm("Sign-in link", error));
+
+    internal sealed class Row(ConfigItem item) : LoadedEntry(item)
+    {
+        public AccountDto Account { get; } = AccountEntry.Read(item, isToken: false);
+    }
+}

@@ -1,0 +1,72 @@
+namespace ClusterMonitor.Tui.Tests.Samples;
+
+internal static class SampleSettings
+{
+    private static readonly long NowMs = SampleFleet.Now.ToUnixTimeMilliseconds();
+
+    /// <summary>Answers the requests of the current view and form as a seed would.</summary>
+    public static void Load(AppState state)
+    {
+        state.LiveFleet.Seed.SupportsConfig = true;
+        foreach (var request in state.View.GetRequests(state).Concat(state.Form?.GetRequests(state) ?? []).ToList())
+        {
+            request.OnResponse(Answer(request.Request));
+        }
+    }
+
+    public static ConfigItem Find(string kind, string name) => List(kind).Single(item => item.Name == name);
+
+    private static object Answer(object request) => request switch
+    {
+        ListConfig list => new ConfigList { Items = { List(list.Kind) } },
+        ReceiverStatusQuery => new ReceiverStatusList
+        {
+            Items = { new ReceiverStatus { Name = "chat", Error = "HTTP 404", FailingSinceMs = NowMs - 600_000, Queued = 2 } },
+        },
+        MaintenanceQuery => new PlannedMaintenances
+        {
+            Plans = { new PlannedMaintenance { Name = "updates", When = "first sunday 22:00 to 01:30, Europe/Berlin" } },
+        },
+        ChecksPull => new ChecksFrame
+        {
+            Full = true,
+            Services =
+            {
+                new ServiceInfo { Name = "api", Standing = new() },
+                new ServiceInfo { Name = "shop", Standing = new() { MaintenanceUntilMs = NowMs + 3_600_000, MaintenanceReason = "move" } },
+            },
+        },
+        _ => new RequestFailed("not part of the sample"),
+    };
+
+    private static ConfigItem[] List(string kind) => kind switch
+    {
+        "receivers" =>
+        [
+            Create("chat", """{"type":"slack","url":"<secret>"}"""),
+            Create("ops", """{"type":"email","to":["ops@example.org"],"password":"<secret>","enabled":false}"""),
+        ],
+        "routes" =>
+        [
+            Create("critical", """
+                {"order":100,"match":{"severity":"critical","labels":{"dc":["fra","ams"]}},"receivers":["ops"],
+                 "escalate":[{"after":"30m","receivers":["chat"]}]}
+                """),
+            Create("rest", """{"order":101,"receivers":["chat"]}"""),
+            Create("unused", """{"order":102,"receivers":[],"enabled":false}"""),
+        ],
+        "maintenance" =>
+        [
+            Create("updates", """
+                {"nodes":{"name":["web-*"],"labels":{"dc":["fra"]}},"days":["first sunday"],"from":"22:00","to":"01:30",
+                 "zone":"Europe/Berlin","reason":"kernels","enabled":false}
+                """),
+        ],
+        "users" => [Create("ann", """{"role":"operator","password-hash":"<secret>","nodes":["web-*"]}""")],
+        "checks" => [Create("legacy", """{"http":"https://legacy.example/","enabled":false}""")],
+        _ => [],
+    };
+
+    private static ConfigItem Create(string name, string body) =>
+        new() { Name = name, Source = ConfigItemSource.Store, Revision = "5", Body = body, Author = "ann", UpdatedMs = NowMs - 3_600_000 };
+}

@@ -1,0 +1,209 @@
+using ClusterMonitor.Client.Configuration;
+using ClusterMonitor.Hosting.Settings;
+using Hocon;
+
+namespace ClusterMonitor.Tui.Tests.Views;
+
+public sealed class SettingsTests : ViewTestBase
+{
+    [Fact]
+    public void Resuming_a_receiver_keeps_its_secrets_and_reloads_the_list()
+    {
+        Open("receivers");
+        var keyBefore = _state.View.GetRequests(_state).First().Key;
+        Assert.Matches(@"(?s)chat +slack +failing since.*ops +email +paused.*HTTP 404", ScreenText);
+
+        Type("j ");
+        Respond<GetConfig>(SampleSettings.Find("receivers", "ops"));
+        var put = Respond<PutConfig>(new ConfigResult());
+
+        AssertBody("""type = email, to = ["ops@example.org"], password = "<secret>" """, put);
+        Assert.Equal(("5", "Resumed receiver ops"), (put.Precondition.IfMatch.Single(), _state.Notice.Text));
+        Assert.NotEqual(keyBefore, _state.View.GetRequests(_state).First().Key);
+    }
+
+    [Fact]
+    public void A_warning_about_a_paused_receiver_is_shown_in_full()
+    {
+        Open("receivers");
+        Type(" ");
+        Respond<GetConfig>(SampleSettings.Find("receivers", "chat"));
+        Respond<PutConfig>(new ConfigResult { Warnings = { "all receivers of route rest are paused" } });
+
+        Assert.Equal("Warning: all receivers of route rest are paused", _state.Form!.Message.Text);
+    }
+
+    [Fact]
+    public void Resuming_a_built_in_rule_that_has_no_other_change_restores_it()
+    {
+        Type(":rules node-left\n");
+        SampleConfig.LoadRules(_state);
+        Type(" ");
+        Respond<GetConfig>(new ConfigItem
+        {
+            Name = "node-left",
+            Source = ConfigItemSource.Store,
+            Body = """{"enabled":false}""",
+            DefaultBody = """{"state":"left"}""",
+        });
+
+        Assert.Equal("node-left", Respond<DeleteConfig>(new ConfigResult()).Name);
+    }
+
+    [Fact]
+    public void A_paused_check_is_listed_and_can_be_resumed()
+    {
+        Open("checks");
+        Type("G");
+        Assert.Matches("legacy +paused", ScreenText);
+
+        Type(" ");
+        Respond<GetConfig>(SampleSettings.Find("checks", "legacy"));
+        AssertBody("http = \"https://legacy.example/\"", Respond<PutConfig>(new ConfigResult()));
+    }
+
+    [Fact]
+    public void A_new_route_shows_all_errors_at_once()
+    {
+        Open("routes");
+        Type("N");
+        Set(("Name", "to pager"), ("Send to", "pager"), ("Severities", "high"), ("Labels", "prod"), ("Remind every", "30"));
+        _state.Form!.Actions[0].Run(_state);
+
+        Assert.Empty(_state.PendingCommands);
+        Assert.Equal(
+            ["Name", "Send to", "Severities", "Labels", "Remind every"], _state.Form.Fields.Where(f => f.Error != "").Select(f => f.Label));
+    }
+
+    [Fact]
+    public void Editing_a_route_changes_only_the_edited_settings()
+    {
+        Open("routes");
+        Type("E");
+        Respond<GetConfig>(SampleSettings.Find("routes", "critical"));
+        Set(("Send to", "nobody"), ("Labels", "dc=fra, ams env=prod"), ("Then to", "ops"));
+
+        AssertBody(
+            """
+            order = 100, match { severity = critical, labels { dc = [fra, ams], env = [prod] } }, receivers = []
+            escalate = [{ after = 30m, receivers = [chat] }, { receivers = [ops] }]
+            """,
+            Save<PutConfig>());
+    }
+
+    [Fact]
+    public void Moving_a_route_renumbers_the_routes_if_there_is_no_room()
+    {
+        Open("routes");
+        Type("G<");
+
+        var orders = _state.PendingCommands.Select(command => (PutConfig)command.Request)
+            .Select(put => $"{put.Name} {((HoconScalar)HoconReader.Read(put.Body, "").Find(["order"])!).Text}");
+        Assert.Equal(["critical 0", "unused 100", "rest 200"], orders);
+    }
+
+    [Fact]
+    public void Maintenance_starts_for_every_matching_node_and_check()
+    {
+        Open("maintenance-windows");
+        Type("N");
+        SampleSettings.Load(_state);
+        var node = _state.LiveFleet.Rows.First().Name;
+        Set(("Nodes or checks", $"{node}, apl"));
+        _state.Form!.Actions[0].Run(_state);
+        Assert.Contains("no node or check matches \"apl\"", _state.Form.Fields[0].Error, StringComparison.Ordinal);
+
+        Set(("Nodes or checks", $"{node}, api"), ("Duration", "2h"));
+        var first = Save<SetMaintenance>(new OperatorDone());
+        var second = Respond<SetMaintenance>(new OperatorDone());
+
+        Assert.Equal((node, false, "api", true, 7_200_000L), (first.Node, first.IsCheck, second.Node, second.IsCheck, second.ForMs));
+        Assert.Null(_state.Form);
+    }
+
+    [Fact]
+    public void Editing_a_paused_schedule_keeps_its_nodes_and_times_and_leaves_it_paused()
+    {
+        Open("maintenance-windows");
+        Type("GE");
+        Respond<GetConfig>(SampleSettings.Find("maintenance", "updates"));
+        var saved = HoconReader.Read(Save<PutConfig>().Body, "");
+
+        Assert.Equal(
+            ConfigJson.Serialize(HoconReader.Read(SampleSettings.Find("maintenance", "updates").Body, "")),
+            ConfigJson.Serialize(LegacyKeyMap.RulesFile.Upgrade(saved, ["maintenance", "updates"])));
+    }
+
+    [Fact]
+    public void An_invitation_shows_its_link()
+    {
+        Open("users");
+        Type("N");
+        Set(("Name", "bo"), ("Role", "operator"), ("Nodes", "web-*, team=shop"), ("Access ends in", "12h"));
+        var invitation = Save<InviteUser>(new SignInLink { Url = "https://monitor.example/signin?k=1", Name = "bo", Role = "operator" });
+
+        Assert.Equal(("operator", "web-* team=shop", 43_200_000L), (invitation.Role, string.Join(' ', invitation.Nodes), invitation.ForMs));
+        Assert.StartsWith("https://monitor.example/signin?k=1\n", _state.Form!.Message.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Labels_can_be_separated_by_commas_or_spaces()
+    {
+        Type("E");
+        Respond<ListConfig>(new ConfigList());
+        Set(("Labels", "role=db team = shop, site=Frankfurt, room 2"));
+
+        AssertBody("labels { role = db, team = shop, site = \"Frankfurt, room 2\" }", Save<PutConfig>());
+    }
+
+    [Fact]
+    public void Removing_a_node_requires_confirmation()
+    {
+        Type("D");
+        Assert.Equal(("Cancel", 0), (_state.Form!.Actions[0].Name, _state.PendingCommands.Count));
+
+        _state.Form.Actions[1].Run(_state);
+        Assert.Equal(_state.Nodes.Selected!.Id, Respond<ForgetNode>(new OperatorDone { Text = "Removed" }).Node);
+        Assert.Null(_state.Form);
+    }
+
+    [Fact]
+    public void An_operator_sees_neither_users_nor_labels()
+    {
+        _state.IsAdmin = null;
+        _state.LiveFleet.Seed.SupportsConfig = true;
+        _state.GetRequests().Single(request => request.Request is ListConfigKinds)
+            .OnResponse(new ConfigKindList { Kinds = { new ConfigKindInfo { Name = "checks", Writable = true } } });
+
+        Type("E");
+        Assert.Empty(_state.PendingCommands);
+        Assert.StartsWith("admin role required", _state.Notice.Text, StringComparison.Ordinal);
+        Type("9");
+        Assert.DoesNotContain("users", ScreenText, StringComparison.Ordinal);
+    }
+
+    private static void AssertBody(string expected, PutConfig request) => Assert.Equal(
+        ConfigJson.Serialize(HoconReader.Read(expected, "expected")), ConfigJson.Serialize(HoconReader.Read(request.Body, "actual")));
+
+    private void Open(string view)
+    {
+        Type($":{view}\n");
+        SampleSettings.Load(_state);
+    }
+
+    private void Set(params (string Label, string Text)[] values) =>
+        Array.ForEach(values, value => _state.Form!.Fields.Single(f => f.Label == value.Label).Edit(value.Text));
+
+    private T Save<T>(object? response = null)
+    {
+        _state.Form!.Actions[0].Run(_state);
+        return Respond<T>(response ?? new ConfigResult());
+    }
+
+    private T Respond<T>(object response)
+    {
+        var request = _state.PendingCommands.Dequeue();
+        _state.Apply(request, response);
+        return Assert.IsType<T>(request.Request);
+    }
+}
