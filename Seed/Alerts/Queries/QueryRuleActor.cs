@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using ClusterMonitor.Seed.Alerts.Rules;
 using ClusterMonitor.Seed.Metrics.Query;
 using ClusterMonitor.Seed.Metrics.Selection;
@@ -49,13 +48,13 @@ internal sealed class QueryRuleActor : ReceiveActor
         {
             _pending.RunNext(rule =>
             {
-                var start = Stopwatch.GetTimestamp();
+                var start = Context.System.Scheduler.HighResMonotonicClock;
                 if (Evaluate(rule) is { } result)
                 {
                     Context.Parent.Tell(result);
                 }
 
-                return Stopwatch.GetElapsedTime(start);
+                return Context.System.Scheduler.HighResMonotonicClock - start;
             });
             if (!_pending.IsEmpty)
             {
