@@ -82,7 +82,7 @@ internal static class ViewCatalog
             new("rules", "alert rules", static () => new RulesView()),
             new("receivers", "where notifications are sent", static () => new ReceiversView()),
             new("routes", "which receivers get which alerts", static () => new RoutesView()),
-            new("maintenance-windows", "active and scheduled maintenance", static () => new MaintenanceView()) { Label = "maintenance" },
+            new("maintenance", "active and scheduled maintenance", static () => new MaintenanceView()),
             new("users", "users of the web UI", static () => new UsersView()) { IsAvailable = static state => state.IsAdmin is true },
         ]),
     ];

@@ -73,17 +73,18 @@ internal static class PaletteCommands
         new("quit", "exit the dashboard", static state => InputDispatcher.Quit(state)),
     ];
 
-    /// <summary>Returns the available commands. A built-in command takes precedence over a key binding with the same name.</summary>
-    public static IReadOnlyList<PaletteCommand> GetAll(AppState state) =>
-        [.. CreateViewCommands(state).Concat(GetBuiltInCommands(state)).Concat(CreateKeyCommands(state)).DistinctBy(c => c.Name)];
+    /// <summary>Returns the available commands. A built-in command takes precedence over a view or key with the same name.</summary>
+    public static IReadOnlyList<PaletteCommand> GetAll(AppState state)
+    {
+        var builtIn = Array.FindAll(BuiltInCommands, command => state.IsOperator || !OperatorCommands.Contains(command.Name));
+        var views = CreateViewCommands(state).ExceptBy(builtIn.Select(command => command.Name), command => command.Name);
+        return [.. views.Concat(builtIn).Concat(CreateKeyCommands(state)).DistinctBy(c => c.Name)];
+    }
 
     public static IEnumerable<string> GetNodeNames(AppState state) =>
         state.Fleet.Rows.Select(r => r.Name).Order(Comparer<string>.Create(static (a, b) => NaturalOrder.Compare(a, b)));
 
     public static IEnumerable<string> DurationChoices => SuggestedDurations;
-
-    private static IEnumerable<PaletteCommand> GetBuiltInCommands(AppState state) =>
-        BuiltInCommands.Where(command => state.IsOperator || !OperatorCommands.Contains(command.Name));
 
     private static IEnumerable<PaletteCommand> CreateViewCommands(AppState state) => ViewCatalog.Entries
         .Select(entry => CreateViewCommand(entry.Name, entry.Description, state.GetView(entry.Name)))

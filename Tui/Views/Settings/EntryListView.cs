@@ -17,7 +17,7 @@ internal abstract class EntryListView<TRow>(ConfigKind kind) : IView
     private string _filter = "";
     private string _error = "";
 
-    public virtual string Name => kind.Name;
+    public string Name => kind.Name;
 
     public string ArgumentName => "FILTER";
 

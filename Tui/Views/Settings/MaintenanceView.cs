@@ -37,9 +37,6 @@ internal sealed class MaintenanceView : EntryListView<LoadedEntry>
         };
     }
 
-    /// <summary>Gets the name of the view. The command line already has a <c>maintenance</c> command.</summary>
-    public override string Name => "maintenance-windows";
-
     public override KeyMap Keys { get; }
 
     protected override ViewTable<LoadedEntry> Table { get; }

@@ -105,7 +105,7 @@ public sealed class SettingsTests : ViewTestBase
     [Fact]
     public void Maintenance_starts_for_every_matching_node_and_check()
     {
-        Open("maintenance-windows");
+        Open("maintenance");
         Type("N");
         SampleSettings.Load(_state);
         var node = _state.LiveFleet.Rows.First().Name;
@@ -124,7 +124,7 @@ public sealed class SettingsTests : ViewTestBase
     [Fact]
     public void Editing_a_paused_schedule_keeps_its_nodes_and_times_and_leaves_it_paused()
     {
-        Open("maintenance-windows");
+        Open("maintenance");
         Type("GE");
         Respond<GetConfig>(SampleSettings.Find("maintenance", "updates"));
         var saved = HoconReader.Read(Save<PutConfig>().Body, "");
