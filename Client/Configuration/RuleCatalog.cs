@@ -36,7 +36,7 @@ internal static class RuleCatalog
             "metric",
             "Metric",
             [
-                new("metric", "Metric", "cpu, mem, disk, rx, tx, load or any metric name"),
+                new("metric", "Metric", "a metric name, or one of cpu, mem, disk, rx, tx and load"),
                 Comparison(("above", "above"), ("below", "below"), ("reaches", "forecast reaches"), ("absent", "missing")),
                 Threshold("above"),
                 Threshold("below"),
@@ -150,7 +150,7 @@ internal static class RuleCatalog
         new FieldDefinition(key, "Threshold", "such as 90%, 50MB, 500ms or 16") { IsOverridable = true }.When(ComparisonKey, key);
 
     private static FieldDefinition ProcessCount(string key) =>
-        new FieldDefinition(key, "Count") { Type = FieldType.Number, Unit = "processes", IsOverridable = true }.When(ComparisonKey, key);
+        new FieldDefinition(key, "Count") { Type = FieldType.Number, IsOverridable = true }.When(ComparisonKey, key);
 
     private static FieldChoice Template(string name, string query, string comparison, string threshold) =>
         new(name, name) { Presets = new() { ["query"] = query, [ComparisonKey] = comparison, [comparison] = threshold } };

@@ -79,7 +79,7 @@ internal sealed class FormTextField : TextField
         var note = Text.Length > 0 ? (FormField.IsNumber(Text.Trim()) ? _field.Unit : "")
             : _field.Default.Length > 0 ? $"(default: {_field.Default})"
             : _field.IsRequired ? "(required)" : "";
-        x += x > bounds.X ? 1 : 0;
+        x = Math.Max(x, bounds.X + (width > 0 ? width + 1 : 0));
         screen.DrawText(x, bounds.Y, note, new Style(_theme.Muted), Math.Max(0, bounds.Right - x));
         return true;
     }
@@ -192,6 +192,12 @@ internal sealed class FormOptionSelector(FormField field, Theme theme, Action on
             }
 
             usedWidth += optionWidth;
+        }
+
+        // Fill the last page with the preceding options.
+        while (first > 0 && usedWidth + Labels[first - 1].Length + 3 <= width - 1)
+        {
+            usedWidth += Labels[--first].Length + 3;
         }
 
         return (first, field.Options.Count - first);

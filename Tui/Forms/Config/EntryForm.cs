@@ -70,7 +70,7 @@ internal abstract partial class EntryForm : ConfigChangeForm
     {
         get
         {
-            _name.Default = Item is null ? ToName(SuggestName()) : "";
+            _name.Default = Item is null && ToName(SuggestName()) is { Length: > 0 } suggested ? suggested : "generated";
             var settings = Settings.Fields.ToLookup(entry => entry.Info.Advanced, entry => entry.Field);
             return [TypeField, .. settings[false], _name, .. ExtraFields, ShowAdvanced, .. settings[true]];
         }

@@ -64,7 +64,9 @@ internal sealed class FieldGroup
                 // URLs are not masked, so that users can check them for typos.
                 IsMasked = info is { Secret: true, Type: "text", Key: not "url" },
                 Unit = info.Unit,
-                Default = info.DefaultValue.Length > 0 ? info.DefaultValue : info.DefaultDescription,
+                Default = info.DefaultValue.Length == 0 ? info.DefaultDescription
+                    : FormField.IsNumber(info.DefaultValue) ? $"{info.DefaultValue} {info.Unit}".TrimEnd()
+                    : info.DefaultValue,
                 IsApplicable = () => isActive() && (info.WhenKey.Length == 0 || info.WhenValues.Contains(GetText(info.WhenKey))),
                 IsCollapsed = () => info is { Type: "boolean", Required: true }
                     || (info.Advanced && !isStored && !showAdvanced.IsChecked && GetText(info.Key) == text),

@@ -6,6 +6,8 @@ namespace ClusterMonitor.Tui.Forms.Config;
 /// <summary>Converts between the value of a catalog field and the text that the user edits.</summary>
 internal static partial class FieldText
 {
+    private const string PartialSecretError = $"replace all of {ConfigFields.SecretPlaceholder} with the new value";
+
     public static HoconScalar Null { get; } = new("null", quoted: false, default);
 
     public static HoconScalar Quote(string text) => new(text, quoted: true, default);
@@ -22,7 +24,8 @@ internal static partial class FieldText
         HoconScalar number when info.Type == "duration" && FormField.IsNumber(number.Text) && number.Text != "0" => number.Text + "ms",
 
         // A field has one line. Comments are removed from a query, because they would extend to its end.
-        HoconScalar query when info.Key == "query" => LineBreakRegex().Replace(query.Text, " ").Trim(),
+        HoconScalar query when info.Key == "query" =>
+            LineBreakRegex().Replace(query.Text, match => match.Groups["string"].Success ? match.Value : " ").Trim(),
         HoconScalar scalar => ConfigValueText.Format(scalar),
         HoconObject selector when info.Type == "selector" => string.Join(", ", selector.Fields.SelectMany(
             field => field.Key is "name" or "labels" ? GetTerms(field.Value) : GetTerms(field.Value).Select(t => $"{field.Key}={t}"))),
@@ -47,8 +50,7 @@ internal static partial class FieldText
             : labels == terms.Length ? ParseMap(terms)
             : (null, "must be either node names or labels, not both"),
         "map" => ParseMap(PairSeparatorRegex().Split(text)),
-        _ when text != ConfigFields.SecretPlaceholder && text.Contains(ConfigFields.SecretPlaceholder, StringComparison.Ordinal) =>
-            (null, "clear the field with Ctrl+U, then enter the new value"),
+        _ when IsPartlySecret(text) => (null, PartialSecretError),
         _ => (Quote(text), null),
     };
 
@@ -65,10 +67,13 @@ internal static partial class FieldText
     {
         var pairs = Array.ConvertAll(terms, term => term.Split(['=', ':'], 2, StringSplitOptions.TrimEntries));
         var fields = pairs.GroupBy(pair => pair[0], pair => pair[1]).Select(name => KeyValuePair.Create(name.Key, ToList([.. name])));
-        return Array.TrueForAll(pairs, pair => pair is [{ Length: > 0 }, _])
-            ? (new HoconObject([.. fields], default), null)
-            : (null, "must be name=value pairs, separated by commas");
+        return Array.Exists(pairs, pair => pair is not [{ Length: > 0 }, _]) ? (null, "must be name=value pairs, separated by commas")
+            : Array.Exists(pairs, pair => IsPartlySecret(pair[1])) ? (null, PartialSecretError)
+            : (new HoconObject([.. fields], default), null);
     }
+
+    private static bool IsPartlySecret(string text) =>
+        text != ConfigFields.SecretPlaceholder && text.Contains(ConfigFields.SecretPlaceholder, StringComparison.Ordinal);
 
     private static IEnumerable<string> GetTerms(HoconValue value) => value switch
     {
@@ -85,6 +90,7 @@ internal static partial class FieldText
     [GeneratedRegex(@"\s*=\s*")]
     private static partial Regex SpacedEqualsRegex();
 
-    [GeneratedRegex("""(#[^"'`\n]*)?\s*\n\s*""")]
+    /// <summary>Matches the line breaks and comments of a query, and its strings so that their content is skipped.</summary>
+    [GeneratedRegex("""(?<string>"(\\.|[^"\\])*"|'(\\.|[^'\\])*'|`[^`]*`)|[ \t]*(#.*|[\r\n])(#.*|\s)*""")]
     private static partial Regex LineBreakRegex();
 }

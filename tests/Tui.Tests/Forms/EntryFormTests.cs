@@ -126,6 +126,23 @@ public sealed class EntryFormTests : EntryFormTestBase
     }
 
     [Fact]
+    public void A_query_is_shown_on_one_line_without_its_comments()
+    {
+        Edit(ConfigKind.Rules, """query = "sum(a{b=\"#c\"}) # don't page\n  # at night\n  / 2 # half" """);
+        Assert.Equal("sum(a{b=\"#c\"}) / 2", GetField("Query").Text);
+    }
+
+    [Fact]
+    public void Text_that_is_appended_to_a_stored_secret_is_rejected()
+    {
+        Edit(ConfigKind.Checks, """http = "https://shop.example/", headers.Authorization = "<secret>" """);
+        Set("Request headers", "Authorization=<secret>x");
+        Assert.Equal("replace all of <secret> with the new value", GetField("Request headers").FindError());
+        Set("Request headers", "Authorization=<secret>, Accept=text/html");
+        AssertBody("""http = "https://shop.example/", headers { Authorization = "<secret>", Accept = "text/html" }""", Save());
+    }
+
+    [Fact]
     public void Changing_the_comparison_moves_the_thresholds()
     {
         Edit(ConfigKind.Rules, "overrides.db-1.above = 5, inhibits.rules = x", builtIn: "metric = a.b, above = 3");
