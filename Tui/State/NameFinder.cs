@@ -67,7 +67,7 @@ internal sealed class NameFinder
     {
         var view = state.GetView(viewName);
         view.ShowItem(state, name);
-        state.Show(view);
+        state.SwitchTo(view);
     });
 
     private void LoadChecks(ChecksFrame? frame, string page)
@@ -83,8 +83,7 @@ internal sealed class NameFinder
             _checks.Clear();
         }
 
-        _checks.AddRange(frame.Services.Select(check =>
-            new Suggestion(check.Name, $"check, {check.Standing.State.Word()}", state => state.OpenCheck(check.Name))));
+        _checks.AddRange(frame.Services.Select(check => CreateSuggestion("checks", check.Name, $"check, {check.Standing.State.Word()}")));
     }
 
     private void LoadRules(ConfigList? list)

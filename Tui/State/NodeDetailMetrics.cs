@@ -28,7 +28,8 @@ internal sealed class NodeDetailMetrics
             .ThenBy(p => p.Activity.Device, NaturalOrder.Comparer)];
         var applications = GetAttributeValues("application.up", "application").ToHashSet(StringComparer.Ordinal);
         Applications = [.. applications
-            .Select(name => new ApplicationStatus(name, Find("application.up", ("application", name))))
+            .Select(name => new ApplicationStatus(
+                name, Find("application.up", ("application", name)), Find(ApplicationErrorMetric.Name, ("application", name))))
             .OrderBy(a => a.Up != 0)
             .ThenBy(a => a.Name, NaturalOrder.Comparer)];
         CustomMetrics = [.. _values.Where(m => !m.Metric.Name.Contains('.', StringComparison.Ordinal))
@@ -250,4 +251,4 @@ internal readonly record struct TemperatureReading(string Name, double Celsius);
 internal sealed record CustomMetric(string Name, string Value);
 
 /// <param name="Up">1 if the application responds, 0 if it does not, or NaN if it is unknown.</param>
-internal sealed record ApplicationStatus(string Name, double Up);
+internal sealed record ApplicationStatus(string Name, double Up, double ErrorCode);

@@ -90,12 +90,8 @@ internal sealed class NodeTables
 
     private readonly ViewTable<ApplicationStatus> _applications = new()
     {
-        { new("", 10, 20, 40, 0), (cell, application, _) => cell.DrawText(application.Name, cell.DefaultStyle) },
-        {
-            new("", 9, 9, 9, 0),
-            (cell, application, _) =>
-                cell.DrawState(application.Up switch { 1 => AvailabilityUp, 0 => AvailabilityDown, _ => AvailabilityUnknown })
-        },
+        { new("", 10, 12, 24, 0), (cell, application, _) => cell.DrawText(application.Name, cell.DefaultStyle) },
+        { new("", 10, 20, 30, 0), (cell, application, _) => DrawApplicationState(cell, application) },
     };
 
     private readonly ViewTable<CustomMetric> _customMetrics = new()
@@ -140,6 +136,18 @@ internal sealed class NodeTables
 
     public void DrawCustomMetrics(Screen screen, Rect inner, AppState state, Theme theme) =>
         _customMetrics.Draw(screen, RemovePadding(inner), state.Node.Metrics!.CustomMetrics, state, theme);
+
+    /// <summary>Avoids the word "up", because a server that refuses the agent's login also responds.</summary>
+    private static void DrawApplicationState(TableCell cell, ApplicationStatus application)
+    {
+        var (text, color) = application.Up switch
+        {
+            1 => ("responding", cell.Theme.Success),
+            0 => (application.ErrorCode > 0 ? ApplicationErrorMetric.Format(application.ErrorCode) : "down", cell.Theme.Error),
+            _ => ("unknown", cell.Theme.Muted),
+        };
+        cell.DrawText(text, cell.GetStyle(color));
+    }
 
     public static void DrawTemperatures(Screen screen, Rect inner, AppState state, Theme theme)
     {

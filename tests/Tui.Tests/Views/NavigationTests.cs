@@ -106,10 +106,11 @@ public sealed class NavigationTests : ViewTestBase
             Name = "application.up",
             Attributes = { new MetricAttribute { Key = "application", Value = "redis" } },
         });
-        detail.Current.Add(0);
+        detail.Metrics.Add(new MetricDescriptorProto(detail.Metrics[^1]) { Name = "application.error_code" });
+        detail.Current.Add([0, 6]);
         _state.Node.ApplyDetail(detail);
 
-        Assert.Matches(@"applications.*\n.*redis +x down", string.Join('\n', Draw(80, 24)));
+        Assert.Matches(@"applications.*\n.*redis +timed out", string.Join('\n', Draw(80, 24)));
     }
 
     [Fact]
