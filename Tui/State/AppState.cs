@@ -386,7 +386,7 @@ internal sealed class AppState
     public void OpenCheck(string name)
     {
         var checks = GetView("checks");
-        checks.ApplyArgument(this, name);
+        checks.ShowItem(this, name);
         Show(checks);
     }
 

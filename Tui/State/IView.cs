@@ -40,7 +40,7 @@ internal interface IView
     /// <summary>Applies a command-line argument to the view. Returns an error message, or null on success.</summary>
     string? ApplyArgument(AppState state, string argument) => $"{Name} takes no arguments";
 
-    /// <summary>Selects an item that was found by name on the command line.</summary>
+    /// <summary>Selects an item that is known to exist, even if the view has not loaded it yet.</summary>
     void ShowItem(AppState state, string name) => ApplyArgument(state, name);
 
     /// <summary>Returns true if the view's data has been loaded from the seed.</summary>

@@ -81,6 +81,7 @@ internal sealed class NameFinder
         if (page.Length == 0)
         {
             _checks.Clear();
+            _checks.AddRange(frame.Paused.Select(check => CreateSuggestion("checks", check.Name, "check, paused")));
         }
 
         _checks.AddRange(frame.Services.Select(check => CreateSuggestion("checks", check.Name, $"check, {check.Standing.State.Word()}")));

@@ -12,7 +12,6 @@ internal static class CommonKeys
 {
     public static readonly KeyboardShortcut Help = new('?', "help", 0);
     public static readonly KeyboardShortcut Quit = new('q', "quit", 0);
-    public static readonly KeyboardShortcut NextView = new(Key.Tab, "view", 0);
     public static readonly KeyboardShortcut Back = CreateBackKey(static () => false, static () => { });
     public static readonly KeyboardShortcut Command = new(':', "command", 0);
     public static readonly KeyboardShortcut Filter = new('/', "filter", 0, static state => state.ShowPrompt(
@@ -36,8 +35,6 @@ internal static class CommonKeys
             state.ShowView<ProcessesView>();
         }
     });
-
-    public static void ShowNodesView(AppState state) => state.ShowView<NodesView>();
 
     /// <summary>Creates the Esc key for a view that first dismisses something of its own, such as a filter, and then goes back.</summary>
     public static KeyboardShortcut CreateBackKey(Func<bool> canDismiss, Action dismiss) => new(Key.Esc, "back", 20, state =>

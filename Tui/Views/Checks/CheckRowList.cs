@@ -89,14 +89,21 @@ internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.N
         return !IsLoaded || TrySelect(new ServiceInfo { Name = name });
     }
 
+    /// <summary>Clears the filter and selects a check as soon as it is listed. The list is out of date while the view is closed.</summary>
+    public void Reveal(string name)
+    {
+        _pendingSelection = name;
+        SetFilter("");
+    }
+
     private void UpdateRows()
     {
         var nameComparer = Comparer<string>.Create((a, b) => NaturalOrder.Compare(a, b));
         var checks = _byName.Values.Concat(_paused.Where(check => !_byName.ContainsKey(check.Name)));
         SetRows([.. checks.Where(MatchesFilter).OrderBy(GetSortRank).ThenBy(s => s.Name, nameComparer)]);
-        if (_pendingSelection.Length > 0)
+        if (_pendingSelection.Length > 0 && TrySelect(new ServiceInfo { Name = _pendingSelection }))
         {
-            Select(_pendingSelection);
+            _pendingSelection = "";
         }
     }
 

@@ -72,7 +72,7 @@ internal sealed class ChecksView : IView
             ? null
             : $"unknown check \"{argument}\"{SpellingSuggester.FormatHint(argument, _list.Rows.Select(s => s.Name))}";
 
-    public void ClearFilter() => _list.SetFilter("");
+    public void ShowItem(AppState state, string name) => _list.Reveal(name);
 
     public bool IsReady(AppState state) => _list.IsLoaded && (ActiveCheck is not { } check || _chart.IsReady(check));
 

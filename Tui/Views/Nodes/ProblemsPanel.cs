@@ -1,6 +1,5 @@
 using ClusterMonitor.Tui.Views.Alerts;
 using ClusterMonitor.Tui.Views.Changes;
-using ClusterMonitor.Tui.Views.Checks;
 
 namespace ClusterMonitor.Tui.Views.Nodes;
 
@@ -137,7 +136,6 @@ internal sealed class ProblemsPanel
     {
         if (problem.Kind == ProblemKind.Check)
         {
-            state.Views.OfType<ChecksView>().First().ClearFilter();
             state.OpenCheck(problem.Names[0]);
         }
         else if (problem.Kind == ProblemKind.Alert && FindAlert(problem, state) is { } alert)

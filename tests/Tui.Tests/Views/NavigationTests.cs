@@ -133,6 +133,17 @@ public sealed class NavigationTests : ViewTestBase
     }
 
     [Fact]
+    public void Opening_a_check_clears_the_filter_and_selects_it_once_it_is_listed()
+    {
+        Type("2/mail\n");
+        _state.View.GetRequests(_state).First().OnResponse(new ChecksFrame { Full = true });
+        Type("1");
+        _state.OpenCheck("shop");
+        SampleViews.LoadChecks(_state);
+        Assert.Contains("https://shop.example/", ScreenText, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Workload_keys_in_the_node_view_select_the_open_node()
     {
         Type("\nU");
