@@ -56,6 +56,12 @@ internal abstract class EntryListView<TRow>(ConfigKind kind) : IView
         return null;
     }
 
+    public void ShowItem(AppState state, string name)
+    {
+        SetFilter(state, name);
+        _list.Select(0);
+    }
+
     public bool IsReady(AppState state) => _entries is not null || GetError(state).Length > 0;
 
     public IEnumerable<SeedRequest> GetRequests(AppState state) => !state.LiveFleet.Seed.SupportsConfig ? [] :
@@ -124,7 +130,8 @@ internal abstract class EntryListView<TRow>(ConfigKind kind) : IView
         })
         { Interval = PollInterval };
 
-    protected void Refresh(AppState state) => _list.SetRows([.. GetRows(state).Where(row => _filter.Length == 0 || row.Matches(_filter))]);
+    protected void Refresh(AppState state) => _list.SetRows(
+        [.. GetRows(state).Where(row => _filter.Length == 0 || row.Matches(_filter)).OrderByDescending(row => row.Name == _filter)]);
 
     /// <summary>Creates a key that requires the operator role and acts on the selected row.</summary>
     protected KeyboardShortcut CreateKey(Key key, string label, int position, Action<AppState, TRow> run) =>

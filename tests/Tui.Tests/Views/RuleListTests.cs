@@ -20,6 +20,19 @@ public sealed class RuleListTests() : WindowTestBase(80, 24)
     }
 
     [Fact]
+    public void A_rule_that_was_found_by_name_is_listed_before_other_matches()
+    {
+        _state.LiveFleet.Seed.SupportsConfig = true;
+        Type("9");
+        _state.View.ShowItem(_state, "cpu-busy");
+        var other = new ConfigItem(SampleConfig.FileRule) { Name = "a-cpu-busy-rule" };
+        _state.View.GetRequests(_state).Single().OnResponse(new ConfigList { Items = { other, SampleConfig.FileRule } });
+        Type("g");
+
+        Assert.Matches(@"│ cpu-busy .*\n│ a-cpu-busy-rule", ScreenText);
+    }
+
+    [Fact]
     public void The_list_command_truncates_a_long_query_to_one_line()
     {
         var item = new ConfigItem { Source = ConfigItemSource.Store, Body = $$"""{"query":"a\n  / {{new string('b', 400)}}"}""" };
