@@ -140,7 +140,7 @@ internal abstract partial class EntryForm : ConfigChangeForm
     {
         _name.Text = previous._name.Text;
         ShowAdvanced.Text = previous.ShowAdvanced.Text;
-        TypeField.Text = _groups.ContainsKey(previous.TypeField.Text) ? previous.TypeField.Text : TypeField.Text;
+        TypeField.Edit(_groups.ContainsKey(previous.TypeField.Text) ? previous.TypeField.Text : TypeField.Text);
         return CopyChanges(previous.Settings, Settings);
     }
 
