@@ -28,7 +28,7 @@ internal sealed class NodeDetailMetrics
             .ThenBy(p => p.Activity.Device, NaturalOrder.Comparer)];
         var applications = GetAttributeValues("application.up", "application").ToHashSet(StringComparer.Ordinal);
         Applications = [.. applications
-            .Select(name => new ApplicationStatus(
+            .Select(name => new ApplicationHealth(
                 name, Find("application.up", ("application", name)), Find(ApplicationErrorMetric.Name, ("application", name))))
             .OrderBy(a => a.Up != 0)
             .ThenBy(a => a.Name, NaturalOrder.Comparer)];
@@ -58,7 +58,7 @@ internal sealed class NodeDetailMetrics
     public IReadOnlyList<DevicePort> Ports { get; }
 
     /// <summary>The monitored applications. Those that are down come first.</summary>
-    public IReadOnlyList<ApplicationStatus> Applications { get; }
+    public IReadOnlyList<ApplicationHealth> Applications { get; }
 
     /// <summary>The metrics without a dot in their name, except for those that were scraped from an application.</summary>
     public IReadOnlyList<CustomMetric> CustomMetrics { get; }
@@ -251,4 +251,4 @@ internal readonly record struct TemperatureReading(string Name, double Celsius);
 internal sealed record CustomMetric(string Name, string Value);
 
 /// <param name="Up">1 if the application responds, 0 if it does not, or NaN if it is unknown.</param>
-internal sealed record ApplicationStatus(string Name, double Up, double ErrorCode);
+internal sealed record ApplicationHealth(string Name, double Up, double ErrorCode);

@@ -88,7 +88,7 @@ internal sealed class NodeTables
         },
     };
 
-    private readonly ViewTable<ApplicationStatus> _applications = new()
+    private readonly ViewTable<ApplicationHealth> _applications = new()
     {
         { new("", 10, 12, 24, 0), (cell, application, _) => cell.DrawText(application.Name, cell.DefaultStyle) },
         { new("", 10, 20, 30, 0), (cell, application, _) => DrawApplicationState(cell, application) },
@@ -138,7 +138,7 @@ internal sealed class NodeTables
         _customMetrics.Draw(screen, RemovePadding(inner), state.Node.Metrics!.CustomMetrics, state, theme);
 
     /// <summary>Avoids the word "up", because a server that refuses the agent's login also responds.</summary>
-    private static void DrawApplicationState(TableCell cell, ApplicationStatus application)
+    private static void DrawApplicationState(TableCell cell, ApplicationHealth application)
     {
         var (text, color) = application.Up switch
         {
