@@ -23,8 +23,8 @@ internal sealed class AlertTable(ulong seedIncarnation)
     /// <summary>Gets or sets the notification warnings for the next update.</summary>
     public IReadOnlyList<NotificationWarning> Warnings { get; set; } = [];
 
-    /// <summary>Gets all open alerts as of the most recent change, or null before the first update. Not truncated like the rows.</summary>
-    public OpenAlerts? OpenAlerts { get; private set; }
+    /// <summary>Gets all open alerts as of the most recent change. Unlike the rows, they are not truncated.</summary>
+    public OpenAlerts OpenAlerts { get; private set; } = new(null, []);
 
     /// <summary>Returns the row key: the alert ID, or the rule, node and instance for a pending alert that has no ID yet.</summary>
     public static string GetRowKey(AlertInfo alert) => alert.Id.Length > 0 ? alert.Id : AlertsState.GetKey(alert).ToString();
@@ -43,8 +43,8 @@ internal sealed class AlertTable(ulong seedIncarnation)
             Troubles = { receiverErrors },
             Warnings = { Warnings },
         };
-        var hasChanged = Update(alerts, summary);
-        OpenAlerts = hasChanged || OpenAlerts is null ? new OpenAlerts(open, Warnings) : OpenAlerts;
+        var hasChanged = Update(alerts, summary) || OpenAlerts.Alerts is null;
+        OpenAlerts = hasChanged ? new OpenAlerts(open, Warnings) : OpenAlerts;
         return hasChanged;
     }
 

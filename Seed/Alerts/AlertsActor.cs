@@ -225,6 +225,7 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
 
     private void ReloadRules()
     {
+        _dependencies.Fleet.Tell(_table.OpenAlerts, Self); // Lets the fleet actor recover from a restart.
         if (_rulesReloader.TryReload(ApplyRules))
         {
             _dependencies.Fleet.Tell(new WarningRaised(SeedPaths.Alerts + "-rules", _rulesReloader.Warning), Self);
@@ -235,8 +236,6 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
                 RefreshView();
             }
         }
-
-        PublishOpenAlerts();
     }
 
     private void ApplyRules(RuleSet rules)
@@ -255,19 +254,10 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
 
     private void UpdateView(ClockReading now)
     {
-        var isFirstUpdate = _table.OpenAlerts is null;
-        if (_table.Update(_engine.Suppressions, _engine.ReceiverErrors, _rulesReloader.Error, now.WallMs) || isFirstUpdate)
+        if (_table.Update(_engine.Suppressions, _engine.ReceiverErrors, _rulesReloader.Error, now.WallMs))
         {
             _subscribers.RespondToAll();
-            PublishOpenAlerts();
-        }
-    }
-
-    private void PublishOpenAlerts()
-    {
-        if (_table.OpenAlerts is { } alerts)
-        {
-            _dependencies.Fleet.Tell(alerts, Self);
+            _dependencies.Fleet.Tell(_table.OpenAlerts, Self);
         }
     }
 

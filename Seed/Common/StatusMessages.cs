@@ -1,8 +1,8 @@
 namespace ClusterMonitor.Seed.Common;
 
 /// <summary>Sent to the fleet actor when the alerts change, and periodically so that it recovers from a restart.</summary>
-/// <param name="Alerts">All open alerts with their suppressions, excluding pending alerts.</param>
-internal sealed record OpenAlerts(IReadOnlyList<AlertInfo> Alerts, IReadOnlyList<NotificationWarning> Warnings);
+/// <param name="Alerts">All open alerts with their suppressions, excluding pending alerts. Null while they are loading.</param>
+internal sealed record OpenAlerts(IReadOnlyList<AlertInfo>? Alerts, IReadOnlyList<NotificationWarning> Warnings);
 
 /// <summary>Sent to the fleet actor when a check changes, and periodically so that it recovers from a restart.</summary>
 internal sealed record CheckStates(IReadOnlyList<CheckState> Checks);

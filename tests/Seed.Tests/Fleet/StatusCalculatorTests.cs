@@ -92,6 +92,27 @@ public sealed class StatusCalculatorTests
     }
 
     [Fact]
+    public void A_large_fleet_is_recalculated_only_after_a_change_and_at_most_once_per_second()
+    {
+        var table = new FleetTable();
+        foreach (var node in Enumerable.Range(0, 10_000).Select(CreateNode))
+        {
+            table.Apply(new NodeStatusChanged(node.Id, node.Identity, node.Status));
+        }
+
+        var cache = new StatusCache(table, "0.2.0", int.MaxValue);
+        var healthy = cache.Get(scope: null, nowMs: 0);
+        table.Apply(new NodeStatusChanged("n0", null, new NodeStanding(_nodes[0].Status) { Availability1H = 0.5 }));
+        Assert.Same(healthy, cache.Get(scope: null, nowMs: 5_000));
+
+        table.Apply(new NodeStatusChanged("n0", null, new NodeStanding { State = AvailabilityDown }));
+        Assert.Equal("n0 is down", cache.Get(scope: null, nowMs: 5_000).Text);
+        table.Apply(new NodeStatusChanged("n1", null, new NodeStanding { State = AvailabilityDown }));
+        Assert.Equal("n0 is down", cache.Get(scope: null, nowMs: 5_999).Text);
+        Assert.Equal("2 nodes down", cache.Get(scope: null, nowMs: 6_000).Text);
+    }
+
+    [Fact]
     public void A_scope_hides_other_nodes_checks_and_warnings()
     {
         _nodes[0].Status.State = AvailabilityDown;

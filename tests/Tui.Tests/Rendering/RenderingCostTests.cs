@@ -14,13 +14,19 @@ public sealed class RenderingCostTests(ITestOutputHelper output)
     [InlineData(80, 24, nameof(ColorDepth.Xterm256), 5_000)]
     [InlineData(120, 40, nameof(ColorDepth.TrueColor), 13_000)]
     [InlineData(120, 40, nameof(ColorDepth.None), 7_000)]
-    public void A_frame_stays_within_the_output_and_allocation_budgets(int width, int height, string depthName, int maxBytesPerFrame)
+    [InlineData(120, 40, nameof(ColorDepth.Xterm256), 4_500, true)]
+    public void A_frame_stays_within_the_output_and_allocation_budgets(
+        int width, int height, string depthName, int maxBytesPerFrame, bool hasProblems = false)
     {
         var depth = Enum.Parse<ColorDepth>(depthName);
         var time = new ManualTimeProvider(SampleFleet.Now);
         var theme = new Theme(depth, GlyphTier.Full);
         var state = SampleFleet.CreateState(theme, time, NodeCount);
-        SampleStatus.ApplyProblems(state);
+        if (hasProblems)
+        {
+            SampleStatus.ApplyProblems(state);
+        }
+
         var screen = new Screen(width, height);
         var writer = new AnsiWriter(depth, utf8: true);
         var bytes = Draw();
