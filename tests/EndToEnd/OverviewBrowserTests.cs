@@ -51,7 +51,7 @@ public sealed class OverviewBrowserTests : WebUiTestBase
 
         await agent.KillAsync();
         await WaitForExpressionAsync(
-            $"{Names}[0] === 'b' && document.querySelector('tr.down .badge') && /^1 node (unreachable|down)/.test(document.title)");
+            $"{Names}[0] === 'b' && document.querySelector('tr.down .badge') && /^b is (unreachable|down)/.test(document.title)");
         await WaitForExpressionAsync("document.querySelector('[data-count=nodes_down]').textContent === '1 down'");
 
         // This event triggers every poll. The outage bars and the alert timeline must not reuse the data from before the outage.
