@@ -50,7 +50,7 @@ internal static class DashboardCommand
         {
             throw new UserError(
                 "the dashboard requires a terminal; in scripts, use `clustermonitor node list`, `clustermonitor event list`, "
-                    + "`clustermonitor metric history` or `clustermonitor dashboard frame`");
+                    + "`clustermonitor metric history` or `clustermonitor dashboard frame`; over SSH, use `ssh -t`");
         }
 
         if (GetEnvironmentVariable("TERM") is null or "" or "dumb")

@@ -24,6 +24,11 @@ internal sealed class FormTextField : TextField
         // Ctrl+C and Ctrl+Z are reserved as global dashboard shortcuts.
         KeyBindings.Remove(Key.C.WithCtrl);
         KeyBindings.Remove(Key.Z.WithCtrl);
+
+        // The readline keys that the command line and the filter also accept.
+        KeyBindings.ReplaceCommands(Key.U.WithCtrl, Command.DeleteAll);
+        KeyBindings.ReplaceCommands(Key.W.WithCtrl, Command.KillWordLeft);
+        KeyBindings.ReplaceCommands(Key.A.WithCtrl, Command.LeftStart);
         TextChanged += (_, _) =>
         {
             if (!_isLoading)

@@ -37,7 +37,8 @@ internal sealed class FormView : View
         _state = state;
         _theme = theme;
         _onChanged = onChanged;
-        _saveAction = form.Actions.FirstOrDefault(action => action.Name == "Save");
+        _saveAction = form.Actions.FirstOrDefault(
+            action => action.Name == "Save" || action.Name.StartsWith("Create ", StringComparison.Ordinal));
         CanFocus = true;
         form.FieldToFocus ??= form.Fields.FirstOrDefault(field => field.IsVisible);
         foreach (var action in form.Actions)
@@ -103,7 +104,9 @@ internal sealed class FormView : View
         var bounds = FrameToScreen();
         var area = new Rect(bounds.X, bounds.Y, bounds.Width, bounds.Height);
         screen.Fill(area, _theme.IsMonochrome ? Rgb.Default : _theme.Panel);
-        var keys = _lines.Count == 0 ? "Esc cancel" : _saveAction is null ? "Tab next  Esc cancel" : "Tab next  Ctrl+S save  Esc cancel";
+        var keys = _lines.Count == 0 ? (Form.Actions.Any(action => action.Name == "Close") ? "Esc close" : "Esc cancel")
+            : _saveAction is null ? "Tab next  Esc cancel"
+            : $"Tab next  Ctrl+S {(_saveAction.Name == "Save" ? "save" : "create")}  Esc cancel";
         var inner = Panel.Draw(screen, area, _theme, Form.Title, keys, highlighted: true);
         DrawFields(screen, inner);
 

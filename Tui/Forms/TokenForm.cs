@@ -1,7 +1,13 @@
+using System.Text.Json.Nodes;
+using ClusterMonitor.Tui.Commands.Access;
+using ClusterMonitor.Tui.Forms.Config;
+
 namespace ClusterMonitor.Tui.Forms;
 
 internal sealed class TokenForm : Form
 {
+    private const string SecretNotice = "The join command contains a secret single-use token.";
+
     private readonly FormField _role = new("Role", "agent", "Space selects agent (monitored node) or dashboard (viewer)")
     {
         Options = ["agent", "dashboard"],
@@ -9,8 +15,13 @@ internal sealed class TokenForm : Form
     private readonly FormField _lifetime = new("Expires in", "1h", "Lifetime of the single-use token, such as 10m, 1h or 7d");
     private readonly FormField _namePattern = new("Name", "*", "Pattern that the name must match, such as * or web-*");
     private readonly FormField _allowLogs;
+    private readonly FormField _address;
 
     private string? _joinCommand;
+    private bool _isLocalOnly;
+
+    /// <summary>The seed's remote-agents entry, or null if it has not been loaded.</summary>
+    private ConfigItem? _listener;
 
     public TokenForm(AppState state)
     {
@@ -19,13 +30,15 @@ internal sealed class TokenForm : Form
             IsCheckBox = true,
             IsApplicable = () => _role.Text == "agent",
         };
-        Fields = [_role, _lifetime, _namePattern, _allowLogs];
+        _isLocalOnly = HostAddress.IsLoopback(state.LiveFleet.Seed.Address);
+        _address = new FormField("Seed address", "", "The DNS name or IP address at which other machines reach the seed")
+        {
+            Default = "local connections only",
+            IsApplicable = () => _isLocalOnly && GetRemoteAccessBlocker(state) is null,
+        };
+        Fields = [_role, _lifetime, _namePattern, _allowLogs, _address];
         Actions = [new FormAction("Create join command", CreateToken), new FormAction("Copy", CopyJoinCommand)];
-        Message = new FormMessage(
-            "The join command contains a secret single-use token."
-            + (HostAddress.IsLoopback(state.LiveFleet.Seed.Address)
-                ? "\nThis seed accepts only local connections. To add another machine, first restart the seed with --host 0.0.0.0."
-                : ""));
+        Message = CreateInitialMessage(state);
     }
 
     public override string Title => "Add node";
@@ -33,6 +46,38 @@ internal sealed class TokenForm : Form
     public override IReadOnlyList<FormField> Fields { get; }
 
     public override IReadOnlyList<FormAction> Actions { get; }
+
+    public override IEnumerable<SeedRequest> GetRequests(AppState state)
+    {
+        if (_isLocalOnly && _listener is null && state.LiveFleet.Seed.SupportsConfig)
+        {
+            var request = new GetConfig { Kind = EnrollmentCommands.ListenersKind, Name = EnrollmentCommands.RemoteAgents };
+            yield return new SeedRequest("remote agents", request, response =>
+            {
+                if (response is ConfigItem item)
+                {
+                    _listener = item;
+
+                    // A stored entry replaces the default one, which is disabled, instead of inheriting from it.
+                    _isLocalOnly &= !ConfigValueText.ParseBody(item.Body).IsEnabled();
+                    Message = Message.IsSuccess is null ? CreateInitialMessage(state) : Message;
+                }
+            })
+            { Interval = TimeSpan.FromSeconds(5) };
+        }
+    }
+
+    /// <summary>Returns what to do instead if this form cannot allow remote connections, or null if it can.</summary>
+    private string? GetRemoteAccessBlocker(AppState state) =>
+        !state.LiveFleet.Seed.SupportsConfig || _listener?.Source == ConfigItemSource.File ? "restart the seed with --host 0.0.0.0"
+        : state.IsAdmin == false ? "ask an admin to allow remote agents"
+        : null;
+
+    private string FormatLocalOnlyNotice(AppState state) =>
+        $"This seed accepts only local connections. To add another machine, {GetRemoteAccessBlocker(state) ?? "enter the seed address"}.";
+
+    private FormMessage CreateInitialMessage(AppState state) =>
+        new(_isLocalOnly ? $"{SecretNotice}\n{FormatLocalOnlyNotice(state)}" : SecretNotice);
 
     private void CopyJoinCommand(AppState state)
     {
@@ -51,14 +96,62 @@ internal sealed class TokenForm : Form
             return;
         }
 
-        SendCommand(
-            state,
-            new MakeToken { Role = _role.Text, ForMs = (long)lifetime.TotalMilliseconds, Names = _namePattern.Text.Trim() },
-            () =>
+        var request = new MakeToken { Role = _role.Text, ForMs = (long)lifetime.TotalMilliseconds, Names = _namePattern.Text.Trim() };
+        Message = new FormMessage("waiting for a response from the seed");
+        if (!_address.IsApplicable() || _address.Text.Trim().Length == 0)
+        {
+            RequestToken(state, request);
+            return;
+        }
+
+        var allowRemoteAgents = new PutConfig
+        {
+            Kind = EnrollmentCommands.ListenersKind,
+            Name = EnrollmentCommands.RemoteAgents,
+            Body = new JsonObject { ["address"] = _address.Text.Trim() }.ToJsonString(),
+        };
+        state.Send(state.WithUser(allowRemoteAgents), response =>
+        {
+            if (response is ConfigResult)
             {
-                var lines = UnifiedCli.ConvertJoinCommand(Message.Text).Split('\n');
-                _joinCommand = _allowLogs.IsApplicable() && _allowLogs.IsChecked ? $"sudo {lines[0]} --allow-logs" : lines[0];
-                Message = Message with { Text = string.Join('\n', lines.Skip(1).Prepend(_joinCommand)) };
-            });
+                RequestToken(state, request);
+            }
+            else if (response is QueryRefused refused && refused.Text.Split($"{allowRemoteAgents.Name}.address ", 2) is [_, var error])
+            {
+                _address.Error = error;
+                ShowFieldErrors();
+            }
+            else
+            {
+                ShowError(response);
+            }
+        });
     }
+
+    private void RequestToken(AppState state, MakeToken request) => state.Send(state.WithUser(request), response =>
+    {
+        if (response is not OperatorDone done)
+        {
+            ShowError(response);
+            return;
+        }
+
+        // For a loopback seed, the first line has an address that it does not listen on, and the last line is advice for the CLI.
+        var lines = done.Text.Split('\n');
+        var isLoopback = done.LoopbackCommand.Length > 0;
+        var hasAddress = _address.IsApplicable() && _address.Text.Trim().Length > 0;
+        var command = UnifiedCli.ConvertJoinCommand(isLoopback ? done.LoopbackCommand : lines[0]);
+        string[] notes = (isLoopback, hasAddress) switch
+        {
+            (true, true) => [.. lines[1..^1], "The seed failed to listen on all interfaces; see its log."],
+            (true, false) => [.. lines[1..^1], FormatLocalOnlyNotice(state)],
+            (false, true) => [.. lines[1..], "The seed now accepts remote connections. Allow its TCP port in the firewall."],
+            _ => lines[1..],
+        };
+        _joinCommand = _allowLogs.IsApplicable() && _allowLogs.IsChecked ? $"sudo {command} --allow-logs" : command;
+        Message = new FormMessage(string.Join('\n', notes.Prepend(_joinCommand)), !(isLoopback && hasAddress));
+    });
+
+    private void ShowError(object response) =>
+        Message = new FormMessage((response as QueryRefused)?.Text ?? AppState.UnknownOutcomeMessage, false);
 }

@@ -238,7 +238,7 @@ internal sealed class CommandLineInput(Func<AppState, IReadOnlyList<PaletteComma
     }
 
     private static IEnumerable<Suggestion> FilterSuggestions(IEnumerable<Suggestion> suggestions, string input) => suggestions
-        .Where(s => s.Text.Contains(input, StringComparison.OrdinalIgnoreCase))
+        .Where(s => s.Matches(input))
         .OrderBy(s => !s.Text.Equals(input, StringComparison.OrdinalIgnoreCase))
         .ThenBy(s => !s.Text.StartsWith(input, StringComparison.OrdinalIgnoreCase))
         .Take(MaxSuggestions);
@@ -248,4 +248,11 @@ internal sealed class CommandLineInput(Func<AppState, IReadOnlyList<PaletteComma
 }
 
 /// <param name="Open">Opens the item that was found by name. Null for commands and their arguments.</param>
-internal readonly record struct Suggestion(string Text, string Description, Action<AppState>? Open = null);
+internal readonly record struct Suggestion(string Text, string Description, Action<AppState>? Open = null)
+{
+    /// <summary>Gets another name by which the suggestion is found.</summary>
+    public string Alias { get; init; } = "";
+
+    public bool Matches(string input) =>
+        Text.Contains(input, StringComparison.OrdinalIgnoreCase) || Alias.Contains(input, StringComparison.OrdinalIgnoreCase);
+}

@@ -134,17 +134,4 @@ internal abstract class Form
         state.LiveFleet.Seed.SupportsConfig
             ? new PutConfig { Kind = kind, Name = name, Body = body, Precondition = new ConfigPrecondition { IfNoneMatch = { "*" } } }
             : null;
-
-    protected void SendCommand(AppState state, IMessage command, Action? onSuccess = null)
-    {
-        Message = new FormMessage("waiting for a response from the seed");
-        state.SendCommand(command, (text, succeeded) =>
-        {
-            Message = new FormMessage(text, succeeded);
-            if (succeeded)
-            {
-                onSuccess?.Invoke();
-            }
-        });
-    }
 }

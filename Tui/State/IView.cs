@@ -43,6 +43,11 @@ internal interface IView
     /// <summary>Selects an item that is known to exist, even if the view has not loaded it yet.</summary>
     void ShowItem(AppState state, string name) => ApplyArgument(state, name);
 
+    /// <summary>Selects an entry that the user has just added if this view lists it, so that the next key acts on that entry.</summary>
+    void OnEntryAdded(AppState state, string kindName, string name)
+    {
+    }
+
     /// <summary>Returns true if the view's data has been loaded from the seed.</summary>
     bool IsReady(AppState state);
 

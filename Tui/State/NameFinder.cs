@@ -17,6 +17,9 @@ internal sealed class NameFinder
     private string? _nextChecksPage;
     private bool _areRulesLoaded;
 
+    /// <summary>Returns the other name by which a rule is found. The node list shows file system usage as "disk".</summary>
+    public static string GetRuleAlias(string name) => name.Replace("filesystem", "disk", StringComparison.Ordinal);
+
     /// <summary>Reloads the checks and rules on next use, because the user may have just added one.</summary>
     public void Invalidate()
     {
@@ -28,7 +31,7 @@ internal sealed class NameFinder
         .Where(row => row.Name.Contains(text, StringComparison.OrdinalIgnoreCase))
         .Select(row => new Suggestion(row.Name, $"node, {row.State.Word()}", current => OpenNode(current, row.Id)))
         .OrderBy(s => s.Text, NaturalOrder.Comparer)
-        .Concat(_checks.Concat(_applications).Concat(_rules).Where(s => s.Text.Contains(text, StringComparison.OrdinalIgnoreCase)));
+        .Concat(_checks.Concat(_applications).Concat(_rules).Where(s => s.Matches(text)));
 
     /// <param name="onLoaded">Invoked after each response.</param>
     public IEnumerable<SeedRequest> GetRequests(AppState state, Action onLoaded)
@@ -90,7 +93,10 @@ internal sealed class NameFinder
     private void LoadRules(ConfigList? list)
     {
         _areRulesLoaded = true;
-        _rules = list is null ? _rules : [.. list.Items.Select(item => CreateSuggestion("rules", item.Name, "alert rule"))];
+        _rules = list is null ? _rules :
+        [
+            .. list.Items.Select(item => CreateSuggestion("rules", item.Name, "alert rule") with { Alias = GetRuleAlias(item.Name) }),
+        ];
     }
 
     private void LoadApplications(WorkloadList? list, DateTimeOffset now)

@@ -31,7 +31,8 @@ internal static class Footer
                 new Style(notice.IsSuccess ? theme.Success : theme.Warning));
         }
 
-        foreach (var (key, x) in ArrangeKeys(screen.Width, state, theme))
+        // A form captures all keys and lists its own in its title.
+        foreach (var (key, x) in state.Form is null ? ArrangeKeys(screen.Width, state, theme) : [])
         {
             var end = screen.DrawText(x, y, theme.FormatKeyName(key.Name), new Style(theme.Accent).Bold);
             screen.DrawText(end + 1, y, key.Label, new Style(theme.Muted));

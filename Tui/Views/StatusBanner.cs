@@ -3,8 +3,6 @@ namespace ClusterMonitor.Tui.Views;
 /// <summary>Draws the line below the header that shows connection errors and the seed's warnings.</summary>
 internal static class StatusBanner
 {
-    private const string FixHint = " (9 to fix)";
-
     /// <summary>Draws the banners and returns their height in lines.</summary>
     public static int Draw(Screen screen, int y, AppState state, Theme theme)
     {
@@ -45,7 +43,9 @@ internal static class StatusBanner
             buffer.TryWrite($" (+{warnings.Count - 1} more)", out moreLength);
         }
 
-        var hint = state.IsOperator && ViewCatalog.FindTab(state.View.Name)?.Name != "settings" && screen.Width >= 60 ? FixHint : "";
+        var hint = !state.IsOperator || ViewCatalog.FindTab(state.View.Name)?.Name == "settings" || screen.Width < 60 ? ""
+            : warnings[0].Kind == NotificationWarningKind.NoRoute ? " (type :routes)"
+            : " (type :receivers)";
         var text = warnings[0].Text;
         var width = Math.Min(DisplayWidth.GetTextWidth(text), screen.Width - 4 - moreLength - hint.Length);
         screen.Put(1, y, '!', new Style(theme.Warning).Bold);

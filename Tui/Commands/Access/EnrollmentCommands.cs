@@ -9,8 +9,8 @@ namespace ClusterMonitor.Tui.Commands.Access;
 internal static class EnrollmentCommands
 {
     private const string Viewer = "viewer";
-    private const string ListenersKind = "listeners";
-    private const string RemoteAgents = "remote-agents";
+    public const string ListenersKind = "listeners";
+    public const string RemoteAgents = "remote-agents";
 
     public static string[] TokenHeader => ["TOKEN", "ROLE", "STATE", "USED", "NAMES", "EXPIRES"];
 

@@ -44,6 +44,10 @@ internal abstract class ConfigChangeForm : Form
                 var warnings = ((response as ConfigResult)?.Warnings ?? []).Concat(GetWarnings(state)).Distinct().ToList();
                 state.Form = warnings.Count > 0 ? new MessageForm(Title, string.Join("\nWarning: ", warnings.Prepend(successText))) : null;
                 state.Notice = (response is OperatorDone ? text : successText, true);
+                if (request is PutConfig { Precondition.IfNoneMatch.Count: > 0 } added)
+                {
+                    state.View.OnEntryAdded(state, added.Kind, added.Name);
+                }
             }
         });
     }

@@ -41,7 +41,7 @@ internal class LoadedEntry(ConfigItem item)
     /// <summary>Gets the source without the location of a file.</summary>
     public string SourceKind => item.Source == ConfigItemSource.File ? "file" : Source;
 
-    public bool Matches(string filter) =>
+    public virtual bool Matches(string filter) =>
         $"{Name} {SourceKind} {ConfigValueText.Format(Settings)}".Contains(filter, StringComparison.OrdinalIgnoreCase);
 
     /// <summary>The seed reports no status for a paused check, so its target is read from the entry.</summary>

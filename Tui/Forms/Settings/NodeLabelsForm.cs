@@ -25,7 +25,7 @@ internal sealed class NodeLabelsForm : SettingsForm
         Actions = [new FormAction("Save", Save)];
         var reported = node.Identity.Labels.Select(label => $"{label.Key}={label.Value}").Except(assigned).Order(StringComparer.Ordinal);
         Message = new FormMessage(
-            $"These labels override those that the agent reports: {string.Join(", ", reported.DefaultIfEmpty("none"))}");
+            string.Join(", ", reported) is { Length: > 0 } text ? $"These labels override those that the agent reports: {text}" : "");
     }
 
     public override string Title => $"Labels of {_nodeName}";

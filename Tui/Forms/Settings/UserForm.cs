@@ -59,6 +59,7 @@ internal sealed class UserForm : SettingsForm
             else if (state.Form is null || state.Form == form)
             {
                 state.Form = new SignInLinkForm(link, state.Clock);
+                state.View.OnEntryAdded(state, SettingsKinds.Users.Name, request.Name);
             }
         });
     }

@@ -67,6 +67,9 @@ internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.N
     /// <summary>Returns true for a check that is listed from its configuration, because the seed reports no status for it.</summary>
     public static bool IsPaused(ServiceInfo check) => ReferenceEquals(check.Standing, PausedStatus);
 
+    public static string FormatState(ServiceInfo check) =>
+        IsPaused(check) ? "paused" : check.Standing.State == AvailabilityJoining ? "pending" : check.Standing.State.Word();
+
     public void SetPaused(ConfigList list)
     {
         _paused = [.. list.Items.Select(item => new LoadedEntry(item)).Where(e => !e.IsEnabled).Select(entry => entry.ToPausedCheck())];
@@ -110,7 +113,7 @@ internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.N
     private bool MatchesFilter(ServiceInfo check)
     {
         return Filter.Length == 0 || ContainsFilter(check.Name) || ContainsFilter(check.Target)
-            || ContainsFilter(IsPaused(check) ? "paused" : check.Standing.State.Word())
+            || ContainsFilter(FormatState(check))
             || ContainsFilter(check.Standing.Reason);
 
         bool ContainsFilter(string text) => text.Contains(Filter, StringComparison.OrdinalIgnoreCase);

@@ -74,6 +74,14 @@ internal sealed class ChecksView : IView
 
     public void ShowItem(AppState state, string name) => _list.Reveal(name);
 
+    public void OnEntryAdded(AppState state, string kindName, string name)
+    {
+        if (kindName == ConfigKind.Checks.Name)
+        {
+            _list.Reveal(name);
+        }
+    }
+
     public bool IsReady(AppState state) => _list.IsLoaded && (ActiveCheck is not { } check || _chart.IsReady(check));
 
     public IEnumerable<SeedRequest> GetRequests(AppState state)
@@ -156,7 +164,8 @@ internal sealed class ChecksView : IView
         }
         else
         {
-            cell.DrawState(check.Standing.State);
+            var state = check.Standing.State;
+            cell.DrawLabel(cell.Theme.GetStateGlyph(state), CheckRowList.FormatState(check), cell.Theme.GetStateColor(state));
         }
     }
 

@@ -44,6 +44,9 @@ internal sealed class RuleRow(ConfigItem item) : LoadedEntry(item)
     public IEnumerable<string> Overrides => ((Settings.Find(["overrides"]) as HoconObject)?.Fields ?? [])
         .Select(nodes => $"{nodes.Key}: {FormatSettings((nodes.Value as HoconObject)?.Fields ?? [])}");
 
+    public override bool Matches(string filter) =>
+        base.Matches(filter) || NameFinder.GetRuleAlias(Name).Contains(filter, StringComparison.OrdinalIgnoreCase);
+
     private static string FormatSettings(IEnumerable<KeyValuePair<string, HoconValue>> fields) => string.Join(
         ", ",
         fields.Where(f => f.Value is not HoconScalar { IsNull: true }).Select(f => $"{f.Key} = {ConfigValueText.Format(f.Value)}"));

@@ -38,10 +38,10 @@ internal sealed class RulesView : EntryListView<RuleRow>
     {
         { new("RULE", 23, 24, 40, 0), DrawName },
         { new("STATE", 9, 9, 11, 1), DrawState },
-        { new("SERIES", 6, 6, 7, 2, RightAligned: true), (cell, rule, _) => cell.DrawNumber(rule.SeriesCount, cell.MutedStyle) },
+        { new("SERIES", 6, 6, 7, 4, RightAligned: true), (cell, rule, _) => cell.DrawNumber(rule.SeriesCount, cell.MutedStyle) },
         { new("SEVERITY", 8, 8, 8, 5, MinTableWidth: 96), (cell, rule, _) => cell.DrawText(rule.Severity, cell.MutedStyle) },
         { new("CONDITION", 16, 40, 400, 3), (cell, rule, _) => cell.DrawText(rule.Condition, cell.DefaultStyle) },
-        { new("THRESHOLD", 9, 9, 12, 4), (cell, rule, _) => cell.DrawText(rule.Threshold, cell.DefaultStyle) },
+        { new("THRESHOLD", 9, 9, 12, 2), (cell, rule, _) => cell.DrawText(rule.Threshold, cell.DefaultStyle) },
         { new("FOR", 4, 4, 6, 6, MinTableWidth: 96), (cell, rule, _) => cell.DrawText(rule.Duration, cell.MutedStyle) },
         { new("SOURCE", 8, 8, 8, 2), (cell, rule, _) => cell.DrawText(rule.SourceKind, cell.MutedStyle) },
     };

@@ -16,6 +16,7 @@ internal abstract class EntryListView<TRow>(ConfigKind kind) : IView
     private List<TRow>? _entries;
     private string _filter = "";
     private string _error = "";
+    private string? _pendingSelection;
 
     public string Name => kind.Name;
 
@@ -60,6 +61,15 @@ internal abstract class EntryListView<TRow>(ConfigKind kind) : IView
     {
         SetFilter(state, name);
         _list.Select(0);
+    }
+
+    public void OnEntryAdded(AppState state, string kindName, string name)
+    {
+        if (kindName == kind.Name)
+        {
+            _pendingSelection = name;
+            SetFilter(state, "");
+        }
     }
 
     public bool IsReady(AppState state) => _entries is not null || GetError(state).Length > 0;
@@ -130,8 +140,16 @@ internal abstract class EntryListView<TRow>(ConfigKind kind) : IView
         })
         { Interval = PollInterval };
 
-    protected void Refresh(AppState state) => _list.SetRows(
-        [.. GetRows(state).Where(row => _filter.Length == 0 || row.Matches(_filter)).OrderByDescending(row => row.Name == _filter)]);
+    protected void Refresh(AppState state)
+    {
+        _list.SetRows(
+            [.. GetRows(state).Where(row => _filter.Length == 0 || row.Matches(_filter)).OrderByDescending(row => row.Name == _filter)]);
+        if (_pendingSelection is { } name && _list.Rows.FirstOrDefault(row => row.Name == name) is { } added)
+        {
+            _list.TrySelect(added);
+            _pendingSelection = null;
+        }
+    }
 
     /// <summary>Creates a key that requires the operator role and acts on the selected row.</summary>
     protected KeyboardShortcut CreateKey(Key key, string label, int position, Action<AppState, TRow> run) =>

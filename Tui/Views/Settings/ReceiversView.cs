@@ -53,7 +53,8 @@ internal sealed class ReceiversView : EntryListView<LoadedEntry>
     [
         ("Error", GetStatus(row)?.Error ?? ""),
         ("Queued", GetStatus(row) is { Queued: > 0 } status ? Quantity.Say(status.Queued, "{notification}") : ""),
-        ("Destination", row.Destination is "" ? row.Format("type") : $"{row.Format("type")}, {row.Destination}"),
+        ("Type", row.Format("type")),
+        ("Destination", row.Destination),
         ("Quiet hours", string.Join(", ", SettingText.GetTerms(row.Settings.Find(["quiet"])))),
         ("Reports", row.Format("report")),
     ];

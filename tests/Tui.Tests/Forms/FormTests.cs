@@ -176,6 +176,68 @@ public sealed class FormTests : WindowTestBase
     }
 
     [Fact]
+    public void The_token_form_allows_remote_agents_before_it_creates_the_token()
+    {
+        (_state.LiveFleet.Seed.Address, _state.LiveFleet.Seed.SupportsConfig) = ("127.0.0.1:4053", true);
+        Type("N\t\t\t\tseed.example" + CtrlS);
+        var put = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<PutConfig>().Single();
+        Assert.Equal(("listeners", "remote-agents", """{"address":"seed.example"}"""), (put.Kind, put.Name, put.Body));
+        Assert.Empty(_sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<MakeToken>());
+
+        Respond(put, new ConfigResult());
+        var request = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<MakeToken>().Single();
+        Respond(request, new OperatorDone { Text = "NodeAgent join seed.example:4053 --token cm1.example" });
+        Assert.Matches("(?s)agent join seed.example:4053.*now accepts remote connections", ScreenText);
+    }
+
+    [Theory]
+    [InlineData(ConfigItemSource.Default, """{"enabled":false}""", "enter the seed address.")]
+    [InlineData(ConfigItemSource.File, """{"enabled":false}""", "restart the seed with --host 0.0.0.0.")]
+    [InlineData(ConfigItemSource.Store, """{"address":"seed.example"}""", "single-use token.")]
+    public void The_token_form_explains_how_to_allow_remote_agents(ConfigItemSource source, string body, string expected)
+    {
+        (_state.LiveFleet.Seed.Address, _state.LiveFleet.Seed.SupportsConfig) = ("127.0.0.1:4053", true);
+        var form = new TokenForm(_state);
+        form.GetRequests(_state).Single().OnResponse(new ConfigItem { Source = source, Body = body, DefaultBody = "enabled = false" });
+
+        Assert.EndsWith(expected, form.Message.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_join_command_of_a_local_seed_has_the_address_that_it_listens_on()
+    {
+        (_state.LiveFleet.Seed.Address, _state.LiveFleet.Seed.SupportsConfig) = ("127.0.0.1:4053", true);
+        Type("N" + CtrlS);
+        Respond(_sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<MakeToken>().Single(), new OperatorDone
+        {
+            Text = "NodeAgent join 192.0.2.1:4053 --token cm1.example\nthis seed only listens on 127.0.0.1",
+            LoopbackCommand = "NodeAgent join 127.0.0.1:4053 --token cm1.example",
+        });
+
+        Assert.Matches("(?s)agent join 127.0.0.1:4053.*enter the seed address", _state.Form!.Message.Text);
+    }
+
+    [Theory]
+    [InlineData("one two\u0015new", "new")]
+    [InlineData("\u0015", "")]
+    [InlineData("one two\u0017new", "one new")]
+    [InlineData("two\u0001one ", "one two")]
+    public void A_text_field_accepts_the_readline_keys(string keys, string expected)
+    {
+        Type("N\t\t" + keys);
+
+        Assert.Equal(expected, _state.Form!.Fields.Single(field => field.Label == "Name").Text);
+    }
+
+    [Fact]
+    public void The_footer_hides_the_keys_of_the_view_while_a_form_is_open()
+    {
+        Assert.Contains("q quit", ScreenText);
+        Type("N");
+        Assert.DoesNotContain("q quit", ScreenText);
+    }
+
+    [Fact]
     public void The_quit_form_requires_explicit_confirmation()
     {
         foreach (var (keys, shouldQuit) in new[] { ("\r", false), ("n", false), ("\ty", true) })

@@ -33,6 +33,22 @@ public sealed class RuleListTests() : WindowTestBase(80, 24)
     }
 
     [Fact]
+    public void A_search_for_disk_finds_the_file_system_rules()
+    {
+        _state.LiveFleet.Seed.SupportsConfig = true;
+        var rules = new ConfigList { Items = { new ConfigItem(SampleConfig.FileRule) { Name = "filesystem-full" } } };
+        Type(":disk");
+        Assert.DoesNotContain("filesystem-full", ScreenText);
+        Respond(GetActiveRequest<ListConfig>(), rules);
+        Assert.Contains("filesystem-full", ScreenText);
+
+        Type("\u0015rules disk\r");
+        _state.View.GetRequests(_state).Single().OnResponse(rules);
+        Type("g");
+        Assert.Matches(@"(?s)rules: disk.*│ filesystem-full", ScreenText);
+    }
+
+    [Fact]
     public void The_list_command_truncates_a_long_query_to_one_line()
     {
         var item = new ConfigItem { Source = ConfigItemSource.Store, Body = $$"""{"query":"a\n  / {{new string('b', 400)}}"}""" };

@@ -63,6 +63,33 @@ public sealed class SettingsTests : ViewTestBase
     }
 
     [Fact]
+    public void The_next_key_acts_on_the_entry_that_was_just_added()
+    {
+        Open("routes");
+        Type("N");
+        Set(("Name", "added"), ("Send to", "chat"));
+        var added = new ConfigItem { Name = "added", Source = ConfigItemSource.Store, Body = Save<PutConfig>().Body };
+        _state.View.GetRequests(_state).First().OnResponse(new ConfigList { Items = { SampleSettings.Find("routes", "critical"), added } });
+        Type("E");
+
+        Assert.Equal("added", Assert.IsType<GetConfig>(_state.PendingCommands.Dequeue().Request).Name);
+    }
+
+    [Fact]
+    public void A_new_check_is_selected_and_pending()
+    {
+        Open("checks");
+        Type("N");
+        _state.Form!.Fields.First(field => field.Label == "URL").Edit("https://www.example/");
+        var added = new ServiceInfo { Name = Save<PutConfig>().Name, Standing = new() { State = AvailabilityState.AvailabilityJoining } };
+        _state.View.GetRequests(_state).First().OnResponse(new ChecksFrame { Services = { added } });
+        Assert.Matches($"{added.Name} +. pending", ScreenText);
+        Type("E");
+
+        Assert.Equal(added.Name, Assert.IsType<GetConfig>(_state.PendingCommands.Dequeue().Request).Name);
+    }
+
+    [Fact]
     public void A_new_route_shows_all_errors_at_once()
     {
         Open("routes");

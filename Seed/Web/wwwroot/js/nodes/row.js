@@ -100,7 +100,9 @@ export function createNodeRow(name) {
     const isInMaintenance = maintenanceEnd > fleet.time;
     renderIfChanged(status, STATES[isInMaintenance && state === 'up' ? 'expected-off' : state], value => [renderStatus(value)]);
     status.title = isInMaintenance ? `In maintenance until ${formatDateTime(maintenanceEnd)}` : '';
-    renderIfChanged(alerts, fleet.alert[index], renderAlert);
+    renderIfChanged(alerts, { alert: fleet.alert[index], isInMaintenance }, ({ alert }) =>
+      // Narrow screens hide the status column.
+      !alert && isInMaintenance ? [h('span', { class: 'badge only-narrow' }, 'Maintenance')] : renderAlert(alert));
     renderIfChanged(labels, fleet.label_map[index], renderLabels);
     reason.hidden = hasValues;
     cpu.element.hidden = memory.element.hidden = disk.element.hidden = !hasValues;
