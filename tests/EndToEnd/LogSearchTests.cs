@@ -29,7 +29,7 @@ public sealed class LogSearchTests : WebUiTestBase
         await using var terminal = await TmuxTerminal.StartAsync(Fleet.Folder, 80, 24, $"XDG_STATE_HOME={Fleet.Folder}");
         await terminal.SendLineAsync($"{string.Join(' ', Programs.GetCommand(Programs.Tui))} --seed {Fleet.Address} --data {Fleet.Data}");
         await terminal.WaitForTextAsync("web-3");
-        (string, string)[] steps = [("L", "press / to search"), ("/timed", "timed"), ("Enter", Error), ("f", "live, 2 lines")];
+        (string, string)[] steps = [("8", "press / to search"), ("/timed", "timed"), ("Enter", Error), ("f", "live, 2 lines")];
         foreach (var (keys, expected) in steps)
         {
             await terminal.SendKeysAsync(keys);

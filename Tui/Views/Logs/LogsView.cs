@@ -60,7 +60,7 @@ internal sealed class LogsView : IView
     public static string? GetUnavailableReason(AppState state) => GetSelection(state) switch
     {
         (_, { Identity.IsDevice: true }) => "log search is not available for SNMP devices",
-        ({ NodeId: not "seed" }, null) => "no logs to search: this alert does not belong to a monitored node",
+        ({ NodeId: not "seed" }, null) => "this alert does not belong to a monitored node; press 8 to search all logs",
         _ => null,
     };
 
