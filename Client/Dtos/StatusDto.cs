@@ -42,6 +42,7 @@ internal readonly struct NotificationWarningDto(NotificationWarning warning)
         NotificationWarningKind.ReceiversPaused => "receivers-paused",
         NotificationWarningKind.RoutePaused => "route-paused",
         NotificationWarningKind.NoRoute => "no-route",
+        NotificationWarningKind.Silenced => "silenced",
         _ => "other",
     };
 

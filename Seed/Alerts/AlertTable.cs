@@ -1,5 +1,6 @@
 using ClusterMonitor.Seed.Alerts.Lifecycle;
 using ClusterMonitor.Seed.Alerts.Routing;
+using ClusterMonitor.Seed.Alerts.Rules;
 
 namespace ClusterMonitor.Seed.Alerts;
 
@@ -35,16 +36,17 @@ internal sealed class AlertTable(ulong seedIncarnation)
         var view = new AlertView(suppressions, ScopeMatcher.All);
         var open = view.OpenAlerts.ToList();
         var (alerts, counts) = SelectRows(view, open, nowMs);
+        List<NotificationWarning> warnings = [.. NotificationWarnings.Find(view.Silences, nowMs), .. Warnings];
         var summary = new AlertsFrame
         {
             RulesProblem = rulesError,
             Counts = counts,
             Silences = { view.Silences },
             Troubles = { receiverErrors },
-            Warnings = { Warnings },
+            Warnings = { warnings },
         };
         var hasChanged = Update(alerts, summary) || OpenAlerts.Alerts is null;
-        OpenAlerts = hasChanged ? new OpenAlerts(open, Warnings) : OpenAlerts;
+        OpenAlerts = hasChanged ? new OpenAlerts(open, warnings) : OpenAlerts;
         return hasChanged;
     }
 

@@ -23,7 +23,8 @@ internal static partial class ProblemGrouper
             {
                 var severity = node.IsUnavailable ? Severity.Critical : alert!.Severity;
                 var cause = new Cause(ProblemKind.Node, severity, status.State.Word(), Reason: "");
-                failures.Add(new Failure(cause, node.Identity.Name, status.SinceMs, status.Reason, node.Id, alert));
+                var sinceMs = node.IsUnavailable ? GetOutageStart(status.SinceMs, alert) : status.SinceMs;
+                failures.Add(new Failure(cause, node.Identity.Name, sinceMs, status.Reason, node.Id, alert));
             }
         }
 
@@ -41,7 +42,7 @@ internal static partial class ProblemGrouper
             }
 
             var cause = new Cause(ProblemKind.Check, Severity.Critical, check.State.Word(), LocationsRegex().Replace(check.Reason, ""));
-            failures.Add(new Failure(cause, check.Name, check.SinceMs, check.Reason, check.HostNodeId, alert));
+            failures.Add(new Failure(cause, check.Name, GetOutageStart(check.SinceMs, alert), check.Reason, check.HostNodeId, alert));
         }
 
         failures.AddRange(
@@ -72,6 +73,10 @@ internal static partial class ProblemGrouper
     private static AlertInfo? FindOutageAlert(IEnumerable<AlertInfo> alerts, long sinceMs) => alerts
         .Where(alert => alert.Metric.Length == 0 && (alert.Severity == Severity.Critical || alert.FiredMs >= sinceMs))
         .MaxBy(alert => (alert.Severity, alert.FiredMs));
+
+    /// <summary>A seed restart resets the state, but not the alert. A flapping alert also stays open between outages.</summary>
+    private static long GetOutageStart(long sinceMs, AlertInfo? alert) =>
+        alert is { Flapping: false } ? Math.Min(sinceMs, alert.FiredMs) : sinceMs;
 
     private static StatusProblem CreateProblem(
         List<Failure> failures, Dictionary<string, NodeStatus> nodes, Dictionary<string, int> hostedCheckCounts)

@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Seed.Alerts.Rules;
 
-/// <summary>Finds the receivers and routes that prevent notifications from being sent.</summary>
+/// <summary>Finds the receivers, routes and silences that prevent notifications from being sent.</summary>
 internal static class NotificationWarnings
 {
     private const string Prefix = "nobody will be notified";
@@ -18,9 +18,10 @@ internal static class NotificationWarnings
             };
         }
 
-        // A route without receivers drops alerts intentionally.
+        // No alert reaches the routes after a catch-all route, and a route without receivers drops alerts intentionally.
+        var reachableCount = rules.Routes.TakeWhile(route => route.Continue || !MatchesAll(route)).Count() + 1;
         var paused =
-            from route in rules.Routes
+            from route in rules.Routes.Take(reachableCount)
             let receivers = route.Steps[0].Receivers
             where !receivers.IsEmpty && receivers.All(rules.PausedReceivers.Contains)
             let escalates = route.Steps.Any(step => !step.Receivers.All(rules.PausedReceivers.Contains))
@@ -31,6 +32,15 @@ internal static class NotificationWarnings
             ? [.. paused, Create(NotificationWarningKind.NoRoute, $"{Prefix} of {alerts}")]
             : [.. paused];
     }
+
+    /// <summary>Returns a warning for each active silence that matches all alerts.</summary>
+    public static IEnumerable<NotificationWarning> Find(IEnumerable<SilenceInfo> silences, long nowMs) =>
+        from silence in silences
+        where silence is { AlertId: "", Rule: "" or "*", Node: "" or "*", Labels.Count: 0 }
+            && silence.FromMs <= nowMs && nowMs < silence.UntilMs
+        select Create(NotificationWarningKind.Silenced, $"{Prefix}: silence {silence.Id} matches all alerts");
+
+    private static bool MatchesAll(Route route) => route.Rule.All.IsEmpty && route.Severities.IsEmpty && !route.Labels.Keys.Any();
 
     private static string DescribePaused(ImmutableArray<string> receivers) =>
         receivers is [var name] ? $"receiver {name} is paused" : $"receivers {string.Join(", ", receivers)} are paused";

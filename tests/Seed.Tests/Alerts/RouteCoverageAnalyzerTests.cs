@@ -33,6 +33,10 @@ public sealed class RouteCoverageAnalyzerTests
     [InlineData("receivers { a.enabled = false, b {} }", null)]
     [InlineData("receivers.a {}, routes = [{ receivers = [] }]", null)]
     [InlineData("receivers { a.enabled = false, b {} }, routes = [{ receivers = [a, b] }]", null)]
+    [InlineData("receivers { a.enabled = false, b {} }, routes = [{ receivers = b }, { receivers = a }]", null)]
+    [InlineData(
+        "receivers { a.enabled = false, b {} }, routes = [{ match.rule = y, receivers = b }, { receivers = a }]",
+        "nobody will be notified by route file-2: receiver a is paused")]
     [InlineData(
         "receivers { a.enabled = false, b {} }, routes = [{ receivers = b, enabled = false }, { receivers = a }]",
         "nobody will be notified by route file-2: receiver a is paused")]
@@ -47,6 +51,14 @@ public sealed class RouteCoverageAnalyzerTests
         "nobody will be notified of alerts that match no route: add a catch-all route")]
     public void Reports_why_nobody_will_be_notified(string config, string? expected) => Assert.Equal(
         expected, NotificationWarnings.Find(AlertScenario.ParseRules($"rules.x.state = down\n{config}")).SingleOrDefault()?.Text);
+
+    [Theory]
+    [InlineData("*", "", 5, true)]
+    [InlineData("*", "web-*", 5, false)]
+    [InlineData("disk", "*", 5, false)]
+    [InlineData("*", "*", 10, false)]
+    public void Reports_a_silence_that_matches_all_alerts(string rule, string node, long nowMs, bool isReported) =>
+        Assert.Equal(isReported, NotificationWarnings.Find([new SilenceInfo { Rule = rule, Node = node, UntilMs = 10 }], nowMs).Any());
 
     private static IEnumerable<string> GetWarnings(string routes) =>
         RouteCoverageAnalyzer.GetWarnings(AlertScenario.ParseRules($"{Rules}routes = [ {routes} ]"));

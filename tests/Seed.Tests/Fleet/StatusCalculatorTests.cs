@@ -126,6 +126,19 @@ public sealed class StatusCalculatorTests
     }
 
     [Fact]
+    public void A_seed_restart_does_not_reset_the_start_of_an_outage()
+    {
+        _nodes[0].Status.State = AvailabilityDown;
+        AddAlert("n0", "node-down", Severity.Critical);
+        AddCheck("shop", "HTTP 502");
+        _alerts.ForEach(alert => alert.FiredMs = 5);
+        Assert.Equal([5, 5], Current.Problems.Select(problem => problem.SinceMs));
+
+        _alerts.ForEach(alert => alert.Flapping = true);
+        Assert.Equal([SinceMs, SinceMs], Current.Problems.Select(problem => problem.SinceMs));
+    }
+
+    [Fact]
     public void A_past_status_shows_alerts_as_they_were_at_that_time()
     {
         _nodes[0].Status.State = AvailabilityDown;

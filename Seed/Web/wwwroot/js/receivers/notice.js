@@ -15,7 +15,9 @@ function renderNotice(warnings) {
     h('div', { class: 'grow' }, ...warnings.map(({ text }) => h('div', {}, `${text[0].toUpperCase()}${text.slice(1)}.`))),
     warnings[0].kind === 'no-receivers' || warnings[0].kind === 'receivers-paused'
       ? h('button', { class: 'btn sm', 'data-needs': 'configure', onclick: () => addReceiver().catch(showErrorToast) }, 'Add receiver')
-      : h('a', { class: 'btn sm', href: 'settings#routes' }, 'Show routes'));
+      : warnings[0].kind === 'silenced'
+        ? h('a', { class: 'btn sm', href: 'alerts' }, 'Show alerts')
+        : h('a', { class: 'btn sm', href: 'settings#routes' }, 'Show routes'));
   return content;
 }
 
