@@ -14,6 +14,9 @@ internal sealed record MaintenanceDraft(string Nodes, string Days, string StartT
     /// <summary>Gets the text shown on the status page. If empty, the window is not shown there.</summary>
     public string Announcement { get; init; } = "";
 
+    /// <summary>Gets the name patterns and label terms in <see cref="Nodes"/>.</summary>
+    public IReadOnlyList<string> NodeTerms { get => field ?? Split(Nodes, ' ', ','); init; }
+
     /// <summary>Parses the syntax shown in <see cref="Example"/>. Returns null if the start time or the duration is missing.</summary>
     /// <param name="text">The text after <c>every</c>.</param>
     public static MaintenanceDraft? Parse(string nodes, string text, string zone)
@@ -56,7 +59,7 @@ internal sealed record MaintenanceDraft(string Nodes, string Days, string StartT
             ("public", FreeTextTruncator.Truncate(Announcement)),
         ];
         var origin = new HoconOrigin("", 0, 0);
-        var terms = Split(Nodes, ' ', ',').ToLookup(term => term.Contains('=', StringComparison.Ordinal));
+        var terms = NodeTerms.ToLookup(term => term.Contains('=', StringComparison.Ordinal));
         List<KeyValuePair<string, HoconValue>> selector = [new("name", CreateArray(terms[false]))];
         if (terms.Contains(true))
         {

@@ -36,6 +36,7 @@ internal sealed class SeedPoller : ReceiveActor, IWithTimers
     private ulong _incarnation;
     private bool _isHandshakeComplete;
     private bool _isLive;
+    private bool _isConnectionLost;
     private long _postedResponseCount;
     private long _handledResponseCount;
     private string _linkError = "";
@@ -48,7 +49,7 @@ internal sealed class SeedPoller : ReceiveActor, IWithTimers
         _options = options;
         _postStateUpdate = postStateUpdate;
         Receive<ActiveRequests>(OnActiveRequests);
-        Receive<SeedRequest>(oneOffRequest => Send(oneOffRequest, null));
+        Receive<SeedRequest>(OnCommand);
         Receive<ResponseReceived>(OnResponseReceived);
         Receive<Action>(callback => callback()); // Timers deliver their callbacks as Action messages.
         Receive<HandshakeCompleted>(OnHandshakeCompleted);
@@ -74,6 +75,7 @@ internal sealed class SeedPoller : ReceiveActor, IWithTimers
         }
 
         _isHandshakeComplete = true;
+        _isConnectionLost = false;
         _linkError = "";
         _options.Failover?.HandleWelcome(welcome);
         MarkRequestsDue(isRequired: true);
@@ -93,6 +95,20 @@ internal sealed class SeedPoller : ReceiveActor, IWithTimers
         }
 
         SendDueRequests();
+    }
+
+    /// <summary>Rejects a command while the seed is unreachable, because its outcome would be unknown until it times out.</summary>
+    private void OnCommand(SeedRequest command)
+    {
+        if (_isConnectionLost)
+        {
+            var refusal = new QueryRefused { Text = "the seed is unreachable, so nothing was sent; try again when it is back" };
+            OnResponseReceived(new ResponseReceived(command, null, Now, refusal));
+        }
+        else
+        {
+            Send(command, null);
+        }
     }
 
     private void SendDueRequests()
@@ -177,6 +193,7 @@ internal sealed class SeedPoller : ReceiveActor, IWithTimers
     private void OnConnectionLost(object response)
     {
         _isHandshakeComplete = false;
+        _isConnectionLost = true;
         _isLive = false;
         var reason = response is QueryRefused refused ? refused.Text : ((RequestFailed)response).Reason;
         reason = response is RequestFailed && _linkError.Length > 0 ? _linkError : reason;

@@ -26,10 +26,12 @@ internal static partial class FieldText
         // A field has one line. Comments are removed from a query, because they would extend to its end.
         HoconScalar query when info.Key == "query" =>
             LineBreakRegex().Replace(query.Text, match => match.Groups["string"].Success ? match.Value : " ").Trim(),
-        HoconScalar scalar => ConfigValueText.Format(scalar),
-        HoconObject selector when info.Type == "selector" => string.Join(", ", selector.Fields.SelectMany(
+        HoconScalar scalar when info.Type is not ("list" or "selector" or "locations") => QuotedText.Quote(scalar.Text),
+        HoconObject selector when info.Type == "selector" => JoinTerms(selector.Fields.SelectMany(
             field => field.Key is "name" or "labels" ? GetTerms(field.Value) : GetTerms(field.Value).Select(t => $"{field.Key}={t}"))),
-        _ => string.Join(", ", GetTerms(value)),
+        _ when info.Type == "list" => string.Join(", ", GetTerms(value).Select(item => QuotedText.Quote(item, CommaRegex()))),
+        _ when info.Type == "map" => QuotedText.JoinTerms(GetTerms(value), PairSeparatorRegex()),
+        _ => JoinTerms(GetTerms(value)),
     };
 
     /// <summary>Parses trimmed, non-empty text. The error does not repeat the text, which can be a secret.</summary>
@@ -43,21 +45,23 @@ internal static partial class FieldText
         "duration" => FormField.IsNumber(text) ? (Quote(text + info.Unit), null)
             : text == FormField.Off || HoconUnits.TryDuration(text, out _) ? (Quote(text), null)
             : (null, "must be a duration such as 30s, 5m or 1h"),
-        "list" => (ToList(Split(text is ['[', .. var items, ']'] ? items : text, ',')), null),
+        "list" => (ToList(SplitList(text is ['[', .. var items, ']'] ? items : text)), null),
         "selector" => (ToList(SplitTerms(text)), null),
         "locations" => SplitTerms(text) is var terms && terms.Count(term => term.Contains('=', StringComparison.Ordinal)) is var labels
             && labels == 0 ? (ToList(terms), null)
             : labels == terms.Length ? ParseMap(terms)
             : (null, "must be either node names or labels, not both"),
-        "map" => ParseMap(PairSeparatorRegex().Split(text)),
+        "map" => ParseMap(QuotedText.Split(text, PairSeparatorRegex())),
         _ when IsPartlySecret(text) => (null, PartialSecretError),
-        _ => (Quote(text), null),
+        _ => (Quote(info.Secret ? text : QuotedText.Unquote(text)), null),
     };
 
-    public static string[] SplitTerms(string text) => Split(SpacedEqualsRegex().Replace(text, "="), ',', ' ');
+    public static string[] SplitTerms(string text) => QuotedText.SplitTerms(SpacedEqualsRegex().Replace(text, "="), TermSeparatorRegex());
 
-    private static string[] Split(string text, params char[] separators) =>
-        text.Split(separators, StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+    public static string JoinTerms(IEnumerable<string> terms) => QuotedText.JoinTerms(terms, TermSeparatorRegex());
+
+    private static string[] SplitList(string text) =>
+        Array.ConvertAll(QuotedText.Split(text, CommaRegex()), item => QuotedText.Unquote(item, CommaRegex()));
 
     private static HoconValue ToList(string[] items) =>
         items is [var item] ? Quote(item) : new HoconArray([.. items.Select(Quote)], default);
@@ -66,7 +70,8 @@ internal static partial class FieldText
     private static (HoconValue? Value, string? Error) ParseMap(string[] terms)
     {
         var pairs = Array.ConvertAll(terms, term => term.Split(['=', ':'], 2, StringSplitOptions.TrimEntries));
-        var fields = pairs.GroupBy(pair => pair[0], pair => pair[1]).Select(name => KeyValuePair.Create(name.Key, ToList([.. name])));
+        var fields = pairs.GroupBy(pair => pair[0], pair => QuotedText.Unquote(pair[1], PairSeparatorRegex()))
+            .Select(name => KeyValuePair.Create(name.Key, ToList([.. name])));
         return Array.Exists(pairs, pair => pair is not [{ Length: > 0 }, _]) ? (null, "must be name=value pairs, separated by commas")
             : Array.Exists(pairs, pair => IsPartlySecret(pair[1])) ? (null, PartialSecretError)
             : (new HoconObject([.. fields], default), null);
@@ -79,13 +84,19 @@ internal static partial class FieldText
     {
         HoconArray list => list.Items.SelectMany(GetTerms),
         HoconObject block => block.Fields.SelectMany(field => GetTerms(field.Value).Select(term => $"{field.Key}={term}")),
-        HoconScalar { IsNull: false } scalar => [ConfigValueText.Format(scalar)],
+        HoconScalar { IsNull: false } scalar => [scalar.Text],
         _ => [],
     };
 
     /// <summary>Matches a comma only before the next name, because a header value can contain commas.</summary>
     [GeneratedRegex(@",\s*(?=[\w.-]+\s*(?:=|:\s))")]
     private static partial Regex PairSeparatorRegex();
+
+    [GeneratedRegex(",")]
+    private static partial Regex CommaRegex();
+
+    [GeneratedRegex("[, ]")]
+    private static partial Regex TermSeparatorRegex();
 
     [GeneratedRegex(@"\s*=\s*")]
     private static partial Regex SpacedEqualsRegex();

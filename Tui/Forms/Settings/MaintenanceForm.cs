@@ -1,3 +1,4 @@
+using ClusterMonitor.Hosting.Settings;
 using ClusterMonitor.Tui.Forms.Config;
 using Hocon;
 
@@ -19,6 +20,7 @@ internal sealed class MaintenanceForm : SettingsForm
     private readonly FormField _reason;
     private readonly FormField _announcement;
     private readonly FormField _name;
+    private readonly (string Key, FormField Field, string InitialText)[] _initialValues;
 
     public MaintenanceForm(AppState state, LoadedEntry? entry = null, string nodes = "", string reason = "")
         : base(SettingsKinds.Maintenance, entry)
@@ -59,6 +61,7 @@ internal sealed class MaintenanceForm : SettingsForm
             Validate = OptionValidators.ValidateNodeName,
             IsApplicable = () => IsRecurring() && entry is null,
         };
+        _initialValues = [("nodes", _nodes, _nodes.Text), ("reason", _reason, _reason.Text), ("public", _announcement, _announcement.Text)];
         FormField[] when = entry is null ? [_when] : [];
         Fields = [_nodes, .. when, _days, _start, _zone, _duration, _reason, _announcement, _name];
         Actions = [new FormAction("Save", Save)];
@@ -139,12 +142,20 @@ internal sealed class MaintenanceForm : SettingsForm
         var draft = new MaintenanceDraft(_nodes.Text, days, start, _duration.Text.Trim(), _zone.Text.Trim(), _reason.Text.Trim())
         {
             Announcement = _announcement.Text.Trim(),
+            NodeTerms = FieldText.SplitTerms(_nodes.Text),
         };
         if (draft.ToCommand(_name.Text.Trim(), "", out var error) is { } schedule)
         {
             var body = HoconReader.Read(schedule.Maintenance, schedule.Name);
-            string[] enabled = [ConfigBody.EnabledKey];
-            Put(state, schedule.Name, ConfigJson.Serialize(body.WithValue(enabled, Entry?.Settings.Find(enabled))));
+            if (Entry is not null)
+            {
+                // A draft cannot represent every stored value, such as text with line breaks.
+                body = LegacyKeyMap.RulesFile.Upgrade(body, ["maintenance", schedule.Name]);
+                body = _initialValues.Where(v => v.Field.Text == v.InitialText).Select(v => v.Key).Append(ConfigBody.EnabledKey)
+                    .Aggregate(body, (current, key) => current.WithValue([key], Entry.Settings.Find([key])));
+            }
+
+            Put(state, schedule.Name, ConfigJson.Serialize(body));
         }
         else
         {

@@ -16,7 +16,7 @@ internal sealed class NodeLabelsForm : SettingsForm
     {
         _nodeName = node.Name;
         var assigned = SettingText.GetTerms(entry?.Settings.Find(["labels"])).ToList();
-        _labels = new FormField("Labels", string.Join(", ", assigned), "For example, role=db, team=shop")
+        _labels = new FormField("Labels", LabelText.Join(assigned), "For example, role=db, team=shop")
         {
             Default = "none",
             Validate = text => Parse(text).Select(OptionValidators.ValidateLabel).FirstOrDefault(error => error is not null),

@@ -40,7 +40,7 @@ internal sealed class RouteForm : SettingsForm
             AddList("Owners", ["match", "owner"], "any", "Patterns for the owner label");
         }
 
-        var labels = string.Join(", ", SettingText.GetTerms(body.Find(["match", "labels"])));
+        var labels = LabelText.Join(SettingText.GetTerms(body.Find(["match", "labels"])));
         var labelsField = new FormField("Labels", labels, "For example, env=prod, dc=fra*") { Default = "any", Validate = ValidateLabels };
         Add(labelsField, ParseLabels, "match", "labels");
         var repeat = new FormField("Remind every", entry?.Format("repeat") ?? "", "Until the alert is acknowledged; 0s turns reminders off")
@@ -53,7 +53,7 @@ internal sealed class RouteForm : SettingsForm
         Add(proceed, text => text == FormField.On ? new HoconScalar("true", quoted: false, default) : null, "continue");
         foreach (var step in GetSteps(body).Append(HoconObject.Empty))
         {
-            AddStep(step);
+            AddStep(step, isDropped: () => receivers.Text.Trim() == "nobody" && !_receiverNames.Contains("nobody"));
         }
 
         FormField[] identity = entry is null ? [_name] : [];
@@ -100,7 +100,7 @@ internal sealed class RouteForm : SettingsForm
     private FormField AddList(
         string label, string[] path, string defaultText, string hint, Func<string, string?>? validate = null, string? emptyList = null)
     {
-        var field = new FormField(label, string.Join(", ", Entry?.GetStrings(path) ?? []), hint)
+        var field = new FormField(label, FieldText.JoinTerms(Entry?.GetStrings(path) ?? []), hint)
         {
             Default = defaultText,
             IsRequired = emptyList is not null,
@@ -112,13 +112,14 @@ internal sealed class RouteForm : SettingsForm
         bool IsEmptyList(string text) => text == emptyList && !_receiverNames.Contains(text);
     }
 
-    private void AddStep(HoconObject step)
+    private void AddStep(HoconObject step, Func<bool> isDropped)
     {
         var names = string.Join(", ", SettingText.GetStrings(step.Find([ReceiversKey])));
         var receivers = new FormField(_steps.Count == 0 ? "Escalate to" : "Then to", names, "Notified if nobody acknowledges the alert")
         {
             Default = "nobody",
-            Validate = ValidateReceivers,
+            Validate = text =>
+                isDropped() ? "must be empty, because a route that sends to nobody drops its alerts" : ValidateReceivers(text),
         };
         var after = new FormField("  after", ConfigValueText.Format(step.Find(["after"])), "How long the alert can stay unacknowledged")
         {

@@ -6,20 +6,19 @@ namespace ClusterMonitor.Tui.Forms.Settings;
 /// <summary>Invites a user of the web UI, or changes the role, scope and expiration date of an existing user.</summary>
 internal sealed class UserForm : SettingsForm
 {
-    private readonly FormField _name = new("Name", "", "Shown in events and in the audit log")
-    {
-        IsRequired = true,
-        Validate = AccountValidators.ValidateName,
-    };
-
+    private readonly FormField _name = new("Name", "", "Shown in events and in the audit log") { IsRequired = true };
     private readonly FormField _role;
     private readonly FormField _nodes;
     private readonly FormField _checks;
     private readonly FormField _lifetime;
 
-    public UserForm(LoadedEntry? entry)
+    /// <param name="userExists">Finds existing users, whose role and scope an invitation would replace.</param>
+    public UserForm(LoadedEntry? entry, Func<string, bool> userExists)
         : base(SettingsKinds.Users, entry)
     {
+        _name.Validate = name => userExists(name)
+            ? $"{name} already exists; in the list, press E to edit the user or i to create a new link"
+            : AccountValidators.ValidateName(name);
         var role = entry?.Format("role") is { Length: > 0 } current ? current : AccountValidators.Roles[0];
         _role = new FormField("Role", role, "Viewers read, operators also configure, admins also manage users")
         {
@@ -65,7 +64,7 @@ internal sealed class UserForm : SettingsForm
     }
 
     private FormField CreateScopeField(string label, string key, string example) =>
-        new(label, string.Join(", ", Entry?.GetStrings(key) ?? []), $"Limits access to these names or labels: {example}")
+        new(label, FieldText.JoinTerms(Entry?.GetStrings(key) ?? []), $"Limits access to these names or labels: {example}")
         {
             Default = "no limit",
             Validate = text => FieldText.SplitTerms(text).Select(AccountValidators.ValidateScopeTerm).FirstOrDefault(e => e is not null),

@@ -10,11 +10,11 @@ internal sealed class UsersView : EntryListView<UsersView.Row>
     public UsersView()
         : base(SettingsKinds.Users)
     {
-        var edit = CreateKey('E', "edit", 2, static (state, row) =>
-            ConfigEditor.Load(state, SettingsKinds.Users, row.Name, item => new UserForm(new(item)))) with { RequiresAdmin = true };
+        var edit = CreateKey('E', "edit", 2, (state, row) =>
+            ConfigEditor.Load(state, SettingsKinds.Users, row.Name, item => new UserForm(new(item), Exists))) with { RequiresAdmin = true };
         Keys = new KeyMap
         {
-            { "invite a user", new KeyboardShortcut('N', "invite", 1, static s => s.Form = new UserForm(null)) { RequiresAdmin = true } },
+            { "invite a user", new KeyboardShortcut('N', "invite", 1, s => s.Form = new UserForm(null, Exists)) { RequiresAdmin = true } },
             { "change the role, scope or expiration date", edit, edit.CreateAlias(Key.Enter) },
             { "create a link that sets a new password", CreateKey('i', "new link", 3, CreateLink) with { RequiresAdmin = true } },
             { "remove the user", ConfigKeys.CreateDeleteKey(SettingsKinds.Users, () => Selected?.Name, 4) with { RequiresAdmin = true } },
@@ -46,6 +46,8 @@ internal sealed class UsersView : EntryListView<UsersView.Row>
 
     private static void CreateLink(AppState state, Row row) => UserForm.SendInvitation(
         state, new InviteUser { Name = row.Name }, error => state.Form ??= new MessageForm("Sign-in link", error));
+
+    private bool Exists(string name) => Entries.Any(row => row.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
 
     internal sealed class Row(ConfigItem item) : LoadedEntry(item)
     {

@@ -126,6 +126,22 @@ public sealed class SeedPollerTests : AkkaTestKit
         _router.ExpectMsg<FleetAtQuery>(Timeout);
     }
 
+    [Fact]
+    public void A_command_is_refused_while_the_seed_is_unreachable_and_sent_after_it_is_back()
+    {
+        _router.ExpectMsg<DashboardHello>(Timeout);
+        _router.Reply(new QueryRefused { Text = "shutting down" });
+        _router.ExpectMsg<DashboardHello>(Timeout);
+        _poller.Tell(CreateSingleRequest("lost", 1));
+        AwaitAssert(() => Assert.IsType<QueryRefused>(Assert.Single(_responses).Response), Timeout);
+
+        SetActiveRequests(1, CreateFleetRequest());
+        _router.Reply(new DashboardWelcome());
+        _router.ExpectMsg<FleetPull>(Timeout);
+        _poller.Tell(CreateSingleRequest("sent", 2));
+        Assert.Equal(2, _router.ExpectMsg<FleetAtQuery>(Timeout).TimeMs);
+    }
+
     private SeedRequest CreateFleetRequest() =>
         new("fleet", new FleetPull(), CreateResponseHandler("fleet")) { IsRequired = true, Interval = PollInterval };
 

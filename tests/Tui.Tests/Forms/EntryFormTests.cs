@@ -27,6 +27,31 @@ public sealed class EntryFormTests : EntryFormTestBase
     }
 
     [Fact]
+    public void A_check_whose_URL_is_secret_can_be_edited()
+    {
+        Edit(ConfigKind.Checks, """http = "<secret>" """);
+        Set("Interval", "1m");
+        AssertBody("""http = "<secret>", every = 1m""", Save());
+    }
+
+    [Theory]
+    [InlineData("text", """ "line \"1\"\nline 2" """)]
+    [InlineData("text", """ " ERROR " """)]
+    [InlineData("text", """ "\"ok\" ${HOME} {x} 日本 C:\\new" """)]
+    [InlineData("text", """ "\"a\\nb\"" """)]
+    [InlineData("list", """ ["v=a, b", "\"c\"", "d e"] """)]
+    [InlineData("list", """ "a, b" """)]
+    [InlineData("map", """ { Cache-Control = "no-cache, max-age=0", ETag = "\"abc\"", Accept = "a, b" } """)]
+    [InlineData("selector", """ ["web-*", "site=New York"] """)]
+    [InlineData("locations", """ { site = "Frankfurt, room 2" } """)]
+    public void The_text_of_a_field_represents_its_value_without_loss(string type, string hocon)
+    {
+        var info = new ReceiverFieldInfo { Type = type };
+        var value = ConfigValueText.ParseBody($"value = {hocon}").Fields[0].Value;
+        Assert.Equal(value.ToHocon(), FieldText.Parse(info, FieldText.Format(info, value).Trim()).Value!.ToHocon());
+    }
+
+    [Fact]
     public void One_save_shows_the_errors_of_the_form_and_of_the_seed()
     {
         ConfigEditor.Add(_state, ConfigKind.Checks);

@@ -1,5 +1,6 @@
 using ClusterMonitor.Client.Configuration;
 using ClusterMonitor.Hosting.Settings;
+using ClusterMonitor.Tui.Forms.Settings;
 using Hocon;
 
 namespace ClusterMonitor.Tui.Tests.Views;
@@ -108,11 +109,11 @@ public sealed class SettingsTests : ViewTestBase
         Open("routes");
         Type("E");
         Respond<GetConfig>(SampleSettings.Find("routes", "critical"));
-        Set(("Send to", "nobody"), ("Labels", "dc=fra, ams env=prod"), ("Then to", "ops"));
+        Set(("Send to", "chat"), ("Labels", "dc=fra, ams env=prod"), ("Then to", "ops"));
 
         AssertBody(
             """
-            order = 100, match { severity = critical, labels { dc = [fra, ams], env = [prod] } }, receivers = []
+            order = 100, match { severity = critical, labels { dc = [fra, ams], env = [prod] } }, receivers = [chat]
             escalate = [{ after = 30m, receivers = [chat] }, { receivers = [ops] }]
             """,
             Save<PutConfig>());
@@ -171,6 +172,58 @@ public sealed class SettingsTests : ViewTestBase
 
         Assert.Equal(("operator", "web-* team=shop", 43_200_000L), (invitation.Role, string.Join(' ', invitation.Nodes), invitation.ForMs));
         Assert.StartsWith("https://monitor.example/signin?k=1\n", _state.Form!.Message.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void An_invitation_does_not_replace_the_role_of_an_existing_user()
+    {
+        Open("users");
+        Type("N");
+        Set(("Name", "ann"));
+        _state.Form!.Actions[0].Run(_state);
+
+        Assert.Empty(_state.PendingCommands);
+        Assert.StartsWith("ann already exists", _state.Form.Fields[0].Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_route_that_drops_alerts_cannot_escalate()
+    {
+        Open("routes");
+        Type("N");
+        Set(("Name", "late"), ("Send to", "nobody"), ("Escalate to", "chat"));
+        _state.Form!.Actions[0].Run(_state);
+
+        Assert.Equal("Escalate to", _state.Form.Fields.Single(f => f.Error != "").Label);
+
+        Set(("Escalate to", ""));
+        Assert.Contains("\"receivers\":[]", Save<PutConfig>().Body, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Editing_a_schedule_keeps_awkward_text()
+    {
+        const string Body = """{"nodes":{"labels":{"site":"New York"}},"from":"02:00","to":"04:00","reason":"a\nb"}""";
+        foreach (var nodes in new[] { "site=\"New York\"", "web-*, site=\"New York\"" })
+        {
+            _state.Form = new MaintenanceForm(_state, new(new ConfigItem { Name = "m", Source = ConfigItemSource.Store, Body = Body }));
+            Set(("Nodes or checks", nodes), ("Duration", "3h"));
+            var saved = Save<PutConfig>().Body;
+            Assert.Matches("""labels":\{"site":\[?"New York".*"to":"05:00","reason":"a\\nb"\}$""", saved);
+        }
+    }
+
+    [Fact]
+    public void Assigned_labels_survive_an_edit()
+    {
+        Type("E");
+        const string Body = """labels.note = "a b=c" """;
+        Respond<ListConfig>(new ConfigList
+        {
+            Items = { new ConfigItem { Name = _state.Nodes.Selected!.Name, Source = ConfigItemSource.Store, Body = Body } },
+        });
+
+        AssertBody(Body, Save<PutConfig>());
     }
 
     [Fact]
