@@ -179,6 +179,10 @@ public sealed class MonitorSerializer : SerializerWithStringManifest
         ("d343", typeof(PromQLNextPart), PromQLNextPart.Parser),
         ("d344", typeof(CancelQueries), CancelQueries.Parser),
 
+        // Boards
+        ("d350", typeof(BoardQuery), BoardQuery.Parser),
+        ("d351", typeof(BoardFrame), BoardFrame.Parser),
+
         // Check queries and the check snapshot
         ("d60", typeof(ChecksPull), ChecksPull.Parser),
         ("d61", typeof(ChecksFrame), ChecksFrame.Parser),

@@ -53,6 +53,8 @@ internal static class Json
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower, Converters = [typeof(UtcTimestampConverter)])]
 [JsonSerializable(typeof(FleetDto))]
 [JsonSerializable(typeof(StatusDto))]
+[JsonSerializable(typeof(BoardDto))]
+[JsonSerializable(typeof(IEnumerable<BoardInfoDto>))]
 [JsonSerializable(typeof(NodeDetailDto))]
 [JsonSerializable(typeof(IEnumerable<SeriesDto>))]
 [JsonSerializable(typeof(TopDto))]

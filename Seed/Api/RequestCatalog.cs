@@ -25,6 +25,7 @@ internal static class RequestCatalog
         Query<TopQuery>(ReadMetrics, RequestTarget.History, NodeScopeRules.ApplyAsync),
         Query<PromQLRequest>(ReadMetrics, RequestTarget.History, NodeScopeRules.ApplyAsync),
         Query<PromQLNextPart>(ReadMetrics, RequestTarget.History, (next, context) => context.SendAsync(next)),
+        Query<BoardQuery>(Read, RequestTarget.Local, NodeScopeRules.ApplyAsync),
         Query<ReplayQuery>(Read, RequestTarget.History, NodeScopeRules.ApplyAsync),
         Query<EventsQuery>(Read, RequestTarget.Router, NodeScopeRules.ApplyAsync),
         Query<ChangesQuery>(Read, RequestTarget.Router, NodeScopeRules.ApplyAsync),

@@ -62,6 +62,13 @@ internal static class ConfigServiceCollectionExtensions
             .AddRequestHandler<PutConfig>((provider, request, caller) => provider.GetRequiredService<RuleRequestHandler>()
                 .AddWarningsAsync(request, provider.GetRequiredService<ConfigService>().Put(request, caller)))
             .AddHandler<ConfigService, DeleteConfig>((service, request, caller) => service.Delete(request, caller))
+            .AddSingleton<IConfigKind, BoardsKind>()
+            .AddSingleton(provider => new BoardRequestHandler(
+                provider.GetRequiredService<ConfigService>(),
+                provider.GetRequiredService<ActorSystem>().SelectTopLevelActor(SeedPaths.Router),
+                options.Time))
+            .AddRequestHandler<BoardQuery>(
+                (provider, request, _) => provider.GetRequiredService<BoardRequestHandler>().HandleAsync(request))
             .AddSingleton<ImportHandler>()
             .AddRequestHandler<ImportConfig>(
                 (provider, request, caller) => provider.GetRequiredService<ImportHandler>().ImportAsync(request, caller))

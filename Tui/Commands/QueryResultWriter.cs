@@ -84,6 +84,15 @@ internal static class QueryResultWriter
     }
 
     /// <summary>Puts the name and the node first, and omits <c>instance</c> if it only repeats the node.</summary>
+    /// <summary>Returns the number of columns that charts use.</summary>
+    public static int GetWidth(ProgramContext context)
+    {
+        var width = int.TryParse(context.Environment.GetValueOrDefault("COLUMNS"), CultureInfo.InvariantCulture, out var columns) ? columns
+            : context.Terminals.IsOutputTerminal ? Console.WindowWidth
+            : DefaultWidth;
+        return Math.Clamp(width, 40, 200);
+    }
+
     private static List<string> GetColumnNames(List<Dictionary<string, string>> labels) =>
     [
         .. labels.SelectMany(set => set.Keys).Distinct()
@@ -109,10 +118,7 @@ internal static class QueryResultWriter
 
     private static string DrawChart(ProgramContext context, PromQLRequest request, PromQLResult result, string endLabel)
     {
-        var width = int.TryParse(context.Environment.GetValueOrDefault("COLUMNS"), CultureInfo.InvariantCulture, out var columns) ? columns
-            : context.Terminals.IsOutputTerminal ? Console.WindowWidth
-            : DefaultWidth;
-        width = Math.Clamp(width, 40, 200);
+        var width = GetWidth(context);
         var lines = result.Series.Take(MaxChartLines).Select(series => Resample(series, request, AreaChart.GetColumnCount(width))).ToList();
         if (!lines.Exists(values => values.Any(double.IsFinite)))
         {

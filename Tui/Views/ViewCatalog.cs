@@ -1,5 +1,6 @@
 using ClusterMonitor.Tui.Views.Actions;
 using ClusterMonitor.Tui.Views.Alerts;
+using ClusterMonitor.Tui.Views.Boards;
 using ClusterMonitor.Tui.Views.Changes;
 using ClusterMonitor.Tui.Views.Checks;
 using ClusterMonitor.Tui.Views.CommandPalette;
@@ -49,7 +50,7 @@ internal sealed record ViewTab(char Key, string Name, params ViewEntry[] Views)
 internal static class ViewCatalog
 {
     // Views are created lazily because most commands need only their names. Creating a view initializes the UI library, which doubles the
-    // run time of a command. Tab 6 is reserved for boards.
+    // run time of a command.
     public static readonly ViewTab[] Tabs =
     [
         new('1', "nodes",
@@ -72,6 +73,7 @@ internal static class ViewCatalog
             new("top", "nodes ranked by a metric", static () => new TopView()),
             new("compare", "charts of the marked nodes", static () => new CompareView(), 'v', IsKeyGlobal: false),
         ]),
+        new('6', "boards", [new("boards", "saved pages of charts", static () => new BoardsView())]),
         new('7', "events", [new("events", "state changes and actions", static () => new EventsView())]),
         new('8', "logs",
         [
@@ -91,6 +93,7 @@ internal static class ViewCatalog
     public static readonly ViewEntry[] Details =
     [
         new("node", "details of the selected node", static () => new NodeView()),
+        new("board", "the panels of a board", static () => new BoardView()),
         new("processes", "processes of the selected node", static () => new ProcessesView(), 'p', IsKeyGlobal: false),
         new("changes", "what changed on a node or before an alert", static () => new ChangesView(), 'W', IsKeyGlobal: false),
         new("actions", "actions allowed on the selected node", static () => new ActionsView(), 'X'),

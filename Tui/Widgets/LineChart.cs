@@ -16,9 +16,23 @@ internal static class LineChart
         TimeSpan range,
         ReadOnlySpan<char> endLabel)
     {
-        var inner = Panel.Draw(screen, area, theme, style.Title);
         var peak = lines.Select(l => AreaChart.GetMax(l.Values.Span)).DefaultIfEmpty().Max();
         var scale = style.Unit == ChartUnit.Percent && peak <= 1.0001 ? 1 : AreaChart.RoundUpAxisMax(peak);
+        DrawPlot(screen, Panel.Draw(screen, area, theme, style.Title), theme, style, lines, scale, range, endLabel);
+    }
+
+    /// <summary>Draws the axes and lines without a border.</summary>
+    /// <param name="scale">The value at the top of the axis.</param>
+    public static void DrawPlot(
+        Screen screen,
+        Rect inner,
+        Theme theme,
+        ChartStyle style,
+        IReadOnlyList<ChartLine> lines,
+        double scale,
+        TimeSpan range,
+        ReadOnlySpan<char> endLabel)
+    {
         if (AreaChart.DrawAxes(screen, inner, theme, style, scale, range, endLabel) is not { } plot)
         {
             return;

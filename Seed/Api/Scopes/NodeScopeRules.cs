@@ -33,6 +33,9 @@ internal static class NodeScopeRules
     public static Task<IMessage> ApplyAsync(PromQLRequest request, ScopeContext context) =>
         context.SendAsync(new PromQLRequest(request) { Scope = context.Resolved });
 
+    public static Task<IMessage> ApplyAsync(BoardQuery query, ScopeContext context) =>
+        context.SendAsync(new BoardQuery(query) { Scope = context.Resolved });
+
     public static Task<IMessage> ApplyAsync(ReplayQuery query, ScopeContext context) =>
         context.SendAsync(new ReplayQuery(query) { Scope = context.Resolved });
 

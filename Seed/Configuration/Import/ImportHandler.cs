@@ -5,13 +5,40 @@ using ClusterMonitor.Seed.Configuration.Store;
 namespace ClusterMonitor.Seed.Configuration.Import;
 
 /// <summary>Converts the files of another product, stores the entries as one change, and reports on each of them.</summary>
-internal sealed class ImportHandler(ConfigService service, RuleRequestHandler rules)
+internal sealed class ImportHandler(ConfigService service, RuleRequestHandler rules, BoardRequestHandler boards)
 {
-    public async Task<IMessage> ImportAsync(ImportConfig request, Caller caller)
+    public Task<IMessage> ImportAsync(ImportConfig request, Caller caller) => request.Format switch
     {
-        var converted = request.Format == "prometheus-rules"
-            ? PrometheusRuleConverter.Convert(request.Files)
-            : throw new UserError($"unknown format \"{FreeTextTruncator.Truncate(request.Format)}\"; upgrade the seed");
+        "prometheus-rules" => ImportRulesAsync(request, caller),
+        "grafana" => ImportBoardsAsync(request, caller),
+        _ => throw new UserError($"unknown format \"{FreeTextTruncator.Truncate(request.Format)}\"; upgrade the seed"),
+    };
+
+    private async Task<IMessage> ImportBoardsAsync(ImportConfig request, Caller caller)
+    {
+        var ((entry, body), metrics) = request.Files is [var file]
+            ? GrafanaConverter.Convert(file, request.Name)
+            : throw new UserError("import one dashboard at a time");
+        if (body is null)
+        {
+            return new ImportReport { Entries = { entry } };
+        }
+
+        var reported = await boards.ListMetricsAsync(scope: null).ConfigureAwait(false);
+        var (outcomes, warnings) =
+            service.PutAll(BoardFormat.Kind, [new BatchEntry(entry.Name, _ => body)], request.DryRun, request.Who, caller);
+        entry.Change = outcomes[0].Change;
+        entry.Reason = outcomes[0].Error ?? "";
+        entry.MissingMetrics.Add(metrics.Where(metric => !reported.Contains(metric)));
+        entry.Status = entry.Reason.Length > 0 ? ImportStatus.Unsupported
+            : entry.MissingMetrics.Count > 0 ? ImportStatus.NoData
+            : ImportStatus.Working;
+        return new ImportReport { Entries = { entry }, Warnings = { warnings } };
+    }
+
+    private async Task<IMessage> ImportRulesAsync(ImportConfig request, Caller caller)
+    {
+        var converted = PrometheusRuleConverter.Convert(request.Files);
         var valid = converted.FindAll(item => item.Body is not null);
         var (outcomes, warnings) = service.PutAll(
             RulesDocument.RulesKey,

@@ -5,8 +5,6 @@ namespace ClusterMonitor.Tui.Commands.Entries;
 /// <summary>Implements <c>clustermonitor import</c>. The seed converts the files.</summary>
 internal static class ImportCommand
 {
-    private const string PrometheusRules = "prometheus-rules";
-
     /// <summary>Keeps the request below the maximum message size.</summary>
     private const int MaxTotalBytes = 2 << 20;
 
@@ -14,17 +12,33 @@ internal static class ImportCommand
 
     public static void AddTo(ProgramCommand group)
     {
-        var command = group.AddCommand(PrometheusRules, "Import the alerting rules of Prometheus rule files");
         var files = new Argument<string[]>("FILE") { Description = "Rule files in YAML format", Arity = ArgumentArity.OneOrMore };
+        var rules = group.AddCommand("prometheus-rules", "Import the alerting rules of Prometheus rule files");
+        rules.Add(files);
+        Configure(rules, "rule", run => new ImportConfig { Files = { ReadFiles(run.Arguments.GetValue(files)!) } });
+
+        var file = new Argument<string>("FILE") { Description = "Dashboard in JSON format" };
+        var name = new Option<string>("--name") { HelpName = "NAME", Description = "Name of the board [default: derived from the title]" }
+            .WithValidator(OptionValidators.ValidateNodeName);
+        var grafana = group.AddCommand("grafana", "Import a Grafana dashboard as a board");
+        grafana.Add(file, name);
+        Configure(grafana, "board", run => new ImportConfig
+        {
+            Files = { ReadFiles([run.Arguments.GetRequiredValue(file)]) },
+            Name = run.Arguments.GetValue(name) ?? "",
+        });
+    }
+
+    private static void Configure(ProgramCommand command, string noun, Func<CommandInvocation, ImportConfig> readInput)
+    {
         var dryRun = new Option<bool>("--dry-run") { Description = "Print the report without changing anything" };
-        var json = new Option<bool>("--json") { Description = "Print one JSON object per rule" };
-        command.Add(files, dryRun, json);
+        var json = new Option<bool>("--json") { Description = $"Print one JSON object per {noun}" };
+        command.Add(dryRun, json);
         command.SetHandler(run => RunAsync(
             run,
-            new ImportConfig
+            new ImportConfig(readInput(run))
             {
-                Format = PrometheusRules,
-                Files = { ReadFiles(run.Arguments.GetValue(files)!) },
+                Format = command.Command.Name,
                 DryRun = run.Arguments.GetValue(dryRun),
                 Who = CurrentUser.GetName(run.Context.Environment.GetValueOrDefault),
             },
@@ -96,7 +110,7 @@ internal static class ImportCommand
     private static IEnumerable<string> GetDetails(ImportedEntryDto entry) =>
     [
         .. entry.Reason is null ? [] : new[] { $"{entry.Source}: {entry.Reason}" },
-        .. entry.MissingMetrics.Select(metric => $"no node reports {metric}"),
+        .. entry.MissingMetrics.Chunk(3).Select(metrics => $"no node reports {string.Join(", ", metrics)}"),
         .. entry.Notes,
     ];
 }

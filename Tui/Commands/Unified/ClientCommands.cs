@@ -38,6 +38,7 @@ internal static class ClientCommands
         HistoryCommand.AddTo(metric);
         TopCommand.AddTo(metric);
         QueryCommand.AddTo(root);
+        BoardCommands.AddTo(root.GetOrAddGroup("board"));
 
         var alert = root.GetOrAddGroup("alert");
         AlertsCommand.AddTo(alert, "list");

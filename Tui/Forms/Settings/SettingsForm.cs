@@ -13,14 +13,15 @@ internal abstract class SettingsForm(ConfigKind kind, LoadedEntry? entry) : Conf
     protected static string? ValidateDuration(string text) =>
         OptionValidators.ValidateDuration(text) ?? OptionValidators.ValidateDurationUnit(text);
 
-    /// <summary>Returns the field at which the seed's error for a top-level key is shown, or null.</summary>
+    /// <summary>Returns the field at which the seed's error for a key path is shown, or null.</summary>
     protected virtual FormField? FindField(string key) => null;
 
     protected override void OnRejected(AppState state, QueryRefused rejection)
     {
         if (FindField(rejection.Field) is { } field)
         {
-            field.Error = rejection.Text[(rejection.Text.IndexOf($".{rejection.Field} ", StringComparison.Ordinal) + 1)..];
+            var key = rejection.Field.Split('.')[^1];
+            field.Error = rejection.Text[(rejection.Text.IndexOf($".{key} ", StringComparison.Ordinal) + 1)..];
             ShowFieldErrors();
         }
     }

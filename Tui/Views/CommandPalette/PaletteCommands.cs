@@ -154,6 +154,10 @@ internal static class PaletteCommands
         {
             state.Top.ZoomTo(rangeIndex);
         }
+        else if (state.View is Boards.BoardView board)
+        {
+            board.ZoomTo(rangeIndex);
+        }
         else
         {
             state.Node.ZoomTo(rangeIndex);

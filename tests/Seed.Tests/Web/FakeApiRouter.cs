@@ -142,6 +142,18 @@ internal sealed class FakeApiRouter : ReceiveActor
             },
         });
         ReplyTo<PromQLRequest>(new PromQLResult());
+        var board = new BoardInfo { Name = "web-1", Title = "Web", PanelCount = 1, Revision = "3" };
+        var line = new PanelSeries { Name = "web-1", Node = "web-1", Text = "50%", Values = { double.NaN, 0.5 } };
+        ReplyTo<BoardQuery>(new BoardFrame
+        {
+            Boards = { board },
+            Board = board,
+            StartMs = 1_766_094_525_000,
+            StepMs = 15_000,
+            RefreshMs = 5_000,
+            Variables = { new BoardVariable { Name = "node", Multiple = true, Options = { "web-1" } } },
+            Panels = { new BoardPanel { Type = "line", Title = "CPU", Width = 12, Unit = "1", Data = new() { Series = { line } } } },
+        });
         ReplyTo<TopQuery>(new TopAnswer
         {
             FromMs = NowMs - 4,

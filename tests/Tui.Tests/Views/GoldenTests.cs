@@ -74,6 +74,8 @@ public sealed class GoldenTests
         ("routes", [Type(":routes\n"), SampleSettings.Load]),
         ("maintenance", [Type(":maintenance\n"), SampleSettings.Load]),
         ("users", [Type(":users\n"), SampleSettings.Load]),
+        ("boards", [Type("6"), SampleBoard.Load]),
+        ("board", [Type(":board web\n"), SampleBoard.Load]),
         ("mesh", [Show<MeshView>, SampleViews.LoadMesh]),
         ("help", [Show<HelpView>]),
         ("command", [Type(":sile")]),

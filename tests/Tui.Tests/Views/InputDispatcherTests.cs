@@ -18,15 +18,16 @@ public sealed class InputDispatcherTests : ViewTestBase
     [Fact]
     public void The_manual_documents_every_key_of_every_view()
     {
-        var sections = File.ReadAllText(Path.Combine(RepositoryPaths.Root, "docs/reference/dashboard.md")).Split("\n## ");
-        var settings = File.ReadAllText(Path.Combine(RepositoryPaths.Root, "docs/reference/dashboard-settings.md"));
+        var sections = Read("dashboard").Split("\n## ");
+        string Read(string page) => File.ReadAllText(Path.Combine(RepositoryPaths.Root, $"docs/reference/{page}.md"));
         string GetSections(params string[] names) =>
             string.Concat(sections.Where(s => names.Any(n => s.Split('\n')[0].Split(", ").Contains(n))));
 
         Assert.Empty(
             from view in ViewCatalog.Create()
             let text = GetSections("Global keys", "Time travel", "Forms", view is MeshView ? "checks" : view.Name)
-                + (ViewCatalog.FindTab(view.Name)?.Name == "settings" ? settings : "")
+                + (ViewCatalog.FindTab(view.Name)?.Name == "settings" ? Read("dashboard-settings") : "")
+                + (view.Name is "boards" or "board" ? Read("boards") : "")
             from name in view.Keys.Hints.Concat(view.Keys.HelpEntries.SelectMany(line => line.Keys)).SelectMany(k => k.Name.Split(' '))
                 .Distinct()
             where !text.Contains($"`{name}`", StringComparison.Ordinal)

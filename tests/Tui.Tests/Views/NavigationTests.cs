@@ -78,9 +78,9 @@ public sealed class NavigationTests : ViewTestBase
     }
 
     [Theory]
-    [InlineData(100, " 1 nodes  2 checks  3 alerts  4 workloads  5 metrics  7 events  8 logs  9 settings")]
-    [InlineData(80, " 1 nodes  2 checks  3 alerts  4 workloads  5 metrics  7  8 logs  9 settings")]
-    [InlineData(30, " 1 nodes  2  3  4  5  7  8  9")]
+    [InlineData(100, " 1 nodes  2 checks  3 alerts  4 workloads  5 metrics  6 boards  7 events  8 logs  9 settings")]
+    [InlineData(80, " 1 nodes  2 checks  3 alerts  4 workloads  5 metrics  6  7  8 logs  9 settings")]
+    [InlineData(33, " 1 nodes  2  3  4  5  6  7  8  9")]
     public void Tabs_drop_their_names_before_they_disappear(int width, string expected) =>
         Assert.StartsWith(expected, Draw(width, 24)[0], StringComparison.Ordinal);
 

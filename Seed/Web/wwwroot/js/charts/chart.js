@@ -26,6 +26,7 @@ const MIN_STALE_AGE_MS = 15 * SECOND;
  * @property {Values} values
  * @property {Values} [min] The lower edge of the min/max band around the line. Stacked charts have no bands.
  * @property {Values} [max]
+ * @property {boolean} [muted] Draws the series in gray, for example because it summarizes other series.
  * @property {number | null} [current] The legend value while there is no cursor. Defaults to the last value.
  */
 
@@ -72,6 +73,14 @@ function renderAllCursors() {
 onUrlChange(renderAllCursors);
 
 /**
+ * @param {Series} series
+ * @param {number} index
+ */
+function getColor(series, index) {
+  return `s${series.muted ? COLOR_COUNT + 1 : index % COLOR_COUNT + 1}`;
+}
+
+/**
  * @param {number} x
  * @param {number} y
  * @param {string} anchor
@@ -91,7 +100,7 @@ function renderLabel(x, y, anchor, text, className) {
  */
 function createLayout(data, options, hidden, { width, height }) {
   const { from, to, step, start = from } = data;
-  const visible = data.series.map((series, index) => ({ ...series, color: `s${index % COLOR_COUNT + 1}` }))
+  const visible = data.series.map((series, index) => ({ ...series, color: getColor(series, index) }))
     .filter(series => !hidden.has(series.name));
   const edges = options.stacked ? stack(visible.map(series => series.values)) : [];
   const layers = visible.map(({ values, min, max, color }, index) => ({
@@ -239,9 +248,10 @@ export function createChart(options) {
     if (series.length === entries.length && series.every(({ name }, index) => name === entries[index].name)) {
       return;
     }
-    entries = series.map(({ name }, index) => {
+    entries = series.map((entry, index) => {
+      const { name } = entry;
       const output = h('output', { 'aria-live': 'off' });
-      const button = h('button', { type: 'button', class: `s${index % COLOR_COUNT + 1}`, 'aria-pressed': String(!hidden.has(name)) },
+      const button = h('button', { type: 'button', class: getColor(entry, index), 'aria-pressed': String(!hidden.has(name)) },
         h('span', {}, name), ' ', output);
       button.addEventListener('click', () => {
         if (!hidden.delete(name)) {

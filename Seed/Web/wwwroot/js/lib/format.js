@@ -61,7 +61,7 @@ function formatSeconds(value) {
   }
   const magnitude = Math.abs(value);
   const [unit, seconds] = magnitude < 7200 ? ['min', 60] : magnitude < 172_800 ? ['h', 3600] : ['d', 86_400];
-  return `${Math.round(value / seconds)} ${unit}`;
+  return formatNumber(value / seconds, unit);
 }
 
 /** The metrics whose value is either 0 or 1. Keep in sync with `KnownMetric.IsFlag`. */

@@ -1,0 +1,21 @@
+namespace ClusterMonitor.Client.Configuration;
+
+/// <summary>The names that occur in the definition of a board.</summary>
+internal static class BoardFormat
+{
+    public const string Kind = "boards";
+    public const string Heading = "heading";
+    public const string Line = "line";
+    public const string Value = "value";
+    public const string Bars = "bars";
+    public const string Table = "table";
+    public const int GridColumns = 24;
+
+    /// <summary>The maximum number of panels that one request evaluates, which keeps the response below the message size limit.</summary>
+    public const int MaxPanelsPerRequest = 24;
+
+    /// <summary>The number of points that clients request. It is the same for all of them, so that they share the seed's results.</summary>
+    public const int Points = 300;
+
+    public static readonly string[] Types = [Line, Value, Bars, Table, Heading];
+}

@@ -1,0 +1,160 @@
+using ClusterMonitor.Seed.PromQL;
+
+namespace ClusterMonitor.Seed.Boards;
+
+/// <summary>Resolves the variables of a board and runs the queries of its panels. Instances are thread-safe.</summary>
+/// <param name="send">Runs a query. A failure is returned as the error of the result.</param>
+internal sealed class BoardEvaluator(Func<PromQLRequest, Task<PromQLResult>> send, TimeProvider time)
+{
+    private const int MaxPoints = 500;
+    private const int MaxOptions = 10_000;
+    private const long MaxRangeMs = 3650 * 86_400_000L;
+
+    /// <summary>Leaves half of the seed's query slots to other callers.</summary>
+    private const int MaxConcurrentPanels = PromQLLimits.MaxConcurrentQueries / 2;
+
+    private static readonly TimeSpan OptionsLifetime = TimeSpan.FromSeconds(10);
+
+    /// <summary>Steps from 15 s on are multiples of the stored resolutions.</summary>
+    private static readonly int[] StepSeconds = [1, 2, 5, 15, 30, 60, 120, 300, 600, 1800, 3600, 7200, 21_600, 43_200, 86_400];
+
+    private readonly ResultCache _cache = new(time);
+
+    /// <exception cref="UserError">The query is invalid.</exception>
+    public async Task<BoardFrame> EvaluateAsync(Board board, BoardQuery query)
+    {
+        var (range, refreshMs) = GetRange(query);
+        Validate(board, query);
+        var template = new QueryTemplate(query.ToMs - query.FromMs, range.StepMs);
+        var frame = new BoardFrame { StartMs = range.StartMs, StepMs = range.StepMs, RefreshMs = refreshMs };
+        foreach (var variable in board.Variables)
+        {
+            var options = variable.Label.Length == 0
+                ? variable.Values
+                : await ListValuesAsync(variable.Label, template.Expand(variable.From), range.StartMs, query.Scope).ConfigureAwait(false);
+            List<string> selected = [.. query.Variables.LastOrDefault(v => v.Name == variable.Name)?.Selected ?? [.. variable.Default]];
+            selected = variable.IsMultiple ? selected : [.. selected.Concat(options).Take(1)];
+            template.Add(variable, selected);
+            frame.Variables.Add(
+                new BoardVariable { Name = variable.Name, Multiple = variable.IsMultiple, Options = { options }, Selected = { selected } });
+        }
+
+        frame.Panels.Add(board.Panels.Select(panel => Describe(panel, template)));
+        var instant = QueryRange.At(Math.Min(query.ToMs, time.GetUtcNow().ToUnixTimeMilliseconds() / refreshMs * refreshMs));
+        var indexes = query.Panels.Distinct().Where(i => i >= 0 && i < board.Panels.Length && !board.Panels[i].Queries.IsEmpty);
+        await Parallel.ForEachAsync(indexes, new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentPanels }, async (index, _) =>
+        {
+            var panel = board.Panels[index];
+            frame.Panels[index].Data = await EvaluatePanelAsync(
+                panel, template, panel.Type == BoardFormat.Line ? range : instant, query.Scope, refreshMs).ConfigureAwait(false);
+        }).ConfigureAwait(false);
+        return frame;
+    }
+
+    /// <summary>Returns the values that a label has had since a time, in natural order.</summary>
+    /// <exception cref="UserError">The values cannot be read.</exception>
+    public Task<ImmutableArray<string>> ListValuesAsync(string label, string selector, long sinceMs, ResolvedScope? scope)
+    {
+        const long HourMs = 3_600_000;
+        var request = new PromQLRequest
+        {
+            Operation = PromQLOperation.LabelValues,
+            Label = label,
+            Selectors = { selector.Length > 0 ? [selector] : Array.Empty<string>() },
+            StartMs = sinceMs / HourMs * HourMs,
+            Limit = label == LabelSet.NameLabel ? 0 : MaxOptions,
+            Scope = scope,
+        };
+        return _cache.GetAsync(request, OptionsLifetime, async () => await send(request).ConfigureAwait(false) is var result
+            && result.Error is { } error
+            ? throw new UserError($"cannot list the values of the label {label}: {error.Text}")
+            : result.Strings.Order(NaturalOrder.Comparer).ToImmutableArray());
+    }
+
+    private static void Validate(Board board, BoardQuery query)
+    {
+        if (query.Panels.Count > BoardFormat.MaxPanelsPerRequest)
+        {
+            throw new UserError($"too many panels in one request (max {BoardFormat.MaxPanelsPerRequest})");
+        }
+
+        foreach (var selection in query.Variables)
+        {
+            var variable = board.Variables.FirstOrDefault(v => v.Name == selection.Name) ?? throw new UserError(
+                $"the board has no variable \"{FreeTextTruncator.Truncate(selection.Name)}\""
+                    + SpellingSuggester.FormatHint(selection.Name, board.Variables.Select(v => v.Name)));
+            if (!variable.IsMultiple && selection.Selected.Count > 1)
+            {
+                throw new UserError($"the variable {variable.Name} takes a single value");
+            }
+        }
+    }
+
+    private static BoardPanel Describe(PanelDefinition panel, QueryTemplate template)
+    {
+        var description = new BoardPanel
+        {
+            Type = panel.Type,
+            Title = template.ExpandText(panel.Title),
+            Width = panel.Width,
+            Folded = panel.IsFolded,
+            Unit = panel.Unit,
+            Stacked = panel.IsStacked,
+        };
+        Set(panel.Max, value => description.Max = value);
+        Set(panel.Warning, value => description.Warning = value);
+        Set(panel.Critical, value => description.Critical = value);
+        return description;
+
+        static void Set(double? value, Action<double> set)
+        {
+            if (value is { } known)
+            {
+                set(known);
+            }
+        }
+    }
+
+    /// <summary>Aligns the range to its step, so that all viewers send the same queries.</summary>
+    private (QueryRange Range, long RefreshMs) GetRange(BoardQuery query)
+    {
+        var toMs = Math.Min(query.ToMs, time.GetUtcNow().ToUnixTimeMilliseconds());
+        if (query.FromMs < 0 || query.FromMs >= toMs || query.ToMs - query.FromMs > MaxRangeMs)
+        {
+            throw new UserError("invalid time range: the start must be in the past and before the end, by at most 10 years");
+        }
+
+        var durationMs = query.ToMs - query.FromMs;
+        var minStepMs = durationMs / Math.Clamp(query.Points > 0 ? query.Points : MaxPoints, 10, MaxPoints);
+        var dayMs = StepSeconds[^1] * 1000L;
+        var stepMs = StepSeconds.Select(s => s * 1000L).FirstOrDefault(step => step >= minStepMs, (minStepMs + dayMs - 1) / dayMs * dayMs);
+        var endMs = toMs / stepMs * stepMs;
+        var startMs = Math.Max(0, endMs - (durationMs / stepMs * stepMs));
+        return (new QueryRange(startMs, endMs, stepMs), Math.Clamp(stepMs / 3000, 1, 30) * 1000);
+    }
+
+    private Task<PanelData> EvaluatePanelAsync(
+        PanelDefinition panel, QueryTemplate template, QueryRange range, ResolvedScope? scope, long refreshMs)
+    {
+        var expressions = panel.Queries.Select(query => template.Expand(query.Expression)).ToList();
+        var lifetime = TimeSpan.FromMilliseconds(Math.Min(Math.Max(refreshMs, range.StepMs), 30_000));
+        return _cache.GetAsync((panel, string.Join('\0', expressions), range, scope), lifetime, async () =>
+        {
+            List<PromQLResult> results = [];
+            foreach (var expression in expressions)
+            {
+                var request = new PromQLRequest
+                {
+                    Expression = expression,
+                    StartMs = range.StartMs,
+                    EndMs = range.EndMs,
+                    StepMs = range.StepMs,
+                    Scope = scope,
+                };
+                results.Add(await send(request).ConfigureAwait(false));
+            }
+
+            return PanelBuilder.Build(panel, results, range);
+        });
+    }
+}

@@ -1,0 +1,66 @@
+using System.Text.RegularExpressions;
+
+namespace ClusterMonitor.Seed.Boards;
+
+/// <summary>Replaces the variables in queries and titles. Unknown names are left as they are.</summary>
+internal sealed partial class QueryTemplate
+{
+    /// <summary>Covers at least one poll of an application or scrape of an endpoint.</summary>
+    private const long MinRateIntervalMs = 15_000;
+
+    private readonly Dictionary<string, (string Query, string Text)> _values = new(StringComparer.Ordinal);
+
+    public QueryTemplate(long rangeMs, long stepMs)
+    {
+        AddDuration("__interval", stepMs);
+        AddDuration("__rate_interval", Math.Max(stepMs, MinRateIntervalMs));
+        AddDuration("__range", rangeMs);
+
+        void AddDuration(string name, long durationMs)
+        {
+            var seconds = Math.Max(1, durationMs / 1000);
+            _values[name] = ($"{seconds}s", Durations.Say(durationMs));
+            _values[$"{name}_s"] = ($"{seconds}", $"{seconds}");
+            _values[$"{name}_ms"] = ($"{seconds * 1000}", $"{seconds * 1000}");
+        }
+    }
+
+    /// <summary>Creates a template with a plausible value for each variable, so that queries can be validated.</summary>
+    public static QueryTemplate CreateSamples(IEnumerable<VariableDefinition> variables)
+    {
+        var template = new QueryTemplate(3_600_000, 15_000);
+        foreach (var variable in variables)
+        {
+            template.Add(variable, [variable.Default.Concat(variable.Values).FirstOrDefault("x")]);
+        }
+
+        return template;
+    }
+
+    /// <summary>A variable with several values becomes a regular expression. Values cannot end the string that contains them.</summary>
+    /// <param name="selected">The selected values. If there are none, a variable with several values matches all of them.</param>
+    public void Add(VariableDefinition variable, IReadOnlyList<string> selected)
+    {
+        var value = !variable.IsMultiple ? string.Concat(selected.Take(1))
+            : selected.Count == 0 && variable.Values.IsEmpty ? ".*"
+            : string.Join('|', (selected.Count == 0 ? variable.Values : selected).Select(v => RegexSymbol().Replace(v, @"\$0")));
+        var quoted = value.Replace(@"\", @"\\", StringComparison.Ordinal).Replace("\"", @"\x22", StringComparison.Ordinal)
+            .Replace("'", @"\x27", StringComparison.Ordinal).Replace("\n", @"\n", StringComparison.Ordinal);
+        _values[variable.Name] = (quoted, selected.Count == 0 ? "all" : string.Join(", ", selected));
+    }
+
+    public string Expand(string query) => Reference().Replace(query, match => Find(match)?.Query ?? match.Value);
+
+    public string ExpandText(string text) => Reference().Replace(text, match => Find(match)?.Text ?? match.Value);
+
+    public IEnumerable<string> FindUnknownNames(string query) =>
+        Reference().Matches(query).Where(match => Find(match) is null).Select(match => match.Value);
+
+    [GeneratedRegex(@"\$(?:(?<name>[A-Za-z_][A-Za-z0-9_]*)|\{(?<name>[A-Za-z_][A-Za-z0-9_]*)(?::\w+)?\})")]
+    private static partial Regex Reference();
+
+    [GeneratedRegex(@"[\\.+*?()|\[\]{}^$]")]
+    private static partial Regex RegexSymbol();
+
+    private (string Query, string Text)? Find(Match match) => _values.TryGetValue(match.Groups["name"].Value, out var value) ? value : null;
+}

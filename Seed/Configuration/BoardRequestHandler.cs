@@ -1,0 +1,110 @@
+using System.Collections.Concurrent;
+using ClusterMonitor.Seed.Boards;
+using ClusterMonitor.Seed.PromQL;
+
+namespace ClusterMonitor.Seed.Configuration;
+
+/// <summary>Finds boards in the configuration store and evaluates them on the seed that received the request.</summary>
+internal sealed class BoardRequestHandler
+{
+    private const int MaxParsedBoards = 64;
+    private const long DayMs = 86_400_000;
+
+    private readonly ConcurrentDictionary<string, Board> _parsed = new(StringComparer.Ordinal);
+    private readonly ConfigService _service;
+    private readonly ICanTell _router;
+    private readonly TimeProvider _time;
+    private readonly BoardEvaluator _evaluator;
+
+    public BoardRequestHandler(ConfigService service, ICanTell router, TimeProvider time)
+    {
+        _service = service;
+        _router = router;
+        _time = time;
+        _evaluator = new BoardEvaluator(SendAsync, time);
+    }
+
+    public async Task<IMessage> HandleAsync(BoardQuery query)
+    {
+        if (query.Name.Length == 0)
+        {
+            return await ListAsync(query.Scope).ConfigureAwait(false);
+        }
+
+        var item = _service.Get(BoardFormat.Kind, query.Name);
+        var board = Read(item);
+        var frame = await _evaluator.EvaluateAsync(board, query).ConfigureAwait(false);
+        frame.Board = Describe(item, board);
+        return frame;
+    }
+
+    /// <summary>Returns the names of the metrics that nodes have reported recently.</summary>
+    /// <exception cref="UserError">The names cannot be read.</exception>
+    public async Task<HashSet<string>> ListMetricsAsync(ResolvedScope? scope) =>
+    [
+        .. await _evaluator.ListValuesAsync(LabelSet.NameLabel, "", _time.GetUtcNow().ToUnixTimeMilliseconds() - (DayMs / 2), scope)
+            .ConfigureAwait(false),
+    ];
+
+    private static BoardInfo Describe(ConfigItem item, Board board) => new()
+    {
+        Name = item.Name,
+        Title = board.Title,
+        IsBuiltIn = item.Source == ConfigItemSource.Default,
+        PanelCount = board.Panels.Count(panel => panel.Type != BoardFormat.Heading),
+        Revision = item.Revision,
+    };
+
+    private async Task<BoardFrame> ListAsync(ResolvedScope? scope)
+    {
+        var metrics = await ListMetricsAsync(scope).ConfigureAwait(false);
+        var frame = new BoardFrame();
+        foreach (var item in _service.List(BoardFormat.Kind, disabledOnly: false).Items.OrderBy(i => i.Source == ConfigItemSource.Default))
+        {
+            try
+            {
+                var board = Read(item);
+                if (board.Requires.Length == 0 || metrics.Contains(board.Requires))
+                {
+                    frame.Boards.Add(Describe(item, board));
+                }
+            }
+            catch (HoconException e)
+            {
+                frame.Boards.Add(new BoardInfo { Name = item.Name, Title = item.Name, Problem = e.Problem, Revision = item.Revision });
+            }
+        }
+
+        return frame;
+    }
+
+    /// <summary>Reuses parsed boards, because the identity of a panel is part of the key of its cached results.</summary>
+    private Board Read(ConfigItem item)
+    {
+        if (_parsed.Count > MaxParsedBoards)
+        {
+            _parsed.Clear();
+        }
+
+        return _parsed.GetOrAdd($"{item.Name} {item.Revision}", _ => Board.Read(item.Name, HoconReader.Read(item.Body, item.Name)));
+    }
+
+    private async Task<PromQLResult> SendAsync(PromQLRequest request)
+    {
+        try
+        {
+            return await PromQLResults.RequestAsync(new PromQLRequest(request) { IsLocal = true }, AskAsync).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is UserError or AskTimeoutException)
+        {
+            var text = e is UserError ? e.Message : "the seed is busy; try again later";
+            return new PromQLResult { Error = new PromQLError { Type = PromQLResults.Unavailable, Text = text } };
+        }
+
+        async Task<IPromQLResponse> AskAsync(IMessage message)
+        {
+            var response = await _router.Ask<object>(message, PromQLResults.RequestTimeout).ConfigureAwait(false);
+            return response as IPromQLResponse ?? throw new UserError((response as QueryRefused)?.Text ?? "unexpected response");
+        }
+    }
+}

@@ -1,0 +1,47 @@
+using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Boards;
+using ClusterMonitor.Seed.Configuration.Store;
+
+namespace ClusterMonitor.Seed.Configuration.Kinds;
+
+internal sealed class BoardsKind : IConfigKind
+{
+    private static readonly Lazy<Dictionary<string, HoconObject>> BuiltIn = new(() =>
+    {
+        using var reader = new StreamReader(typeof(BoardsKind).Assembly.GetManifestResourceStream("boards.conf")!);
+        return ((HoconObject)HoconReader.Read(reader.ReadToEnd(), "boards.conf").Find([BoardFormat.Kind])!).Fields
+            .ToDictionary(field => field.Key, field => (HoconObject)field.Value, StringComparer.Ordinal);
+    });
+
+    public string Name => BoardFormat.Kind;
+
+    public Permission ReadPermission => Permission.Read;
+
+    public Permission WritePermission => Permission.Configure;
+
+    public IReadOnlyDictionary<string, HoconObject> DefaultEntries => BuiltIn.Value;
+
+    public IReadOnlyDictionary<string, HoconObject> GetFileEntries(ConfigSnapshot snapshot) =>
+        ImmutableDictionary<string, HoconObject>.Empty;
+
+    public bool IsSecret(HoconObject body, IReadOnlyList<string> path) => false;
+
+    public PreparedChange Prepare(string name, HoconObject? body, ConfigSnapshot snapshot, Caller caller)
+    {
+        if (body is null)
+        {
+            return KindHelpers.CreateChange(Name, name, null);
+        }
+
+        // A stored board keeps its name if a later release adds a built-in board with the same name.
+        if (DefaultEntries.ContainsKey(name) && snapshot.Find(Name, name) is null)
+        {
+            throw new ConfigError(QueryRefusal.Conflict, $"the board {name} is built in; choose another name") { Field = "name" };
+        }
+
+        var board = Board.Read(name, body, validate: true);
+        var samples = QueryTemplate.CreateSamples(board.Variables);
+        var unknown = board.Panels.SelectMany(panel => panel.Queries).SelectMany(query => samples.FindUnknownNames(query.Expression));
+        return KindHelpers.CreateChange(Name, name, body, unknown.Distinct().Take(5).Select(text => $"the board has no variable {text}"));
+    }
+}

@@ -1,0 +1,151 @@
+// Dialogs that create boards and change their panels.
+import { ApiError, send } from '../lib/api.js';
+import { putEntry } from '../lib/config.js';
+import { h } from '../lib/dom.js';
+import { openEditor } from '../lib/editor.js';
+import { FieldError, readFields, renderField } from '../lib/fields.js';
+import { openDialog } from '../lib/form.js';
+import { showToast } from '../lib/notices.js';
+import { createRows } from '../lib/rows.js';
+import { KIND } from './model.js';
+
+/** @typedef {import('../lib/config.js').ConfigBody} ConfigBody */
+/** @typedef {import('../lib/config.js').ConfigEntry} ConfigEntry */
+/** @typedef {import('./model.js').BoardInfo} BoardInfo */
+
+const UNITS = ['percent', 'bytes', 'bytes/s', 'seconds', 'celsius', '/s'];
+
+/** @type {[string, string][]} */
+const TYPES = [['line', 'Lines'], ['value', 'Value'], ['bars', 'Bars'], ['table', 'Table'], ['heading', 'Heading']];
+
+/**
+ * Returns the definition of the board as it is shown. Fails if it has been changed since, because panels are identified by position.
+ * @param {BoardInfo} board
+ * @returns {Promise<ConfigEntry>}
+ */
+async function loadEntry({ name, revision }) {
+  const { json: body, headers } = await send('GET', `config/${KIND}/${encodeURIComponent(name)}`);
+  if (!headers.get('ETag')?.includes(revision)) {
+    throw new Error('Someone else has changed this board. Try again.');
+  }
+  return { name, revision, source: 'store', body };
+}
+
+/**
+ * @param {ConfigEntry} entry
+ * @param {ConfigBody[]} panels
+ */
+async function savePanels({ name, revision, body }, panels) {
+  const { warnings } = await putEntry(KIND, name, { ...body, panels }, { revision });
+  warnings.forEach(warning => showToast(warning, { tone: 'warn' }));
+}
+
+/**
+ * Creates a board, or edits the title and variables of a board.
+ * @param {BoardInfo} [board] The board to edit or copy.
+ * @param {{ copy?: boolean }} [options]
+ */
+export async function openBoardEditor(board, { copy = false } = {}) {
+  const entry = board && await loadEntry(board);
+  const body = entry?.body ?? { panels: [] };
+  const variables = createRows({
+    path: 'variable-list',
+    noun: 'variable',
+    items: Object.entries(body.variables ?? {}).map(([name, variable]) => ({ ...variable, name })),
+    newItem: { name: 'node', label: 'node', multiple: true },
+    fields: [
+      { path: 'name', label: 'Name', hint: 'Use it in queries as $name.' },
+      { path: 'label', label: 'Values of the label' },
+      { path: 'from', label: 'Only in the series', placeholder: 'Any' },
+      { path: 'multiple', label: 'Allow several values', type: 'checkbox' },
+    ],
+  });
+  return openEditor({
+    kind: KIND,
+    noun: 'board',
+    entry: copy ? undefined : entry,
+    nameHint: 'Used in links and commands, such as "web-servers".',
+    wide: true,
+    content: [renderField({ path: 'title', label: 'Title', placeholder: 'The name' }, copy ? {} : body), variables.element],
+    transform: ({ title }) => ({
+      title,
+      variables: Object.fromEntries((variables.read() ?? []).map(({ name = '', ...variable }) => [name, variable])),
+      panels: body.panels,
+    }),
+  });
+}
+
+/**
+ * @param {BoardInfo} board
+ * @param {number} [index] The panel to edit. Omit it to add one.
+ */
+export async function openPanelEditor(board, index) {
+  const entry = await loadEntry(board);
+  const panels = entry.body.panels ?? [];
+  const position = index ?? panels.length;
+  const { query, legend, queries = [{ query, legend }], ...panel } = panels[position] ?? {};
+  const rows = createRows({
+    path: 'queries',
+    noun: 'query',
+    items: queries,
+    newItem: {},
+    fields: [
+      { path: 'query', label: 'Query', type: 'textarea', hint: 'A metric name, or any PromQL.' },
+      { path: 'legend', label: 'Legend', placeholder: 'The labels that differ', hint: 'For example, "{node} {device}".' },
+    ],
+  });
+  const details = h('div', { class: 'stack' }, rows.element,
+    h('div', { class: 'fields' },
+      renderField({ path: 'unit', label: 'Unit', options: UNITS }, panel),
+      renderField({ path: 'width', label: 'Width', type: 'number', hint: '1 to 24, where 24 is a whole row.' }, panel),
+      renderField({ path: 'warning', label: 'Warning at', placeholder: 'None' }, panel),
+      renderField({ path: 'critical', label: 'Critical at', placeholder: 'None' }, panel)),
+    renderField({ path: 'stacked', label: 'Stack the lines', type: 'checkbox' }, panel));
+  const type = renderField({ path: 'type', label: 'Type', type: 'select', options: TYPES }, panel);
+  const updateVisibility = () => details.hidden = type.querySelector('select')?.value === 'heading';
+  type.addEventListener('input', updateVisibility);
+  updateVisibility();
+  return openDialog({
+    title: index === undefined ? 'Add panel' : 'Edit panel',
+    content: [h('div', { class: 'fields' }, renderField({ path: 'title', label: 'Title' }, panel), type), details],
+    submitLabel: 'Save panel',
+    wide: true,
+    submit: async form => {
+      const values = readFields(form, panel);
+      const saved = values.type === 'heading'
+        ? { type: 'heading', title: values.title, folded: panel.folded }
+        : { ...values, folded: undefined, queries: rows.read() };
+      await savePanels(entry, panels.toSpliced(position, 1, saved)).catch(error => {
+        const prefix = `panels.${position}.`;
+        throw error instanceof ApiError && error.field?.startsWith(prefix)
+          ? new FieldError(error.field.slice(prefix.length), error.message.replace(/^\S*\.(?=\w+ )/, ''))
+          : error;
+      });
+    },
+  });
+}
+
+/**
+ * @param {BoardInfo} board
+ * @param {number} index
+ * @param {number} offset
+ */
+export async function movePanel(board, index, offset) {
+  const entry = await loadEntry(board);
+  const { panels } = entry.body;
+  await savePanels(entry, panels.toSpliced(index, 1).toSpliced(Math.max(0, index + offset), 0, panels[index]));
+}
+
+/**
+ * @param {BoardInfo} board
+ * @param {number} index
+ */
+export async function confirmRemovePanel(board, index) {
+  const entry = await loadEntry(board);
+  return openDialog({
+    title: 'Remove panel?',
+    content: [h('p', {}, `"${entry.body.panels[index].title ?? ''}" will be removed from this board.`)],
+    submitLabel: 'Remove panel',
+    submit: () => savePanels(entry, entry.body.panels.toSpliced(index, 1)),
+  });
+}

@@ -1,0 +1,96 @@
+// Draws the panels of a board from the data that the seed has prepared.
+import { createChart } from '../charts/chart.js';
+import { h } from '../lib/dom.js';
+import { getPageUrl } from '../lib/url.js';
+
+/** @typedef {import('./model.js').Panel} Panel */
+/** @typedef {import('./model.js').PanelData} PanelData */
+/** @typedef {import('./model.js').PanelSeries} PanelSeries */
+/** @typedef {{ from: number, to: number, start: number, step: number }} Axis */
+
+const MAX_LINES = 8;
+const TONES = { warning: 'warn', critical: 'crit' };
+
+/** @param {PanelData} data */
+function describe({ error, warnings, omitted }) {
+  return error ?? [omitted > 0 && `${omitted} more not shown.`, ...warnings].filter(Boolean).join(' ');
+}
+
+/** @param {PanelSeries} series */
+function renderValue({ text, level }) {
+  return h('span', { class: level && `status ${TONES[level]}`, title: level }, text);
+}
+
+/** @param {PanelSeries} series */
+function renderName({ name, node }) {
+  return node ? h('a', { href: getPageUrl('node', { name: node }), title: name }, name) : h('span', { title: name }, name);
+}
+
+/**
+ * @param {Panel} panel
+ * @param {PanelData} data
+ */
+function renderBody({ type, max }, { series, columns, rows }) {
+  if (type === 'table') {
+    return h('table', {},
+      h('thead', {}, h('tr', {}, columns.map(column => h('th', {}, column)))),
+      h('tbody', {}, rows.map(cells => h('tr', {}, cells.map(cell => h('td', {}, cell))))));
+  }
+  if (type === 'value') {
+    return h('div', { class: 'values' }, series.map(item =>
+      h('div', {}, h('strong', {}, renderValue(item)), series.length > 1 && h('span', { class: 'quiet small' }, item.name))));
+  }
+  const scale = max ?? Math.max(...series.map(item => item.values[0] ?? 0));
+  return h('div', { class: 'bar-list' }, series.flatMap(item => [
+    renderName(item),
+    h('meter', { class: item.level && TONES[item.level], value: scale > 0 ? (item.values[0] ?? 0) / scale : 0, 'aria-label': item.name }),
+    renderValue(item),
+  ]));
+}
+
+/**
+ * @param {Panel} panel
+ * @param {Node[]} actions
+ */
+function createLinePanel(panel, actions) {
+  const { title, unit, stacked, warning, critical } = panel;
+  const chart = createChart({ title, unit, stacked, max: panel.max ?? undefined, actions });
+  const thresholds = [{ value: warning, tone: 'warn', label: 'Warning' }, { value: critical, tone: 'crit', label: 'Critical' }]
+    .flatMap(({ value, ...rest }) => value === null ? [] : [{ value, ...rest }]);
+  return {
+    element: chart.element,
+    update: (/** @type {PanelData} */ data, /** @type {Axis} */ axis) => chart.update({
+      ...axis,
+      thresholds,
+      message: describe(data),
+      series: data.series.map(({ name, values, min, max }, index) =>
+        ({ name, values, min: min ?? undefined, max: max ?? undefined, muted: index >= MAX_LINES })),
+    }),
+  };
+}
+
+/**
+ * @param {Panel} panel Any panel except a heading.
+ * @param {Node[]} actions
+ * @returns {{ element: HTMLElement, update: (data: PanelData, axis: Axis) => void }}
+ */
+export function createPanel(panel, actions) {
+  if (panel.type === 'line') {
+    return createLinePanel(panel, actions);
+  }
+  const body = h('div', { class: 'panel-body' }, h('p', { class: 'quiet' }, 'Loading…'));
+  let rendered = '';
+  return {
+    element: h('figure', { class: `card chart panel-${panel.type}` },
+      h('figcaption', {}, h('span', { title: panel.title }, panel.title), h('span', { class: 'row end' }, actions)), body),
+    update(data) {
+      const json = JSON.stringify([data, location.search]);
+      if (json !== rendered) {
+        rendered = json;
+        const isEmpty = data.series.length + data.rows.length === 0;
+        const note = describe(data) || (isEmpty ? 'No data' : '');
+        body.replaceChildren(isEmpty ? '' : renderBody(panel, data), note && h('p', { class: data.error ? 'tone crit' : 'hint' }, note));
+      }
+    },
+  };
+}

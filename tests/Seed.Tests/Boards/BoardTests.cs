@@ -1,0 +1,159 @@
+using System.Runtime.InteropServices;
+using ClusterMonitor.Client.Configuration;
+using ClusterMonitor.Seed.Boards;
+using ClusterMonitor.Seed.Configuration.Kinds;
+using ClusterMonitor.Seed.PromQL;
+
+namespace ClusterMonitor.Seed.Tests.Boards;
+
+public sealed class BoardTests
+{
+    private const long NowMs = 1_800_000_000_000;
+
+    private readonly List<PromQLRequest> _requests = [];
+    private readonly ManualTimeProvider _time = new(DateTimeOffset.FromUnixTimeMilliseconds(NowMs));
+    private readonly BoardEvaluator _evaluator;
+
+    public BoardTests() => _evaluator = new BoardEvaluator(request => Task.FromResult(Answer(request)), _time);
+
+    [Fact]
+    public void Built_in_boards_are_valid_and_query_only_known_metrics()
+    {
+        var known = KnownMetric.All.Keys.Select(name => name.Replace('.', '_')).ToHashSet();
+        string[] summaries = ["_ratio", "_bytes_per_second", "clustermonitor_node_up"];
+        Assert.All(new BoardsKind().DefaultEntries, entry =>
+        {
+            var board = Board.Read(entry.Key, entry.Value, validate: true);
+            var samples = QueryTemplate.CreateSamples(board.Variables);
+            Assert.Empty(
+                from query in board.Panels.SelectMany(panel => panel.Queries)
+                from selector in PromQLQuery.Parse(samples.Expand(query.Expression)).GetSelectors(QueryRange.At(0))
+                let name = selector.Matchers.Single(matcher => matcher.Name == LabelSet.NameLabel).Value
+                where !known.Contains(name.Replace("_total", "")) && !summaries.Any(s => name.EndsWith(s, StringComparison.Ordinal))
+                select name);
+        });
+    }
+
+    [Theory]
+    [InlineData("panels = [{ title = a }]", "b.panels[0].query must be set")]
+    [InlineData("panels = [{ query = \"sum(\" }]", "b.panels[0].query is invalid")]
+    [InlineData("panels = [{ query = up, type = pie }]", "b.panels[0].type")]
+    [InlineData("panels = [{ query = up, witdh = 3 }]", "width")]
+    [InlineData("panels = [{ queries = [{ query = up }, { query = \"$x\" }] }]", "b.panels[0].queries[1].query is invalid")]
+    [InlineData("variables.node { multiple = on }", "set either \"label\"")]
+    [InlineData("variables.node { label = node, from = \"sum(up)\" }", "b.variables.node.from is invalid")]
+    public void An_invalid_board_is_rejected_with_the_place_of_the_error(string body, string error) =>
+        Assert.Contains(error, Assert.Throws<HoconException>(() => Read(body)).Message, StringComparison.Ordinal);
+
+    [Fact]
+    public void Too_many_panels_are_rejected_with_the_limit() => Assert.Contains(
+        "limit of 250",
+        Assert.Throws<HoconException>(() => Read($"panels = [{string.Join(',', Enumerable.Repeat("{ query = up }", 251))}]")).Message,
+        StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("a.b")]
+    [InlineData("x'} or up{a='")]
+    [InlineData("\"$node\\ (1|2)\n")]
+    public void A_value_matches_only_itself(string value)
+    {
+        var template = new QueryTemplate(1000, 1000);
+        template.Add(new VariableDefinition("one", "node", "", [], [], IsMultiple: false), [value]);
+        template.Add(new VariableDefinition("many", "node", "", [], [], IsMultiple: true), [value, "other"]);
+
+        var matchers = PromQLQuery.ParseSelector(template.Expand("{a='$one', b=~\"${many}\"}"));
+        Assert.Equal(2, matchers.Length);
+        Assert.All(matchers, matcher => Assert.Equal((true, false), (matcher.Matches(value), matcher.Matches("axb"))));
+    }
+
+    [Fact]
+    public async Task Many_series_become_eight_lines_and_a_band()
+    {
+        var data = (await EvaluateAsync("panels = [{ query = twelve, unit = bytes }]")).Panels[0].Data;
+
+        Assert.Equal([.. Enumerable.Range(5, 8).Select(i => $"web-{i}"), "4 others"], data.Series.Select(series => series.Name));
+        Assert.Equal((1, 2.5, 4), (data.Series[8].Min[^1], data.Series[8].Values[^1], data.Series[8].Max[^1]));
+        Assert.Equal(("12 B", double.NaN), (data.Series[7].Text, data.Series[7].Values[0]));
+    }
+
+    [Fact]
+    public async Task A_stack_keeps_its_total()
+    {
+        var frame = await EvaluateAsync("panels = [{ query = twelve, stacked = on }]");
+
+        Assert.Equal(78, frame.Panels[0].Data.Series.Sum(series => series.Values[^1]));
+    }
+
+    [Fact]
+    public async Task A_failing_panel_leaves_the_others_alone()
+    {
+        var frame = await EvaluateAsync("panels = [{ query = failing }, { type = bars, query = twelve, warning = 11, critical = 12 }]");
+
+        Assert.Equal("too many samples", frame.Panels[0].Data.Error);
+        Assert.Equal(["critical", "warning", ""], frame.Panels[1].Data.Series.Take(3).Select(series => series.Level));
+    }
+
+    [Fact]
+    public async Task A_table_joins_its_queries_by_their_labels()
+    {
+        var data = (await EvaluateAsync("""
+            panels = [{ type = table, queries = [{ query = twelve, legend = Used, unit = bytes }, { query = one, legend = Up }] }]
+            """)).Panels[0].Data;
+
+        Assert.Equal(["node", "Used", "Up"], data.Columns);
+        Assert.Equal(["web-12 12 B -", "web-1 1 B 1"], new[] { data.Rows[0], data.Rows[^1] }.Select(row => string.Join(' ', row.Cells)));
+    }
+
+    [Fact]
+    public async Task Viewers_share_results_only_within_the_same_scope_and_step()
+    {
+        var board = Read("""
+            variables.node.label = node
+            panels = [{ query = "one{node='$node'}" }]
+            """);
+        var scope = new ResolvedScope();
+        foreach (var (viewerScope, delayMs) in new[] { (null, 0), (null, 1000), (scope, 0), (null, 15_000) })
+        {
+            _time.Advance(TimeSpan.FromMilliseconds(delayMs));
+            await _evaluator.EvaluateAsync(board, CreateQuery(board, viewerScope));
+        }
+
+        var evaluated = _requests.FindAll(request => request.Operation == PromQLOperation.Evaluate);
+        Assert.Equal([null, scope, null], evaluated.Select(request => request.Scope));
+        Assert.All(evaluated, request => Assert.Equal(("one{node='web-2'}", 15_000), (request.Expression, request.StepMs)));
+        Assert.Contains(_requests, request => request.Operation == PromQLOperation.LabelValues && request.Scope is not null);
+    }
+
+    private static Board Read(string body) => Board.Read("b", HoconReader.Read(body, "board"), validate: true);
+
+    private Task<BoardFrame> EvaluateAsync(string body) => _evaluator.EvaluateAsync(Read(body), CreateQuery(Read(body), scope: null));
+
+    private BoardQuery CreateQuery(Board board, ResolvedScope? scope) => new()
+    {
+        FromMs = _time.GetUtcNow().AddHours(-1).ToUnixTimeMilliseconds(),
+        ToMs = _time.GetUtcNow().ToUnixTimeMilliseconds(),
+        Points = BoardFormat.Points,
+        Panels = { Enumerable.Range(0, board.Panels.Length) },
+        Scope = scope,
+    };
+
+    /// <summary>Node <c>web-N</c> has the value N at the end of the range.</summary>
+    private PromQLResult Answer(PromQLRequest request)
+    {
+        lock (_requests)
+        {
+            _requests.Add(request);
+        }
+
+        return request.Operation == PromQLOperation.LabelValues ? new PromQLResult { Strings = { "web-10", "web-2" } }
+            : request.Expression == "failing" ? new PromQLResult { Error = new PromQLError { Text = "too many samples" } }
+            : new PromQLResult { Series = { Enumerable.Range(1, request.Expression == "twelve" ? 12 : 1).Select(CreateSeries) } };
+
+        PromQLSeries CreateSeries(int number) => new()
+        {
+            Labels = { "dc", $"dc-{number % 2}", "instance", $"web-{number}", "node", $"web-{number}" },
+            TimesMs = ByteString.CopyFrom(MemoryMarshal.AsBytes<long>([request.EndMs])),
+            Values = ByteString.CopyFrom(MemoryMarshal.AsBytes<double>([number])),
+        };
+    }
+}
