@@ -54,13 +54,16 @@ internal static class StatusCalculator
         var unknownCount = input.Nodes.Count(node => node.Status.State == AvailabilityUnknown);
         var firingCount = AlertFormatter.CountFiring(counts);
         var mutedCount = counts.Acknowledged + counts.Silenced + counts.Unknown;
-        status.Text = outages.Length > 0 ? outages
-            : firingCount > 0 ? Join(Count(counts.Critical, "critical alert"), Count(counts.Warning, "warning"))
+
+        // A silenced outage must not hide the alerts that still notify someone.
+        var leadsWithOutages = outages.Length > 0 && (firingCount == 0 || problems.Exists(p => p.Kind != ProblemKind.Alert && !p.Silenced));
+        status.Text = leadsWithOutages ? outages
+            : firingCount > 0 ? Join(Count(counts.Critical, "critical alert"), Count(counts.Warning, "warning"), outages)
             : input.Nodes.Count == 0 ? "no nodes reporting yet"
             : unknownCount > 0 ? $"{unknownCount} of {input.Nodes.Count} nodes {(unknownCount == 1 ? "has" : "have")} not reported yet"
             : DescribeAvailability(input, isHealthy: input is { Alerts: not null, IsHistorical: false } && mutedCount == 0);
         status.Detail = Join(
-            outages.Length > 0 ? Join(counts.Critical > 0 ? $"{counts.Critical} critical" : "", Count(counts.Warning, "warning")) : "",
+            leadsWithOutages ? Join(counts.Critical > 0 ? $"{counts.Critical} critical" : "", Count(counts.Warning, "warning")) : "",
             Count(counts.Acknowledged, "alert", " acknowledged"),
             Count(counts.Silenced, "alert", " silenced"),
             Count(counts.Unknown, "alert", " without data"),

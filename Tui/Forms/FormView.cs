@@ -59,14 +59,27 @@ internal sealed class FormView : View
 
     private FormField? FocusedField => _controls.FirstOrDefault(control => control.Value.HasFocus).Key;
 
+    /// <summary>
+    /// Wraps the message of a form. A join command that does not fit covers the border and is continued with backslashes, so that it can
+    /// be selected at once and pasted into a shell.
+    /// </summary>
+    public static List<(string Line, bool CoversBorder)> WrapMessage(string text, int formWidth) =>
+    [
+        .. text.Split('\n').SelectMany(line => IsJoinCommand(line) && line.Length > formWidth - 4
+            ? string.Join("\\\n", line.Chunk(Math.Max(1, formWidth - 1)).Select(part => new string(part))).Split('\n')
+                .Select(part => (part, true))
+            : TextWrapper.Wrap(line, formWidth - 4).Select(part => (part, false))),
+    ];
+
     /// <summary>Lays out the form for the specified screen size.</summary>
     public void Arrange(int width, int height)
     {
         FocusNextButtonOnSuccess();
+        Form.RemoveCorrectedErrors();
         var fields = Form.Fields.Where(field => field.IsVisible).ToList();
 
         // Widen the form so that a join command fits on one line and is easy to copy.
-        var joinCommandWidth = Form.Message.Text.Split('\n').Max(l => l.Contains("--token", StringComparison.Ordinal) ? l.Length + 4 : 0);
+        var joinCommandWidth = Form.Message.Text.Split('\n').Max(line => IsJoinCommand(line) ? line.Length + 4 : 0);
         var formWidth = Math.Min(Math.Max(DefaultWidth, joinCommandWidth), width);
         var longestLabel = fields.Select(field => field.Label.Length + 2).DefaultIfEmpty().Max();
         _labelWidth = Math.Min(Math.Max(_labelWidth, longestLabel), Math.Clamp(formWidth / 2, MinLabelWidth, MaxLabelWidth));
@@ -80,7 +93,7 @@ internal sealed class FormView : View
 
         // The border and the buttons take 3 rows. The preview is clipped first. The message leaves half of the rest to the fields.
         _hintRows = height >= 20 && fields.Exists(field => GetHint(field).Length > formWidth - 4) ? 2 : 1;
-        var messageRows = Math.Max(1, TextWrapper.Wrap(Form.Message.Text, formWidth - 4).Count);
+        var messageRows = Math.Max(1, WrapMessage(Form.Message.Text, formWidth).Count);
         var freeRows = height - 3 - _hintRows;
         _fieldRows = Math.Min(_lines.Count, Math.Max(1, Math.Max(freeRows - messageRows, freeRows / 2)));
         var formHeight = Math.Min(height, _lines.Count + _hintRows + messageRows + Form.PreviewHeight + 4);
@@ -114,9 +127,13 @@ internal sealed class FormView : View
         var hint = FocusedField is { } focused ? GetHint(focused) : _lines.Count > 0 ? "Press Enter to confirm" : "";
         DrawLines(TextWrapper.Wrap(hint, inner.Width - 2).Take(_hintRows), _theme.Muted);
         nextRow = inner.Y + _fieldRows + _hintRows;
-        DrawLines(
-            TextWrapper.Wrap(Form.Message.Text, inner.Width - 2),
-            Form.Message.IsSuccess switch { true => _theme.Success, false => _theme.Error, _ => _theme.Text });
+        var messageColor = Form.Message.IsSuccess switch { true => _theme.Success, false => _theme.Error, _ => _theme.Text };
+        foreach (var (line, coversBorder) in WrapMessage(Form.Message.Text, area.Width).Take(inner.Bottom - 1 - nextRow))
+        {
+            var margin = coversBorder ? 0 : 2;
+            screen.DrawField(area.X + margin, nextRow++, line, area.Width - (2 * margin), new Style(messageColor));
+        }
+
         Form.DrawPreview(screen, new Rect(inner.X, nextRow, inner.Width, Math.Max(0, inner.Bottom - 1 - nextRow)), _theme);
         return true;
 
@@ -171,6 +188,8 @@ internal sealed class FormView : View
 
         return true;
     }
+
+    private static bool IsJoinCommand(string line) => line.Contains("--token ", StringComparison.Ordinal);
 
     private static string GetHint(FormField field) => field.Hint.Length > 0 ? field.Hint
         : field.IsCheckBox ? "Space turns this on or off"

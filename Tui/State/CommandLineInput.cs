@@ -99,6 +99,14 @@ internal sealed class CommandLineInput(Func<AppState, IReadOnlyList<PaletteComma
         var nameWidth = Math.Min(screen.Width / 2, _suggestions.Max(s => DisplayWidth.GetTextWidth(s.Text)) + 1);
         var width = Math.Min(screen.Width - 2, nameWidth + _suggestions.Max(s => DisplayWidth.GetTextWidth(s.Description)) + 3);
         var area = new Rect(1, screen.Height - 1 - rows, width, rows);
+        if (theme.IsMonochrome)
+        {
+            // Without a background color, the suggestions would merge with the view.
+            var frame = new Rect(0, area.Y - 2, width + 2, rows + 2);
+            screen.Fill(frame);
+            area = Panel.Draw(screen, frame, theme, "");
+        }
+
         screen.Fill(area, theme.IsMonochrome ? Rgb.Default : theme.Panel);
         for (var i = 0; i < rows; i++)
         {

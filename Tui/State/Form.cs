@@ -82,6 +82,8 @@ internal sealed record FormAction(string Name, Action<AppState> Run)
 
 internal abstract class Form
 {
+    private const string FieldErrorsPrefix = "Correct these fields: ";
+
     public abstract string Title { get; }
 
     /// <summary>Gets the fields in display order. The list can change while the form is open.</summary>
@@ -105,6 +107,16 @@ internal abstract class Form
     {
     }
 
+    /// <summary>Removes the list of invalid fields once the user has edited all of them.</summary>
+    public void RemoveCorrectedErrors()
+    {
+        if (Message.Text.StartsWith(FieldErrorsPrefix, StringComparison.Ordinal)
+            && !Fields.Any(f => f.Error.Length > 0 && f.IsApplicable()))
+        {
+            Message = new FormMessage("");
+        }
+    }
+
     /// <summary>Validates all applicable fields and shows each error at its field. Returns true if there are no errors.</summary>
     protected bool ValidateFields()
     {
@@ -123,7 +135,7 @@ internal abstract class Form
         if (invalid.Count > 0)
         {
             FieldToFocus = invalid[0];
-            Message = new FormMessage($"Correct these fields: {string.Join(", ", invalid.Select(field => field.Label.Trim()))}", false);
+            Message = new FormMessage($"{FieldErrorsPrefix}{string.Join(", ", invalid.Select(field => field.Label.Trim()))}", false);
         }
 
         return invalid.Count > 0;

@@ -209,12 +209,12 @@ internal sealed class AlertsView : IView
         var parts = text.Split(' ', 2, StringSplitOptions.TrimEntries);
         if (!Hocon.HoconUnits.TryDuration(parts[0], out var duration) || duration <= TimeSpan.Zero)
         {
-            return "expected a duration such as 30m, 2h or 1d, followed by a reason";
+            return "start with a duration, such as 30m or 2h";
         }
 
         if (OptionValidators.ValidateDurationUnit(parts[0]) is { } unitError)
         {
-            return $"duration {parts[0]} {unitError}";
+            return unitError;
         }
 
         state.SendCommand(

@@ -129,7 +129,8 @@ internal sealed class ChecksView : IView
             : (area, default);
         (upper, var chart) = lower.Height > 0 ? CheckLatencyChart.Split(upper, _list.Rows.Count) : (upper, default);
         var title = _list.Filter.Length > 0 ? $"checks: {_list.Filter}" : "checks";
-        var inner = Panel.Draw(screen, upper, theme, title, _list.ConfigError.Length > 0 ? "invalid checks.conf" : $"{_list.Rows.Count}");
+        var count = _list.IsLoaded ? $"{_list.Rows.Count}" : "";
+        var inner = Panel.Draw(screen, upper, theme, title, _list.ConfigError.Length > 0 ? "invalid checks.conf" : count);
         Panel.DrawFooter(screen, upper, _list.ConfigMismatchWarning, theme.Warning, theme);
         if (_list.Selected is not { } selected)
         {

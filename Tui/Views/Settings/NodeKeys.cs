@@ -14,14 +14,18 @@ internal static class NodeKeys
 
     public static readonly KeyboardShortcut Labels = Create('E', "labels", NodeLabelsForm.Open) with { RequiresAdmin = true };
 
-    public static readonly KeyboardShortcut Remove = Create('D', "remove", static (state, node) => state.Form = new ConfirmationForm(
-        "Remove node",
-        $"Remove {node.Name}, delete its history and revoke its certificate? Its agent must be stopped.",
-        "Remove",
-        (current, complete) => current.SendCommand(new ForgetNode { Node = node.Id }, complete))) with
+    public static readonly KeyboardShortcut Remove = Create('D', "remove", static (state, node) => state.Form = CreateRemoveForm(node)) with
     {
         IsVisible = static state => GetNode(state) is { HasCurrentMetrics: false },
     };
+
+    private static Form CreateRemoveForm(FleetRow node) => node is { State: AvailabilityUp, Identity.IsDevice: false }
+        ? new MessageForm("Remove node", $"{node.Name} is up. To remove it, first stop its agent.")
+        : new ConfirmationForm(
+            "Remove node",
+            $"Remove {node.Name}, delete its history and revoke its certificate?",
+            "Remove",
+            (state, complete) => state.SendCommand(new ForgetNode { Node = node.Id }, complete));
 
     private static FleetRow? GetNode(AppState state) =>
         state.LiveFleet.Find(state.View.SelectsNodes ? state.Nodes.Selected?.Id : state.Node.Id);

@@ -151,6 +151,16 @@ public sealed class StatusCalculatorTests
         Assert.Equal(("n0 was down", "resolved after 10m"), (status.Text, status.Problems[1].Text));
     }
 
+    [Fact]
+    public void A_silenced_outage_follows_the_alerts_that_are_not_silenced()
+    {
+        AddCheck("shop", "HTTP 502");
+        _alerts[0].SilencedUntilMs = 1;
+        AddAlert("n1", "disk", Severity.Critical);
+
+        Assert.Equal("1 critical alert, check shop is down", Current.Text);
+    }
+
     private static string[] Describe(StatusSummary status) =>
         [.. status.Problems.Select(problem => $"{string.Join(',', problem.Names)} {problem.Cause} {problem.AcknowledgedBy}".TrimEnd())];
 

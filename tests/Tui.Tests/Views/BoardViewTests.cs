@@ -42,7 +42,7 @@ public sealed class BoardViewTests : ViewTestBase
         Type(" \n{");
 
         Assert.Equal(["web-1", "web-2"], Query.Variables.Single().Selected);
-        Assert.Equal(SampleFleet.Now.AddMinutes(-1).ToUnixTimeMilliseconds(), Query.ToMs);
+        Assert.Equal(SampleFleet.Now.AddMinutes(-1).ToUnixTimeSeconds() * 1000, Query.ToMs);
     }
 
     [Fact]

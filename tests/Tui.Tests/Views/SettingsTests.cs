@@ -239,6 +239,12 @@ public sealed class SettingsTests : ViewTestBase
     [Fact]
     public void Removing_a_node_requires_confirmation()
     {
+        _state.Nodes.Select(_state.LiveFleet.Rows.First(row => row.State == AvailabilityState.AvailabilityUp).Id);
+        Type("D");
+        Assert.EndsWith("first stop its agent.", _state.Form!.Message.Text, StringComparison.Ordinal);
+
+        _state.Form = null;
+        _state.Nodes.Select(_state.LiveFleet.Rows.First(row => row.IsUnavailable).Id);
         Type("D");
         Assert.Equal(("Cancel", 0), (_state.Form!.Actions[0].Name, _state.PendingCommands.Count));
 
@@ -260,6 +266,16 @@ public sealed class SettingsTests : ViewTestBase
         Assert.StartsWith("admin role required", _state.Notice.Text, StringComparison.Ordinal);
         Type("9");
         Assert.DoesNotContain("users", ScreenText, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_wrapped_join_command_is_still_one_shell_command()
+    {
+        var command = $"clustermonitor join seed.example:4053 --token cm1.{new string('x', 120)} --allow-logs";
+        var lines = ClusterMonitor.Tui.Forms.FormView.WrapMessage(command, 80);
+
+        Assert.All(lines[..^1], line => Assert.Equal((80, true), (line.Line.Length, line.CoversBorder)));
+        Assert.Equal(command, string.Join('\n', lines.Select(line => line.Line)).Replace("\\\n", "", StringComparison.Ordinal));
     }
 
     private static void AssertBody(string expected, PutConfig request) => Assert.Equal(

@@ -52,7 +52,7 @@ public sealed class AlertsViewTests : ViewTestBase
         Press('m');
         Type("soon\n");
         Assert.Empty(_state.PendingCommands);
-        Assert.Contains("expected a duration such as", ScreenText, StringComparison.Ordinal);
+        Assert.Contains("start with a duration", ScreenText, StringComparison.Ordinal);
     }
 
     [Fact]
