@@ -74,6 +74,7 @@ internal sealed class RulesView : EntryListView<RuleRow>
         ("Fires when", $"{row.Condition} {row.Threshold}".TrimEnd() + (row.Duration is "" ? "" : $" for {row.Duration}")),
         .. row.Overrides.Select(text => ("Override", text)),
         ("Severity", row.Severity),
+        ("Series", row.SeriesCount),
         ("Nodes", SettingText.FormatSelector(row.Settings.Find(["nodes"]))),
         ("Message", row.Format("text")),
     ];
