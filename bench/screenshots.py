@@ -9,7 +9,9 @@ import base64
 import html
 import re
 import subprocess
+import threading
 import time
+from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 
 from browser import OVERVIEW_READY, Page
@@ -26,6 +28,13 @@ ANSI_COLORS = [
     "#14161c", "#e5566a", "#4cbf8b", "#e0b341", "#5b8def", "#b57edc", "#45b8c4", "#d4d7de",
     "#6b7280", "#ff7a8a", "#6fdca8", "#f5cf6b", "#82aaff", "#d2a3f0", "#6fd7e2", "#ffffff",
 ]
+
+
+class Webhook(BaseHTTPRequestHandler):
+    def do_POST(self) -> None:
+        self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        self.send_response(204)
+        self.end_headers()
 
 
 def get_color(codes: list[int]) -> str:
@@ -104,7 +113,7 @@ def save_dashboard(cluster: Cluster, page: Page) -> None:
         "MONITOR_DASHBOARD_REMEMBER=off", program("Seed"), "--unified-cli", "--data", cluster.data)
     try:
         capture("dashboard", r"web-0001.*%")
-        tmux("send-keys", "Enter")
+        tmux("send-keys", ":node web-0001", "Enter")
         capture("dashboard-node", "[\u2801-\u28ff]{10}")
     finally:
         tmux("kill-server")
@@ -120,18 +129,23 @@ def main() -> None:
         port = free_port()
         url = f"http://localhost:{port}/"
         config = Path(cluster.dir, "seed.conf")
-        config.write_text(f"monitor.seed.web.port = {port}", encoding="utf-8")
+        config.write_text(f"monitor.seed.web.port = {port}\nmonitor.agent.discovery = off", encoding="utf-8")
         cluster.seed("--name", "mon-1", "--config", str(config))
         until("the seed to record its address", lambda: "Listening on" in Path(cluster.dir, "seed.log").read_text(encoding="utf-8"))
         for name in ("shop.example", "api.example"):
-            run("check", "add", url + "look.css", "--name", name)
-        run("receiver", "add", "webhook", "--url", url, "--no-test")
+            run("check", "add", url + "look.css", "from=mon-1", "--name", name)
+        run("check", "add", f"localhost:{free_port()}", "from=mon-1", "--name", "mail.example")
+        run("rule", "add", "disk-filling", "metric=disk", "above=80%")
+        webhook = HTTPServer(("127.0.0.1", 0), Webhook)
+        threading.Thread(target=webhook.serve_forever, daemon=True).start()
+        run("receiver", "add", "webhook", "--url", f"http://127.0.0.1:{webhook.server_port}/")
         for random_seed, (prefix, count) in enumerate(NODES.items()):
-            cluster.load("--nodes", str(count), "--prefix", prefix, "--random-seed", str(random_seed))
+            cluster.load("--nodes", str(count), "--prefix", prefix, "--random-seed", str(random_seed), "--backlog", "3600")
         until("all nodes to be up", lambda: list(cluster.states().values()).count("up") > sum(NODES.values()), 120, 1)
         run(
             "status-page", "add", "default", "title=Shop", "groups.Services.Website.check=shop.example",
             "groups.Services.API.check=api.example", "groups.Services.Orders.nodes=db")
+        run("maintenance", "start", "cache-0002", "--for", "1h", "--reason", "kernel update")
         time.sleep(WARMUP_SECONDS)
 
         page = Page(cluster)
