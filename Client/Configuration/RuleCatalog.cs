@@ -21,7 +21,8 @@ internal static class RuleCatalog
     private static readonly FieldDefinition Clear =
         Advanced("clear", "Resolve at", "the value at which the alert resolves").When(ComparisonKey, "above", "below") with
         {
-            DefaultDescription = "follows the threshold", IsOverridable = true,
+            DefaultDescription = "follows the threshold",
+            IsOverridable = true,
         };
 
     private static readonly ImmutableArray<FieldDefinition> Recurrence =

@@ -11,7 +11,10 @@ internal sealed class UsersView : EntryListView<UsersView.Row>
         : base(SettingsKinds.Users)
     {
         var edit = CreateKey('E', "edit", 2, (state, row) =>
-            ConfigEditor.Load(state, SettingsKinds.Users, row.Name, item => new UserForm(new(item), Exists))) with { RequiresAdmin = true };
+            ConfigEditor.Load(state, SettingsKinds.Users, row.Name, item => new UserForm(new(item), Exists))) with
+        {
+            RequiresAdmin = true,
+        };
         Keys = new KeyMap
         {
             { "invite a user", new KeyboardShortcut('N', "invite", 1, s => s.Form = new UserForm(null, Exists)) { RequiresAdmin = true } },
