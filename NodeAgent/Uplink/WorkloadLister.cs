@@ -13,8 +13,8 @@ internal sealed record ListRequested(ulong RequestId);
 /// </summary>
 internal sealed class WorkloadLister : ReceiveActor, IWithTimers
 {
-    /// <summary>Usage is computed as a delta, so the first response requires two polls.</summary>
-    private static readonly TimeSpan InitialPollDelay = TimeSpan.FromMilliseconds(500);
+    /// <summary>Usage is a delta between two polls. Shorter intervals are inaccurate, because CPU time is counted in 10 ms ticks.</summary>
+    private static readonly TimeSpan MinPollInterval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(15);
 
     private readonly ILiveTable _table;
@@ -29,17 +29,27 @@ internal sealed class WorkloadLister : ReceiveActor, IWithTimers
         Receive<ListRequested>(request =>
         {
             _pendingRequests.Add((request.RequestId, Sender));
+            if (Timers.IsTimerActive(nameof(PollTick)))
+            {
+                return;
+            }
+
             if (_table.HasBaseline)
             {
                 PollAndReply(createResponse);
             }
-            else if (_pendingRequests.Count == 1)
+            else
             {
-                _table.CreateSnapshot(_time);
-                Timers.StartSingleTimer(nameof(PollTick), new PollTick(), InitialPollDelay);
+                Poll();
             }
         });
-        Receive<PollTick>(_ => PollAndReply(createResponse));
+        Receive<PollTick>(_ =>
+        {
+            if (_pendingRequests.Count > 0)
+            {
+                PollAndReply(createResponse);
+            }
+        });
         Receive<IdleTimeoutElapsed>(_ => _table.Reset());
     }
 
@@ -82,9 +92,16 @@ internal sealed class WorkloadLister : ReceiveActor, IWithTimers
             ? existing
             : uplink.ActorOf(Props.Create(() => new WorkloadLister(tableFactory(), createResponse, time)), name);
 
-    private void PollAndReply(Func<ulong, object, object> createResponse)
+    private object Poll()
     {
         var list = _table.CreateSnapshot(_time);
+        Timers.StartSingleTimer(nameof(PollTick), new PollTick(), MinPollInterval);
+        return list;
+    }
+
+    private void PollAndReply(Func<ulong, object, object> createResponse)
+    {
+        var list = Poll();
         foreach (var (requestId, seed) in _pendingRequests)
         {
             seed.Tell(createResponse(requestId, list), Self);
