@@ -59,7 +59,7 @@ public sealed class OutputTests(SingleAgentFleetFixture fixture) : IClassFixture
         Assert.Equal(0, result.ExitCode);
         Assert.Contains("web-1", result.Out, StringComparison.Ordinal);
         Assert.Contains("up", result.Out, StringComparison.Ordinal);
-        Assert.Empty(result.ErrorLines);
+        Assert.Contains("no receivers are configured", Assert.Single(result.ErrorLines), StringComparison.Ordinal);
     }
 
     [Theory]

@@ -14,8 +14,8 @@ public sealed class JsonOutputTests
         var node = json.RootElement.GetProperty("nodes")[0];
         Assert.Equal(
             [
-                "name", "id", "address", "state", "since", "reason", "last_sample", "incarnation", "labels", "agent_version", "os",
-                "metrics", "availability",
+                "name", "id", "address", "state", "since", "reason", "maintenance_until", "last_sample", "incarnation", "labels",
+                "agent_version", "os", "metrics", "availability",
             ],
             GetPropertyNames(node));
         Assert.Equal(

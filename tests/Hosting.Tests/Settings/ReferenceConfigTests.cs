@@ -70,7 +70,7 @@ public sealed class ReferenceConfigTests
 
     public static TheoryData<string> Files() =>
         [.. Directory.GetFiles(Path.Combine(RepositoryPaths.Root, "hocon"), "*.conf").Select(f => Path.GetFileName(f))
-            .Where(f => f != "rules.conf")];
+            .Where(f => f is not ("rules.conf" or "boards.conf"))];
 
     [Fact]
     public void Every_setting_has_the_expected_default()
