@@ -91,7 +91,7 @@ FRAME_P99_MS = """new Promise(done => {
 
 NODE_READY = "!!document.querySelector('.plot .line')"
 
-PAGES = ("", "node?name=probe", "checks", "alerts", "containers", "top", "compare", "events", "logs", "rules", "rule", "status-pages", "settings", "audit")
+PAGES = ("", "node?name=probe", "checks", "alerts", "containers", "top", "explorer", "events", "logs", "rules", "rule", "status-pages", "settings", "audit")
 
 
 def option(name, default):

@@ -52,7 +52,8 @@ internal sealed record PanelDataDto(
             Json.NullIfEmpty(series.Node),
             ToNullable(series.Values),
             series.Min.Count > 0 ? ToNullable(series.Min) : null,
-            series.Max.Count > 0 ? ToNullable(series.Max) : null)),
+            series.Max.Count > 0 ? ToNullable(series.Max) : null,
+            series.Earlier.Count > 0 ? ToNullable(series.Earlier) : null)),
         data.Columns,
         data.Rows.Select(row => row.Cells),
         data.Omitted,
@@ -64,5 +65,6 @@ internal sealed record PanelDataDto(
 
 /// <param name="Text">The last value with its unit.</param>
 /// <param name="Min">The lower edge of the band that summarizes the series beyond the limit.</param>
+/// <param name="Earlier">The values from the period that the explorer compares with.</param>
 internal sealed record PanelSeriesDto(
-    string Name, string Text, string? Level, string? Node, double?[] Values, double?[]? Min, double?[]? Max);
+    string Name, string Text, string? Level, string? Node, double?[] Values, double?[]? Min, double?[]? Max, double?[]? Earlier);

@@ -156,6 +156,11 @@ internal sealed record PanelDefinition(string Type, string Title, int Width, str
 
     public bool IsLowerWorse { get; init; }
 
+    /// <summary>Gets whether every series becomes a line, instead of a band for those beyond the limit.</summary>
+    public bool HasAllLines { get; init; }
+
+    public bool HasSeriesIds { get; init; }
+
     public string GetLevel(double value) => Reaches(value, Critical) ? "critical" : Reaches(value, Warning) ? "warning" : "";
 
     private bool Reaches(double value, double? threshold) => IsLowerWorse ? value <= threshold : value >= threshold;

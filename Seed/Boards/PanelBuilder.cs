@@ -32,7 +32,7 @@ internal static partial class PanelBuilder
         }
 
         var keysByQuery = items.GroupBy(item => item.QueryIndex).ToDictionary(query => query.Key, query => FindKeys([.. query]));
-        var limit = panel.Type == BoardFormat.Bars ? MaxBars : MaxLines;
+        var limit = panel.Type == BoardFormat.Bars ? MaxBars : panel.HasAllLines ? int.MaxValue : MaxLines;
         var ranked = items.OrderByDescending(item => panel.IsLowerWorse ? -item.Mean : Math.Abs(item.Mean)).ToList();
         var shown = ranked.Take(limit).Select(item => (Item: item, Name: GetName(item, keysByQuery[item.QueryIndex], panel)));
 
@@ -42,6 +42,7 @@ internal static partial class PanelBuilder
             : shown.OrderBy(s => s.Item.QueryIndex).ThenBy(s => s.Name, NaturalOrder.Comparer)).Select(s => new PanelSeries
             {
                 Name = s.Name,
+                Id = panel.HasSeriesIds ? MetricSelectors.FormatPairs(s.Item.Labels) : "",
                 Values = { s.Item.Values },
                 Text = PanelUnits.Format(s.Item.Values[^1], s.Item.Query.Unit),
                 Level = panel.GetLevel(s.Item.Values[^1]),

@@ -3,6 +3,7 @@ namespace ClusterMonitor.Seed.Boards;
 internal static class PanelUnits
 {
     private static readonly string[] Prefixes = ["", "k", "M", "G", "T"];
+    private static readonly string[] Names = ["percent", "bytes", "bytes/s", "seconds", "celsius"];
 
     /// <summary>Converts the name of a unit to UCUM. Any other text is shown after the number.</summary>
     public static string Parse(string name) => name switch
@@ -14,6 +15,9 @@ internal static class PanelUnits
         "celsius" => "Cel",
         _ => name,
     };
+
+    /// <summary>The inverse of <see cref="Parse"/>.</summary>
+    public static string GetName(string unit) => Array.Find(Names, name => Parse(name) == unit) ?? unit;
 
     public static string Format(double value, string unit)
     {

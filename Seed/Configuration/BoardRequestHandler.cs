@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using ClusterMonitor.Seed.Boards;
+using ClusterMonitor.Seed.Boards.Explorer;
 using ClusterMonitor.Seed.PromQL;
 
 namespace ClusterMonitor.Seed.Configuration;
@@ -15,6 +16,7 @@ internal sealed class BoardRequestHandler
     private readonly ICanTell _router;
     private readonly TimeProvider _time;
     private readonly BoardEvaluator _evaluator;
+    private readonly MetricExplorer _explorer;
 
     public BoardRequestHandler(ConfigService service, ICanTell router, TimeProvider time)
     {
@@ -22,10 +24,16 @@ internal sealed class BoardRequestHandler
         _router = router;
         _time = time;
         _evaluator = new BoardEvaluator(SendAsync, time);
+        _explorer = new MetricExplorer(_evaluator, SendAsync, time);
     }
 
     public async Task<IMessage> HandleAsync(BoardQuery query)
     {
+        if (query.Explorer is not null)
+        {
+            return await _explorer.EvaluateAsync(query).ConfigureAwait(false);
+        }
+
         if (query.Name.Length == 0)
         {
             return await ListAsync(query.Scope).ConfigureAwait(false);

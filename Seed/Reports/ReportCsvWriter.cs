@@ -26,7 +26,7 @@ internal sealed class ReportCsvWriter(ReportAnswer report, TimeZoneInfo zone, bo
     });
 
     /// <summary>Returns the CSV content with a byte order mark, which Excel requires to detect UTF-8.</summary>
-    public string WriteWithBom(string name) => "\uFEFF" + Write(name);
+    public string WriteWithBom(string name) => CsvText.ByteOrderMark + Write(name);
 
     public ImmutableArray<CsvAttachment> CreateAttachments() =>
         [.. TableNames.Select(name => new CsvAttachment($"{name}-{report.Period}.csv", Encoding.UTF8.GetBytes(WriteWithBom(name))))];
@@ -110,7 +110,6 @@ internal sealed class ReportCsvWriter(ReportAnswer report, TimeZoneInfo zone, bo
             return useDecimalComma ? number.Replace('.', ',') : number;
         }
 
-        var escaped = text is ['=' or '+' or '-' or '@' or '\t' or '\r' or '\n' or '＝' or '＋' or '－' or '＠', ..] ? "'" + text : text;
-        return escaped.AsSpan().IndexOfAny(";,\"\r\n\t") >= 0 ? $"\"{escaped.Replace("\"", "\"\"", StringComparison.Ordinal)}\"" : escaped;
+        return CsvText.Escape(text);
     }
 }

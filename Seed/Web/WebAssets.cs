@@ -53,8 +53,9 @@ internal static partial class WebAssets
     {
         "nodes" => ["/"],
 
-        // Keep /services as an alias for backward compatibility.
+        // Keep /services and /compare as aliases for backward compatibility.
         "checks" => ["/checks", "/services"],
+        "explorer" => ["/explorer", "/compare"],
         _ => ["/" + page],
     };
 

@@ -23,6 +23,7 @@ internal static class FrameCommand
         command.SetHandler(async run =>
         {
             var name = run.Arguments.GetValue(view) ?? viewNames[0];
+            name = ViewCatalog.Entries.FirstOrDefault(entry => entry.Alias == name)?.Name ?? name;
             if (!viewNames.Contains(name))
             {
                 throw new UsageError($"invalid --view \"{name}\": must be one of {string.Join(", ", viewNames)}");

@@ -1,5 +1,3 @@
-using ClusterMonitor.Tui.Views.Compare;
-
 namespace ClusterMonitor.Tui.Commands;
 
 /// <summary>Writes a PromQL result as a table, a chart or CSV.</summary>
@@ -55,7 +53,7 @@ internal static class QueryResultWriter
 
         IEnumerable<string> GetCells(int series) => names.Select(name => labels[series].GetValueOrDefault(name, "-"));
 
-        string GetLineLabel(int series) => series < MaxChartLines ? CompareView.GetLineLabel(series).ToString() : "-";
+        string GetLineLabel(int series) => series < MaxChartLines ? LineChart.GetLineLabel(series).ToString() : "-";
 
         string FormatTime(long timeMs) => timeMs is >= 0 and < 253_402_214_400_000
             ? clock.FormatTimestamp(timeMs, new char[Quantity.BufferSize]).ToString()
@@ -139,7 +137,7 @@ internal static class QueryResultWriter
             theme,
             new ChartStyle(title.ReplaceLineEndings(" "), ChartUnit.Number) { AxisOffset = offset },
             [.. lines.Select((values, i) =>
-                new ChartLine(Rgb.Default, CompareView.GetLineLabel(i), Array.ConvertAll(values, v => v - offset)))],
+                new ChartLine(Rgb.Default, LineChart.GetLineLabel(i), Array.ConvertAll(values, v => v - offset)))],
             TimeSpan.FromMilliseconds(request.EndMs - request.StartMs),
             endLabel);
         return screen.Dump(trimRight: true);

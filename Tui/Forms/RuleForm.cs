@@ -16,6 +16,7 @@ internal sealed class RuleForm : EntryForm
     private readonly List<RuleOverrideFields> _overrides = [];
     private ReplayAnswer? _replay;
     private bool _isDurationEdited;
+    private string? _chartTitle;
 
     public RuleForm(ConfigItem? item, IReadOnlyList<ReceiverTypeInfo>? catalog = null)
         : base(ConfigKind.Rules, item, catalog)
@@ -82,6 +83,18 @@ internal sealed class RuleForm : EntryForm
         return form;
     }
 
+    /// <param name="title">The title of the chart, from which the name is suggested.</param>
+    public static RuleForm CreateForQuery(string query, string threshold, string title)
+    {
+        var form = CreateForType("query");
+        form._chartTitle = title;
+        form.Settings.Find("query")!.Field.Edit(query);
+        form.Settings.Find(RuleCatalog.ComparisonKey)!.Field.Edit("above");
+        form.FieldToFocus = form.Settings.Find("above")!.Field;
+        form.FieldToFocus.Edit(threshold);
+        return form;
+    }
+
     public override IEnumerable<SeedRequest> GetRequests(AppState state) => CreateDraft() is { } rule
         ? base.GetRequests(state).Append(RuleBacktest.CreateRequest(Name, rule, Item is not null, state.Clock.SeedNowMs, response =>
         {
@@ -113,7 +126,7 @@ internal sealed class RuleForm : EntryForm
         return (subject.Length == 0 ? "" : TypeField.Text switch
         {
             MetricKey => $"{subject.Split('{')[0].Replace("system.", "", StringComparison.Ordinal)} {Comparison} {GetThreshold()}",
-            "query" => template?.Label ?? "query",
+            "query" => template?.Label ?? _chartTitle ?? "query",
             var type => $"{type} {subject}",
         }).Replace('.', '-').ToLowerInvariant();
 

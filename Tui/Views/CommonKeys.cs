@@ -1,6 +1,6 @@
 using ClusterMonitor.Tui.Fleet;
 using ClusterMonitor.Tui.Forms;
-using ClusterMonitor.Tui.Views.Compare;
+using ClusterMonitor.Tui.Views.Explorer;
 using ClusterMonitor.Tui.Views.NodeDetails;
 using ClusterMonitor.Tui.Views.Nodes;
 using ClusterMonitor.Tui.Views.Processes;
@@ -18,7 +18,7 @@ internal static class CommonKeys
         new Prompt("filter", "web  rack=a7  state:down  cpu>80  !db") { OnTextChanged = state.FilterNodes }, state.Nodes.FilterText));
 
     public static readonly KeyboardShortcut TimeNavigation = new("←→", "time", 0);
-    public static readonly KeyboardShortcut Compare = new('v', "compare", 0, static state => state.ShowView<CompareView>());
+    public static readonly KeyboardShortcut Compare = new('v', "compare", 0, ExplorerView.Compare);
 
     public static readonly KeyboardShortcut NewAlert = new(
         'w', "new alert", 0, static state => state.Form = CreateRuleForm(state))

@@ -43,11 +43,11 @@ internal static class InputDispatcher
 
     public static void OnPaste(AppState state, string text)
     {
-        if (state.Prompt is not null)
+        if (state.Prompt is { } prompt)
         {
             // Replace line breaks with spaces so that words on adjacent lines stay separate.
             var line = text.Trim().Replace('\n', ' ');
-            foreach (var rune in line.EnumerateRunes().Where(r => !Rune.IsControl(r)).Take(Prompt.MaxLength))
+            foreach (var rune in line.EnumerateRunes().Where(r => !Rune.IsControl(r)).Take(prompt.MaxLength))
             {
                 DispatchKey(state, Key.FromRune(rune));
             }

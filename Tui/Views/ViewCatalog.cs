@@ -4,8 +4,8 @@ using ClusterMonitor.Tui.Views.Boards;
 using ClusterMonitor.Tui.Views.Changes;
 using ClusterMonitor.Tui.Views.Checks;
 using ClusterMonitor.Tui.Views.CommandPalette;
-using ClusterMonitor.Tui.Views.Compare;
 using ClusterMonitor.Tui.Views.Events;
+using ClusterMonitor.Tui.Views.Explorer;
 using ClusterMonitor.Tui.Views.Help;
 using ClusterMonitor.Tui.Views.Logs;
 using ClusterMonitor.Tui.Views.Map;
@@ -25,6 +25,9 @@ internal sealed record ViewEntry(string Name, string Description, Func<IView> Cr
 {
     /// <summary>Gets the text of the view's sub-tab.</summary>
     public string Label { get; init; } = Name;
+
+    /// <summary>Gets the name that the view had in an earlier release, which commands still accept.</summary>
+    public string? Alias { get; init; }
 
     /// <summary>Gets a predicate that hides the tab from roles that cannot use it. If opened by name, the view explains why.</summary>
     public Func<AppState, bool> IsAvailable { get; init; } = static _ => true;
@@ -70,8 +73,11 @@ internal static class ViewCatalog
         ]),
         new('5', "metrics",
         [
+            new("explorer", "chart any metric across nodes", static () => new ExplorerView(), 'v', IsKeyGlobal: false)
+            {
+                Alias = "compare",
+            },
             new("top", "nodes ranked by a metric", static () => new TopView()),
-            new("compare", "charts of the marked nodes", static () => new CompareView(), 'v', IsKeyGlobal: false),
         ]),
         new('6', "boards", [new("boards", "saved pages of charts", static () => new BoardsView())]),
         new('7', "events", [new("events", "state changes and actions", static () => new EventsView())]),

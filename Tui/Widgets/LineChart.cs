@@ -7,6 +7,27 @@ internal readonly record struct ChartLine(uint Color, char Letter, ReadOnlyMemor
 /// <summary>Draws several series as overlaid lines, with the same axes and gap handling as <see cref="AreaChart"/>.</summary>
 internal static class LineChart
 {
+    /// <summary>The maximum number of lines that remain distinguishable in one chart.</summary>
+    public const int MaxLines = 8;
+
+    /// <summary>
+    /// Returns a line color that is distinct in every theme. Lines are also labeled with a letter so that users with red-green color
+    /// blindness can tell them apart.
+    /// </summary>
+    public static uint GetLineColor(int index, Theme theme) => index switch
+    {
+        0 => theme.Accent,
+        1 => theme.SevereWarning,
+        2 => theme.Success,
+        3 => theme.Mauve,
+        4 => theme.Warning,
+        5 => theme.Cyan,
+        6 => theme.Error,
+        _ => theme.Text,
+    };
+
+    public static char GetLineLabel(int index) => (char)('a' + index);
+
     public static void Draw(
         Screen screen,
         Rect area,

@@ -9,9 +9,6 @@ namespace ClusterMonitor.Tui.Widgets;
 /// </summary>
 internal sealed class Prompt(string label, string hint)
 {
-    /// <summary>The maximum text length in UTF-16 code units.</summary>
-    public const int MaxLength = 200;
-
     private static readonly KeyBindings EditBindings = CreateEditBindings();
 
     private TextField? _field;
@@ -35,6 +32,12 @@ internal sealed class Prompt(string label, string hint)
 
     /// <summary>The validation error, which is cleared on the next key press.</summary>
     public string Error { get; set; } = "";
+
+    /// <summary>The maximum text length in UTF-16 code units.</summary>
+    public int MaxLength { get; init; } = 200;
+
+    /// <summary>Invoked before a key is handled. Returns true if the prompt must ignore the key.</summary>
+    public Func<Key, bool> OnKeyDown { get; init; } = static _ => false;
 
     /// <summary>Invoked with the current text after each change.</summary>
     public Action<string> OnTextChanged { get; init; } = static _ => { };
@@ -64,6 +67,12 @@ internal sealed class Prompt(string label, string hint)
         _field.InsertionPoint = int.MaxValue;
     }
 
+    public void SetText(string beforeCursor, string afterCursor)
+    {
+        SetText(beforeCursor + afterCursor);
+        _field?.InsertionPoint = new StringInfo(beforeCursor).LengthInTextElements;
+    }
+
     public void Clear()
     {
         SetText("");
@@ -74,6 +83,11 @@ internal sealed class Prompt(string label, string hint)
     public void OnKey(Key key)
     {
         Error = "";
+        if (OnKeyDown(key))
+        {
+            return;
+        }
+
         if (key == Key.Enter && OnSubmit is { } submit && Text.Trim() is var text && (text.Length > 0 || SubmitsEmptyText))
         {
             Error = submit(text) ?? "";
@@ -148,7 +162,6 @@ internal sealed class Prompt(string label, string hint)
             }
         }
 
-        SetText(before + after);
-        _field?.InsertionPoint = new StringInfo(before).LengthInTextElements;
+        SetText(before, after);
     }
 }

@@ -3,6 +3,37 @@ namespace ClusterMonitor.EndToEnd;
 public sealed class BoardsBrowserTests : WebUiTestBase
 {
     [FactRequires("chromium")]
+    public async Task An_operator_charts_a_metric_and_turns_it_into_a_panel_and_a_rule()
+    {
+        await StartAsync($"port = {MonitoredFleet.GetFreePort()}");
+        await SignInAsync("operator");
+        await NavigateAsync("explorer?range=5m");
+        await Page.TypeAsync("#metric", "context sw");
+        await WaitForTextAsync("[role=option][aria-selected=true]", "system.linux.context_switches");
+        await Page.Keyboard.PressAsync("Enter");
+        await Page.TypeAsync("#combine", "sum\n");
+        await WaitForTextAsync("#summary", "sum");
+        await WaitForExpressionAsync("document.querySelector('#query').value.startsWith('sum(rate(system_linux_context_switches_total')");
+        await AssertAccessibleAsync();
+        await AssertNoOverflowAsync(360, 1440);
+
+        await ClickAsync(".enlarge");
+        await WaitForExpressionAsync("document.querySelector('.chart:popover-open') !== null");
+        await Page.Keyboard.PressAsync("Escape");
+        await ClickButtonAsync("Add to board");
+        await FillAsync(("name", "mine"));
+        await Task.WhenAll(Page.WaitForNavigationAsync(), ClickAsync("dialog .primary"));
+        await WaitForTextAsync("#panels", "system.linux.context_switches, sum");
+
+        await NavigateAsync("explorer?metric=cpu&combine=max");
+        await WaitForTextAsync("figcaption", "Create rule");
+        await Task.WhenAll(Page.WaitForNavigationAsync(), ClickAsync("figcaption a"));
+        await WaitForExpressionAsync(
+            "document.querySelector('[name=query]')?.value === 'max(avg_over_time(system_cpu_utilization_ratio[5m]))'");
+        AssertNoBrowserErrors();
+    }
+
+    [FactRequires("chromium")]
     public async Task An_operator_copies_a_built_in_board_and_changes_its_panels()
     {
         await StartAsync($"port = {MonitoredFleet.GetFreePort()}");

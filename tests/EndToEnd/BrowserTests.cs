@@ -66,7 +66,7 @@ public sealed class BrowserTests : WebUiTestBase
         await WaitForTextAsync(".legend output", "%");
         await VerifyPageAsync();
 
-        // The top nodes view and the comparison view keep their state in the URL.
+        // The top nodes view and the explorer keep their state in the URL.
         await NavigateAsync("top?range=300&metric=system.memory.utilization");
         await WaitForExpressionAsync("document.querySelectorAll('tbody tr').length === 2");
         await WaitForTextAsync("h1", "Memory");
@@ -74,9 +74,8 @@ public sealed class BrowserTests : WebUiTestBase
         await ClickAsync("#compare");
         await WaitForExpressionAsync("document.querySelectorAll('.chart:first-child .legend output').length === 2");
         await VerifyPageAsync();
-        await ClickAsync("#selected button");
-        await WaitForExpressionAsync(
-            "document.querySelectorAll('.chart:first-child .legend output').length === 1 && location.search.split('node=').length === 2");
+        await NavigateAsync("compare?node=b");
+        await WaitForExpressionAsync("document.querySelectorAll('.chart:first-child .legend output').length === 1");
 
         if (role != "viewer")
         {

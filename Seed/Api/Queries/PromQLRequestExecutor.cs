@@ -108,17 +108,35 @@ internal sealed class PromQLRequestExecutor(PromQLRequest request, HistoryQuerie
             PromQLOperation.LabelNames => (target, series) => strings.UnionWith(target.EnumerateLabels(series).Select(pair => pair.Key)),
             PromQLOperation.LabelValues => (target, series) => strings.Add(target.GetLabel(series, request.Label)),
             PromQLOperation.Metadata => AddMetadata,
+            PromQLOperation.Catalog => AddCatalogEntry,
             _ => throw new PromQLException(QueryErrorKind.BadData, "unsupported operation; check that the seed and client versions match"),
         };
 
         // Editors complete metric names from these lists, so they include the aliases.
-        var includeAliases = request.Operation != PromQLOperation.Series;
+        var includeAliases = request.Operation is not (PromQLOperation.Series or PromQLOperation.Catalog);
         querier.ListAsync([.. request.Selectors.Select(PromQLQuery.ParseSelector)], request.StartMs, includeAliases, visit, context)
             .GetAwaiter().GetResult();
         _result.Series.Add(Truncate([.. labelSets.Order()]).Select(CreateSeries));
-        if (request.Operation != PromQLOperation.Metadata)
+        if (request.Operation is not (PromQLOperation.Metadata or PromQLOperation.Catalog))
         {
             _result.Strings.Add(Truncate([.. strings.Where(text => text.Length > 0).Order(StringComparer.Ordinal)]));
+        }
+
+        void AddCatalogEntry(SeriesTarget target, MappedSeries series)
+        {
+            if (strings.Add(series.Name))
+            {
+                var isCounter = series.Rate is not null;
+                var isStored = series.Source is { } source && SeriesNames.GetMetricName(source.Name, isCounter) == series.Name;
+                labelSets.Add(LabelSet.Create(
+                [
+                    new(LabelSet.NameLabel, series.Name),
+                    new(SeriesNames.JobLabel, series.Labels[SeriesNames.JobLabel]),
+                    new("source", isStored ? series.Source!.Name : series.Name),
+                    new("type", isCounter ? "counter" : "gauge"),
+                    new("unit", series.Source?.Unit ?? ""),
+                ]));
+            }
         }
 
         void AddMetadata(SeriesTarget target, MappedSeries series)

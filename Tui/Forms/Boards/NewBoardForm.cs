@@ -4,7 +4,7 @@ using Hocon;
 
 namespace ClusterMonitor.Tui.Forms.Boards;
 
-/// <summary>Creates a board that is empty or a copy of another one.</summary>
+/// <summary>Creates a board from scratch or as a copy of another one.</summary>
 internal sealed class NewBoardForm : SettingsForm
 {
     public static readonly ConfigKind Kind = new(BoardFormat.Kind, "board");
@@ -17,10 +17,12 @@ internal sealed class NewBoardForm : SettingsForm
 
     private readonly FormField _title = new("Title", "", "Shown in the list of boards") { Default = "the name" };
 
-    public NewBoardForm(ConfigItem? original)
+    /// <param name="panel">The first panel of a board that is not a copy.</param>
+    public NewBoardForm(ConfigItem? original, HoconObject? panel = null)
         : base(Kind, entry: null)
     {
         var body = ConfigValueText.ParseBody(original?.Body ?? "panels = []").WithValue(["requires"], null);
+        body = panel is null ? body : body.WithValue(["panels"], new HoconArray([panel], default));
         Title = original is null ? "New board" : $"Copy board {original.Name}";
         Fields = [_name, _title];
         Actions =

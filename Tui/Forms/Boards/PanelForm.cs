@@ -16,18 +16,19 @@ internal sealed class PanelForm : SettingsForm
     private readonly List<(HoconObject Block, FormField Query, FormField Legend)> _queries = [];
 
     /// <param name="index">The index of the panel, or the index at which it is inserted.</param>
-    public PanelForm(ConfigItem board, int index, bool isNew)
+    /// <param name="initial">The settings with which a new panel starts.</param>
+    public PanelForm(ConfigItem board, int index, bool isNew, HoconObject? initial = null)
         : base(NewBoardForm.Kind, new LoadedEntry(board))
     {
         _panels = GetPanels(board);
         _index = Math.Min(index, _panels.Count);
-        _panels.InsertRange(_index, isNew ? [HoconObject.Empty] : []);
+        _panels.InsertRange(_index, isNew ? [initial ?? HoconObject.Empty] : []);
         var panel = (HoconObject)_panels[_index];
         Title = isNew ? "New panel" : "Edit panel";
         var title = Add("title", "Title", "Shown above the panel", isHeadingKey: true);
         var type = Get(panel, "type") is { Length: > 0 } current ? current : BoardFormat.Line;
         _type = new FormField("Type", type, "Left, Right or Space changes the type") { Options = BoardFormat.Types };
-        var blocks = (panel.Find(["queries"]) as HoconArray)?.Items.OfType<HoconObject>() ?? (isNew ? [] : [panel]);
+        var blocks = (panel.Find(["queries"]) as HoconArray)?.Items.OfType<HoconObject>() ?? (isNew && initial is null ? [] : [panel]);
         foreach (var block in blocks.Append(HoconObject.Empty))
         {
             AddQuery(block == panel ? HoconObject.Empty : block, Get(block, "query"), Get(block, "legend"));
@@ -54,6 +55,11 @@ internal sealed class PanelForm : SettingsForm
     public override IReadOnlyList<FormAction> Actions { get; }
 
     private bool IsHeading => _type.Text == BoardFormat.Heading;
+
+    public static HoconObject CreatePanel(string title, ExplorerChart chart) => HoconObject.Empty
+        .WithValue(["title"], SettingText.ToScalar(title))
+        .WithValue(["query"], SettingText.ToScalar(chart.Query))
+        .WithValue(["unit"], SettingText.ToScalar(chart.Unit));
 
     public static Form Remove(ConfigItem board, int index)
     {

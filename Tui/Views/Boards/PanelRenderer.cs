@@ -1,5 +1,3 @@
-using ClusterMonitor.Tui.Views.Compare;
-
 namespace ClusterMonitor.Tui.Views.Boards;
 
 /// <summary>Draws one panel of a board.</summary>
@@ -9,6 +7,7 @@ internal sealed class PanelRenderer(Screen screen, Theme theme, TimeSpan range, 
 {
     private const int Gap = 2;
     private const int MinBarWidth = 6;
+    private const int MinPlotHeightAboveSummary = 7;
 
     /// <summary>Gets whether the data is out of date, in which case it is drawn without colors.</summary>
     public bool IsStale { get; init; }
@@ -74,12 +73,14 @@ internal sealed class PanelRenderer(Screen screen, Theme theme, TimeSpan range, 
     private uint GetColor(PanelSeries series, uint normal) =>
         IsStale ? theme.Muted : series.Level switch { "critical" => theme.Error, "warning" => theme.Warning, _ => normal };
 
-    private uint GetLineColor(int index) => IsStale || index >= CompareView.MaxLines ? theme.Muted : CompareView.GetLineColor(index, theme);
+    private uint GetLineColor(int index) => IsStale || index >= LineChart.MaxLines ? theme.Muted : LineChart.GetLineColor(index, theme);
 
     private void DrawLines(Rect inner, BoardPanel panel)
     {
         var series = panel.Data.Series;
-        var legendHeight = DrawLegend(inner, series, maxLines: Math.Max(1, inner.Height / 5));
+        var legendHeight = panel.Data.Rows.Count > 0 && inner.Height - panel.Data.Rows.Count > MinPlotHeightAboveSummary
+            ? DrawSummary(inner, panel.Data)
+            : DrawLegend(inner, series, maxLines: Math.Max(1, inner.Height / 5));
         var columnCount = AreaChart.GetColumnCount(inner.Width + 2);
         var totals = new double[series[0].Values.Count];
         List<ChartLine> lines = [];
@@ -90,10 +91,12 @@ internal sealed class PanelRenderer(Screen screen, Theme theme, TimeSpan range, 
             foreach (var edge in line.Min.Count > 0 ? [line.Min, line.Max] : new[] { values })
             {
                 // Later lines cover earlier ones, so the band and the less important series come first.
-                lines.Insert(0, new ChartLine(GetLineColor(index), CompareView.GetLineLabel(index), Resample(edge, columnCount)));
+                lines.Insert(0, new ChartLine(GetLineColor(index), LineChart.GetLineLabel(index), Resample(edge, columnCount)));
             }
         }
 
+        lines.InsertRange(0, series.Where(line => line.Earlier.Count > 0)
+            .Select(line => new ChartLine(theme.Muted, '.', Resample(line.Earlier, columnCount))));
         var known = lines.SelectMany(line => line.Values.ToArray()).Where(double.IsFinite).Append(0).ToList();
         var bottom = known.Min() < 0 ? -AreaChart.RoundUpAxisMax(-known.Min()) : 0;
 
@@ -111,6 +114,37 @@ internal sealed class PanelRenderer(Screen screen, Theme theme, TimeSpan range, 
             top - bottom,
             range,
             endLabel);
+    }
+
+    private void DrawMarker(int x, int y, int index)
+    {
+        var showsLetters = theme.Tier != GlyphTier.Full || theme.IsMonochrome;
+        screen.Put(x, y, showsLetters ? LineChart.GetLineLabel(index) : theme.FullBarGlyph, new Style(GetLineColor(index)).Bold);
+    }
+
+    /// <summary>Draws the legend as a table with one row per line, and returns its height. Columns that do not fit are omitted.</summary>
+    private int DrawSummary(Rect inner, PanelData data)
+    {
+        var rows = data.Rows.Select(row => row.Cells).Prepend(data.Columns).ToList();
+        var widths = data.Columns.Select((_, column) => rows.Max(cells => DisplayWidth.GetTextWidth(cells[column]))).ToList();
+        widths[0] = Math.Min(widths[0], Math.Max(inner.Width / 3, inner.Width - 4 - widths.Skip(1).Sum(width => width + Gap)));
+        foreach (var (i, cells) in rows.Index())
+        {
+            var y = inner.Bottom - rows.Count + i;
+            var style = i == 0 ? theme.HeadingStyle : new Style(IsStale ? theme.Muted : theme.Text);
+            var x = screen.DrawField(inner.X + 3, y, i == 0 ? "" : cells[0], widths[0], style);
+            for (var column = 1; column < cells.Count && (x += Gap + widths[column]) < inner.Right; column++)
+            {
+                screen.DrawTextRight(x, y, i == 0 ? cells[column].ToUpperInvariant() : cells[column], style);
+            }
+
+            if (i > 0)
+            {
+                DrawMarker(inner.X + 1, y, i - 1);
+            }
+        }
+
+        return rows.Count;
     }
 
     /// <summary>Draws the legend at the bottom and returns its height. Entries that do not fit are counted.</summary>
@@ -143,9 +177,7 @@ internal sealed class PanelRenderer(Screen screen, Theme theme, TimeSpan range, 
         foreach (var entry in entries)
         {
             var left = inner.X + 1 + entry.X;
-            var showsLetters = theme.Tier != GlyphTier.Full || theme.IsMonochrome;
-            var marker = showsLetters ? CompareView.GetLineLabel(entry.Index) : theme.FullBarGlyph;
-            screen.Put(left, top + entry.Line, marker, new Style(GetLineColor(entry.Index)).Bold);
+            DrawMarker(left, top + entry.Line, entry.Index);
             var style = new Style(GetColor(series[entry.Index], theme.Text));
             screen.DrawText(left + 2, top + entry.Line, entry.Text, style, width - entry.X - 2);
         }

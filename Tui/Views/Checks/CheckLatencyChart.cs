@@ -1,5 +1,4 @@
 using ClusterMonitor.Tui.Fleet;
-using ClusterMonitor.Tui.Views.Compare;
 
 namespace ClusterMonitor.Tui.Views.Checks;
 
@@ -13,7 +12,7 @@ internal sealed class CheckLatencyChart
     private static readonly (string Phase, string Title)[] Phases =
         [("all", "response time"), ("dns", "DNS lookup"), ("connect", "connect"), ("tls", "TLS handshake"), ("first_byte", "first byte")];
 
-    private readonly Dictionary<(string Service, string Node, string Phase), ComparisonSeries> _series = [];
+    private readonly Dictionary<(string Service, string Node, string Phase), LatencySeries> _series = [];
     private ServiceInfo _checkHistory = new();
     private int _phaseIndex;
 
@@ -56,8 +55,8 @@ internal sealed class CheckLatencyChart
             var values = new double[AreaChart.GetColumnCount(area.Width)];
             GetOrAddSeries(check, location).Resample(values, state.Node.Range.Span, state.Clock.ViewTimeMs);
             lines.Add(new ChartLine(
-                state.IsStale ? theme.Muted : CompareView.GetLineColor(i, theme),
-                CompareView.GetLineLabel(i),
+                state.IsStale ? theme.Muted : LineChart.GetLineColor(i, theme),
+                LineChart.GetLineLabel(i),
                 Array.ConvertAll(values, v => v * 1000)));
         }
 
@@ -75,18 +74,18 @@ internal sealed class CheckLatencyChart
     }
 
     private static IEnumerable<PlaceSeen> GetChartedLocations(ServiceInfo check) =>
-        check.Places.Where(p => p.Says != PlaceSays.NotDone).Take(CompareView.MaxLines);
+        check.Places.Where(p => p.Says != PlaceSays.NotDone).Take(LineChart.MaxLines);
 
     private static void DrawLegend(Screen screen, Rect area, ServiceInfo check, Theme theme)
     {
         var x = area.Right - 2;
         foreach (var (i, location) in GetChartedLocations(check).Index().Reverse())
         {
-            var text = $" {CompareView.GetLineLabel(i)} {location.Node} ";
+            var text = $" {LineChart.GetLineLabel(i)} {location.Node} ";
             x -= DisplayWidth.GetTextWidth(text);
             if (x > area.X + 24)
             {
-                screen.DrawText(x, area.Y, text, new Style(CompareView.GetLineColor(i, theme)));
+                screen.DrawText(x, area.Y, text, new Style(LineChart.GetLineColor(i, theme)));
             }
         }
     }
@@ -108,12 +107,12 @@ internal sealed class CheckLatencyChart
         }
     }
 
-    private ComparisonSeries GetOrAddSeries(ServiceInfo check, PlaceSeen location)
+    private LatencySeries GetOrAddSeries(ServiceInfo check, PlaceSeen location)
     {
         var key = (check.Name, location.NodeId, Phases[_phaseIndex].Phase);
         if (!_series.TryGetValue(key, out var series))
         {
-            _series.Add(key, series = new ComparisonSeries());
+            _series.Add(key, series = new LatencySeries());
         }
 
         return series;

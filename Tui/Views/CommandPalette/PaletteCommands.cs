@@ -87,7 +87,9 @@ internal static class PaletteCommands
     public static IEnumerable<string> DurationChoices => SuggestedDurations;
 
     private static IEnumerable<PaletteCommand> CreateViewCommands(AppState state) => ViewCatalog.Entries
-        .Select(entry => CreateViewCommand(entry.Name, entry.Description, state.GetView(entry.Name)))
+        .SelectMany(
+            entry => new[] { entry.Name, entry.Alias }.OfType<string>(),
+            (entry, name) => CreateViewCommand(name, entry.Description, state.GetView(entry.Name)))
         .Concat(ViewCatalog.Tabs.Select(tab => CreateViewCommand(
             tab.Name, string.Join(", ", tab.Views.Select(v => v.Label)), state.GetView(tab.GetDefaultView(state).Name))));
 

@@ -62,6 +62,9 @@ public sealed class ChartScriptTests
     [InlineData("{ low: 0, high: 2.9, max: 1 }", "1", "0%|150%|300%")]
     [InlineData("{ low: 0, high: 3.5 * 2 ** 30 }", "By", "0|2 GiB|4 GiB")]
     [InlineData("{ low: -7, high: 12 }", "Cel", "-10 °C|0|10 °C|20 °C")]
+    [InlineData("{ low: 0, high: 190 }", "s", "0|2 min|4 min")]
+    [InlineData("{ low: 0, high: 290 }", "s", "0|2.5 min|5 min")]
+    [InlineData("{ low: 0, high: 12_000 }", "s", "0|2 h|4 h")]
     [InlineData("{ low: 0, high: 0 }", "", "0|0.5|1")]
     public void The_value_axis_covers_the_data_with_round_labels(string extent, string unit, string expected) =>
         Assert.Equal(expected, EmbeddedModuleLoader.Evaluate($"""

@@ -147,6 +147,12 @@ internal sealed class FakeApiRouter : ReceiveActor
         ReplyTo<BoardQuery>(new BoardFrame
         {
             Boards = { board },
+            Explorer = new()
+            {
+                Charts = { new ExplorerChart { Metric = "cpu", Query = "system_cpu_utilization_ratio", Unit = "percent" } },
+                Completions = { new ExplorerCompletion { Text = "cpu", Description = "Busy CPU time (percent)" } },
+                Csv = "time (UTC)\r\n",
+            },
             Board = board,
             StartMs = 1_766_094_525_000,
             StepMs = 15_000,

@@ -23,6 +23,36 @@ internal static class SampleBoard
     /// <summary>Answers the requests of the list of boards or of a board.</summary>
     public static void Load(AppState state) => state.View.GetRequests(state).Single().OnResponse(CreateFrame());
 
+    public static void LoadExplorer(AppState state)
+    {
+        var data = new PanelData
+        {
+            Series = { CreateSeries("fra", 80), CreateSeries("ams", 30) },
+            Columns = { "series", "last", "mean", "max", "1 week earlier", "change" },
+            Rows =
+            {
+                new PanelRow { Cells = { "fra", "80/s", "40/s", "80/s", "30/s", "+33%" } },
+                new PanelRow { Cells = { "ams", "30/s", "15/s", "30/s", "-", "-" } },
+            },
+        };
+        data.Series[0].Earlier.Add(CreateSeries("", 60).Values);
+        var chart = new ExplorerChart
+        {
+            Metric = "nginx.requests",
+            Description = "HTTP requests (per second)",
+            Query = "sum by (dc) (rate(nginx_requests_total[$__rate_interval]))",
+            Unit = "/s",
+            RuleQuery = "sum by (dc) (rate(nginx_requests_total[5m]))",
+            Threshold = "96",
+            FileName = "nginx-requests.csv",
+        };
+        state.View.GetRequests(state).Single().OnResponse(new BoardFrame
+        {
+            Panels = { Create("line", "nginx.requests, sum by dc", 12, data) },
+            Explorer = new() { Charts = { chart } },
+        });
+    }
+
     private static BoardPanel Create(string type, string title, int width, PanelData data) =>
         new() { Type = type, Title = title, Width = width, Data = data };
 

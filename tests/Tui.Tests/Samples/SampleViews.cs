@@ -13,16 +13,6 @@ internal static class SampleViews
         }
     }
 
-    public static void LoadComparison(AppState state)
-    {
-        foreach (var (i, request) in state.View.GetRequests(state).Index().ToList())
-        {
-            var series = SampleFleet.CreateSeries(i < 6 ? 8 + i : 2 + (i % 4), state.Node.Range);
-            series.Unit = i < 6 ? "1" : "By/s";
-            request.OnResponse(new HistoryAnswer { Series = { series } });
-        }
-    }
-
     public static void LoadProcesses(AppState state)
     {
         var list = new ProcessList { TimeMs = SampleFleet.Now.ToUnixTimeMilliseconds(), Total = 12 };

@@ -80,7 +80,7 @@ public sealed class GoldenTests
         ("help", [Show<HelpView>]),
         ("command", [Type(":sile")]),
         ("nodes-columns", [Type("c")]),
-        ("compare", [Type("   v"), SampleViews.LoadComparison]),
+        ("explorer", [Type("   v:compare nginx.requests\noo"), SampleBoard.LoadExplorer]),
         ("applications", [Type("P"), SampleViews.LoadApplications]),
         ("containers", [Type("d"), SampleViews.LoadContainers]),
         ("jobs", [Show<JobsView>, SampleViews.LoadJobs]),

@@ -42,19 +42,6 @@ public sealed class NodesViewTests : ViewTestBase
     }
 
     [Fact]
-    public void Marked_nodes_are_compared_by_the_default_metrics_or_a_custom_metric()
-    {
-        Type("  v");
-        Assert.Equal("compare", _state.View.Name);
-        Assert.Equal(2 * 4, _state.View.GetRequests(_state).Count());
-        Type(":compare system.linux.psi.time{resource=memory}\n");
-        Assert.All(
-            _state.View.GetRequests(_state), q => Assert.Equal("system.linux.psi.time", ((HistoryQuery)q.Request).Selectors[0].Metric));
-        Type("u");
-        Assert.Empty(_state.Nodes.MarkedIds);
-    }
-
-    [Fact]
     public void The_process_tree_tolerates_cyclic_parent_IDs()
     {
         var rows = new ProcessRowList();

@@ -1,18 +1,21 @@
 // Dialogs that create boards and change their panels.
-import { ApiError, send } from '../lib/api.js';
+import { ApiError, get, send } from '../lib/api.js';
 import { putEntry } from '../lib/config.js';
-import { h } from '../lib/dom.js';
+import { findAll, h } from '../lib/dom.js';
 import { openEditor } from '../lib/editor.js';
 import { FieldError, readFields, renderField } from '../lib/fields.js';
 import { openDialog } from '../lib/form.js';
 import { showToast } from '../lib/notices.js';
 import { createRows } from '../lib/rows.js';
+import { getPageUrl } from '../lib/url.js';
+import { addCompletion } from './completion.js';
 import { KIND } from './model.js';
 
 /** @typedef {import('../lib/config.js').ConfigBody} ConfigBody */
 /** @typedef {import('../lib/config.js').ConfigEntry} ConfigEntry */
 /** @typedef {import('./model.js').BoardInfo} BoardInfo */
 
+const PRECONDITION_FAILED = 412;
 const UNITS = ['percent', 'bytes', 'bytes/s', 'seconds', 'celsius', '/s'];
 
 /** @type {[string, string][]} */
@@ -94,6 +97,9 @@ export async function openPanelEditor(board, index) {
       { path: 'legend', label: 'Legend', placeholder: 'The labels that differ', hint: 'For example, "{node} {device}".' },
     ],
   });
+  const completeQueries = () => findAll('textarea:not([aria-controls])', rows.element)
+    .forEach(input => addCompletion(/** @type {HTMLTextAreaElement} */ (input), { field: 'query' }));
+  rows.element.addEventListener('focusin', completeQueries);
   const details = h('div', { class: 'stack' }, rows.element,
     h('div', { class: 'fields' },
       renderField({ path: 'unit', label: 'Unit', options: UNITS }, panel),
@@ -123,6 +129,44 @@ export async function openPanelEditor(board, index) {
       });
     },
   });
+}
+
+/**
+ * Adds a panel to a stored or new board, and opens that board.
+ * @param {ConfigBody} panel
+ */
+export async function openAddToBoard(panel) {
+  const boards = /** @type {BoardInfo[]} */ (await get('boards')).filter(board => !board.built_in);
+  /** @type {[string, string][]} */
+  const options = [...boards.map(({ name, title }) => /** @type {[string, string]} */ ([name, title])), ['', 'New board']];
+  const boardField = renderField({ path: 'board', label: 'Board', type: 'select', options }, { board: options[0][0] });
+  const nameField = renderField({ path: 'name', label: 'Name of the new board', required: true, hint: 'For example, "web-servers".' });
+  const updateVisibility = () => nameField.hidden = boardField.querySelector('select')?.value !== '';
+  boardField.addEventListener('input', updateVisibility);
+  updateVisibility();
+  let name = '';
+  const isSaved = await openDialog({
+    title: 'Add to board',
+    content: [renderField({ path: 'title', label: 'Title of the panel' }, panel), boardField, nameField],
+    submitLabel: 'Add panel',
+    submit: async form => {
+      const values = readFields(form, { title: panel.title, board: options[0][0] });
+      const added = { ...panel, title: values.title };
+      const board = boards.find(other => other.name === values.board);
+      name = board?.name ?? values.name;
+      if (board) {
+        const entry = await loadEntry(board);
+        await savePanels(entry, [...entry.body.panels ?? [], added]);
+      } else {
+        await putEntry(KIND, name, { panels: [added] }).catch(error => {
+          throw error.status === PRECONDITION_FAILED ? new FieldError('name', `"${name}" already exists. Choose another name.`) : error;
+        });
+      }
+    },
+  });
+  if (isSaved) {
+    location.assign(getPageUrl('board', { name }));
+  }
 }
 
 /**

@@ -11,6 +11,7 @@
  * @property {Values} values
  * @property {Values | null} min
  * @property {Values | null} max
+ * @property {Values | null} earlier
  */
 
 /**

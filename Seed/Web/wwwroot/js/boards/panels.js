@@ -7,6 +7,7 @@ import { getPageUrl } from '../lib/url.js';
 /** @typedef {import('./model.js').PanelData} PanelData */
 /** @typedef {import('./model.js').PanelSeries} PanelSeries */
 /** @typedef {{ from: number, to: number, start: number, step: number }} Axis */
+/** @typedef {Partial<import('../charts/chart.js').ChartOptions>} ChartOptions */
 
 const MAX_LINES = 8;
 const TONES = { warning: 'warn', critical: 'crit' };
@@ -51,10 +52,11 @@ function renderBody({ type, max }, { series, columns, rows }) {
 /**
  * @param {Panel} panel
  * @param {Node[]} actions
+ * @param {ChartOptions} options
  */
-function createLinePanel(panel, actions) {
+function createLinePanel(panel, actions, options) {
   const { title, unit, stacked, warning, critical } = panel;
-  const chart = createChart({ title, unit, stacked, max: panel.max ?? undefined, actions });
+  const chart = createChart({ title, unit, stacked, max: panel.max ?? undefined, actions, enlargeable: false, ...options });
   const thresholds = [{ value: warning, tone: 'warn', label: 'Warning' }, { value: critical, tone: 'crit', label: 'Critical' }]
     .flatMap(({ value, ...rest }) => value === null ? [] : [{ value, ...rest }]);
   return {
@@ -63,8 +65,8 @@ function createLinePanel(panel, actions) {
       ...axis,
       thresholds,
       message: describe(data),
-      series: data.series.map(({ name, values, min, max }, index) =>
-        ({ name, values, min: min ?? undefined, max: max ?? undefined, muted: index >= MAX_LINES })),
+      series: data.series.map(({ name, values, min, max, earlier }, index) =>
+        ({ name, values, min: min ?? undefined, max: max ?? undefined, earlier: earlier ?? undefined, muted: index >= MAX_LINES })),
     }),
   };
 }
@@ -72,11 +74,12 @@ function createLinePanel(panel, actions) {
 /**
  * @param {Panel} panel Any panel except a heading.
  * @param {Node[]} actions
+ * @param {ChartOptions} [options] Applies to lines.
  * @returns {{ element: HTMLElement, update: (data: PanelData, axis: Axis) => void }}
  */
-export function createPanel(panel, actions) {
+export function createPanel(panel, actions, options = {}) {
   if (panel.type === 'line') {
-    return createLinePanel(panel, actions);
+    return createLinePanel(panel, actions, options);
   }
   const body = h('div', { class: 'panel-body' }, h('p', { class: 'quiet' }, 'Loading…'));
   let rendered = '';

@@ -80,7 +80,12 @@ function getMonthTicks(from, to, months) {
  */
 function roundUp(value, unit) {
   const base = unit === 'By' ? 1024 ** Math.max(0, Math.floor(Math.log2(value) / 10))
-    : unit === 's' ? [86_400, 3600, 60].find(seconds => value >= 2 * seconds) ?? 1 : 1;
+    : unit === 's' ? [86_400, 3600, 60].find(seconds => value > seconds / 3) ?? 1 : 1;
+
+  // From a third of a minute, hour or day on, some ticks are labeled in that unit.
+  if (unit === 's' && base > 1 && value <= base) {
+    return value <= base / 2 ? base / 2 : base;
+  }
   const magnitude = base * 10 ** Math.floor(Math.log10(value / base));
   const rounded = magnitude * ([1, 1.5, 2, 2.5, 3, 4, 5, 6, 8].find(factor => factor * magnitude >= value * (1 - 1e-9)) ?? 10);
   return unit === 'By' && rounded === 1000 * base ? 1024 * base : rounded;

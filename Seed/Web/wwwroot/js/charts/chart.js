@@ -1,5 +1,5 @@
 // A time series chart. It is drawn in SVG and colored by CSS, so it follows the theme without being redrawn.
-import { findAll, h, setText, svg } from '../lib/dom.js';
+import { findAll, h, icon, setText, svg } from '../lib/dom.js';
 import { getFormatter } from '../lib/format.js';
 import { SECOND, formatDateTime, formatDuration, now } from '../lib/time.js';
 import { getPinnedTime, onUrlChange } from '../lib/url.js';
@@ -9,6 +9,7 @@ import { clamp, getAreaPath, getExtent, getLinePath, stack } from './geometry.js
 
 const TOP_PX = 10;
 const TIME_AXIS_PX = 20;
+const MIN_TALL_PLOT_PX = 200;
 
 /** Wide enough for a label such as "500 kB/s", so that the time axes of most charts align. */
 const MIN_VALUE_AXIS_PX = 56;
@@ -26,6 +27,7 @@ const MIN_STALE_AGE_MS = 15 * SECOND;
  * @property {Values} values
  * @property {Values} [min] The lower edge of the min/max band around the line. Stacked charts have no bands.
  * @property {Values} [max]
+ * @property {Values} [earlier] The values from an earlier period, which are drawn as a dashed line.
  * @property {boolean} [muted] Draws the series in gray, for example because it summarizes other series.
  * @property {number | null} [current] The legend value while there is no cursor. Defaults to the last value.
  */
@@ -54,6 +56,7 @@ const MIN_STALE_AGE_MS = 15 * SECOND;
  * @property {number} [max] The top of the value axis, unless a value exceeds it.
  * @property {boolean} [large]
  * @property {Node[]} [actions]
+ * @property {boolean} [enlargeable] Whether a button lets the chart fill the window. Defaults to true.
  * @property {boolean} [legend] Defaults to true.
  * @property {boolean} [sharedCursor] Defaults to true.
  * @property {boolean} [pinnable] Whether clicking pins the page to the time under the pointer. Defaults to true.
@@ -103,18 +106,20 @@ function createLayout(data, options, hidden, { width, height }) {
   const visible = data.series.map((series, index) => ({ ...series, color: getColor(series, index) }))
     .filter(series => !hidden.has(series.name));
   const edges = options.stacked ? stack(visible.map(series => series.values)) : [];
-  const layers = visible.map(({ values, min, max, color }, index) => ({
+  const layers = visible.map(({ values, min, max, earlier = [], color }, index) => ({
     color,
+    earlier,
     upper: edges[index]?.upper ?? values,
     lower: edges[index]?.lower ?? [],
     band: !options.stacked && min && max && step > SECOND ? { min, max } : null,
     peak: options.stacked && index > 0 ? getExtent([values]).high : Infinity,
   }));
   const extent = getExtent([
-    ...layers.flatMap(({ upper, band }) => band ? [band.min, band.max, upper] : [upper]),
+    ...layers.flatMap(({ upper, band, earlier }) => band ? [band.min, band.max, upper] : [upper, earlier]),
     (data.thresholds ?? []).map(threshold => threshold.value),
   ]);
-  const ticks = getValueTicks({ ...extent, max: data.max ?? options.max }, data.unit ?? options.unit, options.large ? 4 : 2);
+  const intervals = options.large || height >= MIN_TALL_PLOT_PX ? 4 : 2;
+  const ticks = getValueTicks({ ...extent, max: data.max ?? options.max }, data.unit ?? options.unit, intervals);
   const left = Math.max(MIN_VALUE_AXIS_PX, ...ticks.map(tick => tick.label.length * CHARACTER_WIDTH_PX + 8));
   const bottom = height - TIME_AXIS_PX;
   const low = ticks[0].value;
@@ -161,10 +166,11 @@ function renderAxes({ data, ticks, width, height, left, bottom, x, y }) {
 function renderSeries({ layers, hasLine, xOfIndex, y }, stacked) {
   /** @type {import('./geometry.js').Projection} */
   const project = (index, value) => `${xOfIndex(index).toFixed(1)} ${y(value).toFixed(1)}`;
-  return layers.map(({ color, upper, lower, band, peak }) => svg('g', { class: color },
+  return layers.map(({ color, upper, lower, band, peak, earlier }) => svg('g', { class: color },
     (stacked || layers.length <= MAX_FILLED_SERIES)
       && svg('path', { class: stacked ? 'area stacked' : 'area', d: getAreaPath(upper, lower, project) }),
     band && svg('path', { class: 'spread', d: getAreaPath(band.max, band.min, project) }),
+    earlier.length > 0 && svg('path', { class: 'line earlier', d: getLinePath(earlier, project) }),
     hasLine({ peak }) && svg('path', { class: 'line', d: getLinePath(upper, project) })));
 }
 
@@ -202,16 +208,38 @@ function getIndex({ from, to, step, start = from }, time) {
  * @param {number | null} time
  * @param {import('../lib/format.js').Formatter} format
  */
-function describeValue(data, { values, min, max, current }, time, format) {
+function describeValue(data, { values, min, max, current, earlier }, time, format) {
   const index = time === null ? values.findLastIndex(value => value !== null) : getIndex(data, time);
   const end = (data.start ?? data.from) + (index + 1) * data.step;
   const isStale = time === null && index >= 0 && Math.min(data.to, now()) - end > Math.max(MIN_STALE_AGE_MS, 2 * data.step);
-  const text = format(time === null ? current ?? values[index] : values[index]);
+  const text = format(time === null ? current ?? values[index] : values[index]) + (earlier ? `, was ${format(earlier[index])}` : '');
   return {
     text: isStale ? `${text} (${formatDuration(now() - end)} ago)` : text,
     spread: min?.[index] === max?.[index] ? '' : `Min ${format(min?.[index])}, max ${format(max?.[index])}`,
     isStale,
   };
+}
+
+/**
+ * Shows a chart as a popover, which Esc or a click outside closes.
+ * @param {HTMLElement} element
+ * @param {string} title
+ */
+function createEnlargeButton(element, title) {
+  const label = `Enlarge ${title}`;
+  const button = h('button', { type: 'button', class: 'btn sm ghost enlarge', title: label, 'aria-label': label, 'aria-pressed': 'false' },
+    icon('enlarge'));
+  button.addEventListener('click', () => {
+    element.popover ??= 'auto';
+    button.ariaPressed = String(element.togglePopover());
+  });
+  element.addEventListener('toggle', () => {
+    if (!element.matches(':popover-open')) {
+      element.popover = null;
+      button.ariaPressed = 'false';
+    }
+  });
+  return button;
 }
 
 /**
@@ -229,9 +257,10 @@ export function createChart(options) {
   const subtitle = h('span', { class: 'quiet small' }, options.subtitle);
   const message = h('p', { class: 'hint', hidden: true });
   const legend = h('div', { class: 'legend', hidden: options.legend === false });
+  const actions = h('span', { class: 'row end' }, options.actions);
   const element = h('figure', { class: options.large ? 'card chart large' : 'card chart' },
-    h('figcaption', {}, h('span', { title }, title), subtitle, options.actions && h('span', { class: 'row end' }, options.actions)),
-    plot, message, legend);
+    h('figcaption', {}, h('span', { title }, title), subtitle, actions), plot, message, legend);
+  actions.append(options.enlargeable === false ? '' : createEnlargeButton(element, title));
 
   /** @type {Set<string>} */
   const hidden = new Set();

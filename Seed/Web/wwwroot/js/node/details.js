@@ -74,7 +74,7 @@ export function renderHeader(node) {
   find('#collector-messages').hidden = messages.length === 0;
   updateChildren(find('#collector-messages > div'), messages);
 
-  findAll('#compare, #compare-link').forEach(link => link.setAttribute('href', getPageUrl('compare', { node: node.name })));
+  findAll('#compare, #compare-link').forEach(link => link.setAttribute('href', getPageUrl('explorer', { node: node.name })));
   find('#events-link').setAttribute('href', getPageUrl('events', { filter: node.name }));
 }
 

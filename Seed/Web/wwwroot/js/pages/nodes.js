@@ -16,7 +16,9 @@ import { renderSummary } from '../nodes/summary.js';
 import { DEFAULT_SORT, createNodeTable } from '../nodes/table.js';
 import { showReceiverNotice } from '../receivers/notice.js';
 
-const MAX_COMPARED_NODES = 8;
+
+/** Keeps the names within the 8 KiB that the server allows for a URL. */
+const MAX_COMPARED_NODES = 100;
 
 /** After a longer gap, such as while the page was hidden, a full frame is requested to fill the CPU history. */
 const MAX_FRAME_GAP_MS = 5000;
@@ -57,8 +59,9 @@ function arrange() {
   arrangeAt = performance.now() + REORDER_INTERVAL_MS;
 
   const compare = find('#compare');
-  compare.hidden = indexes.length < 2 || indexes.length > MAX_COMPARED_NODES;
-  compare.setAttribute('href', getPageUrl('compare', { node: indexes.slice(0, MAX_COMPARED_NODES).map(index => fleet.name[index]) }));
+  const compared = indexes.length === fleet.name.length ? [] : indexes;
+  compare.hidden = indexes.length < 2 || compared.length > MAX_COMPARED_NODES;
+  compare.setAttribute('href', getPageUrl('explorer', { node: compared.slice(0, MAX_COMPARED_NODES).map(index => fleet.name[index]) }));
   find('#empty').hidden = indexes.length > 0;
   setText(find('#empty'), fleet.name.length ? 'No nodes match. Press Esc to clear the filter.' : 'No nodes yet.');
   setText(find('#node-count'), [

@@ -266,8 +266,9 @@ async function init() {
   }
 
   const catalog = { ...suggestions, rules: entries.map(getEffectiveRule) };
+  const fromChart = getParam('query') ? { query: getParam('query'), above: getParam('above') || undefined } : {};
   const { builtIn, changes } = entry ? splitEntry(entry)
-    : { builtIn: null, changes: metricSelector ? createRuleForMetric(catalog, metricSelector, nodeName) : { for: '5m' } };
+    : { builtIn: null, changes: metricSelector ? createRuleForMetric(catalog, metricSelector, nodeName) : { ...fromChart, for: '5m' } };
   const existingNames = entries.map(({ name }) => name);
   const fields = new RuleForm(form, { name: ruleName, builtIn, changes, catalog, existingNames });
   const read = () => {

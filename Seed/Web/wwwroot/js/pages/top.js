@@ -25,7 +25,7 @@ import { bindParam, getPageUrl, getParam } from '../lib/url.js';
 
 const POLL_INTERVAL_MS = 30_000;
 const MAX_RANKED_NODES = 25;
-const MAX_COMPARED_NODES = 4;
+const MAX_COMPARED_NODES = 8;
 const DEFAULT_METRIC = 'system.cpu.utilization';
 const METRIC_TITLES = new Map([
   [DEFAULT_METRIC, 'CPU'],
@@ -93,7 +93,7 @@ function render({ entries, unit, by, lowest, nodes, nodes_without: withoutData, 
   const compared = [...new Set(entries.map(entry => entry.node))].slice(0, MAX_COMPARED_NODES);
   find('#compare').hidden = compared.length < 2;
   find('#compare').setAttribute('href',
-    getPageUrl('compare', { node: compared, range: getParam('range'), from: getParam('from'), to: getParam('to') }));
+    getPageUrl('explorer', { node: compared, range: getParam('range'), from: getParam('from'), to: getParam('to') }));
 }
 
 /** @param {string} text The text to show instead of the table, or an empty string to show the table. */

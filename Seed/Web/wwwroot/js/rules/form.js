@@ -372,7 +372,7 @@ export class RuleForm {
     this.#updatePlaceholders(key);
     if (!this.#options.name && !this.#isNameEdited) {
       const subject = selection.$type === 'query'
-        ? this.#getControl('$template').value.toLowerCase() || /\w+_\w+/.exec(this.#getControl('query').value)?.[0] || 'query'
+        ? this.#getControl('$template').value.toLowerCase() || /\w+_\w+\b(?!\()/.exec(this.#getControl('query').value)?.[0] || 'query'
         : this.#getControl(selection.$type).value;
       const parts = subject ? [this.#getControl('nodes').value, subject] : [];
       this.#getControl(NAME_FIELD).value = suggestName(parts, this.#options.existingNames);

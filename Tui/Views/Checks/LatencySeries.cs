@@ -1,16 +1,14 @@
 using ClusterMonitor.Tui.Fleet;
 
-namespace ClusterMonitor.Tui.Views.Compare;
+namespace ClusterMonitor.Tui.Views.Checks;
 
-internal sealed class ComparisonSeries
+internal sealed class LatencySeries
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
 
     private readonly ChartSeries _series = new();
     private (string Range, long? AtMs) _loadedWindow = ("", null);
-
-    public string Unit { get; private set; } = "";
 
     /// <summary>Gets whether a response has been received, even if the node does not report the metric.</summary>
     public bool IsLoaded => _series.IsLoaded;
@@ -19,23 +17,15 @@ internal sealed class ComparisonSeries
     {
         var query = range.CreateQuery(nodeId, metric.GetSelector(), endMs);
         return new SeedRequest(
-            $"compare {nodeId} {metric.Text} {range.Name} {atMs}", query, response => HandleResponse(range, atMs, response))
+            $"latency {nodeId} {metric.Text} {range.Name} {atMs}", query, response => HandleResponse(range, atMs, response))
         {
             Interval = atMs is null ? PollInterval : null,
             Timeout = RequestTimeout,
-            QueueName = $"compare {nodeId}",
+            QueueName = $"latency {nodeId}",
         };
     }
 
     public void Resample(Span<double> columns, TimeSpan span, long endMs) => _series.Resample(columns, span, endMs);
-
-    public void Append(FleetRow row, SummaryColumn column, ChartRange range)
-    {
-        if (_series.IsLoaded && row.HasCurrentMetrics && row.Metrics.TimeMs > _series.LatestTimestampMs)
-        {
-            _series.Append(row.Metrics.TimeMs, column.Get(row.Metrics), range.Span);
-        }
-    }
 
     private void HandleResponse(ChartRange range, long? atMs, object response)
     {
@@ -51,7 +41,6 @@ internal sealed class ComparisonSeries
         }
 
         var series = response is HistoryAnswer { Series: [var first, ..] } ? first : new HistorySeries();
-        Unit = series.Unit.Length > 0 ? KnownMetric.GetFormatUnit(series.Selector?.Metric, series.Unit) : Unit;
         _series.Load(series, keepLivePoints: atMs is null);
     }
 }

@@ -1,0 +1,178 @@
+import { addCompletion } from '../boards/completion.js';
+import { openAddToBoard } from '../boards/editor.js';
+import { createPanel } from '../boards/panels.js';
+import { createRangePicker, getRange } from '../charts/range.js';
+import { ApiError, get, withQuery } from '../lib/api.js';
+import { find, h, setText } from '../lib/dom.js';
+import { showErrorToast } from '../lib/notices.js';
+import { poll } from '../lib/poll.js';
+import { initShell } from '../lib/shell.js';
+import { SECOND } from '../lib/time.js';
+import { bindParam, getParam, onUrlChange, setParams } from '../lib/url.js';
+
+/** @typedef {import('../boards/model.js').Board} Board */
+/** @typedef {import('../boards/model.js').PanelData} PanelData */
+
+/**
+ * @typedef {object} Chart
+ * @property {string} metric
+ * @property {string} description
+ * @property {string} query
+ * @property {string} unit
+ * @property {string} rule_query
+ * @property {string} threshold
+ * @property {string} file_name
+ */
+
+const BAD_REQUEST = 400;
+
+/** Excel needs it to detect UTF-8. */
+const BYTE_ORDER_MARK = '\uFEFF';
+
+const [metricInput, nodesInput, combineInput, queryInput] = ['metric', 'nodes', 'combine', 'query']
+  .map(id => /** @type {HTMLInputElement} */ (find(`#${id}`)));
+const container = find('#charts');
+const summary = h('section', { class: 'card', id: 'summary', tabindex: 0, 'aria-label': 'Summary' });
+const ruleLink = h('a', { class: 'btn sm ghost', 'data-needs': 'configure', 'data-unscoped': true }, 'Create rule');
+
+/** @type {ReturnType<typeof createPanel>[]} */
+let views = [];
+let renderedLayout = '';
+let builtQuery = '';
+let loaded = { search: '', at: -Infinity, refreshMs: 0 };
+
+const getNodes = () => new URLSearchParams(location.search).getAll('node');
+
+function getChoices() {
+  const { from, to } = getRange();
+  const [since, until] = [from, to].map(time => new Date(time).toISOString());
+  const params = ['metric', 'combine', 'query', 'earlier'].map(name => [name, getParam(name)]);
+  return { ...Object.fromEntries(params), node: getNodes(), since, until };
+}
+
+/**
+ * Changes a choice, which replaces an edited query.
+ * @param {string} name
+ * @param {string[]} values
+ */
+function choose(name, values) {
+  const chosen = values.filter(Boolean);
+  if (chosen.join(' ') !== new URLSearchParams(location.search).getAll(name).join(' ')) {
+    setParams({ [name]: chosen, query: null }, { push: true });
+  }
+}
+
+function renderChoices() {
+  metricInput.value = getParam('metric');
+  nodesInput.value = getNodes().join(' ');
+  combineInput.value = getParam('combine');
+  queryInput.value = getParam('query', builtQuery);
+  find('#edited').hidden = !find('#choices').classList.toggle('edited', getParam('query') !== '');
+}
+
+/** @param {Chart} chart */
+async function downloadCsv({ file_name: fileName }) {
+  const { csv } = await get('explorer/export', { ...getChoices(), zone: Intl.DateTimeFormat().resolvedOptions().timeZone });
+  const href = URL.createObjectURL(new Blob([BYTE_ORDER_MARK, csv], { type: 'text/csv' }));
+  h('a', { href, download: fileName }).click();
+  setTimeout(() => URL.revokeObjectURL(href), 60 * SECOND);
+}
+
+/**
+ * @param {Chart} chart
+ * @param {string} title
+ * @param {boolean} isOverview
+ */
+function renderActions(chart, title, isOverview) {
+  const className = 'btn sm ghost';
+  if (isOverview) {
+    const explore = () => choose('metric', [chart.metric]);
+    return [h('button', { class: className, 'aria-label': `Explore ${title}`, onclick: explore }, 'Explore')];
+  }
+  const addToBoard = () => openAddToBoard({ title, query: chart.query, unit: chart.unit || undefined }).catch(showErrorToast);
+  return [
+    ruleLink,
+    h('button', { class: className, 'data-needs': 'configure', 'data-unscoped': true, onclick: addToBoard }, 'Add to board'),
+    h('button', { class: className, onclick: () => downloadCsv(chart).catch(showErrorToast) }, 'Export CSV'),
+  ];
+}
+
+/** @param {PanelData} data */
+function renderSummary({ columns, rows }) {
+  const getClass = (/** @type {number} */ column) => column > 0 && 'num';
+  summary.hidden = rows.length === 0;
+  summary.replaceChildren(h('table', {},
+    h('thead', {}, h('tr', {}, columns.map((text, column) => h('th', { class: getClass(column) }, text[0].toUpperCase() + text.slice(1))))),
+    h('tbody', {}, rows.map(cells => h('tr', {}, cells.map((text, column) => h('td', { class: getClass(column) }, text)))))));
+}
+
+/**
+ * @param {Board} board
+ * @param {Chart[]} charts
+ * @param {{ from: number, to: number }} range
+ */
+function render({ panels, start_ms: start, step_ms: step }, charts, { from, to }) {
+  const isOverview = charts.length > 1;
+  const layout = JSON.stringify(charts.map(({ query, unit }, index) => [query, unit, panels[index].title]));
+  if (layout !== renderedLayout) {
+    renderedLayout = layout;
+    views = panels.map((panel, index) => createPanel(
+      panel, renderActions(charts[index], panel.title, isOverview), { subtitle: charts[index].description, enlargeable: true }));
+    container.classList.toggle('halves', isOverview);
+    container.replaceChildren(...views.map(view => view.element), isOverview ? '' : summary);
+  }
+  const query = isOverview ? '' : charts[0].query;
+  if (!getParam('query') && query !== builtQuery) {
+    queryInput.value = queryInput.value === builtQuery ? query : queryInput.value;
+    builtQuery = query;
+  }
+
+  // Each value covers the step that ends at its time.
+  panels.forEach(({ data }, index) => views[index].update(/** @type {PanelData} */ (data), { from, to, step, start: start - step }));
+  if (!isOverview) {
+    ruleLink.href = withQuery('rule', { query: charts[0].rule_query, above: charts[0].threshold });
+    renderSummary(/** @type {PanelData} */ (panels[0].data));
+  }
+}
+
+/** @param {AbortSignal} signal */
+async function load(signal) {
+  const range = getRange();
+  if (location.search === loaded.search && performance.now() - loaded.at < (range.isLive ? loaded.refreshMs : 60 * SECOND)) {
+    return;
+  }
+  let problem = '';
+  let refreshMs = 5 * SECOND;
+  try {
+    const { board, charts } = await get('explorer', getChoices(), signal);
+    refreshMs = board.refresh_ms;
+    render(board, charts, range);
+  } catch (error) {
+    if (!(error instanceof ApiError && error.status === BAD_REQUEST)) {
+      container.classList.toggle('stale', !signal.aborted);
+      throw error;
+    }
+    problem = `${error.message[0].toUpperCase()}${error.message.slice(1)}`;
+  }
+  loaded = { search: location.search, at: performance.now(), refreshMs };
+  container.classList.remove('stale');
+  container.hidden = problem !== '';
+  setText(find('#problem'), problem);
+  find('#problem').hidden = problem === '';
+}
+
+initShell('metrics', { title: 'Explorer', pinnable: true });
+find('#range').append(createRangePicker());
+const getContext = () => ({ metric: getParam('metric'), since: getChoices().since });
+addCompletion(metricInput, { field: 'metric', getContext, onCommit: () => choose('metric', [metricInput.value.trim()]) });
+addCompletion(nodesInput, { field: 'nodes', getContext, onCommit: () => choose('node', nodesInput.value.split(/[\s,]+/)) });
+addCompletion(combineInput, { field: 'combine', getContext, onCommit: () => choose('combine', [combineInput.value.trim()]) });
+addCompletion(queryInput, {
+  field: 'query',
+  getContext,
+  onCommit: () => setParams({ query: queryInput.value.trim() === builtQuery ? null : queryInput.value.trim() }, { push: true }),
+});
+bindParam('earlier');
+onUrlChange(renderChoices);
+renderChoices();
+poll(SECOND, load, { followUrl: true });
