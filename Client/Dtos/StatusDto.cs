@@ -43,6 +43,7 @@ internal readonly struct NotificationWarningDto(NotificationWarning warning)
         NotificationWarningKind.RoutePaused => "route-paused",
         NotificationWarningKind.NoRoute => "no-route",
         NotificationWarningKind.Silenced => "silenced",
+        NotificationWarningKind.EscalationIgnored => "escalation-ignored",
         _ => "other",
     };
 

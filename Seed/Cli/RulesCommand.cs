@@ -59,9 +59,13 @@ internal static class RulesCommand
         // Alerts without a route have been listed above in more detail.
         foreach (var warning in NotificationWarnings.Find(rules).Where(warning => warning.Kind != NotificationWarningKind.NoRoute))
         {
-            run.Context.WriteError(warning.Kind == NotificationWarningKind.NoReceivers
-                ? $"{warning.Text}; add receivers {{ NAME {{ type = … }} }} (see docs/notifications.md)"
-                : $"{warning.Text}; remove \"enabled = false\" from a receiver");
+            var remedy = warning.Kind switch
+            {
+                NotificationWarningKind.NoReceivers => "add receivers { NAME { type = … } } (see docs/notifications.md)",
+                NotificationWarningKind.EscalationIgnored => "add a receiver to the route, or remove \"escalate\"",
+                _ => "remove \"enabled = false\" from a receiver",
+            };
+            run.Context.WriteError($"{warning.Text}; {remedy}");
         }
 
         return ExitCodes.Success;

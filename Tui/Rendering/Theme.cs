@@ -35,8 +35,8 @@ internal sealed record Theme : ThemeColors
         (var stateGlyphs, LevelGlyphs, SparklineGlyphs, BoxGlyphs) = tier switch
         {
             GlyphTier.Full => ("?◌●◐▲▼○◇?", "▁▂▃▄▅▆▇█", "▁▂▃▄▅▆▇", "╭╮╰╯─│"),
-            GlyphTier.Basic => ("?+•~▲▼○-?", "·░▒▓█", "_.-=■", "┌┐└┘─│"),
-            _ => ("?+*~!x-=?", "_.-=+*#", "_.-=+*#", "++++-|"),
+            GlyphTier.Basic => ("?+•s▲▼○m?", "·░▒▓█", "_.-=■", "┌┐└┘─│"),
+            _ => ("?+osxX<m?", "_.-=+*#", "_.-=+*#", "++++-|"),
         };
         _stateGlyphs = stateGlyphs.ToCharArray();
     }
@@ -66,7 +66,8 @@ internal sealed record Theme : ThemeColors
     public char StateTimelineGlyph => Tier == GlyphTier.Ascii ? '=' : '■';
 
     public char Ellipsis => IsAscii ? '~' : '…';
-    public char MarkGlyph => Tier == GlyphTier.Full ? '▌' : '>';
+    public char MarkGlyph => IsAscii ? '&' : '▌';
+    public char ResolvedGlyph => IsAscii ? 'r' : 'o';
     public char SortAscendingGlyph => IsAscii ? '^' : '▲';
     public char SortDescendingGlyph => IsAscii ? 'v' : '▼';
     public string EnterKeyLabel => IsAscii ? "Enter" : Tier == GlyphTier.Basic ? "Enter" : "↵";

@@ -107,13 +107,12 @@ internal abstract class Form
     {
     }
 
-    /// <summary>Removes the list of invalid fields once the user has edited all of them.</summary>
+    /// <summary>Removes the fields that the user has edited from the list of invalid fields.</summary>
     public void RemoveCorrectedErrors()
     {
-        if (Message.Text.StartsWith(FieldErrorsPrefix, StringComparison.Ordinal)
-            && !Fields.Any(f => f.Error.Length > 0 && f.IsApplicable()))
+        if (Message.Text.StartsWith(FieldErrorsPrefix, StringComparison.Ordinal))
         {
-            Message = new FormMessage("");
+            Message = DescribeErrors(GetInvalidFields());
         }
     }
 
@@ -131,11 +130,11 @@ internal abstract class Form
     /// <summary>Focuses the first field that has an error. Returns false if there is none.</summary>
     protected bool ShowFieldErrors()
     {
-        var invalid = Fields.Where(field => field.Error.Length > 0 && field.IsApplicable()).ToList();
+        var invalid = GetInvalidFields();
         if (invalid.Count > 0)
         {
             FieldToFocus = invalid[0];
-            Message = new FormMessage($"{FieldErrorsPrefix}{string.Join(", ", invalid.Select(field => field.Label.Trim()))}", false);
+            Message = DescribeErrors(invalid);
         }
 
         return invalid.Count > 0;
@@ -146,4 +145,10 @@ internal abstract class Form
         state.LiveFleet.Seed.SupportsConfig
             ? new PutConfig { Kind = kind, Name = name, Body = body, Precondition = new ConfigPrecondition { IfNoneMatch = { "*" } } }
             : null;
+
+    private static FormMessage DescribeErrors(List<FormField> invalid) => invalid.Count == 0
+        ? new FormMessage("")
+        : new FormMessage($"{FieldErrorsPrefix}{string.Join(", ", invalid.Select(field => field.Label.Trim()))}", false);
+
+    private List<FormField> GetInvalidFields() => [.. Fields.Where(field => field.Error.Length > 0 && field.IsApplicable())];
 }

@@ -21,11 +21,12 @@ internal static class DashboardRenderer
         var bannerHeight = state.View == state.Views[0] ? FirstAdminBanner.Draw(screen, state.GetFirstAdminLink?.Invoke() ?? "", theme) : 0;
         var body = new Rect(0, headerHeight, screen.Width, screen.Height - headerHeight - bannerHeight - 1);
         state.View.Draw(screen, body, state, theme);
-        Footer.Draw(screen, state, theme);
         if (state.CommandInput.Prompt is not null)
         {
             state.CommandInput.Draw(screen, theme);
         }
+
+        Footer.Draw(screen, state, theme);
     }
 
     private static void DrawTooSmallMessage(Screen screen, AppState state, Theme theme)

@@ -85,14 +85,29 @@ internal static class Footer
     private static int MeasureWidth(KeyboardShortcut key, Theme theme) =>
         DisplayWidth.GetTextWidth(theme.FormatKeyName(key.Name)) + 1 + key.Label.Length;
 
+    private static void DrawErrorAbove(Screen screen, int y, string error, Theme theme)
+    {
+        var lines = TextWrapper.Wrap(error, screen.Width - 2);
+        var count = Math.Min(lines.Count, y);
+        screen.Fill(new Rect(0, y - count, screen.Width, count));
+        for (var i = 0; i < count; i++)
+        {
+            screen.DrawField(1, y - count + i, lines[i], screen.Width - 2, new Style(theme.Error));
+        }
+    }
+
     private static void DrawPrompt(Screen screen, int y, Prompt prompt, Theme theme)
     {
         var x = screen.DrawText(1, y, prompt.Label, new Style(theme.Accent).Bold) + 1;
 
         x = InputLineRenderer.Draw(screen, new Rect(x, y, screen.Width - x - 1, 1), prompt.Text, prompt.Cursor, theme);
-        if (prompt.Error.Length > 0)
+        if (prompt.Error.Length > 0 && DisplayWidth.GetTextWidth(prompt.Error) > screen.Width - x - 2)
         {
-            screen.DrawField(x + 1, y, prompt.Error, Math.Min(prompt.Error.Length, screen.Width - x - 2), new Style(theme.Error));
+            DrawErrorAbove(screen, y, prompt.Error, theme);
+        }
+        else if (prompt.Error.Length > 0)
+        {
+            screen.DrawText(x + 1, y, prompt.Error, new Style(theme.Error));
         }
         else if (prompt.Text.Length == 0)
         {

@@ -6,12 +6,18 @@ namespace ClusterMonitor.Tui.Views;
 /// <summary>Draws the numbered tabs, with the number of failing checks and unacknowledged alerts as badges.</summary>
 internal static class TabBar
 {
+    /// <summary>The order in which tabs change to their short names if space is limited.</summary>
+    private const string ShortenOrder = "495";
+
     /// <summary>The order in which inactive tabs drop their names, and then disappear, if space is limited.</summary>
     private const string ShrinkOrder = "765849123";
 
     private enum TabSize
     {
-        Full,
+        /// <summary>The number and the name, separated and surrounded by spaces. The smaller sizes have only a leading space.</summary>
+        Padded,
+        Compact,
+        Short,
         Number,
         Hidden,
     }
@@ -33,7 +39,7 @@ internal static class TabBar
             }
         }
 
-        return x;
+        return sizes.Contains(TabSize.Padded) ? x : x + 1;
     }
 
     public static Style GetActiveStyle(Theme theme) => new(theme.Text, theme.Selection, TextStyle.Bold | theme.SelectionAttributes);
@@ -44,21 +50,35 @@ internal static class TabBar
         var excess = -width;
         for (var i = 0; i < tabs.Length; i++)
         {
-            sizes[i] = tabs[i] == active || tabs[i].GetDefaultView(state).IsAvailable(state) ? TabSize.Full : TabSize.Hidden;
+            sizes[i] = tabs[i] == active || tabs[i].GetDefaultView(state).IsAvailable(state) ? TabSize.Padded : TabSize.Hidden;
             excess += Measure(tabs[i], sizes[i], state);
         }
 
-        Shrink(sizes, TabSize.Number, isActive: false);
-        Shrink(sizes, TabSize.Hidden, isActive: false);
-        Shrink(sizes, TabSize.Number, isActive: true);
-
-        void Shrink(Span<TabSize> current, TabSize size, bool isActive)
+        if (excess <= 0)
         {
-            foreach (var key in ShrinkOrder)
+            return;
+        }
+
+        // One space follows the last tab.
+        excess = 1 - width;
+        for (var i = 0; i < tabs.Length; i++)
+        {
+            sizes[i] = sizes[i] == TabSize.Padded ? TabSize.Compact : sizes[i];
+            excess += Measure(tabs[i], sizes[i], state);
+        }
+
+        Shrink(sizes, TabSize.Short, ShortenOrder, isActive: null);
+        Shrink(sizes, TabSize.Number, ShrinkOrder, isActive: false);
+        Shrink(sizes, TabSize.Hidden, ShrinkOrder, isActive: false);
+        Shrink(sizes, TabSize.Number, ShrinkOrder, isActive: true);
+
+        void Shrink(Span<TabSize> current, TabSize size, string order, bool? isActive)
+        {
+            foreach (var key in order)
             {
                 for (var i = 0; i < tabs.Length && excess > 0; i++)
                 {
-                    if (tabs[i].Key == key && tabs[i] == active == isActive && current[i] < size
+                    if (tabs[i].Key == key && (isActive is null || tabs[i] == active == isActive) && current[i] < size
                         && (size != TabSize.Hidden || GetBadges(tabs[i], state) == default))
                     {
                         excess -= Measure(tabs[i], current[i], state) - Measure(tabs[i], size, state);
@@ -76,12 +96,20 @@ internal static class TabBar
         _ => default,
     };
 
+    private static string GetName(ViewTab tab, TabSize size) => size switch
+    {
+        TabSize.Padded or TabSize.Compact => tab.Name,
+        TabSize.Short => tab.ShortName,
+        _ => "",
+    };
+
     private static int Measure(ViewTab tab, TabSize size, AppState state)
     {
         var (down, critical, warning) = GetBadges(tab, state);
         return size == TabSize.Hidden
             ? 0
-            : 3 + (size == TabSize.Full ? 1 + tab.Name.Length : 0) + MeasureBadge(down) + MeasureBadge(critical) + MeasureBadge(warning);
+            : (size == TabSize.Padded ? 4 : 2) + GetName(tab, size).Length
+                + MeasureBadge(down) + MeasureBadge(critical) + MeasureBadge(warning);
 
         static int MeasureBadge(int count) => count > 0 ? 1 + Header.CountDigits(count) : 0;
     }
@@ -89,18 +117,16 @@ internal static class TabBar
     private static int DrawTab(Screen screen, int x, ViewTab tab, TabSize size, bool isActive, AppState state, Theme theme)
     {
         var style = isActive ? GetActiveStyle(theme) : new Style(theme.Muted);
-        x = screen.DrawText(x, 0, " ", style);
+        var padding = size == TabSize.Padded ? " " : "";
+        x = screen.DrawText(x, 0, " ", size == TabSize.Padded ? style : default);
         screen.Put(x++, 0, tab.Key, isActive ? style : new Style(theme.Accent).Bold);
-        if (size == TabSize.Full)
-        {
-            x = screen.DrawText(screen.DrawText(x, 0, " ", style), 0, tab.Name, style);
-        }
+        x = screen.DrawText(screen.DrawText(x, 0, padding, style), 0, GetName(tab, size), style);
 
         var (down, critical, warning) = GetBadges(tab, state);
         DrawBadge(theme.GetStateGlyph(AvailabilityDown), down, theme.Error);
         DrawBadge(AlertColors.GetGlyph(Severity.Critical), critical, theme.Error);
         DrawBadge(AlertColors.GetGlyph(Severity.Warning), warning, theme.Warning);
-        return screen.DrawText(x, 0, " ", style);
+        return screen.DrawText(x, 0, padding, style);
 
         void DrawBadge(char glyph, int count, uint color)
         {

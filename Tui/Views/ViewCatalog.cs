@@ -36,6 +36,9 @@ internal sealed record ViewEntry(string Name, string Description, Func<IView> Cr
 /// <summary>A numbered tab. If it has several views, they appear as sub-tabs.</summary>
 internal sealed record ViewTab(char Key, string Name, params ViewEntry[] Views)
 {
+    /// <summary>Gets the name that is shown if the full names of all tabs do not fit.</summary>
+    public string ShortName { get; init; } = Name;
+
     public ViewEntry GetDefaultView(AppState state)
     {
         foreach (var entry in Views)
@@ -70,7 +73,8 @@ internal static class ViewCatalog
             new("containers", "Docker, Podman and other containers", static () => new ContainersView(), 'd'),
             new("units", "systemd units and Windows services", static () => new UnitsView(), 'U'),
             new("jobs", "scheduled jobs", static () => new JobsView(), 'J'),
-        ]),
+        ])
+        { ShortName = "work" },
         new('5', "metrics",
         [
             new("explorer", "chart any metric across nodes", static () => new ExplorerView(), 'v', IsKeyGlobal: false)
@@ -78,7 +82,8 @@ internal static class ViewCatalog
                 Alias = "compare",
             },
             new("top", "nodes ranked by a metric", static () => new TopView()),
-        ]),
+        ])
+        { ShortName = "metr" },
         new('6', "boards", [new("boards", "saved pages of charts", static () => new BoardsView())]),
         new('7', "events", [new("events", "state changes and actions", static () => new EventsView())]),
         new('8', "logs",
@@ -92,7 +97,8 @@ internal static class ViewCatalog
             new("routes", "which receivers get which alerts", static () => new RoutesView()),
             new("maintenance", "active and scheduled maintenance", static () => new MaintenanceView()),
             new("users", "users of the web UI", static () => new UsersView()) { IsAvailable = static state => state.IsAdmin is true },
-        ]),
+        ])
+        { ShortName = "sett" },
     ];
 
     /// <summary>The views that have no tab and open on top of the current view.</summary>

@@ -18,7 +18,7 @@ internal static class NotificationWarnings
             };
         }
 
-        // No alert reaches the routes after a catch-all route, and a route without receivers drops alerts intentionally.
+        // No alert reaches the routes after a catch-all route. A route that names no receivers at all drops alerts intentionally.
         var reachableCount = rules.Routes.TakeWhile(route => route.Continue || !MatchesAll(route)).Count() + 1;
         var paused =
             from route in rules.Routes.Take(reachableCount)
@@ -28,9 +28,13 @@ internal static class NotificationWarnings
             select Create(
                 NotificationWarningKind.RoutePaused,
                 $"{Prefix} by route {route.Name}{(escalates ? " until it escalates" : "")}: {DescribePaused(receivers)}");
+        var ignored =
+            from route in rules.Routes.Take(reachableCount)
+            where route.IgnoresEscalation
+            select Create(NotificationWarningKind.EscalationIgnored, $"{Prefix} by route {route.Name}: escalation needs receivers");
         return RouteCoverageAnalyzer.DescribeUnroutedAlerts(rules) is { } alerts
-            ? [.. paused, Create(NotificationWarningKind.NoRoute, $"{Prefix} of {alerts}")]
-            : [.. paused];
+            ? [.. paused, .. ignored, Create(NotificationWarningKind.NoRoute, $"{Prefix} of {alerts}")]
+            : [.. paused, .. ignored];
     }
 
     /// <summary>Returns a warning for each active silence that matches all alerts.</summary>

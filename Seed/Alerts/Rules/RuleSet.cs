@@ -127,6 +127,9 @@ internal sealed record Route(
     /// <summary>False for a paused route, which is validated but omitted from the <see cref="RuleSet"/>.</summary>
     public bool IsEnabled { get; init; } = true;
 
+    /// <summary>Gets whether the route has escalation steps that never run, because it has no receivers and so drops its alerts.</summary>
+    public bool IgnoresEscalation => Steps[0].Receivers.IsEmpty && Steps.Any(step => !step.Receivers.IsEmpty);
+
     /// <param name="index">The zero-based position of the route in the rules file.</param>
     public static string GetFileRouteName(int index) => $"{FileRoutePrefix}{index + 1}";
 }

@@ -8,6 +8,9 @@ namespace ClusterMonitor.Seed.Auth.Accounts;
 /// </summary>
 internal sealed record InvitationOptions(string UserName)
 {
+    /// <summary>Gets whether the invitation is rejected if the user already exists.</summary>
+    public bool IsCreateOnly { get; init; }
+
     public Role? Role { get; init; }
 
     public ImmutableArray<string> Nodes { get; init; } = [];
@@ -105,6 +108,11 @@ internal sealed class AccountStore(ConfigStore store, TimeProvider time, Action<
         Update(author, accounts =>
         {
             var existing = accounts.FindUser(options.UserName, now);
+            if (existing is not null && options.IsCreateOnly)
+            {
+                throw new UserError($"{existing.Name} already exists; edit that user, or use a different name");
+            }
+
             if (existing?.External is { } external)
             {
                 throw new UserError($"{existing.Name} signs in with {external.Issuer} and cannot be invited; use a different name");

@@ -24,6 +24,7 @@ internal sealed class InvitationHandler(AccountStore accounts, TimeProvider time
 
         return new InvitationOptions(request.Name)
         {
+            IsCreateOnly = request.CreateOnly,
             Role = request.Role.Length == 0 ? null
                 : Role.All.FirstOrDefault(role => role.Name == request.Role)
                     ?? throw new UserError("the role must be viewer, operator or admin"),
@@ -39,7 +40,8 @@ internal sealed class InvitationHandler(AccountStore accounts, TimeProvider time
         var options = ToOptions(request);
         var invitation = (accounts.Current.FindUser(options.UserName, time.GetUtcNow()), options) switch
         {
-            ({ } user, { Role: null, Lifetime: null, Nodes: [], Checks: [] }) => accounts.CreateResetLink(user.Name, request.Who),
+            ({ } user, { IsCreateOnly: false, Role: null, Lifetime: null, Nodes: [], Checks: [] }) =>
+                accounts.CreateResetLink(user.Name, request.Who),
             ({ } user, { Role: null, Lifetime: null }) => accounts.Invite(options with { Role = user.Rights.Role }, request.Who),
             _ => accounts.Invite(options, request.Who),
         };

@@ -156,7 +156,7 @@ internal sealed class ProbeLocationRegistry(string localNodeName)
         : All.Any(p => p.CanProbe && check.LocationSelector.Matches(p.Name, p.Labels))
             ? $"the selected agents do not support {CheckCatalog.Get(check.Task.Kind).Label} checks; upgrade them"
         : All.Any(p => check.LocationSelector.Matches(p.Name, p.Labels)) ? AgentsOfflineReason
-        : "no node matches the check's \"from\" setting";
+        : "no node matches \"Run from\" (the \"from\" setting)";
 
     private IEnumerable<ProbeLocation> GetLocationsWithRejection(Check check) =>
         _rejectionsByCheck.GetValueOrDefault(check.Name)?.Keys.Select(Find).OfType<ProbeLocation>()

@@ -42,7 +42,7 @@ internal sealed class RoutesKind(ConfigFileCache<RulesDocument> file, ChannelDep
 
         var document = file.Get();
         var route = StoredRuleReader.ReadRouteOrder(name, body);
-        StoredRuleReader.ReadRoute(
+        var parsed = StoredRuleReader.ReadRoute(
             name, route, new GroupingConfig(), [.. document.Receivers.Keys.Union(snapshot.GetAll(RulesDocument.ReceiversKey).Keys)]);
         if (new ConfigBlock(body, $"{Name}.{name}") is var fields && !fields.Contains(RulesDocument.ReceiversKey))
         {
@@ -54,9 +54,15 @@ internal sealed class RoutesKind(ConfigFileCache<RulesDocument> file, ChannelDep
             .LintRuleNames(new HoconObject([new(Name, route.Block)], body.Origin), RulesKind.GetRuleNames(document, snapshot))
             .Select(warning => warning.Replace($"{Name}[0].", "", StringComparison.Ordinal));
         var updated = snapshot.With(snapshot.CreateEntry(change.Changes[0], caller.Name, 0));
+        string[] escalation = parsed.IgnoresEscalation
+            ? [$"route {name} has no receivers, so it drops its alerts and never escalates; add a receiver, or remove \"escalate\""]
+            : [];
         return change with
         {
-            Warnings = [.. unknownRules, .. GetCoverageWarnings(name, updated), .. GetPauseWarnings(updated, r => r.Name == name)],
+            Warnings =
+            [
+                .. unknownRules, .. escalation, .. GetCoverageWarnings(name, updated), .. GetPauseWarnings(updated, r => r.Name == name),
+            ],
         };
     }
 

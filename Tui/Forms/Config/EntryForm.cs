@@ -17,6 +17,7 @@ internal abstract partial class EntryForm : ConfigChangeForm
 
     private readonly IReadOnlyList<ReceiverTypeInfo> _catalog;
     private readonly Dictionary<string, FieldGroup> _groups = [];
+    private readonly Dictionary<string, bool> _isNameTaken = [];
     private readonly FormField _name;
     private bool _isCatalogConfirmed;
 
@@ -70,7 +71,7 @@ internal abstract partial class EntryForm : ConfigChangeForm
     {
         get
         {
-            _name.Default = Item is null && ToName(SuggestName()) is { Length: > 0 } suggested ? suggested : "generated";
+            _name.Default = Item is null && GenerateName() is { Length: > 0 } suggested ? suggested : "generated";
             var settings = Settings.Fields.ToLookup(entry => entry.Info.Advanced, entry => entry.Field);
             return [TypeField, .. settings[false], _name, .. ExtraFields, ShowAdvanced, .. settings[true]];
         }
@@ -99,7 +100,9 @@ internal abstract partial class EntryForm : ConfigChangeForm
     protected virtual IEnumerable<FormField> ExtraFields => [];
 
     protected string Name => Item?.Name
-        ?? (_name.Text.Trim() is { Length: > 0 } typed ? SpacesRegex().Replace(typed, "-") : ToName(SuggestName()));
+        ?? (_name.Text.Trim() is { Length: > 0 } typed ? SpacesRegex().Replace(typed, "-") : GenerateName());
+
+    private bool IsNameGenerated => Item is null && _name.Text.Trim().Length == 0;
 
     public override IEnumerable<SeedRequest> GetRequests(AppState state)
     {
@@ -115,6 +118,12 @@ internal abstract partial class EntryForm : ConfigChangeForm
                 }
             })
             { Interval = TimeSpan.FromSeconds(2) };
+        }
+
+        if (IsNameGenerated && state.LiveFleet.Seed.SupportsConfig && Name is { Length: > 0 } name && !_isNameTaken.ContainsKey(name))
+        {
+            yield return new SeedRequest($"{Kind.Noun} named {name}", new GetConfig { Kind = Kind.Name, Name = name }, response =>
+                _isNameTaken.TryAdd(name, response is ConfigItem));
         }
     }
 
@@ -181,7 +190,15 @@ internal abstract partial class EntryForm : ConfigChangeForm
         var field = isNameTaken ? _name : rejection.Field.Length > 0 ? FindField(HoconPath.Parse(rejection.Field)) : null;
         if (field is { Error.Length: 0 })
         {
-            field.Error = isNameTaken ? $"{Name} already exists; enter a different name" : RemovePath(rejection);
+            var name = Name;
+            if (isNameTaken)
+            {
+                _isNameTaken[name] = true;
+            }
+
+            field.Error = !isNameTaken ? RemovePath(rejection)
+                : IsNameGenerated ? $"{name} already exists; save again to use {Name}, or enter a name"
+                : $"{name} already exists; enter a different name";
             ShowFieldErrors();
             FindMoreErrors(state);
         }
@@ -200,6 +217,20 @@ internal abstract partial class EntryForm : ConfigChangeForm
     /// <summary>Removes the path from the start of an error message, because the message is shown at its field.</summary>
     private static string RemovePath(QueryRefused rejection) =>
         Regex.Replace(rejection.Text, $@"^(\S*\.)?{Regex.Escape(HoconPath.Parse(rejection.Field)[0])}\S* ", "");
+
+    /// <summary>Returns the suggested name, with a numeric suffix if it is known to be in use.</summary>
+    private string GenerateName()
+    {
+        var stem = ToName(SuggestName());
+        var name = stem;
+        for (var number = 2; _isNameTaken.GetValueOrDefault(name); number++)
+        {
+            var suffix = $"-{number}";
+            name = stem[..Math.Min(stem.Length, MaxNameLength - suffix.Length)] + suffix;
+        }
+
+        return name;
+    }
 
     /// <summary>The seed reports one error per request, so each dry run omits the fields that are known to be invalid.</summary>
     private void FindMoreErrors(AppState state)

@@ -7,6 +7,9 @@ namespace ClusterMonitor.Tui.Forms.Settings;
 /// <summary>Starts maintenance now, or adds or edits a recurring schedule.</summary>
 internal sealed class MaintenanceForm : SettingsForm
 {
+    /// <summary>The kind that is reported to the view for a one-time window, with the name of one of its nodes or checks.</summary>
+    public const string WindowKind = "maintenance window";
+
     private const string Recurring = "recurring";
     private const string TimeFormat = "H:mm";
 
@@ -53,8 +56,11 @@ internal sealed class MaintenanceForm : SettingsForm
             IsRequired = true,
             Validate = text => ValidateDuration(text) ?? (ParseDuration(text) > TimeSpan.Zero ? null : "must be positive"),
         };
-        _reason = new FormField("Reason", Get("reason", reason), "Shown with the nodes");
-        _announcement = new FormField("Announcement", Get("public"), "Published on the status page") { IsApplicable = IsRecurring };
+        _reason = new FormField("Reason", GetQuoted("reason", reason), "Shown with the nodes");
+        _announcement = new FormField("Announcement", GetQuoted("public"), "Published on the status page")
+        {
+            IsApplicable = IsRecurring,
+        };
         _name = new FormField("Name", "", "The name of the schedule")
         {
             Default = "derived from the nodes and days",
@@ -68,6 +74,8 @@ internal sealed class MaintenanceForm : SettingsForm
         Message = new FormMessage("Notifications are postponed until maintenance ends.");
 
         string Get(string key, string defaultText = "") => entry?.Format(key) is { Length: > 0 } text ? text : defaultText;
+
+        string GetQuoted(string key, string defaultText = "") => QuotedText.Quote(entry?.GetStrings(key).FirstOrDefault() ?? defaultText);
     }
 
     public override string Title => Entry is null ? "New maintenance" : base.Title;
@@ -95,6 +103,8 @@ internal sealed class MaintenanceForm : SettingsForm
             var minutes when minutes % 60 == 0 => $"{minutes / 60}h",
             var minutes => $"{minutes}m",
         };
+
+    private static string Unquote(FormField field) => QuotedText.Unquote(field.Text.Trim());
 
     private bool IsRecurring() => _when.Text == Recurring;
 
@@ -127,11 +137,15 @@ internal sealed class MaintenanceForm : SettingsForm
         var matches = Select(state).Matches;
         var durationMs = (long)ParseDuration(_duration.Text).TotalMilliseconds;
         Message = new FormMessage("waiting for a response from the seed");
-        MaintenanceSubjects.SetMaintenance(state, matches, durationMs, _reason.Text.Trim(), error =>
+        MaintenanceSubjects.SetMaintenance(state, matches, durationMs, Unquote(_reason), error =>
         {
             Message = new FormMessage(error ?? $"Started maintenance for {MaintenanceSubjects.FormatNames(matches)}", error is null);
             state.Form = error is null && state.Form == this ? null : state.Form;
             state.Notice = (Message.Text, error is null);
+            if (error is null)
+            {
+                state.View.OnEntryAdded(state, WindowKind, matches[0].Name);
+            }
         });
     }
 
@@ -139,9 +153,9 @@ internal sealed class MaintenanceForm : SettingsForm
     {
         var start = ParseTime(_start.Text)!.Value.ToString("HH:mm", CultureInfo.InvariantCulture);
         var days = _days.Text.Trim() is "every day" or "daily" ? "" : _days.Text.Trim();
-        var draft = new MaintenanceDraft(_nodes.Text, days, start, _duration.Text.Trim(), _zone.Text.Trim(), _reason.Text.Trim())
+        var draft = new MaintenanceDraft(_nodes.Text, days, start, _duration.Text.Trim(), _zone.Text.Trim(), Unquote(_reason))
         {
-            Announcement = _announcement.Text.Trim(),
+            Announcement = Unquote(_announcement),
             NodeTerms = FieldText.SplitTerms(_nodes.Text),
         };
         if (draft.ToCommand(_name.Text.Trim(), "", out var error) is { } schedule)
@@ -149,7 +163,7 @@ internal sealed class MaintenanceForm : SettingsForm
             var body = HoconReader.Read(schedule.Maintenance, schedule.Name);
             if (Entry is not null)
             {
-                // A draft cannot represent every stored value, such as text with line breaks.
+                // A draft cannot represent every stored value, such as text above its length limit.
                 body = LegacyKeyMap.RulesFile.Upgrade(body, ["maintenance", schedule.Name]);
                 body = _initialValues.Where(v => v.Field.Text == v.InitialText).Select(v => v.Key).Append(ConfigBody.EnabledKey)
                     .Aggregate(body, (current, key) => current.WithValue([key], Entry.Settings.Find([key])));

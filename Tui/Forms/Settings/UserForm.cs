@@ -12,7 +12,7 @@ internal sealed class UserForm : SettingsForm
     private readonly FormField _checks;
     private readonly FormField _lifetime;
 
-    /// <param name="userExists">Finds existing users, whose role and scope an invitation would replace.</param>
+    /// <param name="userExists">Finds the listed users. The seed checks the name again, unless it is too old to do so.</param>
     public UserForm(LoadedEntry? entry, Func<string, bool> userExists)
         : base(SettingsKinds.Users, entry)
     {
@@ -80,6 +80,7 @@ internal sealed class UserForm : SettingsForm
         var request = new InviteUser
         {
             Name = _name.Text.Trim(),
+            CreateOnly = true,
             Role = _role.Text,
             Nodes = { FieldText.SplitTerms(_nodes.Text) },
             Checks = { FieldText.SplitTerms(_checks.Text) },

@@ -40,7 +40,7 @@ internal static class AlertMarkerRenderer
     public static void DrawMarkers(Screen screen, Rect area, AlertInfo alert, long endMs, long spanMs, Theme theme)
     {
         DrawMarker(alert.FiredMs, AlertColors.GetGlyph(alert.Severity), AlertColors.GetColor(alert.Severity, theme));
-        DrawMarker(alert.ResolvedMs, 'o', theme.Success);
+        DrawMarker(alert.ResolvedMs, theme.ResolvedGlyph, theme.Success);
 
         void DrawMarker(long timeMs, char glyph, uint color)
         {

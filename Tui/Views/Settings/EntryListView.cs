@@ -16,7 +16,7 @@ internal abstract class EntryListView<TRow>(ConfigKind kind) : IView
     private List<TRow>? _entries;
     private string _filter = "";
     private string _error = "";
-    private string? _pendingSelection;
+    private Func<TRow, bool>? _pendingSelection;
 
     public string Name => kind.Name;
 
@@ -63,12 +63,11 @@ internal abstract class EntryListView<TRow>(ConfigKind kind) : IView
         _list.Select(0);
     }
 
-    public void OnEntryAdded(AppState state, string kindName, string name)
+    public virtual void OnEntryAdded(AppState state, string kindName, string name)
     {
         if (kindName == kind.Name)
         {
-            _pendingSelection = name;
-            SetFilter(state, "");
+            SelectWhenListed(state, row => row.Name == name);
         }
     }
 
@@ -140,11 +139,18 @@ internal abstract class EntryListView<TRow>(ConfigKind kind) : IView
         })
         { Interval = PollInterval };
 
+    /// <summary>Clears the filter and selects the first matching row as soon as there is one.</summary>
+    protected void SelectWhenListed(AppState state, Func<TRow, bool> predicate)
+    {
+        _pendingSelection = predicate;
+        SetFilter(state, "");
+    }
+
     protected void Refresh(AppState state)
     {
         _list.SetRows(
             [.. GetRows(state).Where(row => _filter.Length == 0 || row.Matches(_filter)).OrderByDescending(row => row.Name == _filter)]);
-        if (_pendingSelection is { } name && _list.Rows.FirstOrDefault(row => row.Name == name) is { } added)
+        if (_pendingSelection is { } predicate && _list.Rows.FirstOrDefault(predicate) is { } added)
         {
             _list.TrySelect(added);
             _pendingSelection = null;

@@ -9,6 +9,7 @@ internal sealed class MaintenanceView : EntryListView<LoadedEntry>
 {
     private readonly MaintenanceSubjects _subjects = new();
     private Dictionary<string, PlannedMaintenance> _plans = [];
+    private long _fleetTimeMs;
 
     public MaintenanceView()
         : base(SettingsKinds.Maintenance)
@@ -42,6 +43,27 @@ internal sealed class MaintenanceView : EntryListView<LoadedEntry>
     protected override ViewTable<LoadedEntry> Table { get; }
 
     protected override string EmptyText => "no maintenance window or schedule";
+
+    public override void OnEntryAdded(AppState state, string kindName, string name)
+    {
+        base.OnEntryAdded(state, kindName, name);
+        if (kindName == MaintenanceForm.WindowKind)
+        {
+            SelectWhenListed(state, row => row is ActiveWindow window && window.Subjects.Exists(subject => subject.Name == name));
+        }
+    }
+
+    public override void Draw(Screen screen, Rect area, AppState state, Theme theme)
+    {
+        // The windows of nodes arrive with the fleet, not with the requests of this view.
+        if (_fleetTimeMs != state.LiveFleet.TimeMs)
+        {
+            _fleetTimeMs = state.LiveFleet.TimeMs;
+            Refresh(state);
+        }
+
+        base.Draw(screen, area, state, theme);
+    }
 
     protected override LoadedEntry CreateRow(ConfigItem item) => new(item);
 

@@ -49,6 +49,10 @@ public sealed class RouteCoverageAnalyzerTests
     [InlineData(
         "receivers.a {}, routes = [{ match.node = db-1, receivers = a }]",
         "nobody will be notified of alerts that match no route: add a catch-all route")]
+    [InlineData(
+        "receivers.a {}, routes = [{ receivers = [], escalate = [{ receivers = a }] }]",
+        "nobody will be notified by route file-1: escalation needs receivers")]
+    [InlineData("receivers.a {}, routes = [{ receivers = a }, { receivers = [], escalate = [{ receivers = a }] }]", null)]
     public void Reports_why_nobody_will_be_notified(string config, string? expected) => Assert.Equal(
         expected, NotificationWarnings.Find(AlertScenario.ParseRules($"rules.x.state = down\n{config}")).SingleOrDefault()?.Text);
 

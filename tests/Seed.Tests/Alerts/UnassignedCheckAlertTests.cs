@@ -27,7 +27,8 @@ public sealed class UnassignedCheckAlertTests
         var id = DeviceNode.GetId("ups");
         _alerts.AddNode(id).SetNodeState(id, AvailabilityUnknown);
         Publish(new ChecksScenario(Shop + "\nups { snmp = ups.example, community = public, from = a }", "b"));
-        Assert.Equal(2, _alerts.EngineState.OpenAlerts.Values.Count(a => a.Text.Contains("no node matches", StringComparison.Ordinal)));
+        const string Reason = "no node matches \"Run from\"";
+        Assert.Equal(2, _alerts.EngineState.OpenAlerts.Values.Count(a => a.Text.Contains(Reason, StringComparison.Ordinal)));
         Assert.Contains(" on 1 node and 1 check: ", Assert.Single(_alerts.Notifications).Title, StringComparison.Ordinal);
     }
 

@@ -17,6 +17,21 @@ public sealed class SessionManagerTests : DataFolderTestBase
         _sessions = new SessionManager(_accounts, _clock);
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData("viewer")]
+    public void A_create_only_invitation_does_not_modify_an_existing_user(string role)
+    {
+        var user = _accounts.AddUser("ann", Role.Admin);
+        var handler = new InvitationHandler(_accounts, _clock);
+
+        var error = Assert.Throws<UserError>(() => handler.Invite(new InviteUser { Name = "Ann", Role = role, CreateOnly = true }, "/"));
+
+        Assert.StartsWith("ann already exists", error.Message, StringComparison.Ordinal);
+        Assert.Equal(user, _accounts.Current.Users.Find("ann"));
+        Assert.False(handler.Invite(new InviteUser { Name = "bob", Role = role, CreateOnly = true }, "/").IsExistingUser);
+    }
+
     [Fact]
     public void An_unused_invitation_expires_after_30_days()
     {

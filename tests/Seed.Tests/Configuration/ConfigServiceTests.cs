@@ -105,6 +105,15 @@ public sealed class ConfigServiceTests : ConfigTestBase
     }
 
     [Fact]
+    public void Warns_about_a_route_that_escalates_without_receivers()
+    {
+        Put("receivers", "chat", Webhook);
+        var result = Put("routes", "late", "receivers = [], escalate = [{ receivers = chat }]");
+
+        Assert.StartsWith("route late has no receivers", Assert.Single(result.Warnings), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Warns_about_routes_and_receivers_that_have_no_effect()
     {
         Assert.Collection(

@@ -80,7 +80,27 @@ public sealed class EntryFormTests : EntryFormTestBase
         Set("Type", "tcp");
         Set("Host and port", "db:5432");
         Run<PutConfig>("Save", new QueryRefused { Reason = QueryRefusal.PreconditionFailed });
+        Assert.Equal("db already exists; save again to use db-2, or enter a name", GetField("Name").Error);
+
+        Set("Name", "db");
+        _state.PendingCommands.Clear();
+        Run<PutConfig>("Save", new QueryRefused { Reason = QueryRefusal.PreconditionFailed });
         Assert.Equal("db already exists; enter a different name", GetField("Name").Error);
+    }
+
+    [Fact]
+    public void Another_check_on_the_same_host_gets_a_free_name()
+    {
+        ConfigEditor.Add(_state, ConfigKind.Checks);
+        Set("URL", "https://shop.example/cart");
+        while (_state.Form!.GetRequests(_state).FirstOrDefault(r => r.Request is GetConfig) is { Request: GetConfig query } request)
+        {
+            request.OnResponse(
+                query.Name is "shop.example" or "shop.example-2" ? new ConfigItem() : new QueryRefused { Reason = QueryRefusal.NotFound });
+        }
+
+        Assert.Equal("shop.example-3", GetField("Name").Default);
+        Assert.Equal("shop.example-3", Save().Name);
     }
 
     [Fact]

@@ -152,6 +152,11 @@ public sealed class FormTests : WindowTestBase
         Assert.Contains("Correct these fields: URL, Interval, Labels", ScreenText);
         Type("shop.example");
         Assert.DoesNotContain("! required", ScreenText);
+        Assert.Contains("Correct these fields: Interval, Labels", ScreenText);
+
+        _state.Form.Fields.Where(field => field.Error.Length > 0).ToList().ForEach(field => field.Edit(""));
+        _window.Post(_ => { });
+        Assert.DoesNotContain("Correct these", ScreenText);
     }
 
     [Fact]

@@ -1,5 +1,7 @@
 using ClusterMonitor.Hosting;
 using ClusterMonitor.Hosting.Settings;
+using ClusterMonitor.Tui.Views.Alerts;
+using ClusterMonitor.Tui.Views.Help;
 using Hocon;
 
 namespace ClusterMonitor.Tui.Tests.Rendering;
@@ -28,6 +30,25 @@ public sealed class ThemeTests
             foreground => Assert.InRange(GetContrastRatio(foreground, Rgb.FromHex((uint)background)), minContrast, 21));
         Assert.All(c.TileColors, tile => Assert.InRange(GetContrastRatio(c.Text, tile), 3, 21));
         Assert.InRange(GetContrastRatio(c.Text, c.Selection), 7, 21);
+    }
+
+    [Fact]
+    public void Each_status_symbol_has_one_meaning_and_is_in_the_legend()
+    {
+        foreach (var tier in Enum.GetValues<GlyphTier>())
+        {
+            var theme = new Theme(ColorDepth.None, tier);
+            char[] symbols =
+            [
+                .. Enum.GetValues<AvailabilityState>().Where(state => state != default).Select(theme.GetStateGlyph),
+                .. Enum.GetValues<Severity>().Where(severity => severity != default).Select(AlertColors.GetGlyph),
+                theme.ResolvedGlyph, theme.MarkGlyph, theme.StateTimelineGlyph, theme.DotGlyph, theme.Ellipsis, '-', '>',
+            ];
+
+            Assert.Distinct(symbols);
+            var legend = SymbolLegend.Create(theme).SelectMany(line => line.Key?.Split(' ') ?? []).ToList();
+            Assert.All(symbols, symbol => Assert.Contains($"{symbol}", legend));
+        }
     }
 
     [Fact]

@@ -79,10 +79,19 @@ public sealed class NavigationTests : ViewTestBase
 
     [Theory]
     [InlineData(100, " 1 nodes  2 checks  3 alerts  4 workloads  5 metrics  6 boards  7 events  8 logs  9 settings")]
-    [InlineData(80, " 1 nodes  2 checks  3 alerts  4 workloads  5 metrics  6  7  8 logs  9 settings")]
-    [InlineData(33, " 1 nodes  2  3  4  5  6  7  8  9")]
+    [InlineData(80, " 1nodes 2checks 3alerts 4workloads 5metrics 6boards 7events 8logs 9settings")]
+    [InlineData(66, " 1nodes 2checks 3alerts 4work 5metrics 6boards 7events 8logs 9sett")]
+    [InlineData(24, " 1nodes 2 3 4 5 6 7 8 9")]
     public void Tabs_drop_their_names_before_they_disappear(int width, string expected) =>
         Assert.StartsWith(expected, Draw(width, 24)[0], StringComparison.Ordinal);
+
+    [Fact]
+    public void A_prompt_error_that_does_not_fit_beside_the_text_is_shown_above_it()
+    {
+        Type(":silence rack=a1 30 replacing the disks in the lower half of the rack\n");
+
+        Assert.Equal("duration 30 must include a unit, such as 30m or 30h", Draw(80, 24)[22].Trim());
+    }
 
     [Fact]
     public void The_logs_tab_is_hidden_from_viewers_and_its_key_explains_why()

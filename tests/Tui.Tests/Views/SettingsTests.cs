@@ -171,6 +171,7 @@ public sealed class SettingsTests : ViewTestBase
         var invitation = Save<InviteUser>(new SignInLink { Url = "https://monitor.example/signin?k=1", Name = "bo", Role = "operator" });
 
         Assert.Equal(("operator", "web-* team=shop", 43_200_000L), (invitation.Role, string.Join(' ', invitation.Nodes), invitation.ForMs));
+        Assert.True(invitation.CreateOnly);
         Assert.StartsWith("https://monitor.example/signin?k=1\n", _state.Form!.Message.Text, StringComparison.Ordinal);
     }
 
@@ -211,6 +212,49 @@ public sealed class SettingsTests : ViewTestBase
             var saved = Save<PutConfig>().Body;
             Assert.Matches("""labels":\{"site":\[?"New York".*"to":"05:00","reason":"a\\nb"\}$""", saved);
         }
+    }
+
+    [Fact]
+    public void An_edited_reason_or_announcement_keeps_its_line_breaks()
+    {
+        const string Body = """{"from":"02:00","to":"04:00","reason":"a\nb","public":"c\nd"}""";
+        _state.Form = new MaintenanceForm(_state, new(new ConfigItem { Name = "m", Source = ConfigItemSource.Store, Body = Body }));
+        Set(("Reason", GetText("Reason").Replace('b', 'B')), ("Announcement", GetText("Announcement").Replace('d', 'D')));
+        Assert.EndsWith("""
+            "reason":"a\nB","public":"c\nD"}
+            """, Save<PutConfig>().Body, StringComparison.Ordinal);
+
+        _state.Form = new MaintenanceForm(_state, nodes: "api", reason: "a\nb");
+        SampleSettings.Load(_state);
+        Set(("Reason", GetText("Reason").Replace('b', 'B')));
+        Assert.Equal("a\nB", Save<SetMaintenance>(new OperatorDone()).Why);
+
+        string GetText(string label) => _state.Form!.Fields.Single(f => f.Label == label).Text;
+    }
+
+    [Fact]
+    public void A_new_maintenance_window_is_selected_when_the_seed_reports_it()
+    {
+        Open("maintenance");
+        Type("GN");
+        SampleSettings.Load(_state);
+        Set(("Nodes or checks", "api"));
+        Save<SetMaintenance>(new OperatorDone());
+        var check = new ServiceInfo { Name = "api", Standing = new() { MaintenanceUntilMs = _state.Clock.SeedNowMs + 3_600_000 } };
+        _state.View.GetRequests(_state).Single(r => r.Request is ChecksPull).OnResponse(new ChecksFrame { Services = { check } });
+        Type("D");
+
+        Assert.Equal("End maintenance for api now? (y/n)", _state.Form!.Message.Text);
+    }
+
+    [Fact]
+    public void The_checks_view_shows_no_count_until_the_list_has_loaded()
+    {
+        Type("2");
+        Assert.Matches(@"\+- checks -+\+", ScreenText);
+
+        _state.View.GetRequests(_state).First().OnResponse(new ChecksFrame());
+        Assert.Matches(@"\+- checks -+ 0 -\+", ScreenText);
     }
 
     [Fact]
