@@ -17,9 +17,10 @@ internal sealed class ViewTable<T> : IEnumerable
 
     public int? GetHeadingAt(Mouse mouse) => mouse.IsLeftPress ? Table.GetHeadingAt(mouse.ScreenPosition.X, mouse.ScreenPosition.Y) : null;
 
-    public void Draw(Screen screen, Rect area, RowList<T> list, AppState state, Theme theme, int? sortColumn = null)
+    public void Draw(
+        Screen screen, Rect area, RowList<T> list, AppState state, Theme theme, int? sortColumn = null, char sortIndicator = '\0')
     {
-        var rows = Table.Draw(screen, area, theme, sortColumn);
+        var rows = Table.Draw(screen, area, theme, sortColumn, sortIndicator);
         foreach (var (row, item) in Table.GetVisibleRows(screen, rows, list, theme))
         {
             DrawRow(row, item, state);

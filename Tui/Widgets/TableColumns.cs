@@ -34,7 +34,7 @@ internal sealed class TableColumns(params Column[] columns)
                 if (i == sortColumn && sortIndicator != '\0')
                 {
                     // Place the indicator on the side of the title that has free space.
-                    screen.Put(columns[i].RightAligned ? x - 1 : end + 1, area.Y, sortIndicator, style);
+                    screen.Put(columns[i].RightAligned ? x - 2 : end + 1, area.Y, sortIndicator, style);
                 }
             }
         }

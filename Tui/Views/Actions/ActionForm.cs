@@ -1,9 +1,11 @@
+using ClusterMonitor.Tui.Forms.Config;
+
 namespace ClusterMonitor.Tui.Views.Actions;
 
 /// <summary>Prompts for confirmation before an action runs on a node. Only the actions that the node allows are offered.</summary>
 internal sealed class ActionForm : Form
 {
-    private static readonly FormAction CancelAction = new("cancel", state => state.Form = null) { ShortcutKeys = "nN" };
+    private static readonly FormAction CancelAction = new("Cancel", state => state.Form = null) { ShortcutKeys = "nN" };
 
     private readonly ActionTarget _target;
     private readonly bool _isLoading;
@@ -23,7 +25,7 @@ internal sealed class ActionForm : Form
 
         // Cancel is listed first so that pressing Enter does not run an action by accident.
         Actions = [CancelAction, .. actions.Select((a, i) => new FormAction(
-            ActionVerbs.ToName(a.Verb), state => OutputView.Start(state, target, a.Verb))
+            FieldGroup.Capitalize(ActionVerbs.ToName(a.Verb)), state => OutputView.Start(state, target, a.Verb))
         {
             ShortcutKeys = i == 0 ? "yY" : "",
         })];

@@ -32,9 +32,9 @@ internal sealed class ActionsView : IView
         };
         _table = new ViewTable<AllowedAction>
         {
-            { new("ACTION", 8, 10, 12, 0), (cell, action, _) => cell.DrawText(ActionVerbs.ToName(action.Verb), cell.NameStyle) },
+            { new("ACTION", 8, 8, 12, 0), (cell, action, _) => cell.DrawText(ActionVerbs.ToName(action.Verb), cell.NameStyle) },
             {
-                new("TARGET", 16, 32, 60, 0),
+                new("TARGET", 16, 44, 60, 0),
                 (cell, action, _) => cell.DrawText(action.Target.Length > 0 ? action.Target : action.State, cell.DefaultStyle)
             },
             {

@@ -16,7 +16,7 @@ internal sealed class OutputView : IView
 
     public OutputView() => Keys = new KeyMap
     {
-        { "", CommonKeys.Back, new('/', "filter log", 3, BeginFilter) },
+        { "", CommonKeys.Back, new('/', "filter log", 3, BeginFilter) { IsVisible = _ => _session?.Command.Verb == LogCommand } },
         { "", KeyboardShortcut.ForScrolling(Scroll, () => _height, 2) },
     };
 
@@ -77,6 +77,11 @@ internal sealed class OutputView : IView
         _lastLineCount = session.TotalLineCount;
         _scrollOffset = Math.Clamp(_scrollOffset, 0, Math.Max(0, session.Lines.Count - 1));
         var resultLines = _scrollOffset > 0 ? [] : GetResultLines(session, state, theme).ToList();
+        if (session is { HasStarted: true, Lines.Count: 0 } && resultLines.Count == 0)
+        {
+            Panel.DrawMessage(screen, inner, action.Filter.Length > 0 ? "no lines match the filter yet" : "no output yet", theme);
+        }
+
         var rows = resultLines.AsEnumerable().Reverse()
             .Concat(session.Lines.AsEnumerable().Reverse().Skip(_scrollOffset).Select(line => (Text: line, Color: theme.Text)))
             .SelectMany(line => LogRow.Wrap(line.Text, inner.Width - 2, line.Color).AsEnumerable().Reverse())
@@ -90,7 +95,8 @@ internal sealed class OutputView : IView
 
     private static string GetStatusLabel(ActionSession session) => session switch
     {
-        { Result: not null } or { Error.Length: > 0 } => "finished",
+        { Result: not null } => "finished",
+        { Error.Length: > 0 } => "error",
         { HasStarted: false } => "starting",
         { Command.Verb: LogCommand } => "live",
         _ => "running",
@@ -110,8 +116,9 @@ internal sealed class OutputView : IView
         }
 
         var succeeded = result.ExitCode == 0;
-        yield return (succeeded ? $"succeeded: {result.Text}" : $"failed with exit code {result.ExitCode}: {result.Text}",
-            succeeded ? theme.Success : theme.Error);
+        var exitCode = $"exit code {result.ExitCode}";
+        var detail = result.Text == exitCode ? "" : $": {result.Text}";
+        yield return succeeded ? ($"succeeded{detail}", theme.Success) : ($"failed with {exitCode}{detail}", theme.Error);
         if (state.Alerts.Alerts.FirstOrDefault(a => a.Id.Length > 0 && a.Id == session.Command.Alert) is { } alert)
         {
             yield return alert.State == AlertState.Resolved

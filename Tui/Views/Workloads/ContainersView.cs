@@ -1,7 +1,7 @@
 namespace ClusterMonitor.Tui.Views.Workloads;
 
 internal sealed class ContainersView()
-    : WorkloadsView("containers", WorkloadKind.WorkloadContainers, WorkloadColumns.CreateTable(), WorkloadColumns.SortOrders);
+    : WorkloadsView("containers", WorkloadKind.WorkloadContainers, WorkloadColumns.CreateContainerTable(), WorkloadColumns.SortOrders);
 
 internal sealed class UnitsView()
     : WorkloadsView("units", WorkloadKind.WorkloadUnits, WorkloadColumns.CreateTable(), WorkloadColumns.SortOrders);
@@ -17,20 +17,29 @@ internal static class WorkloadColumns
 
     public static ViewTable<WorkloadLine> CreateTable() => new()
     {
-        { new("NAME", 10, 24, 48, 0), (cell, workload, _) => cell.DrawText(workload.Name, cell.NameStyle) },
+        { new("NAME", 10, 36, 48, 0), (cell, workload, _) => cell.DrawText(workload.Name, cell.NameStyle) },
         { new("NODE", 8, 14, 24, 1), (cell, workload, _) => cell.DrawText(workload.Node, cell.DefaultStyle) },
-        { new("STATE", 7, 12, 14, 2), (cell, workload, _) => DrawState(cell, workload) },
+        { new("STATE", 12, 12, 14, 2), (cell, workload, _) => DrawState(cell, workload) },
         { new("CPU", 5, 5, 6, 0, RightAligned: true), (cell, workload, _) => DrawCpu(cell, workload.CpuPermyriad / 10_000.0) },
         { new("MEM", 8, 8, 9, 0, RightAligned: true), (cell, workload, _) => DrawSize(cell, workload.MemoryBytes) },
-        { new("LIMIT", 8, 8, 9, 5, RightAligned: true), (cell, workload, _) => DrawLimit(cell, workload) },
-        { new("READ/s", 7, 8, 9, 6, RightAligned: true), (cell, workload, _) => DrawRate(cell, workload.ReadBytesPerS, cell.Theme.Accent) },
+        { new("LIMIT", 8, 8, 9, 5, RightAligned: true, MinTableWidth: 96), (cell, workload, _) => DrawLimit(cell, workload) },
         {
-            new("WRITE/s", 7, 8, 9, 6, RightAligned: true),
+            new("READ/s", 7, 8, 9, 6, RightAligned: true, MinTableWidth: 126),
+            (cell, workload, _) => DrawRate(cell, workload.ReadBytesPerS, cell.Theme.Accent)
+        },
+        {
+            new("WRITE/s", 7, 8, 9, 6, RightAligned: true, MinTableWidth: 126),
             (cell, workload, _) => DrawRate(cell, workload.WriteBytesPerS, cell.Theme.SevereWarning)
         },
         { new("AGE", 7, 8, 8, 4, RightAligned: true), (cell, workload, state) => DrawAge(cell, workload.StartedMs, state) },
-        { new("IMAGE", 10, 24, 80, 3), (cell, workload, _) => cell.DrawText(workload.Image, cell.MutedStyle) },
     };
+
+    public static ViewTable<WorkloadLine> CreateContainerTable()
+    {
+        var table = CreateTable();
+        table.Add(new("IMAGE", 10, 24, 80, 3, MinTableWidth: 110), (cell, workload, _) => cell.DrawText(workload.Image, cell.MutedStyle));
+        return table;
+    }
 
     public static void DrawState(TableCell cell, WorkloadLine workload)
     {

@@ -6,18 +6,26 @@ internal sealed class JobsView() : WorkloadsView("jobs", WorkloadKind.WorkloadJo
     private static readonly WorkloadOrder?[] SortOrders =
         [WorkloadOrder.Name, WorkloadOrder.Node, WorkloadOrder.State, WorkloadOrder.Age, null, null, null];
 
+    public override void Draw(Screen screen, Rect area, AppState state, Theme theme)
+    {
+        base.Draw(screen, area, state, theme);
+
+        // The output explains a failure, and its column is hidden or truncated on most screens.
+        Panel.DrawFooter(screen, area, IsReady(state) ? Rows.Selected?.Output ?? "" : "", theme.Text, theme);
+    }
+
     private static ViewTable<WorkloadLine> CreateTable() => new()
     {
         { new("NAME", 10, 24, 48, 0), (cell, job, _) => cell.DrawText(job.Name, cell.NameStyle) },
         { new("NODE", 8, 14, 24, 1), (cell, job, _) => cell.DrawText(job.Node, cell.DefaultStyle) },
         {
-            new("STATE", 9, 11, 14, 0),
+            new("STATE", 12, 12, 14, 0),
             (cell, job, _) => cell.DrawText(WorkloadRowList.FormatState(job), cell.GetStyle(GetStateColor(job.State, cell.Theme)))
         },
-        { new("LAST RUN", 8, 15, 19, 2), (cell, job, state) => DrawTime(cell, job.StartedMs, state) },
-        { new("ELAPSED", 7, 8, 8, 3, RightAligned: true), (cell, job, _) => DrawDuration(cell, job.DurationMs) },
-        { new("NEXT", 8, 15, 19, 4), (cell, job, state) => DrawTime(cell, job.NextMs, state) },
-        { new("OUTPUT", 10, 24, 200, 5), (cell, job, _) => cell.DrawText(job.Output, cell.MutedStyle) },
+        { new("LAST RUN", 12, 12, 15, 2), (cell, job, state) => DrawTime(cell, job.StartedMs, state) },
+        { new("ELAPSED", 7, 8, 8, 3, RightAligned: true, MinTableWidth: 90), (cell, job, _) => DrawDuration(cell, job.DurationMs) },
+        { new("NEXT", 12, 12, 15, 4), (cell, job, state) => DrawTime(cell, job.NextMs, state) },
+        { new("OUTPUT", 10, 60, 200, 5, MinTableWidth: 110), (cell, job, _) => cell.DrawText(job.Output, cell.MutedStyle) },
     };
 
     private static uint GetStateColor(string state, Theme theme) => state switch
@@ -31,7 +39,9 @@ internal sealed class JobsView() : WorkloadsView("jobs", WorkloadKind.WorkloadJo
     {
         if (timeMs > 0)
         {
-            cell.DrawText(cell.FormatTime(timeMs, state.Clock), cell.DefaultStyle);
+            // Jobs can be days apart, so a narrow column omits the seconds instead of the date.
+            var text = state.Clock.FormatLongTime(timeMs, cell.Buffer);
+            cell.DrawText(text.Length > cell.Position.Width ? state.Clock.FormatShortTime(timeMs, cell.Buffer) : text, cell.DefaultStyle);
         }
     }
 

@@ -22,6 +22,10 @@ internal sealed class WorkloadRowList : RowList<WorkloadLine>
 
     public WorkloadOrder Order { get; private set; }
     public bool IsReversed { get; private set; }
+
+    public bool IsDescending =>
+        Order is WorkloadOrder.Cpu or WorkloadOrder.Memory or WorkloadOrder.Read or WorkloadOrder.Write ? !IsReversed : IsReversed;
+
     public string Filter { get; private set; } = "";
 
     /// <summary>Returns the state text used for display, filtering and sorting. Only jobs have the state <c>good</c>.</summary>

@@ -120,7 +120,8 @@ internal abstract class WorkloadsView : IView
             return;
         }
 
-        _table.Draw(screen, inner, Rows, state, theme, Array.IndexOf(_sortOrders, Rows.Order));
+        var sortIndicator = Rows.IsDescending ? theme.SortDescendingGlyph : theme.SortAscendingGlyph;
+        _table.Draw(screen, inner, Rows, state, theme, Array.IndexOf(_sortOrders, Rows.Order), sortIndicator);
     }
 
     private static void OpenNode(AppState state, WorkloadLine workload)

@@ -83,6 +83,7 @@ public sealed class GoldenTests
         ("explorer", [Type("   v:compare nginx.requests\noo"), SampleBoard.LoadExplorer]),
         ("applications", [Type("P"), SampleViews.LoadApplications]),
         ("containers", [Type("d"), SampleViews.LoadContainers]),
+        ("units", [Type("U"), SampleViews.LoadContainers]),
         ("jobs", [Show<JobsView>, SampleViews.LoadJobs]),
         ("logs", [Type("8/refused\n"), SampleViews.LoadLogs]),
         ("changes", [Type("W"), SampleChanges.Load]),

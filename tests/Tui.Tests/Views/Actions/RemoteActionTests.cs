@@ -36,6 +36,22 @@ public sealed class RemoteActionTests : WindowTestBase
     }
 
     [Fact]
+    public void The_output_view_reports_missing_output_and_shows_the_exit_code_once()
+    {
+        RaiseAlert("unit", "nginx.service");
+        Type("3x");
+        Respond(GetActiveRequest<ActionsQuery>(), SampleActions.Allowed);
+        Type("y");
+        Respond(GetActiveRequest<ActionsQuery>(), SampleActions.Allowed);
+        Respond(GetActiveRequest<DoAction>(), new ActionOutput { Id = 7 });
+        Assert.Contains("no output yet", ScreenText);
+        Assert.DoesNotContain("filter log", ScreenText);
+
+        Respond(GetActiveRequest<ActionNext>(), new ActionOutput { Id = 7, End = new ActionEnd { ExitCode = 2, Text = "exit code 2" } });
+        Assert.Contains("failed with exit code 2 ", ScreenText);
+    }
+
+    [Fact]
     public void An_alert_without_a_unit_lists_the_node_actions_with_the_best_match_first()
     {
         RaiseAlert("url", "http://nginx.example/");
@@ -77,7 +93,7 @@ public sealed class RemoteActionTests : WindowTestBase
         Respond(GetActiveRequest<ActionsQuery>(), problem.Length > 0 ? new ActionsAllowed { Problem = problem } : SampleActions.Allowed);
         Assert.Contains(reason, ScreenText);
         Type("y");
-        Assert.Equal("cancel", Assert.Single(_state.Form!.Actions).Name);
+        Assert.Equal("Cancel", Assert.Single(_state.Form!.Actions).Name);
         Type("n");
         Assert.Null(_state.Form);
     }
