@@ -79,7 +79,10 @@ internal sealed record Theme : ThemeColors
         "Enter" => EnterKeyLabel,
         "↑↓" => UpDownKeysLabel,
         "←→" => LeftRightKeysLabel,
-        _ => IsAscii ? name.Replace("…", "..", StringComparison.Ordinal) : name,
+        _ when IsAscii => name.Replace("…", "..", StringComparison.Ordinal)
+            .Replace("↑↓", UpDownKeysLabel, StringComparison.Ordinal)
+            .Replace("←→", LeftRightKeysLabel, StringComparison.Ordinal),
+        _ => name,
     };
 
     public char DotGlyph => IsAscii ? '.' : '·';

@@ -33,6 +33,10 @@ public sealed class ThemeTests
     }
 
     [Fact]
+    public void Combined_arrow_keys_have_ASCII_names() =>
+        Assert.Equal("Lt/Rt Up/Dn", new Theme(ColorDepth.None, GlyphTier.Ascii).FormatKeyName("←→ ↑↓"));
+
+    [Fact]
     public void Each_status_symbol_has_one_meaning_and_is_in_the_legend()
     {
         foreach (var tier in Enum.GetValues<GlyphTier>())
