@@ -13,7 +13,7 @@ internal sealed class MaintenanceForm : SettingsForm
     private const string Recurring = "recurring";
     private const string TimeFormat = "H:mm";
 
-    private readonly MaintenanceSubjects _subjects = new();
+    private readonly MaintenanceSubjects _subjects = new("form");
     private readonly FormField _when = new("When", "now", "Left, Right or Space changes the choice") { Options = ["now", Recurring] };
     private readonly FormField _nodes;
     private readonly FormField _days;

@@ -1,7 +1,8 @@
 namespace ClusterMonitor.Tui.Forms.Settings;
 
 /// <summary>Provides the nodes and checks that can be put into maintenance, and keeps the checks up to date.</summary>
-internal sealed class MaintenanceSubjects
+/// <param name="owner">Distinguishes the requests of instances that are active together. Only one request per key is sent.</param>
+internal sealed class MaintenanceSubjects(string owner)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan PageInterval = TimeSpan.FromMilliseconds(200);
@@ -38,7 +39,7 @@ internal sealed class MaintenanceSubjects
     public List<MaintenanceSubject> GetAll(AppState state) => MaintenanceSubject.GetAll(state.LiveFleet, _checks ?? []);
 
     public SeedRequest CreateRequest(AppState state, Action? onLoaded = null) => new(
-        $"maintenance checks {state.CompletedCommandCount}", new ChecksPull { After = _page }, response =>
+        $"maintenance checks {owner} {state.CompletedCommandCount}", new ChecksPull { After = _page }, response =>
         {
             var frame = response as ChecksFrame;
             _loading.AddRange(frame?.Services ?? []);

@@ -7,7 +7,7 @@ namespace ClusterMonitor.Tui.Views.Settings;
 /// <summary>Lists the nodes and checks that are in maintenance, followed by the recurring schedules.</summary>
 internal sealed class MaintenanceView : EntryListView<LoadedEntry>
 {
-    private readonly MaintenanceSubjects _subjects = new();
+    private readonly MaintenanceSubjects _subjects = new("view");
     private Dictionary<string, PlannedMaintenance> _plans = [];
     private long _fleetTimeMs;
 

@@ -237,6 +237,7 @@ public sealed class SettingsTests : ViewTestBase
     {
         Open("maintenance");
         Type("GN");
+        Assert.Distinct(_state.GetRequests().Select(request => request.Key));
         SampleSettings.Load(_state);
         Set(("Nodes or checks", "api"));
         Save<SetMaintenance>(new OperatorDone());
