@@ -10,15 +10,13 @@ internal sealed class BoardEvaluator(Func<PromQLRequest, Task<PromQLResult>> sen
     private const int MaxOptions = 10_000;
     private const long MaxRangeMs = 3650 * 86_400_000L;
 
-    /// <summary>Leaves half of the seed's query slots to other callers.</summary>
-    private const int MaxConcurrentPanels = PromQLLimits.MaxConcurrentQueries / 2;
-
     private static readonly TimeSpan OptionsLifetime = TimeSpan.FromSeconds(10);
 
     /// <summary>Steps from 15 s on are multiples of the stored resolutions.</summary>
     private static readonly int[] StepSeconds = [1, 2, 5, 15, 30, 60, 120, 300, 600, 1800, 3600, 7200, 21_600, 43_200, 86_400];
 
     private readonly ResultCache _cache = new(time);
+    private readonly PanelQueryRunner _runner = new(send, time);
 
     /// <exception cref="UserError">The query is invalid.</exception>
     public async Task<BoardFrame> EvaluateAsync(Board board, BoardQuery query)
@@ -42,12 +40,15 @@ internal sealed class BoardEvaluator(Func<PromQLRequest, Task<PromQLResult>> sen
         frame.Panels.Add(board.Panels.Select(panel => Describe(panel, template)));
         var instant = QueryRange.At(Math.Min(query.ToMs, time.GetUtcNow().ToUnixTimeMilliseconds() / refreshMs * refreshMs));
         var indexes = query.Panels.Distinct().Where(i => i >= 0 && i < board.Panels.Length && !board.Panels[i].Queries.IsEmpty);
-        await Parallel.ForEachAsync(indexes, new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentPanels }, async (index, _) =>
+        var batch = new QueryBatch(query.Scope);
+        var loads = indexes.ToDictionary(index => index, index => EvaluatePanelAsync(
+            board.Panels[index], template, board.Panels[index].Type == BoardFormat.Line ? range : instant, batch, refreshMs));
+        batch.Results.SetResult(_runner.RunAsync(batch.Queries, query.Scope));
+        foreach (var (index, load) in loads)
         {
-            var panel = board.Panels[index];
-            frame.Panels[index].Data = await EvaluatePanelAsync(
-                panel, template, panel.Type == BoardFormat.Line ? range : instant, query.Scope, refreshMs).ConfigureAwait(false);
-        }).ConfigureAwait(false);
+            frame.Panels[index].Data = await load.ConfigureAwait(false);
+        }
+
         return frame;
     }
 
@@ -133,28 +134,24 @@ internal sealed class BoardEvaluator(Func<PromQLRequest, Task<PromQLResult>> sen
         return (new QueryRange(startMs, endMs, stepMs), Math.Clamp(stepMs / 3000, 1, 30) * 1000);
     }
 
+    /// <summary>Adds the queries of a panel to the batch, unless another viewer has already requested them.</summary>
     private Task<PanelData> EvaluatePanelAsync(
-        PanelDefinition panel, QueryTemplate template, QueryRange range, ResolvedScope? scope, long refreshMs)
+        PanelDefinition panel, QueryTemplate template, QueryRange range, QueryBatch batch, long refreshMs)
     {
         var expressions = panel.Queries.Select(query => template.Expand(query.Expression)).ToList();
         var lifetime = TimeSpan.FromMilliseconds(Math.Min(Math.Max(refreshMs, range.StepMs), 30_000));
-        return _cache.GetAsync((panel, string.Join('\0', expressions), range, scope), lifetime, async () =>
+        return _cache.GetAsync((panel, string.Join('\0', expressions), range, batch.Scope), lifetime, async () =>
         {
-            List<PromQLResult> results = [];
-            foreach (var expression in expressions)
-            {
-                var request = new PromQLRequest
-                {
-                    Expression = expression,
-                    StartMs = range.StartMs,
-                    EndMs = range.EndMs,
-                    StepMs = range.StepMs,
-                    Scope = scope,
-                };
-                results.Add(await send(request).ConfigureAwait(false));
-            }
-
-            return PanelBuilder.Build(panel, results, range);
+            var own = batch.Queries.Count..(batch.Queries.Count + expressions.Count);
+            batch.Queries.AddRange(expressions.Select(expression => (expression, range)));
+            return PanelBuilder.Build(panel, (await batch.Results.Task.Unwrap().ConfigureAwait(false))[own], range);
         });
+    }
+
+    private sealed record QueryBatch(ResolvedScope? Scope)
+    {
+        public List<(string Expression, QueryRange Range)> Queries { get; } = [];
+
+        public TaskCompletionSource<Task<PromQLResult[]>> Results { get; } = new();
     }
 }

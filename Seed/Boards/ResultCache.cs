@@ -7,6 +7,7 @@ internal sealed class ResultCache(TimeProvider time)
 
     private readonly OrderedDictionary<object, (Task Result, long Timestamp, TimeSpan Lifetime)> _entries = [];
 
+    /// <param name="load">Starts loading a missing result. It is called under a lock.</param>
     public Task<T> GetAsync<T>(object key, TimeSpan lifetime, Func<Task<T>> load)
     {
         lock (_entries)
@@ -27,7 +28,7 @@ internal sealed class ResultCache(TimeProvider time)
                     _entries.RemoveAt(0);
                 }
 
-                _entries.Add(key, entry = (Task.Run(load), time.GetTimestamp(), lifetime));
+                _entries.Add(key, entry = (load(), time.GetTimestamp(), lifetime));
             }
 
             return (Task<T>)entry.Result;

@@ -16,6 +16,9 @@ internal sealed class QueryContext(PromQLLimits limits, CancellationToken cancel
     /// <summary>Gets the number of series that have been selected.</summary>
     public int SeriesCount => _seriesCount;
 
+    /// <summary>Gets the number of samples that are in memory.</summary>
+    public long SampleCount => _sampleCount;
+
     /// <summary>Gets the distinct warnings, such as a node that could not be read.</summary>
     public IReadOnlyList<string> Warnings => _warnings;
 

@@ -28,7 +28,8 @@ internal sealed class HistoryGenerator(string database)
 
     /// <param name="days">The number of days of hourly rollups. Second and minute resolution is available for the last day only.</param>
     /// <param name="lastHourOnly">Whether to copy raw samples for the last full hour only, so that a large fleet fits on disk.</param>
-    public void Run(int days, bool lastHourOnly)
+    /// <param name="withJournal">Whether to copy the samples since the last full hour.</param>
+    public void Run(int days, bool lastHourOnly, bool withJournal)
     {
         var stopwatch = Stopwatch.StartNew();
         var end = ArchiveIntervals.Floor(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), ArchiveIntervals.HourMs);
@@ -51,7 +52,7 @@ internal sealed class HistoryGenerator(string database)
         Console.WriteLine(
             FormattableString.Invariant($"Generated a {days}-day history for one node in {stopwatch.Elapsed.TotalSeconds:0} s"));
         session.GenerateHour(source, end, stepSeconds: 1, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
-        CopyToAllNodes(end - ((lastHourOnly ? 1 : 28) * ArchiveIntervals.HourMs), lastHourOnly ? [] : session.Blocks);
+        CopyToAllNodes(end - ((lastHourOnly ? 1 : 28) * ArchiveIntervals.HourMs), withJournal ? session.Blocks : []);
         Backdate(days);
         Console.WriteLine(FormattableString.Invariant(
             $"Generated history for all nodes in {stopwatch.Elapsed.TotalSeconds:0} s, {new FileInfo(database).Length / 1e9:0.0} GB"));

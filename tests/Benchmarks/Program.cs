@@ -8,7 +8,7 @@ using ClusterMonitor.Benchmarks;
 //   history REC.csv [nodes=50] [seconds=all] [COPY]  storage size, cost and latency (bench/history.sh); COPY receives the database
 //   series REC.csv nodes seconds influx|openmetrics  exports the same samples as text (bench/rivals.py)
 //   query-fleet REC.csv JOURNAL.DB END_MS URL URL ID=NAME...  loads a seed and two other databases (bench/rivals.py --queries)
-//   past JOURNAL.DB [days=30] [last-hour]            generates history for a stopped seed (bench/past.py, bench/fleet-at.py)
+//   past JOURNAL.DB [days=30] [last-hour [journal]]  generates history for a stopped seed (bench/past.py, fleet-at.py, boards.py)
 //   ask JOURNAL.DB                                   cost of a last-hour query on generated history
 //   changes NEW.DB, change-scores                    latency and scores of "what changed" (bench/changes.py)
 //   promql-suite DIR                                 runs PromQL test scripts (bench/promql-suite.sh)
@@ -20,7 +20,9 @@ var invariant = System.Globalization.CultureInfo.InvariantCulture;
 switch (args)
 {
     case ["past", var database, ..]:
-        new HistoryGenerator(database).Run(args.Length > 2 ? int.Parse(args[2], invariant) : 30, args.Contains("last-hour"));
+        var lastHourOnly = args.Contains("last-hour");
+        new HistoryGenerator(database)
+            .Run(args.Length > 2 ? int.Parse(args[2], invariant) : 30, lastHourOnly, !lastHourOnly || args.Contains("journal"));
         return;
     case ["query-fleet", var samples, var database, var endMs, var first, var second, .. var nodes]:
         var generator = new QueryFleetGenerator(

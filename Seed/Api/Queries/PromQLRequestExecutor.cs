@@ -10,6 +10,9 @@ namespace ClusterMonitor.Seed.Api.Queries;
 /// <summary>Executes a <see cref="PromQLRequest"/> on the calling thread.</summary>
 internal sealed class PromQLRequestExecutor(PromQLRequest request, HistoryQuerier querier, QueryContext context)
 {
+    /// <summary>A query that takes longer to evaluate is left out of its batch, so that it cannot make the others time out.</summary>
+    private static readonly TimeSpan BatchedQueryTimeout = TimeSpan.FromSeconds(2);
+
     private readonly PromQLResult _result = new();
 
     public static PromQLResult CreateError(string type, string text) => new() { Error = new PromQLError { Type = type, Text = text } };
@@ -20,7 +23,12 @@ internal sealed class PromQLRequestExecutor(PromQLRequest request, HistoryQuerie
         {
             if (request.Operation == PromQLOperation.Evaluate)
             {
-                Evaluate();
+                AddResult(QueryRunner.Evaluate(PromQLQuery.Parse(request.Expression), GetRange(request), querier, context));
+                _result.SelectedSeries = context.SeriesCount;
+            }
+            else if (request.Operation == PromQLOperation.Batch)
+            {
+                EvaluateBatch();
             }
             else
             {
@@ -58,7 +66,7 @@ internal sealed class PromQLRequestExecutor(PromQLRequest request, HistoryQuerie
         return series;
     }
 
-    private void Evaluate()
+    private static QueryRange GetRange(PromQLRequest request)
     {
         if (!ArchiveIntervals.IsValidTimestamp(Math.Abs(Math.Max(request.StartMs, -long.MaxValue)))
             || !ArchiveIntervals.IsValidTimestamp(Math.Abs(Math.Max(request.EndMs, -long.MaxValue)))
@@ -67,8 +75,50 @@ internal sealed class PromQLRequestExecutor(PromQLRequest request, HistoryQuerie
             throw new PromQLException(QueryErrorKind.BadData, "the start, end or step is out of range");
         }
 
-        var range = new QueryRange(request.StartMs, request.EndMs, request.StepMs);
-        var result = QueryRunner.Evaluate(PromQLQuery.Parse(request.Expression), range, querier, context);
+        return new QueryRange(request.StartMs, request.EndMs, request.StepMs);
+    }
+
+    /// <summary>The batch as a whole has the limits of one query. A warning ends it, because it may apply to only one query.</summary>
+    private void EvaluateBatch()
+    {
+        var queries = request.Batch.Select(part => (Part: part, Query: PromQLQuery.Parse(part.Expression), Range: GetRange(part))).ToList();
+        var selectors = queries.ConvertAll(item => item.Query.GetSelectors(item.Range));
+        List<SeriesSelector> all = [.. selectors.SelectMany(list => list)];
+        if (all.Count > PromQLLimits.MaxSelectors)
+        {
+            return;
+        }
+
+        var data = querier.SelectAsync(all, context).GetAwaiter().GetResult();
+        var (offset, points) = (0, 0L);
+        for (var i = 0; i < queries.Count && context.Warnings.Count == 0 && points < context.Limits.MaxResultPoints; i++)
+        {
+            using var timeout = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken);
+            timeout.CancelAfter(BatchedQueryTimeout);
+            var own = new QueryContext(context.Limits, timeout.Token);
+            var executor = new PromQLRequestExecutor(queries[i].Part, querier, own);
+            List<SeriesSet> sets = [.. data.Skip(offset).Take(selectors[i].Count)];
+            try
+            {
+                own.AddSamples(context.SampleCount);
+                executor.AddResult(queries[i].Query.Evaluate(queries[i].Range, sets, own));
+            }
+            catch (Exception e) when (e is PromQLException or OperationCanceledException)
+            {
+                // The caller sends this query again on its own, and then gets its result or error.
+                return;
+            }
+
+            executor._result.Warnings.Add(own.Warnings);
+            executor._result.SelectedSeries = sets.Sum(set => set.Series.Count);
+            _result.Batch.Add(executor._result);
+            offset += selectors[i].Count;
+            points += executor._result.Series.Sum(series => (long)series.GetValues().Length);
+        }
+    }
+
+    private void AddResult(QueryResult result)
+    {
         _result.Type = result.Type switch
         {
             QueryResultType.Scalar => PromQLResultType.Scalar,

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace ClusterMonitor.Seed.Metrics.Mapping;
 
 /// <param name="Scale">The decimal exponent of the column.</param>
@@ -13,6 +15,7 @@ internal readonly record struct ColumnTerm(int Column, int Scale, double Weight,
         : Value(schema, column, weight) with { IsRate = true };
 
     /// <summary>Returns the weighted value or rate, or NaN if it is unknown, as is the rate across a gap or a counter reset.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public double Evaluate(long value, long previousValue, long elapsedMs)
     {
         if (!IsRate)
@@ -69,6 +72,7 @@ internal sealed record ColumnFormula(ImmutableArray<ColumnTerm> Terms)
         return Complete(total, sample.TimeMs);
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public double Accumulate(double total, double term) => Aggregation switch
     {
         TermAggregation.Sum => total + term,
@@ -76,5 +80,7 @@ internal sealed record ColumnFormula(ImmutableArray<ColumnTerm> Terms)
         _ => double.MaxNumber(total, term),
     };
 
-    public double Complete(double total, long timeMs) => Math.Min(total + Constant + (TimeWeight * timeMs / 1000), MaxValue);
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public double Complete(double total, long timeMs) =>
+        Math.Min(total + Constant + (TimeWeight == 0 ? 0 : TimeWeight * timeMs / 1000), MaxValue);
 }

@@ -7,7 +7,7 @@ namespace ClusterMonitor.Seed.Metrics.Selection;
 
 /// <summary>
 /// Executes scans on one node. Like <see cref="SeriesReader"/>, it uses rollups for fully archived hours and raw samples for all others.
-/// Scans of the same range share one pass over the data.
+/// Scans of a similar range share one pass over the data.
 /// </summary>
 /// <param name="node">A reader whose context has all journal runs.</param>
 internal sealed class NodeScanner(NodeHistoryReader node, SeriesTarget target, SeriesCache? cache, QueryContext query)
@@ -36,9 +36,9 @@ internal sealed class NodeScanner(NodeHistoryReader node, SeriesTarget target, S
         }
 
         var corruptBlocks = _session.CorruptBlockCount;
-        foreach (var group in pending.GroupBy(p => (p.Collector.Scan.BucketMs, p.FromMs, p.ToMs)))
+        for (List<PendingScan> unread = [.. pending.OrderBy(p => p.FromMs)]; unread is [var first, ..]; unread.RemoveAll(first.SharesPass))
         {
-            Read([.. group.Select(p => p.Collector)], group.Key.FromMs, group.Key.ToMs);
+            Read(unread.FindAll(first.SharesPass));
         }
 
         if (_session.CorruptBlockCount > corruptBlocks)
@@ -157,13 +157,14 @@ internal sealed class NodeScanner(NodeHistoryReader node, SeriesTarget target, S
         }
     }
 
-    /// <param name="fromMs">A bucket boundary.</param>
-    private void Read(ScanCollector[] collectors, long fromMs, long toMs)
+    /// <param name="pass">Scans that share a pass, ordered by their start.</param>
+    private void Read(List<PendingScan> pass)
     {
-        var scan = collectors[0].Scan;
+        ScanCollector[] collectors = [.. pass.Select(p => p.Collector)];
+        var (scan, fromMs, toMs) = (collectors[0].Scan, pass[0].FromMs, pass[0].ToMs);
         if (scan.Tier == ArchiveTier.RawDetail)
         {
-            ReadSamples(collectors, fromMs + 1, toMs + 1);
+            ReadSamples(collectors, fromMs + 1, toMs + 1, [.. pass.Select(p => p.FromMs + 1)]);
             return;
         }
 
@@ -193,7 +194,8 @@ internal sealed class NodeScanner(NodeHistoryReader node, SeriesTarget target, S
         }
     }
 
-    private void ReadSamples(ScanCollector[] collectors, long fromMs, long toMs)
+    /// <param name="startsMs">The time of the first sample for each collector, or null if all start at the start of the range.</param>
+    private void ReadSamples(ScanCollector[] collectors, long fromMs, long toMs, long[]? startsMs = null)
     {
         var reader = new SampleReader(
             _session, _context, SkipUnreadable, schema => [.. collectors.SelectMany(c => c.GetColumns(schema)).Distinct().Order()]);
@@ -201,9 +203,9 @@ internal sealed class NodeScanner(NodeHistoryReader node, SeriesTarget target, S
         var lookbackMs = Array.Exists(collectors, collector => collector.NeedsPreviousSample) ? CounterRate.MaxGapMs : 0;
         foreach (var run in SampleRun.SplitAroundBackfills(reader.Read(fromMs - lookbackMs, toMs, query.CancellationToken)))
         {
-            foreach (var collector in collectors)
+            for (var i = 0; i < collectors.Length; i++)
             {
-                collector.Add(run, previous?.Incarnation == run.Incarnation ? previous : null, fromMs);
+                collectors[i].Add(run, previous?.Incarnation == run.Incarnation ? previous : null, startsMs?[i] ?? fromMs);
             }
 
             previous = run;
@@ -252,5 +254,14 @@ internal sealed class NodeScanner(NodeHistoryReader node, SeriesTarget target, S
     }
 
     /// <param name="FromMs">The bucket boundary at which the cached points end.</param>
-    private sealed record PendingScan(int Index, SeriesCache.Key? Key, ScanCollector Collector, long FromMs, long ToMs);
+    private sealed record PendingScan(int Index, SeriesCache.Key? Key, ScanCollector Collector, long FromMs, long ToMs)
+    {
+        /// <summary>Selectors with different windows start at slightly different times, but mostly read the same blocks.</summary>
+        private const long MaxStartDifferenceMs = 6 * ArchiveIntervals.MinuteMs;
+
+        /// <param name="other">A scan that does not start before this one.</param>
+        public bool SharesPass(PendingScan other) => other.ToMs == ToMs && (Collector.Scan.Tier == ArchiveTier.RawDetail
+            ? other.Collector.Scan.Tier == ArchiveTier.RawDetail && other.FromMs - FromMs <= MaxStartDifferenceMs
+            : other.Collector.Scan.BucketMs == Collector.Scan.BucketMs && other.FromMs == FromMs);
+    }
 }

@@ -26,6 +26,11 @@ internal sealed class ScanCollector(SeriesScan scan, SeriesTarget target, QueryC
     public void Add(SampleRun run, SampleRun? previous, long fromMs)
     {
         var times = run.Samples.Times;
+        if (times[^1] < fromMs)
+        {
+            return;
+        }
+
         var first = times[0] >= fromMs ? 0 : Array.BinarySearch(times, fromMs) is var found && found < 0 ? ~found : found;
         foreach (var (formula, builder) in GetBindings(run.Schema))
         {

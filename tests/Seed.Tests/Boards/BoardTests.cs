@@ -140,6 +140,11 @@ public sealed class BoardTests
     /// <summary>Node <c>web-N</c> has the value N at the end of the range.</summary>
     private PromQLResult Answer(PromQLRequest request)
     {
+        if (request.Operation == PromQLOperation.Batch)
+        {
+            return new PromQLResult { Batch = { request.Batch.Select(Answer) } };
+        }
+
         lock (_requests)
         {
             _requests.Add(request);

@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Api.Queries;
 using ClusterMonitor.Seed.Metrics.Mapping;
 using ClusterMonitor.Seed.Metrics.Query;
 using ClusterMonitor.Seed.Metrics.Selection;
@@ -252,6 +253,30 @@ public sealed class HistoryQuerierTests : ArchiveTestBase
         var error = await Assert.ThrowsAsync<PromQLException>(
             () => PromQLQuery.Parse("{node='web-1'}[5m]").ExecuteAsync(QueryRange.At(T0 + 300_000), querier, context));
         Assert.Contains("select fewer series", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_batch_returns_the_results_of_its_queries_up_to_the_first_that_fails()
+    {
+        Store(0, 900);
+        var querier = new HistoryQuerier(new NodeHistory(Harness.Registry, History, Warnings.Add), [Node], null, null);
+        PromQLRequest[] requests =
+        [
+            Create(Load, 400, 15), Create(Load, 885, 0), Create("rate(system_network_io_total[5m])", 415, 15), Create("1 + 1", 400, 5),
+            Create("avg_over_time(system_network_io_bytes_per_second[1m])", 700, 5), Create($"count_over_time({Load}[2m])", 405, 60),
+            Create($"{Load} + on() system_network_io_total", 400, 15), Create(Load, 400, 15),
+        ];
+
+        var expected = Array.ConvertAll(requests, Execute);
+        Assert.All(expected[..6], result => Assert.NotEmpty(result.Series));
+        Assert.NotNull(expected[6].Error);
+        Assert.Equal(expected[..6], Execute(new PromQLRequest { Operation = PromQLOperation.Batch, Batch = { requests } }).Batch);
+
+        static PromQLRequest Create(string expression, int firstSecond, int stepSeconds) =>
+            new() { Expression = expression, StartMs = T0 + (firstSecond * 1000), EndMs = T0 + 885_000, StepMs = stepSeconds * 1000 };
+
+        PromQLResult Execute(PromQLRequest request) =>
+            new PromQLRequestExecutor(request, querier, new QueryContext(new PromQLLimits(), CancellationToken.None)).Execute();
     }
 
     private static string FormatPoint(long timeMs, double value) => FormattableString.Invariant($"{timeMs - T0} {value:G10}");
