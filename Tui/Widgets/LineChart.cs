@@ -2,7 +2,11 @@ namespace ClusterMonitor.Tui.Widgets;
 
 /// <param name="Letter">The character used to draw the line when color or braille is unavailable.</param>
 /// <param name="Values">One value per column, oldest first. NaN indicates a gap.</param>
-internal readonly record struct ChartLine(uint Color, char Letter, ReadOnlyMemory<double> Values);
+internal readonly record struct ChartLine(uint Color, char Letter, ReadOnlyMemory<double> Values)
+{
+    /// <summary>Gets the lower edge of a band that is shaded up to the values. It is empty for a line.</summary>
+    public ReadOnlyMemory<double> Lower { get; init; }
+}
 
 /// <summary>Draws several series as overlaid lines, with the same axes and gap handling as <see cref="AreaChart"/>.</summary>
 internal static class LineChart
@@ -63,7 +67,7 @@ internal static class LineChart
         var lineIndexes = new byte[plot.Width * plot.Height];
         for (var i = 0; i < lines.Count; i++)
         {
-            PlotLine(lines[i].Values.Span, plot, scale, bits, lineIndexes, (byte)i);
+            PlotLine(lines[i], plot, scale, bits, lineIndexes, (byte)i);
         }
 
         for (var index = 0; index < bits.Length; index++)
@@ -78,8 +82,10 @@ internal static class LineChart
     }
 
     /// <summary>Sets the dots that connect consecutive values. Where lines share a cell, the line plotted last is visible.</summary>
-    private static void PlotLine(ReadOnlySpan<double> values, Rect plot, double scale, byte[] bits, byte[] lineIndexes, byte lineIndex)
+    private static void PlotLine(ChartLine line, Rect plot, double scale, byte[] bits, byte[] lineIndexes, byte lineIndex)
     {
+        var values = line.Values.Span;
+        var isBand = !line.Lower.IsEmpty;
         var columns = Math.Min(values.Length, plot.Width * 2);
         var previousDot = -1;
         for (var i = 0; i < columns; i++)
@@ -92,10 +98,18 @@ internal static class LineChart
             }
 
             var x = (plot.Width * 2) - columns + i;
-            var dot = (int)Math.Round(Math.Clamp(value / scale, 0, 1) * ((plot.Height * 4) - 1));
-            var from = previousDot < 0 ? dot : previousDot + Math.Sign(dot - previousDot);
+            var dot = GetDot(value);
+            var from = isBand ? GetDot(line.Lower.Span[values.Length - columns + i])
+                : previousDot < 0 ? dot
+                : previousDot + Math.Sign(dot - previousDot);
             for (var y = Math.Min(from, dot); y <= Math.Max(from, dot); y++)
             {
+                // A band has two of the eight dots of each cell, so that lines stand out.
+                if (isBand && from != dot && y % 4 != (x % 2 == 0 ? 0 : 2))
+                {
+                    continue;
+                }
+
                 var cell = ((plot.Height - 1 - (y / 4)) * plot.Width) + (x / 2);
                 bits[cell] = (byte)((lineIndexes[cell] == lineIndex ? bits[cell] : 0) | GetDotMask(x % 2, y % 4));
                 lineIndexes[cell] = lineIndex;
@@ -103,6 +117,8 @@ internal static class LineChart
 
             previousDot = dot;
         }
+
+        int GetDot(double value) => (int)Math.Round(Math.Clamp(value / scale, 0, 1) * ((plot.Height * 4) - 1));
     }
 
     /// <summary>

@@ -5,6 +5,7 @@ namespace ClusterMonitor.Tui.Views.Boards;
 /// <param name="endLabel">The label of the right edge of the time axis.</param>
 internal sealed class PanelRenderer(Screen screen, Theme theme, TimeSpan range, string endLabel)
 {
+    private const char OthersLetter = ':';
     private const int Gap = 2;
     private const int MinBarWidth = 6;
     private const int MinPlotHeightAboveSummary = 7;
@@ -70,6 +71,8 @@ internal sealed class PanelRenderer(Screen screen, Theme theme, TimeSpan range, 
     private static string FormatValue(PanelSeries series) =>
         series.Text + series.Level switch { "critical" => " !", "warning" => " *", _ => "" };
 
+    private static char GetLetter(int index) => index < LineChart.MaxLines ? LineChart.GetLineLabel(index) : OthersLetter;
+
     private uint GetColor(PanelSeries series, uint normal) =>
         IsStale ? theme.Muted : series.Level switch { "critical" => theme.Error, "warning" => theme.Warning, _ => normal };
 
@@ -88,16 +91,16 @@ internal sealed class PanelRenderer(Screen screen, Theme theme, TimeSpan range, 
         {
             IReadOnlyList<double> values =
                 panel.Stacked ? [.. line.Values.Select((v, i) => double.IsNaN(v) ? v : totals[i] += v)] : line.Values;
-            foreach (var edge in line.Min.Count > 0 ? [line.Min, line.Max] : new[] { values })
-            {
-                // Later lines cover earlier ones, so the band and the less important series come first.
-                lines.Insert(0, new ChartLine(GetLineColor(index), LineChart.GetLineLabel(index), Resample(edge, columnCount)));
-            }
+
+            // Later lines cover earlier ones, so the band and the less important series come first.
+            lines.Insert(0, line.Min.Count > 0
+                ? new ChartLine(theme.Muted, OthersLetter, Resample(line.Max, columnCount)) { Lower = Resample(line.Min, columnCount) }
+                : new ChartLine(GetLineColor(index), GetLetter(index), Resample(values, columnCount)));
         }
 
-        lines.InsertRange(0, series.Where(line => line.Earlier.Count > 0)
+        lines.InsertRange(lines.Count(line => !line.Lower.IsEmpty), series.Where(line => line.Earlier.Count > 0)
             .Select(line => new ChartLine(theme.Muted, '.', Resample(line.Earlier, columnCount))));
-        var known = lines.SelectMany(line => line.Values.ToArray()).Where(double.IsFinite).Append(0).ToList();
+        var known = lines.SelectMany(line => line.Values.ToArray().Concat(line.Lower.ToArray())).Where(double.IsFinite).Append(0).ToList();
         var bottom = known.Min() < 0 ? -AreaChart.RoundUpAxisMax(-known.Min()) : 0;
 
         // Rounding errors can push stacked ratios slightly above the maximum.
@@ -110,16 +113,18 @@ internal sealed class PanelRenderer(Screen screen, Theme theme, TimeSpan range, 
             inner.SplitTop(inner.Height - legendHeight).Top,
             theme,
             new ChartStyle("", AreaChart.ParseUnit(panel.Unit)) { AxisOffset = bottom },
-            lines.ConvertAll(line => line with { Values = Array.ConvertAll(line.Values.ToArray(), value => value - bottom) }),
+            lines.ConvertAll(line => line with { Values = Shift(line.Values), Lower = Shift(line.Lower) }),
             top - bottom,
             range,
             endLabel);
+
+        double[] Shift(ReadOnlyMemory<double> values) => Array.ConvertAll(values.ToArray(), value => value - bottom);
     }
 
     private void DrawMarker(int x, int y, int index)
     {
         var showsLetters = theme.Tier != GlyphTier.Full || theme.IsMonochrome;
-        screen.Put(x, y, showsLetters ? LineChart.GetLineLabel(index) : theme.FullBarGlyph, new Style(GetLineColor(index)).Bold);
+        screen.Put(x, y, showsLetters ? GetLetter(index) : theme.FullBarGlyph, new Style(GetLineColor(index)).Bold);
     }
 
     /// <summary>Draws the legend as a table with one row per line, and returns its height. Columns that do not fit are omitted.</summary>

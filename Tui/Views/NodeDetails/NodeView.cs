@@ -37,7 +37,8 @@ internal sealed class NodeView : IView
             CommonKeys.NewAlert.WithPosition(3),
             CommonKeys.TimeNavigation.WithPosition(8)
         },
-        { "", CommonKeys.CreateBackKey(() => _showDiagnostics, () => _showDiagnostics = false), CommonKeys.Compare },
+        { "enlarge or export the charts in the explorer", CommonKeys.Compare with { Label = "explore", Position = 7 } },
+        { "", CommonKeys.CreateBackKey(() => _showDiagnostics, () => _showDiagnostics = false) },
     };
 
     public string Name => "node";

@@ -44,6 +44,21 @@ public sealed class ExplorerViewTests : ViewTestBase
     }
 
     [Fact]
+    public void The_band_is_shaded_between_its_edges()
+    {
+        var band = new PanelSeries { Name = "4 others", Values = { 50, 50 }, Min = { 10, 10 }, Max = { 90, 90 } };
+        Type("5");
+        _state.View.GetRequests(_state).Single().OnResponse(new BoardFrame
+        {
+            Panels = { new BoardPanel { Type = "line", Data = new() { Series = { band } } } },
+            Explorer = new(),
+        });
+
+        Assert.True(ScreenText.Split('\n').Count(line => line.Contains("⡐⡐⡐", StringComparison.Ordinal)
+            || line.Contains(":::", StringComparison.Ordinal)) > 5);
+    }
+
+    [Fact]
     public void A_refusal_replaces_the_chart()
     {
         Type(":compare shop_qeue\n");
