@@ -112,7 +112,12 @@ export function addCompletion(input, { field, getContext, onCommit }) {
   input.setAttribute('aria-controls', list.id);
   input.after(h('div', { class: 'completion-anchor' }, list));
   close();
-  input.addEventListener('keydown', event => handleKey(/** @type {KeyboardEvent} */ (event)) && event.preventDefault());
+  input.addEventListener('keydown', event => {
+    if (handleKey(/** @type {KeyboardEvent} */ (event))) {
+      event.preventDefault();
+      event.stopPropagation();
+    }
+  });
   input.addEventListener('input', () => load(false));
   input.addEventListener('click', () => list.hidden && load(isChoice));
   input.addEventListener('focus', () => {

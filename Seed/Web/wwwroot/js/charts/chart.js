@@ -106,12 +106,13 @@ function createLayout(data, options, hidden, { width, height }) {
   const visible = data.series.map((series, index) => ({ ...series, color: getColor(series, index) }))
     .filter(series => !hidden.has(series.name));
   const edges = options.stacked ? stack(visible.map(series => series.values)) : [];
-  const layers = visible.map(({ values, min, max, earlier = [], color }, index) => ({
+  const layers = visible.map(({ values, min, max, earlier = [], muted = false, color }, index) => ({
     color,
+    muted,
     earlier,
     upper: edges[index]?.upper ?? values,
     lower: edges[index]?.lower ?? [],
-    band: !options.stacked && min && max && step > SECOND ? { min, max } : null,
+    band: !options.stacked && min && max && (muted || step > SECOND) ? { min, max } : null,
     peak: options.stacked && index > 0 ? getExtent([values]).high : Infinity,
   }));
   const extent = getExtent([
@@ -166,7 +167,8 @@ function renderAxes({ data, ticks, width, height, left, bottom, x, y }) {
 function renderSeries({ layers, hasLine, xOfIndex, y }, stacked) {
   /** @type {import('./geometry.js').Projection} */
   const project = (index, value) => `${xOfIndex(index).toFixed(1)} ${y(value).toFixed(1)}`;
-  return layers.map(({ color, upper, lower, band, peak, earlier }) => svg('g', { class: color },
+  const mutedFirst = stacked ? layers : layers.toSorted((first, second) => Number(second.muted) - Number(first.muted));
+  return mutedFirst.map(({ color, upper, lower, band, peak, earlier }) => svg('g', { class: color },
     (stacked || layers.length <= MAX_FILLED_SERIES)
       && svg('path', { class: stacked ? 'area stacked' : 'area', d: getAreaPath(upper, lower, project) }),
     band && svg('path', { class: 'spread', d: getAreaPath(band.max, band.min, project) }),

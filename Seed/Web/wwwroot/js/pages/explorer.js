@@ -70,6 +70,17 @@ function renderChoices() {
   find('#edited').hidden = !find('#choices').classList.toggle('edited', getParam('query') !== '');
 }
 
+/**
+ * Shows the query that the seed has built, unless the user is editing it.
+ * @param {string} query
+ */
+function showBuiltQuery(query) {
+  if (!getParam('query') && query !== builtQuery) {
+    queryInput.value = queryInput.value === builtQuery ? query : queryInput.value;
+    builtQuery = query;
+  }
+}
+
 /** @param {Chart} chart */
 async function downloadCsv({ file_name: fileName }) {
   const { csv } = await get('explorer/export', { ...getChoices(), zone: Intl.DateTimeFormat().resolvedOptions().timeZone });
@@ -121,11 +132,7 @@ function render({ panels, start_ms: start, step_ms: step }, charts, { from, to }
     container.classList.toggle('halves', isOverview);
     container.replaceChildren(...views.map(view => view.element), isOverview ? '' : summary);
   }
-  const query = isOverview ? '' : charts[0].query;
-  if (!getParam('query') && query !== builtQuery) {
-    queryInput.value = queryInput.value === builtQuery ? query : queryInput.value;
-    builtQuery = query;
-  }
+  showBuiltQuery(isOverview ? '' : charts[0].query);
 
   // Each value covers the step that ends at its time.
   panels.forEach(({ data }, index) => views[index].update(/** @type {PanelData} */ (data), { from, to, step, start: start - step }));
@@ -152,6 +159,7 @@ async function load(signal) {
       container.classList.toggle('stale', !signal.aborted);
       throw error;
     }
+    showBuiltQuery('');
     problem = `${error.message[0].toUpperCase()}${error.message.slice(1)}`;
   }
   loaded = { search: location.search, at: performance.now(), refreshMs };
