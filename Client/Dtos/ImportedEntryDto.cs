@@ -25,3 +25,15 @@ internal sealed record ImportedEntryDto(
         entry.MissingMetrics,
         entry.Notes);
 }
+
+/// <param name="Name">The name of the entry, for a format that has one entry per file.</param>
+/// <param name="DryRun">Whether to return the report without changing anything.</param>
+internal sealed record ImportRequest(IReadOnlyList<ImportFileDto>? Files, string? Name = null, bool? DryRun = null)
+{
+    /// <summary>Keeps the request below the maximum message size.</summary>
+    public const int MaxTotalBytes = 2 << 20;
+}
+
+internal sealed record ImportFileDto(string? Name, string? Text);
+
+internal sealed record ImportReportDto(IEnumerable<ImportedEntryDto> Entries, IReadOnlyList<string> Warnings);

@@ -2,7 +2,7 @@ namespace ClusterMonitor.Seed.Auth;
 
 /// <summary>The authenticated identity that sent a request.</summary>
 /// <param name="Name">The verified name of the user, token or certificate.</param>
-/// <param name="Credential">How the caller authenticated: <c>session</c>, <c>token</c>, <c>certificate</c> or <c>local</c>.</param>
+/// <param name="Credential">The type: <c>session</c>, <c>token</c>, <c>wall</c>, <c>certificate</c> or <c>local</c>.</param>
 internal sealed record Caller(string Name, Role Role, string Credential)
 {
     /// <summary>Gets the permissions of the role, or a subset if a token is limited to a purpose.</summary>

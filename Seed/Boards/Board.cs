@@ -73,7 +73,10 @@ internal sealed record Board(
             fields.GetOptionalString("from") ?? "",
             fields.GetStrings("values"),
             fields.GetStrings("default"),
-            fields.GetBoolean("multiple", defaultValue: false));
+            fields.GetBoolean("multiple", defaultValue: false))
+        {
+            IsAllListed = fields.GetChoice("all", "any", "any", "listed") == "listed",
+        };
         fields.RejectUnknownKeys();
         return !LabelSet.IsLegacyName(name) || name.StartsWith("__", StringComparison.Ordinal)
             ? throw fields.CreateError("the name must consist of letters, digits and underscores, and must not start with a digit or __")
@@ -111,6 +114,7 @@ internal sealed record Board(
         var panel = new PanelDefinition(type, title, width, unit, [.. blocks.DefaultIfEmpty(fields).Select(ReadQuery)])
         {
             IsStacked = fields.GetBoolean("stacked", defaultValue: false),
+            Table = TableLayout.Read(fields),
             Max = fields.ReadQuantity("max"),
             Warning = fields.ReadQuantity("warning"),
             Critical = fields.ReadQuantity("critical"),
@@ -138,7 +142,15 @@ internal sealed record Board(
 /// <param name="Label">The label whose values are the options, or an empty string if <paramref name="Values"/> lists them.</param>
 /// <param name="From">A series selector that limits the options, or an empty string.</param>
 internal sealed record VariableDefinition(
-    string Name, string Label, string From, ImmutableArray<string> Values, ImmutableArray<string> Default, bool IsMultiple);
+    string Name, string Label, string From, ImmutableArray<string> Values, ImmutableArray<string> Default, bool IsMultiple)
+{
+    /// <summary>Gets a value indicating whether selecting all values matches only the options instead of any value.</summary>
+    public bool IsAllListed { get; init; }
+
+    /// <summary>Returns the variable as queries use it. Without options, it matches only series that lack the label.</summary>
+    public VariableDefinition WithOptions(IEnumerable<string> options) =>
+        IsAllListed ? this with { Values = [.. options.DefaultIfEmpty("")] } : this;
+}
 
 internal sealed record PanelQuery(string Expression, string Legend, string Unit);
 
@@ -147,6 +159,8 @@ internal sealed record PanelDefinition(string Type, string Title, int Width, str
     public bool IsFolded { get; init; }
 
     public bool IsStacked { get; init; }
+
+    public TableLayout Table { get; init; } = TableLayout.Default;
 
     public double? Max { get; init; }
 

@@ -32,7 +32,7 @@ internal sealed class BoardEvaluator(Func<PromQLRequest, Task<PromQLResult>> sen
                 : await ListValuesAsync(variable.Label, template.Expand(variable.From), range.StartMs, query.Scope).ConfigureAwait(false);
             List<string> selected = [.. query.Variables.LastOrDefault(v => v.Name == variable.Name)?.Selected ?? [.. variable.Default]];
             selected = variable.IsMultiple ? selected : [.. selected.Concat(options).Take(1)];
-            template.Add(variable, selected);
+            template.Add(variable.WithOptions(options), selected);
             frame.Variables.Add(
                 new BoardVariable { Name = variable.Name, Multiple = variable.IsMultiple, Options = { options }, Selected = { selected } });
         }

@@ -9,7 +9,6 @@ internal static partial class PanelBuilder
     public const int MaxLines = 8;
 
     private const int MaxBars = 20;
-    private const int MaxRows = 100;
     private const int MaxNameLength = 120;
     private const string NodeLabel = "node";
 
@@ -139,24 +138,12 @@ internal static partial class PanelBuilder
         return Shorten(name.Trim());
     }
 
-    /// <summary>Each query is a column, and series with the same labels share a row.</summary>
     private static void AddRows(PanelData data, PanelDefinition panel, List<Item> items)
     {
         items.ForEach(item => item.Labels.Remove(LabelSet.NameLabel));
         var keys = FindKeys(items.GroupBy(item => item.QueryIndex).MaxBy(query => query.Count())?.ToList() ?? []);
-        var rows = items.GroupBy(item => string.Join('\0', keys.Select(key => item.Labels.GetValueOrDefault(key, ""))))
-            .OrderBy(row => row.First().QueryIndex).ThenByDescending(row => row.First().Mean).ToList();
-        data.Columns.Add(keys.Concat(panel.Queries.Select(query => query.Legend.Length > 0 ? query.Legend : "value")).Select(Shorten));
-        data.Omitted = Math.Max(0, rows.Count - MaxRows);
-        data.Rows.Add(rows.Take(MaxRows).Select(row => new PanelRow
-        {
-            Cells =
-            {
-                keys.Select(key => Shorten(row.First().Labels.GetValueOrDefault(key, ""))),
-                panel.Queries.Select((query, index) =>
-                    PanelUnits.Format(row.FirstOrDefault(item => item.QueryIndex == index)?.Values[0] ?? double.NaN, query.Unit)),
-            },
-        }));
+        var samples = items.Select(item => new TableSample(item.QueryIndex, item.Labels, item.Values[0]));
+        TableBuilder.AddRows(data, panel, samples, keys, Shorten);
     }
 
     private static string Shorten(string text) => text.Length <= MaxNameLength ? text

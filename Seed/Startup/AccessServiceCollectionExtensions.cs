@@ -2,6 +2,7 @@ using ClusterMonitor.Seed.Alerts.Rules;
 using ClusterMonitor.Seed.Auth.Accounts;
 using ClusterMonitor.Seed.Certificates;
 using ClusterMonitor.Seed.Configuration;
+using ClusterMonitor.Seed.Configuration.Kinds;
 using ClusterMonitor.Seed.Configuration.Shared;
 using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Notifications;
@@ -31,6 +32,8 @@ internal static class AccessServiceCollectionExtensions
             .AddRequestHandler<InviteUser>((provider, request, _) => Task.FromResult<IMessage>(
                 new InvitationHandler(provider.GetRequiredService<AccountStore>(), options.Time)
                     .Invite(request, GetWebUrl(provider, options))))
+            .AddSingleton<IConfigKind>(
+                provider => new WallLinksKind(provider.GetRequiredService<AccountStore>(), () => GetWebUrl(provider, options)))
             .AddRequestHandler<ListOutputs>((provider, _, _) => Task.FromResult<IMessage>(
                 new OutputListReader(options.Folder, options.Settings, CreateChannels(options)).Read(
                     provider.GetRequiredService<SharedSettingsSource>().Current.Outputs,

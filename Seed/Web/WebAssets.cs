@@ -13,10 +13,13 @@ internal static partial class WebAssets
     private const string ResourcePrefix = "wwwroot/";
     private const string LayoutFileName = "layout.html";
     private const string PagesFolder = "pages/";
+
+    /// <summary>The only page that has its own layout and needs no session. It contains no data.</summary>
+    private const string WallPage = "wall";
     private const string BuildIdParameter = "build";
 
     /// <summary>In a deterministic build, the module version ID is a hash of the assembly, including its embedded resources.</summary>
-    private static readonly string BuildId = typeof(WebAssets).Module.ModuleVersionId.ToString("N")[..12];
+    public static readonly string BuildId = typeof(WebAssets).Module.ModuleVersionId.ToString("N")[..12];
 
     /// <summary>
     /// Maps an endpoint for each file. A page consists of <c>pages/NAME.html</c>, <c>js/pages/NAME.js</c> and optionally
@@ -36,7 +39,15 @@ internal static partial class WebAssets
                 var handler = CreateHandler(name, () => RenderPage(files, page));
                 foreach (var path in GetPagePaths(page))
                 {
-                    app.MapGet(path, handler).RequirePermission(Permission.Read);
+                    var endpoint = app.MapGet(path, handler);
+                    if (page == WallPage)
+                    {
+                        endpoint.WithMetadata(new AllowAnonymousMetadata());
+                    }
+                    else
+                    {
+                        endpoint.RequirePermission(Permission.Read);
+                    }
                 }
             }
             else
@@ -80,7 +91,7 @@ internal static partial class WebAssets
             $"""<script type="module" src="{assets}{scripts[0]}"></script>""",
             .. scripts.Skip(1).Select(script => $"""<link rel="modulepreload" href="{assets}{script}">"""),
         ];
-        return Encoding.UTF8.GetBytes(ReadText(LayoutFileName)
+        return Encoding.UTF8.GetBytes(ReadText(page == WallPage ? $"{PagesFolder}{page}.html" : LayoutFileName)
             .Replace("{version}", ProgramContext.Version, StringComparison.Ordinal)
             .Replace("{assets}", assets, StringComparison.Ordinal)
             .Replace("{head}", string.Join("\n  ", head), StringComparison.Ordinal)

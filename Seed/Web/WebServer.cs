@@ -94,6 +94,7 @@ internal sealed class WebServer : IAsyncDisposable
         var feed = new LiveFeedRegistry(router, time);
         new WebApi(router, new AccountEndpoints(settings, accountService), time, statusPage).Map(_app, () => settings.BasePath);
         new ReportEndpoints(router, time).Map(_app);
+        new WallEndpoint(authenticator, router, time).Map(_app);
         statusPage?.Map(_app);
 
         // Over HTTP/2, browsers open WebSockets with the CONNECT method (RFC 8441).

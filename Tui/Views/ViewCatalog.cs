@@ -84,7 +84,11 @@ internal static class ViewCatalog
             new("top", "nodes ranked by a metric", static () => new TopView()),
         ])
         { ShortName = "metr" },
-        new('6', "boards", [new("boards", "saved pages of charts", static () => new BoardsView())]),
+        new('6', "boards",
+        [
+            new("boards", "saved pages of charts", static () => new BoardsView()),
+            new("walls", "links that show a board on a wall screen", static () => new WallsView()),
+        ]),
         new('7', "events", [new("events", "state changes and actions", static () => new EventsView())]),
         new('8', "logs",
         [

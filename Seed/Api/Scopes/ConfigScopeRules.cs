@@ -3,43 +3,44 @@ using ClusterMonitor.Seed.Checks.Definitions;
 
 namespace ClusterMonitor.Seed.Api.Scopes;
 
-/// <summary>The scope rules for configuration requests. Scoped callers can read and modify only checks.</summary>
+/// <summary>The scope rules for configuration requests. Scoped callers can read and modify only checks and wall links.</summary>
 /// <remarks>
 /// Checks are matched by their configured labels, because the resolved scope does not include disabled or newly created checks.
 /// </remarks>
 internal static class ConfigScopeRules
 {
     private const string Kind = ChecksFile.Kind;
+    private const string WallsKind = WallLinkDto.Kind;
     private const string LocationsKey = "from";
     private const string HostNodeKey = "runs-on";
     private const string AnyRevision = "*";
 
-    public static Task<IMessage> ApplyAsync(ListConfigKinds request, ScopeContext context) =>
-        context.SendAsync<ConfigKindList>(request, list => new ConfigKindList { Kinds = { list.Kinds.Where(k => k.Name == Kind) } });
+    public static Task<IMessage> ApplyAsync(ListConfigKinds request, ScopeContext context) => context.SendAsync<ConfigKindList>(
+        request, list => new ConfigKindList { Kinds = { list.Kinds.Where(k => k.Name is Kind or WallsKind) } });
 
-    public static Task<IMessage> ApplyAsync(ListConfig request, ScopeContext context) => request.Kind != Kind
-        ? RejectKindAsync()
+    public static Task<IMessage> ApplyAsync(ListConfig request, ScopeContext context) => request.Kind == WallsKind
+        ? WallLinkScopeRules.ListAsync(request, context)
+        : request.Kind != Kind ? RejectKindAsync()
         : context.SendAsync<ConfigList>(
             request, list => new ConfigList { Items = { list.Items.Where(i => IsInScope(i, context)).Select(i => Filter(i, context)) } });
 
-    public static Task<IMessage> ApplyAsync(GetConfig request, ScopeContext context) => WithCheckAsync(
-        request.Kind,
-        request.Name,
-        context,
-        item => item is not null && IsInScope(item, context)
+    public static Task<IMessage> ApplyAsync(GetConfig request, ScopeContext context) => request.Kind == WallsKind
+        ? WallLinkScopeRules.SendAsync(request.Name, context, _ => request)
+        : WithCheckAsync(request.Kind, request.Name, context, item => item is not null && IsInScope(item, context)
             ? Task.FromResult<IMessage>(Filter(item, context))
             : RejectUnknownCheckAsync(request.Name));
 
-    public static Task<IMessage> ApplyAsync(DeleteConfig request, ScopeContext context) => WithCheckAsync(
-        request.Kind,
-        request.Name,
-        context,
-        item => item is not null && IsInScope(item, context)
+    public static Task<IMessage> ApplyAsync(DeleteConfig request, ScopeContext context) => request.Kind == WallsKind
+        ? WallLinkScopeRules.SendAsync(
+            request.Name, context, item => new DeleteConfig(request) { Precondition = Pin(request.Precondition, item) })
+        : WithCheckAsync(request.Kind, request.Name, context, item => item is not null && IsInScope(item, context)
             ? ChangeAsync(new DeleteConfig(request) { Precondition = Pin(request.Precondition, item) }, context)
             : RejectUnknownCheckAsync(request.Name));
 
-    public static Task<IMessage> ApplyAsync(PutConfig request, ScopeContext context) =>
-        WithCheckAsync(request.Kind, request.Name, context, async item =>
+    public static Task<IMessage> ApplyAsync(PutConfig request, ScopeContext context) => request.Kind == WallsKind
+        ? WallLinkScopeRules.SendAsync(
+            request.Name, context, item => new PutConfig(request) { Precondition = Pin(request.Precondition, item) }, canCreate: true)
+        : WithCheckAsync(request.Kind, request.Name, context, async item =>
         {
             var body = HoconReader.Read(request.Body, $"{Kind}/{request.Name}");
             var error = !IsInScope(request.Name, body, context) || (item is not null && !IsInScope(item, context))
@@ -73,7 +74,7 @@ internal static class ConfigScopeRules
         IsInScope(name, HoconReader.Read(body, name), context) ? FilterBody(name, body, context) : null;
 
     private static Task<IMessage> RejectKindAsync() =>
-        ScopeContext.RejectAsync(QueryRefusal.NotAuthorized, $"users and tokens with a scope can access only {Kind}");
+        ScopeContext.RejectAsync(QueryRefusal.NotAuthorized, $"users and tokens with a scope can access only {Kind} and {WallsKind}");
 
     /// <summary>Returns a not-found error without spelling suggestions, which could reveal out-of-scope checks.</summary>
     private static Task<IMessage> RejectUnknownCheckAsync(string name) =>

@@ -7,23 +7,30 @@ namespace ClusterMonitor.Seed.Auth.Accounts;
 /// <param name="User">The user of a session, or null for a token.</param>
 internal sealed record Credential(string Hash, Caller Caller, DateTimeOffset ExpiresAt, User? User);
 
-/// <summary>An immutable view of the users, tokens, sessions and invitations. The <c>Find</c> methods use indexes.</summary>
+/// <summary>An immutable view of the users and their credentials. The <c>Find</c> methods use indexes.</summary>
 internal sealed record AccountSnapshot(
     ConfigSnapshot Config,
     EntryIndex<User> Users,
     EntryIndex<ApiToken> Tokens,
     EntryIndex<Session> Sessions,
-    EntryIndex<Invitation> Invitations)
+    EntryIndex<Invitation> Invitations,
+    EntryIndex<WallLink> WallLinks)
 {
     public static AccountSnapshot Empty { get; } = new(
         ConfigSnapshot.Empty,
         new EntryIndex<User>(User.Kind, User.Read, user => user.Name) { GetRevocationId = user => user.Id },
         new EntryIndex<ApiToken>(ApiToken.Kind, ApiToken.Read, token => token.Hash) { GetRevocationId = token => token.RevocationId },
         new EntryIndex<Session>(Session.Kind, Session.Read, session => session.Hash),
-        new EntryIndex<Invitation>(Invitation.Kind, Invitation.Read, invitation => invitation.Hash));
+        new EntryIndex<Invitation>(Invitation.Kind, Invitation.Read, invitation => invitation.Hash),
+        new EntryIndex<WallLink>(WallLink.Kind, WallLink.Read, link => link.Hash) { GetRevocationId = link => link.Hash });
 
     public AccountSnapshot Update(ConfigSnapshot config, Action<string> warn) => new(
-        config, Users.Update(config, warn), Tokens.Update(config, warn), Sessions.Update(config, warn), Invitations.Update(config, warn));
+        config,
+        Users.Update(config, warn),
+        Tokens.Update(config, warn),
+        Sessions.Update(config, warn),
+        Invitations.Update(config, warn),
+        WallLinks.Update(config, warn));
 
     public User? FindUser(string name, DateTimeOffset now) => Users.Find(name) is { } user && !user.IsExpired(now) ? user : null;
 

@@ -60,10 +60,10 @@ internal sealed class AccountStore(ConfigStore store, TimeProvider time, Action<
         get
         {
             var snapshot = GetSnapshot(store.Current);
-            if (snapshot.Users.Revoked.Count + snapshot.Tokens.Revoked.Count > 0)
+            if (snapshot.Users.Revoked.Count + snapshot.Tokens.Revoked.Count + snapshot.WallLinks.Revoked.Count > 0)
             {
                 // Reuse the revision so that all seeds create identical tombstones and never overwrite a newer entry with the same name.
-                var revoked = snapshot.Users.Revoked.Concat(snapshot.Tokens.Revoked);
+                var revoked = snapshot.Users.Revoked.Concat(snapshot.Tokens.Revoked).Concat(snapshot.WallLinks.Revoked);
                 store.Merge(revoked.Select(entry => entry with { Body = null, ExpiresMs = 0 }), completesSync: false);
             }
 

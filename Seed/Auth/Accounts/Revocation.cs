@@ -10,6 +10,6 @@ internal static class Revocation
 {
     public const string Kind = "revocations";
 
-    /// <param name="id">The user ID, or the hash of a token or guest link. Unlike names, these values are never reused.</param>
+    /// <param name="id">The user ID, or the hash of a token or link. Unlike names, these values are never reused.</param>
     public static ConfigChange Create(string id) => new(Kind, id, "");
 }

@@ -2,30 +2,50 @@ namespace ClusterMonitor.Seed.Configuration.Import;
 
 internal static class GrafanaUnits
 {
+    private static readonly string[] UnsupportedPrefixes = ["bool", "currency", "dateTime", "hex", "prefix:", "sci", "time:", "timeticks"];
+
     /// <summary>Returns our unit for the ID of a Grafana unit, or null if there is none.</summary>
+    /// <remarks>Grafana shows an unknown ID after the number (getValueFormat in valueFormats.ts), and so does a board.</remarks>
     /// <returns>The name of the unit, and the number by which values must be divided.</returns>
     public static (string Name, double Divisor)? Find(string id) => id switch
     {
-        "" or "short" or "none" or "locale" or "sishort" or "bool" or "bool_yes_no" or "bool_on_off" => ("", 1),
+        "" or "short" or "none" or "locale" or "sishort" or "string" => ("", 1),
         "percentunit" => ("percent", 1),
         "percent" => ("percent", 100),
         "bytes" or "decbytes" => ("bytes", 1),
         "bits" or "decbits" => ("bytes", 8),
         "kbytes" => ("bytes", 1.0 / 1024),
         "mbytes" => ("bytes", 1.0 / 1024 / 1024),
+        "gbytes" => ("bytes", 1.0 / 1024 / 1024 / 1024),
+        "deckbytes" => ("bytes", 1e-3),
+        "decmbytes" => ("bytes", 1e-6),
+        "decgbytes" => ("bytes", 1e-9),
+        "KBs" => ("bytes/s", 1e-3),
+        "MBs" => ("bytes/s", 1e-6),
+        "KiBs" => ("bytes/s", 1.0 / 1024),
+        "MiBs" => ("bytes/s", 1.0 / 1024 / 1024),
+        "Kbits" => ("bytes/s", 8e-3),
+        "Mbits" => ("bytes/s", 8e-6),
         "Bps" or "binBps" => ("bytes/s", 1),
         "bps" or "binbps" => ("bytes/s", 8),
-        "s" or "dtdurations" or "dthms" => ("seconds", 1),
-        "ms" or "dtdurationms" => ("seconds", 1e3),
+        "s" or "dtdurations" or "dthms" or "dtdhms" or "clocks" => ("seconds", 1),
+        "ms" or "dtdurationms" or "clockms" => ("seconds", 1e3),
         "µs" => ("seconds", 1e6),
         "ns" => ("seconds", 1e9),
         "ops" or "reqps" or "rps" or "wps" or "iops" or "pps" or "eps" or "cps" or "mps" or "recps" or "rowsps" => ("/s", 1),
+        "opm" or "reqpm" or "rpm" or "wpm" or "cpm" or "mpm" or "epm" => ("/min", 1),
+        "m" => ("seconds", 1.0 / 60),
+        "h" => ("seconds", 1.0 / 3600),
+        "d" => ("seconds", 1.0 / 86_400),
+        "amp" => ("A", 1),
+        "joule" => ("J", 1),
         "celsius" => ("celsius", 1),
         "hertz" => ("Hz", 1),
         "rotrpm" => ("rpm", 1),
         "watt" => ("W", 1),
         "volt" => ("V", 1),
-        _ when id.StartsWith("suffix:", StringComparison.Ordinal) => (id["suffix:".Length..].Trim(), 1),
-        _ => null,
+        _ when id.Split(':', 2) is ["suffix" or "count" or "si", var text] => (text.Trim(), 1),
+        _ when Array.Exists(UnsupportedPrefixes, prefix => id.StartsWith(prefix, StringComparison.Ordinal)) => null,
+        _ => (id, 1),
     };
 }

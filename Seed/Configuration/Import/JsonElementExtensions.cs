@@ -24,5 +24,8 @@ internal static class JsonElementExtensions
         ? number
         : null;
 
+    public static List<JsonProperty> Properties(this JsonElement json) =>
+        json.ValueKind == JsonValueKind.Object ? [.. json.EnumerateObject()] : [];
+
     public static List<JsonElement> Items(this JsonElement json) => json.ValueKind == JsonValueKind.Array ? [.. json.EnumerateArray()] : [];
 }

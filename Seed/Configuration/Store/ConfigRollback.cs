@@ -6,7 +6,7 @@ namespace ClusterMonitor.Seed.Configuration.Store;
 /// <param name="Reapplied">The changes to accounts, which are written again so that revoked access stays revoked.</param>
 internal sealed record ConfigRollback(string CommitId, IReadOnlyList<ConfigEntry> Reverted, IReadOnlyList<ConfigEntry> Reapplied)
 {
-    private static readonly string[] AccountKinds = ["users", "tokens", "sessions", "invitations", "revocations"];
+    private static readonly string[] AccountKinds = ["users", "tokens", "sessions", "invitations", "walls", "revocations"];
 
     public string Summary => "the settings database was rolled back to an earlier state, possibly by a restore or failover "
         + $"(changes reverted: {Reverted.Count}, account changes reapplied: {Reapplied.Count}); recent audit entries may be missing";
@@ -14,7 +14,8 @@ internal sealed record ConfigRollback(string CommitId, IReadOnlyList<ConfigEntry
     /// <summary>
     /// Gets the names of the affected entries. Internal account entries are omitted because their names can be hashes of secrets.
     /// </summary>
-    public string Detail => $"reverted: {Format(Reverted)}; reapplied: {Format(Reapplied.Where(e => e.Kind is "users" or "tokens"))}";
+    public string Detail =>
+        $"reverted: {Format(Reverted)}; reapplied: {Format(Reapplied.Where(e => e.Kind is "users" or "tokens" or "walls"))}";
 
     /// <param name="saved">The entries and tombstones before the rollback.</param>
     /// <param name="rows">The entries and tombstones after the rollback.</param>

@@ -27,7 +27,8 @@ internal sealed class ApiRoutes(WebApplication app, IActorRef router, TimeProvid
     public void Delete<T>(Permission permission, string path, string summary, Func<ApiRequest, Task<T>> handler) =>
         Map(permission, HttpMethods.Delete, path, handler).WithMetadata(new ApiOperation(summary, typeof(T)));
 
-    public void Post<TBody, T>(Permission permission, string path, string summary, Func<ApiRequest, TBody, Task<T>> handler) =>
+    public IEndpointConventionBuilder Post<TBody, T>(
+        Permission permission, string path, string summary, Func<ApiRequest, TBody, Task<T>> handler) =>
         Map(permission, HttpMethods.Post, path, async request => await handler(
                     request, await request.ReadBodyAsync<TBody>(UnknownInput.IsRejectedBy(HttpMethods.Post, path)).ConfigureAwait(false))
                 .ConfigureAwait(false))

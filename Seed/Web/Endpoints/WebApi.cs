@@ -83,6 +83,7 @@ internal sealed class WebApi(IActorRef router, AccountEndpoints accounts, TimePr
         AlertEndpoints.Map(routes);
         BacktestEndpoints.Map(routes);
         BoardEndpoints.Map(routes);
+        ImportEndpoints.Map(routes);
         routes.Get(Permission.Read, "/seeds", "List the seeds with their version, role, state and node count", async request =>
             (await request.AskAsync<SeedList>(new SeedListQuery()).ConfigureAwait(false)).Seeds.Select(SeedStatusDto.From));
         CheckEndpoints.Map(routes);

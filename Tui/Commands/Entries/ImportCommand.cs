@@ -5,8 +5,7 @@ namespace ClusterMonitor.Tui.Commands.Entries;
 /// <summary>Implements <c>clustermonitor import</c>. The seed converts the files.</summary>
 internal static class ImportCommand
 {
-    /// <summary>Keeps the request below the maximum message size.</summary>
-    private const int MaxTotalBytes = 2 << 20;
+    private const int MaxTotalBytes = ImportRequest.MaxTotalBytes;
 
     private static readonly TimeSpan ImportTimeout = TimeSpan.FromMinutes(1);
 
@@ -80,10 +79,14 @@ internal static class ImportCommand
             run.Context.WriteError($"warning: {warning}");
         }
 
+        // A dashboard is a single entry, so the command has failed if that entry is skipped.
+        var exitCode = report.Entries is [{ Kind: BoardFormat.Kind, Status: ImportStatus.Unsupported }]
+            ? ExitCodes.Failure
+            : ExitCodes.Success;
         if (asJson)
         {
             JsonLinesOutput.Write(run, entries);
-            return ExitCodes.Success;
+            return exitCode;
         }
 
         foreach (var entry in entries)
@@ -95,12 +98,13 @@ internal static class ImportCommand
             }
         }
 
-        return await run.PrintAsync(
+        await run.PrintAsync(
             $"{Count(ImportStatus.Working)} working, {Count(ImportStatus.NoData)} lacking data, "
                 + $"{Count(ImportStatus.Unsupported)} unsupported. "
                 + $"{(request.DryRun ? "Would create" : "Created")} {CountChanges("created")}, "
                 + $"{(request.DryRun ? "update" : "updated")} {CountChanges("updated")}; {CountChanges("unchanged")} unchanged"
                 + (request.DryRun ? " (dry run)" : "")).ConfigureAwait(false);
+        return exitCode;
 
         int Count(ImportStatus status) => report.Entries.Count(entry => entry.Status == status);
 

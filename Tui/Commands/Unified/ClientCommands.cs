@@ -39,6 +39,7 @@ internal static class ClientCommands
         TopCommand.AddTo(metric);
         QueryCommand.AddTo(root);
         BoardCommands.AddTo(root.GetOrAddGroup("board"));
+        WallCommands.AddTo(root.GetOrAddGroup("wall"));
 
         var alert = root.GetOrAddGroup("alert");
         AlertsCommand.AddTo(alert, "list");

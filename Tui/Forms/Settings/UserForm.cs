@@ -57,7 +57,9 @@ internal sealed class UserForm : SettingsForm
             }
             else if (state.Form is null || state.Form == form)
             {
-                state.Form = new SignInLinkForm(link, state.Clock);
+                var expires = state.Clock.FormatLongTime(link.ExpiresMs, stackalloc char[Quantity.BufferSize]);
+                state.Form = new LinkForm(
+                    "Sign-in link", link.Url, $"This link {AccountEntry.DescribeEffect(link)}. It works once and expires at {expires}.");
                 state.View.OnEntryAdded(state, SettingsKinds.Users.Name, request.Name);
             }
         });
@@ -106,30 +108,5 @@ internal sealed class UserForm : SettingsForm
         var expires = (state.Clock.Now + Lifetime)?.ToString("O", CultureInfo.InvariantCulture) ?? "";
         body = _lifetime.Text.Trim().Length > 0 ? body.WithValue(["expires"], SettingText.ToScalar(expires)) : body;
         Put(state, Entry.Name, ConfigJson.Serialize(body));
-    }
-
-    private sealed class SignInLinkForm : Form
-    {
-        public SignInLinkForm(SignInLink link, Clock clock)
-        {
-            var expires = clock.FormatLongTime(link.ExpiresMs, stackalloc char[Quantity.BufferSize]);
-            var text = $"{link.Url}\nThis link {AccountEntry.DescribeEffect(link)}. It works once and expires at {expires}.";
-            Message = new FormMessage(text);
-            Actions =
-            [
-                new FormAction("Copy", state =>
-                {
-                    state.PendingClipboardText = link.Url;
-                    Message = new FormMessage($"{text}\nSent to the terminal clipboard, if the terminal supports it.", true);
-                }),
-                new FormAction("Close", state => state.Form = null),
-            ];
-        }
-
-        public override string Title => "Sign-in link";
-
-        public override IReadOnlyList<FormField> Fields => [];
-
-        public override IReadOnlyList<FormAction> Actions { get; }
     }
 }

@@ -42,6 +42,11 @@ internal sealed class BoardView : IView
         { "add a panel after this one", CreateEditKey('N', "add", 4, (item, _) => new PanelForm(item, _selected + 1, isNew: true)) },
         { "edit the panel", CreateEditKey('E', "edit", 5, (item, panel) => panel is null ? null : new PanelForm(item, _selected, false)) },
         { "remove the panel", CreateEditKey('D', "remove", 6, (item, panel) => panel is null ? null : PanelForm.Remove(item, _selected)) },
+        {
+            "create a link that shows the board on a wall screen",
+            ConfigKeys.Create('S', "wall screen", 9, () => _frame?.Board.Name, (state, name) =>
+                state.Form = new WallLinkForm(name, ChartRange.All[_rangeIndex].Name, _frame!.Variables))
+        },
         { "", CommonKeys.CreateBackKey(() => _isEnlarged, () => _isEnlarged = false) },
     };
 

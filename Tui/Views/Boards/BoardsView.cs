@@ -34,6 +34,10 @@ internal sealed class BoardsView : IView
             "delete the board",
             ConfigKeys.CreateDeleteKey(NewBoardForm.Kind, () => _list.Selected is { IsBuiltIn: false } board ? board.Name : null, 4)
         },
+        {
+            "create a link that shows the board on a wall screen",
+            ConfigKeys.Create('S', "wall screen", 5, () => _list.Selected?.Name, static (s, name) => s.Form = new WallLinkForm(name))
+        },
         { "", KeyboardShortcut.ForRowSelection(_ => _list), CommonKeys.Back },
     };
 

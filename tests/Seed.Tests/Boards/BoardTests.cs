@@ -76,6 +76,16 @@ public sealed class BoardTests
         Assert.Equal(("12 B", double.NaN), (data.Series[7].Text, data.Series[7].Values[0]));
     }
 
+    [Theory]
+    [InlineData("any", ".*")]
+    [InlineData("listed", "web-2|web-10")]
+    public async Task All_values_can_be_limited_to_the_options(string all, string pattern)
+    {
+        await EvaluateAsync($$"""variables.n { label = node, multiple = on, all = {{all}} }, panels = [{ query = "one{node=~'$n'}" }]""");
+
+        Assert.Equal($"one{{node=~'{pattern}'}}", _requests[^1].Expression);
+    }
+
     [Fact]
     public async Task A_stack_keeps_its_total()
     {

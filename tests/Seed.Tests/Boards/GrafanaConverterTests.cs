@@ -27,7 +27,7 @@ public sealed class GrafanaConverterTests
         var ((entry, body), metrics) = GrafanaConverter.Convert(new ImportFile { Name = "a.json", Text = "\uFEFF" + Dashboard }, "");
         var board = Board.Read(entry.Name, body!, validate: true);
 
-        Assert.Equal(("shop-api", "hit_percent requests_total"), (entry.Name, string.Join(' ', metrics)));
+        Assert.Equal(("shop-api", "hit_percent requests_total up"), (entry.Name, string.Join(' ', metrics)));
         Assert.Equal(
             ["host instance True ", "window  False 5m"],
             board.Variables.Select(v => $"{v.Name} {v.Label} {v.IsMultiple} {v.Default.FirstOrDefault()}"));
@@ -40,7 +40,36 @@ public sealed class GrafanaConverterTests
         Assert.Collection(
             entry.Notes,
             note => Assert.Matches(@"^dropped queries \(.+\): Requests$", note),
-            note => Assert.Equal("dropped heatmap panels: Latencies", note));
+            note => Assert.Equal("dropped hidden queries: Requests", note),
+            note => Assert.Equal("dropped heatmap panels: Latencies", note),
+            note => Assert.StartsWith("dropped colors", note, StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("""{"color": "red"}, {"color": "green", "value": 1}""", "critical,,,")]
+    [InlineData("""{"color": "green"}, {"color": "red", "value": 1}, {"color": "dark-red", "value": 3}""", ",critical,critical,critical")]
+    [InlineData("""{"color": "red"}, {"color": "green", "value": 1}, {"color": "red", "value": 2}""", ",,,")]
+    public void A_threshold_step_includes_its_own_value(string steps, string levels)
+    {
+        var board = Convert($$"""
+            {"panels": [{"type": "stat", "targets": [{"expr": "up"}],
+              "fieldConfig": {"defaults": {"thresholds": {"steps": [{{steps}}]} } } }]}
+            """);
+
+        Assert.Equal(levels, string.Join(',', new double[] { 0, 1, 2, 3 }.Select(board.Panels[0].GetLevel)));
+    }
+
+    [Fact]
+    public void Variables_with_several_values_match_as_they_do_in_Grafana()
+    {
+        var board = Convert("""
+            {"templating": {"list": [{"name": "job", "type": "query", "multi": true, "query": "label_values(job)"},
+                                     {"name": "host", "type": "query", "multi": true, "query": "label_values(node)"}]},
+             "panels": [{"type": "stat", "targets": [{"expr": "up{job='$job', instance=~'$host:9100', node=~'$host'}"}]}]}
+            """);
+
+        Assert.Equal([false, true], board.Variables.Select(variable => variable.IsMultiple));
+        Assert.Equal("up{job='$job', instance=~'($host):9100', node=~'$host'}", board.Panels[0].Queries[0].Expression);
     }
 
     [Theory]
@@ -61,4 +90,7 @@ public sealed class GrafanaConverterTests
 
         Assert.Equal((null, "none of its panels can be imported"), (body, entry.Reason));
     }
+
+    private static Board Convert(string text) =>
+        Board.Read("a", GrafanaConverter.Convert(new ImportFile { Name = "a.json", Text = text }, "").Board.Body!, validate: true);
 }

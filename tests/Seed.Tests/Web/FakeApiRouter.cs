@@ -142,6 +142,7 @@ internal sealed class FakeApiRouter : ReceiveActor
             },
         });
         ReplyTo<PromQLRequest>(new PromQLResult());
+        ReplyTo<ImportConfig>(new ImportReport { Entries = { new ImportedEntry { Kind = "boards", Name = "web", Reason = "no panels" } } });
         var board = new BoardInfo { Name = "web-1", Title = "Web", PanelCount = 1, Revision = "3" };
         var line = new PanelSeries { Name = "web-1", Node = "web-1", Text = "50%", Values = { double.NaN, 0.5 } };
         ReplyTo<BoardQuery>(new BoardFrame

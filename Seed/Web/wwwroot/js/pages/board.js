@@ -1,6 +1,7 @@
 import { confirmRemovePanel, movePanel, openBoardEditor, openPanelEditor } from '../boards/editor.js';
 import { createPanel } from '../boards/panels.js';
 import { getSelections, renderVariables } from '../boards/variables.js';
+import { createWallLink } from '../boards/wall-links.js';
 import { createRangePicker, getRange } from '../charts/range.js';
 import { get } from '../lib/api.js';
 import { find, h, icon, setText } from '../lib/dom.js';
@@ -152,4 +153,5 @@ async function load(signal) {
 
 initShell('boards', { title: 'Board', pinnable: true });
 find('#range').append(createRangePicker());
+find('#wall').addEventListener('click', () => board && createWallLink(board));
 const reload = poll(SECOND, load, { followUrl: true });

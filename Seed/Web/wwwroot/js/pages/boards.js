@@ -1,8 +1,11 @@
 import { openBoardEditor } from '../boards/editor.js';
 import { KIND } from '../boards/model.js';
+import { WALLS_KIND, createWallLink, renderWallLinkCells, revokeWallLink } from '../boards/wall-links.js';
 import { get } from '../lib/api.js';
+import { listEntries } from '../lib/config.js';
 import { find, h } from '../lib/dom.js';
 import { confirmDelete } from '../lib/editor.js';
+import { openImportDialog } from '../lib/import.js';
 import { showErrorToast } from '../lib/notices.js';
 import { poll } from '../lib/poll.js';
 import { initShell } from '../lib/shell.js';
@@ -20,25 +23,64 @@ async function create(original) {
   }
 }
 
-/** @param {BoardInfo} board */
-async function remove({ name, revision }) {
-  await confirmDelete(KIND, 'board', { name, revision, source: 'store', body: {} });
-  await reload();
+async function importDashboard() {
+  const [entry] = await openImportDialog({
+    format: 'grafana',
+    title: 'Import from Grafana',
+    hint: 'In Grafana, open the dashboard and export it as JSON, or download one from grafana.com.',
+    accept: '.json',
+    named: true,
+  });
+  if (entry) {
+    location.assign(getPageUrl('board', { name: entry.name }));
+  }
+}
+
+/**
+ * @param {string} label
+ * @param {string} subject Lets screen readers distinguish the buttons of different rows.
+ * @param {() => Promise<unknown>} action
+ * @param {boolean} [unscoped] Whether users with a scope lack the permission.
+ */
+function renderButton(label, subject, action, unscoped = false) {
+  const onclick = () => action().then(reload, showErrorToast);
+  return h('button', { class: 'btn sm', 'aria-label': `${label} ${subject}`, 'data-unscoped': unscoped, onclick }, label);
+}
+
+/** @param {...import('../lib/dom.js').Child} buttons */
+function renderActions(...buttons) {
+  return h('td', { class: 'fit' }, h('div', { class: 'actions', 'data-needs': 'configure' }, buttons));
 }
 
 /** @param {BoardInfo} board */
 function renderRow(board) {
-  const renderButton = (/** @type {string} */ label, /** @type {(board: BoardInfo) => Promise<void>} */ action) =>
-    h('button', { class: 'btn sm', 'aria-label': `${label} ${board.title}`, onclick: () => action(board).catch(showErrorToast) }, label);
+  const { name, title, revision } = board;
+  const remove = () => confirmDelete(KIND, 'board', { name, revision, source: 'store', body: {} });
   return h('tr', {},
-    h('td', { class: 'wrap' }, h('a', { class: 'name', href: getPageUrl('board', { name: board.name }) }, board.title),
+    h('td', { class: 'wrap' }, h('a', { class: 'name', href: getPageUrl('board', { name }) }, title),
       board.problem && h('span', { class: 'sub tone crit' }, board.problem)),
-    h('td', { class: 'num' }, board.panels),
+    h('td', { class: 'num p2' }, board.panels),
     h('td', { class: 'p2 quiet' }, board.built_in ? 'Built in' : 'Saved'),
-    h('td', { class: 'fit' }, h('div', { class: 'actions', 'data-needs': 'configure', 'data-unscoped': true },
-      renderButton('Copy', create), !board.built_in && renderButton('Delete', remove))));
+    renderActions(
+      !board.built_in && renderButton('Delete', title, remove, true),
+      renderButton('Copy', title, () => create(board), true),
+      renderButton('Wall screen', title, async () => createWallLink(await get(`boards/${encodeURIComponent(name)}`)))));
 }
 
-initShell('boards', { title: 'Boards' });
+/** @param {import('../lib/config.js').ConfigEntry} entry */
+function renderWallRow(entry) {
+  return h('tr', {}, renderWallLinkCells(entry), renderActions(renderButton('Revoke', entry.name, () => revokeWallLink(entry))));
+}
+
+/** @param {AbortSignal} signal */
+async function load(signal) {
+  const [boards, links] = await Promise.all([get('boards', {}, signal), listEntries(WALLS_KIND)]);
+  find('tbody').replaceChildren(...boards.map(renderRow));
+  find('#walls tbody').replaceChildren(...links.map(renderWallRow));
+  find('#walls').hidden = links.length === 0;
+}
+
+initShell('boards');
 find('#add').addEventListener('click', () => create().catch(showErrorToast));
-const reload = poll(POLL_INTERVAL_MS, async signal => find('tbody').replaceChildren(...(await get('boards', {}, signal)).map(renderRow)));
+find('#import').addEventListener('click', () => importDashboard().catch(showErrorToast));
+const reload = poll(POLL_INTERVAL_MS, load);

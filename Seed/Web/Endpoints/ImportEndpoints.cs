@@ -1,0 +1,46 @@
+using ClusterMonitor.Seed.Auth;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http.Metadata;
+
+namespace ClusterMonitor.Seed.Web.Endpoints;
+
+/// <summary>Maps the endpoint that imports the files of other products.</summary>
+internal static class ImportEndpoints
+{
+    private static readonly TimeSpan ImportTimeout = TimeSpan.FromSeconds(55);
+
+    public static void Map(ApiRoutes routes) => routes.Post<ImportRequest, ImportReportDto>(
+        Permission.Configure,
+        "/import/{format}",
+        "Import files in the format grafana or prometheus-rules, and report on each entry",
+        ImportAsync).WithMetadata(new BodySizeLimit());
+
+    private static async Task<ImportReportDto> ImportAsync(ApiRequest request, ImportRequest body)
+    {
+        var import = new ImportConfig
+        {
+            Format = request.Name,
+            Name = body.Name ?? "",
+            DryRun = body.DryRun ?? false,
+            Files =
+            {
+                body.Files is { Count: > 0 } files && files.All(file => file is { Name: not null, Text: not null })
+                    ? files.Select(file => new ImportFile { Name = file.Name, Text = file.Text })
+                    : throw new UserError("\"files\" must be a list of objects with \"name\" and \"text\""),
+            },
+        };
+        if (import.Files.Sum(file => Encoding.UTF8.GetByteCount(file.Text)) > ImportRequest.MaxTotalBytes)
+        {
+            throw new UserError($"the files exceed {ImportRequest.MaxTotalBytes >> 20} MiB in total");
+        }
+
+        var report = await request.AskAsync<ImportReport>(import, ImportTimeout).ConfigureAwait(false);
+        return new ImportReportDto(report.Entries.Select(ImportedEntryDto.From), report.Warnings);
+    }
+
+    /// <summary>Leaves room for escaping the files as JSON strings.</summary>
+    private sealed class BodySizeLimit : IRequestSizeLimitMetadata
+    {
+        public long? MaxRequestBodySize => 2 * ImportRequest.MaxTotalBytes;
+    }
+}

@@ -1,0 +1,117 @@
+// The dialog that imports the files of another product. It shows the report of a dry run before anything is saved.
+import { post } from './api.js';
+import { h, setText } from './dom.js';
+import { FieldError, readFields, renderField } from './fields.js';
+import { openDialog, runFormAction } from './form.js';
+import { pluralize } from './format.js';
+
+/**
+ * @typedef {object} ImportedEntry
+ * @property {string} name
+ * @property {string} source
+ * @property {'working' | 'no-data' | 'unsupported'} status
+ * @property {'created' | 'updated' | 'unchanged' | 'skipped'} change
+ * @property {string | null} reason
+ * @property {string[]} missing_metrics
+ * @property {string[]} notes
+ */
+
+/**
+ * @typedef {object} ImportOptions
+ * @property {string} format The format as `clustermonitor import` names it.
+ * @property {string} title
+ * @property {string} hint Explains how to export the file.
+ * @property {string} accept The file name extensions.
+ * @property {boolean} [multiple] Whether several files can be imported together.
+ * @property {boolean} [named] Whether the file becomes a single entry whose name the user can choose.
+ */
+
+/** The limit of the API. */
+const MAX_TOTAL_BYTES = 2 * 1024 * 1024;
+const STATUSES = { 'working': ['ok', 'Ready'], 'no-data': ['warn', 'Some metrics have no data'], 'unsupported': ['crit', 'Not supported'] };
+const CHANGES = {
+  created: 'will be created', updated: 'exists and will be replaced', unchanged: 'is unchanged', skipped: 'will be skipped',
+};
+
+/**
+ * @param {string} summary
+ * @param {string[]} items
+ * @param {boolean} open
+ */
+function renderDetails(summary, items, open) {
+  return items.length > 0 && h('details', { open }, h('summary', {}, summary), h('ul', {}, items.map(item => h('li', {}, item))));
+}
+
+/**
+ * @param {ImportedEntry} entry
+ * @param {boolean} open
+ */
+function renderEntry({ name, source, status, change, reason, missing_metrics: metrics, notes }, open) {
+  const [tone, label] = STATUSES[status];
+  return h('div', { class: 'stack tight' },
+    h('p', {}, h('b', {}, name), ` ${CHANGES[change]}. `, h('span', { class: `status ${tone}` }, label)),
+    reason && h('p', { class: 'tone crit' }, `${source}: ${reason}`),
+    renderDetails(`${pluralize(metrics.length, 'metric')} that no node reports`, metrics, false),
+    renderDetails(pluralize(notes.length, 'difference'), notes, open));
+}
+
+/**
+ * @param {ImportOptions} options
+ * @returns {Promise<ImportedEntry[]>} The entries that were imported, which are none if the user canceled.
+ */
+export async function openImportDialog({ format, title, hint, accept, multiple = false, named = false }) {
+  const fileField = renderField({ path: 'files', label: multiple ? 'Files' : 'File', hint });
+  const input = Object.assign(/** @type {HTMLInputElement} */ (fileField.querySelector('input')), { type: 'file', accept, multiple });
+  const nameField = named && renderField({ path: 'name', label: 'Name', placeholder: 'Derived from the file' });
+  const report = h('div', { class: 'import-report stack', 'aria-live': 'polite' });
+  const getName = () => nameField ? readFields(nameField).name : undefined;
+  const getInput = () => JSON.stringify([getName(), [...input.files ?? []].map(file => [file.name, file.size, file.lastModified])]);
+
+  /** @type {ImportedEntry[]} */
+  let imported = [];
+  let previewedInput = '';
+
+  /** @param {boolean} isDryRun */
+  async function send(isDryRun) {
+    const chosen = [...input.files ?? []];
+    if (chosen.length === 0 || chosen.reduce((sum, file) => sum + file.size, 0) > MAX_TOTAL_BYTES) {
+      throw new FieldError('files', chosen.length === 0 ? 'Choose a file.' : 'The upload exceeds the limit of 2 MiB.');
+    }
+    const files = await Promise.all(chosen.map(async file => ({ name: file.name, text: await file.text() })));
+    return /** @type {{ entries: ImportedEntry[], warnings: string[] }} */ (
+      await post(`import/${format}`, { files, name: getName(), dry_run: isDryRun }));
+  }
+
+  async function preview() {
+    const current = getInput();
+    previewedInput = '';
+    setText(report, 'Checking…');
+    const { entries, warnings } = await send(true).finally(() => report.replaceChildren());
+    report.append(...warnings.map(warning => h('p', { class: 'notice warn' }, warning)),
+      ...entries.map(entry => renderEntry(entry, entries.length === 1)),
+      h('p', { class: 'hint' }, 'This is a dry run. Nothing has been changed yet.'));
+    previewedInput = current;
+  }
+
+  input.addEventListener('change', () => runFormAction(/** @type {HTMLFormElement} */ (input.form), preview));
+  await openDialog({
+    title,
+    wide: true,
+    submitLabel: 'Import',
+    content: [fileField, nameField, report],
+    submit: async () => {
+      // Another name can replace another entry, so the user must see its report first.
+      if (previewedInput !== getInput()) {
+        await preview();
+        return false;
+      }
+      const { entries } = await send(false);
+      imported = entries.filter(entry => entry.change !== 'skipped');
+      if (imported.length === 0) {
+        throw new Error(`Nothing was imported${entries[0]?.reason ? `: ${entries[0].reason}` : '.'}`);
+      }
+      return true;
+    },
+  });
+  return imported;
+}

@@ -1,0 +1,59 @@
+using System.CommandLine;
+using ClusterMonitor.Tui.Forms.Boards;
+using static ClusterMonitor.Tui.Commands.Access.AccessCommands;
+
+namespace ClusterMonitor.Tui.Commands;
+
+/// <summary>Implements <c>clustermonitor wall</c>.</summary>
+internal static class WallCommands
+{
+    public static void AddTo(ProgramCommand group)
+    {
+        ConfigureCreate(group.AddCommand("create", "Print a link that shows one board without signing in"));
+        AddList(
+            group,
+            "List wall links",
+            async run => (await AskAsync<ConfigList>(run, new ListConfig { Kind = WallLinkDto.Kind }).ConfigureAwait(false)).Items
+                .Select(WallLinkDto.From),
+            ["NAME", "BOARD", "RANGE", "VARIABLES", "SCOPE", "AUTHOR"],
+            link =>
+            [
+                link.Name, link.Problem is null ? link.Board : $"{link.Board} (deleted)", link.Range,
+                string.Join(' ', link.Variables.DefaultIfEmpty("-")), AccountEntry.FormatScope(link.Scope), link.Author,
+            ]);
+        AddWithArgument(
+            group.AddCommand("revoke", "Revoke a wall link immediately"),
+            "NAME",
+            "Name, as shown by `clustermonitor wall list`",
+            async (run, name) =>
+            {
+                await ChangeAsync(run, new DeleteConfig { Kind = WallLinkDto.Kind, Name = name, Who = GetUserName(run) })
+                    .ConfigureAwait(false);
+                return await run.PrintAsync($"Revoked wall link {name}").ConfigureAwait(false);
+            });
+    }
+
+    private static void ConfigureCreate(ProgramCommand command)
+    {
+        var board = new Argument<string>("BOARD") { Description = "Name, as shown by `clustermonitor board list`" };
+        board.Validators.Add(OptionValidators.CreateValidator("BOARD", OptionValidators.ValidateNotEmpty));
+        var name = new Option<string>("--name") { HelpName = "NAME", Description = "Name of the link, such as lobby [default: BOARD]" }
+            .WithValidator(OptionValidators.ValidateNodeName);
+        var since = new Option<string>("--since") { HelpName = "DURATION", Description = "The period to show [default: 1h]" }
+            .WithValidator(OptionValidators.ValidateDuration);
+        var variables = new Option<string[]>("--var") { HelpName = "NAME=VALUE", Description = "Value of a variable (repeatable)" };
+        command.Add(board, name, since, variables);
+        command.SetHandler(async run =>
+        {
+            var arguments = run.Arguments;
+            var boardName = arguments.GetRequiredValue(board);
+            var request = WallLinkForm.CreateRequest(
+                arguments.GetValue(name) ?? boardName, boardName, arguments.GetValue(since) ?? "1h", arguments.GetValue(variables) ?? []);
+            request.Who = GetUserName(run);
+            var url = (await ChangeAsync(run, request).ConfigureAwait(false)).GeneratedSecret;
+            await run.PrintAsync(url).ConfigureAwait(false);
+            PrintNote(run, WallLinkDto.DescribeUrl(url));
+            return ExitCodes.Success;
+        });
+    }
+}
