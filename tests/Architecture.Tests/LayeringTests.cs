@@ -53,7 +53,7 @@ public sealed class LayeringTests
         ("Seed.Certificates", "Common Storage Auth Nodes Api"),
         ("Seed.Clustering.Sharding", "Common Storage Metrics Membership Nodes Fleet"),
         ("Seed.Configuration",
-            "Common Maintenance Notifications Alerts Certificates Storage Auth Configuration.Store Checks PromQL Boards"),
+            "Common Maintenance Notifications Alerts Certificates Storage Auth Auth.Accounts Configuration.Store Checks PromQL Boards"),
         ("Seed.Web", "Common Outbound PromQL Notifications Storage Storage.Legacy Auth Audit Auth.Accounts "
             + "Configuration.Store Reports Configuration Configuration.Shared"),
         ("Seed.Storage.Backup", "Common Storage Metrics Certificates Clustering.Sharding Audit Configuration.Store"),
