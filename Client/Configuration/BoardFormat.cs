@@ -9,6 +9,9 @@ internal static class BoardFormat
     public const string Value = "value";
     public const string Bars = "bars";
     public const string Table = "table";
+    public const string NodeVariable = "node";
+    public const string ApplicationVariable = "application";
+    public const string DevicesBoard = "devices";
     public const int GridColumns = 24;
 
     /// <summary>The maximum number of panels that one request evaluates, which keeps the response below the message size limit.</summary>

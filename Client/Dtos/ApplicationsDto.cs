@@ -29,5 +29,10 @@ internal readonly struct ApplicationDto(WorkloadLine line, IEnumerable<MetricDto
     public bool Trouble => line.InTrouble;
     public string? Message => Json.NullIfEmpty(_info.Message);
     public string? Setup => Json.NullIfEmpty(_info.Setup);
+    public string? Board => Json.NullIfEmpty(line.Board);
+    public IEnumerable<KeyFigureDto> Figures => line.Figures.Select(f => new KeyFigureDto(f.Title, f.Text, Json.NullIfEmpty(f.Level)));
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public IEnumerable<MetricDto>? Metrics => metrics;
 }
+
+/// <param name="Text">The value with its unit.</param>
+internal sealed record KeyFigureDto(string Title, string Text, string? Level);

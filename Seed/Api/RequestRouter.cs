@@ -1,5 +1,6 @@
 using ClusterMonitor.Seed.Actions;
 using ClusterMonitor.Seed.Api.Scopes;
+using ClusterMonitor.Seed.Boards;
 using ClusterMonitor.Seed.Changes;
 using ClusterMonitor.Seed.Fleet;
 using ClusterMonitor.Seed.Metrics.Query;
@@ -42,8 +43,9 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
         var history = dependencies.History;
         var processes = Context.ActorOf(Props.Create(() => new ProcessQueryHandler(nodes, history)), "processes");
         var localNodeName = dependencies.LocalNodeName;
+        var boards = new ApplicationBoardService(new BoardQuerySender(Self).SendAsync, dependencies.Clock);
         var workloads = Context.ActorOf(
-            Props.Create(() => new WorkloadQueryHandler(nodes, membership, localNodeName, dependencies.Clock)), "workloads");
+            Props.Create(() => new WorkloadQueryHandler(nodes, membership, boards, localNodeName, dependencies.Clock)), "workloads");
         Receive<DashboardHello>(HandleHello);
         Receive<SeedsKnown>(known => _seeds = known);
         Receive<ScopeQuery>(q => ScopeResolver.ResolveAsync(q, dependencies.Fleet, dependencies.Checks).PipeTo(Sender, Self));

@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Boards;
 using ClusterMonitor.Seed.Nodes;
 
 namespace ClusterMonitor.Seed.Api;
@@ -13,13 +14,16 @@ internal sealed class WorkloadQueryHandler : ReceiveActor
 
     private readonly IActorRef _nodes;
     private readonly IActorRef _membership;
+    private readonly ApplicationBoardService _boards;
     private readonly TimeProvider _clock;
 
     /// <param name="localNodeName">The name of the seed's own node, used for job reports that do not specify a node.</param>
-    public WorkloadQueryHandler(IActorRef nodes, IActorRef membership, string localNodeName, TimeProvider clock)
+    public WorkloadQueryHandler(
+        IActorRef nodes, IActorRef membership, ApplicationBoardService boards, string localNodeName, TimeProvider clock)
     {
         _nodes = nodes;
         _membership = membership;
+        _boards = boards;
         _clock = clock;
         Receive<ReportJob>(report => ReportJobAsync(report, localNodeName).PipeTo(
             Sender, Self, failure: e => new QueryRefused { Text = $"failed to report the job: {e.Message}" }));
@@ -55,6 +59,17 @@ internal sealed class WorkloadQueryHandler : ReceiveActor
     }
 
     private async Task<IMessage> HandleQueryAsync(WorkloadsQuery query)
+    {
+        var response = await ListAsync(query).ConfigureAwait(false);
+        if (response is WorkloadList { Workloads: [var first, ..] } list)
+        {
+            await _boards.DescribeAsync(list.Workloads, query.Node.Length > 0 ? first.Node : "", query.Scope).ConfigureAwait(false);
+        }
+
+        return response;
+    }
+
+    private async Task<IMessage> ListAsync(WorkloadsQuery query)
     {
         var allNodes = new ScopeMatcher(query.Scope).Filter(await GetNodesAsync().ConfigureAwait(false));
         if (query.Node.Length == 0)

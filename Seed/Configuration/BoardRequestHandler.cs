@@ -13,18 +13,19 @@ internal sealed class BoardRequestHandler
 
     private readonly ConcurrentDictionary<string, Board> _parsed = new(StringComparer.Ordinal);
     private readonly ConfigService _service;
-    private readonly ICanTell _router;
     private readonly TimeProvider _time;
     private readonly BoardEvaluator _evaluator;
+    private readonly ApplicationBoardService _applications;
     private readonly MetricExplorer _explorer;
 
     public BoardRequestHandler(ConfigService service, ICanTell router, TimeProvider time)
     {
         _service = service;
-        _router = router;
         _time = time;
-        _evaluator = new BoardEvaluator(SendAsync, time);
-        _explorer = new MetricExplorer(_evaluator, SendAsync, time);
+        var sender = new BoardQuerySender(router);
+        _evaluator = new BoardEvaluator(sender.SendAsync, time);
+        _applications = new ApplicationBoardService(sender.SendAsync, time);
+        _explorer = new MetricExplorer(_evaluator, sender.SendAsync, time);
     }
 
     public async Task<IMessage> HandleAsync(BoardQuery query)
@@ -39,8 +40,13 @@ internal sealed class BoardRequestHandler
             return await ListAsync(query.Scope).ConfigureAwait(false);
         }
 
-        var item = _service.Get(BoardFormat.Kind, query.Name);
-        var board = Read(item);
+        var isEndpoint = query.Name == EndpointBoard.Name;
+        var item = isEndpoint
+            ? new ConfigItem { Name = query.Name, Source = ConfigItemSource.Default }
+            : _service.Get(BoardFormat.Kind, query.Name);
+        var board = isEndpoint ? await _applications.CreateEndpointBoardAsync(query).ConfigureAwait(false)
+            : item.Source == ConfigItemSource.Default ? await AdaptAsync(Read(item), query).ConfigureAwait(false)
+            : Read(item);
         var frame = await _evaluator.EvaluateAsync(board, query).ConfigureAwait(false);
         frame.Board = Describe(item, board);
         return frame;
@@ -62,6 +68,18 @@ internal sealed class BoardRequestHandler
         PanelCount = board.Panels.Count(panel => panel.Type != BoardFormat.Heading),
         Revision = item.Revision,
     };
+
+    /// <summary>A variable with a single value defaults to its first option, which is known only after an evaluation.</summary>
+    private async Task<Board> AdaptAsync(Board board, BoardQuery query)
+    {
+        if (query.Variables.Count == 0 && board.Variables.Any(variable => !variable.IsMultiple))
+        {
+            var frame = await _evaluator.EvaluateAsync(board with { Panels = [] }, query).ConfigureAwait(false);
+            query = new BoardQuery(query) { Variables = { frame.Variables } };
+        }
+
+        return await _applications.AdaptAsync(board, query).ConfigureAwait(false);
+    }
 
     private async Task<BoardFrame> ListAsync(ResolvedScope? scope)
     {
@@ -95,24 +113,5 @@ internal sealed class BoardRequestHandler
         }
 
         return _parsed.GetOrAdd($"{item.Name} {item.Revision}", _ => Board.Read(item.Name, HoconReader.Read(item.Body, item.Name)));
-    }
-
-    private async Task<PromQLResult> SendAsync(PromQLRequest request)
-    {
-        try
-        {
-            return await PromQLResults.RequestAsync(new PromQLRequest(request) { IsLocal = true }, AskAsync).ConfigureAwait(false);
-        }
-        catch (Exception e) when (e is UserError or AskTimeoutException)
-        {
-            var text = e is UserError ? e.Message : "the seed is busy; try again later";
-            return new PromQLResult { Error = new PromQLError { Type = PromQLResults.Unavailable, Text = text } };
-        }
-
-        async Task<IPromQLResponse> AskAsync(IMessage message)
-        {
-            var response = await _router.Ask<object>(message, PromQLResults.RequestTimeout).ConfigureAwait(false);
-            return response as IPromQLResponse ?? throw new UserError((response as QueryRefused)?.Text ?? "unexpected response");
-        }
     }
 }

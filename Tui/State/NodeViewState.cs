@@ -28,6 +28,8 @@ internal sealed class NodeViewState
     public IReadOnlyList<ChartDefinition> Charts { get; set; }
 
     public IReadOnlyList<ChartSeries> Series { get; }
+    public int RangeIndex => _rangeIndex;
+
     public ChartRange Range => ChartRange.All[_rangeIndex];
     public NodeDetail? Detail { get; private set; }
     public NodeDetailMetrics? Metrics => HistoricalMetrics ?? _metrics;

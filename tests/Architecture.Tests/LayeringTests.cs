@@ -49,7 +49,7 @@ public sealed class LayeringTests
         ("Seed.Reports", "Common Metrics Notifications Alerts"),
         ("Seed.Boards", "PromQL Alerts"),
         ("Seed.Actions", "Common Nodes Fleet"),
-        ("Seed.Api", "Changes Common PromQL Storage Auth Audit Metrics Alerts Membership Nodes Fleet Actions Configuration.Store"),
+        ("Seed.Api", "Boards Changes Common PromQL Storage Auth Audit Metrics Alerts Membership Nodes Fleet Actions Configuration.Store"),
         ("Seed.Certificates", "Common Storage Auth Nodes Api"),
         ("Seed.Clustering.Sharding", "Common Storage Metrics Membership Nodes Fleet"),
         ("Seed.Configuration",

@@ -25,6 +25,7 @@ public sealed class ApplicationTests : WebUiTestBase
 
         await NavigateAsync("containers?kind=applications");
         await WaitForTextAsync("#workloads .status.ok", "OK");
+        await WaitForTextAsync("#workloads .figures", "Clients 1");
         await WaitForTextAsync("h1", "1 of 2 applications needs attention");
         var applications = JsonNode.Parse(await FetchAsync("api/v1/applications?node=db-1"))!["applications"]!.AsArray();
         Assert.Equal(
@@ -40,14 +41,14 @@ public sealed class ApplicationTests : WebUiTestBase
         await Page.SetViewportAsync(new() { Width = 1280, Height = 800 });
 
         await ClickButtonAsync("cache");
-        await WaitForTextAsync("#device-charts figcaption", "redis.clients.connected");
+        await WaitForTextAsync("#panels", "Hit ratio");
         await WaitForExpressionAsync("document.querySelectorAll('#workload-table tbody tr').length === 1");
         await ClickAsync("#tabs [href='#applications']");
         await WaitForTextAsync("#workload-table .command", "Copy");
 
         // Charts load only near the viewport, and the table and alerts above them can push them out of it.
-        await Page.EvaluateExpressionAsync("document.querySelector('#device-charts').scrollIntoView()");
-        await WaitForExpressionAsync("document.querySelector('#device-charts [aria-busy=false]')");
+        await Page.EvaluateExpressionAsync("document.querySelector('#panels').scrollIntoView()");
+        await WaitForTextAsync("#panels > :nth-child(2) .values", "B");
         await AssertAccessibleAsync();
 
         var metrics = await Wait.ForAsync(

@@ -60,6 +60,15 @@ public sealed class BoardsBrowserTests : WebUiTestBase
         await Page.EvaluateExpressionAsync("document.querySelector('#panels > :last-child').scrollIntoView()");
         await WaitForTextAsync("#panels > :last-child", "42");
 
+        await ClickButtonAsync("Edit panels");
+        await ClickAsync("#panels > :last-child .edit:nth-child(2)");
+        await WaitForTextAsync("#panels > :nth-last-child(2)", "<i>Answer</i>");
+
+        await ClickAsync("#panels .plot");
+        await WaitForExpressionAsync("/node\\?name=.*at=.*#processes/.test(document.querySelector('.moment a')?.href)");
+        await ClickButtonAsync("What changed");
+        await WaitForTextAsync("dialog", "What changed");
+
         Assert.Matches(@"(?s)<i>Answer</i>.*\b42\b", await Fleet.RunSeedCommandAsync("--unified-cli", "board", "show", "mine"));
     }
 }

@@ -20,7 +20,8 @@ public sealed class DevicePageTests : WebUiTestBase
         await WaitForTextAsync("#ports tr:first-child:has(.status.crit)", "uplink");
         await WaitForExpressionAsync("document.querySelector('#processes').hidden && !document.querySelector('#check-link').hidden");
         await WaitForTextAsync("#collector-messages:not([hidden])", "ifName and ifDescr are missing");
-        await WaitForExpressionAsync("/Memory\\s*[1-9]/.test(document.querySelector('#charts').textContent)");
+        await WaitForTextAsync("#panels", "Memory used");
+        await WaitForExpressionAsync("!document.querySelector('#panels').textContent.includes('Battery')");
         await WaitForTextAsync("#coverage:not([hidden])", "not found: temperature");
         await AssertAccessibleAsync();
 

@@ -6,20 +6,13 @@ namespace ClusterMonitor.Seed.Configuration.Kinds;
 
 internal sealed class BoardsKind : IConfigKind
 {
-    private static readonly Lazy<Dictionary<string, HoconObject>> BuiltIn = new(() =>
-    {
-        using var reader = new StreamReader(typeof(BoardsKind).Assembly.GetManifestResourceStream("boards.conf")!);
-        return ((HoconObject)HoconReader.Read(reader.ReadToEnd(), "boards.conf").Find([BoardFormat.Kind])!).Fields
-            .ToDictionary(field => field.Key, field => (HoconObject)field.Value, StringComparer.Ordinal);
-    });
-
     public string Name => BoardFormat.Kind;
 
     public Permission ReadPermission => Permission.Read;
 
     public Permission WritePermission => Permission.Configure;
 
-    public IReadOnlyDictionary<string, HoconObject> DefaultEntries => BuiltIn.Value;
+    public IReadOnlyDictionary<string, HoconObject> DefaultEntries => BuiltInBoards.Definitions;
 
     public IReadOnlyDictionary<string, HoconObject> GetFileEntries(ConfigSnapshot snapshot) =>
         ImmutableDictionary<string, HoconObject>.Empty;

@@ -2,16 +2,20 @@ using ClusterMonitor.Tui.Fleet;
 using ClusterMonitor.Tui.Forms;
 using ClusterMonitor.Tui.Forms.Boards;
 using ClusterMonitor.Tui.Forms.Config;
+using ClusterMonitor.Tui.Views.Changes;
+using ClusterMonitor.Tui.Views.Processes;
 
 namespace ClusterMonitor.Tui.Views.Boards;
 
-/// <summary>Shows one board. Only the panels on the screen are evaluated.</summary>
+/// <summary>Shows one board, also as a preview in another view. Only the panels on the screen are evaluated.</summary>
 internal sealed class BoardView : IView
 {
     private readonly HashSet<int> _toggledHeadings = [];
     private readonly List<BoardVariable> _selections = [];
+    private readonly ChartCursor _cursor = new();
     private string _name = "fleet";
     private int _rangeIndex = ChartRange.All.Index().First(range => range.Item.Name == "1h").Index;
+    private (string Node, string? Application)? _instance;
     private BoardFrame? _frame;
     private string _frameKey = "";
     private string _error = "";
@@ -26,25 +30,36 @@ internal sealed class BoardView : IView
     public BoardView() => Keys = new KeyMap
     {
         {
-            "select a panel",
+            "select a panel, or move the cursor of an enlarged chart",
             new KeyboardShortcut(
                 "←→ ↑↓",
                 "",
                 0,
-                (Key.CursorLeft, _ => Select(-1)),
-                (Key.CursorRight, _ => Select(1)),
+                (Key.CursorLeft, _ => Move(-1)),
+                (Key.CursorRight, _ => Move(1)),
                 (Key.CursorUp, _ => SelectRow(-1)),
                 (Key.CursorDown, _ => SelectRow(1)))
         },
         { "enlarge the panel, or fold a heading", new KeyboardShortcut(Key.Enter, "enlarge", 1, _ => Activate()) },
         { "choose nodes or other variables", new KeyboardShortcut('v', "variables", 2, _ => ChooseVariable()) { ShortLabel = "vars" } },
         { "", KeyboardShortcut.ForZoom((_, offset) => ZoomTo(_rangeIndex + offset), 3) },
-        { "add a panel after this one", CreateEditKey('N', "add", 4, (item, _) => new PanelForm(item, _selected + 1, isNew: true)) },
-        { "edit the panel", CreateEditKey('E', "edit", 5, (item, panel) => panel is null ? null : new PanelForm(item, _selected, false)) },
-        { "remove the panel", CreateEditKey('D', "remove", 6, (item, panel) => panel is null ? null : PanelForm.Remove(item, _selected)) },
+        {
+            "show the processes at the cursor",
+            new KeyboardShortcut('p', "processes", 4, state => Investigate(state, OpenProcesses)) { ShortLabel = "procs" }
+        },
+        {
+            "show what changed before the cursor",
+            new KeyboardShortcut('W', "what changed", 4, state => Investigate(state, (s, id) => ChangesView.Open(s, id, alert: null)))
+            {
+                ShortLabel = "changes",
+            }
+        },
+        { "add a panel after this one", CreateEditKey('N', "add", 5, (item, _) => new PanelForm(item, _selected + 1, isNew: true)) },
+        { "edit the panel", CreateEditKey('E', "edit", 6, (item, panel) => panel is null ? null : new PanelForm(item, _selected, false)) },
+        { "remove the panel", CreateEditKey('D', "remove", 7, (item, panel) => panel is null ? null : PanelForm.Remove(item, _selected)) },
         {
             "create a link that shows the board on a wall screen",
-            ConfigKeys.Create('S', "wall screen", 9, () => _frame?.Board.Name, (state, name) =>
+            ConfigKeys.Create('S', "wall screen", 9, () => _frame?.Board is { Revision.Length: > 0 } info ? info.Name : null, (state, name) =>
                 state.Form = new WallLinkForm(name, ChartRange.All[_rangeIndex].Name, _frame!.Variables))
         },
         { "", CommonKeys.CreateBackKey(() => _isEnlarged, () => _isEnlarged = false) },
@@ -60,6 +75,22 @@ internal sealed class BoardView : IView
 
     private BoardPanel? SelectedPanel => _frame?.Panels.ElementAtOrDefault(_selected);
 
+    /// <summary>Gets the lines that the cursor moves along, or null if no chart is enlarged.</summary>
+    private PanelData? CursorData =>
+        _isEnlarged && SelectedPanel is { Type: BoardFormat.Line, Data: { Error: "", Series.Count: > 0 } data } ? data : null;
+
+    /// <summary>Gets whether the seed has sent a board with panels.</summary>
+    public bool HasPanels => _frame is { Panels.Count: > 0 };
+
+    /// <summary>Opens the board of a device or an application.</summary>
+    public static void Open(AppState state, string name, string node, string? application = null)
+    {
+        var view = state.Views.OfType<BoardView>().First();
+        view.SelectInstance(name, node, application);
+        view._isEnlarged = false;
+        state.Show(view);
+    }
+
     public static string FormatVariables(BoardFrame frame) => string.Join(
         "   ", frame.Variables.Select(v => $"{v.Name}: {string.Join(", ", v.Selected.DefaultIfEmpty(v.Multiple ? "all" : "none"))}"));
 
@@ -69,19 +100,25 @@ internal sealed class BoardView : IView
 
     public string? ApplyArgument(AppState state, string argument)
     {
-        if (argument != _name)
+        if (argument != _name || _instance is not null)
         {
-            _name = argument;
-            _frame = null;
-            _error = "";
-            _visible = [];
-            _selected = 0;
-            _selections.Clear();
-            _toggledHeadings.Clear();
+            Reset(argument);
         }
 
         _isEnlarged = false;
         return null;
+    }
+
+    /// <summary>Selects the board of a device or an application.</summary>
+    public void SelectInstance(string name, string node, string? application = null)
+    {
+        if (name != _name || _instance != (node, application))
+        {
+            Reset(name);
+            _instance = (node, application);
+            _selections.Add(new BoardVariable { Name = BoardFormat.NodeVariable, Selected = { node } });
+            _selections.AddRange(application is null ? [] : [new() { Name = BoardFormat.ApplicationVariable, Selected = { application } }]);
+        }
     }
 
     public void ZoomTo(int rangeIndex) => _rangeIndex = Math.Clamp(rangeIndex, 0, ChartRange.All.Count - 1);
@@ -92,6 +129,7 @@ internal sealed class BoardView : IView
     public IEnumerable<SeedRequest> GetRequests(AppState state)
     {
         var name = _name;
+        var instance = _instance;
         var toMs = state.Clock.ViewTimeMs;
         var query = new BoardQuery
         {
@@ -103,7 +141,7 @@ internal sealed class BoardView : IView
             Variables = { _selections },
         };
         var key = $"board {name} {_rangeIndex} {state.Clock.SelectedTimeMs} {state.CompletedCommandCount} {query.Variables}";
-        yield return new SeedRequest($"{key} {query.Panels}", query, response => Apply(name, key, response))
+        yield return new SeedRequest($"{key} {query.Panels}", query, response => Apply((name, instance), key, response))
         {
             Interval = TimeSpan.FromMilliseconds(state.TimeTravel.IsActive ? 60_000 : _frame?.RefreshMs ?? 5_000),
             Timeout = _frame is null ? TimeSpan.FromSeconds(10) : PromQLResults.RequestTimeout,
@@ -130,6 +168,10 @@ internal sealed class BoardView : IView
         {
             SelectRow(Math.Sign(mouse.WheelDelta));
         }
+        else if (CursorData is { } data && _cursor.TryMoveTo(_frame!, data, x, mouse.ScreenPosition.Y))
+        {
+            return;
+        }
         else if (_isEnlarged || _slots.Exists(slot => slot.Index == _selected && slot.Area.Contains(x, y)))
         {
             Activate();
@@ -152,23 +194,104 @@ internal sealed class BoardView : IView
         {
             var text = _error.Length > 0 ? _error
                 : _frame is null ? $"loading {theme.Ellipsis}"
+                : _frame.Board.IsBuiltIn ? "no metrics have been reported"
                 : state.IsOperator ? "this board has no panels; press N to add one" : "this board has no panels";
             _visible = [];
             Panel.DrawMessage(screen, Panel.Draw(screen, area, theme, GetTitle(state)), text, theme);
             return;
         }
 
-        var range = ChartRange.All[_rangeIndex];
-        var status = _error.Length > 0 ? $"not updated: {_error}" : $"last {range.Name}   {FormatVariables(frame)}";
+        _cursor.TimeMs = _isEnlarged ? _cursor.TimeMs : null;
+        var status = _error.Length > 0 ? $"not updated: {_error}"
+            : CursorData is not null ? FormatCursor(state.Clock, theme)
+            : $"last {ChartRange.All[_rangeIndex].Name}   {FormatVariables(frame)}";
         screen.DrawField(area.X + 1, area.Y, status, area.Width - 2, new Style(_error.Length > 0 ? theme.Error : theme.Muted));
+        var body = area.SplitTop(1).Below;
+        DrawPanels(CreateRenderer(screen, state, theme), body, frame, showsSelection: true);
+        if (CursorData is { } lines)
+        {
+            _cursor.Draw(screen, body, frame, lines, theme);
+        }
+    }
+
+    /// <summary>Draws the first panels without a selection, or nothing if the board has none.</summary>
+    public void DrawPreview(Screen screen, Rect area, AppState state, Theme theme)
+    {
+        if (_frame is { Panels.Count: > 0 } frame)
+        {
+            DrawPanels(CreateRenderer(screen, state, theme), area, frame, showsSelection: false);
+        }
+        else
+        {
+            screen.DrawField(area.X + 1, area.Y, _error, area.Height > 0 ? area.Width - 2 : 0, new Style(theme.Error));
+        }
+    }
+
+    private static void OpenProcesses(AppState state, string nodeId)
+    {
+        state.Nodes.Select(nodeId);
+        state.Node.Open(nodeId);
+        state.ShowView<ProcessesView>();
+    }
+
+    private void Reset(string name)
+    {
+        _name = name;
+        _instance = null;
+        _frame = null;
+        _error = "";
+        _visible = [];
+        _selected = 0;
+        _selections.Clear();
+        _toggledHeadings.Clear();
+    }
+
+    private string FormatCursor(Clock clock, Theme theme) => _cursor.TimeMs is { } timeMs
+        ? $"last {ChartRange.All[_rangeIndex].Name}   cursor at {clock.FormatTimestamp(timeMs, stackalloc char[Quantity.BufferSize])}"
+        : $"last {ChartRange.All[_rangeIndex].Name}   {(theme.Tier == GlyphTier.Ascii ? "Left and Right" : "←→")} move the cursor";
+
+    /// <summary>Opens a view at the time of the cursor. If the panel covers several nodes, the user chooses one.</summary>
+    private void Investigate(AppState state, Action<AppState, string> open)
+    {
+        var variable = _frame?.Variables.FirstOrDefault(v => v.Name == BoardFormat.NodeVariable);
+        List<string> nodes = SelectedPanel?.Data is { } data ? _cursor.RankNodes(_frame!, data) : [];
+        nodes = nodes.Count > 0 ? nodes
+            : variable is null ? [.. state.LiveFleet.Rows.Select(row => row.Name)]
+            : [.. variable.Selected.Count > 0 ? variable.Selected : variable.Options];
+        if (nodes.Count > 1)
+        {
+            _picker = new OptionPicker("node", nodes, isMultiple: false, OpenNode);
+        }
+        else
+        {
+            OpenNode(nodes);
+        }
+
+        void OpenNode(List<string>? chosen)
+        {
+            _picker = null;
+            if (chosen is [var name] && state.LiveFleet.FindByName(name) is { } node)
+            {
+                state.SeekTo(_cursor.TimeMs ?? state.TimeTravel.SelectedTimeMs ?? long.MaxValue);
+                open(state, node.Id);
+            }
+            else if (chosen is not null)
+            {
+                state.Notice = ("this panel does not belong to a monitored node", false);
+            }
+        }
+    }
+
+    private PanelRenderer CreateRenderer(Screen screen, AppState state, Theme theme)
+    {
         var endLabel = state.Clock.SelectedTimeMs is { } timeMs
             ? state.Clock.FormatShortTime(timeMs, stackalloc char[Quantity.BufferSize]).ToString()
             : "now";
-        var renderer = new PanelRenderer(screen, theme, range.Span, endLabel) { IsStale = state.IsStale || _error.Length > 0 };
-        DrawPanels(renderer, area.SplitTop(1).Below, frame);
+        var range = ChartRange.All[_rangeIndex];
+        return new PanelRenderer(screen, theme, range.Span, endLabel) { IsStale = state.IsStale || _error.Length > 0 };
     }
 
-    private void DrawPanels(PanelRenderer renderer, Rect area, BoardFrame frame)
+    private void DrawPanels(PanelRenderer renderer, Rect area, BoardFrame frame, bool showsSelection)
     {
         const int MinPartialHeight = 5;
         _slots = BoardLayout.Arrange(frame.Panels, area.Width, IsFolded);
@@ -190,16 +313,18 @@ internal sealed class BoardView : IView
         _visible = [.. indexes.Take(BoardFormat.MaxPanelsPerRequest)];
         foreach (var (index, slot) in shown)
         {
-            renderer.Draw(slot.SplitTop(area.Bottom - slot.Y).Top, frame.Panels[index], index == _selected, IsFolded(index));
+            var isSelected = showsSelection && index == _selected;
+            var panel = CursorData is null ? frame.Panels[index] : _cursor.ApplyToLegend(frame, frame.Panels[index]);
+            renderer.Draw(slot.SplitTop(area.Bottom - slot.Y).Top, panel, isSelected, IsFolded(index));
         }
     }
 
     private bool IsFolded(int index) => _frame!.Panels[index].Folded != _toggledHeadings.Contains(index);
 
     /// <param name="key">Identifies the range and variables. Panels that were not requested keep their data if it is unchanged.</param>
-    private void Apply(string name, string key, object response)
+    private void Apply((string, (string, string?)?) source, string key, object response)
     {
-        if (name != _name)
+        if (source != (_name, _instance))
         {
             return;
         }
@@ -208,7 +333,7 @@ internal sealed class BoardView : IView
         if (response is BoardFrame frame)
         {
             var previous = key == _frameKey && frame.Board.Revision == _frame?.Board.Revision ? _frame.Panels : [];
-            foreach (var (panel, old) in frame.Panels.Zip(previous))
+            foreach (var (panel, old) in frame.Panels.Zip(previous).Where(pair => pair.First.Title == pair.Second.Title))
             {
                 panel.Data ??= old.Data;
             }
@@ -216,6 +341,18 @@ internal sealed class BoardView : IView
             _frame = frame;
             _frameKey = key;
             _visible = Array.FindAll(_visible, index => index < frame.Panels.Count);
+        }
+    }
+
+    private void Move(int offset)
+    {
+        if (CursorData is { } data)
+        {
+            _cursor.Move(_frame!, data, offset);
+        }
+        else
+        {
+            Select(offset);
         }
     }
 
@@ -270,8 +407,8 @@ internal sealed class BoardView : IView
     private KeyboardShortcut CreateEditKey(char key, string label, int position, Func<ConfigItem, BoardPanel?, Form?> createForm) =>
         ConfigKeys.Create(key, label, position, () => _frame?.Board.Name, (state, name) => ConfigEditor.Load(
             state, NewBoardForm.Kind, name, item => item.Source == ConfigItemSource.Default
-                ? new MessageForm("Built-in board", "To change this board, press Esc and then c to copy it.")
+                ? new MessageForm("Built-in board", "To change this board, copy it with c in the list of boards.")
                 : item.Revision != _frame?.Board.Revision
                     ? new MessageForm("Board changed", "Someone else has changed this board. Try again.")
-                : createForm(item, SelectedPanel)));
+                : createForm(item, SelectedPanel))) with { IsVisible = _ => _frame?.Board.IsBuiltIn == false };
 }

@@ -1,3 +1,5 @@
+using ClusterMonitor.Tui.Views.Boards;
+
 namespace ClusterMonitor.Tui.Views.NodeDetails;
 
 /// <summary>Draws the identity, charts and tables of the open node. Used by the node view and by the preview in the nodes view.</summary>
@@ -13,13 +15,22 @@ internal sealed class NodeDetailRenderer
 
     public void Scroll(int offset) => _panes.Scroll(offset);
 
-    public void Draw(Screen screen, Rect area, FleetRow row, AppState state, Theme theme)
+    /// <param name="board">A board to draw instead of the host charts, if there is room for it.</param>
+    public void Draw(Screen screen, Rect area, FleetRow row, AppState state, Theme theme, BoardView? board = null)
     {
         var body = NodeHeaderRenderer.Draw(screen, area, row, state, theme);
         if (body.Width >= MinWidthForTwoColumns)
         {
             var (left, right) = body.SplitLeft(body.Width >= 150 ? body.Width * 58 / 100 : body.Width * 54 / 100);
-            _charts.Draw(screen, left, row, state, theme);
+            if (board is { HasPanels: true })
+            {
+                board.DrawPreview(screen, left, state, theme);
+            }
+            else
+            {
+                _charts.Draw(screen, left, row, state, theme);
+            }
+
             _panes.Draw(screen, right, row, state, theme);
         }
         else

@@ -1,3 +1,4 @@
+using ClusterMonitor.Tui.Views.Boards;
 using ClusterMonitor.Tui.Views.Changes;
 using ClusterMonitor.Tui.Views.CommandPalette;
 
@@ -11,6 +12,7 @@ internal sealed class NodeView : IView
         new(", .", "prev/next", 0, (',', static state => OpenAdjacentNode(state, -1)), ('.', static state => OpenAdjacentNode(state, 1)));
 
     private readonly NodeDetailRenderer _detailRenderer = new();
+    private readonly BoardView _deviceBoard = new();
     private bool _showDiagnostics;
 
     public NodeView() => Keys = new KeyMap
@@ -27,6 +29,10 @@ internal sealed class NodeView : IView
             new KeyboardShortcut('e', "state details", 7, _ => _showDiagnostics = !_showDiagnostics)
         },
         { "show the node's applications", new KeyboardShortcut('P', "applications", 2) { ShortLabel = "apps" } },
+        {
+            "open the board of an SNMP device",
+            new KeyboardShortcut(Key.Enter, "board", 2, OpenBoard) { IsVisible = static state => FindDevice(state) is not null }
+        },
         { "start maintenance", Settings.NodeKeys.Maintenance.WithPosition(5) },
         { "edit the node's labels", Settings.NodeKeys.Labels.WithPosition(6) },
         { "remove a stopped node", Settings.NodeKeys.Remove.WithPosition(1) },
@@ -45,7 +51,8 @@ internal sealed class NodeView : IView
 
     public string GetTitle(AppState state) => state.LiveFleet.Find(state.Node.Id)?.Name ?? Name;
 
-    public IEnumerable<SeedRequest> GetRequests(AppState state) => state.Node.GetRequests();
+    public IEnumerable<SeedRequest> GetRequests(AppState state) =>
+        state.Node.GetRequests().Concat(GetDeviceBoard(state)?.GetRequests(state) ?? []);
 
     public long? GetArrowStepMs(AppState state) => state.Node.Range.PanStepMs;
 
@@ -70,7 +77,7 @@ internal sealed class NodeView : IView
         return null;
     }
 
-    public bool IsReady(AppState state) => NodeDetailRenderer.IsReady(state);
+    public bool IsReady(AppState state) => NodeDetailRenderer.IsReady(state) && GetDeviceBoard(state)?.IsReady(state) != false;
 
     public void OnMouse(AppState state, Mouse mouse) => _detailRenderer.Scroll(Math.Sign(mouse.WheelDelta));
 
@@ -87,11 +94,33 @@ internal sealed class NodeView : IView
             return;
         }
 
-        _detailRenderer.Draw(screen, area, row, state, theme);
+        _detailRenderer.Draw(screen, area, row, state, theme, GetDeviceBoard(state));
         if (_showDiagnostics)
         {
             NodeDiagnosticsPanel.Draw(screen, area, row, state, theme);
         }
+    }
+
+    private static FleetRow? FindDevice(AppState state) => state.Fleet.Find(state.Node.Id) is { Identity.IsDevice: true } row ? row : null;
+
+    private static void OpenBoard(AppState state)
+    {
+        if (FindDevice(state) is { } device)
+        {
+            BoardView.Open(state, BoardFormat.DevicesBoard, device.Name);
+        }
+    }
+
+    private BoardView? GetDeviceBoard(AppState state)
+    {
+        if (FindDevice(state) is not { } device)
+        {
+            return null;
+        }
+
+        _deviceBoard.SelectInstance(BoardFormat.DevicesBoard, device.Name);
+        _deviceBoard.ZoomTo(state.Node.RangeIndex);
+        return _deviceBoard;
     }
 
     private static void OpenAdjacentNode(AppState state, int offset)

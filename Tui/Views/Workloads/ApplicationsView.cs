@@ -1,56 +1,109 @@
+using ClusterMonitor.Tui.Views.Boards;
+
 namespace ClusterMonitor.Tui.Views.Workloads;
 
-/// <summary>Lists applications, failures first, and shows the status, setup snippet and metrics of the selection.</summary>
+/// <summary>Lists applications, failures first, and shows the status, setup snippet and board of the selection.</summary>
 internal sealed class ApplicationsView : WorkloadsView
 {
-    private const int MinHeightForDetails = 14;
+    private const int MinHeightForDetails = 17;
 
     /// <summary>The number of rows used by the borders and the table header.</summary>
     private const int ListOverhead = 3;
 
-    private const int MinDetailHeight = 9;
-    private const int MinMetricColumnWidth = 38;
+    /// <summary>Fits the status, a row of values and a row of charts.</summary>
+    private const int MinDetailHeight = 12;
+
+    private const int FigureGap = 2;
 
     private static readonly WorkloadOrder?[] SortOrders = [WorkloadOrder.Name, WorkloadOrder.Node, WorkloadOrder.State, null, null, null];
 
-    private (string Node, string Name, List<MetricDto> Metrics) _loaded = ("", "", []);
+    private readonly BoardView _board = new();
+    private bool _showsBoard;
 
     public ApplicationsView()
-        : base("applications", WorkloadKind.WorkloadApplications, CreateTable(), SortOrders) =>
+        : base("applications", WorkloadKind.WorkloadApplications, CreateTable(), SortOrders)
+    {
+        Keys.Add("open the node", new KeyboardShortcut('o', "node", 2, OpenNode));
         Keys.Add("copy the setup snippet of an application", new KeyboardShortcut('c', "copy setup", 1, CopySetup)
         {
             IsVisible = _ => Rows.Selected?.Application is { Setup.Length: > 0 },
         });
+    }
+
+    public override bool IsReady(AppState state) => base.IsReady(state) && (!_showsBoard || _board.IsReady(state));
 
     public override IEnumerable<SeedRequest> GetRequests(AppState state) =>
-        Rows.Selected is { } selected ? base.GetRequests(state).Append(CreateMetricsRequest(selected)) : base.GetRequests(state);
+        _showsBoard ? base.GetRequests(state).Concat(_board.GetRequests(state)) : base.GetRequests(state);
 
     public override void Draw(Screen screen, Rect area, AppState state, Theme theme)
     {
-        if (!IsReady(state) || Rows.Selected is not { } selected || area.Height < MinHeightForDetails)
+        _showsBoard = false;
+        if (!base.IsReady(state) || Rows.Selected is not { } selected || area.Height < MinHeightForDetails)
         {
             base.Draw(screen, area, state, theme);
             return;
         }
 
-        var maxListHeight = area.Height - Math.Max(MinDetailHeight, area.Height / 3);
+        var maxListHeight = area.Height - Math.Max(MinDetailHeight, area.Height / 2);
         var (list, details) = area.SplitTop(Math.Min(Rows.Rows.Count + ListOverhead, maxListHeight));
         base.Draw(screen, list, state, theme);
-        DrawDetails(screen, details, selected, state, theme);
+        var board = DrawStatus(screen, details, selected, state, theme);
+        if (selected.Board.Length > 0)
+        {
+            _showsBoard = true;
+            _board.SelectInstance(selected.Board, selected.Node, selected.Name);
+            _board.DrawPreview(screen, board, state, theme);
+        }
+    }
+
+    /// <summary>An older seed has no boards.</summary>
+    protected override void Open(AppState state)
+    {
+        if (Rows.Selected is { Board.Length: > 0 } line)
+        {
+            BoardView.Open(state, line.Board, line.Node, line.Name);
+        }
+        else
+        {
+            OpenNode(state);
+        }
     }
 
     private static ViewTable<WorkloadLine> CreateTable() => new()
     {
-        { new("NAME", 10, 14, 24, 0), (cell, line, _) => cell.DrawText(line.Name, cell.NameStyle) },
-        { new("NODE", 8, 14, 24, 1), (cell, line, _) => cell.DrawText(line.Node, cell.DefaultStyle) },
-        { new("STATE", 13, 16, 16, 0), (cell, line, _) => cell.DrawText(line.State, cell.GetStyle(GetStateColor(line, cell.Theme))) },
-        { new("TYPE", 10, 10, 10, 3, MinTableWidth: 96), (cell, line, _) => cell.DrawText(line.Application?.Type, cell.DefaultStyle) },
+        { new("NAME", 10, 10, 24, 0), (cell, line, _) => cell.DrawText(line.Name, cell.NameStyle) },
+        { new("NODE", 8, 10, 24, 1), (cell, line, _) => cell.DrawText(line.Node, cell.DefaultStyle) },
+        { new("STATE", 13, 13, 16, 0), (cell, line, _) => cell.DrawText(line.State, cell.GetStyle(GetStateColor(line, cell.Theme))) },
+        { new("TYPE", 10, 10, 10, 3, MinTableWidth: 110), (cell, line, _) => cell.DrawText(line.Application?.Type, cell.DefaultStyle) },
         {
-            new("ADDRESS", 14, 20, 30, 4, MinTableWidth: 116),
+            new("ADDRESS", 14, 20, 30, 4, MinTableWidth: 136),
             (cell, line, _) => cell.DrawText(line.Application?.Address, cell.MutedStyle)
         },
-        { new("MESSAGE", 20, 40, 200, 2), (cell, line, _) => cell.DrawText(line.Application?.Message, cell.DefaultStyle) },
+        { new("SUMMARY", 20, 56, 200, 2), (cell, line, _) => DrawSummary(cell, line) },
     };
+
+    /// <summary>Draws the key figures that fit, followed by the message. A message that reports a problem replaces the figures.</summary>
+    private static void DrawSummary(TableCell cell, WorkloadLine line)
+    {
+        var (x, right) = (cell.Position.X, cell.Position.Right);
+        for (var i = 0; i < line.Figures.Count && line.Application?.State == ApplicationState.ApplicationOk; i++)
+        {
+            var figure = line.Figures[i];
+            var (symbol, style) = figure.Level switch
+            {
+                "critical" => (" !", cell.GetStyle(cell.Theme.Error)),
+                "warning" => (" *", cell.GetStyle(cell.Theme.Warning)),
+                _ => ("", cell.DefaultStyle),
+            };
+            if (x + figure.Title.Length + 1 + figure.Text.Length + symbol.Length <= right)
+            {
+                x = cell.Screen.DrawText(x, cell.Y, figure.Title, cell.MutedStyle) + 1;
+                x = cell.Screen.DrawText(cell.Screen.DrawText(x, cell.Y, figure.Text, style), cell.Y, symbol, style) + FigureGap;
+            }
+        }
+
+        cell.Screen.DrawField(x, cell.Y, line.Application?.Message, Math.Max(0, right - x), cell.DefaultStyle);
+    }
 
     private static uint GetStateColor(WorkloadLine line, Theme theme) => line.InTrouble ? theme.Error : line.Application?.State switch
     {
@@ -58,10 +111,6 @@ internal sealed class ApplicationsView : WorkloadsView
         ApplicationState.ApplicationNeedsSetup => theme.Warning,
         _ => theme.Muted,
     };
-
-    /// <summary>Omits the metrics that encode the state, which is shown as text.</summary>
-    private static List<MetricDto> GetMetrics(NodeDetail node, string application) =>
-        [.. ApplicationMetrics.Get(node, application).Where(m => m.Name is not ("application.up" or ApplicationErrorMetric.Name))];
 
     private static string FormatStatus(WorkloadLine line, Clock clock)
     {
@@ -72,55 +121,30 @@ internal sealed class ApplicationsView : WorkloadsView
         return $"{line.State}{since}{(application.Message.Length > 0 ? $": {application.Message}" : "")}";
     }
 
-    /// <summary>Draws the metrics in columns. Returns false if the list was truncated.</summary>
-    private static bool DrawMetrics(Screen screen, Rect area, List<MetricDto> metrics, Theme theme)
-    {
-        var columns = metrics.Count <= area.Height ? 1 : Math.Max(1, area.Width / MinMetricColumnWidth);
-        var width = Math.Min(area.Width / columns, 2 * MinMetricColumnWidth);
-        foreach (var (i, metric) in metrics.Take(columns * area.Height).Index())
-        {
-            var (x, y) = (area.X + (i / area.Height * width), area.Y + (i % area.Height));
-            var value = ApplicationMetrics.FormatValue(metric);
-            var nameWidth = Math.Max(0, width - value.Length - 3);
-            screen.DrawField(x + 1, y, ApplicationMetrics.FormatName(metric), nameWidth, new Style(theme.Muted));
-            screen.DrawTextRight(x + width - 1, y, value, new Style(theme.Text));
-        }
-
-        return metrics.Count <= columns * area.Height;
-    }
-
-    private SeedRequest CreateMetricsRequest(WorkloadLine line) => new(
-        $"application {line.Node} {line.Name}",
-        new NodeQuery { Node = line.Node },
-        response => _loaded = (line.Node, line.Name, response is NodeDetail node ? GetMetrics(node, line.Name) : []))
-    {
-        Interval = PollInterval,
-        QueueName = "application metrics",
-    };
-
-    private void DrawDetails(Screen screen, Rect area, WorkloadLine line, AppState state, Theme theme)
+    /// <summary>Returns the area below the status.</summary>
+    private static Rect DrawStatus(Screen screen, Rect area, WorkloadLine line, AppState state, Theme theme)
     {
         var application = new ApplicationDto(line);
-        var metrics = (_loaded.Node, _loaded.Name) == (line.Node, line.Name) ? _loaded.Metrics : [];
         var width = Math.Max(0, area.Width - 4);
         List<(string Text, uint Color)> lines =
         [
             .. TextWrapper.Wrap(FormatStatus(line, state.Clock), width).Select(text => (text, GetStateColor(line, theme))),
-            .. TextWrapper.Wrap(application.Setup ?? "", width).Select(text => (text, theme.Text)),
+            .. application.Setup is { } setup ? TextWrapper.Wrap(setup, width).Select(text => (text, theme.Text)) : [],
         ];
-        area = area.SplitTop(lines.Count + metrics.Count + 2).Top;
+        var (status, below) = area.SplitTop(lines.Count + 2);
         var note = string.Join(' ', new[] { application.Type, application.Version, application.Address }.Where(s => s is { Length: > 0 }));
-        var inner = Panel.Draw(screen, area, theme, $"{line.Name} on {line.Node}", note);
-        var (textArea, metricArea) = inner.SplitTop(lines.Count);
-        foreach (var (i, (text, color)) in lines.Take(textArea.Height).Index())
+        var inner = Panel.Draw(screen, status, theme, $"{line.Name} on {line.Node}", note);
+        foreach (var (i, (text, color)) in lines.Take(inner.Height).Index())
         {
             screen.DrawField(inner.X + 1, inner.Y + i, text, width, new Style(color));
         }
 
-        if (!DrawMetrics(screen, metricArea, metrics, theme) || lines.Count > inner.Height)
+        if (lines.Count > inner.Height)
         {
-            Panel.DrawFooter(screen, area, $"more: clustermonitor application show {line.Name} --node {line.Node}", theme.Muted, theme);
+            Panel.DrawFooter(screen, status, $"more: clustermonitor application show {line.Name} --node {line.Node}", theme.Muted, theme);
         }
+
+        return below;
     }
 
     private void CopySetup(AppState state)

@@ -9,8 +9,7 @@ namespace ClusterMonitor.Tui.Views.Workloads;
 /// </summary>
 internal abstract class WorkloadsView : IView
 {
-    protected static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
-
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(8);
 
     private readonly WorkloadKind _kind;
@@ -27,9 +26,10 @@ internal abstract class WorkloadsView : IView
         _kind = kind;
         _table = table;
         _sortOrders = sortOrders;
+        var openLabel = kind == WorkloadKind.WorkloadApplications ? "board" : "node";
         Keys = new KeyMap
         {
-            { "", KeyboardShortcut.ForRowSelection(_ => Rows), new(Key.Enter, "node", 1, OpenNode) },
+            { "", KeyboardShortcut.ForRowSelection(_ => Rows), new(Key.Enter, openLabel, 1, Open) },
             {
                 "",
                 new('s', "sort", 4, _ => Rows.CycleSortOrder(1, sortOrders)),
@@ -77,7 +77,7 @@ internal abstract class WorkloadsView : IView
         Rows.SetFilter(name);
     }
 
-    public bool IsReady(AppState state) => _loadedNodeName == NodeName;
+    public virtual bool IsReady(AppState state) => _loadedNodeName == NodeName;
 
     public virtual IEnumerable<SeedRequest> GetRequests(AppState state)
     {
@@ -99,7 +99,7 @@ internal abstract class WorkloadsView : IView
         }
         else if (Rows.OnMouse(mouse))
         {
-            OpenNode(state);
+            Open(state);
         }
     }
 
@@ -124,9 +124,11 @@ internal abstract class WorkloadsView : IView
         _table.Draw(screen, inner, Rows, state, theme, Array.IndexOf(_sortOrders, Rows.Order), sortIndicator);
     }
 
-    private static void OpenNode(AppState state, WorkloadLine workload)
+    protected virtual void Open(AppState state) => OpenNode(state);
+
+    protected void OpenNode(AppState state)
     {
-        if (state.Fleet.FindByName(workload.Node) is { } node)
+        if (Rows.Selected is { } workload && state.Fleet.FindByName(workload.Node) is { } node)
         {
             state.OpenNode(node.Id);
         }
@@ -150,14 +152,6 @@ internal abstract class WorkloadsView : IView
     }
 
     private ActionTarget? GetSelectedTarget(AppState state) => Rows.Selected is { } workload ? ActionTarget.From(workload, state) : null;
-
-    private void OpenNode(AppState state)
-    {
-        if (Rows.Selected is { } workload)
-        {
-            OpenNode(state, workload);
-        }
-    }
 
     private void BeginFilter(AppState state) =>
         state.ShowPrompt(new Prompt("filter", "search by name, node, image or state") { OnTextChanged = Rows.SetFilter }, Rows.Filter);

@@ -1,4 +1,5 @@
 using ClusterMonitor.Seed.Api;
+using ClusterMonitor.Seed.Boards;
 
 namespace ClusterMonitor.Seed.Tests.Api;
 
@@ -8,7 +9,7 @@ public sealed class WorkloadQueryHandlerTests : AkkaTestKit
     public void Truncated_fleet_list_reports_the_full_total_and_keeps_failed_workloads()
     {
         var (nodes, membership) = (CreateTestProbe(), CreateTestProbe());
-        var handler = Sys.ActorOf(Props.Create(() => new WorkloadQueryHandler(nodes.Ref, membership.Ref, "seed", TimeProvider.System)));
+        var handler = CreateHandler(nodes.Ref, membership.Ref);
         handler.Tell(new WorkloadsQuery(), TestActor);
         membership.ExpectMsg<FleetStatusQuery>();
         membership.Reply(new FleetStatus([CreateNode("a"), CreateNode("b")]));
@@ -32,7 +33,7 @@ public sealed class WorkloadQueryHandlerTests : AkkaTestKit
     public void Applications_are_requested_only_from_agents_that_support_them_and_failing_ones_are_listed_first()
     {
         var (nodes, membership) = (CreateTestProbe(), CreateTestProbe());
-        var handler = Sys.ActorOf(Props.Create(() => new WorkloadQueryHandler(nodes.Ref, membership.Ref, "seed", TimeProvider.System)));
+        var handler = CreateHandler(nodes.Ref, membership.Ref);
         handler.Tell(new WorkloadsQuery { Kind = WorkloadKind.WorkloadApplications }, TestActor);
         membership.ExpectMsg<FleetStatusQuery>();
         membership.Reply(new FleetStatus([CreateNode("a")]));
@@ -49,4 +50,10 @@ public sealed class WorkloadQueryHandlerTests : AkkaTestKit
     }
 
     private static FleetNode CreateNode(string id) => new() { NodeId = id, Standing = new NodeStanding { State = AvailabilityUp } };
+
+    private IActorRef CreateHandler(IActorRef nodes, IActorRef membership)
+    {
+        var boards = new ApplicationBoardService(_ => Task.FromResult(new PromQLResult()), TimeProvider.System);
+        return Sys.ActorOf(Props.Create(() => new WorkloadQueryHandler(nodes, membership, boards, "seed", TimeProvider.System)));
+    }
 }

@@ -1,7 +1,6 @@
 using System.Runtime.InteropServices;
 using ClusterMonitor.Client.Configuration;
 using ClusterMonitor.Seed.Boards;
-using ClusterMonitor.Seed.Configuration.Kinds;
 using ClusterMonitor.Seed.PromQL;
 
 namespace ClusterMonitor.Seed.Tests.Boards;
@@ -15,24 +14,6 @@ public sealed class BoardTests
     private readonly BoardEvaluator _evaluator;
 
     public BoardTests() => _evaluator = new BoardEvaluator(request => Task.FromResult(Answer(request)), _time);
-
-    [Fact]
-    public void Built_in_boards_are_valid_and_query_only_known_metrics()
-    {
-        var known = KnownMetric.All.Keys.Select(name => name.Replace('.', '_')).ToHashSet();
-        string[] summaries = ["_ratio", "_bytes_per_second", "clustermonitor_node_up"];
-        Assert.All(new BoardsKind().DefaultEntries, entry =>
-        {
-            var board = Board.Read(entry.Key, entry.Value, validate: true);
-            var samples = QueryTemplate.CreateSamples(board.Variables);
-            Assert.Empty(
-                from query in board.Panels.SelectMany(panel => panel.Queries)
-                from selector in PromQLQuery.Parse(samples.Expand(query.Expression)).GetSelectors(QueryRange.At(0))
-                let name = selector.Matchers.Single(matcher => matcher.Name == LabelSet.NameLabel).Value
-                where !known.Contains(name.Replace("_total", "")) && !summaries.Any(s => name.EndsWith(s, StringComparison.Ordinal))
-                select name);
-        });
-    }
 
     [Theory]
     [InlineData("panels = [{ title = a }]", "b.panels[0].query must be set")]

@@ -443,13 +443,14 @@ internal sealed class FakeApiRouter : ReceiveActor
             Message = "the Prometheus plugin is not enabled",
             Setup = "rabbitmq-plugins enable rabbitmq_prometheus",
         };
+        var ready = new KeyFigure { Title = "Ready", Text = "12", Level = "warning" };
         return new WorkloadList
         {
             TimeMs = NowMs,
             Total = 2,
             Workloads =
             {
-                new WorkloadLine { Node = "web-1", Name = "queue", State = "needs setup", Application = info },
+                new WorkloadLine { Node = "web-1", Name = "queue", State = "needs setup", Application = info, Figures = { ready } },
                 new WorkloadLine { Node = "web-1", Name = "redis", State = "pending", Application = new() { Type = "redis" } },
             },
         };

@@ -76,25 +76,21 @@ internal static class SampleViews
             Total = 2,
             Workloads = { CreateApplication("cache", "ok", ApplicationState.ApplicationOk), locked },
         });
-        state.View.GetRequests(state).Single(q => q.Request is NodeQuery).OnResponse(new NodeDetail
-        {
-            Metrics = { CreateMetric("cache"), CreateMetric("sessions") },
-            Current = { 1_048_576, 4096 },
-        });
+        DashboardRenderer.Draw(new Screen(160, 45), state);
+        state.View.GetRequests(state).Single(q => q.Request is BoardQuery).OnResponse(SampleBoard.CreateFrame());
 
         WorkloadLine CreateApplication(string name, string text, ApplicationState status) => new()
         {
             Node = node,
             Name = name,
             State = text,
+            Board = "redis",
+            Figures =
+            {
+                new KeyFigure { Title = "Commands", Text = "812/s" },
+                new KeyFigure { Title = "Clients", Text = "9", Level = "warning" },
+            },
             Application = new ApplicationInfo { Type = "redis", Version = "7.0.15", Address = "127.0.0.1:6379", State = status },
-        };
-
-        static MetricDescriptorProto CreateMetric(string application) => new()
-        {
-            Name = "redis.memory.used",
-            Unit = "By",
-            Attributes = { new MetricAttribute { Key = "application", Value = application } },
         };
     }
 

@@ -45,6 +45,45 @@ public sealed class BoardViewTests : ViewTestBase
         Assert.Equal(SampleFleet.Now.AddMinutes(-1).ToUnixTimeSeconds() * 1000, Query.ToMs);
     }
 
+    [Theory]
+    [InlineData("p", "processes")]
+    [InlineData("W", "changes")]
+    public void The_cursor_leads_to_the_highest_node_at_its_time(string key, string view)
+    {
+        var nodes = _state.Fleet.Rows.Take(2).ToList();
+        var frame = SampleBoard.CreateFrame();
+        (frame.StepMs, frame.StartMs) = (15_000, SampleFleet.Now.AddHours(-1).ToUnixTimeSeconds() * 1000);
+        var series = frame.Panels[3].Data.Series;
+        (series[0].Node, series[1].Node) = (nodes[0].Name, nodes[1].Name);
+        series[1].Values[236] = 500;
+        _state.View.GetRequests(_state).Single().OnResponse(frame);
+        Press(Key.CursorDown);
+        Type("\n");
+        Assert.Contains("move the cursor", ScreenText, StringComparison.Ordinal);
+
+        for (var i = 0; i < 3 && !ScreenText.Contains("out 500", StringComparison.Ordinal); i++)
+        {
+            Press(Key.CursorLeft);
+        }
+
+        Type(key + "\n");
+        Assert.Equal((view, nodes[1].Id), (_state.View.Name, _state.Node.Id));
+        Assert.Equal(frame.StartMs + (236 * 15_000), _state.TimeTravel.SelectedTimeMs);
+    }
+
+    [Fact]
+    public void An_application_opens_its_board_for_that_instance()
+    {
+        Type("P");
+        SampleViews.LoadApplications(_state);
+        Assert.Contains("Commands 812/s  Clients 9 *", ScreenText, StringComparison.Ordinal);
+
+        Type("\n");
+        Assert.Equal("redis", Query.Name);
+        Assert.Equal(
+            [$"node={_state.Fleet.Rows.First().Name}", "application=sessions"], Query.Variables.Select(v => $"{v.Name}={v.Selected[0]}"));
+    }
+
     [Fact]
     public void Editing_a_panel_keeps_the_other_panels_and_the_settings_without_a_field()
     {

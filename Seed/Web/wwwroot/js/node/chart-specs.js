@@ -2,7 +2,7 @@
 import { formatSelector, parseSelector } from '../charts/history.js';
 import { formatSize, pluralize } from '../lib/format.js';
 import { isReporting } from '../lib/states.js';
-import { CPU, compareNames, findSeries, getApplicationNames, getSelector, groupBy, indexMetrics } from './metrics.js';
+import { CPU, compareNames, findSeries, getSelector, groupBy, indexMetrics } from './metrics.js';
 
 /** The number of series colors. */
 const MAX_SERIES = 8;
@@ -84,14 +84,11 @@ function getHighest(index, metric, key, superlative) {
  * @param {{ state: string, cores: number, memory_bytes: number }} node
  * @returns {ChartSpec[]}
  */
-export function getOverviewCharts(reported, { state, cores, memory_bytes: hostMemory }) {
-  // A device is up as soon as it responds to a ping, which can precede its first sample. It may never report the default series.
+export function getOverviewCharts(reported, { state, cores, memory_bytes: memory }) {
   const isSampleExpected = isReporting(state) || state === 'joining';
   const index = reported.size > 0 || isSampleExpected ? reported : FALLBACK_INDEX;
-  // SNMP devices report their memory size only as a metric, and have no core count.
-  const memory = hostMemory || (findSeries(index, 'system.memory.limit')[0]?.value ?? 0);
   const hasSwap = findSeries(index, 'system.paging.usage').some(metric => metric.value);
-  const modes = Object.fromEntries(['user', 'system', 'iowait', 'steal', 'nice', 'irq', 'softirq', 'busy'].map(mode => [mode, mode]));
+  const modes = Object.fromEntries(['user', 'system', 'iowait', 'steal', 'nice', 'irq', 'softirq'].map(mode => [mode, mode]));
   const load = [1, 5, 15].map(minutes => ({ name: `${minutes} min`, selector: `system.cpu.load_average.${minutes}m` }));
 
   /** @type {ChartSpec[]} */
@@ -183,20 +180,6 @@ export function getNetworkCharts(all) {
       { ...errors, series: [...errors.series, ...drops] },
     ];
   }).filter(chart => chart.series.length > 0);
-}
-
-/**
- * Returns one chart for each application metric, except for the error code, which cannot be averaged.
- * @param {MetricIndex} all
- * @returns {ChartSpec[]}
- */
-export function getApplicationCharts(all) {
-  const names = getApplicationNames(findSeries(all, 'application.up'));
-  return splitByDevice(all, '', 'application').filter(([application]) => names.has(application)).flatMap(([application, index]) =>
-    [...index.keys()].filter(metric => metric !== 'application.error_code').sort(compareNames).map(metric => {
-      const { subtitle, series, ruleMetric } = getAddedChart(index, formatSelector(metric, { application }));
-      return { title: metric, subtitle: [application, subtitle].filter(Boolean).join(' · '), series, ruleMetric };
-    }));
 }
 
 /**

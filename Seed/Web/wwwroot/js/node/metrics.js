@@ -172,7 +172,7 @@ export function getFilesystems(index) {
 }
 
 /** @param {Metric[]} metrics */
-export function getApplicationNames(metrics) {
+function getApplicationNames(metrics) {
   return new Set(metrics.filter(metric => metric.name === 'application.up').map(metric => metric.attributes.application));
 }
 

@@ -16,7 +16,7 @@ let currentTab = TABS[0];
 
 /** Returns the selected tab. Unknown fragments, such as the skip link target, do not change the selection. */
 export function getTab() {
-  const name = location.hash.slice(1) || TABS[0];
+  const name = location.hash.slice(1).replace(/^processes$/, '') || TABS[0];
   return currentTab = TABS.includes(name) ? name : currentTab;
 }
 
@@ -30,8 +30,22 @@ export function setTabCount(tab, count) {
   setText(badge, String(count));
 }
 
-/** @param {string} nodeName */
-export function initTabs(nodeName) {
+/**
+ * Links from earlier releases can have any chart filter, such as "redis.memory". The default is the first application with metrics.
+ * @param {import('../workloads/tables.js').Workload[]} applications
+ * @param {string} filter
+ */
+function findApplication(applications, filter) {
+  const sorted = applications.toSorted((first, second) => Number(first.state !== 'ok') - Number(second.state !== 'ok'));
+  const words = filter.toLowerCase().split(/[\s.]+/);
+  return sorted.find(({ name }) => words.includes(name.toLowerCase())) ?? sorted.find(({ type = '' }) => words.includes(type)) ?? sorted[0];
+}
+
+/**
+ * @param {string} nodeName
+ * @param {(application: import('../workloads/tables.js').Workload | undefined) => void} showBoard
+ */
+export function initTabs(nodeName, showBoard) {
   const tables = new Map(WORKLOAD_KINDS.map(kind => [kind, createWorkloadTable(kind)]));
   const reload = poll(POLL_INTERVAL_MS, async signal => {
     const kind = WORKLOAD_KINDS.find(candidate => candidate === getTab());
@@ -41,11 +55,14 @@ export function initTabs(nodeName) {
     try {
       const { workloads, total, silent } = await loadWorkloads(kind, { node: nodeName }, signal);
 
-      // Show only the selected application, so that its charts are visible without scrolling.
+      // Show only the selected application, so that its board is visible without scrolling.
       const selected = workloads.filter(({ name }) => kind === 'applications' && name === getParam('q'));
       tables.get(kind)?.update(selected.length ? selected : workloads,
         silent ? 'The node is not responding.' : `No ${kind} found on this node.`);
       setTabCount(kind, total);
+      if (kind === 'applications') {
+        showBoard(selected[0] ?? findApplication(workloads, getParam('q')));
+      }
     } catch (error) {
       signal.throwIfAborted();
       tables.get(kind)?.update([], `Failed to list ${kind}: ${getErrorMessage(error)}`);

@@ -9,8 +9,9 @@ import { formatDateTime, now } from '../lib/time.js';
 import { bindParam, getPageUrl, getParam, getPinnedTime, onUrlChange, setParams } from '../lib/url.js';
 import { initAlerts } from '../node/alerts.js';
 import { initAvailability } from '../node/availability.js';
+import { initBoard } from '../node/board.js';
 import { createChartGrid } from '../node/chart-grid.js';
-import { getAddedChart, getApplicationCharts, getNetworkCharts, getOverviewCharts, getStorageCharts } from '../node/chart-specs.js';
+import { getAddedChart, getNetworkCharts, getOverviewCharts, getStorageCharts } from '../node/chart-specs.js';
 import { initDetails, renderHeader } from '../node/details.js';
 import { initDevice, isDevice } from '../node/device.js';
 import { findSeries, indexMetrics, mergeValues } from '../node/metrics.js';
@@ -22,7 +23,6 @@ import { getTab, initTabs, setTabCount } from '../node/tabs.js';
 const CHART_TABS = {
   storage: { noun: 'storage devices', getCharts: getStorageCharts },
   network: { noun: 'network devices', getCharts: getNetworkCharts },
-  applications: { noun: 'application metrics', getCharts: getApplicationCharts },
 };
 
 /** The name or ID of the node. */
@@ -60,6 +60,7 @@ function createView(initialNode) {
   let node = initialNode;
   let index = indexMetrics(node.metrics);
   let chartsKey = '';
+  let scrollsToProcesses = location.hash === '#processes';
   const overview = createChartGrid(find('#charts'), name, removeChart);
   const devices = createChartGrid(find('#device-charts'), name);
   const details = initDetails(name, addChart);
@@ -79,7 +80,9 @@ function createView(initialNode) {
     }
     chartsKey = key;
     if (tab === 'metrics') {
-      overview.setCharts([...added.map(selector => getAddedChart(index, selector)), ...getOverviewCharts(index, node)]);
+      const standard = isDevice(node) ? [] : getOverviewCharts(index, node);
+      overview.setCharts([...added.map(selector => getAddedChart(index, selector)), ...standard]);
+      find('#charts').hidden = added.length + standard.length === 0;
     } else if (tab in CHART_TABS) {
       const { noun, getCharts } = CHART_TABS[tab];
       const all = getCharts(index);
@@ -140,7 +143,7 @@ function createView(initialNode) {
     });
   }
   setTitle(name);
-  initTabs(name);
+  initTabs(name, initBoard(name, isDevice(node), getTab));
   if (isDevice(node)) {
     initDevice(name);
   }
@@ -152,6 +155,10 @@ function createView(initialNode) {
     renderSample(sample) {
       renderHeader(sample);
       details.renderSample(sample);
+      if (scrollsToProcesses) {
+        scrollsToProcesses = false;
+        find('#processes').scrollIntoView({ block: 'nearest' });
+      }
     },
 
     /** @param {NodeDetail} latest */

@@ -32,6 +32,8 @@ import { getPageUrl } from '../lib/url.js';
  * @property {string | null} [address]
  * @property {string | null} [message]
  * @property {string | null} [setup]
+ * @property {string | null} [board]
+ * @property {{ title: string, text: string, level: 'warning' | 'critical' | null }[]} [figures]
  */
 
 /** @typedef {{ workloads: Workload[], total: number, silent: number }} WorkloadList */
@@ -68,13 +70,16 @@ function renderState(workload) {
 }
 
 /** @param {Workload} application */
-function renderChartsLink({ node, name }) {
+function renderBoardLink({ node, name }) {
   return h('a', { class: 'name', href: `${getPageUrl('node', { name: node, q: name }, null)}#applications` }, name);
 }
 
 /** @param {Workload} application */
-function renderDetails({ address, message, setup }) {
+function renderDetails({ address, message, setup, figures = [] }) {
   return h('div', { class: 'stack tight' },
+    figures.length > 0 && h('div', { class: 'figures' }, figures.map(({ title, text, level }) => h('span', {},
+      h('span', { class: 'quiet' }, `${title} `),
+      h('strong', { class: level && `status ${level === 'critical' ? 'crit' : 'warn'}`, title: level }, text)))),
     address && h('span', { class: 'sub only-compact' }, address), message && h('p', {}, message), setup && renderCopyable(setup));
 }
 
@@ -128,7 +133,7 @@ export function createWorkloadTable(kind, { showNode = false } = {}) {
       title: 'Name',
       className: 'wrap',
       render: workload => h('div', {},
-        kind === 'applications' ? renderChartsLink(workload) : h('span', { class: 'name' }, workload.name),
+        kind === 'applications' ? renderBoardLink(workload) : h('span', { class: 'name' }, workload.name),
         showNode && h('span', { class: 'sub only-narrow' }, renderNodeLink(workload))),
     },
     ...showNode ? [{ title: 'Node', className: 'p2', render: renderNodeLink }] : [],

@@ -1,4 +1,4 @@
-namespace ClusterMonitor.Seed.Boards;
+namespace ClusterMonitor.Client.Formatting;
 
 internal static class PanelUnits
 {
