@@ -12,6 +12,7 @@ internal static class BoardFormat
     public const string NodeVariable = "node";
     public const string ApplicationVariable = "application";
     public const string DevicesBoard = "devices";
+    public const string StoredMetricField = "stored-metric";
     public const int GridColumns = 24;
 
     /// <summary>The maximum number of panels that one request evaluates, which keeps the response below the message size limit.</summary>

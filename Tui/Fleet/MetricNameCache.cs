@@ -4,6 +4,7 @@ namespace ClusterMonitor.Tui.Fleet;
 internal sealed class MetricNameCache
 {
     private readonly SortedDictionary<string, SortedSet<string>> _attributes = new(StringComparer.Ordinal);
+    private bool _hasFleetNames;
 
     public void AddRange(IEnumerable<MetricDescriptorProto> metrics)
     {
@@ -29,9 +30,22 @@ internal sealed class MetricNameCache
             : SummaryColumn.All.Select(c => c.FilterWord).Concat(_attributes.Keys);
 
     /// <summary>
-    /// Creates a request for the metrics of the first reporting node, or returns null if the cache is populated or no node is reporting.
+    /// Requests the metrics of the first reporting node with their attributes, and then the metric names of all nodes. Returns null if the
+    /// cache is populated or no node is reporting.
     /// </summary>
     public SeedRequest? CreateRequest(FleetState fleet) =>
-        _attributes.Count > 0 || fleet.Rows.FirstOrDefault(r => r.HasCurrentMetrics) is not { } node ? null
-            : new SeedRequest("metrics", new NodeQuery { Node = node.Id }, response => AddRange((response as NodeDetail)?.Metrics ?? []));
+        _attributes.Count > 0 ? (_hasFleetNames ? null : CreateFleetRequest(fleet.TimeMs))
+        : fleet.Rows.FirstOrDefault(r => r.HasCurrentMetrics) is not { } node ? null
+        : new SeedRequest("metrics", new NodeQuery { Node = node.Id }, response => AddRange((response as NodeDetail)?.Metrics ?? []));
+
+    private SeedRequest CreateFleetRequest(long nowMs)
+    {
+        var query = new BoardQuery { FromMs = nowMs, Explorer = new() { Complete = BoardFormat.StoredMetricField } };
+        return new SeedRequest("metric names", query, response =>
+        {
+            _hasFleetNames = true;
+            AddRange((response as BoardFrame)?.Explorer?.Completions.Select(name => new MetricDescriptorProto { Name = name.Text }) ?? []);
+        })
+        { QueueName = "metric names" };
+    }
 }

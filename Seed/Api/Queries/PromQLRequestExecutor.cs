@@ -182,7 +182,7 @@ internal sealed class PromQLRequestExecutor(PromQLRequest request, HistoryQuerie
                 [
                     new(LabelSet.NameLabel, series.Name),
                     new(SeriesNames.JobLabel, series.Labels[SeriesNames.JobLabel]),
-                    new("source", isStored ? series.Source!.Name : series.Name),
+                    new("source", isStored ? series.Source!.Name : ""),
                     new("type", isCounter ? "counter" : "gauge"),
                     new("unit", series.Source?.Unit ?? ""),
                 ]));

@@ -10,6 +10,9 @@ internal sealed record CatalogMetric(string Name, string QueryName, bool IsCount
     /// <summary>Gets the attribute that a shorthand such as <c>rx</c> implies.</summary>
     public KeyValuePair<string, string>? Attribute { get; init; }
 
+    /// <summary>Gets whether agents report the metric under this name, which rankings and threshold rules require.</summary>
+    public bool IsStored { get; init; }
+
     public string Summary => Unit.Length == 0 ? Description : $"{Description} ({Unit switch
     {
         "/s" => "per second",
@@ -84,13 +87,14 @@ internal sealed class ExplorerCatalog(Func<PromQLRequest, Task<PromQLResult>> se
     {
         var queryName = labels[LabelSet.NameLabel];
         var isCounter = labels["type"] == "counter";
-        var name = labels.GetValueOrDefault("source", queryName);
+        var source = labels.GetValueOrDefault("source", "");
+        var name = source.Length > 0 ? source : queryName;
         var unit = KnownMetric.All.GetValueOrDefault(name) is { } known ? (known.IsFlag ? "" : RemoveAnnotation(known.Unit))
             : Shorthands.FirstOrDefault(metric => metric.QueryName == queryName)?.Unit
                 ?? GetUnit(name, RemoveAnnotation(labels.GetValueOrDefault("unit", "")), isCounter);
         var origin = labels.GetValueOrDefault("job", "") is { Length: > 0 } job and not "clustermonitor" ? $"of {job}" : "from a node";
         var description = MetricDescriptions.Find(name) ?? $"{(isCounter ? "Rate of a counter" : "Gauge")} {origin}";
-        return new CatalogMetric(name, queryName, isCounter, unit, description);
+        return new CatalogMetric(name, queryName, isCounter, unit, description) { IsStored = source.Length > 0 };
     }
 
     /// <summary>Falls back to the suffixes that the Prometheus naming conventions recommend.</summary>

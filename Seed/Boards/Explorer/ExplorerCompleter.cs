@@ -8,15 +8,17 @@ namespace ClusterMonitor.Seed.Boards.Explorer;
 internal sealed partial class ExplorerCompleter(ExplorerCatalog catalog)
 {
     private const int MaxCompletions = 500;
+    private const int MaxStoredMetrics = 10_000;
 
     /// <exception cref="UserError">The field is unknown, or the catalog cannot be read.</exception>
     public Task<ExplorerResult> CompleteAsync(ExplorerQuery query) => query.Complete switch
     {
         "metric" => CompleteMetricAsync(query.Prefix),
+        BoardFormat.StoredMetricField => ListStoredMetricsAsync(query.Prefix),
         "nodes" => CompleteNodesAsync(query.Prefix),
         "combine" => CompleteCombinationAsync(query.Prefix, query.Metric),
         "query" => CompleteExpressionAsync(query.Prefix),
-        _ => throw new UsageError("the field must be metric, nodes, combine or query"),
+        _ => throw new UsageError("the field must be metric, stored-metric, nodes, combine or query"),
     };
 
     /// <summary>Keeps the candidates that contain every typed word. Matches in the text rank above matches in the description.</summary>
@@ -49,6 +51,16 @@ internal sealed partial class ExplorerCompleter(ExplorerCatalog catalog)
 
     [GeneratedRegex(@"[\w:.$]*$", RegexOptions.NonBacktracking)]
     private static partial Regex LastWord();
+
+    private async Task<ExplorerResult> ListStoredMetricsAsync(string prefix) => new()
+    {
+        Completions =
+        {
+            (await catalog.ListMetricsAsync().ConfigureAwait(false))
+                .Where(metric => metric.IsStored && metric.Name.StartsWith(prefix, StringComparison.Ordinal))
+                .Take(MaxStoredMetrics).Select(metric => new ExplorerCompletion { Text = metric.Name }),
+        },
+    };
 
     private async Task<ExplorerResult> CompleteMetricAsync(string prefix)
     {

@@ -40,7 +40,7 @@ internal static class ExplorerEndpoints
             "/explorer/completions",
             "Complete a field of the explorer",
             CompleteAsync,
-            ("field", "metric (the default), nodes, combine or query"),
+            ("field", "metric (the default), stored-metric, nodes, combine or query"),
             ("prefix", "The text before the cursor"),
             ("since", "Also suggests what was last reported this long ago"),
             MetricParameter);

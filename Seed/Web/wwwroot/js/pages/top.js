@@ -4,6 +4,7 @@ import { ApiError, get } from '../lib/api.js';
 import { find, findAll, h, setText } from '../lib/dom.js';
 import { getFormatUnit, getFormatter, pluralize } from '../lib/format.js';
 import { subscribe } from '../lib/live.js';
+import { loadMetricNames } from '../lib/metric-names.js';
 import { poll } from '../lib/poll.js';
 import { initShell } from '../lib/shell.js';
 import { formatDateTime } from '../lib/time.js';
@@ -24,6 +25,7 @@ import { bindParam, getPageUrl, getParam } from '../lib/url.js';
  */
 
 const POLL_INTERVAL_MS = 30_000;
+const METRIC_NAMES_INTERVAL_MS = 300_000;
 const MAX_RANKED_NODES = 25;
 const MAX_COMPARED_NODES = 8;
 const DEFAULT_METRIC = 'system.cpu.utilization';
@@ -45,16 +47,6 @@ function addMetricOptions(metrics) {
   const existing = new Set([...metricSelect.options].map(option => option.value));
   metricSelect.append(...[...new Set(metrics)].filter(metric => !existing.has(metric))
     .map(metric => h('option', { value: metric }, METRIC_TITLES.get(metric) ?? metric)));
-}
-
-/**
- * Adds the metrics of one node to the dropdown, because the API has no fleet-wide metric list. Other metrics can be specified in the URL.
- * @param {string} node
- */
-async function offerMetricsOf(node) {
-  /** @type {{ metrics: { name: string }[] }} */
-  const { metrics } = await get(`nodes/${encodeURIComponent(node)}`);
-  addMetricOptions(metrics.map(metric => metric.name).sort());
 }
 
 /**
@@ -111,8 +103,7 @@ bindParam('by', 'mean');
 bindParam('lowest', 'false');
 subscribe(() => 'time', () => {});
 
-/** @type {Promise<void> | undefined} */
-let metricsOffered;
+poll(METRIC_NAMES_INTERVAL_MS, async () => addMetricOptions(await loadMetricNames()));
 poll(POLL_INTERVAL_MS, async signal => {
   const { from, to } = getRange();
   const metric = getParam('metric') || DEFAULT_METRIC;
@@ -123,9 +114,6 @@ poll(POLL_INTERVAL_MS, async signal => {
     const ranking = await get('top', { metric, by: getParam('by'), lowest: getParam('lowest'), count: MAX_RANKED_NODES, since, until },
       signal);
     render(ranking, metric);
-    if (ranking.entries.length && !metricsOffered) {
-      await (metricsOffered = offerMetricsOf(ranking.entries[0].node));
-    }
   } catch (error) {
     if (!(error instanceof ApiError && (error.status === 400 || error.status === 404))) {
       throw error;

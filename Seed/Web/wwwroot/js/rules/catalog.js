@@ -2,19 +2,20 @@
 import { parseSelector } from '../charts/history.js';
 import { get } from '../lib/api.js';
 import { FLAG_METRICS, getFormatUnit } from '../lib/format.js';
+import { loadMetricNames } from '../lib/metric-names.js';
 import { isReporting } from '../lib/states.js';
 import { formatQuantity, getThresholdKey, groupBy } from './model.js';
 
 /** @typedef {import('./model.js').Rule} Rule */
 /** @typedef {import('../lib/catalog.js').EntryType} EntryType */
 /** @typedef {import('../node/metrics.js').Metric} Metric */
-/** @typedef {{ metrics: Metric[], targets: string[], rules: Rule[], types: EntryType[] }} Catalog */
+/** @typedef {{ metricNames: string[], metrics: Metric[], targets: string[], rules: Rule[], types: EntryType[] }} Catalog */
 
 const MAX_TARGET_SUGGESTIONS = 1000;
 const MAX_NAME_LENGTH = 64;
 
 /**
- * Loads the rule types, the names and labels of all nodes, and the metrics of one sample node.
+ * Loads the rule types, the names, labels and metric names of all nodes, and the series of one sample node.
  * @param {string} preferredNode
  * @returns {Promise<Omit<Catalog, 'rules'>>}
  */
@@ -26,6 +27,9 @@ export async function loadCatalog(preferredNode) {
   const labels = new Set(nodes.flatMap(node => Object.entries(node.labels).map(pair => pair.join('='))));
   return {
     types,
+
+    // The names are only suggestions, and rules must stay editable while the history is unavailable.
+    metricNames: await loadMetricNames().catch(() => []),
     metrics: sample ? (await get(`nodes/${encodeURIComponent(sample.name)}`)).metrics : [],
     targets: [nodes.map(node => node.name), [...labels].sort()].flatMap(list => list.slice(0, MAX_TARGET_SUGGESTIONS)),
   };
@@ -42,8 +46,8 @@ export function getField({ types }, type, key) {
 }
 
 /** @param {Catalog} catalog */
-export function getMetricNames({ metrics, rules }) {
-  return [...new Set([...metrics.map(metric => metric.name), ...rules.flatMap(rule => rule.metric ?? [])])].sort();
+export function getMetricNames({ metricNames, metrics, rules }) {
+  return [...new Set([...metricNames, ...metrics.map(metric => metric.name), ...rules.flatMap(rule => rule.metric ?? [])])].sort();
 }
 
 /**
