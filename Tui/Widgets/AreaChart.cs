@@ -153,6 +153,14 @@ internal static class AreaChart
             Span<char> buffer = stackalloc char[Quantity.BufferSize];
             value += style.AxisOffset;
             var text = style.Unit == ChartUnit.Percent ? Quantity.Percent(value, buffer) : Quantity.Short(Math.Abs(value), buffer);
+
+            // The short format rounds small values, such as response times, to 0.
+            if (style.Unit != ChartUnit.Percent && Math.Abs(value) is > 1e-12 and < 0.1 and var small)
+            {
+                small.TryFormat(buffer, out var length, small < 0.0005 ? "0e0" : "#.####", CultureInfo.InvariantCulture);
+                text = buffer[..length];
+            }
+
             screen.DrawTextRight(inner.X + AxisWidth - 1, y, value < 0 ? $"-{text}" : text, new Style(theme.Muted));
         }
     }

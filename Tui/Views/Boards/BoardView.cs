@@ -59,7 +59,7 @@ internal sealed class BoardView : IView
         { "remove the panel", CreateEditKey('D', "remove", 7, (item, panel) => panel is null ? null : PanelForm.Remove(item, _selected)) },
         {
             "create a link that shows the board on a wall screen",
-            ConfigKeys.Create('S', "wall screen", 9, () => _frame?.Board is { Revision.Length: > 0 } info ? info.Name : null, (state, name) =>
+            ConfigKeys.Create('S', "wall screen", 9, GetDefinitionName, (state, name) =>
                 state.Form = new WallLinkForm(name, ChartRange.All[_rangeIndex].Name, _frame!.Variables))
         },
         { "", CommonKeys.CreateBackKey(() => _isEnlarged, () => _isEnlarged = false) },
@@ -319,6 +319,9 @@ internal sealed class BoardView : IView
         }
     }
 
+    /// <summary>Returns null for a generated board, which has no definition.</summary>
+    private string? GetDefinitionName() => _frame?.Board is { Revision.Length: > 0 } board ? board.Name : null;
+
     private bool IsFolded(int index) => _frame!.Panels[index].Folded != _toggledHeadings.Contains(index);
 
     /// <param name="key">Identifies the range and variables. Panels that were not requested keep their data if it is unchanged.</param>
@@ -405,7 +408,7 @@ internal sealed class BoardView : IView
     }
 
     private KeyboardShortcut CreateEditKey(char key, string label, int position, Func<ConfigItem, BoardPanel?, Form?> createForm) =>
-        ConfigKeys.Create(key, label, position, () => _frame?.Board.Name, (state, name) => ConfigEditor.Load(
+        ConfigKeys.Create(key, label, position, GetDefinitionName, (state, name) => ConfigEditor.Load(
             state, NewBoardForm.Kind, name, item => item.Source == ConfigItemSource.Default
                 ? new MessageForm("Built-in board", "To change this board, copy it with c in the list of boards.")
                 : item.Revision != _frame?.Board.Revision
