@@ -85,6 +85,9 @@ internal static partial class WebAssets
         var assets = $"assets/{BuildId}/";
         string[] head =
         [
+            .. page != "board" && scripts.Contains("js/boards/view.js")
+                ? [$"""<link rel="stylesheet" href="{assets}css/board.css">"""]
+                : Array.Empty<string>(),
             .. files.ContainsKey($"css/{page}.css")
                 ? [$"""<link rel="stylesheet" href="{assets}css/{page}.css">"""]
                 : Array.Empty<string>(),

@@ -51,8 +51,8 @@ public sealed class ApplicationTests : WebUiTestBase
         await WaitForTextAsync("#panels > :nth-child(2) .values", "B");
         await AssertAccessibleAsync();
 
-        // The seed's own node has no applications, but the ranking offers the metrics of all nodes.
-        await NavigateAsync("top?metric=monitor.seed.lag");
+        // The ranking offers the metrics of all nodes, whichever node ranks first.
+        await NavigateAsync("top");
         await WaitForExpressionAsync("document.querySelector('[name=metric] [value=\"redis.memory.used\"]')");
 
         var metrics = await Wait.ForAsync(
