@@ -21,6 +21,7 @@ internal static class ChannelFactory
         ["matrix"] = MatrixChannel.Read,
         ["gotify"] = GotifyChannel.Read,
         ["pushover"] = PushoverChannel.Read,
+        ["apprise"] = AppriseChannel.Read,
         ["pagerduty"] = PagerDutyChannel.Read,
         ["opsgenie"] = OpsgenieChannel.Read,
         ["irc"] = IrcChannel.Read,

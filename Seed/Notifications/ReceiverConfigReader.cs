@@ -55,6 +55,35 @@ internal sealed class ReceiverConfigReader(string name, HoconObject block, strin
         : IsStored ? Secret.FromValue($"the stored {key}", RejectReference(key, text))
         : ParseSecretReference(text) ?? throw CreateError(key, $"must be {Secret.FormatHint}");
 
+    /// <summary>
+    /// Reads text that can have several lines and may or may not contain a secret. A file can give either the text or a secret reference.
+    /// </summary>
+    /// <param name="validate">Returns an error fragment for literal text, or null if the text is valid.</param>
+    public Secret? GetOptionalText(string key, Func<string, string?> validate)
+    {
+        if (!Contains(key))
+        {
+            return null;
+        }
+
+        return !IsBlock(key) && GetScalars(key).ToList() is [{ Text.Length: > 0 } text]
+            ? ReadTextOrReference(key, text.Text, validate)
+            : throw CreateError(key, "must be a non-empty string; put it in quotes");
+    }
+
+    /// <summary>Reads additional HTTP request headers. A file can give each value as either text or a secret reference.</summary>
+    public ImmutableArray<(string Name, Secret Value)> GetHeaders(string key)
+    {
+        using var request = new HttpRequestMessage();
+        return
+        [
+            .. GetPairs(key).Select(header => request.Headers.TryAddWithoutValidation(header.Key, "")
+                && header.Key.ToLowerInvariant() is not ("host" or "transfer-encoding" or "connection")
+                ? (header.Key, ReadTextOrReference(key, header.Value, _ => null))
+                : throw CreateError(key, $"cannot set the header \"{header.Key}\"; remove it")),
+        ];
+    }
+
     /// <summary>Reads a URL. Because URLs often contain secrets, <c>env:</c> and <c>file:</c> references are also accepted.</summary>
     public EndpointUrl GetUrl(string key, string? defaultValue = null)
     {
@@ -101,6 +130,12 @@ internal sealed class ReceiverConfigReader(string name, HoconObject block, strin
         var start = url.IndexOfAny(['/', '?'], url.IndexOf("//", StringComparison.Ordinal) is >= 0 and var slashes ? slashes + 2 : 0);
         return start < 0 ? url : url[..(start + 1)] + "…";
     }
+
+    private Secret ReadTextOrReference(string key, string text, Func<string, string?> validate) =>
+        (IsStored ? null : ParseSecretReference(text))
+        ?? (validate(text) is { } error
+            ? throw CreateError(key, error)
+            : Secret.FromValue($"the {key} setting", IsStored ? RejectReference(key, text) : text));
 
     private string RejectReference(string key, string text) => Secret.HasReferencePrefix(text)
         ? throw CreateError(key, "must be a literal value; \"env:\" and \"file:\" references are only allowed in configuration files")

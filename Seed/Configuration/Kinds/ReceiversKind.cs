@@ -18,7 +18,7 @@ internal sealed partial class ReceiversKind(ConfigFileCache<RulesDocument> file,
     [
         "type", "timeout", "restricted", "quiet", "report", "zone", "server", "tls", "tls-ca", "from", "to", "subject", "format", "topic",
         "chat", "room", "account", "device", "emergency", "nick", "sasl-user", "lines", "idle-timeout", "stay", "max-length", "file",
-        "title", "entries", "enabled",
+        "title", "entries", "enabled", "tag", "content-type",
     ];
 
     public string Name => RulesDocument.ReceiversKey;

@@ -38,6 +38,21 @@ internal static class HttpNotificationSender
 
     public static HttpContent CreateJsonContent(JsonObject json) => CreateJsonContent(NotificationJsonSerializer.SerializeCompact(json));
 
+    /// <summary>Sets a request header to the value of a secret, if there is one.</summary>
+    /// <exception cref="SecretException">The secret is missing or has more than one line.</exception>
+    public static void SetHeader(HttpRequestMessage request, string name, Secret? secret, SecretRedactor redactor)
+    {
+        if (secret is not null)
+        {
+            var value = redactor.Resolve(secret);
+            request.Headers.Remove(name);
+            if (value.AsSpan().ContainsAny('\r', '\n') || !request.Headers.TryAddWithoutValidation(name, value))
+            {
+                throw new SecretException($"{secret.Reference} does not contain a valid {name} header value");
+            }
+        }
+    }
+
     /// <summary>Returns a Basic <c>Authorization</c> header value and registers the encoded credentials for redaction.</summary>
     public static string CreateBasicAuthHeader(string user, string password, SecretRedactor redactor)
     {
@@ -74,6 +89,11 @@ internal static class HttpNotificationSender
         using var client = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
         using var response = await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken)
             .ConfigureAwait(false);
+        if (response.StatusCode == HttpStatusCode.NoContent && service.NoContentError is { } noContentError)
+        {
+            return DeliveryResult.Retry(noContentError);
+        }
+
         if (response.IsSuccessStatusCode)
         {
             var successBody = service.AllowsHtmlResponse ? "" : await TryReadBodyAsync(response, cancellationToken).ConfigureAwait(false);

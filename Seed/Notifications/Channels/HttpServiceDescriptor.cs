@@ -22,6 +22,9 @@ internal sealed record HttpServiceDescriptor(string Name, Func<HttpStatusCode, s
     /// <summary>Whether the service blocks clients that keep calling a URL after a 404 response.</summary>
     public bool BacksOffOnNotFound { get; init; }
 
+    /// <summary>The error that a 204 response stands for, or null if that response means success.</summary>
+    public string? NoContentError { get; init; }
+
     /// <summary>A generic endpoint that follows standard HTTP status code semantics.</summary>
     public static HttpServiceDescriptor Generic { get; } = new("the server", (status, responseBody) =>
         status is HttpStatusCode.BadRequest or HttpStatusCode.RequestEntityTooLarge or HttpStatusCode.UnsupportedMediaType

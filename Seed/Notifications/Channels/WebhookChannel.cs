@@ -1,10 +1,11 @@
+using System.Net.Http.Headers;
 using ClusterMonitor.Seed.Notifications.Formatting;
 using ClusterMonitor.Seed.Outbound;
 
 namespace ClusterMonitor.Seed.Notifications.Channels;
 
 /// <summary>
-/// Posts notifications to a URL, either in the native JSON format or in the incoming webhook format of Slack
+/// Posts notifications to a URL, in the native JSON format, with a body template, or in the incoming webhook format of Slack
 /// (docs.slack.dev/messaging/sending-messages-using-incoming-webhooks) and Mattermost
 /// (developers.mattermost.com/integrate/webhooks/incoming).
 /// </summary>
@@ -47,12 +48,37 @@ internal sealed record WebhookChannel(
 
     private string FormatName => Format switch { SlackFormat => "Slack", MattermostFormat => "Mattermost", _ => "JSON" };
 
-    public string Destination => $"{FormatName} webhook at {Address.DisplayText}";
+    private Secret? Template { get; init; }
 
-    public static IChannel Read(ReceiverConfigReader fields, ChannelDependencies dependencies) =>
-        Read(fields, dependencies, fields.GetChoice("format", JsonFormat, JsonFormat, SlackFormat, MattermostFormat));
+    private string ContentType { get; init; } = BodyTemplate.DefaultContentType;
 
-    public static IChannel Read(ReceiverConfigReader fields, ChannelDependencies dependencies, string format) => new WebhookChannel(
+    private ImmutableArray<(string Name, Secret Value)> Headers { get; init; } = [];
+
+    public string Destination => $"{(Template is null ? FormatName : "Custom")} webhook at {Address.DisplayText}";
+
+    public static IChannel Read(ReceiverConfigReader fields, ChannelDependencies dependencies)
+    {
+        var format = fields.GetChoice("format", JsonFormat, JsonFormat, SlackFormat, MattermostFormat);
+        var contentType = fields.Contains("content-type")
+            ? fields.GetValidatedString("content-type", BodyTemplate.ValidateContentType)
+            : BodyTemplate.DefaultContentType;
+        var template = fields.GetOptionalText("body", text => BodyTemplate.Validate(text, contentType));
+        if (template is not null && format != JsonFormat)
+        {
+            throw fields.CreateError("body", $"cannot be combined with format = {format}; remove one of them");
+        }
+
+        return template is null && contentType != BodyTemplate.DefaultContentType
+            ? throw fields.CreateError("content-type", "requires \"body\"")
+            : Read(fields, dependencies, format) with
+            {
+                Template = template,
+                ContentType = contentType,
+                Headers = fields.GetHeaders("headers"),
+            };
+    }
+
+    public static WebhookChannel Read(ReceiverConfigReader fields, ChannelDependencies dependencies, string format) => new(
         fields.GetUrl("url"),
         format,
         fields.GetOptionalSecret("authorization"),
@@ -61,14 +87,23 @@ internal sealed record WebhookChannel(
 
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
-        using var content = HttpNotificationSender.CreateJsonContent(CreatePayload(notification));
-        using var request = HttpNotificationSender.CreateRequest(Address.Resolve(redactor), notification, content);
-        if (Authorization is not null && !request.Headers.TryAddWithoutValidation("Authorization", redactor.Resolve(Authorization)))
+        // A template in a secret file can change at any time.
+        var template = Template is null ? null : redactor.Resolve(Template);
+        if (template is not null && BodyTemplate.Validate(template, ContentType) is { } error)
         {
-            return DeliveryResult.Retry(
-                $"{Authorization.Reference} does not contain a valid Authorization header value, such as \"Bearer TOKEN\"");
+            return DeliveryResult.Retry($"the body in {Template!.Reference} {error}");
         }
 
+        using var content = template is null
+            ? HttpNotificationSender.CreateJsonContent(CreatePayload(notification))
+            : new StringContent(BodyTemplate.Render(template, ContentType, notification), MediaTypeHeaderValue.Parse(ContentType));
+        using var request = HttpNotificationSender.CreateRequest(Address.Resolve(redactor), notification, content);
+        foreach (var (name, value) in Headers)
+        {
+            HttpNotificationSender.SetHeader(request, name, value, redactor);
+        }
+
+        HttpNotificationSender.SetHeader(request, "Authorization", Authorization, redactor);
         return await HttpNotificationSender.SendAsync(request, Service, Tls, Dependencies, redactor, cancellationToken)
             .ConfigureAwait(false);
     }

@@ -115,6 +115,6 @@ internal static class NotificationJsonSerializer
         json.WriteEndObject();
     }
 
-    private static string FormatTime(DateTimeOffset time) =>
+    public static string FormatTime(DateTimeOffset time) =>
         time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
 }

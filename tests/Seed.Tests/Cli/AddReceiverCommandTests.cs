@@ -153,6 +153,8 @@ public sealed class AddReceiverCommandTests : DataFolderTestBase
     [InlineData("discord --url URL")]
     [InlineData("teams --url URL")]
     [InlineData("matrix --url URL --token t --room !r:example.org")]
+    [InlineData("apprise --urls pbul://token --url URL")]
+    [InlineData("webhook --body {\"text\":\"{{message}}\"} --url URL")]
     [InlineData("gotify --url URL --token t")]
     [InlineData("pushover --token t --user u --emergency on --url URL")]
     [InlineData("pagerduty --key k --url URL")]

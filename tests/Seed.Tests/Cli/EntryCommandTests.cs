@@ -208,7 +208,7 @@ public sealed class EntryCommandTests : UnifiedCliTestBase
             $"twilio --account AC{new string('a', 32)} --token t --from +15005550006 --to +4930123456 --url URL",
             "matrix --url URL --token t --room !r:example.org", "gotify --url URL --token t", "pagerduty --key k --url URL",
             "pushover --token t --user u --url URL", "opsgenie --key k --url URL", "irc --server localhost --to #ops --no-test",
-            "telegram --token 1:t --chat 1 --url URL --no-test", "command --command /bin/true",
+            "telegram --token 1:t --chat 1 --url URL --no-test", "command --command /bin/true", "apprise --key k --url URL",
         ];
         await using var server = FakeHttpServer.WithResponse("200 OK", "{}");
 
