@@ -64,6 +64,12 @@ public static class ContractWords
         CheckKind.Command => "command",
         CheckKind.Version => "version",
         CheckKind.Snmp => "snmp",
+        CheckKind.Smtp => "smtp",
+        CheckKind.Imap => "imap",
+        CheckKind.Websocket => "websocket",
+        CheckKind.Grpc => "grpc",
+        CheckKind.Ntp => "ntp",
+        CheckKind.Domain => "domain",
         _ => "unknown",
     };
 }

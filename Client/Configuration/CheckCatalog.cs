@@ -29,6 +29,12 @@ internal sealed record CheckType(
     /// <summary>The port of a <see cref="TargetSyntax.HostPort"/> target that has none, or null if the port is required.</summary>
     public int? DefaultPort { get; init; }
 
+    /// <summary>The scheme that forms add to a <see cref="TargetSyntax.Url"/> target that has none.</summary>
+    public string DefaultScheme => Kind == CheckKind.Websocket ? "wss://" : "https://";
+
+    /// <summary>Whether the type warns about an expiring certificate by default.</summary>
+    public bool ChecksCertificate { get; } = Settings.Any(setting => setting.Key == "tls-skip-verify");
+
     public int DefaultIntervalMs { get; init; } = 10_000;
 
     public int DefaultTimeoutMs { get; init; } = 5_000;
@@ -67,14 +73,41 @@ internal sealed record CheckType(
 /// <summary>The supported check types. The forms, the default values and the protection of secrets are derived from this list.</summary>
 internal static class CheckCatalog
 {
+    public const int DefaultDomainExpiryDays = 30;
+
     private const string SnmpVersionKey = "snmp-version";
 
-    private static readonly FieldDefinition MinDaysValid =
-        Number("min-days-valid", "Certificate warning", "14", "days before the certificate expires") with { Unit = "days" };
+    private static readonly FieldDefinition IpFamily =
+        Choice("ip-family", "IP version", ("", "Any"), ("ipv4", "IPv4"), ("ipv6", "IPv6")) with { IsAdvanced = true };
 
-    private static readonly FieldDefinition SkipVerify =
-        Switch("tls-skip-verify", "Accept any certificate", "off") with { IsDestination = true };
+    private static readonly FieldDefinition CertificateName = Advanced("name", "Certificate name") with { DefaultDescription = "the host" };
 
+    private static readonly FieldDefinition[] ServerCertificate =
+    [
+        Number("min-days-valid", "Certificate warning", "14", "days before the certificate expires") with { Unit = "days" },
+        Switch("tls-skip-verify", "Accept any certificate", "off") with { IsDestination = true },
+        Advanced("tls-ca", "CA certificate", "PEM text of a private CA") with
+        {
+            Type = FieldType.Multiline, IsDestination = true, DefaultDescription = "the CAs of the agent's host",
+        },
+    ];
+
+    private static readonly FieldDefinition[] ClientCertificate =
+    [
+        Advanced("tls-cert", "Client certificate", "PEM text") with { Type = FieldType.Multiline },
+        Advanced("tls-key", "Client key", "PEM text, unencrypted") with { Type = FieldType.Multiline, IsSecret = true },
+    ];
+
+    private static readonly FieldDefinition[] HttpCredentials =
+    [
+        Advanced("headers", "Request headers", "such as Authorization=Bearer TOKEN") with { Type = FieldType.Map, IsSecret = true },
+        Advanced("user", "User", "for basic authentication"),
+        Advanced("password", "Password") with { IsSecret = true },
+    ];
+
+    /// <summary>
+    /// The first type whose key a check contains is its type. The types that have a <c>tls</c> setting must therefore precede the TLS type.
+    /// </summary>
     public static ImmutableArray<CheckType> Types { get; } =
     [
         new(
@@ -82,29 +115,73 @@ internal static class CheckCatalog
             "HTTP",
             TargetSyntax.Url,
             ("URL", "such as https://shop.example/"),
-            Advanced("status", "Expected status codes", "individual codes, such as 200, 301") with
-            {
-                Type = FieldType.List, DefaultDescription = "200 to 399",
-            },
-            Advanced("text", "Response must contain"),
-            Advanced("json.path", "JSON path", "such as status.db"),
-            Advanced("json.value", "Expected JSON value"),
-            Advanced("method", "Method", "such as HEAD or POST") with { Default = "GET" },
-            Advanced("headers", "Request headers", "such as Authorization=Bearer TOKEN") with { Type = FieldType.Map, IsSecret = true },
-            Advanced("response-headers", "Expected headers", "such as Content-Type=text/html") with { Type = FieldType.Map },
-            Advanced("min-size", "Minimum size", "such as 1KiB") with { Unit = "bytes", DefaultDescription = "no limit" },
-            Advanced("max-size", "Maximum size", "such as 1MiB") with { Unit = "bytes", DefaultDescription = "no limit" },
-            MinDaysValid,
-            SkipVerify),
-        new(CheckKind.Tcp, "TCP", TargetSyntax.HostPort, ("Host and port", "such as db.example:5432")),
+            [
+                Advanced("status", "Expected status codes", "codes or ranges, such as 200-299, 401") with
+                {
+                    Type = FieldType.List, DefaultDescription = "200 to 399",
+                },
+                Advanced("text", "Response must contain"),
+                Advanced("not-text", "Must not contain"),
+                Advanced("regex", "Response must match", "a regular expression"),
+                Advanced("not-regex", "Must not match", "a regular expression"),
+                Advanced("json", "JSON comparisons", "such as status = ok or queue.length < 100") with { Type = FieldType.Comparisons },
+                Advanced("method", "Method", "such as HEAD or POST") with { Default = "GET" },
+                Advanced("body", "Request body") with { Type = FieldType.Multiline, IsSecret = true },
+                Advanced("content-type", "Content type", "the media type of the request body") with { Default = "application/json" },
+                .. HttpCredentials,
+                Advanced("response-headers", "Expected headers", "such as Content-Type=text/html") with { Type = FieldType.Map },
+                Advanced("min-size", "Minimum size", "such as 1KiB") with { Unit = "bytes", DefaultDescription = "no limit" },
+                Advanced("max-size", "Maximum size", "such as 1MiB") with { Unit = "bytes", DefaultDescription = "no limit" },
+                Switch("follow-redirects", "Follow redirects", "on"),
+                .. ServerCertificate,
+                .. ClientCertificate,
+                IpFamily,
+            ]),
+        new(
+            CheckKind.Tcp,
+            "TCP",
+            TargetSyntax.HostPort,
+            ("Host and port", "such as db.example:5432"),
+            Advanced("send", "Text to send", @"such as PING\r\n") with { IsSecret = true },
+            Advanced("expect", "Response must contain", "such as +PONG"),
+            IpFamily),
+        CreateMailType(CheckKind.Smtp, "SMTP", defaultPort: 25, examplePort: 587),
+        CreateMailType(CheckKind.Imap, "IMAP", defaultPort: 143, examplePort: 993),
+        new(
+            CheckKind.Websocket,
+            "WebSocket",
+            TargetSyntax.Url,
+            ("URL", "such as wss://api.example/feed"),
+            [
+                Advanced("send", "Message to send") with { Type = FieldType.Multiline, IsSecret = true },
+                Advanced("expect", "Response must contain"),
+                .. HttpCredentials,
+                .. ServerCertificate,
+                .. ClientCertificate,
+                IpFamily,
+            ]),
+        new(
+            CheckKind.Grpc,
+            "gRPC",
+            TargetSyntax.HostPort,
+            ("Host and port", "such as api.example:50051. The default port is 443"),
+            [
+                Optional("service", "Service", "such as shop.v1.Cart") with { DefaultDescription = "the whole server" },
+                Choice("tls", "Encryption", ("implicit", "TLS"), ("none", "None")) with { IsDestination = true },
+                CertificateName,
+                .. ServerCertificate,
+                .. ClientCertificate,
+                IpFamily,
+            ])
+        {
+            DefaultPort = 443,
+        },
         new(
             CheckKind.Tls,
             "TLS",
             TargetSyntax.HostPort,
             ("Host and port", "such as mail.example:465. The default port is 443"),
-            Advanced("name", "Certificate name") with { DefaultDescription = "the host" },
-            MinDaysValid,
-            SkipVerify)
+            [CertificateName, .. ServerCertificate, .. ClientCertificate, IpFamily])
         {
             DefaultPort = 443,
         },
@@ -116,8 +193,40 @@ internal static class CheckCatalog
             Optional("type", "Record type", "A, AAAA, CNAME, MX, NS, TXT or PTR") with { DefaultDescription = "A and AAAA" },
             Advanced("values", "Expected records") with { Type = FieldType.List },
             Choice("match", "Match", ("", "Default"), ("all", "All records"), ("any", "Any record")) with { IsAdvanced = true },
-            Advanced("server", "DNS server") with { DefaultDescription = "the agent's resolver" }),
-        new(CheckKind.Ping, "Ping", TargetSyntax.Host, ("Host", "a host name or IP address")),
+            Advanced("server", "DNS server") with { DefaultDescription = "the agent's resolver" },
+            IpFamily),
+        new(
+            CheckKind.Domain,
+            "Domain expiry",
+            TargetSyntax.Host,
+            ("Domain", "a registered domain, such as example.com"),
+            Number("min-days-valid", "Expiry warning", $"{DefaultDomainExpiryDays}", "days before the registration expires") with
+            {
+                Unit = "days", IsAdvanced = false,
+            },
+            Advanced("rdap-url", "RDAP service", "such as https://rdap.example/") with { DefaultDescription = "as listed by IANA" },
+            IpFamily)
+        {
+            DefaultIntervalMs = 600_000,
+            DefaultTimeoutMs = 30_000,
+        },
+        new(CheckKind.Ping, "Ping", TargetSyntax.Host, ("Host", "a host name or IP address"), IpFamily),
+        new(
+            CheckKind.Ntp,
+            "NTP",
+            TargetSyntax.HostPort,
+            ("Time server", "such as time.example. The default port is 123"),
+            Duration("max-offset", "Maximum offset", "", "from the agent's clock, such as 500ms") with
+            {
+                IsAdvanced = false, Unit = "ms", DefaultDescription = "no limit",
+            },
+            IpFamily)
+        {
+            DefaultPort = 123,
+
+            // Public servers limit the rate of clients that poll more often than a time daemon does.
+            DefaultIntervalMs = 60_000,
+        },
         new(
             CheckKind.Snmp,
             "SNMP device",
@@ -157,7 +266,8 @@ internal static class CheckCatalog
             Advanced("oids", "Custom OIDs", "each OID becomes a metric, such as humidity=1.3.6.1.4.1.99.1.0") with
             {
                 Type = FieldType.Map, IsDestination = true,
-            })
+            },
+            IpFamily)
         {
             DefaultPort = 161,
             DefaultIntervalMs = 30_000,
@@ -183,10 +293,33 @@ internal static class CheckCatalog
             ("Version URL", "a page that contains the latest version"),
             new("current-version", "Version in use", "such as 1.2.3"),
             Advanced("text", "Text before the version"),
-            Advanced("json.path", "JSON path", "such as tag_name")),
+            Advanced("json.path", "JSON path", "such as tag_name"),
+            IpFamily),
     ];
 
     public static CheckType Get(CheckKind kind) => Types.First(type => type.Kind == kind);
 
     public static CheckType? Find(string key) => Types.FirstOrDefault(type => type.Key == key);
+
+    private static CheckType CreateMailType(CheckKind kind, string label, int defaultPort, int examplePort) => new(
+        kind,
+        label,
+        TargetSyntax.HostPort,
+        ("Host and port", $"such as mail.example:{examplePort}. The default port is {defaultPort}"),
+        [
+            Choice("tls", "Encryption", ("", "By port"), ("starttls", "STARTTLS"), ("implicit", "TLS"), ("none", "None")) with
+            {
+                IsDestination = true,
+            },
+            CertificateName,
+            .. ServerCertificate,
+            IpFamily,
+        ])
+    {
+        DefaultPort = defaultPort,
+
+        // Mail servers log every connection, and some delay their greeting for several seconds to deter spam.
+        DefaultIntervalMs = 60_000,
+        DefaultTimeoutMs = 15_000,
+    };
 }

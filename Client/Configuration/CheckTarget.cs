@@ -10,19 +10,19 @@ internal readonly partial record struct CheckTarget(CheckKind Kind, string Text,
     private const int MaxLength = 2_000;
 
     /// <summary>Maps each target configuration key to its check kind.</summary>
-    public static readonly (string Key, CheckKind Kind)[] Kinds =
-        [.. Enum.GetValues<CheckKind>().Where(k => k != CheckKind.Unspecified).Select(k => (k.Word(), k))];
+    public static readonly (string Key, CheckKind Kind)[] Kinds = [.. CheckCatalog.Types.Select(type => (type.Key, type.Kind))];
 
     /// <summary>Parses an address and infers the check kind from its format.</summary>
     /// <returns>The target, or null and an error message that starts with "must".</returns>
     public static (CheckTarget? Target, string Error) ParseAddress(string text)
     {
         // IPAddress also accepts [ADDRESS]:PORT, which must be treated as a TCP target.
-        var kind = text.Contains("://", StringComparison.Ordinal) ? CheckKind.Http
+        var kind = HostNames.TryParseWebSocketUrl(text, out _) ? CheckKind.Websocket
+            : text.Contains("://", StringComparison.Ordinal) ? CheckKind.Http
             : HostNames.ToAscii(text) is not null && !text.Contains("]:", StringComparison.Ordinal) ? CheckKind.Ping
             : CheckKind.Tcp;
         var (target, error) = Parse(kind, text);
-        if (target is not null || kind == CheckKind.Http)
+        if (target is not null || kind is CheckKind.Http or CheckKind.Websocket)
         {
             return (target, error);
         }
@@ -55,7 +55,12 @@ internal readonly partial record struct CheckTarget(CheckKind Kind, string Text,
     public static CheckTarget Read(ConfigBlock fields)
     {
         string[] keys = [.. Kinds.Select(k => k.Key)];
-        return Kinds.Where(k => fields.Contains(k.Key)).ToList() switch
+        var present = Kinds.Where(k => fields.Contains(k.Key)).ToList();
+
+        // "tls" is both a type and a setting of other types.
+        var settings = present.Count > 1 ? CheckCatalog.Get(present[0].Kind).Settings : [];
+        present.RemoveAll(k => settings.Any(setting => setting.Key == k.Key));
+        return present switch
         {
             [var (key, kind)] => Parse(kind, fields.GetString(key)) is var (target, error) && target is { } parsedTarget
                 ? parsedTarget
@@ -77,16 +82,24 @@ internal readonly partial record struct CheckTarget(CheckKind Kind, string Text,
         switch (type.Syntax)
         {
             case TargetSyntax.Url:
-                return !HostNames.TryParseUrl(text, out var url)
-                    ? (null, "must be a URL such as https://shop.example/ or http://10.0.0.5:8080/health")
+                var isWebSocket = kind == CheckKind.Websocket;
+                return !(isWebSocket ? HostNames.TryParseWebSocketUrl(text, out var url) : HostNames.TryParseUrl(text, out url))
+                    ? (null, isWebSocket
+                        ? "must be a URL such as wss://api.example/feed or ws://10.0.0.5:8080/"
+                        : "must be a URL such as https://shop.example/ or http://10.0.0.5:8080/health")
                     : url.UserInfo.Length > 0
-                    ? (null, "must not contain credentials because the URL is visible to all users; use headers "
-                        + "{ Authorization = … } instead")
+                    ? (null, "must not contain credentials because the URL is visible to all users; use user and password, or "
+                        + "headers { Authorization = … } instead")
                     : (new CheckTarget(kind, text, url.IdnHost.Trim('[', ']')), "");
             case TargetSyntax.HostPort:
                 return HostPort.TryParse(text, type.DefaultPort, out var endpoint, out var parseError)
                     ? (new CheckTarget(kind, endpoint.ToString(), endpoint.Host), "")
                     : (null, parseError);
+            case TargetSyntax.Host when kind == CheckKind.Domain:
+                return HostNames.ToAscii(text)?.TrimEnd('.').ToLowerInvariant() is { } domain
+                    && domain.Contains('.', StringComparison.Ordinal) && !IPAddress.TryParse(domain, out _)
+                    ? (new CheckTarget(kind, domain, domain), "")
+                    : (null, "must be a registered domain such as example.com");
             case TargetSyntax.Host:
                 return HostNames.ToAscii(text) is { } host
                     ? (new CheckTarget(kind, host, host), "")

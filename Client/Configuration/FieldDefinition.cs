@@ -25,6 +25,12 @@ internal enum FieldType
 
     /// <summary>A nested structure, which forms preserve but do not show.</summary>
     Block,
+
+    /// <summary>Text that can contain line breaks.</summary>
+    Multiline,
+
+    /// <summary>One or more JSON comparisons, each either <c>PATH OP VALUE</c> or a block with these three parts.</summary>
+    Comparisons,
 }
 
 internal sealed record FieldChoice(string Value, string Label)

@@ -116,7 +116,10 @@ internal static class RuleCatalog
             "service-warning",
             "Check warning",
             [
-                new("service-warning", "Warnings", "any of certificate, version, flapping and unassigned") { Type = FieldType.List },
+                new("service-warning", "Warnings", "any of certificate, domain, version, flapping and unassigned")
+                {
+                    Type = FieldType.List,
+                },
                 .. GetCommonFields("check"),
             ]),
     ];

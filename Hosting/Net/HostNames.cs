@@ -38,6 +38,13 @@ public static class HostNames
         return url is not null;
     }
 
+    /// <summary>Parses a ws:// or wss:// URL and returns the HTTP or HTTPS URL of its opening handshake (RFC 6455, section 4.1).</summary>
+    public static bool TryParseWebSocketUrl(string text, [NotNullWhen(true)] out Uri? url)
+    {
+        url = null;
+        return text.StartsWith("ws", StringComparison.OrdinalIgnoreCase) && TryParseUrl("http" + text[2..], out url);
+    }
+
     // Without ICU, IdnMapping performs neither case folding nor normalization (UTS #46, section 4). Case is folded here. Combining accents
     // are rejected because they would encode differently from the composed form.
     private static string? ToPunycode(string text)

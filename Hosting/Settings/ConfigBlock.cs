@@ -22,6 +22,9 @@ public class ConfigBlock(HoconObject block, string path)
 
     public bool IsBlock(string key) => Find(key) is HoconObject;
 
+    /// <summary>Returns whether the value is a list that contains a block.</summary>
+    public bool IsBlockList(string key) => Find(key) is HoconArray list && list.Items.Any(item => item is HoconObject);
+
     public string GetString(string key) => GetOptionalString(key) ?? throw CreateMissingKeyError(key);
 
     /// <summary>Returns a string value, or null if the key is not set.</summary>

@@ -76,19 +76,21 @@ internal sealed record CheckPhase(string Name, Func<CheckPhases, long> GetMicros
     /// <summary>Returns the phases that apply to a check. An IP address has no DNS phase, and plain HTTP has no TLS phase.</summary>
     public static CheckPhase[] ForTask(CheckTask task)
     {
-        var isHttp = task.Kind is CheckKind.Http or CheckKind.Version;
-        if (!isHttp && task.Kind is not (CheckKind.Tcp or CheckKind.Tls))
+        var isHttp = task.Kind is CheckKind.Http or CheckKind.Version or CheckKind.Websocket;
+        var hasTlsMode = task.Kind is CheckKind.Smtp or CheckKind.Imap or CheckKind.Grpc;
+        if (!isHttp && !hasTlsMode && task.Kind is not (CheckKind.Tcp or CheckKind.Tls))
         {
             return [Total];
         }
 
         // An invalid target produces no timings, so a parse failure can be ignored.
         _ = Uri.TryCreate(isHttp ? task.Target : "tcp://" + task.Target, UriKind.Absolute, out var url);
+        var usesTls = task.Kind == CheckKind.Tls || url?.Scheme is "https" or "wss" || (hasTlsMode && task.TlsMode != TlsMode.None);
         return
         [
             .. url?.HostNameType == UriHostNameType.Dns ? new[] { Dns } : [],
             Connect,
-            .. task.Kind == CheckKind.Tls || url?.Scheme == Uri.UriSchemeHttps ? new[] { Tls } : [],
+            .. usesTls ? new[] { Tls } : [],
             .. isHttp ? new[] { FirstByte } : [],
             Total,
         ];

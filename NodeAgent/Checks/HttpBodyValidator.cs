@@ -1,11 +1,10 @@
 using System.Buffers;
 using System.Net.Http.Headers;
-using System.Text.Json;
 using System.Text.RegularExpressions;
 
 namespace ClusterMonitor.NodeAgent.Checks;
 
-/// <summary>Validates a response body as it is streamed, so memory usage does not depend on the body size.</summary>
+/// <summary>Validates a response body as it is streamed. The body is buffered only for regular expressions and versions.</summary>
 internal sealed partial class HttpBodyValidator(HttpExpected expected, HttpContentHeaders headers, bool captureBody)
 {
     /// <summary>Content beyond this limit is not read.</summary>
@@ -19,19 +18,21 @@ internal sealed partial class HttpBodyValidator(HttpExpected expected, HttpConte
     /// <summary>How long to keep reading a potentially unbounded response after all expectations are met.</summary>
     private static readonly TimeSpan UnboundedBodyGracePeriod = TimeSpan.FromSeconds(1);
 
+    /// <summary>Matching takes linear time, but the cost per character can be high for a complex pattern.</summary>
+    private static readonly TimeSpan RegexTimeout = TimeSpan.FromSeconds(1);
+
     private readonly StreamingTextMatcher _textMatcher = new(expected.Text, GetCharset(headers));
-    private readonly JsonValueExtractor? _jsonExtractor = expected.JsonPath.Length > 0
-        ? new JsonValueExtractor(expected.JsonPath, GetCharset(headers))
-        : null;
-    private readonly MemoryStream? _capturedBody = captureBody ? new MemoryStream() : null;
-    private string? _jsonError;
+    private readonly StreamingTextMatcher? _notTextMatcher =
+        expected.NotText.Length > 0 ? new(expected.NotText, GetCharset(headers)) : null;
+    private readonly JsonAssertion[] _jsonAssertions = JsonAssertion.CreateAll(expected, GetCharset(headers));
+    private readonly MemoryStream? _capturedBody = captureBody || expected.Regex.Length + expected.NotRegex.Length > 0 ? new() : null;
     private long _bytesReceived;
     private bool _isTruncated;
 
     /// <summary>Gets the value at the configured JSON path, or null if it was not found.</summary>
-    public string? JsonValue => _jsonExtractor?.Value;
+    public string? JsonValue => _jsonAssertions.FirstOrDefault()?.Value;
 
-    /// <summary>Gets the first <see cref="MaxCapturedBytes"/> bytes of the body as text.</summary>
+    /// <summary>Gets the buffered part of the body as text.</summary>
     public string CapturedText
     {
         get
@@ -43,15 +44,16 @@ internal sealed partial class HttpBodyValidator(HttpExpected expected, HttpConte
     }
 
     /// <summary>Gets a value indicating whether further content can no longer change the result.</summary>
-    private bool IsResultFinal => _textMatcher.IsFound && (_jsonExtractor is null || _jsonExtractor.IsDone || _jsonError is not null)
-        && _bytesReceived >= expected.MinBytes && (expected.MaxBytes == 0 || _bytesReceived > expected.MaxBytes) && _capturedBody is null;
+    private bool IsResultFinal => _textMatcher.IsFound && _notTextMatcher?.IsFound != false && _capturedBody is null
+        && Array.TrueForAll(_jsonAssertions, assertion => assertion.IsDone)
+        && _bytesReceived >= expected.MinBytes && (expected.MaxBytes == 0 || _bytesReceived > expected.MaxBytes);
 
     /// <summary>
     /// Gets a value indicating whether the body may be an endless stream, such as audio, video or server-sent events. HTML and JSON
     /// responses are assumed to be finite unless the check has content expectations.
     /// </summary>
     private bool MayBeUnbounded => !(headers.ContentLength <= MaxBodyBytes)
-        && (expected.Text.Length > 0 || _jsonExtractor is not null || expected.MinBytes > 0
+        && (expected.Text.Length > 0 || _jsonAssertions.Length > 0 || expected.MinBytes > 0
             || headers.ContentType?.MediaType is not ("text/html" or "application/xhtml+xml" or "application/json"));
 
     /// <summary>Reads until the body ends, the size limit is reached, or an unbounded body has met all expectations.</summary>
@@ -104,14 +106,55 @@ internal sealed partial class HttpBodyValidator(HttpExpected expected, HttpConte
             throw CheckException.Failed($"response body is {qualifier}{size} bytes; expected at most {expected.MaxBytes}");
         }
 
+        var searched = $"the {(_isTruncated ? "first 4 MiB of the " : "")}response body";
         if (!_textMatcher.IsFound)
         {
             throw CheckException.Failed(
-                $"{CheckReasonFormatter.Quote(expected.Text)} not found in the {(_isTruncated ? "first 4 MiB of the " : "")}response "
-                    + $"body{FormatUnsupportedEncodings()}");
+                $"{CheckReasonFormatter.Quote(expected.Text)} not found in {searched}{FormatUnsupportedEncodings()}");
         }
 
-        ValidateJson();
+        if (_notTextMatcher is { IsFound: true })
+        {
+            throw CheckException.Failed($"{CheckReasonFormatter.Quote(expected.NotText)} found in the response body");
+        }
+
+        var text = expected.Regex.Length + expected.NotRegex.Length > 0 ? CapturedText : "";
+        if (expected.Regex.Length > 0 && !IsMatch(text, expected.Regex))
+        {
+            throw CheckException.Failed(
+                $"{searched} does not match {CheckReasonFormatter.Quote(expected.Regex)}{FormatUnsupportedEncodings()}");
+        }
+
+        if (expected.NotRegex.Length > 0 && IsMatch(text, expected.NotRegex))
+        {
+            throw CheckException.Failed($"the response body matches {CheckReasonFormatter.Quote(expected.NotRegex)}");
+        }
+
+        // The unwanted text could be in the part that was not searched.
+        if (expected.NotText.Length + expected.NotRegex.Length > 0 && (_isTruncated || FormatUnsupportedEncodings().Length > 0))
+        {
+            throw CheckException.Failed(
+                $"cannot search the whole response body{(_isTruncated ? " (larger than 4 MiB)" : FormatUnsupportedEncodings())}");
+        }
+
+        foreach (var assertion in _jsonAssertions)
+        {
+            assertion.Validate();
+        }
+    }
+
+    private static bool IsMatch(string text, string pattern)
+    {
+        try
+        {
+            // The static method caches a limited number of patterns, which bounds the memory used by their automata.
+            return Regex.IsMatch(text, pattern, RegexOptions.NonBacktracking | RegexOptions.CultureInvariant, RegexTimeout);
+        }
+        catch (RegexMatchTimeoutException)
+        {
+            throw CheckException.Failed(
+                $"matching {CheckReasonFormatter.Quote(pattern)} took longer than {RegexTimeout.TotalSeconds}s; simplify the pattern");
+        }
     }
 
     /// <summary>Returns a message suffix that lists unsupported content encodings, or an empty string if there are none.</summary>
@@ -120,46 +163,14 @@ internal sealed partial class HttpBodyValidator(HttpExpected expected, HttpConte
             ? $" (unsupported Content-Encoding {CheckReasonFormatter.Quote(string.Join(", ", unsupported))})"
             : "";
 
-    private void ValidateJson()
-    {
-        if (_jsonExtractor is null)
-        {
-            return;
-        }
-
-        if (_jsonExtractor.Value is not { } value)
-        {
-            throw CheckException.Failed(_jsonError ?? $"JSON path {expected.JsonPath} not found in the response body");
-        }
-
-        if (expected.JsonValue.Length > 0 && value != expected.JsonValue)
-        {
-            throw CheckException.Failed(
-                $"{expected.JsonPath} is {CheckReasonFormatter.Quote(value)}; expected {CheckReasonFormatter.Quote(expected.JsonValue)}");
-        }
-    }
-
     private void ProcessChunk(ReadOnlySpan<byte> chunk, bool isFinal)
     {
         _textMatcher.ProcessChunk(chunk, isFinal);
-        if (_capturedBody is not null)
+        _notTextMatcher?.ProcessChunk(chunk, isFinal);
+        _capturedBody?.Write(chunk[..Math.Min(chunk.Length, (captureBody ? MaxCapturedBytes : MaxBodyBytes) - (int)_capturedBody.Length)]);
+        foreach (var assertion in _jsonAssertions)
         {
-            _capturedBody.Write(chunk[..Math.Min(chunk.Length, MaxCapturedBytes - (int)_capturedBody.Length)]);
-        }
-
-        try
-        {
-            if (_jsonError is null)
-            {
-                _jsonExtractor?.ProcessChunk(chunk, isFinal);
-            }
-        }
-        catch (JsonException e)
-        {
-            _jsonError = chunk.TrimStart(" \t\r\n"u8).StartsWith("<"u8)
-                ? $"response body is not JSON; "
-                    + $"it starts with {CheckReasonFormatter.Quote(Encoding.UTF8.GetString(chunk).Trim().Split('\n')[0].Trim())}"
-                : $"invalid JSON in response body: {e.Message}";
+            assertion.ProcessChunk(chunk, isFinal);
         }
     }
 

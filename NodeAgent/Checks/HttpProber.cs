@@ -1,3 +1,4 @@
+using System.Net.Http.Headers;
 using Hocon;
 
 namespace ClusterMonitor.NodeAgent.Checks;
@@ -7,7 +8,7 @@ internal sealed class HttpProber : IProber
 {
     private const int MaxRedirects = 10;
 
-    private static readonly HttpRequestOptionsKey<(ProbeContext Context, Uri Url, HostPort Endpoint)> ConnectionInfoKey = new("visit");
+    private static readonly HttpRequestOptionsKey<ConnectionInfo> ConnectionInfoKey = new("visit");
     private static readonly HttpExpected DefaultExpectations = new();
 
     private readonly ProbeDialer _dialer;
@@ -46,19 +47,40 @@ internal sealed class HttpProber : IProber
         }
 
         var expected = context.Task.Http ?? DefaultExpectations;
+        using var response = await GetResponseAsync(target, expected, context).ConfigureAwait(false);
+        await ValidateHeadersAsync(response, expected, context).ConfigureAwait(false);
+        context.BeginStep("reading the response body");
+        using var stream = await response.Content.ReadAsStreamAsync(context.TimeoutToken).ConfigureAwait(false);
+        var body = new HttpBodyValidator(expected, response.Content.Headers, captureBody);
+        await body.ReadAsync(stream, context).ConfigureAwait(false);
+        body.Validate();
+        return body;
+    }
+
+    /// <summary>Sends the request, follows redirects, and returns the final response with its body unread.</summary>
+    public async Task<HttpResponseMessage> GetResponseAsync(Uri target, HttpExpected expected, ProbeContext context)
+    {
+        var hasBody = expected.Body.Length > 0;
         var method = expected.Method.Length == 0 ? HttpMethod.Get : HttpMethod.Parse(expected.Method);
         var originalUrl = ApplyHostHeader(target, expected);
-        var url = ApplyHostHeader(target, expected);
+        var url = originalUrl;
         var cookies = new CookieJar();
         for (var redirects = 0; ; redirects++)
         {
             var isSameOrigin = url.Authority == originalUrl.Authority && url.Scheme == originalUrl.Scheme;
             var endpoint = isSameOrigin ? target : url;
-            using var request = CreateRequest(method, url, isSameOrigin ? expected : DefaultExpectations, cookies);
-            request.Options.Set(ConnectionInfoKey, (context, url, new HostPort(endpoint.IdnHost, endpoint.Port)));
+            if (hasBody && !isSameOrigin)
+            {
+                throw CheckException.Failed(
+                    $"redirect to {CheckReasonFormatter.Quote(RedactUrl(url.ToString()))} was not followed because it would send the "
+                        + "request body to another origin; check that URL instead");
+            }
+
+            using var request = CreateRequest(method, url, isSameOrigin ? expected : DefaultExpectations, hasBody, cookies);
+            request.Options.Set(ConnectionInfoKey, new(context, url, new HostPort(endpoint.IdnHost, endpoint.Port), isSameOrigin));
             var startTimestamp = context.BeginStep(ProbeContext.HttpRequestStep);
             var connectionSetupUs = GetConnectionSetupUs(context);
-            using var response = await SendAsync(request, context).ConfigureAwait(false);
+            var response = await SendAsync(request, context).ConfigureAwait(false);
             context.Result.Phases.FirstByteUs += Math.Max(
                 1, context.GetElapsedUs(startTimestamp) - (GetConnectionSetupUs(context) - connectionSetupUs));
             context.Result.Status = (int)response.StatusCode;
@@ -67,11 +89,15 @@ internal sealed class HttpProber : IProber
                 cookies.SetCookie(url, cookie, context.Now);
             }
 
-            if (GetRedirectUrl(response, url, expected) is not { } redirectUrl)
+            if (GetRedirectLocation(response, expected) is not { } location)
             {
-                var body = new HttpBodyValidator(expected, response.Content.Headers, captureBody);
-                await ValidateResponseAsync(response, request, body, expected, context).ConfigureAwait(false);
-                return body;
+                return response;
+            }
+
+            response.Dispose();
+            if (!Uri.TryCreate(url, location, out var redirectUrl) || !HostNames.TryParseUrl(redirectUrl.AbsoluteUri, out redirectUrl))
+            {
+                throw CheckException.Failed($"invalid redirect location {CheckReasonFormatter.Quote(RedactUrl(location))}");
             }
 
             if (redirects == MaxRedirects)
@@ -81,10 +107,44 @@ internal sealed class HttpProber : IProber
                         + $"last location was {CheckReasonFormatter.Quote(RedactUrl(redirectUrl.ToString()))}");
             }
 
-            method = GetRedirectMethod(method, context.Result.Status);
+            var redirectMethod = GetRedirectMethod(method, context.Result.Status);
+            hasBody &= redirectMethod == method && context.Result.Status != 303;
+            method = redirectMethod;
             url = redirectUrl;
         }
     }
+
+    /// <summary>Validates the status code and the headers of a response from <see cref="GetResponseAsync"/>.</summary>
+    public async Task ValidateHeadersAsync(HttpResponseMessage response, HttpExpected expected, ProbeContext context)
+    {
+        var status = (int)response.StatusCode;
+        var isDefault = expected.Statuses.Count + expected.StatusRanges.Count == 0;
+        if (isDefault
+            ? status is < 200 or > 399
+            : !expected.Statuses.Contains(status) && !expected.StatusRanges.Any(range => status >= range.Min && status <= range.Max))
+        {
+            if (status == 400)
+            {
+                await ThrowIfTlsRequiredAsync(response.RequestMessage!, context).ConfigureAwait(false);
+            }
+
+            var accepted = expected.StatusRanges.Select(range => $"{range.Min}-{range.Max}").Concat(expected.Statuses.Select(s => $"{s}"));
+            throw CheckException.Failed(FormatStatus(response) + (isDefault ? "" : $"; expected {string.Join(", ", accepted)}"));
+        }
+
+        foreach (var (name, value) in expected.AnswerHeaders)
+        {
+            ValidateHeader(response, name, value);
+        }
+    }
+
+    public static string FormatStatus(HttpResponseMessage response) =>
+        string.Create(CultureInfo.InvariantCulture, $"status {(int)response.StatusCode} {response.ReasonPhrase}").TrimEnd();
+
+    /// <summary>Returns the credentials of RFC 7617, section 2, or an empty string if the check has none.</summary>
+    public static string GetBasicCredentials(HttpExpected expected) => expected.User.Length + expected.Password.Length == 0
+        ? ""
+        : Convert.ToBase64String(Encoding.UTF8.GetBytes($"{expected.User}:{expected.Password}"));
 
     private static long GetConnectionSetupUs(ProbeContext context) => context.Result.Phases is var p ? p.DnsUs + p.ConnectUs + p.TlsUs : 0;
 
@@ -99,22 +159,34 @@ internal sealed class HttpProber : IProber
             : target;
 
     /// <param name="expected">
-    /// Provides the custom headers. They can contain credentials, so they are omitted on cross-origin redirects.
+    /// Provides the custom headers, the credentials and the body, all of which are omitted on cross-origin redirects.
     /// </param>
-    private static HttpRequestMessage CreateRequest(HttpMethod method, Uri url, HttpExpected expected, CookieJar cookies)
+    private static HttpRequestMessage CreateRequest(HttpMethod method, Uri url, HttpExpected expected, bool hasBody, CookieJar cookies)
     {
         // The connect callback establishes TLS, so the handler must treat the request as plain HTTP.
         var request = new HttpRequestMessage(method, new UriBuilder(url) { Scheme = Uri.UriSchemeHttp, Port = url.Port }.Uri);
         request.Headers.TryAddWithoutValidation("Host", url.Authority);
         request.Headers.TryAddWithoutValidation("User-Agent", "ClusterMonitor/" + ProgramContext.Version);
         request.Headers.TryAddWithoutValidation("Accept", "*/*");
+        if (GetBasicCredentials(expected) is { Length: > 0 } credentials)
+        {
+            request.Headers.TryAddWithoutValidation("Authorization", "Basic " + credentials);
+        }
+
+        if (hasBody)
+        {
+            request.Content = new ByteArrayContent(Encoding.UTF8.GetBytes(expected.Body));
+            request.Content.Headers.TryAddWithoutValidation("Content-Type", "application/json");
+        }
+
         foreach (var (name, value) in expected.Headers)
         {
-            request.Headers.Remove(name);
-            if (!request.Headers.TryAddWithoutValidation(name, value))
-            {
-                throw CheckException.Skipped($"invalid request header {CheckReasonFormatter.Quote(name)}");
-            }
+            SetHeader(request, name, value);
+        }
+
+        if (expected.ContentType.Length > 0 && (hasBody || expected.Body.Length == 0))
+        {
+            SetHeader(request, "Content-Type", expected.ContentType);
         }
 
         if (cookies.GetCookieHeader(url) is { Length: > 0 } storedCookies)
@@ -129,19 +201,33 @@ internal sealed class HttpProber : IProber
         return request;
     }
 
+    private static void SetHeader(HttpRequestMessage request, string name, string value)
+    {
+        // .NET accepts content headers, such as Content-Type, only on the content.
+        HttpHeaders headers = request.Headers.TryAddWithoutValidation(name, value)
+            ? request.Headers
+            : (request.Content ??= new ByteArrayContent([])).Headers;
+        if (!headers.TryAddWithoutValidation(name, value))
+        {
+            throw CheckException.Skipped($"invalid request header {CheckReasonFormatter.Quote(name)}");
+        }
+
+        // Replace any default value.
+        headers.Remove(name);
+        headers.TryAddWithoutValidation(name, value);
+    }
+
     private static IEnumerable<string> GetHeaderValues(HttpResponseMessage response, string name) =>
         response.Headers.NonValidated.TryGetValues(name, out var values)
             || response.Content.Headers.NonValidated.TryGetValues(name, out values)
             ? values
             : [];
 
-    /// <summary>Returns the redirect target, or null if the response is not a redirect or the check expects this status code.</summary>
-    private static Uri? GetRedirectUrl(HttpResponseMessage response, Uri url, HttpExpected expected) =>
-        (int)response.StatusCode is 301 or 302 or 303 or 307 or 308 && !expected.Statuses.Contains((int)response.StatusCode)
-            && GetHeaderValues(response, "Location").FirstOrDefault(l => l.Length > 0) is { } location
-            ? Uri.TryCreate(url, location, out var redirectUrl) && HostNames.TryParseUrl(redirectUrl.AbsoluteUri, out redirectUrl)
-                ? redirectUrl
-                : throw CheckException.Failed($"invalid redirect location {CheckReasonFormatter.Quote(RedactUrl(location))}")
+    /// <summary>Returns the location to follow, or null if the response is not a redirect or the check expects this status code.</summary>
+    private static string? GetRedirectLocation(HttpResponseMessage response, HttpExpected expected) =>
+        (int)response.StatusCode is 301 or 302 or 303 or 307 or 308
+            && !expected.DisableRedirects && !expected.Statuses.Contains((int)response.StatusCode)
+            ? GetHeaderValues(response, "Location").FirstOrDefault(l => l.Length > 0)
             : null;
 
     /// <summary>
@@ -188,33 +274,6 @@ internal sealed class HttpProber : IProber
         }
     }
 
-    private async Task ValidateResponseAsync(
-        HttpResponseMessage response, HttpRequestMessage request, HttpBodyValidator body, HttpExpected expected, ProbeContext context)
-    {
-        var status = context.Result.Status;
-        if (expected.Statuses.Count == 0 ? status is < 200 or > 399 : !expected.Statuses.Contains(status))
-        {
-            if (status == 400)
-            {
-                await ThrowIfTlsRequiredAsync(request, context).ConfigureAwait(false);
-            }
-
-            var expectedSuffix = expected.Statuses.Count == 0 ? "" : $"; expected {string.Join(", ", expected.Statuses)}";
-            throw CheckException.Failed(string.Create(CultureInfo.InvariantCulture, $"status {status} {response.ReasonPhrase}").TrimEnd()
-                + expectedSuffix);
-        }
-
-        foreach (var (name, value) in expected.AnswerHeaders)
-        {
-            ValidateHeader(response, name, value);
-        }
-
-        context.BeginStep("reading the response body");
-        using var stream = await response.Content.ReadAsStreamAsync(context.TimeoutToken).ConfigureAwait(false);
-        await body.ReadAsync(stream, context).ConfigureAwait(false);
-        body.Validate();
-    }
-
     /// <summary>
     /// Opens a second connection to test whether the port uses TLS. A TLS port either returns an error for a plain HTTP request or does not
     /// respond.
@@ -226,22 +285,25 @@ internal sealed class HttpProber : IProber
         if (connectionInfo.Url.Scheme == Uri.UriSchemeHttp
             && await _dialer.DetectTlsAsync(connectionInfo.Endpoint, connectionInfo.Url.IdnHost, context).ConfigureAwait(false))
         {
-            throw CheckException.Failed($"port {connectionInfo.Endpoint.Port} requires TLS; use an https:// URL");
+            var scheme = context.Task.Kind == CheckKind.Websocket ? "a wss" : "an https";
+            throw CheckException.Failed($"port {connectionInfo.Endpoint.Port} requires TLS; use {scheme}:// URL");
         }
     }
 
     private async ValueTask<Stream> ConnectAsync(HttpRequestMessage request)
     {
         request.Options.TryGetValue(ConnectionInfoKey, out var connectionInfo);
-        var (context, url, endpoint) = connectionInfo;
+        var (context, url, endpoint, isSameOrigin) = connectionInfo;
         var socket = await _dialer.ConnectAsync(endpoint.Host, endpoint.Port, context).ConfigureAwait(false);
         Stream stream = new NetworkStream(socket, ownsSocket: true);
         if (url.Scheme == Uri.UriSchemeHttps)
         {
-            stream = await _dialer.TlsClient.AuthenticateAsync(stream, url.IdnHost, context).ConfigureAwait(false);
+            stream = await _dialer.TlsClient.AuthenticateAsync(stream, url.IdnHost, context, isSameOrigin).ConfigureAwait(false);
         }
 
         context.BeginStep(ProbeContext.HttpRequestStep);
         return new HttpResponseStream(stream);
     }
+
+    private readonly record struct ConnectionInfo(ProbeContext Context, Uri Url, HostPort Endpoint, bool IsSameOrigin);
 }

@@ -107,6 +107,16 @@ internal sealed class ProbeDialer(
             throw new SocketException((int)SocketError.NoData);
         }
 
+        if (context.Task.IpFamily != IpFamily.Any)
+        {
+            var (family, name) = context.Task.IpFamily == IpFamily.V4
+                ? (AddressFamily.InterNetwork, "IPv4")
+                : (AddressFamily.InterNetworkV6, "IPv6");
+            resolved = Array.FindAll(resolved, address => address.AddressFamily == family) is { Length: > 0 } matching
+                ? matching
+                : throw CheckException.Failed($"{host} has no {name} address");
+        }
+
         var allowed = resolved.Where(a => egressPolicy.GetDenialReason(host, a, port) is null).ToList();
         return allowed.Count > 0
             ? InterleaveFamilies(allowed)

@@ -5,6 +5,9 @@ namespace ClusterMonitor.NodeAgent.Checks;
 /// <summary>Dispatches checks to the prober for their type and converts any exception to a result.</summary>
 internal sealed class ProbeDispatcher
 {
+    /// <summary>The highest task version that the agent supports. See <see cref="CheckTask"/>.</summary>
+    public const int TaskVersion = 1;
+
     private readonly TimeProvider _timeProvider;
 
     // Probers are created lazily so that .NET loads the code for a check type only when it is first used.
@@ -16,7 +19,8 @@ internal sealed class ProbeDispatcher
         TrustedRootStore trustedRoots,
         IMachine machine,
         TimeProvider timeProvider,
-        TcpConnector? connector = null)
+        TcpConnector? connector = null,
+        string rdapBootstrapUrl = RdapClient.IanaBootstrapUrl)
     {
         _timeProvider = timeProvider;
         if (permissions.Egress is not { } egressPolicy)
@@ -40,6 +44,12 @@ internal sealed class ProbeDispatcher
             [CheckKind.Command] = new(() => new CommandProber(permissions.Commands, machine.Programs)),
             [CheckKind.Version] = new(() => new VersionProber(dialer)),
             [CheckKind.Snmp] = new(() => new SnmpProber(dialer, timeProvider)),
+            [CheckKind.Smtp] = new(() => new SmtpProber(dialer)),
+            [CheckKind.Imap] = new(() => new ImapProber(dialer)),
+            [CheckKind.Websocket] = new(() => new WebSocketProber(dialer)),
+            [CheckKind.Grpc] = new(() => new GrpcProber(dialer)),
+            [CheckKind.Ntp] = new(() => new NtpProber(dialer)),
+            [CheckKind.Domain] = new(() => new DomainProber(new RdapClient(dialer, rdapBootstrapUrl))),
         };
     }
 
@@ -70,13 +80,13 @@ internal sealed class ProbeDispatcher
             result.Phases.AllUs = context.GetElapsedUs(startTimestamp);
         }
 
-        result.Reason = CheckReasonFormatter.ToSingleLine(HeaderRedactor.Redact(result.Reason, task.Http));
+        result.Reason = CheckReasonFormatter.ToSingleLine(RequestSecretRedactor.Redact(result.Reason, task));
 
         // Return a copy, because an abandoned connection attempt may still write to the result.
         return result.Clone();
     }
 
-    private static (CheckOutcome Outcome, string Reason) ClassifyException(Exception e, ProbeContext context, bool isTimedOut)
+    public static (CheckOutcome Outcome, string Reason) ClassifyException(Exception e, ProbeContext context, bool isTimedOut)
     {
         for (var inner = e; inner is not null; inner = inner.InnerException)
         {

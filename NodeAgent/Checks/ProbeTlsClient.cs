@@ -42,8 +42,9 @@ internal sealed class ProbeTlsClient(TrustedRootStore trustedRoots, TimeProvider
     ]);
 
     /// <summary>Establishes TLS on a connection and validates the certificate before any application data is sent.</summary>
+    /// <param name="sendCertificate">Whether the server may receive the client certificate of the check.</param>
     /// <exception cref="CheckException">Certificate validation failed.</exception>
-    public async Task<SslStream> AuthenticateAsync(Stream connection, string host, ProbeContext context)
+    public async Task<SslStream> AuthenticateAsync(Stream connection, string host, ProbeContext context, bool sendCertificate = true)
     {
         var expected = context.Task.Tls ?? DefaultExpectations;
         var name = (expected.Name.Length > 0 ? expected.Name : host).TrimEnd('.');
@@ -54,10 +55,13 @@ internal sealed class ProbeTlsClient(TrustedRootStore trustedRoots, TimeProvider
         var stream = new SslStream(recorder);
         try
         {
+            var certificates = CheckCertificates.Get(expected);
             var options = new SslClientAuthenticationOptions
             {
                 TargetHost = name,
-                CertificateChainPolicy = trustedRoots.GetChainPolicy(),
+                CertificateChainPolicy = certificates.ChainPolicy ?? trustedRoots.GetChainPolicy(),
+                ClientCertificateContext = sendCertificate ? certificates.ClientCertificate : null,
+                ApplicationProtocols = context.Task.Kind == CheckKind.Grpc ? [SslApplicationProtocol.Http2] : null,
                 CipherSuitesPolicy = CipherSuites,
 
                 // A resumed session does not present a certificate, so a certificate change would go undetected.
@@ -90,10 +94,23 @@ internal sealed class ProbeTlsClient(TrustedRootStore trustedRoots, TimeProvider
             {
                 throw CheckException.Failed(
                     $"TLS handshake failed: server sent the plaintext response {CheckReasonFormatter.Quote(recorder.FirstLine)}; "
-                        + "use http:// for URLs on this port");
+                        + GetPlaintextHint(context.Task.Kind));
             }
 
             throw;
+        }
+    }
+
+    /// <summary>Sends close_notify. Mail servers log an abrupt close as an error, and some block clients that do it repeatedly.</summary>
+    public static async Task ShutdownAsync(SslStream stream)
+    {
+        try
+        {
+            await stream.ShutdownAsync().ConfigureAwait(false);
+        }
+        catch (IOException)
+        {
+            // The server has already closed the connection.
         }
     }
 
@@ -118,6 +135,14 @@ internal sealed class ProbeTlsClient(TrustedRootStore trustedRoots, TimeProvider
         }
     }
 
+    private static string GetPlaintextHint(CheckKind kind) => kind switch
+    {
+        CheckKind.Smtp or CheckKind.Imap => "set tls = starttls for this port",
+        CheckKind.Grpc => "set tls = none for this port",
+        CheckKind.Websocket => "use ws:// for URLs on this port",
+        _ => "use http:// for URLs on this port",
+    };
+
     /// <summary>Returns the validation error, or null if the certificate is valid.</summary>
     private string? ValidateCertificate(
         X509Certificate2 certificate, X509Chain? chain, SslPolicyErrors errors, TlsExpected expected, string name, ProbeContext context)
@@ -141,7 +166,7 @@ internal sealed class ProbeTlsClient(TrustedRootStore trustedRoots, TimeProvider
         }
 
         if ((errors & SslPolicyErrors.RemoteCertificateChainErrors) != 0 && !expected.AnyChain
-            && !(chain is not null && trustedRoots.VerifyWithAllRoots(chain, certificate)))
+            && !(chain is not null && expected.CaPem.Length == 0 && trustedRoots.VerifyWithAllRoots(chain, certificate)))
         {
             return $"certificate is not trusted: {DescribeChainError(certificate, chain)}";
         }

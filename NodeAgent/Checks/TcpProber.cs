@@ -6,6 +6,13 @@ internal sealed class TcpProber(ProbeDialer dialer) : IProber
     {
         var (host, port) = ParseTarget(context);
         using var socket = await dialer.ConnectAsync(host, port, context).ConfigureAwait(false);
+        if (context.Task.Exchange is { } exchange)
+        {
+            await using var stream = new NetworkStream(socket);
+            context.BeginStep("sending the request");
+            await stream.WriteAsync(Encoding.UTF8.GetBytes(exchange.Send), context.TimeoutToken).ConfigureAwait(false);
+            await ExpectedTextReader.ReadAsync(stream.ReadAsync, exchange.Expect, context).ConfigureAwait(false);
+        }
     }
 
     public static HostPort ParseTarget(ProbeContext context, int? defaultPort = null) =>

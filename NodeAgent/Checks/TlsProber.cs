@@ -11,14 +11,6 @@ internal sealed class TlsProber(ProbeDialer dialer) : IProber
         var socket = await dialer.ConnectAsync(host, port, context).ConfigureAwait(false);
         await using var stream = await dialer.TlsClient.AuthenticateAsync(new NetworkStream(socket, ownsSocket: true), host, context)
             .ConfigureAwait(false);
-        try
-        {
-            // Send close_notify. Mail servers log an abrupt close as an error, and some block clients that do it repeatedly.
-            await stream.ShutdownAsync().ConfigureAwait(false);
-        }
-        catch (IOException)
-        {
-            // The server has already closed the connection.
-        }
+        await ProbeTlsClient.ShutdownAsync(stream).ConfigureAwait(false);
     }
 }

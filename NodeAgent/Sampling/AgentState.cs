@@ -155,6 +155,7 @@ internal sealed class AgentState(AgentProfile profile, ISampleSource source, Out
             PollsDevices = CheckRunner is not null,
         };
         hello.CheckKinds.Add(CheckRunner is null ? [] : ProbeDispatcher.SupportedKinds);
+        hello.CheckTaskVersion = ProbeDispatcher.TaskVersion;
         hello.Labels.Add(profile.Labels);
         hello.FailedCollectors.Add(Source.Failures);
         return hello;

@@ -51,7 +51,14 @@ internal static class ConfigSecrets
 
     /// <summary>Returns the first key in <see cref="IConfigKind.DestinationKeys"/> whose value has changed, or null.</summary>
     public static string? FindChangedDestinationKey(IConfigKind kind, HoconObject body, HoconObject stored) =>
-        kind.DestinationKeys.FirstOrDefault(key => body.Find([key])?.ToHocon() != stored.Find([key])?.ToHocon());
+        kind.DestinationKeys.FirstOrDefault(key => FormatValue(body, key) != FormatValue(stored, key));
+
+    /// <param name="key">A top-level key, or <c>BLOCK.NAME</c>, in which NAME is case-insensitive because it is a header name.</param>
+    private static string? FormatValue(HoconObject body, string key) => key.Split('.') is [var block, var name]
+        ? string.Concat(((body.Find([block]) as HoconObject)?.Fields ?? [])
+            .Where(field => field.Key.Equals(name, StringComparison.OrdinalIgnoreCase))
+            .Select(field => field.Value.ToHocon()))
+        : body.Find([key])?.ToHocon();
 
     private static bool IsSecret(IConfigKind kind, HoconObject body, ImmutableArray<string> path, HoconScalar value) =>
         value is { IsNull: false, Text.Length: > 0 } && (kind.IsSecret(body, path) || HiddenLogin.In(value.Text) != value.Text);

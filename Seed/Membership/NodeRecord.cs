@@ -133,6 +133,7 @@ internal sealed class NodeRecord
             StartedMs = Hello.StartedMs,
             PollsDevices = Hello.PollsDevices,
             CheckKinds = { Hello.CheckKinds },
+            CheckTaskVersion = Hello.CheckTaskVersion,
             IsDevice = IsDevice,
         };
         identity.Labels.Add(Hello.Labels);

@@ -15,7 +15,7 @@ internal sealed class CheckForm : EntryForm
                 // Browsers display URLs without the scheme.
                 target.Normalize = text =>
                     type.Syntax == TargetSyntax.Url && text != ConfigFields.SecretPlaceholder
-                        && !text.Contains("://", StringComparison.Ordinal) ? "https://" + text : text;
+                        && !text.Contains("://", StringComparison.Ordinal) ? type.DefaultScheme + text : text;
                 var validate = target.Field.Validate!;
                 target.Field.Validate = text => validate(text)
                     ?? (target.IsChanged && CheckTarget.Parse(type.Kind, target.Normalize(text)) is (null, var error) ? error : null);

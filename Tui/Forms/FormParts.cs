@@ -57,6 +57,10 @@ internal sealed class FormTextField : TextField
         return base.OnKeyDown(key);
     }
 
+    // Terminals send the line breaks of pasted text as carriage returns.
+    protected override string OnSanitizingPaste(string raw) =>
+        base.OnSanitizingPaste(_field.IsMultiline ? Config.QuotedText.Quote(raw.ReplaceLineEndings("\n")) : raw);
+
     protected override bool OnClearingViewport() => true;
 
     protected override bool OnDrawingContent(DrawContext? context)

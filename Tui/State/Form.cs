@@ -29,6 +29,9 @@ internal sealed class FormField(string label, string text, string hint)
     /// <summary>Gets whether the text is masked on the screen.</summary>
     public bool IsMasked { get; init; }
 
+    /// <summary>Gets whether pasted text keeps its line breaks. It is then shown as a quoted string.</summary>
+    public bool IsMultiline { get; init; }
+
     public bool IsRequired { get; init; }
 
     /// <summary>Gets or sets the unit that is shown after a bare number.</summary>

@@ -17,6 +17,7 @@ internal sealed record ServiceWarningCondition(ImmutableArray<CheckWarningKind> 
         new (string Name, CheckWarningKind? Kind)[]
         {
             ("certificate", CheckWarningKind.Certificate), ("version", CheckWarningKind.Version), (Flapping, null), (Unassigned, null),
+            ("domain", CheckWarningKind.Domain),
         }.ToDictionary(warning => warning.Name),
         StringComparer.Ordinal);
 

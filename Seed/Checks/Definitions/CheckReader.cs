@@ -122,9 +122,10 @@ internal static class CheckReader
         check.Task.Revision = StableHash.Compute(check.Task.ToByteArray());
 
         // Set these fields after computing the revision, so that seeds running different releases compute the same revision.
-        var usesDefault = !hasMinDaysValid && check.Task.Kind is CheckKind.Http or CheckKind.Tls;
+        var usesDefault = !hasMinDaysValid && CheckCatalog.Get(check.Task.Kind).ChecksCertificate;
         check.Task.DefaultExpiryDays = usesDefault ? DefaultExpiryDays : 0;
-        check.Task.AllowWarnings = usesDefault || check.Task.Kind == CheckKind.Version || check.Task.Tls is { Days: > 0 };
+        check.Task.AllowWarnings = usesDefault || check.Task.Kind is CheckKind.Version or CheckKind.Domain
+            || check.Task.Tls is { Days: > 0 };
         return check;
     }
 

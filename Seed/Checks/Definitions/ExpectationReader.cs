@@ -1,36 +1,54 @@
-using System.Buffers;
-using ClusterMonitor.Seed.Alerts.Rules;
+using System.Text.RegularExpressions;
 
 namespace ClusterMonitor.Seed.Checks.Definitions;
 
-/// <summary>Reads the response assertions of a check. The supported keys depend on the check kind.</summary>
-internal static class ExpectationReader
+/// <summary>Reads the request options and response assertions of a check. The supported keys depend on the check kind.</summary>
+internal static partial class ExpectationReader
 {
-    private const int MaxTextLength = 1_000;
+    /// <summary>The limit for request bodies and PEM text.</summary>
+    public const int MaxDocumentLength = 32 * 1024;
 
-    /// <summary>RFC 9110, section 5.6.2.</summary>
-    private static readonly SearchValues<char> HeaderNameChars =
-        SearchValues.Create("!#$%&'*+-.^_`|~0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz");
+    private const int MaxTextLength = 1_000;
 
     public static void Read(ConfigBlock fields, CheckTask task)
     {
         switch (task.Kind)
         {
             case CheckKind.Http:
-                task.Http = ReadHttp(fields);
-                task.Tls = fields.Contains("min-days-valid") || fields.Contains("tls-skip-verify") ? ReadTls(fields) : null;
+                task.Http = HttpOptionsReader.Read(fields);
+                task.Tls = TlsOptionsReader.ReadOptional(fields);
+                break;
+            case CheckKind.Tcp:
+                task.Exchange = CreateExchange(Unescape(ReadText(fields, "send", MaxDocumentLength)), Unescape(ReadText(fields, "expect")));
+                break;
+            case CheckKind.Websocket:
+                task.Http = HttpOptionsReader.ReadCredentials(fields);
+                task.Tls = TlsOptionsReader.ReadOptional(fields);
+                task.Exchange = CreateExchange(ReadText(fields, "send", MaxDocumentLength), ReadText(fields, "expect"));
                 break;
             case CheckKind.Tls:
-                task.Tls = ReadTls(fields);
-                task.Tls.Name = ReadText(fields, "name");
+                task.Tls = TlsOptionsReader.ReadWithName(fields, allowsClientCertificate: true);
+                break;
+            case CheckKind.Smtp or CheckKind.Imap:
+                task.TlsMode = ReadMailTlsMode(fields, task.Target);
+                task.Tls = TlsOptionsReader.ReadWithName(fields, allowsClientCertificate: false);
+                break;
+            case CheckKind.Grpc:
+                task.GrpcService = ReadText(fields, "service");
+                task.TlsMode = fields.GetChoice("tls", "implicit", "implicit", "none") == "none" ? TlsMode.None : TlsMode.Implicit;
+                task.Tls = TlsOptionsReader.ReadWithName(fields, allowsClientCertificate: true);
+                break;
+            case CheckKind.Ntp when fields.Contains("max-offset"):
+                task.MaxOffsetMs = (int)fields.GetDuration("max-offset", default, TimeSpan.FromMilliseconds(1), TimeSpan.FromDays(1))
+                    .TotalMilliseconds;
+                break;
+            case CheckKind.Domain:
+                task.Domain = ReadDomain(fields);
                 break;
             case CheckKind.Dns:
                 task.Dns = new DnsExpected { Type = ReadText(fields, "type").ToUpperInvariant(), Server = ReadText(fields, "server") };
                 task.Dns.Values.Add(fields.GetStrings("values"));
-                task.Dns.Match = ReadText(fields, "match") is var match && match is "" or "all" or "any"
-                    ? match
-                    : throw fields.CreateError(
-                        "match", $"has invalid value \"{fields.GetOptionalString("match")}\"; expected \"all\" or \"any\"");
+                task.Dns.Match = ReadOption(fields, "match", "all", "any");
                 break;
             case CheckKind.Snmp:
                 task.Snmp = SnmpOptionsReader.Read(fields);
@@ -42,87 +60,66 @@ internal static class ExpectationReader
                 if (fields.Contains("text") || fields.Contains("json"))
                 {
                     task.Http = new HttpExpected { Text = ReadText(fields, "text") };
-                    ReadJson(fields, task.Http);
+                    JsonComparisonReader.ReadVersionPath(fields, task.Http);
                 }
 
                 break;
         }
+
+        if (CheckCatalog.Get(task.Kind).Settings.Any(setting => setting.Key == "ip-family"))
+        {
+            task.IpFamily = ReadIpFamily(fields, task);
+        }
     }
 
-    private static TlsExpected ReadTls(ConfigBlock fields) => new()
+    /// <summary>Returns a string, or an empty string if the key is not set. Errors omit the value, which can be a secret.</summary>
+    public static string ReadText(ConfigBlock fields, string key, int maxLength = MaxTextLength) =>
+        fields.GetOptionalString(key) is not { } text ? ""
+        : text.Length <= maxLength ? text
+        : throw fields.CreateError(key, $"is too long: {text.Length} characters (max {maxLength})");
+
+    /// <summary>Returns one of the allowed values, or an empty string if the key is not set.</summary>
+    private static string ReadOption(ConfigBlock fields, string key, params string[] allowed) =>
+        ReadText(fields, key) is var text && (text.Length == 0 || allowed.Contains(text))
+            ? text
+            : throw fields.CreateError(
+                key, $"has invalid value \"{text}\"; expected \"{string.Join("\", \"", allowed[..^1])}\" or \"{allowed[^1]}\"");
+
+    private static IpFamily ReadIpFamily(ConfigBlock fields, CheckTask task) => ReadOption(fields, "ip-family", "ipv4", "ipv6") switch
     {
-        Days = fields.GetInt32("min-days-valid", 0, min: 0),
-        AnyChain = fields.GetBoolean("tls-skip-verify", defaultValue: false),
+        "" => IpFamily.Any,
+        _ when task.Dns is { Server.Length: 0 } => throw fields.CreateError(
+            "ip-family", "requires \"server\", because it selects the address of the name server; to select records, set \"type\""),
+        "ipv4" => IpFamily.V4,
+        _ => IpFamily.V6,
     };
 
-    private static HttpExpected ReadHttp(ConfigBlock fields)
-    {
-        var http = new HttpExpected
+    private static TlsMode ReadMailTlsMode(ConfigBlock fields, string target) =>
+        ReadOption(fields, "tls", "starttls", "implicit", "none") switch
         {
-            Method = ReadText(fields, "method").ToUpperInvariant(),
-            Text = ReadText(fields, "text"),
-            MinBytes = ReadSize(fields, "min-size"),
-            MaxBytes = ReadSize(fields, "max-size"),
+            "none" => TlsMode.None,
+            "implicit" => TlsMode.Implicit,
+
+            // RFC 8314, section 7.
+            "" when target.Split(':')[^1] is "465" or "993" => TlsMode.Implicit,
+            _ => TlsMode.StartTls,
         };
-        http.Headers.Add(ReadHeaders(fields, "headers"));
-        http.AnswerHeaders.Add(ReadHeaders(fields, "response-headers"));
-        foreach (var status in fields.GetStrings("status"))
-        {
-            http.Statuses.Add(int.TryParse(status, NumberStyles.None, CultureInfo.InvariantCulture, out var statusCode)
-                && statusCode is >= 100 and <= 599
-                ? statusCode
-                : throw fields.CreateError(
-                    "status",
-                    $"has invalid value \"{status}\"; expected HTTP status codes such as 200 or [200, 301]. "
-                        + "If it is not set, 200 to 399 are accepted"));
-        }
 
-        ReadJson(fields, http);
-        return http;
-    }
-
-    /// <summary>Reads HTTP headers. Error messages omit header values and invalid names, which can contain secrets.</summary>
-    private static ImmutableSortedDictionary<string, string> ReadHeaders(ConfigBlock fields, string key)
+    private static DomainOptions ReadDomain(ConfigBlock fields) => new()
     {
-        if (fields.Contains(key) && !fields.IsBlock(key))
-        {
-            throw fields.CreateError(key, "must be a block such as { Accept = \"text/html\" }");
-        }
+        MinDaysValid = fields.GetInt32("min-days-valid", CheckCatalog.DefaultDomainExpiryDays, min: 0),
+        RdapUrl = ReadText(fields, "rdap-url") is var text
+            && (text.Length == 0 || (HostNames.TryParseUrl(text, out var url) && url is { UserInfo: "", Query: "", Fragment: "" }))
+            ? text
+            : throw fields.CreateError("rdap-url", "must be a base URL without credentials or a query, such as https://rdap.example/"),
+    };
 
-        if (fields.GetSection(key)?.Keys.Any(name => name.Length == 0 || name.AsSpan().ContainsAnyExcept(HeaderNameChars)) is true)
-        {
-            throw fields.CreateError(
-                key, "has an invalid header name; give the name and value separately, as in { Accept = \"text/html\" }");
-        }
+    private static TextExchange? CreateExchange(string send, string expect) =>
+        send.Length + expect.Length > 0 ? new TextExchange { Send = send, Expect = expect } : null;
 
-        // RFC 9110, section 5.5.
-        var headers = fields.GetDictionary(key);
-        return headers.FirstOrDefault(header => header.Value.AsSpan().ContainsAny('\r', '\n', '\0')).Key is { } name
-            ? throw fields.GetSection(key)!.CreateError(name, "must not contain a line break or NUL character")
-            : headers;
-    }
+    /// <summary>Line-based protocols require a carriage return, which cannot be typed in a form.</summary>
+    private static string Unescape(string text) => EscapeRegex().Replace(text, match => Regex.Unescape(match.Value));
 
-    private static void ReadJson(ConfigBlock fields, HttpExpected http)
-    {
-        if (fields.GetSection("json") is { } json)
-        {
-            http.JsonPath = ReadText(json, "path");
-            http.JsonValue = ReadText(json, "value");
-            json.RejectUnknownKeys();
-            if (http.JsonPath.Length == 0)
-            {
-                throw json.CreateError("missing key \"path\"; expected a JSON path such as status or \"items.0.name\"");
-            }
-        }
-    }
-
-    private static string ReadText(ConfigBlock fields, string key) =>
-        fields.GetOptionalString(key) is not { } text ? ""
-        : text.Length <= MaxTextLength ? text
-        : throw fields.CreateError(key, $"is too long: {text.Length} characters (max {MaxTextLength})");
-
-    private static long ReadSize(ConfigBlock fields, string key) =>
-        fields.ReadQuantity(key) is not { } bytes ? 0
-            : bytes is >= 0 and <= long.MaxValue / 2 ? (long)bytes
-            : throw fields.CreateError(key, "must be a size such as 10KiB");
+    [GeneratedRegex(@"\\[rnt\\]")]
+    private static partial Regex EscapeRegex();
 }

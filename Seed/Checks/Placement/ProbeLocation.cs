@@ -16,6 +16,9 @@ internal sealed record ProbeLocation(
     /// <summary>The <see cref="CheckKind"/> values that the agent announced. Empty for an agent that predates this list.</summary>
     public ImmutableArray<int> CheckKinds { get; init; } = [];
 
+    /// <summary>The highest task version that the agent supports. See <see cref="CheckTask"/>.</summary>
+    public int TaskVersion { get; init; }
+
     public bool CanProbe => Status.State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect;
 
     public bool IsUnavailable => Status.State is AvailabilityState.AvailabilityUnreachable or AvailabilityState.AvailabilityDown;
@@ -23,4 +26,13 @@ internal sealed record ProbeLocation(
     public bool Supports(CheckKind kind) => CheckKinds.IsEmpty
         ? kind <= CheckKind.Version || (kind == CheckKind.Snmp && PollsDevices)
         : CheckKinds.Contains((int)kind);
+
+    /// <summary>Returns false if the agent would ignore a setting of the task, and would therefore test a weaker condition.</summary>
+    public bool Supports(CheckTask task) => Supports(task.Kind) && (TaskVersion >= 1 || !RequiresVersion1(task));
+
+    private static bool RequiresVersion1(CheckTask task) => task.IpFamily != IpFamily.Any || task.Exchange is not null
+        || task.Tls is { CaPem.Length: > 0 } or { CertificatePem.Length: > 0 }
+        || task.Http is { Body.Length: > 0 } or { ContentType.Length: > 0 } or { NotText.Length: > 0 } or { Regex.Length: > 0 }
+            or { NotRegex.Length: > 0 } or { StatusRanges.Count: > 0 } or { JsonComparisons.Count: > 0 } or { User.Length: > 0 }
+            or { Password.Length: > 0 } or { DisableRedirects: true };
 }

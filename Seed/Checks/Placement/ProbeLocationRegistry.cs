@@ -45,6 +45,7 @@ internal sealed class ProbeLocationRegistry(string localNodeName)
                 Host = ParseHost(identity.Address),
                 PollsDevices = identity.PollsDevices,
                 CheckKinds = [.. identity.CheckKinds],
+                TaskVersion = identity.CheckTaskVersion,
             };
         }
 
@@ -140,7 +141,7 @@ internal sealed class ProbeLocationRegistry(string localNodeName)
         .OrderBy(p => p.NodeId, StringComparer.Ordinal);
 
     public bool CanRun(Check check, ProbeLocation location, ClockReading now) =>
-        location.Supports(check.Task.Kind)
+        location.Supports(check.Task)
             && (FindRejection(check, location) is not { } rejection || now.MonotonicMs >= rejection.RetryAtMonotonicMs);
 
     public IEnumerable<PlaceSeen> GetRejectedResults(Check check) =>
@@ -150,9 +151,11 @@ internal sealed class ProbeLocationRegistry(string localNodeName)
         !All.Any() ? "no agent has reported yet"
         : GetRejectedResults(check).FirstOrDefault() is { } rejected
             ? $"no agent can run this check: {rejected.Node}: {rejected.Last?.Reason}"
-        : All.Any(p => p.CanProbe && p.Supports(check.Task.Kind) && check.LocationSelector.Matches(p.Name, p.Labels))
+        : All.Any(p => p.CanProbe && p.Supports(check.Task) && check.LocationSelector.Matches(p.Name, p.Labels))
             ? $"the selected agents have reached the limit of {CheckAssignmentPlanner.MaxChecksPerAgent} checks or "
                 + $"{CheckAssignmentPlanner.MaxBytesPerAgent >> 20} MiB of check settings; add agents or reduce \"locations\""
+        : All.Any(p => p.CanProbe && p.Supports(check.Task.Kind) && check.LocationSelector.Matches(p.Name, p.Labels))
+            ? "the selected agents do not support all options of this check; upgrade them"
         : All.Any(p => p.CanProbe && check.LocationSelector.Matches(p.Name, p.Labels))
             ? $"the selected agents do not support {CheckCatalog.Get(check.Task.Kind).Label} checks; upgrade them"
         : All.Any(p => check.LocationSelector.Matches(p.Name, p.Labels)) ? AgentsOfflineReason

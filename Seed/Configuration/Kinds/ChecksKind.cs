@@ -16,8 +16,10 @@ internal sealed class ChecksKind(ConfigFileCache<Dictionary<string, HoconObject>
         .. GetKeys(field => !field.IsSecret).Except(GetKeys(field => field.IsSecret)),
     ];
 
-    /// <summary>Includes <c>any-chain</c>, the legacy name of <c>tls-skip-verify</c>.</summary>
-    private static readonly string[] AllDestinationKeys = [.. GetKeys(field => field.IsDestination), "any-chain"];
+    /// <summary>
+    /// Includes <c>any-chain</c>, the legacy name of <c>tls-skip-verify</c>, and the Host header, which selects the site on a shared proxy.
+    /// </summary>
+    private static readonly string[] AllDestinationKeys = [.. GetKeys(field => field.IsDestination), "any-chain", "headers.Host"];
 
     public string Name => ChecksFile.Kind;
 

@@ -31,13 +31,15 @@ internal static class ConfigValueText
     {
         // Templates ("{node} is down"), targets ("[::1]:80"), log patterns ("[error]") and passwords can also start with { or [.
         var isLiteral = text is not ['[' or '{', ..] || key is "text" or "clear-text" or "log" or "query"
+            || key is "not-text" or "regex" or "not-regex" or "expect"
             || CheckCatalog.Find(key) is not null || IsSecretText(key);
         return isLiteral ? new HoconScalar(text, quoted: true, default) : HoconReader.Read($"value = {text}", key).Fields[0].Value;
     }
 
     /// <summary>Returns whether a key of a check holds a password or a similar secret, which is always a literal string.</summary>
     public static bool IsSecretText(string key) =>
-        CheckCatalog.Types.SelectMany(type => type.Settings).Any(f => f is { IsSecret: true, Type: FieldType.Text } && f.Key == key);
+        CheckCatalog.Types.SelectMany(type => type.Settings)
+            .Any(f => f is { IsSecret: true, Type: FieldType.Text or FieldType.Multiline } && f.Key == key);
 
     private static string FormatInline(HoconValue value) => value switch
     {

@@ -62,7 +62,8 @@ internal sealed class FieldGroup
                 IsRequired = info.Required,
 
                 // URLs are not masked, so that users can check them for typos.
-                IsMasked = info is { Secret: true, Type: "text", Key: not "url" },
+                IsMasked = info is { Secret: true, Type: "text", Key: not "url" } or { Secret: true, Key: "tls-key" },
+                IsMultiline = info.Type == "multiline",
                 Unit = info.Unit,
                 Default = info.DefaultValue.Length == 0 ? info.DefaultDescription
                     : FormField.IsNumber(info.DefaultValue) ? $"{info.DefaultValue} {info.Unit}".TrimEnd()

@@ -26,6 +26,8 @@ internal static partial class FieldText
         // A field has one line. Comments are removed from a query, because they would extend to its end.
         HoconScalar query when info.Key == "query" =>
             LineBreakRegex().Replace(query.Text, match => match.Groups["string"].Success ? match.Value : " ").Trim(),
+        _ when info.Type == "comparisons" => string.Join(
+            ", ", (value is HoconArray list ? list.Items : [value]).Select(item => QuotedText.Quote(FormatComparison(item), CommaRegex()))),
         HoconScalar scalar when info.Type is not ("list" or "selector" or "locations") => QuotedText.Quote(scalar.Text),
         HoconObject selector when info.Type == "selector" => JoinTerms(selector.Fields.SelectMany(
             field => field.Key is "name" or "labels" ? GetTerms(field.Value) : GetTerms(field.Value).Select(t => $"{field.Key}={t}"))),
@@ -46,6 +48,7 @@ internal static partial class FieldText
             : text == FormField.Off || HoconUnits.TryDuration(text, out _) ? (Quote(text), null)
             : (null, "must be a duration such as 30s, 5m or 1h"),
         "list" => (ToList(SplitList(text is ['[', .. var items, ']'] ? items : text)), null),
+        "comparisons" => (ToList(SplitList(text)), null),
         "selector" => (ToList(SplitTerms(text)), null),
         "locations" => SplitTerms(text) is var terms && terms.Count(term => term.Contains('=', StringComparison.Ordinal)) is var labels
             && labels == 0 ? (ToList(terms), null)
@@ -53,12 +56,26 @@ internal static partial class FieldText
             : (null, "must be either node names or labels, not both"),
         "map" => ParseMap(QuotedText.Split(text, PairSeparatorRegex())),
         _ when IsPartlySecret(text) => (null, PartialSecretError),
-        _ => (Quote(info.Secret ? text : QuotedText.Unquote(text)), null),
+        _ => (Quote(info is { Secret: true, Type: not "multiline" } ? text : QuotedText.Unquote(text)), null),
     };
 
     public static string[] SplitTerms(string text) => QuotedText.SplitTerms(SpacedEqualsRegex().Replace(text, "="), TermSeparatorRegex());
 
     public static string JoinTerms(IEnumerable<string> terms) => QuotedText.JoinTerms(terms, TermSeparatorRegex());
+
+    private static string FormatComparison(HoconValue item)
+    {
+        if (item is not HoconObject block)
+        {
+            return string.Concat(GetTerms(item));
+        }
+
+        var (path, op, value) = (GetText("path"), GetText("op"), GetText("value"));
+        var needsQuotes = value is "" or ['"' or '=' or '<' or '>', ..] || QuotedText.Quote(value) != value;
+        return op + value == "" ? path : $"{path} {(op.Length > 0 ? op : "=")} {(needsQuotes ? Quote(value).ToHocon() : value)}";
+
+        string GetText(string key) => block.Find([key]) is HoconScalar { IsNull: false } scalar ? scalar.Text : "";
+    }
 
     private static string[] SplitList(string text) =>
         Array.ConvertAll(QuotedText.Split(text, CommaRegex()), item => QuotedText.Unquote(item, CommaRegex()));

@@ -34,6 +34,15 @@ internal static class ProbeHelpers
         CheckPermissions? permissions = null, Func<string, IPAddress[]>? resolver = null, params string[] caFiles) =>
         CreateProber(permissions ?? AllowAll, resolver ?? (_ => [IPAddress.Loopback]), ConnectToLoopbackAsync, caFiles);
 
+    public static ProbeDispatcher CreateProber(TimeProvider time, string rdapBootstrapUrl = "") => new(
+        AllowAll,
+        new SystemHostResolver(_ => [IPAddress.Loopback]),
+        new TrustedRootStore(),
+        new LinuxMachine("", time),
+        time,
+        ConnectToLoopbackAsync,
+        rdapBootstrapUrl);
+
     /// <summary>Rejects other addresses before opening a socket, so that tests stay local even if the egress policy regresses.</summary>
     public static Task<Socket> ConnectToLoopbackAsync(IPEndPoint endpoint, CancellationToken cancellationToken) =>
         IPAddress.IsLoopback(endpoint.Address)

@@ -50,7 +50,7 @@ public sealed class EntryCommandTests : UnifiedCliTestBase
     [InlineData("check add shop.example/cart", "must start with https://")]
     [InlineData("check add switch.example comunity=public", "did you mean community?")]
     [InlineData("check add snmp://switch.example", "missing credentials")]
-    [InlineData("check add https://shop.example/ user=ann", "unknown key")]
+    [InlineData("check add https://shop.example/ community=public", "unknown key")]
     [InlineData("device add switch.example", "clustermonitor check add")]
     [InlineData("check add https://shop.example/ every=often", "every")]
     [InlineData("check add https://shop.example/ every", "KEY=VALUE")]

@@ -57,8 +57,12 @@ public sealed class CatalogCoverageTests : ConfigTestBase
     public void Secret_and_destination_keys_are_reviewed()
     {
         var fields = CheckCatalog.Types.SelectMany(type => type.Settings).ToList();
-        Assert.Equal(["auth-password", "community", "headers", "privacy-password"], GetKeys(field => field.IsSecret));
-        Assert.Equal(["auth-protocol", "oids", "privacy-protocol", "profiles", "tls-skip-verify"], GetKeys(field => field.IsDestination));
+        Assert.Equal(
+            ["auth-password", "body", "community", "headers", "password", "privacy-password", "send", "tls-key"],
+            GetKeys(field => field.IsSecret));
+        Assert.Equal(
+            ["auth-protocol", "oids", "privacy-protocol", "profiles", "tls", "tls-ca", "tls-skip-verify"],
+            GetKeys(field => field.IsDestination));
 
         IEnumerable<string> GetKeys(Func<FieldDefinition, bool> predicate) => fields.Where(predicate).Select(f => f.Key).Distinct().Order();
     }
@@ -114,6 +118,8 @@ public sealed class CatalogCoverageTests : ConfigTestBase
 
     private static string GetExample(FieldDefinition field) => (field.Key, CheckCatalog.Find(field.Key)?.Syntax) switch
     {
+        ("websocket", _) => "wss://service.example",
+        ("domain", _) => "service.example",
         (_, TargetSyntax.Url) => "https://service.example",
         (_, TargetSyntax.HostPort) => "service.example:1",
         ("above" or "below" or "reaches" or "more-than", _) => "1",

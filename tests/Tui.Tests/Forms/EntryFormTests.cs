@@ -27,6 +27,24 @@ public sealed class EntryFormTests : EntryFormTestBase
     }
 
     [Fact]
+    public void Json_comparisons_and_a_multiline_secret_can_be_edited()
+    {
+        Edit(ConfigKind.Checks, """http = "https://a.example/", body = "<secret>", json = [{ path = a, value = " b" }, { path = c }]""");
+        Assert.Equal("a = \" b\", c", GetField("JSON comparisons").Text);
+        Set("JSON comparisons", "a = \" b\", c < 5");
+        Set("Request body", "\"one\\ntwo\"");
+        AssertBody("""http = "https://a.example/", body = "one\ntwo", json = ["a = \" b\"", "c < 5"]""", Save());
+    }
+
+    [Fact]
+    public void A_mail_check_with_a_tls_setting_keeps_its_type()
+    {
+        Edit(ConfigKind.Checks, """tls = starttls, smtp = "mail.example:25" """);
+        Set("Encryption", "none");
+        AssertBody("""tls = none, smtp = "mail.example:25" """, Save());
+    }
+
+    [Fact]
     public void A_check_whose_URL_is_secret_can_be_edited()
     {
         Edit(ConfigKind.Checks, """http = "<secret>" """);
@@ -41,6 +59,8 @@ public sealed class EntryFormTests : EntryFormTestBase
     [InlineData("text", """ "\"a\\nb\"" """)]
     [InlineData("list", """ ["v=a, b", "\"c\"", "d e"] """)]
     [InlineData("list", """ "a, b" """)]
+    [InlineData("multiline", """ "{\n  \"a\": 1\n}\n" """)]
+    [InlineData("comparisons", """ ["status = ok", "tags[0] != a, b", "name = \" x\""] """)]
     [InlineData("map", """ { Cache-Control = "no-cache, max-age=0", ETag = "\"abc\"", Accept = "a, b" } """)]
     [InlineData("selector", """ ["web-*", "site=New York"] """)]
     [InlineData("locations", """ { site = "Frankfurt, room 2" } """)]

@@ -28,6 +28,8 @@ internal sealed class ServerProcess : IDisposable
 
     public int Pid => _process.Id;
 
+    private bool IsUdpServer => Path.GetFileName(_process.StartInfo.FileName) == "chronyd";
+
     public static int GetFreePort()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
@@ -62,9 +64,9 @@ internal sealed class ServerProcess : IDisposable
 
     public void WaitForPort(int port)
     {
-        var hasStarted = SpinWait.SpinUntil(
-            () => _process.WaitForExit(20) || IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Any(e => e.Port == port),
-            StartTimeout);
+        var network = IPGlobalProperties.GetIPGlobalProperties();
+        Func<IPEndPoint[]> getListeners = IsUdpServer ? network.GetActiveUdpListeners : network.GetActiveTcpListeners;
+        var hasStarted = SpinWait.SpinUntil(() => _process.WaitForExit(20) || getListeners().Any(e => e.Port == port), StartTimeout);
         if (!hasStarted || _process.HasExited)
         {
             Kill();

@@ -2,6 +2,7 @@ import { renderTargetAlerts } from '../alerts/target-alerts.js';
 import { createBars, getDayBars, getHalfHourBars } from '../charts/bars.js';
 import { createRangePicker, setRange } from '../charts/range.js';
 import { ApiError, get, getErrorMessage, post } from '../lib/api.js';
+import { formatComparison } from '../lib/catalog.js';
 import { isEnabled, listEntries, toggleEnabled } from '../lib/config.js';
 import { find, h, setText } from '../lib/dom.js';
 import { confirmDelete, renderSource } from '../lib/editor.js';
@@ -110,7 +111,8 @@ function renderConfiguration(entry, kind) {
   return [
     h('header', {}, h('h2', {}, 'Configuration'), h('span', { class: 'end' }, renderSource(entry))),
     h('dl', { class: 'body facts' }, Object.entries(entry.body).filter(([key]) => key !== 'enabled')
-      .flatMap(([key, value]) => [h('dt', {}, getFieldLabel(kind, key)), h('dd', {}, format(value))])),
+      .flatMap(([key, value]) => [h('dt', {}, getFieldLabel(kind, key)),
+        h('dd', {}, key === 'json' ? [value ?? []].flat().map(formatComparison).join('\n') : format(value))])),
   ];
 }
 

@@ -1,7 +1,7 @@
-import { toFieldSpec } from '../lib/catalog.js';
+import { SECRET_PLACEHOLDER, toFieldSpec } from '../lib/catalog.js';
 import { h } from '../lib/dom.js';
 import { NAME_FIELD, openEditor } from '../lib/editor.js';
-import { getPath, renderField, setPath } from '../lib/fields.js';
+import { FieldError, getPath, renderField, setPath } from '../lib/fields.js';
 import { renderSelectorField } from '../lib/selector-field.js';
 import { CHECK_TYPES, findType, getType } from './catalog.js';
 import { suggestName } from './model.js';
@@ -99,6 +99,11 @@ export function openCheckEditor(entry) {
       h('details', {}, h('summary', {}, 'Advanced options'), advanced),
     ],
     transform(body) {
+      const partial = getFields().find(({ key, secret }) =>
+        secret && typeof body[key] === 'string' && body[key] !== SECRET_PLACEHOLDER && body[key].includes(SECRET_PLACEHOLDER));
+      if (partial) {
+        throw new FieldError(partial.key, `Replace all of ${SECRET_PLACEHOLDER} with the new value.`);
+      }
       initialType.fields.filter(({ key }) => !getFields().some(field => field.key === key))
         .forEach(({ key }) => setPath(body, key, undefined));
       if (Array.isArray(body.from) && body.from.length > 0 && body.from.every(term => String(term).includes('='))) {

@@ -8,7 +8,8 @@ import { toBoolean } from './fields.js';
  * @property {string} key A dotted path. A key that starts with `$` only controls other fields and is not stored.
  * @property {string} label
  * @property {string | null} hint
- * @property {'text' | 'number' | 'boolean' | 'choice' | 'list' | 'map' | 'duration' | 'selector' | 'locations' | 'block'} type
+ * @property {'text' | 'number' | 'boolean' | 'choice' | 'list' | 'map' | 'duration' | 'selector' | 'locations' | 'block'
+ *   | 'multiline' | 'comparisons'} type
  * @property {boolean} required
  * @property {boolean} secret
  * @property {boolean} advanced
@@ -25,10 +26,23 @@ import { toBoolean } from './fields.js';
 export const SECRET_PLACEHOLDER = '<secret>';
 
 /** @type {Partial<Record<CatalogField['type'], string>>} */
-const TYPE_HINTS = { list: 'Separate multiple values with commas', map: 'One name=value per line' };
+const TYPE_HINTS = { list: 'Separate multiple values with commas', map: 'One name=value per line', comparisons: 'One per line' };
 
 /** @param {string} text */
 const capitalize = text => text[0].toUpperCase() + text.slice(1);
+
+/**
+ * Formats a JSON comparison in the short form that the seed also accepts, such as `queue.length < 100`.
+ * @param {string | { path: string, op?: string, value?: unknown }} item
+ */
+export function formatComparison(item) {
+  if (typeof item !== 'object') {
+    return String(item);
+  }
+  const value = String(item.value ?? '');
+  const needsQuotes = /^$|^["=<>\s]|\s$|\p{Cc}/u.test(value);
+  return !item.op && value === '' ? item.path : `${item.path} ${item.op || '='} ${needsQuotes ? JSON.stringify(value) : value}`;
+}
 
 /**
  * @param {CatalogField} field
@@ -58,8 +72,10 @@ export function toFieldSpec(field, value) {
       return { ...spec, placeholder, unit: field.unit };
     case 'list': case 'selector': case 'locations':
       return { ...spec, placeholder, type: 'list' };
-    case 'map': case 'number':
+    case 'map': case 'number': case 'multiline':
       return { ...spec, placeholder, type: field.type };
+    case 'comparisons':
+      return { ...spec, placeholder, type: 'lines', formatItem: formatComparison };
     default:
       return { ...spec, placeholder, type: field.secret ? 'secret' : 'text' };
   }

@@ -5,8 +5,10 @@ import { h } from './dom.js';
  * @typedef {object} FieldSpec
  * @property {string} path The dotted path of the value, as the API reports it in errors.
  * @property {string} label
- * @property {'text' | 'secret' | 'number' | 'checkbox' | 'select' | 'textarea' | 'list' | 'map'} [type] A `list` is entered as
- *   comma-separated values, and a `map` as one `name=value` or `name: value` per line.
+ * @property {'text' | 'secret' | 'number' | 'checkbox' | 'select' | 'textarea' | 'multiline' | 'list' | 'lines' | 'map'} [type] A `list` is
+ *   entered as comma-separated values, `lines` as one value per line, and a `map` as one `name=value` or `name: value` per line. Unlike a
+ *   `textarea`, `multiline` is not trimmed or spell-checked.
+ * @property {(item: any) => string} [formatItem] Converts a value of `lines` to text.
  * @property {(string | [value: string, label: string])[]} [options] The choices of a `select`, or suggestions for other types.
  * @property {string} [hint]
  * @property {string} [placeholder]
@@ -67,11 +69,12 @@ export function toBoolean(value, fallback) {
  * @param {unknown} value
  * @returns {Control}
  */
-function createControl({ type = 'text', options = [], default: checkedByDefault = false }, value) {
+function createControl({ type = 'text', options = [], default: checkedByDefault = false, formatItem = String }, value) {
   if (type === 'checkbox') {
     return h('input', { type, checked: toBoolean(value, checkedByDefault) });
   }
-  const text = value == null ? '' : Array.isArray(value) ? value.join(', ')
+  const text = value == null ? '' : type === 'lines' ? [value].flat().map(formatItem).join('\n')
+    : Array.isArray(value) ? value.join(', ')
     : typeof value === 'object' ? Object.entries(value).map(([key, item]) => `${key}=${item}`).join('\n') : String(value);
   if (type === 'select') {
     const choices = options.map(option => typeof option === 'string' ? [option, option] : option);
@@ -80,7 +83,7 @@ function createControl({ type = 'text', options = [], default: checkedByDefault 
     }
     return h('select', {}, choices.map(([choice, label]) => h('option', { value: choice, selected: choice === text }, label)));
   }
-  return type === 'textarea' || type === 'map'
+  return ['textarea', 'multiline', 'lines', 'map'].includes(type)
     ? h('textarea', { spellcheck: String(type === 'textarea') }, text)
     : h('input', {
       type: 'text',
@@ -161,7 +164,7 @@ export class FieldError extends Error {
  * @param {string} state
  */
 function parseValue({ path, type, unit, default: checkedByDefault = false }, state) {
-  const text = type === 'secret' ? state : state.trim();
+  const text = type === 'secret' || (type === 'multiline' && state.trim()) ? state : state.trim();
   if (text === '') {
     return undefined;
   }
@@ -173,8 +176,8 @@ function parseValue({ path, type, unit, default: checkedByDefault = false }, sta
         throw new FieldError(path, 'Enter a number.');
       }
       return Number(text);
-    case 'list':
-      return text.split(',').map(item => item.trim()).filter(Boolean);
+    case 'list': case 'lines':
+      return text.split(type === 'list' ? ',' : '\n').map(item => item.trim()).filter(Boolean);
     case 'map':
       return Object.fromEntries(text.split('\n').filter(line => line.trim()).map(line => {
         const match = /^\s*([^=:]+?)\s*[=:]\s*(.*?)\s*$/.exec(line);

@@ -1,6 +1,6 @@
 namespace ClusterMonitor.NodeAgent.Tests.Checks;
 
-public sealed class HeaderRedactorTests
+public sealed class RequestSecretRedactorTests
 {
     private const string Token = "0123456789abcdefghijklmnopqrstuvwxyz0123456789";
 
@@ -16,5 +16,16 @@ public sealed class HeaderRedactorTests
         await ProbeHelpers
             .ProbeHttpAsync(server.Url, e => (e.Headers["Authorization"], e.Headers["Accept"]) = ($"Bearer {Token}", "application/json"))
             .AssertFailedAsync(reason);
+    }
+
+    [Theory]
+    [InlineData("status 401 wrong password hunter22", "status 401 wrong password ***")]
+    [InlineData("status 401 YWxpY2U6aHVudGVyMjI=", "status 401 ***")]
+    [InlineData($"status 400 bad key {Token}", "status 400 bad key ***")]
+    public void Password_and_credentials_in_the_body_are_redacted(string reason, string expected)
+    {
+        var task = ProbeHelpers.CreateHttpTask("http://web.test/", http =>
+            (http.User, http.Password, http.Body) = ("alice", "hunter22", $$"""{"query": "status", "apiKey": "{{Token}}"}"""));
+        Assert.Equal(expected, RequestSecretRedactor.Redact(reason, task));
     }
 }
