@@ -197,11 +197,14 @@ internal sealed class HaproxyReader(ApplicationTarget target, ApplicationContext
         var down = servers.Count(s => s.GetState() == "DOWN") + state.CountServersLostInDns(row, servers);
         var backend = ("backend", name);
         var requests = row.GetNumber("req_tot") is >= 0 and var httpRequests ? httpRequests : row.GetNumber("stot");
+
+        // The backend's qcur excludes the requests that are already assigned to a server, for example by a cookie.
+        var queued = row.GetNumber("qcur") + servers.Select(s => s.GetNumber("qcur")).Where(double.IsFinite).Sum();
         reading.AddFlag("haproxy.backend.up", row.GetState() != "DOWN", backend);
         reading.AddGauge("haproxy.backend.servers", "{server}", up, backend, ("state", "up"));
         reading.AddGauge("haproxy.backend.servers", "{server}", down, backend, ("state", "down"));
         reading.AddGauge("haproxy.backend.sessions", "{session}", row.GetNumber("scur"), backend);
-        reading.AddGauge("haproxy.backend.queued", "{request}", row.GetNumber("qcur"), backend);
+        reading.AddGauge("haproxy.backend.queued", "{request}", queued, backend);
         reading.AddCounter("haproxy.backend.requests", "{request}", requests, backend);
         reading.AddCounter("haproxy.backend.connection_errors", "{error}", row.GetNumber("econ"), backend);
         reading.AddCounter("haproxy.backend.io", "By", row.GetNumber("bin"), backend, ("direction", "receive"));

@@ -114,6 +114,32 @@ public sealed class WebServerReaderTests : IDisposable
     }
 
     [FactRequires("haproxy")]
+    public async Task Haproxy_counts_the_requests_in_the_queue_of_a_server()
+    {
+        using var backend = new TcpListener(System.Net.IPAddress.Loopback, 0);
+        backend.Start();
+        var socket = _folder.File("admin.sock");
+        using var server = new ServerProcess(_port, "haproxy", "-db", "-f", WriteConfig("haproxy.cfg", $"""
+            global
+                stats socket {socket}
+            listen sticky
+                bind 127.0.0.1:{_port}
+                balance source
+                server a {backend.LocalEndpoint} maxconn 1
+            """));
+        using var agent = new ApplicationHarness($"proxy {{ haproxy = \"{socket}\", interval = 1s }}");
+        using TcpClient first = new("127.0.0.1", _port), second = new("127.0.0.1", _port), third = new("127.0.0.1", _port);
+        await agent.TickAsync(2);
+        for (var i = 0; i < 1000 && agent.GetValue("haproxy.backend.queued") < 2; i++)
+        {
+            await agent.TickAsync(1);
+        }
+
+        // The connection that detected the open port can also be waiting.
+        Assert.InRange(agent.GetValue("haproxy.backend.queued"), 2, 3);
+    }
+
+    [FactRequires("haproxy")]
     public async Task Haproxy_frontend_that_is_paused_or_full_is_reported()
     {
         await using var backend = FakeHttpServer.WithResponse("200 OK");
