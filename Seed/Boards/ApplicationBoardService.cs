@@ -111,7 +111,10 @@ internal sealed partial class ApplicationBoardService(Func<PromQLRequest, Task<P
         template.Add(board.Variables[0], node.Length > 0 ? [node] : []);
         template.Add(board.Variables[1], builtIn is null ? [sample.Name] : []);
         List<((string, string) Key, KeyFigure Figure)> figures = [];
-        foreach (var panel in board.Panels.Where(panel => panel.Type == BoardFormat.Value))
+
+        // The list already shows whether an application is down.
+        foreach (var panel in board.Panels.Where(
+            panel => panel.Type == BoardFormat.Value && !panel.Queries[0].Expression.Contains("application_up{", StringComparison.Ordinal)))
         {
             var expression = template.Expand(Aggregation().Replace(panel.Queries[0].Expression, "$1 by (node, application) ("));
             var result = await send(new PromQLRequest { Expression = expression, StartMs = nowMs, EndMs = nowMs, Scope = scope })

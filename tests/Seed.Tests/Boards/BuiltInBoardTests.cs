@@ -46,6 +46,12 @@ public sealed class BuiltInBoardTests
             Assert.Superset(new HashSet<string> { "node", "application" }, matchers.Select(matcher => matcher.Name).ToHashSet())));
 
     [Fact]
+    public void Every_application_board_marks_an_instance_that_is_down() => Assert.All(
+        ApplicationCatalog.Types.Where(type => type.Name != "prometheus"),
+        type => Assert.Contains(BuiltInBoards.FindForApplication(type.Name)!.Panels, panel => panel.GetLevel(1) == "critical"
+            && panel.Queries[0].Expression.StartsWith($"sum(1 - application_up{{type='{type.Name}',", StringComparison.Ordinal)));
+
+    [Fact]
     public void Panels_without_reported_metrics_are_removed_with_their_heading()
     {
         var board = BuiltInBoards.RemoveUnreportedPanels(
@@ -100,7 +106,7 @@ public sealed class BuiltInBoardTests
         ];
         await new ApplicationBoardService(Answer, new ManualTimeProvider(DateTimeOffset.UnixEpoch)).DescribeAsync(lines, "", scope: null);
 
-        Assert.Equal(4, _expressions.Count);
+        Assert.Equal(3, _expressions.Count);
         Assert.All(_expressions, expression => Assert.Contains("by (node, application)", expression, StringComparison.Ordinal));
         Assert.Equal(["Queries 0.9/s ", "Connections 90% warning", "Slow queries 0.9/s "], lines[1].Figures.Select(Format));
         Assert.Equal(("mysql", 0), (lines[0].Board, lines[0].Figures.Count));
