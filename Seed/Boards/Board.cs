@@ -75,7 +75,7 @@ internal sealed record Board(
             fields.GetStrings("default"),
             fields.GetBoolean("multiple", defaultValue: false))
         {
-            IsAllListed = fields.GetChoice("all", "any", "any", "listed") == "listed",
+            All = fields.GetChoice("all", "any", "any", "nonempty", "listed"),
         };
         fields.RejectUnknownKeys();
         return !LabelSet.IsLegacyName(name) || name.StartsWith("__", StringComparison.Ordinal)
@@ -144,12 +144,12 @@ internal sealed record Board(
 internal sealed record VariableDefinition(
     string Name, string Label, string From, ImmutableArray<string> Values, ImmutableArray<string> Default, bool IsMultiple)
 {
-    /// <summary>Gets a value indicating whether selecting all values matches only the options instead of any value.</summary>
-    public bool IsAllListed { get; init; }
+    /// <summary>Gets what selecting all values matches: <c>any</c>, <c>nonempty</c> or <c>listed</c>.</summary>
+    public string All { get; init; } = "any";
 
     /// <summary>Returns the variable as queries use it. Without options, it matches only series that lack the label.</summary>
     public VariableDefinition WithOptions(IEnumerable<string> options) =>
-        IsAllListed ? this with { Values = [.. options.DefaultIfEmpty("")] } : this;
+        All == "listed" ? this with { Values = [.. options.DefaultIfEmpty("")] } : this;
 }
 
 internal sealed record PanelQuery(string Expression, string Legend, string Unit);

@@ -42,7 +42,7 @@ internal sealed partial class QueryTemplate
     public void Add(VariableDefinition variable, IReadOnlyList<string> selected)
     {
         var value = !variable.IsMultiple ? string.Concat(selected.Take(1))
-            : selected.Count == 0 && variable.Values.IsEmpty ? ".*"
+            : selected.Count == 0 && variable.Values.IsEmpty ? (variable.All == "nonempty" ? ".+" : ".*")
             : string.Join('|', (selected.Count == 0 ? variable.Values : selected).Select(v => RegexSymbol().Replace(v, @"\$0")));
         var quoted = value.Replace(@"\", @"\\", StringComparison.Ordinal).Replace("\"", @"\x22", StringComparison.Ordinal)
             .Replace("'", @"\x27", StringComparison.Ordinal).Replace("\n", @"\n", StringComparison.Ordinal);

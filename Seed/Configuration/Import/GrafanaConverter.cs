@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
@@ -12,12 +13,23 @@ internal sealed partial class GrafanaConverter
 {
     private const int MaxNameLength = 63;
     private const int MaxListedPlaces = 5;
+
+    /// <summary>Limits the total size of the library panels, because a file can refer to the same one many times.</summary>
+    private const int MaxLibraryBytes = 2 << 20;
+
     private const string Appearance = "colors, line styles, decimals, legend options, panel heights and the default time range";
 
     private readonly OrderedDictionary<string, List<string>> _dropped = [];
     private readonly SortedSet<string> _metrics = new(StringComparer.Ordinal);
     private readonly HashSet<string> _multipleVariables = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _patternVariables = new(StringComparer.Ordinal);
+
+    /// <summary>The constants and data source types of a file that was exported for sharing, by the name of the input.</summary>
+    private readonly Dictionary<string, string> _inputs = new(StringComparer.Ordinal);
+
+    private readonly Dictionary<string, JsonElement> _library = new(StringComparer.Ordinal);
     private QueryTemplate _samples = QueryTemplate.CreateSamples([]);
+    private long _libraryBytes;
 
     /// <param name="name">The name of the board, or an empty string to derive it from the title.</param>
     /// <returns>The board, and the metrics that its queries name.</returns>
@@ -43,16 +55,6 @@ internal sealed partial class GrafanaConverter
 
     public static JsonArray ToArray(IEnumerable<string> items) => [.. items.Select(item => (JsonNode)item)];
 
-    public static string DescribeOverride(JsonElement property) => property.At("id").Text() switch
-    {
-        "custom.transform" => "overrides that mirror series below the axis",
-        "custom.stacking" => "overrides of stacking",
-        "custom.hideFrom" => "overrides that hide series",
-        "custom.axisPlacement" => "overrides that add a second axis",
-        ("unit" or "thresholds" or "mappings" or "links" or "displayName" or "min" or "max") and var id => $"overrides of {id}",
-        _ => "overrides of appearance",
-    };
-
     /// <summary>Rewrites the <c>[[name]]</c> syntax of old dashboards.</summary>
     private static string Normalize(string text) => LegacyVariable().Replace(text, "$${$1}").Trim();
 
@@ -66,17 +68,21 @@ internal sealed partial class GrafanaConverter
         return
         [
             .. GetChildren(dashboard).SelectMany(panel => GetChildren(panel).Prepend(panel)),
-            .. rows.SelectMany(row => showsRows ? GetChildren(row).Prepend(row) : GetChildren(row)),
+            .. rows.Where(IsOriginal).SelectMany(row => showsRows ? GetChildren(row).Prepend(row) : GetChildren(row)),
         ];
 
-        static IEnumerable<JsonElement> GetChildren(JsonElement parent) => parent.At("panels").Items()
+        static IEnumerable<JsonElement> GetChildren(JsonElement parent) => parent.At("panels").Items().Where(IsOriginal)
             .OrderBy(panel => panel.At("gridPos", "y").Number()).ThenBy(panel => panel.At("gridPos", "x").Number());
+
+        // Old versions saved the copies of repeated panels, and Grafana removes them (cleanUpRepeats in DashboardModel.ts).
+        static bool IsOriginal(JsonElement item) => (item.At("repeatPanelId").Number() ?? item.At("repeatRowId").Number() ?? 0) == 0
+            || (item.At("repeat").Text() != "" && !item.At("repeatedByRow").IsTrue());
     }
 
     [GeneratedRegex(@"(?<!\\),")]
     private static partial Regex OptionSeparator();
 
-    [GeneratedRegex(@"\[\[(\w+)(?::\w+)?\]\]")]
+    [GeneratedRegex(@"\[\[(\w+(?::\w+)?)\]\]")]
     private static partial Regex LegacyVariable();
 
     [GeneratedRegex(@"\{\{\s*(\w+)\s*\}\}")]
@@ -85,15 +91,16 @@ internal sealed partial class GrafanaConverter
     [GeneratedRegex(@"\Alabel_values\s*\((?:(?<from>.*),)?\s*(?<label>\w+)\s*\)\z", RegexOptions.Singleline | RegexOptions.NonBacktracking)]
     private static partial Regex LabelValues();
 
-    /// <summary>Matches a variable that is compared with <c>=</c>, which cannot match several values.</summary>
-    [GeneratedRegex(@"\w\s*=\s*[""']\$\{?(\w+)\}?[""']")]
+    /// <summary>Matches a comparison with <c>=</c> or <c>!=</c>, which cannot match several values.</summary>
+    [GeneratedRegex(@"\w\s*!?=\s*(?:""[^""]*""|'[^']*')")]
     private static partial Regex LiteralMatcher();
 
     [GeneratedRegex(@"[=!]~\s*(?:""[^""]*""|'[^']*')")]
     private static partial Regex RegexMatcher();
 
     /// <summary>Matches a variable that is not the whole content of a string.</summary>
-    [GeneratedRegex(@"(?<![""'])(?>\$(?:(?<name>\w+)|\{(?<name>\w+)\}))|(?>\$(?:(?<name>\w+)|\{(?<name>\w+)\}))(?![""'])")]
+    [GeneratedRegex(@"(?<![""'])(?>\$(?:(?<name>\w+)|\{(?<name>\w+)(?::regex)?\}))"
+        + @"|(?>\$(?:(?<name>\w+)|\{(?<name>\w+)(?::regex)?\}))(?![""'])")]
     private static partial Regex EmbeddedVariable();
 
     [GeneratedRegex("[^a-z0-9]+")]
@@ -106,11 +113,13 @@ internal sealed partial class GrafanaConverter
         slug = slug.Length > 0 ? slug[..Math.Min(slug.Length, MaxNameLength)].TrimEnd('-') : "grafana";
         name = name.Length > 0 ? name : new BoardsKind().DefaultEntries.ContainsKey(slug) ? $"{slug}-grafana" : slug;
         var variables = new JsonObject();
-        var sources = GetPanels(dashboard);
-        var expressions = sources.SelectMany(panel => panel.At("targets").Items()).Select(target => Normalize(target.At("expr").Text()));
-        var literals = expressions.SelectMany(expression => LiteralMatcher().Matches(expression)).Select(match => match.Groups[1].Value)
-            .ToHashSet(StringComparer.Ordinal);
-        foreach (var variable in dashboard.At("templating", "list").Items())
+        ReadExportedResources(dashboard);
+        var sources = GetPanels(dashboard).ConvertAll(panel => (Panel: ResolveLibraryPanel(panel), Position: panel));
+        var literals = sources.SelectMany(item => GrafanaPanel.GetTargets(item.Panel)).Select(t => Normalize(t.At("expr").Text()))
+            .Concat(dashboard.At("templating", "list").Items().Select(GetQuery))
+            .SelectMany(expression => LiteralMatcher().Matches(expression))
+            .SelectMany(matcher => GrafanaVariables.FindNames(matcher.Value)).ToHashSet(StringComparer.Ordinal);
+        foreach (var variable in GrafanaVariables.SortByDependency(dashboard.At("templating", "list").Items(), GetQuery))
         {
             AddVariable(variables, variable, literals);
         }
@@ -121,7 +130,7 @@ internal sealed partial class GrafanaConverter
         }
 
         DropIf(dashboard.At("annotations", "list").Items().Exists(a => a.At("builtIn").Number() != 1), "annotations", "the dashboard");
-        var panels = new JsonArray([.. sources.Select(ConvertPanel).OfType<JsonNode>()]);
+        var panels = new JsonArray([.. sources.Select(item => ConvertPanel(item.Panel, item.Position)).OfType<JsonNode>()]);
         var entry = new ImportedEntry
         {
             Kind = BoardFormat.Kind,
@@ -138,6 +147,43 @@ internal sealed partial class GrafanaConverter
             + (places.Distinct().Count() - MaxListedPlaces is > 0 and var rest ? $" and {rest} more" : "");
     }
 
+    /// <summary>An export for sharing moves constants to <c>__inputs</c> and library panels to <c>__elements</c>.</summary>
+    private void ReadExportedResources(JsonElement dashboard)
+    {
+        foreach (var input in dashboard.At("__inputs").Items())
+        {
+            _inputs[input.At("name").Text()] = input.At(input.At("type").Text() == "constant" ? "value" : "pluginId").Text();
+        }
+
+        foreach (var variable in dashboard.At("templating", "list").Items().Where(item => item.At("type").Text() == "datasource"))
+        {
+            _inputs[variable.At("name").Text()] = variable.At("query").Text();
+        }
+
+        var elements = dashboard.At("__elements");
+        foreach (var element in elements.Items().Concat(elements.Properties().Select(property => property.Value)))
+        {
+            _library[element.At("uid").Text()] = element.At("model");
+        }
+    }
+
+    private JsonElement ResolveLibraryPanel(JsonElement panel) =>
+        panel.At("libraryPanel", "uid").Text() is { Length: > 0 } uid
+            && _library.GetValueOrDefault(uid) is { ValueKind: JsonValueKind.Object } model
+            && (_libraryBytes += JsonMarshal.GetRawUtf8Value(model).Length) <= MaxLibraryBytes
+            ? model
+            : panel;
+
+    private string ResolveInput(string text) => text is ['$', ..] ? _inputs.GetValueOrDefault(text.Trim('$', '{', '}'), text) : text;
+
+    private string GetQuery(JsonElement variable) => variable.At("type").Text() == "constant"
+        ? ResolveInput(variable.At("query").Text().Trim())
+        : Normalize(variable.At("query").Text() + variable.At("query", "query").Text());
+
+    /// <summary>Returns the type of a data source, or its name in old dashboards.</summary>
+    private string GetSourceType(JsonElement source) =>
+        source.At("type").Text() is { Length: > 0 } type ? type : ResolveInput(source.Text() + source.At("uid").Text());
+
     private void DropIf(bool condition, string feature, string place)
     {
         if (condition)
@@ -152,7 +198,7 @@ internal sealed partial class GrafanaConverter
     {
         var name = variable.At("name").Text();
         var type = variable.At("type").Text();
-        var query = Normalize(variable.At("query").Text() + variable.At("query", "query").Text());
+        var query = GetQuery(variable);
         var current = variable.At("current", "value");
         var defaults = current.Items().DefaultIfEmpty(current).Select(v => v.Text())
             .Where(v => v is not ("" or ['$', '_', '_', ..])).ToList();
@@ -166,7 +212,7 @@ internal sealed partial class GrafanaConverter
 
         DropIf(isMultiple && literals.Contains(name), "several values of variables that queries compare with =", name);
         isMultiple &= !literals.Contains(name);
-        DropIf(isMultiple && variable.At("allValue").Text() is not ("" or ".*" or ".+"), "the custom All value of variables", name);
+        var allValue = isMultiple && variable.At("includeAll").IsTrue() ? variable.At("allValue").Text() : "";
         if (type == "query" && LabelValues().Match(query) is { Success: true } match)
         {
             var from = GroupAlternatives(match.Groups["from"].Value.Trim());
@@ -174,7 +220,11 @@ internal sealed partial class GrafanaConverter
             // A selector needs a matcher that excludes empty values, which a variable with all values does not.
             from = from is ['{', .. var matchers] ? $"{{__name__=~\".+\",{matchers}" : from;
             var isValid = from.Length == 0 || TryParse(() => AddMetrics(PromQLQuery.ParseSelector(_samples.Expand(from)))) is null;
+            isValid &= !_samples.FindUnknownNames(from).Any();
+            RecordDroppedFormats(from, name);
             DropIf(!isValid, "the series filter of variables", name);
+            DropIf(allValue is not ("" or ".*" or ".+"), "the custom All value of variables", name);
+            DropIf(!isMultiple && variable.At("sort").Number() is 2 or 4 or 6 or 8, "the descending order of variables", name);
             DropIf(variable.At("regex").Text() is not ("" or ".*" or "/.*/"), "the regex of variables", name);
             result["label"] = match.Groups["label"].Value;
             result["from"] = isValid ? from : "";
@@ -183,7 +233,8 @@ internal sealed partial class GrafanaConverter
             defaults.Clear();
 
             // Without a custom value, All is the list of options (getAllValue in Grafana's template_srv.ts).
-            SetText(result, "all", isMultiple && from.Length > 0 && variable.At("allValue").Text() == "" ? "listed" : "");
+            var isListed = allValue != ".+" && isValid && from.Length > 0;
+            SetText(result, "all", !isMultiple || allValue == ".*" ? "" : isListed ? "listed" : "nonempty");
         }
         else
         {
@@ -193,6 +244,14 @@ internal sealed partial class GrafanaConverter
                 : type is "constant" or "textbox" ? [query]
                 : [];
             DropIf(values.Count == 0, "the query of variables, whose only value is now .*", name);
+            DropIf(values.Count > 0 && allValue.Length > 0, "the custom All value of variables", name);
+            DropIf(values.Exists(GrafanaVariables.Reference().IsMatch), "variables in the values of other variables", name);
+            DropIf(current.Text().StartsWith("$__auto", StringComparison.Ordinal), "the automatic value of interval variables", name);
+            if (values.Exists(value => value.AsSpan().ContainsAny(".*+?|[(")))
+            {
+                _patternVariables.Add(name);
+            }
+
             defaults.RemoveAll(value => !values.Contains(value));
             isMultiple &= values.Count > 0;
             result["values"] = ToArray(values.DefaultIfEmpty(".*"));
@@ -213,10 +272,11 @@ internal sealed partial class GrafanaConverter
         _samples = QueryTemplate.CreateSamples(Board.Read("variables", ToHocon(new() { ["variables"] = variables.DeepClone() })).Variables);
     }
 
-    private JsonObject? ConvertPanel(JsonElement panel)
+    /// <param name="position">The entry in the dashboard, which differs from <paramref name="panel"/> for a library panel.</param>
+    private JsonObject? ConvertPanel(JsonElement panel, JsonElement position)
     {
         var title = Normalize(panel.At("title").Text());
-        var place = title.Length > 0 ? title : "(untitled)";
+        var place = title.Length > 0 ? title : position.At("libraryPanel", "name").Text() is { Length: > 0 } name ? name : "(untitled)";
         var grafanaType = panel.At("type").Text();
         DropIf(panel.At("repeat").Text().Length > 0, "repetition", place);
         if (grafanaType == "row" || (grafanaType.Length == 0 && panel.At("panels").ValueKind == JsonValueKind.Array))
@@ -225,25 +285,17 @@ internal sealed partial class GrafanaConverter
             return new JsonObject { ["type"] = BoardFormat.Heading, ["title"] = title, ["folded"] = isFolded };
         }
 
-        var type = grafanaType switch
+        if (GrafanaPanel.FindType(panel) is not { } type)
         {
-            "timeseries" or "graph" => BoardFormat.Line,
-            "stat" or "singlestat" or "gauge" => BoardFormat.Value,
-            "bargauge" or "barchart" or "piechart" or "grafana-piechart-panel" => BoardFormat.Bars,
-            "table" or "table-old" => BoardFormat.Table,
-            _ => null,
-        };
-        if (type is null)
-        {
-            DropIf(true, $"{(grafanaType.Length > 0 ? FreeTextTruncator.Truncate(grafanaType) : "library")} panels", place);
+            var isReference = grafanaType is "" or "library-panel-ref";
+            DropIf(isReference, "library panels that the file does not contain (export it for sharing externally)", place);
+            DropIf(!isReference, $"{FreeTextTruncator.Truncate(grafanaType)} panels", place);
             return null;
         }
 
-        var defaults = panel.At("fieldConfig", "defaults");
-        var unitId = new[] { defaults.At("unit"), panel.At("format"), panel.At("yaxes").Items().FirstOrDefault().At("format") }
-            .Select(json => json.Text()).FirstOrDefault(id => id.Length > 0, "");
-        var (unit, divisor) = ConvertUnit(unitId, place);
-        var targets = panel.At("targets").Items().FindAll(target => !target.At("hide").IsTrue());
+        var defaults = GrafanaPanel.GetDefaults(panel);
+        var (unit, divisor) = ConvertUnit(GrafanaPanel.GetUnitId(panel), place);
+        var targets = GrafanaPanel.GetTargets(panel);
         var table = type == BoardFormat.Table ? new GrafanaTable(panel, targets, feature => DropIf(true, feature, place)) : null;
         List<JsonObject> queries = [];
         foreach (var (index, target) in targets.Index())
@@ -254,6 +306,9 @@ internal sealed partial class GrafanaConverter
             {
                 queries.Add(new JsonObject { ["query"] = expression });
                 SetText(queries[^1], "legend", legend);
+
+                // Arithmetic removes the name of the metric.
+                DropIf(ownDivisor != 1 && legend.Contains("{__name__}", StringComparison.Ordinal), "metric names in legends", place);
                 if (ownUnit != unit)
                 {
                     queries[^1]["unit"] = ownUnit;
@@ -273,12 +328,12 @@ internal sealed partial class GrafanaConverter
             : new JsonObject { ["queries"] = new JsonArray([.. queries.Take(Board.MaxQueriesPerPanel)]) };
         result.Insert(0, "title", title);
         result["type"] = type;
-        var width = panel.At("gridPos", "w").Number() ?? panel.At("span").Number() * 2 ?? 12;
+        var width = position.At("gridPos", "w").Number() ?? position.At("span").Number() * 2 ?? 12;
         result["width"] = (int)Math.Clamp(width, 1, BoardFormat.GridColumns);
         SetText(result, "unit", unit);
         table?.AddLayout(result);
 
-        var isStacked = panel.At("stack").IsTrue() || defaults.At("custom", "stacking", "mode").Text() is "normal" or "percent";
+        var isStacked = GrafanaPanel.GetStacking(panel) is "normal" or "percent";
 
         // A stack would be wrong without an override that excludes a total from it, or that mirrors some of its series.
         var dependsOnOverrides = panel.At("fieldConfig", "overrides").Items().SelectMany(item => item.At("properties").Items())
@@ -295,47 +350,34 @@ internal sealed partial class GrafanaConverter
         var showsThresholds = type == BoardFormat.Line
             ? defaults.At("custom", "thresholdsStyle", "mode").Text() is not ("" or "off")
             : defaults.At("color", "mode").Text() is "" or "thresholds" && panel.At("options", "colorMode").Text() != "none";
-        var hasCellColors = defaults.At("custom", "cellOptions", "type").Text().StartsWith("color", StringComparison.Ordinal);
+        var hasCellColors = (defaults.At("custom", "cellOptions", "type").Text() + defaults.At("custom", "displayMode").Text())
+            .Contains("color", StringComparison.Ordinal);
         DropIf(table is null ? !GrafanaThresholds.TryAdd(result, defaults, divisor, showsThresholds) : hasCellColors, "thresholds", place);
-        RecordDroppedOptions(panel, type, place);
+        foreach (var feature in GrafanaPanel.FindDroppedOptions(panel, type))
+        {
+            DropIf(true, feature, place);
+        }
+
         return result;
     }
 
-    private void RecordDroppedOptions(JsonElement panel, string type, string place)
+    /// <summary>A board formats several values as an escaped regular expression, and inserts a single value unchanged.</summary>
+    private void RecordDroppedFormats(string expression, string place)
     {
-        var defaults = panel.At("fieldConfig", "defaults");
-        var reducer = panel.At("options", "reduceOptions", "calcs").Items().FirstOrDefault().Text() + panel.At("valueName").Text();
-        var showsLastValue = type == BoardFormat.Line || reducer is "" or "last" or "lastNotNull" or "current";
-        DropIf(!showsLastValue, "calculations other than the last value", place);
-        foreach (var item in panel.At("transformations").Items().Where(item => type != BoardFormat.Table && !item.At("disabled").IsTrue()))
+        foreach (var groups in GrafanaVariables.Reference().Matches(expression).Select(match => match.Groups))
         {
-            DropIf(true, $"the transformation {FreeTextTruncator.Truncate(item.At("id").Text())} outside tables", place);
+            var (name, format) = (groups["name"].Value, groups["format"].Value);
+            var isMultiple = _multipleVariables.Contains(name);
+            var isEquivalent = format switch
+            {
+                "" => true,
+                "regex" => isMultiple || !_patternVariables.Contains(name),
+                "pipe" or "raw" => !isMultiple || !_patternVariables.Contains(name),
+                "csv" or "glob" or "value" => !isMultiple,
+                _ => false,
+            };
+            DropIf(!isEquivalent, $"the variable format {FreeTextTruncator.Truncate(format)}", place);
         }
-
-        foreach (var item in panel.At("fieldConfig", "overrides").Items().Where(_ => type != BoardFormat.Table))
-        {
-            item.At("properties").Items().ForEach(property => DropIf(true, DescribeOverride(property), place));
-        }
-
-        var axis = panel.At("yaxes").Items().FirstOrDefault();
-        var scale = defaults.At("custom", "scaleDistribution", "type").Text();
-        var hasValueMaps = panel.At("valueMaps").Items().Exists(map => map.At("value").Text() != "null");
-        DropIf(panel.At("seriesOverrides").Items().Count > 0, "series overrides", place);
-        DropIf(defaults.At("mappings").Items().Exists(m => m.At("type").Text() != "special") || hasValueMaps, "value mappings", place);
-        DropIf(defaults.At("mappings").Items().Exists(m => m.At("type").Text() == "special"), "texts for missing values", place);
-        DropIf(defaults.At("displayName").Text().Length > 0, "display names", place);
-        DropIf(scale is "log" or "symlog" || axis.At("logBase").Number() > 1, "logarithmic axes", place);
-        DropIf(type == BoardFormat.Line && (defaults.At("min").Number() ?? axis.At("min").Number() ?? 0) != 0, "axis minimums", place);
-        DropIf(axis.At("max").Number() is not null, "axis maximums of old panel types", place);
-        DropIf(defaults.At("custom", "stacking", "mode").Text() == "percent" || panel.At("percentage").IsTrue(), "scaling to 100%", place);
-        DropIf(panel.At("options", "textMode").Text() == "name", "names that are shown instead of values", place);
-        DropIf(panel.At("targets").Items().Append(panel).Any(item => item.At("interval").Text() != ""), "minimum intervals", place);
-        DropIf(panel.At("targets").Items().Exists(target => target.At("hide").IsTrue()), "hidden queries", place);
-        DropIf(panel.At("links").Items().Count + defaults.At("links").Items().Count > 0, "links", place);
-        DropIf(panel.At("description").Text().Length > 0, "descriptions", place);
-        DropIf(panel.At("timeFrom").Text().Length + panel.At("timeShift").Text().Length > 0, "time overrides", place);
-        DropIf(panel.At("thresholds").Text().Length + panel.At("thresholds").Items().Count > 0, "thresholds of old panel types", place);
-        DropIf(panel.At("alert").ValueKind == JsonValueKind.Object, "alerts", place);
     }
 
     private static void SetText(JsonObject json, string key, string text)
@@ -362,6 +404,7 @@ internal sealed partial class GrafanaConverter
     private (string Name, double Divisor) ConvertUnit(string id, string place)
     {
         DropIf(GrafanaUnits.Find(id) is null, $"the unit {FreeTextTruncator.Truncate(id)}", place);
+        DropIf(GrafanaUnits.IsBits(id), "units in bits, whose values are now shown in bytes", place);
         return GrafanaUnits.Find(id) ?? ("", 1);
     }
 
@@ -387,10 +430,12 @@ internal sealed partial class GrafanaConverter
         var scaled = divisor == 1 ? expression : $"({expression}{closing} / {divisor.ToString("R", CultureInfo.InvariantCulture)}";
 
         // Some LogQL queries are also valid PromQL.
-        var source = target.At("datasource", "type").Text() is { Length: > 0 } own ? own : panel.At("datasource", "type").Text();
-        var error = expression.Length == 0 || source == "loki" ? "they are empty or not PromQL" : TryParse(() => AddMetrics(
+        var source = GetSourceType(target.At("datasource")) is { Length: > 0 } own ? own : GetSourceType(panel.At("datasource"));
+        var isLoki = source.Equals("loki", StringComparison.OrdinalIgnoreCase);
+        var error = expression.Length == 0 || isLoki ? "they are empty or not PromQL" : TryParse(() => AddMetrics(
             PromQLQuery.Parse(_samples.Expand(scaled)).GetSelectors(QueryRange.At(0)).SelectMany(selector => selector.Matchers)));
         DropIf(error is not null, $"queries ({error})", place);
+        RecordDroppedFormats(error is null ? expression : "", place);
         foreach (var name in _samples.FindUnknownNames(expression).Where(_ => error is null))
         {
             DropIf(true, $"the variable {FreeTextTruncator.Truncate(name)}, which stays in queries as text", place);

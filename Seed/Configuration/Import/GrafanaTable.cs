@@ -155,7 +155,7 @@ internal sealed partial class GrafanaTable
             };
             if (apply is null || columns is null)
             {
-                _drop(GrafanaConverter.DescribeOverride(property));
+                _drop(GrafanaPanel.DescribeOverride(property));
             }
             else
             {

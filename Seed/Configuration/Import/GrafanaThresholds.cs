@@ -1,9 +1,11 @@
+using System.Drawing;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 
 namespace ClusterMonitor.Seed.Configuration.Import;
 
-internal static class GrafanaThresholds
+internal static partial class GrafanaThresholds
 {
     /// <summary>Adds the maximum and the thresholds of a Grafana panel to a panel of a board.</summary>
     /// <param name="divisor">The number by which the values are divided to convert their unit.</param>
@@ -12,7 +14,10 @@ internal static class GrafanaThresholds
     {
         var max = defaults.At("max").Number();
         var min = defaults.At("min").Number() ?? 0;
-        var steps = hasThresholds ? defaults.At("thresholds", "steps").Items() : [];
+
+        // Before Grafana 6.6, the thresholds were a list of steps.
+        var thresholds = defaults.At("thresholds");
+        List<JsonElement> steps = hasThresholds ? [.. thresholds.At("steps").Items(), .. thresholds.Items()] : [];
         var levels = steps.ConvertAll(GetLevel);
         Set("max", max);
         if (levels.TrueForAll(level => level == 0) || levels.Distinct().Count() == 1)
@@ -21,7 +26,7 @@ internal static class GrafanaThresholds
         }
 
         var isLowerWorse = levels[0] > levels[^1];
-        var isRelative = defaults.At("thresholds", "mode").Text() == "percentage";
+        var isRelative = thresholds.At("mode").Text() == "percentage";
         if (!levels.SequenceEqual(isLowerWorse ? levels.OrderDescending() : levels.Order()) || (isRelative && max is null))
         {
             return false;
@@ -54,14 +59,34 @@ internal static class GrafanaThresholds
         }
     }
 
-    /// <summary>Returns 2 for red, 1 for yellow or orange, and otherwise 0. Includes the default colors of older versions.</summary>
-    private static int GetLevel(JsonElement step) => step.At("color").Text().ToUpperInvariant() switch
+    /// <summary>Returns 2 for red, 1 for yellow or orange, and otherwise 0.</summary>
+    private static int GetLevel(JsonElement step)
     {
-        "#D44A3A" or "#E24D42" or "#F2495C" or "#C4162A" or "#E02F44" or "#BF1B00" => 2,
-        "#EAB839" or "#EF843C" or "#FF9830" or "#FADE2A" => 1,
-        var color when color.EndsWith("RED", StringComparison.Ordinal) || color.StartsWith("RGBA(245,", StringComparison.Ordinal) => 2,
-        var color when color.EndsWith("YELLOW", StringComparison.Ordinal) || color.EndsWith("ORANGE", StringComparison.Ordinal)
-            || color.StartsWith("RGBA(237,", StringComparison.Ordinal) => 1,
-        _ => 0,
-    };
+        var text = step.At("color").Text().ToUpperInvariant();
+        if (ParseColor(text) is not { } color)
+        {
+            return text.EndsWith("RED", StringComparison.Ordinal) ? 2
+                : text.EndsWith("YELLOW", StringComparison.Ordinal) || text.EndsWith("ORANGE", StringComparison.Ordinal) ? 1
+                : 0;
+        }
+
+        // The hue is in degrees, and is 0 for gray. The reds of Grafana's palettes are between 350 and 10.
+        return color.GetSaturation() < 0.3 ? 0 : color.GetHue() switch
+        {
+            >= 340 or < 15 => 2,
+            <= 65 => 1,
+            _ => 0,
+        };
+    }
+
+    private static Color? ParseColor(string text)
+    {
+        var match = RgbColor().Match(text);
+        var parts = match.Groups["hex"].Captures.Select(part => Convert.ToInt32(part.Value.PadRight(2, part.Value[0]), 16))
+            .Concat(match.Groups["decimal"].Captures.Select(part => Math.Min(255, int.Parse(part.Value, CultureInfo.InvariantCulture))));
+        return parts.ToList() is [var red, var green, var blue] ? Color.FromArgb(red, green, blue) : null;
+    }
+
+    [GeneratedRegex(@"\A(?:#(?<hex>[0-9A-F]{2}){3}|#(?<hex>[0-9A-F]){3}|RGBA?\((?: *(?<decimal>[0-9]{1,3}) *[,)]){3})")]
+    private static partial Regex RgbColor();
 }

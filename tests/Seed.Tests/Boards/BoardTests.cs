@@ -59,6 +59,7 @@ public sealed class BoardTests
 
     [Theory]
     [InlineData("any", ".*")]
+    [InlineData("nonempty", ".+")]
     [InlineData("listed", "web-2|web-10")]
     public async Task All_values_can_be_limited_to_the_options(string all, string pattern)
     {

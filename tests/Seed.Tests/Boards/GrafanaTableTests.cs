@@ -34,7 +34,7 @@ public sealed class GrafanaTableTests
     {
         var text = $$"""
             {"panels": [{"type": "table", "transformations": {{transformations}}, "fieldConfig": {"overrides": {{overrides}} },
-              "targets": [{"expr": "used", "format": "table"}, {"expr": "total", "format": "table"}]}]}
+              "targets": [{"expr": "used", "format": "table", "instant": true}, {"expr": "total", "format": "table", "instant": true}]}]}
             """;
         var ((entry, body), _) = GrafanaConverter.Convert(new ImportFile { Name = "a.json", Text = text }, "");
         Assert.DoesNotContain(entry.Notes, note => note.Contains("(untitled)", StringComparison.Ordinal));
