@@ -55,6 +55,7 @@ public static class ContractWords
     /// </summary>
     public static string Word(this CheckKind kind) => kind switch
     {
+        CheckKind.Push => "push",
         CheckKind.Http => "http",
         CheckKind.Tcp => "tcp",
         CheckKind.Tls => "tls",

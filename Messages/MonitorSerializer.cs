@@ -190,6 +190,8 @@ public sealed class MonitorSerializer : SerializerWithStringManifest
         ("d63", typeof(CheckTried), CheckTried.Parser),
         ("d64", typeof(MeshPull), MeshPull.Parser),
         ("d65", typeof(MeshFrame), MeshFrame.Parser),
+        ("d380", typeof(PushUrlQuery), PushUrlQuery.Parser),
+        ("d381", typeof(PushUrl), PushUrl.Parser),
         ("d215", typeof(CheckTimelinesQuery), CheckTimelinesQuery.Parser),
         ("d216", typeof(CheckTimelines), CheckTimelines.Parser),
         ("d217", typeof(ApplicationSeriesQuery), ApplicationSeriesQuery.Parser),

@@ -73,7 +73,7 @@ def measure_cores(seed: Server, seconds: int, refresh: Callable[[], object]) -> 
     while time.monotonic() - began < seconds:
         refresh()
         time.sleep(5 - time.time() % 5 + 0.5)
-    return (cpu_seconds(seed.pid) - before) / (time.monotonic() - began)
+    return float(cpu_seconds(seed.pid) - before) / (time.monotonic() - began)
 
 
 def measure_terminal(cluster: Cluster, seconds: int) -> float:

@@ -10,6 +10,9 @@ internal enum TargetSyntax
     Url,
     Host,
     HostPort,
+
+    /// <summary>There is no target. The key that selects the type is set to <c>on</c>.</summary>
+    None,
 }
 
 /// <summary>Describes a type of check.</summary>
@@ -39,6 +42,8 @@ internal sealed record CheckType(
 
     public int DefaultTimeoutMs { get; init; } = 5_000;
 
+    public int DefaultRetries { get; init; } = 1;
+
     /// <summary>The number of failing locations at which the check is down, or null if all locations must fail.</summary>
     public int? DefaultQuorum { get; init; } = 2;
 
@@ -48,8 +53,23 @@ internal sealed record CheckType(
     /// <summary>All keys except <c>enabled</c>, starting with the target.</summary>
     public IEnumerable<FieldDefinition> Fields =>
     [
-        new(Key, Target.Label, Target.Hint) { IsDestination = true },
+        new(Key, Target.Label, Target.Hint)
+        {
+            IsDestination = true, Type = Syntax == TargetSyntax.None ? FieldType.Boolean : FieldType.Text,
+        },
         .. Settings,
+        .. Kind == CheckKind.Push ? [] : ProbeFields,
+        Number("retries", "Retries", $"{DefaultRetries}", "the number of consecutive failures that do not count yet"),
+        Advanced("title", "Display name", "such as Shop API") with { DefaultDescription = "the name" },
+        Advanced("description", "Description"),
+        Advanced("group", "Group", "such as Shop"),
+        Advanced("runs-on", "Hosted on", "the node whose outage or maintenance suppresses the alerts of this check"),
+        Advanced("labels", "Labels", "such as team=web") with { Type = FieldType.Map },
+        .. Kind == CheckKind.Snmp ? [] : new[] { Switch("invert", "Invert: down if the check succeeds", "off") },
+    ];
+
+    private IEnumerable<FieldDefinition> ProbeFields =>
+    [
         Duration("every", "Interval", $"{DefaultIntervalMs / 1000}s", "such as 30s, 5m or 1h") with { IsAdvanced = false },
         new("from", "Run from", "node names such as web-*, labels such as site=fra, or all")
         {
@@ -65,8 +85,6 @@ internal sealed record CheckType(
         {
             DefaultDescription = DefaultQuorum is null ? "all locations" : "",
         },
-        Advanced("runs-on", "Hosted on", "the node whose outage or maintenance suppresses the alerts of this check"),
-        Advanced("labels", "Labels", "such as team=web") with { Type = FieldType.Map },
     ];
 }
 
@@ -295,6 +313,25 @@ internal static class CheckCatalog
             Advanced("text", "Text before the version"),
             Advanced("json.path", "JSON path", "such as tag_name"),
             IpFamily),
+        new(
+            CheckKind.Push,
+            "Push from a cron job",
+            TargetSyntax.None,
+            ("Push", ""),
+            Duration("every", "Runs every", "", "such as 5m, 1h or 1d") with { IsAdvanced = false },
+            Optional("cron", "Or cron schedule", "such as 30 2 * * *"),
+            Optional("zone", "Time zone", "of the cron schedule, such as Europe/Berlin") with { Default = "UTC" },
+            Duration("grace", "Grace period", "", "how late the job may report") with
+            {
+                IsAdvanced = false, DefaultDescription = "a tenth of the interval, from 1m to 1h",
+            },
+            Secret("token", "Token", "keeps the URL that a job already calls") with
+            {
+                IsOptional = true, IsAdvanced = true, DefaultDescription = "generated",
+            })
+        {
+            DefaultRetries = 0,
+        },
     ];
 
     public static CheckType Get(CheckKind kind) => Types.First(type => type.Kind == kind);

@@ -100,6 +100,8 @@ internal readonly partial record struct CheckTarget(CheckKind Kind, string Text,
                     && domain.Contains('.', StringComparison.Ordinal) && !IPAddress.TryParse(domain, out _)
                     ? (new CheckTarget(kind, domain, domain), "")
                     : (null, "must be a registered domain such as example.com");
+            case TargetSyntax.None:
+                return text is "on" or "true" or "yes" ? (new CheckTarget(kind, "", ""), "") : (null, "must be on");
             case TargetSyntax.Host:
                 return HostNames.ToAscii(text) is { } host
                     ? (new CheckTarget(kind, host, host), "")

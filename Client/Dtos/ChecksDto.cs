@@ -15,7 +15,7 @@ internal readonly struct CheckDto(ServiceInfo check, bool includeHistory = false
 {
     public const string PausedState = "paused";
 
-    private readonly NodeStanding _status = check.Standing ?? new NodeStanding();
+    private readonly NodeStanding _status = (isPaused ? null : check.Standing) ?? new NodeStanding();
 
     public string Name => check.Name;
     public string Kind => check.Kind.Word();
@@ -28,6 +28,18 @@ internal readonly struct CheckDto(ServiceInfo check, bool includeHistory = false
     public double IntervalS => check.IntervalMs / 1000.0;
     public int Quorum => check.Agree;
     public AvailabilityDto Availability => new(_status);
+    public string? Title => Json.NullIfEmpty(check.Title);
+    public string? Description => Json.NullIfEmpty(check.Description);
+    public string? Group => Json.NullIfEmpty(check.Group);
+    public IReadOnlyDictionary<string, string> Labels => check.Labels;
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public PushStatusDto? Push => check.Push is { } push ? new PushStatusDto(push) : null;
+
+    /// <summary>Gets the secret URL of a push check. It is set only for a single check, and only for operators.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? PushUrl { get; init; }
+
     public IEnumerable<LocationResultDto> Places => check.Places.Select(p => new LocationResultDto(p));
 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -36,6 +48,15 @@ internal readonly struct CheckDto(ServiceInfo check, bool includeHistory = false
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IEnumerable<TransitionDto>? Events => includeHistory ? check.Transitions.Select(t => new TransitionDto(t)) : null;
 }
+
+internal readonly struct PushStatusDto(PushStatus push)
+{
+    public DateTimeOffset? Last => Json.ToTimestamp(push.LastMs);
+    public DateTimeOffset? Deadline => Json.ToTimestamp(push.DeadlineMs);
+    public double? DurationS => push.DurationMs > 0 ? push.DurationMs / 1000.0 : null;
+}
+
+internal sealed record PushUrlDto(string PushUrl);
 
 internal readonly struct CheckTimelineDto(CheckTimeline timeline)
 {

@@ -72,6 +72,7 @@ internal static class Json
 [JsonSerializable(typeof(AlertsDto))]
 [JsonSerializable(typeof(ChecksDto))]
 [JsonSerializable(typeof(IEnumerable<CheckTimelineDto>))]
+[JsonSerializable(typeof(PushUrlDto))]
 [JsonSerializable(typeof(IEnumerable<LocationResultDto>))]
 [JsonSerializable(typeof(LatencyDto))]
 [JsonSerializable(typeof(IEnumerable<IncidentDto>))]

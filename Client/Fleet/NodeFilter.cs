@@ -9,67 +9,26 @@ namespace ClusterMonitor.Client.Fleet;
 /// </summary>
 internal sealed class NodeFilter
 {
-    private readonly List<Func<FleetRow, bool>> _predicates = [];
+    private readonly FilterTerms<FleetRow> _terms;
 
-    private NodeFilter(string text) => Text = text;
+    private NodeFilter(string text)
+    {
+        Text = text;
+        _terms = new FilterTerms<FleetRow>(
+            text,
+            static row => row.State.Word(),
+            static (row, key) => row.Identity.Labels.TryGetValue(key, out var value) ? value : null,
+            static (row, term) => Contains(row.Name, term) || Contains(row.Identity.Address, term) || Contains(row.Identity.Os, term),
+            TryParseComparison);
+    }
 
     public static NodeFilter None { get; } = new("");
 
     public string Text { get; }
 
-    public static NodeFilter Parse(string text)
-    {
-        var filter = new NodeFilter(text);
-        foreach (var term in text.Split(' ', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
-        {
-            var isNegated = term.Length > 1 && term[0] == '!';
-            var predicate = ParseTerm(isNegated ? term[1..] : term);
-            filter._predicates.Add(isNegated ? row => !predicate(row) : predicate);
-        }
+    public static NodeFilter Parse(string text) => new(text);
 
-        return filter;
-    }
-
-    public bool Matches(FleetRow row)
-    {
-        foreach (var predicate in _predicates)
-        {
-            if (!predicate(row))
-            {
-                return false;
-            }
-        }
-
-        return true;
-    }
-
-    private static Func<FleetRow, bool> ParseTerm(string term)
-    {
-        if (term.StartsWith("state:", StringComparison.OrdinalIgnoreCase))
-        {
-            var state = term[6..];
-            return row => row.State.Word().StartsWith(state, StringComparison.OrdinalIgnoreCase);
-        }
-
-        return TryParseComparison(term) ?? TryParseLabel(term)
-            ?? (row => Contains(row.Name, term) || Contains(row.Identity.Address, term) || Contains(row.Identity.Os, term));
-    }
-
-    private static Func<FleetRow, bool>? TryParseLabel(string term)
-    {
-        var separatorIndex = term.IndexOf('=', StringComparison.Ordinal);
-        if (separatorIndex <= 0)
-        {
-            return null;
-        }
-
-        var key = term[..separatorIndex];
-        var value = term[(separatorIndex + 1)..];
-        return value.EndsWith('*')
-            ? row =>
-                row.Identity.Labels.TryGetValue(key, out var actual) && actual.StartsWith(value[..^1], StringComparison.OrdinalIgnoreCase)
-            : row => row.Identity.Labels.TryGetValue(key, out var actual) && actual.Equals(value, StringComparison.OrdinalIgnoreCase);
-    }
+    public bool Matches(FleetRow row) => _terms.Matches(row);
 
     private static Func<FleetRow, bool>? TryParseComparison(string term)
     {

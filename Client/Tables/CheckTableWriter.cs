@@ -61,7 +61,15 @@ internal static class CheckTableWriter
         context.Out.WriteLine(ControlCharEscaper.Escape(
             $"{check.Name} ({FormatTarget(check)}) has been {check.Standing.State.Word()} since "
                 + $"{clock.FormatLongTime(check.Standing.SinceMs, buffer)}: {check.Standing.Reason}"));
-        WriteLocations(context, check.Places);
+        if (check.Push is { } push)
+        {
+            context.Out.WriteLine(FormatPush(push, clock));
+        }
+        else
+        {
+            WriteLocations(context, check.Places);
+        }
+
         foreach (var (i, outage) in check.Outages.Index())
         {
             var ongoingSuffix = i == 0 && check.Standing.State == AvailabilityState.AvailabilityDown ? " (ongoing)" : "";
@@ -81,6 +89,14 @@ internal static class CheckTableWriter
     /// </summary>
     public static string FormatTarget(ServiceInfo check) =>
         check.Kind == CheckKind.Http ? check.Target : $"{check.Kind.Word()} {check.Target}";
+
+    public static string FormatPush(PushStatus push, Clock clock)
+    {
+        var buffer = new char[Quantity.BufferSize];
+        var duration = push.DurationMs > 0 ? $" after {Quantity.Say(push.DurationMs / 1000.0, "s")}" : "";
+        var last = push.LastMs > 0 ? $"last push at {clock.FormatShortTime(push.LastMs, buffer)}{duration}" : "no push yet";
+        return $"{last}; deadline {clock.FormatLongTime(push.DeadlineMs, buffer)}";
+    }
 
     /// <summary>Returns the display name of a location's result. The names must match <c>resultLabels</c> in services.js.</summary>
     public static string FormatResult(PlaceSays result) => result switch

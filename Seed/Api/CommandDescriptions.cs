@@ -87,7 +87,7 @@ internal static class CommandDescriptions
         WorkloadsQuery => new("workload.list", ""),
         AlertsPull or AlertsQuery => new("alert.list", ""),
         MaintenanceQuery => new("maintenance.list", ""),
-        ChecksPull or MeshPull => new("check.list", ""),
+        ChecksPull or MeshPull or PushUrlQuery => new("check.list", ""),
         ReportQuery or RenderReport or ServicesQuery => new("report.read", ""),
         ListIncidents => new("incident.list", ""),
         ListReceiverTypes => new("receiver.list", ""),

@@ -64,6 +64,11 @@ internal static class RequestCatalog
         Query<LogPoll>(RunActions, RequestTarget.Actions, NodeScopeRules.ApplyAsync),
 
         Command<TryCheck>(Configure, RequestTarget.Checks, r => new("check.test", r.Check) { Check = r.Check }, NodeScopeRules.ApplyAsync),
+        Command<PushUrlQuery>(
+            r => r.Replace ? Configure : Read,
+            RequestTarget.Local,
+            r => r.Replace ? new("check.replace-url", r.Check) { Check = r.Check } : null,
+            NodeScopeRules.ApplyAsync),
         Command<KeepRule>(Configure, RequestTarget.Local, r => new("rule.create", r.Name, r.Remark)),
         Command<KeepReceiver>(Configure, RequestTarget.Local, r => new("receiver.create", r.Name)),
         Command<TestReceiver>(Configure, RequestTarget.Local, r => new("receiver.test", r.Name)),

@@ -1,4 +1,5 @@
 using ClusterMonitor.Seed.Checks.Mesh;
+using ClusterMonitor.Seed.Checks.Push;
 using ClusterMonitor.Seed.Checks.Quorum;
 using ClusterMonitor.Seed.Membership;
 using ClusterMonitor.Seed.Storage.Journal;
@@ -14,6 +15,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
     private readonly ChecksSettings _settings;
     private readonly ChecksDependencies _dependencies;
     private readonly OnDemandCheckTracker _onDemandChecks = new();
+    private readonly PushMonitor? _pushes;
     private readonly LongPollSubscribers<ChecksFrame> _subscribers;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly int _maxFrameBytes = Context.System.Settings.Config.GetInt(LinkSettings.Section + ".maximum-frame-size", 4 << 20);
@@ -34,6 +36,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
         _dependencies = dependencies;
         _mesh = settings.IsMeshEnabled() ? new AgentMesh(settings.SeedName) : null;
         _engine = CreateEngine();
+        _pushes = dependencies.Store is { } store ? new PushMonitor(store, settings.RequiresLeaderElection ? null : true) : null;
         _subscribers = new LongPollSubscribers<ChecksFrame>(settings.SeedIncarnation, version => CreateFrame(version, after: ""), this);
         AwaitRecovery(HandleDuringRecovery);
     }
@@ -49,6 +52,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
     {
         _engine = CreateEngine();
         _engine.Start(Now);
+        _pushes?.Start(State.LastActiveMs, Now);
         Become(() =>
         {
             RegisterJournalHandlers();
@@ -80,7 +84,11 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
     /// </summary>
     private void HandleDuringRecovery(object message)
     {
-        if (message is ChecksPull or MeshPull or TryCheck or SetMaintenance or EventsQuery or FleetStatusQuery or StateTimelinesQuery
+        if (message is LeaderElected elected)
+        {
+            _pushes?.Apply(elected);
+        }
+        else if (message is ChecksPull or MeshPull or TryCheck or SetMaintenance or EventsQuery or FleetStatusQuery or StateTimelinesQuery
             or ScopeMatchQuery or CheckTimelinesQuery or CheckStatesQuery)
         {
             Sender.Tell(new QueryRefused
@@ -99,6 +107,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
             PublishChanges();
         });
         Receive<NodeStatusChanged>(_engine.Apply);
+        Receive<LeaderElected>(elected => _pushes?.Apply(elected));
         Receive<NodeRemoved>(removed => _engine.RemoveNode(removed.NodeId));
         Receive<CheckConfigMismatchChanged>(mismatch =>
         {
@@ -220,6 +229,15 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
             _engine.SetMesh(_mesh);
         }
 
+        try
+        {
+            _pushes?.Tick(Now).ForEach(service => _engine.Refresh(service, Now));
+        }
+        catch (UserError e)
+        {
+            _log.Warning("Failed to register push checks: {Error}", e.Message);
+        }
+
         if (_onDemandChecks.CompleteDueRuns(Now) | _engine.Tick(Now))
         {
             PublishAssignments();
@@ -264,6 +282,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
 
             _configError = _dependencies.File.Error;
             var names = _engine.UpdateChecks(checks, _dependencies.File.PausedNames, Now, _dependencies.File.IsComplete);
+            _pushes?.Configure(_engine.Services.Values, names, _dependencies.File.PausedNames);
             _configuredChecks = new ChecksConfigured(
                 [.. names.Except(checks.Where(c => c.IsDevice).Select(c => c.Name))], _dependencies.File.Paused);
             _configuredDevices = _engine.GetConfiguredDevices(names);
@@ -356,7 +375,10 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
         var locations = _engine.GetLocations(service.Check);
         if (locations.Count == 0)
         {
-            replyTo.Tell(new QueryRefused { Text = $"no location is available to run {service.Check.Name}: {service.Reason}" });
+            var text = service.Check.Push is null
+                ? $"no location is available to run {service.Check.Name}: {service.Reason}"
+                : $"{service.Check.Name} is a push check; to test it, call its URL";
+            replyTo.Tell(new QueryRefused { Text = text });
             return;
         }
 

@@ -106,7 +106,7 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
             {
                 continue;
             }
-            else if (service.Check.Task.Revision != check.Task.Revision)
+            else if (service.Check.Task.Revision != check.Task.Revision || service.Check.IsInverted != check.IsInverted)
             {
                 // Discard results from the previous revision of the check.
                 service.LocationStates = [];
@@ -164,8 +164,7 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
                 }
 
                 _needsReassignment |= service.NeedsPollerFailover;
-                IncrementVersion(service);
-                Evaluate(service, now);
+                Refresh(service, now);
             }
         }
     }
@@ -205,6 +204,12 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
     {
         RaiseEvent(set, now);
         _changedServices.Add(service);
+        Refresh(service, now);
+    }
+
+    /// <summary>Evaluates a check after a change that dashboards must see.</summary>
+    public void Refresh(MonitoredService service, ClockReading now)
+    {
         IncrementVersion(service);
         Evaluate(service, now);
     }
@@ -408,7 +413,8 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
         service.Reason = result.Reason;
         service.Warning = warning;
         service.FlappingWarning = flapping;
-        service.IsUnassigned = service.LocationStates.Count == 0 && result.Reason != ProbeLocationRegistry.AgentsOfflineReason;
+        service.IsUnassigned = service is { LocationStates: [], Check.Push: null }
+            && result.Reason != ProbeLocationRegistry.AgentsOfflineReason;
         _changedServices.Add(service);
         IncrementVersion(service);
     }

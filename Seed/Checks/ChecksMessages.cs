@@ -1,4 +1,5 @@
 using ClusterMonitor.Seed.Checks.Definitions;
+using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Storage.Journal;
 
 namespace ClusterMonitor.Seed.Checks;
@@ -25,6 +26,9 @@ internal sealed record ChecksSettings(string SeedName, ulong SeedIncarnation, st
     /// <summary>The delay before seed liveness is persisted after a state transition.</summary>
     public TimeSpan LivenessDelayAfterChange { get; init; } = TimeSpan.FromSeconds(1);
 
+    /// <summary>Whether another seed may be the leader, which assigns the URLs of push checks.</summary>
+    public bool RequiresLeaderElection { get; init; }
+
     public PersistenceOptions Persistence { get; init; } = new();
 }
 
@@ -39,4 +43,7 @@ internal sealed record ChecksDependencies(
 {
     /// <summary>The actor that shares the check configuration hash with other seeds, or null if they share a database.</summary>
     public required ICanTell? Peers { get; init; }
+
+    /// <summary>The store that holds the state of push checks, or null if they are not evaluated.</summary>
+    public ConfigStore? Store { get; init; }
 }

@@ -23,7 +23,8 @@ internal sealed class OnDemandCheckTracker
     {
         // Check names cannot contain '?', so this name is unique.
         var task = new CheckTask(check.Task) { Check = $"{check.Name}?{++_lastRunId}", Once = true, Poll = check.IsDevice };
-        _runs.Add(task.Check, new OnDemandRun(task, locations, onCompleted, now.MonotonicMs + task.TimeoutMs + RoundTripAllowanceMs));
+        var deadlineMs = now.MonotonicMs + task.TimeoutMs + RoundTripAllowanceMs;
+        _runs.Add(task.Check, new OnDemandRun(check, task, locations, onCompleted, deadlineMs));
     }
 
     public void RecordResults(ChecksSeen report)
@@ -32,7 +33,7 @@ internal sealed class OnDemandCheckTracker
         {
             if (_runs.TryGetValue(result.Check, out var trial))
             {
-                trial.Results[report.NodeId] = LocationState.Redact(result, trial.Task.Kind);
+                trial.Results[report.NodeId] = LocationState.Redact(LocationState.Interpret(result, trial.Check), trial.Task.Kind);
             }
         }
     }
@@ -69,7 +70,7 @@ internal sealed class OnDemandCheckTracker
     }
 
     private sealed record OnDemandRun(
-        CheckTask Task, IReadOnlyList<ProbeLocation> Locations, Action<CheckTried> OnCompleted, long DeadlineMonotonicMs)
+        Check Check, CheckTask Task, IReadOnlyList<ProbeLocation> Locations, Action<CheckTried> OnCompleted, long DeadlineMonotonicMs)
     {
         public Dictionary<string, CheckResult> Results { get; } = new(StringComparer.Ordinal);
     }

@@ -34,6 +34,9 @@ internal static class AccessServiceCollectionExtensions
                     .Invite(request, GetWebUrl(provider, options))))
             .AddSingleton<IConfigKind>(
                 provider => new WallLinksKind(provider.GetRequiredService<AccountStore>(), () => GetWebUrl(provider, options)))
+            .AddRequestHandler<PushUrlQuery>((provider, request, caller) =>
+                new Pushes.PushUrlHandler(provider.GetRequiredService<ConfigStore>(), options.Time)
+                    .HandleAsync(request, caller, () => GetWebUrl(provider, options)))
             .AddRequestHandler<ListOutputs>((provider, _, _) => Task.FromResult<IMessage>(
                 new OutputListReader(options.Folder, options.Settings, CreateChannels(options)).Read(
                     provider.GetRequiredService<SharedSettingsSource>().Current.Outputs,

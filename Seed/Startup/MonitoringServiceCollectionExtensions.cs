@@ -177,6 +177,7 @@ internal static class MonitoringServiceCollectionExtensions
         .AddScoped((provider, options, context) => new ChecksSettings(options.Name, context.Identity.Incarnation, options.LocalNodeName)
         {
             IsMeshEnabled = provider.WatchSetting(s => s.IsMeshEnabled),
+            RequiresLeaderElection = context.RequiresLeaderElection,
         })
         .AddScoped((provider, options, _) =>
             new ChecksFile(options.Folder.ChecksFile, options.GetEnvironmentVariable, provider.GetRequiredService<IConfigSource>()))
@@ -191,6 +192,7 @@ internal static class MonitoringServiceCollectionExtensions
                 options.Time)
             {
                 Peers = context.Peers,
+                Store = provider.GetService<ConfigStore>(),
             };
             var settings = provider.GetRequiredService<ChecksSettings>();
             return Props.Create(() => new ChecksActor(settings, dependencies));

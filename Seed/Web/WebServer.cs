@@ -3,6 +3,7 @@ using System.Text.Encodings.Web;
 using ClusterMonitor.Seed.Audit;
 using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Auth.Accounts;
+using ClusterMonitor.Seed.Pushes;
 using ClusterMonitor.Seed.Web.Endpoints;
 using ClusterMonitor.Seed.Web.Live;
 using ClusterMonitor.Seed.Web.SignIn;
@@ -40,6 +41,7 @@ internal sealed class WebServer : IAsyncDisposable
 
     private readonly WebSettings _settings;
     private readonly SignInThrottle _throttle;
+    private readonly PushReceiver _pushes;
     private readonly ReloadingCertificateProvider? _certificate;
     private readonly ConnectionLimiter _connectionLimiter = new(MaxConnections);
     private readonly WebApplication _app;
@@ -56,6 +58,7 @@ internal sealed class WebServer : IAsyncDisposable
         _settings = settings;
         _certificate = settings.Certificate is { } files ? ReloadingCertificateProvider.Open(files.Certificate, files.Key) : null;
         _throttle = new SignInThrottle(time);
+        _pushes = new PushReceiver(accounts.Store, time);
         var authenticator = new RequestAuthenticator(accounts, time, logger);
 
         // Use the empty builder so that configuration files in the working directory and ASPNETCORE_ variables are ignored. It also omits
@@ -91,6 +94,7 @@ internal sealed class WebServer : IAsyncDisposable
         var accountService = new AccountService(accounts, sessions, _throttle, audit, time);
         new AccountPage(settings, accountService).Map(_app);
         new ReadinessEndpoint(router).Map(_app);
+        new PushEndpoints(_pushes, settings).Map(_app);
         var feed = new LiveFeedRegistry(router, time);
         new WebApi(router, new AccountEndpoints(settings, accountService), time, statusPage).Map(_app, () => settings.BasePath);
         new ReportEndpoints(router, time).Map(_app);
@@ -147,6 +151,7 @@ internal sealed class WebServer : IAsyncDisposable
         await _app.StopAsync(timeoutSource.Token).ConfigureAwait(false);
         await _app.DisposeAsync().ConfigureAwait(false);
         _throttle.Dispose();
+        _pushes.Dispose();
     }
 
     /// <summary>Creates options that accept the forwarded scheme and host from trusted proxies only.</summary>

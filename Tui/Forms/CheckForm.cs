@@ -1,12 +1,18 @@
 using ClusterMonitor.Tui.Forms.Config;
+using Hocon;
 
 namespace ClusterMonitor.Tui.Forms;
 
 internal sealed class CheckForm : EntryForm
 {
-    public CheckForm(ConfigItem? item, IReadOnlyList<ReceiverTypeInfo>? catalog = null)
-        : base(ConfigKind.Checks, item, catalog)
+    private readonly HoconObject? _template;
+
+    /// <param name="template">The settings of the check to copy, if any.</param>
+    public CheckForm(ConfigItem? item, IReadOnlyList<ReceiverTypeInfo>? catalog = null, HoconObject? template = null)
+        : base(ConfigKind.Checks, item, catalog, template)
     {
+        _template = template;
+
         // The seed reads the target first and stops at an error, so the target is validated here.
         foreach (var target in AllSettings.Where(entry => entry.Info is { Required: true, Destination: true }))
         {
@@ -23,13 +29,16 @@ internal sealed class CheckForm : EntryForm
         }
     }
 
-    protected override EntryForm Recreate(ConfigItem? item, IReadOnlyList<ReceiverTypeInfo> catalog) => new CheckForm(item, catalog);
+    protected override EntryForm Recreate(ConfigItem? item, IReadOnlyList<ReceiverTypeInfo> catalog) =>
+        new CheckForm(item, catalog, _template);
 
     protected override string SuggestName()
     {
         var target = Settings.Find(TypeField.Text)!;
         var text = target.Field.Text.Trim();
-        return text.Length > 0 && CheckCatalog.Find(TypeField.Text) is { } type
+        return Settings.GetText("title") is { Length: > 0 } title && title.Any(char.IsAsciiLetterOrDigit) ? title.ToLowerInvariant()
+            : target.IsFlag ? "job"
+            : text.Length > 0 && CheckCatalog.Find(TypeField.Text) is { } type
             ? CheckTarget.Parse(type.Kind, target.Normalize(text)).Target?.GetDefaultName() ?? ""
             : text;
     }

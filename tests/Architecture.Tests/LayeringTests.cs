@@ -45,7 +45,8 @@ public sealed class LayeringTests
         ("Seed.Changes", "Common Metrics Nodes Fleet"),
         ("Seed.Alerts", "Changes Common Storage.Legacy Maintenance Metrics Notifications PromQL Storage.Journal Configuration.Store"),
         ("Seed.Outputs", "Common Outbound Storage Notifications Auth Configuration.Store Configuration.Shared"),
-        ("Seed.Checks", "Common Storage.Journal Alerts Membership Configuration.Store"),
+        ("Seed.Pushes", "Auth Auth.Accounts Configuration.Store"),
+        ("Seed.Checks", "Common Storage.Journal Alerts Membership Configuration.Store Pushes"),
         ("Seed.Reports", "Common Metrics Notifications Alerts"),
         ("Seed.Boards", "PromQL Alerts"),
         ("Seed.Actions", "Common Nodes Fleet"),
@@ -55,11 +56,11 @@ public sealed class LayeringTests
         ("Seed.Configuration",
             "Common Maintenance Notifications Alerts Certificates Storage Auth Auth.Accounts Configuration.Store Checks PromQL Boards"),
         ("Seed.Web", "Common Outbound PromQL Notifications Storage Storage.Legacy Auth Audit Auth.Accounts "
-            + "Configuration.Store Reports Configuration Configuration.Shared"),
+            + "Configuration.Store Reports Configuration Configuration.Shared Pushes"),
         ("Seed.Storage.Backup", "Common Storage Metrics Certificates Clustering.Sharding Audit Configuration.Store"),
         ("Seed.Startup", "Changes Common Storage Auth Clustering.Replication Metrics Notifications Storage.Journal Alerts Membership Nodes "
             + "Outputs Certificates Checks Fleet Reports Clustering.Sharding Configuration Web Api Storage.Backup "
-            + "Configuration.Store Audit Auth.Accounts Configuration.Shared"),
+            + "Configuration.Store Audit Auth.Accounts Configuration.Shared Pushes"),
         ("Seed.Cli", "Common Outbound Storage Auth Notifications Alerts Outputs Certificates Checks Fleet Reports Clustering.Sharding "
             + "Configuration Web Api Storage.Backup Startup Configuration.Store Audit Auth.Accounts Configuration.Shared"),
         ("Tui.Rendering", ""),

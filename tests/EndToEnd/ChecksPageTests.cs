@@ -60,6 +60,36 @@ public sealed class ChecksPageTests : WebUiTestBase
         Assert.All(BrowserErrors, error => Assert.Matches("status of (400|401|404|412)", error));
     }
 
+    [FactRequires("chromium")]
+    public async Task An_operator_adds_a_push_check_copies_it_and_pauses_its_group()
+    {
+        await StartAsync($"port = {MonitoredFleet.GetFreePort()}");
+        await SignInAsync("operator");
+
+        await NavigateAsync("checks");
+        await ClickButtonAsync("Add check");
+        await FillAsync(("check-type", "push"), ("$name", "backup"), ("every", "1d"));
+        await ClickAsync("dialog summary");
+        await FillAsync(("group", "Nightly jobs"));
+        await ClickAsync("dialog .primary");
+        await WaitForTextAsync("#push", "api/push/");
+        await Page.EvaluateExpressionAsync("fetch(document.querySelector('#push pre').textContent.split(' ').at(-1)).then(() => 0)");
+        await WaitForTextAsync("#status", "Up");
+        await AssertAccessibleAsync();
+        await ClickButtonAsync("Clone");
+        await ClickAsync("dialog .primary");
+        await WaitForTextAsync("h1", "backup-copy");
+
+        await NavigateAsync("checks");
+        await ClickAsync("#groups button");
+        await WaitForTextAsync("[data-view=all]", "2");
+        await ClickAsync("#select-all");
+        await AssertAccessibleAsync();
+        await ClickButtonAsync("Pause");
+        await SaveAsync();
+        await WaitForTextAsync("[data-view=paused]", "2");
+    }
+
     [FactRequires("chromium snmpd")]
     public async Task An_operator_adds_a_device_and_opens_its_node()
     {

@@ -77,6 +77,9 @@ internal static class NodeScopeRules
         ? context.SendAsync<CheckTried>(request, context.Responses.Filter)
         : RejectUnknownCheckAsync(request.Check);
 
+    public static Task<IMessage> ApplyAsync(PushUrlQuery query, ScopeContext context) =>
+        context.Matcher.ContainsCheck(query.Check) ? context.SendAsync(query) : RejectUnknownCheckAsync(query.Check);
+
     public static Task<IMessage> ApplyAsync(CheckTimelinesQuery query, ScopeContext context) => context.SendAsync<CheckTimelines>(
         new CheckTimelinesQuery
         {

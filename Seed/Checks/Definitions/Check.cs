@@ -21,8 +21,23 @@ internal sealed record Check(string Name, CheckTask Task)
 
     public ImmutableSortedDictionary<string, string> Labels { get; init; } = ImmutableSortedDictionary<string, string>.Empty;
 
+    public string Title { get; init; } = "";
+
+    public string Description { get; init; } = "";
+
+    public string Group { get; init; } = "";
+
+    /// <summary>The number of consecutive failures that do not count yet.</summary>
+    public int Retries { get; init; } = 1;
+
+    /// <summary>Whether a success counts as a failure, and a failure as a success.</summary>
+    public bool IsInverted { get; init; }
+
+    /// <summary>The settings of a push check, or null if agents run the check.</summary>
+    public PushSettings? Push { get; init; }
+
     /// <summary>The target for display, with URL secrets redacted.</summary>
-    public string DisplayTarget { get; } = CheckTarget.Redact(Task.Target);
+    public string DisplayTarget { get; init; } = CheckTarget.Redact(Task.Target);
 
     public string Host { get; init; } = "";
 

@@ -10,6 +10,9 @@ internal static class CheckReader
     public const int MaxChecks = 10_000;
 
     private const int MaxNameLength = 64;
+    private const int MaxTitleLength = 150;
+    private const int MaxDescriptionLength = 2_000;
+    private const int MaxRetries = 1_000;
     private const int DefaultExpiryDays = 14;
 
     /// <exception cref="HoconException">The file is invalid. The message includes the source position, key and allowed values.</exception>
@@ -61,26 +64,15 @@ internal static class CheckReader
         }
 
         var target = CheckTarget.Read(fields);
-        var task = CreateTask(name, target);
-        task.IntervalMs = ReadDurationMs(fields, "every", task.IntervalMs, 1_000, 24 * 3_600_000);
-        task.TimeoutMs = ReadDurationMs(
-            fields, "timeout", Math.Min(task.TimeoutMs, task.IntervalMs), 100, Math.Min(task.IntervalMs, 120_000));
-        ExpectationReader.Read(fields, task);
-        task.Snmp?.Profiles = SnmpProfileSettings.Read(fields, block);
-
-        var type = CheckCatalog.Get(target.Kind);
-        var (from, locationCount) = ReadLocations(fields, type);
-        var check = new Check(name, task)
+        var check = (target.Kind == CheckKind.Push ? ReadPush(name, fields) : ReadProbe(name, target, fields, block)) with
         {
-            LocationSelector = from,
-            LocationCount = locationCount,
-            Quorum = fields.GetInt32("quorum", type.DefaultQuorum ?? locationCount, min: 1),
-            MaxResponseTimeMs = fields.Contains("slower-than") ? ReadDurationMs(fields, "slower-than", 0, 1, task.TimeoutMs) : 0,
+            Retries = fields.GetInt32("retries", CheckCatalog.Get(target.Kind).DefaultRetries, min: 0, MaxRetries),
+            Title = ReadText(fields, "title", MaxTitleLength),
+            Description = ReadText(fields, "description", MaxDescriptionLength, isMultiline: true),
+            Group = ReadText(fields, "group", MaxTitleLength),
             HostNodeName = fields.GetOptionalString("runs-on") ?? "",
             Labels = fields.GetDictionary("labels"),
-            Host = target.Host,
-            IsProfileDisabled = task.Snmp is not null && SnmpProfileSettings.IsProfileDisabled(fields),
-            CustomMetricPrefixes = task.Snmp is { Profiles.Length: > 0 } ? SnmpProfileSettings.GetMetricPrefixes(fields) : [],
+            IsInverted = target.Kind != CheckKind.Snmp && fields.GetBoolean("invert", defaultValue: false),
         };
         fields.RejectUnknownKeys();
         if (check.IsDevice && LabelParser.Validate(check.Labels) is { } labelError)
@@ -88,9 +80,9 @@ internal static class CheckReader
             throw fields.CreateError("labels", $"must be valid node labels: {labelError}");
         }
 
-        return check.Quorum <= locationCount
-            ? ApplyRevisionAndDefaults(check, fields.Contains("min-days-valid"))
-            : throw fields.CreateError("quorum", $"({check.Quorum}) must not exceed the number of locations ({locationCount})");
+        return check.Quorum <= check.LocationCount
+            ? check
+            : throw fields.CreateError("quorum", $"({check.Quorum}) must not exceed the number of locations ({check.LocationCount})");
     }
 
     /// <summary>Reads the labels of a disabled check. A disabled check is not validated, so invalid labels are ignored.</summary>
@@ -107,6 +99,44 @@ internal static class CheckReader
 
         return check;
     }
+
+    private static Check ReadPush(string name, ConfigBlock fields)
+    {
+        var push = PushSettings.Read(fields);
+
+        // A check with the same target counts as renamed, which does not apply to push checks because their URL belongs to the name.
+        var task = new CheckTask { Check = name, Kind = CheckKind.Push, Target = name, Revision = StableHash.Compute(push.Description) };
+        return new Check(name, task) { Push = push, DisplayTarget = push.Description, LocationCount = 0, Quorum = 0 };
+    }
+
+    private static Check ReadProbe(string name, CheckTarget target, ConfigBlock fields, HoconObject block)
+    {
+        var task = CreateTask(name, target);
+        task.IntervalMs = ReadDurationMs(fields, "every", task.IntervalMs, 1_000, 24 * 3_600_000);
+        task.TimeoutMs = ReadDurationMs(
+            fields, "timeout", Math.Min(task.TimeoutMs, task.IntervalMs), 100, Math.Min(task.IntervalMs, 120_000));
+        ExpectationReader.Read(fields, task);
+        task.Snmp?.Profiles = SnmpProfileSettings.Read(fields, block);
+
+        var type = CheckCatalog.Get(target.Kind);
+        var (from, locationCount) = ReadLocations(fields, type);
+        var check = new Check(name, task)
+        {
+            LocationSelector = from,
+            LocationCount = locationCount,
+            Quorum = fields.GetInt32("quorum", type.DefaultQuorum ?? locationCount, min: 1),
+            MaxResponseTimeMs = fields.Contains("slower-than") ? ReadDurationMs(fields, "slower-than", 0, 1, task.TimeoutMs) : 0,
+            Host = target.Host,
+            IsProfileDisabled = task.Snmp is not null && SnmpProfileSettings.IsProfileDisabled(fields),
+            CustomMetricPrefixes = task.Snmp is { Profiles.Length: > 0 } ? SnmpProfileSettings.GetMetricPrefixes(fields) : [],
+        };
+        return ApplyRevisionAndDefaults(check, task.Tls is not null && fields.Contains("min-days-valid"));
+    }
+
+    private static string ReadText(ConfigBlock fields, string key, int maxLength, bool isMultiline = false) =>
+        (fields.GetOptionalString(key) ?? "").Trim() is var text && text.Length > maxLength
+            ? throw fields.CreateError(key, $"is too long: {text.Length} characters (max {maxLength})")
+            : !isMultiline && text.Any(char.IsControl) ? throw fields.CreateError(key, "must be a single line of text") : text;
 
     private static CheckTask CreateTask(string name, CheckTarget target) => new()
     {

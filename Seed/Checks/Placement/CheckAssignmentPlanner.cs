@@ -75,6 +75,11 @@ internal static class CheckAssignmentPlanner
     public static IEnumerable<(string NodeId, CheckTask Task)> CreateTasks(
         Check check, ImmutableArray<ProbeLocation> locations, Func<string, bool>? shouldPoll = null)
     {
+        if (locations.IsEmpty)
+        {
+            return [];
+        }
+
         var interval = (ulong)check.Task.IntervalMs;
         var baseOffset = StableHash.Compute(check.Name) % interval;
         return locations.Select((location, index) => (

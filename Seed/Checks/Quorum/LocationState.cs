@@ -4,13 +4,11 @@ using ClusterMonitor.Seed.Checks.Placement;
 namespace ClusterMonitor.Seed.Checks.Quorum;
 
 /// <summary>
-/// Tracks the results of a check at one location. A failure must be confirmed by the next result, while a success takes effect immediately.
+/// Tracks the results of a check at one location. A failure counts after the check's retries, while a success takes effect immediately.
 /// </summary>
 /// <param name="now">The time at which the check was assigned to the location.</param>
 internal sealed class LocationState(ProbeLocation location, ClockReading now)
 {
-    private const int FailureThreshold = 2;
-
     private int _consecutiveFailures;
     private long _lastReportMonotonicMs = now.MonotonicMs;
     private long _probeStartMonotonicMs;
@@ -37,6 +35,7 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
     public bool RecordResult(CheckResult result, Check check, ClockReading currentTime)
     {
         _lastReportMonotonicMs = currentTime.MonotonicMs;
+        result = Interpret(result, check);
         if (LastResult is { } last && last.TimeMs == result.TimeMs && last.Outcome == result.Outcome)
         {
             return false;
@@ -51,7 +50,7 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
         var status = result.Outcome switch
         {
             CheckOutcome.Good when !isSlow => PlaceSays.Good,
-            CheckOutcome.Good or CheckOutcome.Bad when _consecutiveFailures < FailureThreshold => PlaceSays.Doubtful,
+            CheckOutcome.Good or CheckOutcome.Bad when _consecutiveFailures <= check.Retries => PlaceSays.Doubtful,
             CheckOutcome.Good => PlaceSays.Slow,
             CheckOutcome.Bad => PlaceSays.Bad,
             _ => PlaceSays.NotDone,
@@ -87,6 +86,15 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
     /// </summary>
     public static CheckResult Redact(CheckResult result, CheckKind kind) =>
         kind == CheckKind.Snmp || result.Device is not null ? new CheckResult(result) { Device = null, Revision = 0 } : result;
+
+    /// <summary>Applies <see cref="Check.IsInverted"/>. Doing this on the seed works with agents of any release.</summary>
+    public static CheckResult Interpret(CheckResult result, Check check) => (check.IsInverted, result.Outcome) switch
+    {
+        (true, CheckOutcome.Good) =>
+            new CheckResult(result) { Outcome = CheckOutcome.Bad, Reason = "the inverted probe succeeded", Warning = null },
+        (true, CheckOutcome.Bad) => new CheckResult(result) { Outcome = CheckOutcome.Good, Phases = null, Warning = null },
+        _ => result,
+    };
 
     public string GetFailureReason(Check check) => Status != PlaceSays.Good && LastResult is { Outcome: CheckOutcome.Good }
         ? $"response time {Quantity.Say(GetDurationMs(LastResult!) / 1000.0, "s")} exceeds the threshold of "

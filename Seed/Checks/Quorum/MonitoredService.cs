@@ -1,5 +1,6 @@
 using ClusterMonitor.Seed.Checks.Definitions;
 using ClusterMonitor.Seed.Checks.Placement;
+using ClusterMonitor.Seed.Checks.Push;
 using ClusterMonitor.Seed.Membership;
 
 namespace ClusterMonitor.Seed.Checks.Quorum;
@@ -28,6 +29,9 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
 
     /// <summary>The state of each assigned location, in assignment order.</summary>
     public List<LocationState> LocationStates { get; set; } = [];
+
+    /// <summary>The latest evaluation of a push check, or null if there is none yet.</summary>
+    public PushEvaluation? Push { get; set; }
 
     /// <summary>The node that hosts the check's target, or null if unknown.</summary>
     public ProbeLocation? HostNode { get; set; }
@@ -157,6 +161,10 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
             Agree = Check.Quorum == int.MaxValue ? LocationStates.Count : Check.Quorum,
             SlowerThanMs = Check.MaxResponseTimeMs,
             Machine = HostNode?.Name ?? "",
+            Title = Check.Title,
+            Description = Check.Description,
+            Group = Check.Group,
+            Push = Check.Push is null ? null : Push?.Status,
             Labels = { Check.Labels },
             Places = { LocationStates.Select(v => v.ToProto()).Concat(excludedLocations).OrderBy(p => p.Node, StringComparer.Ordinal) },
             Transitions = { includeHistory ? history.Transitions.Reverse().Take(MaxHistoryEntries) : [] },

@@ -24,6 +24,16 @@ internal readonly record struct QuorumResult(AvailabilityState State, string Rea
     /// <param name="locations">All nodes, used to explain missing locations and to detect that the seed is isolated.</param>
     public static QuorumResult Evaluate(MonitoredService service, ProbeLocationRegistry locations, long nowMs)
     {
+        if (service.Check.Push is not null)
+        {
+            return service.Push switch
+            {
+                { State: AvailabilityDown } push => CreateDownResult(service, push.Reason, nowMs),
+                { } push => new(push.State, push.Reason),
+                null => new(service.History.State == AvailabilityUnknown ? AvailabilityUnknown : AvailabilityJoining, "loading pushes"),
+            };
+        }
+
         List<LocationState> reporting = [.. service.LocationStates
             .Where(v => v.Status != PlaceSays.NotDone)
             .OrderBy(v => v.Location.Name, StringComparer.Ordinal)];
@@ -97,9 +107,11 @@ internal readonly record struct QuorumResult(AvailabilityState State, string Rea
     private static CheckWarning? FindFirstWarning(List<LocationState> states) =>
         states.Find(v => v.LastResult?.Warning is not null)?.LastResult!.Warning;
 
-    private static QuorumResult CreateDownResult(MonitoredService service, List<LocationState> failing, long nowMs)
+    private static QuorumResult CreateDownResult(MonitoredService service, List<LocationState> failing, long nowMs) =>
+        CreateDownResult(service, FormatFailureReasons(service.Check, failing), nowMs);
+
+    private static QuorumResult CreateDownResult(MonitoredService service, string reason, long nowMs)
     {
-        var reason = FormatFailureReasons(service.Check, failing);
         if (service.History.GetMaintenanceAt(nowMs) is { } maintenance)
         {
             return new(AvailabilityExpectedOff, $"maintenance{(maintenance.Why.Length == 0 ? "" : $" ({maintenance.Why})")}; {reason}");

@@ -201,6 +201,7 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
             _leaderName = elected.Name;
             _leaderLastSeenTimestamp = _clock.GetTimestamp();
             _dependencies.Replicated?.Alerts.Tell(elected, Self);
+            _dependencies.Replicated?.Checks.Tell(elected, Self);
         }
     }
 

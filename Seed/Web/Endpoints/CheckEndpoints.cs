@@ -12,10 +12,13 @@ internal static class CheckEndpoints
     {
         routes.Get(Permission.Read, "/checks", "List checks with their state, reason and results per location", async request =>
             new ChecksDto(await CheckListReader.ReadAsync(new(), pull => request.AskAsync<ChecksFrame>(pull)).ConfigureAwait(false)));
-        routes.Get(Permission.Read, "/checks/{name}", "Get a check with its latest 100 outages and state changes", async request =>
-            new CheckDto(
-                (await request.AskAsync<ChecksFrame>(new ChecksPull { Check = request.Name }).ConfigureAwait(false)).Services[0],
-                includeHistory: true));
+        routes.Get(Permission.Read, "/checks/{name}", "Get a check with its latest 100 outages and state changes", GetAsync);
+        routes.Post<EmptyRequest, PushUrlDto>(
+            Permission.Configure,
+            "/checks/{name}/push-url",
+            "Replace the URL of a push check. The previous URL stops working",
+            async (request, _) => new PushUrlDto(
+                (await request.AskAsync<PushUrl>(new PushUrlQuery { Check = request.Name, Replace = true }).ConfigureAwait(false)).Url));
         routes.Post<EmptyRequest, IEnumerable<LocationResultDto>>(
             Permission.Configure,
             "/checks/{name}/test",
@@ -31,6 +34,15 @@ internal static class CheckEndpoints
             ("check", "Check name. Can be repeated up to 100 times"),
             ("since", "Start of the time range, as an absolute time or a duration before now. Defaults to 24h"),
             ("until", "End of the time range"));
+    }
+
+    private static async Task<CheckDto> GetAsync(ApiRequest request)
+    {
+        var check = (await request.AskAsync<ChecksFrame>(new ChecksPull { Check = request.Name }).ConfigureAwait(false)).Services[0];
+        var push = check.Push is null
+            ? null
+            : await request.AskAsync<PushUrl>(new PushUrlQuery { Check = check.Name }).ConfigureAwait(false);
+        return new CheckDto(check, includeHistory: true) { PushUrl = Json.NullIfEmpty(push?.Url ?? "") };
     }
 
     private static async Task<IEnumerable<CheckTimelineDto>> ListStatesAsync(ApiRequest request)

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using ClusterMonitor.Tui.Forms.Config;
 using Hocon;
 
 namespace ClusterMonitor.Tui.Commands.Entries;
@@ -19,11 +20,12 @@ internal static class CheckCommands
     public static void AddTo(ProgramCommand root)
     {
         var verbs = new EntryVerbs(root, Kind);
+        var selection = new CheckSelectionCommands(verbs);
         verbs.Add(
             "list",
             "List checks and their states",
-            [verbs.Json],
-            session => ListAsync(session, session.Run.Arguments.GetValue(verbs.Json)));
+            [selection.Filter, verbs.Json],
+            session => ListAsync(session, selection, session.Run.Arguments.GetValue(verbs.Json)));
         verbs.Add(
             "show",
             "Show the results, outages and settings of a check",
@@ -31,8 +33,19 @@ internal static class CheckCommands
             session => ShowAsync(session, verbs.GetName(session), session.Run.Arguments.GetValue(verbs.Json)));
         AddAddCommand(verbs);
         verbs.AddEdit();
-        verbs.AddSwitch("pause", "Pause a check without deleting its history", enable: false);
-        verbs.AddSwitch("resume", "Resume a paused check", enable: true);
+        var newName = new Argument<string>("NEW-NAME") { Description = "Name of the copy" };
+        verbs.Add("clone", "Copy a check, except for its secrets", [verbs.Name, newName, verbs.Settings, verbs.DryRun], async session =>
+        {
+            var changes = verbs.ParseSettings(session);
+            var body = CheckChange.Copy((await session.GetAsync(verbs.GetName(session)).ConfigureAwait(false)).Settings);
+            return await session.AddAsync(session.Run.Arguments.GetRequiredValue(newName), EntryChange.ApplyAll(changes, body))
+                .ConfigureAwait(false);
+        });
+        selection.AddLabel();
+        selection.AddSwitch("pause", "Pause checks without deleting their history", CheckChange.Pause);
+        selection.AddSwitch("resume", "Resume paused checks", CheckChange.Resume);
+        verbs.Add("replace-url", "Give a push check a new URL. The previous one stops working", [verbs.Name], async session =>
+            session.Print(await GetPushUrlAsync(session, verbs.GetName(session), replace: true).ConfigureAwait(false)));
         verbs.Add("test", "Run a check once from each location and show the timing of each phase", [verbs.Name], async session =>
         {
             var name = verbs.GetName(session);
@@ -40,7 +53,7 @@ internal static class CheckCommands
                 ? await TestAsync(session.Run, session.Link, name).ConfigureAwait(false)
                 : throw new UserError($"check {name} is paused; run `{UnifiedCli.Name} check resume {name}` first");
         });
-        verbs.AddRemove();
+        selection.AddRemove();
     }
 
     /// <returns>The success exit code if the check passed from at least one location.</returns>
@@ -56,7 +69,8 @@ internal static class CheckCommands
         string[] types = [.. CheckTarget.Kinds.Select(kind => kind.Key)];
         var target = new Argument<string>("TARGET")
         {
-            Description = "Target to check: a URL, HOST:PORT (TCP), HOST (ping), or an SNMP device if community or user is set",
+            Description = "Target to check: a URL, HOST:PORT (TCP), HOST (ping), or an SNMP device if community or user is set. "
+                + "With --type push, the name of the check",
         };
         var name = new Option<string?>("--name") { HelpName = "NAME", Description = "Name of the check [default: the host name]" };
         var type = new Option<string?>("--type")
@@ -74,6 +88,15 @@ internal static class CheckCommands
 
     private static async Task<int> AddAsync(EntrySession session, string address, string? type, string? name, List<EntryChange> changes)
     {
+        if (type == CheckKind.Push.Word())
+        {
+            name ??= address;
+            await session.AddAsync(name, EntryChange.ApplyAll([EntryChange.Set(type, "on"), .. changes], HoconObject.Empty))
+                .ConfigureAwait(false);
+            return session.IsDryRun ? ExitCodes.Success : session.Print(
+                $"After each run, call: curl -fsS --retry 3 {await GetPushUrlAsync(session, name).ConfigureAwait(false)}");
+        }
+
         var hasSnmpScheme = type is null or "snmp" && address.StartsWith(SnmpScheme, StringComparison.OrdinalIgnoreCase);
         address = hasSnmpScheme ? address[SnmpScheme.Length..].TrimEnd('/') : address;
 
@@ -99,6 +122,9 @@ internal static class CheckCommands
             : ExitCodes.Success;
     }
 
+    private static async Task<string> GetPushUrlAsync(EntrySession session, string name, bool replace = false) =>
+        (await session.Link.AskAsync<PushUrl>(new PushUrlQuery { Check = name, Replace = replace }).ConfigureAwait(false)).Url;
+
     /// <summary>The check has already been added, so a failed poll does not affect the exit code.</summary>
     private static async Task PrintFirstPollAsync(EntrySession session, string name)
     {
@@ -112,17 +138,17 @@ internal static class CheckCommands
         }
     }
 
-    private static async Task<int> ListAsync(EntrySession session, bool asJson)
+    private static async Task<int> ListAsync(EntrySession session, CheckSelectionCommands selection, bool asJson)
     {
-        var frame = await session.Link.GetChecksAsync().ConfigureAwait(false);
-
-        // The settings of all checks can exceed the frame size. Older seeds ignore the filter.
-        var entries = await session.ListAsync(disabledOnly: true).ConfigureAwait(false);
-        var paused = entries.Where(entry => !entry.IsEnabled).Select(entry => entry.ToPausedCheck());
+        var (frame, paused) = await selection.ListAsync(session).ConfigureAwait(false);
         if (asJson)
         {
             JsonLinesOutput.Write(session.Run, frame.Services.Select(check => new CheckDto(check)));
             JsonLinesOutput.Write(session.Run, paused.Select(check => new CheckDto(check, isPaused: true)));
+        }
+        else if (frame.Services.Count + paused.Count == 0 && session.Run.Arguments.GetValue(selection.Filter) is not null)
+        {
+            session.Print("no checks match the filter");
         }
         else
         {
@@ -139,9 +165,20 @@ internal static class CheckCommands
         var check = entry.IsEnabled
             ? (await session.Link.AskAsync<ChecksFrame>(new ChecksPull { Check = name }).ConfigureAwait(false)).Services[0]
             : entry.ToPausedCheck();
+        var pushUrl = "";
+        try
+        {
+            pushUrl = check.Kind == CheckKind.Push && entry.IsEnabled ? await GetPushUrlAsync(session, name).ConfigureAwait(false) : "";
+        }
+        catch (UserError e)
+        {
+            context.WriteError($"warning: cannot show the push URL: {e.Message}");
+        }
+
         if (asJson)
         {
-            JsonLinesOutput.Write(session.Run, [new CheckDto(check, includeHistory: true, isPaused: !entry.IsEnabled)]);
+            var dto = new CheckDto(check, includeHistory: true, isPaused: !entry.IsEnabled) { PushUrl = Json.NullIfEmpty(pushUrl) };
+            JsonLinesOutput.Write(session.Run, [dto]);
             return ExitCodes.Success;
         }
 
@@ -152,6 +189,11 @@ internal static class CheckCommands
         else
         {
             session.Print($"{name} ({CheckTableWriter.FormatTarget(check)}) is paused");
+        }
+
+        if (pushUrl.Length > 0)
+        {
+            session.Print($"push URL: {pushUrl}");
         }
 
         session.Print("");

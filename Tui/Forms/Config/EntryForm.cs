@@ -26,13 +26,14 @@ internal abstract partial class EntryForm : ConfigChangeForm
 
     /// <param name="item">The entry to edit, or null to add one.</param>
     /// <param name="catalog">The types that the seed serves, or null if they are not known yet.</param>
-    protected EntryForm(ConfigKind kind, ConfigItem? item, IReadOnlyList<ReceiverTypeInfo>? catalog)
+    /// <param name="template">The initial settings of a new entry.</param>
+    protected EntryForm(ConfigKind kind, ConfigItem? item, IReadOnlyList<ReceiverTypeInfo>? catalog, HoconObject? template = null)
     {
         Kind = kind;
         Item = item;
         _catalog = catalog ?? [.. EntryTypes.Describe(kind.Name)];
         _isCatalogConfirmed = catalog is not null;
-        Stored = ConfigValueText.ParseBody(item is { Source: ConfigItemSource.Store } ? item.Body : "");
+        Stored = template ?? ConfigValueText.ParseBody(item is { Source: ConfigItemSource.Store } ? item.Body : "");
 
         // The built-in "clear" is omitted, because the seed moves it with the threshold.
         Inherited = ConfigValueText.ParseBody(item is { Source: ConfigItemSource.Default } ? item.Body : item?.DefaultBody ?? "")

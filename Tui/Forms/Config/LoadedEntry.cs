@@ -48,7 +48,17 @@ internal class LoadedEntry(ConfigItem item)
     public ServiceInfo ToPausedCheck()
     {
         var (key, kind) = CheckTarget.Kinds.FirstOrDefault(kind => Settings.TryGet(kind.Key, out _), CheckTarget.Kinds[0]);
-        return new ServiceInfo { Name = Name, Kind = kind, Target = Format(key) };
+        var labels = (Settings.Find(["labels"]) as HoconObject)?.Fields ?? [];
+        return new ServiceInfo
+        {
+            Name = Name,
+            Kind = kind,
+            Target = kind == CheckKind.Push ? "" : Format(key),
+            Standing = CheckFilter.PausedStatus,
+            Title = Format("title"),
+            Group = Format("group"),
+            Labels = { labels.ToDictionary(label => label.Key, label => ConfigValueText.Format(label.Value)) },
+        };
     }
 
     public ConfigItemDto ToDto() => ConfigItemDto.From(item) with { Body = JsonElement.Parse(ConfigJson.Serialize(Settings)) };

@@ -5,8 +5,6 @@ namespace ClusterMonitor.Tui.Views.Checks;
 /// <summary>A selectable list of checks, built from the seed's frames, with failing checks first.</summary>
 internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.Name == b.Name)
 {
-    private static readonly NodeStanding PausedStatus = new() { Availability24H = double.NaN };
-
     private readonly Dictionary<string, ServiceInfo> _byName = new(StringComparer.Ordinal);
     private List<ServiceInfo> _paused = [];
     private ulong _incarnation;
@@ -25,6 +23,13 @@ internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.N
     public int ActiveCount => _byName.Count;
 
     public string Filter { get; private set; } = "";
+
+    public HashSet<string> MarkedNames { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>Gets the marked checks that match the filter. A change never applies to a hidden check.</summary>
+    public List<ServiceInfo> Marked => [.. Rows.Where(check => MarkedNames.Contains(check.Name))];
+
+    public bool HasGroupsOrLabels { get; private set; }
 
     public ChecksPull CreateRequest(int maxWaitMs) =>
         new() { SeedIncarnation = _incarnation, KnownVersion = _version, MaxWaitMs = maxWaitMs, After = _nextPage };
@@ -64,16 +69,28 @@ internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.N
         UpdateRows();
     }
 
-    /// <summary>Returns true for a check that is listed from its configuration, because the seed reports no status for it.</summary>
-    public static bool IsPaused(ServiceInfo check) => ReferenceEquals(check.Standing, PausedStatus);
+    /// <summary>Toggles the mark on the selected check and selects the next one.</summary>
+    public void ToggleMark()
+    {
+        if (Selected is { } check && !MarkedNames.Remove(check.Name))
+        {
+            MarkedNames.Add(check.Name);
+        }
 
-    public static string FormatState(ServiceInfo check) =>
-        IsPaused(check) ? "paused" : check.Standing.State == AvailabilityJoining ? "pending" : check.Standing.State.Word();
+        MoveSelection(1);
+    }
+
+    /// <summary>Marks all listed checks, or clears the marks if they are all marked.</summary>
+    public void ToggleAllMarks()
+    {
+        var wereAllMarked = Rows.All(check => MarkedNames.Contains(check.Name));
+        MarkedNames.Clear();
+        MarkedNames.UnionWith(wereAllMarked ? [] : Rows.Select(check => check.Name));
+    }
 
     public void SetPaused(ConfigList list)
     {
         _paused = [.. list.Items.Select(item => new LoadedEntry(item)).Where(e => !e.IsEnabled).Select(entry => entry.ToPausedCheck())];
-        _paused.ForEach(check => check.Standing = PausedStatus);
         UpdateRows();
     }
 
@@ -103,25 +120,18 @@ internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.N
     {
         var nameComparer = Comparer<string>.Create((a, b) => NaturalOrder.Compare(a, b));
         var checks = _byName.Values.Concat(_paused.Where(check => !_byName.ContainsKey(check.Name)));
-        SetRows([.. checks.Where(MatchesFilter).OrderBy(GetSortRank).ThenBy(s => s.Name, nameComparer)]);
+        var matches = checks.Where(CheckFilter.Parse(Filter).Matches);
+        SetRows([.. matches.OrderBy(GetSortRank).ThenBy(s => s.Group, nameComparer).ThenBy(s => s.Name, nameComparer)]);
+        HasGroupsOrLabels = Rows.Any(check => check.Group.Length + check.Labels.Count > 0);
         if (_pendingSelection.Length > 0 && TrySelect(new ServiceInfo { Name = _pendingSelection }))
         {
             _pendingSelection = "";
         }
     }
 
-    private bool MatchesFilter(ServiceInfo check)
-    {
-        return Filter.Length == 0 || ContainsFilter(check.Name) || ContainsFilter(check.Target)
-            || ContainsFilter(FormatState(check))
-            || ContainsFilter(check.Standing.Reason);
-
-        bool ContainsFilter(string text) => text.Contains(Filter, StringComparison.OrdinalIgnoreCase);
-    }
-
     private static int GetSortRank(ServiceInfo check) => check.Standing.State switch
     {
-        _ when IsPaused(check) => 4,
+        _ when CheckFilter.IsPaused(check) => 4,
         AvailabilityDown => 0,
         AvailabilityUp when check.Places.Any(p => p.Says is PlaceSays.Bad or PlaceSays.Slow) => 1,
         AvailabilityUp => 3,

@@ -1,3 +1,4 @@
+using ClusterMonitor.Tui.Forms;
 using ClusterMonitor.Tui.Forms.Config;
 using ClusterMonitor.Tui.Forms.Settings;
 
@@ -13,28 +14,9 @@ internal sealed class ChecksView : IView
     private readonly CheckRowList _list = new();
     private readonly CheckLatencyChart _chart = new();
     private readonly LocationsTable _locations = new();
-    private readonly ViewTable<ServiceInfo> _table = new()
-    {
-        { new("CHECK", 10, 20, 40, 0), (cell, check, _) => cell.DrawText(check.Name, cell.DefaultStyle.Bold) },
-        { new("STATE", 14, 14, 14, 0), (cell, check, _) => DrawState(cell, check) },
-        {
-            new("SINCE", 6, 8, 12, 3, MinTableWidth: 86),
-            (cell, check, state) => cell.DrawText(
-                CheckRowList.IsPaused(check) ? "" : Durations.Write(state.Clock.GetAge(check.Standing.SinceMs), cell.Buffer),
-                cell.MutedStyle)
-        },
-        {
-            new("24h", 6, 7, 8, 2, RightAligned: true),
-            (cell, check, _) => cell.DrawNumber(Quantity.Availability(check.Standing.Availability24H, cell.Buffer), cell.MutedStyle)
-        },
-        {
-            new("LATENCY", 7, 7, 8, 4, RightAligned: true),
-            (cell, check, _) =>
-                cell.DrawNumber(CheckTableWriter.FormatLatency(CheckTableWriter.GetMaxLatencyUs(check), cell.Buffer), cell.MutedStyle)
-        },
-        { new("OK/ALL", 6, 6, 6, 5, RightAligned: true, MinTableWidth: 96), (cell, check, _) => DrawLocationCount(cell, check) },
-        { new("REASON", 16, 60, 400, 1), (cell, check, _) => cell.DrawText(check.Standing.Reason, cell.DefaultStyle) },
-    };
+    private ViewTable<ServiceInfo>? _table;
+    private ViewTable<ServiceInfo>? _tableWithGroups;
+    private string _addedName = "";
 
     public ChecksView() => Keys = new KeyMap
     {
@@ -44,9 +26,17 @@ internal sealed class ChecksView : IView
                 'N', "new check", 1, static state => ConfigEditor.Add(state, ConfigKind.Checks)) { RequiresOperator = true }
         },
         { "edit the check", ConfigKeys.CreateEditKey(ConfigKind.Checks, () => _list.Selected?.Name, 2) },
-        { "delete the check", ConfigKeys.CreateDeleteKey(ConfigKind.Checks, () => _list.Selected?.Name, 3) },
-        { "pause or resume the check", ConfigKeys.CreatePauseKey(ConfigKind.Checks, () => _list.Selected?.Name, 3) },
-        { "run the check now", ConfigKeys.Create('t', "test", 2, () => _list.Selected?.Name, EntryActions.TestCheck) },
+        { "delete the selected or marked checks", ConfigKeys.Create('D', "delete", 3, () => _list.Selected?.Name, Delete) },
+        { "pause or resume the selected or marked checks", ConfigKeys.Create(Key.Space, "pause", 3, () => _list.Selected?.Name, Pause) },
+        { "run the check now", ConfigKeys.Create('t', "test", 2, () => GetSelectedName(isPush: false), EntryActions.TestCheck) },
+        { "show or replace the URL of a push check", ConfigKeys.Create('u', "URL", 2, () => GetSelectedName(isPush: true), ShowPushUrl) },
+        { "clone the check", ConfigKeys.Create('c', "clone", 8, () => _list.Selected?.Name, Copy) },
+        {
+            "mark the check; mark all listed checks",
+            ConfigKeys.Create('x', "mark", 5, () => _list.Selected?.Name, (_, _) => _list.ToggleMark()),
+            ConfigKeys.Create('A', "", 0, () => _list.Selected?.Name, (_, _) => _list.ToggleAllMarks())
+        },
+        { "label or group the selected or marked checks", ConfigKeys.Create('T', "label", 8, () => _list.Selected?.Name, Label) },
         { "open the node that hosts the check", new KeyboardShortcut(Key.Enter, "node", 5, OpenNode) },
         {
             "chart the next or previous phase",
@@ -54,7 +44,7 @@ internal sealed class ChecksView : IView
             new('S', "", 0, _ => _chart.CyclePhase(-1))
         },
         { "", KeyboardShortcut.ForZoom(static (state, offset) => state.Node.Zoom(offset), 7), new('/', "filter", 4, BeginFilter) },
-        { "", CommonKeys.CreateBackKey(() => _list.Filter.Length > 0, () => _list.SetFilter("")) },
+        { "", CommonKeys.CreateBackKey(() => _list.Filter.Length + _list.MarkedNames.Count > 0, ClearMarksOrFilter) },
         { "", KeyboardShortcut.ForRowSelection(_ => _list, 9) },
     };
 
@@ -62,7 +52,7 @@ internal sealed class ChecksView : IView
     public string ArgumentName => "CHECK";
     public KeyMap Keys { get; }
 
-    private ServiceInfo? ActiveCheck => _list.Selected is { } check && !CheckRowList.IsPaused(check) ? check : null;
+    private ServiceInfo? ActiveCheck => _list.Selected is { } check && !CheckFilter.IsPaused(check) ? check : null;
 
     public IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) =>
         completedArgs.Length == 0 ? _list.Rows.Select(s => s.Name) : [];
@@ -78,7 +68,7 @@ internal sealed class ChecksView : IView
     {
         if (kindName == ConfigKind.Checks.Name)
         {
-            _list.Reveal(name);
+            _list.Reveal(_addedName = name);
         }
     }
 
@@ -91,6 +81,11 @@ internal sealed class ChecksView : IView
             if (response is ChecksFrame frame)
             {
                 _list.ApplyFrame(frame);
+                if (_list.Selected is { } check && check.Name == _addedName)
+                {
+                    _addedName = "";
+                    state.Form ??= check.Kind == CheckKind.Push && state.Prompt is null ? new PushUrlForm(state, check.Name) : null;
+                }
             }
         })
         { Interval = PollInterval };
@@ -127,9 +122,12 @@ internal sealed class ChecksView : IView
         var (upper, lower) = area.Height >= MinHeightForLocations && ActiveCheck is { } current
             ? area.SplitTop(area.Height - Math.Min(area.Height / 2, 4 + Math.Max(1, current.Places.Count)))
             : (area, default);
-        (upper, var chart) = lower.Height > 0 ? CheckLatencyChart.Split(upper, _list.Rows.Count) : (upper, default);
+        (upper, var chart) = lower.Height > 0 && ActiveCheck is { Kind: not CheckKind.Push }
+            ? CheckLatencyChart.Split(upper, _list.Rows.Count)
+            : (upper, default);
         var title = _list.Filter.Length > 0 ? $"checks: {_list.Filter}" : "checks";
-        var count = _list.IsLoaded ? $"{_list.Rows.Count}" : "";
+        var marked = _list.MarkedNames.Count > 0 ? $"{_list.Marked.Count} marked of " : "";
+        var count = _list.IsLoaded ? $"{marked}{_list.Rows.Count}" : "";
         var inner = Panel.Draw(screen, upper, theme, title, _list.ConfigError.Length > 0 ? "invalid checks.conf" : count);
         Panel.DrawFooter(screen, upper, _list.ConfigMismatchWarning, theme.Warning, theme);
         if (_list.Selected is not { } selected)
@@ -145,7 +143,10 @@ internal sealed class ChecksView : IView
             return;
         }
 
-        _table.Draw(screen, inner, _list, state, theme);
+        var table = _list.HasGroupsOrLabels
+            ? _tableWithGroups ??= CreateTable(withGroups: true)
+            : _table ??= CreateTable(withGroups: false);
+        table.Draw(screen, inner, _list, state, theme);
         if (lower.Height > 0)
         {
             _locations.Draw(screen, lower, selected, state, theme);
@@ -159,27 +160,129 @@ internal sealed class ChecksView : IView
 
     private static void DrawState(TableCell cell, ServiceInfo check)
     {
-        if (CheckRowList.IsPaused(check))
+        if (CheckFilter.IsPaused(check))
         {
             cell.DrawLabel(' ', "paused", cell.Theme.Muted);
         }
         else
         {
             var state = check.Standing.State;
-            cell.DrawLabel(cell.Theme.GetStateGlyph(state), CheckRowList.FormatState(check), cell.Theme.GetStateColor(state));
+            cell.DrawLabel(cell.Theme.GetStateGlyph(state), CheckFilter.FormatState(check), cell.Theme.GetStateColor(state));
         }
     }
 
     private static void DrawLocationCount(TableCell cell, ServiceInfo check)
     {
+        if (check.Kind == CheckKind.Push)
+        {
+            return;
+        }
+
         var okCount = check.Places.Count(p => p.Says == PlaceSays.Good);
         var count = check.Places.Count(p => p.Says != PlaceSays.NotDone);
         cell.DrawNumber($"{okCount}/{count}", okCount == count ? cell.MutedStyle : cell.GetStyle(cell.Theme.Warning));
     }
 
+    private static void ShowPushUrl(AppState state, string name) => state.Form = new PushUrlForm(state, name);
+
+    private static void Copy(AppState state, string name) => state.Send(new GetConfig { Kind = "checks", Name = name }, response =>
+    {
+        if (response is not ConfigItem item)
+        {
+            state.Notice = (EntryActions.GetError(response), false);
+        }
+        else if (state.Form is null && state.Prompt is null)
+        {
+            state.Form = new CheckForm(item: null, template: CheckChange.Copy(new LoadedEntry(item).Settings));
+        }
+    });
+
+    private ViewTable<ServiceInfo> CreateTable(bool withGroups)
+    {
+        ViewTable<ServiceInfo> table = new()
+        {
+            { new("CHECK", 10, 20, 40, 0), (cell, check, _) => DrawName(cell, check) },
+            { new("STATE", 14, 14, 14, 0), (cell, check, _) => DrawState(cell, check) },
+            {
+                new("SINCE", 6, 8, 12, 3, MinTableWidth: 86),
+                (cell, check, state) => cell.DrawText(
+                    CheckFilter.IsPaused(check) ? "" : Durations.Write(state.Clock.GetAge(check.Standing.SinceMs), cell.Buffer),
+                    cell.MutedStyle)
+            },
+            {
+                new("24h", 6, 7, 8, 2, RightAligned: true),
+                (cell, check, _) => cell.DrawNumber(Quantity.Availability(check.Standing.Availability24H, cell.Buffer), cell.MutedStyle)
+            },
+            {
+                new("LATENCY", 7, 7, 8, 4, RightAligned: true),
+                (cell, check, _) =>
+                    cell.DrawNumber(CheckTableWriter.FormatLatency(CheckTableWriter.GetMaxLatencyUs(check), cell.Buffer), cell.MutedStyle)
+            },
+            { new("OK/ALL", 6, 6, 6, 5, RightAligned: true, MinTableWidth: 96), (cell, check, _) => DrawLocationCount(cell, check) },
+        };
+        if (withGroups)
+        {
+            table.Add(new("GROUP, LABELS", 13, 13, 40, 3), (cell, check, _) => cell.DrawText(
+                string.Join(' ', check.Labels.Select(label => $"{label.Key}={label.Value}").Prepend(check.Group)).TrimStart(),
+                cell.MutedStyle));
+        }
+
+        table.Add(new("REASON", 16, 60, 400, 1), (cell, check, _) => cell.DrawText(check.Standing.Reason, cell.DefaultStyle));
+        return table;
+    }
+
+    private void DrawName(TableCell cell, ServiceInfo check)
+    {
+        cell.DrawText(check.Title.Length > 0 ? check.Title : check.Name, cell.DefaultStyle.Bold);
+        if (_list.MarkedNames.Contains(check.Name))
+        {
+            cell.Screen.Put(cell.Position.X - 1, cell.Y, cell.Theme.MarkGlyph, cell.GetStyle(cell.Theme.Accent).Bold);
+        }
+    }
+
+    private string? GetSelectedName(bool isPush) =>
+        _list.Selected is { } check && (check.Kind == CheckKind.Push) == isPush ? check.Name : null;
+
+    private void Delete(AppState state, string name)
+    {
+        if (!TryChangeMarked(state, "Delete", CheckChange.Remove))
+        {
+            ConfigEditor.Delete(state, ConfigKind.Checks, name);
+        }
+    }
+
+    private void Pause(AppState state, string name)
+    {
+        var resumes = _list.Marked.TrueForAll(CheckFilter.IsPaused);
+        if (!TryChangeMarked(state, resumes ? "Resume" : "Pause", resumes ? CheckChange.Resume : CheckChange.Pause))
+        {
+            EntryActions.TogglePause(state, ConfigKind.Checks, name);
+        }
+    }
+
+    private void Label(AppState state, string name)
+    {
+        if (!TryChangeMarked(state, "Label", change: null))
+        {
+            state.Form = new CheckSelectionForm([name], "Label", change: null, _list.MarkedNames.Clear);
+        }
+    }
+
+    private bool TryChangeMarked(AppState state, string verb, CheckChange? change)
+    {
+        var names = _list.Marked.ConvertAll(check => check.Name);
+        state.Form = names.Count > 0 ? new CheckSelectionForm(names, verb, change, _list.MarkedNames.Clear) : state.Form;
+        return names.Count > 0;
+    }
+
+    private void ClearMarksOrFilter()
+    {
+        _list.SetFilter(_list.MarkedNames.Count > 0 ? _list.Filter : "");
+        _list.MarkedNames.Clear();
+    }
+
     private void BeginFilter(AppState state) =>
-        state.ShowPrompt(
-            new Prompt("filter", "search by name, address, state or reason") { OnTextChanged = _list.SetFilter }, _list.Filter);
+        state.ShowPrompt(new Prompt("filter", CheckFilter.Hint) { OnTextChanged = _list.SetFilter }, _list.Filter);
 
     private void OpenNode(AppState state)
     {

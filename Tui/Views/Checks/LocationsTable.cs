@@ -31,7 +31,15 @@ internal sealed class LocationsTable
         }
 
         screen.DrawField(inner.X + 1, inner.Y, check.Standing.Reason, inner.Width - 2, new Style(theme.Text));
-        _table.Draw(screen, inner.SplitTop(1).Below, check.Places, state, theme);
+        Panel.DrawFooter(screen, area, check.Description.ReplaceLineEndings(" "), theme.Muted, theme);
+        if (check.Push is { } push)
+        {
+            screen.DrawField(inner.X + 1, inner.Y + 1, CheckTableWriter.FormatPush(push, state.Clock), inner.Width - 2, new(theme.Muted));
+        }
+        else
+        {
+            _table.Draw(screen, inner.SplitTop(1).Below, check.Places, state, theme);
+        }
     }
 
     private static uint GetColor(PlaceSays result, Theme theme) => result switch

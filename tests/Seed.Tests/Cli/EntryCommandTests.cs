@@ -34,6 +34,25 @@ public sealed class EntryCommandTests : UnifiedCliTestBase
     }
 
     [Fact]
+    public async Task Checks_are_cloned_grouped_filtered_and_changed_together()
+    {
+        await RunSuccessfullyAsync("check", "add", "https://shop.example/", "--name", "a", "title=The shop", "headers.X-Key=hidden");
+        await AssertFailsAsync("check clone a b", ExitCodes.Usage, "headers.X-Key");
+        await RunSuccessfullyAsync("check", "clone", "a", "b", "headers.X-Key=other");
+        await RunSuccessfullyAsync("check", "add", "db.example:5432", "--name", "c", "labels.env=test");
+        await RunSuccessfullyAsync("check", "label", "a", "b", "env=prod", "--group", "Web shop");
+
+        Assert.Equal("Paused check a\nPaused check b\n", await RunSuccessfullyAsync("check", "pause", "--filter", "group=web*"));
+        Assert.Matches(@"\nb +paused[^\n]*\n$", await RunSuccessfullyAsync("check", "list", "--filter", "env=prod state:paused"));
+        await AssertFailsAsync("check resume a missing b", ExitCodes.Failure, "missing");
+        Assert.Empty(await RunSuccessfullyAsync("check", "list", "--filter", "state:paused", "--json"));
+
+        await AssertFailsAsync("check remove --filter type=http", ExitCodes.Usage, "--yes");
+        await RunSuccessfullyAsync("check", "remove", "--filter", "!env=test", "--yes");
+        Assert.Equal("test", (await GetJsonAsync("check list")).GetProperty("labels").GetProperty("env").GetString());
+    }
+
+    [Fact]
     public async Task A_community_adds_a_device_and_is_never_shown_or_sent_to_another_address()
     {
         await RunSuccessfullyAsync("check", "add", "switch.example", "community=0123456");

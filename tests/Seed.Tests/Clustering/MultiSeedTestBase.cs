@@ -19,6 +19,8 @@ public abstract class MultiSeedTestBase : DataFolderTestBase
 
     private readonly ConcurrentStringWriter _log = new();
 
+    private protected bool HasWebServer { get; set; }
+
     private static ProgramRunner CreateQueryRunner(ProgramContext context)
     {
         var runner = new ProgramRunner(context, "");
@@ -41,6 +43,7 @@ public abstract class MultiSeedTestBase : DataFolderTestBase
             JoinSeedCommand.ApplySavedSettings(folder, settings), folder, name, TimeProvider.System, new Random(name[0])) with
         {
             Seeds = new SeedRosterStore(SeedRosterStore.Read(folder.SeedListFile)),
+            Web = HasWebServer ? Seed.Web.WebSettings.From(settings)! with { Port = 0 } : null,
         };
         try
         {

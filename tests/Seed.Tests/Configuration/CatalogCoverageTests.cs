@@ -58,7 +58,7 @@ public sealed class CatalogCoverageTests : ConfigTestBase
     {
         var fields = CheckCatalog.Types.SelectMany(type => type.Settings).ToList();
         Assert.Equal(
-            ["auth-password", "body", "community", "headers", "password", "privacy-password", "send", "tls-key"],
+            ["auth-password", "body", "community", "headers", "password", "privacy-password", "send", "tls-key", "token"],
             GetKeys(field => field.IsSecret));
         Assert.Equal(
             ["auth-protocol", "oids", "privacy-protocol", "profiles", "tls", "tls-ca", "tls-skip-verify"],
@@ -113,7 +113,8 @@ public sealed class CatalogCoverageTests : ConfigTestBase
         var choice = fields.Find(field => fields.Exists(other => other.Condition?.Key == field.Key));
         return (choice?.Choices.Select(c => c.Value) ?? [""]).Select(value => string.Join('\n', fields
             .Where(field => field == choice ? field.Key[0] != '$' : !field.IsOptional && field.Condition?.Values.Contains(value) != false)
-            .Select(field => $"{field.Key} = \"{(field == choice ? value : GetExample(field))}\"")));
+            .Select(field => $"{field.Key} = \"{(field == choice ? value : GetExample(field))}\"")
+            .Append(fields[0].Key == "push" ? "every = 1d" : "")));
     }
 
     private static string GetExample(FieldDefinition field) => (field.Key, CheckCatalog.Find(field.Key)?.Syntax) switch
@@ -123,7 +124,7 @@ public sealed class CatalogCoverageTests : ConfigTestBase
         (_, TargetSyntax.Url) => "https://service.example",
         (_, TargetSyntax.HostPort) => "service.example:1",
         ("above" or "below" or "reaches" or "more-than", _) => "1",
-        ("absent", _) => "on",
+        ("absent" or "push", _) => "on",
         ("state" or "service", _) => "down",
         ("service-warning", _) => "certificate",
         _ => "example",

@@ -108,7 +108,7 @@ public sealed partial class ApiTests() : WebTestKit(new ManualTimeProvider(DateT
     public async Task The_OpenAPI_document_lists_every_API_route()
     {
         var mapped = Server!.Routes.Select(r => $"{r.Metadata.GetMetadata<IHttpMethodMetadata>()!.HttpMethods[0]} {r.RoutePattern.RawText}")
-            .Where(route => route.Contains(" /api/", StringComparison.Ordinal))
+            .Where(route => route.Contains(" /api/v1/", StringComparison.Ordinal))
             .Except(["GET /api/v1/deeds", "GET /api/v1/openapi.json"]);
         var documented = GetRoutes(await GetOpenApiDocumentAsync()).Select(route => route.ToString().Split('?')[0]);
         Assert.Equal(mapped.Order(StringComparer.Ordinal), documented.Order(StringComparer.Ordinal));

@@ -357,6 +357,7 @@ internal sealed class FakeApiRouter : ReceiveActor
             SettingsCurrent = true,
         };
         ReplyTo<SeedListQuery>(new SeedList { Seeds = { leader, new SeedStatus { Name = "b", Address = "10.0.0.2:4053" } } });
+        var goodLocation = new PlaceSeen { Node = "oslo", Says = PlaceSays.Good, SinceMs = NowMs - 1, Last = checkResult };
         ReplyTo<ChecksPull>(new ChecksFrame
         {
             TimeMs = NowMs,
@@ -366,15 +367,12 @@ internal sealed class FakeApiRouter : ReceiveActor
                 new ServiceInfo
                 {
                     Name = "shop", Kind = CheckKind.Http, Target = "https://shop.example/", Machine = "web-1", Standing = UpStatus,
-                    Places =
-                    {
-                        new PlaceSeen { Node = "oslo", Says = PlaceSays.Good, SinceMs = NowMs - 1, Last = checkResult },
-                        new PlaceSeen { Node = "paris" },
-                    },
+                    Places = { goodLocation, new PlaceSeen { Node = "paris" } },
                 },
                 new ServiceInfo { Name = "mail", Standing = EmptyStatus },
             },
         });
+        ReplyTo<PushUrlQuery>(new PushUrl { Url = "https://monitor.example/api/push/token" });
         ReplyTo<TryCheck>(new CheckTried { Places = { new PlaceSeen { Node = "oslo", Last = checkResult }, new PlaceSeen() } });
         var outage = new CheckPeriod { State = AvailabilityState.AvailabilityDown, FromMs = NowMs - 1, ToMs = NowMs, Reason = "timed out" };
         ReplyTo<CheckTimelinesQuery>(new CheckTimelines { Checks = { new CheckTimeline { Check = "shop", Periods = { outage } } } });

@@ -144,7 +144,7 @@ public sealed class FormTests : WindowTestBase
         Type("\t\tsoon\t\t\t ");
         Assert.Matches(@"More options +\[x\]", ScreenText);
         Assert.DoesNotContain("Labels", ScreenText);
-        Type(new string('\t', _state.Form.Fields.Count(field => field.IsVisible) - 6) + "team");
+        Type(new string('\t', _state.Form.Fields.Count(field => field.IsVisible) - 7) + "team");
         Assert.Matches("Labels +team", ScreenText);
 
         Type(CtrlS);

@@ -52,6 +52,19 @@ public sealed class SettingsTests : ViewTestBase
     }
 
     [Fact]
+    public void Marked_checks_are_changed_one_by_one_and_failures_are_listed()
+    {
+        Open("checks");
+        Type("xx ");
+        _state.Form!.Actions[1].Run(_state);
+        Respond<GetConfig>(new ConfigItem { Name = "api", Revision = "3", Source = ConfigItemSource.Store, Body = """{"ping":"a"}""" });
+        AssertBody("ping = a, enabled = false", Respond<PutConfig>(new ConfigResult()));
+        Respond<GetConfig>(new QueryRefused { Text = "not found" });
+
+        Assert.Equal(("Paused 1 of 2 checks", "shop: not found"), (_state.Form!.Title, _state.Form.Message.Text));
+    }
+
+    [Fact]
     public void A_paused_check_is_listed_and_can_be_resumed()
     {
         Open("checks");

@@ -4,6 +4,7 @@ import { createRangePicker, setRange } from '../charts/range.js';
 import { ApiError, get, getErrorMessage, post } from '../lib/api.js';
 import { formatComparison } from '../lib/catalog.js';
 import { isEnabled, listEntries, toggleEnabled } from '../lib/config.js';
+import { renderCopyable } from '../lib/copy.js';
 import { find, h, setText } from '../lib/dom.js';
 import { confirmDelete, renderSource } from '../lib/editor.js';
 import { openDialog } from '../lib/form.js';
@@ -85,7 +86,10 @@ function renderStats(check, periods) {
   return [
     stat('Uptime, 24 hours', formatAvailability(check.availability['24h'] ?? day.availability), day.text),
     stat('Uptime, 30 days', formatAvailability(check.availability['30d'] ?? month.availability), month.text),
-    stat('Response time', formatSeconds(getResponseTime(check)), 'Median across locations'),
+    check.push
+      ? stat('Last push', check.push.last ? formatDateTime(check.push.last) : 'None yet', `Deadline ${formatDateTime(check.push.deadline)}`)
+      : stat('Response time', formatSeconds(getResponseTime(check)), 'Median across locations'),
+    check.push?.duration_s ? stat('Duration', formatSeconds(check.push.duration_s), 'Of the last run') : null,
     expiry !== null
       && stat('Certificate expires in', expiry < now() ? 'Expired' : formatDuration(expiry - now()), formatDate(expiry)),
   ];
@@ -95,6 +99,8 @@ function renderStats(check, periods) {
 function describe(check) {
   const count = getActiveLocations(check).length;
   return [
+    check.title && check.name,
+    check.group,
     `${getType(check.kind)?.description ?? ''} ${check.target}`,
     check.interval_s && `every ${formatDuration(check.interval_s * SECOND)}`,
     count > 1 && `down when ${Math.min(count, check.quorum ?? count)} of ${count} locations fail`,
@@ -128,6 +134,29 @@ async function confirmDeleteCheck(entry) {
   return confirmDelete('checks', 'check', entry, `The check will be stopped and its alerts will be resolved.${usage}`);
 }
 
+/**
+ * Uses the address of this page, because a seed without a configured address only knows its local one.
+ * @param {string} url
+ */
+function renderPushUrl(url) {
+  return [
+    h('header', {}, h('h2', {}, 'Push URL')),
+    h('div', { class: 'body stack tight' },
+      renderCopyable(`curl -fsS --retry 3 ${new URL(`api/push/${url.split('/').at(-1)}`, location.href)}`),
+      h('p', { class: 'quiet' }, 'Call this secret URL after each run. You can append /start, /fail or the exit code.')),
+  ];
+}
+
+/** @param {string} name */
+function confirmReplaceUrl(name) {
+  return openDialog({
+    title: `Replace the URL of ${name}?`,
+    content: [h('p', {}, 'The current URL will stop working, so the job must be updated.')],
+    submitLabel: 'Replace URL',
+    submit: async () => void await post(`checks/${encodeURIComponent(name)}/push-url`),
+  });
+}
+
 /** @param {string} name */
 function runTest(name) {
   const result = h('div', { role: 'status' }, 'Running the check from each location…');
@@ -147,6 +176,8 @@ export function showCheck(name) {
   let periods = [];
   /** @type {import('../alerts/model.js').Alert[]} */
   let alerts = [];
+  /** @type {string | undefined} */
+  let pushUrl;
   const charts = createResponseCharts(name);
   const [hours, days] = ['Last 24 hours', `Last ${HISTORY_DAYS} days`].map(createBars);
   const updateLocations = createList(find('#locations tbody'), location => location.node, renderLocation);
@@ -180,11 +211,18 @@ export function showCheck(name) {
   function renderButtons() {
     const getEntry = () => /** @type {ConfigEntry} */ (entry);
     const remove = async () => await confirmDeleteCheck(getEntry()) && location.assign('checks');
+    const copy = async () => {
+      const added = await openCheckEditor(undefined, getEntry());
+      return added && location.assign(getPageUrl('checks', { name: added.name }, null));
+    };
     const openMaintenance = async () => (await import('../alerts/maintenance.js'))
       .openMaintenanceDialog(name, Date.parse(running?.maintenance_until ?? '') > now());
     const isRunning = Boolean(running) && !isPaused();
     return [
-      isRunning && renderButton('Check now', 'configure', () => runTest(name)),
+      isRunning && (running?.kind === 'push'
+        ? renderButton('Replace URL', 'configure', () => confirmReplaceUrl(name))
+        : renderButton('Check now', 'configure', () => runTest(name))),
+      entry && renderButton('Clone', 'configure', copy),
       isRunning && renderButton('Maintenance', 'operate', openMaintenance),
       ...entry?.source === 'store' ? [
         renderButton(isEnabled(entry) ? 'Pause' : 'Resume', 'configure', () => toggleEnabled('checks', getEntry())),
@@ -214,7 +252,15 @@ export function showCheck(name) {
     }
     const status = STATUSES[getStatus(check)];
     replaceIfChanged(find('#status'), [h('span', { class: `badge status ${status.tone}` }, status.label)]);
+    setText(find('h1'), check.title ?? name);
     setText(find('#description'), describe(check));
+    setText(find('#notes'), check.description ?? '');
+    if (check.push_url !== pushUrl) {
+      pushUrl = check.push_url;
+      find('#push').replaceChildren(...pushUrl ? renderPushUrl(pushUrl) : []);
+      find('#push').hidden = !pushUrl;
+    }
+    find('#toolbar').hidden = find('#charts').hidden = check.kind === 'push';
     replaceIfChanged(find('#buttons'), renderButtons());
     replaceIfChanged(find('#problems'), renderProblems(check));
     find('#problems').hidden = !find('#problems').hasChildNodes();

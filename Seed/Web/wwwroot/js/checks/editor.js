@@ -38,11 +38,13 @@ function renderCheckField(field, values) {
 /**
  * Opens the dialog that adds or edits a check.
  * @param {ConfigEntry} [entry]
+ * @param {ConfigEntry} [template] The check to copy. It keeps the placeholders of secrets, so that the seed asks for their values.
  * @returns {Promise<ConfigEntry | null>} The saved entry.
  */
-export function openCheckEditor(entry) {
+export function openCheckEditor(entry, template) {
+  const initial = entry?.body ?? { ...template?.body, token: undefined, enabled: undefined };
   /** @type {Record<string, any>} */
-  const values = { ...entry?.body.user !== undefined && { 'snmp-version': '3' }, ...entry?.body };
+  const values = { ...initial.user !== undefined && { 'snmp-version': '3' }, ...initial };
   if (isLabelSelector(values.from)) {
     values.from = Object.entries(values.from).flatMap(([key, value]) => [value].flat().map(item => `${key}=${item}`));
   }
@@ -69,7 +71,7 @@ export function openCheckEditor(entry) {
     }
   });
   const showType = () => {
-    const fields = getFields().filter(field => isEditable(field, values));
+    const fields = getFields().filter(field => field.key !== 'push' && isEditable(field, values));
     main.replaceChildren(...fields.filter(field => !field.advanced).map(getElement));
     advanced.replaceChildren(...fields.filter(field => field.advanced).map(getElement));
     showApplicableFields();
@@ -91,6 +93,7 @@ export function openCheckEditor(entry) {
     kind: 'checks',
     noun: 'check',
     entry,
+    defaultName: template && `${template.name}-copy`,
     nameHint: 'Letters, digits, dots, hyphens and underscores',
     wide: true,
     content: [
@@ -104,6 +107,8 @@ export function openCheckEditor(entry) {
       if (partial) {
         throw new FieldError(partial.key, `Replace all of ${SECRET_PLACEHOLDER} with the new value.`);
       }
+      getFields().filter(field => !entry && !isEditable(field, values)).forEach(({ key }) => setPath(body, key, getPath(values, key)));
+      body.push = typeSelect.value === 'push' || undefined;
       initialType.fields.filter(({ key }) => !getFields().some(field => field.key === key))
         .forEach(({ key }) => setPath(body, key, undefined));
       if (Array.isArray(body.from) && body.from.length > 0 && body.from.every(term => String(term).includes('='))) {

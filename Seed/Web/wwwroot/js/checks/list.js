@@ -3,18 +3,21 @@ import { get } from '../lib/api.js';
 import { isEnabled, listEntries } from '../lib/config.js';
 import { find, findAll, h, setText } from '../lib/dom.js';
 import { NO_DATA, formatAvailability, getFormatter, pluralize } from '../lib/format.js';
-import { createList, createOrderLock, createTextFilter } from '../lib/list.js';
+import { createList, createOrderLock } from '../lib/list.js';
 import { showErrorToast, showPageNotice } from '../lib/notices.js';
 import { poll } from '../lib/poll.js';
 import { renderStatus } from '../lib/states.js';
 import { DAY, MINUTE, SECOND, now } from '../lib/time.js';
 import { bindParam, getPageUrl, getParam, onUrlChange } from '../lib/url.js';
 import { currentUser } from '../lib/user.js';
+import { getLabelTerm, replaceTerm } from '../nodes/filter.js';
 import { getType } from './catalog.js';
 import { openCheckEditor } from './editor.js';
 import {
   STATUSES, compareChecks, createIdleCheck, getActiveLocations, getAvailability, getCertificateExpiry, getResponseTime, getStatus,
+  parseCheckFilter,
 } from './model.js';
+import { SELECTION_VERBS, changeChecks } from './selection.js';
 import { loadTimelines } from './timelines.js';
 
 /** @typedef {import('./model.js').Check} Check */
@@ -72,7 +75,45 @@ function renderBars(check, periods) {
   return h('div', { class: 'bars', role: 'img', 'aria-label': label }, bars.map(({ tone, text }) => h('i', { class: tone, title: text })));
 }
 
+/**
+ * Renders a button that filters the list by a group or label.
+ * @param {string} key
+ * @param {string} value
+ * @param {...import('../lib/dom.js').Child} content
+ */
+function renderFilterButton(key, value, ...content) {
+  const onclick = () => {
+    const input = /** @type {HTMLInputElement} */ (find('[name=filter]'));
+    const term = getLabelTerm(key, value);
+    input.value = replaceTerm(input.value, `${key}=`, input.value.split(' ').includes(term) ? '' : term);
+    input.dispatchEvent(new Event('input', { bubbles: true }));
+  };
+  return h('button', { type: 'button', class: 'badge', onclick }, content);
+}
+
+/** @param {Check[]} checks */
+function summarizeGroups(checks) {
+  /** @type {Map<string, { name: string, count: number, down: number }>} */
+  const groups = new Map();
+  for (const { group: name, state } of checks) {
+    if (name) {
+      const { count = 0, down = 0 } = groups.get(name) ?? {};
+      groups.set(name, { name, count: count + 1, down: down + Number(state === 'down') });
+    }
+  }
+  return [...groups.values()].sort((first, second) => first.name.localeCompare(second.name));
+}
+
 export function showCheckList() {
+  /** @type {Set<string>} The selected checks. A change never applies to a check that the filter hides. */
+  const selected = new Set();
+  /** @type {Check[]} */
+  let visible = [];
+  const getSelectedNames = () => visible.map(check => check.name).filter(name => selected.has(name));
+  const selectAll = /** @type {HTMLInputElement} */ (find('#select-all'));
+  const updateGroups = createList(find('#groups'), group => group.name,
+    (/** @type {{ name: string, count: number, down: number }} */ { name, count, down }) => renderFilterButton('group', name,
+      `${name} `, down > 0 ? renderStatus({ label: `${down} of ${count} down`, tone: 'down' }) : `(${count})`));
   /** @type {Check[] | undefined} */
   let running;
   /** @type {import('../lib/config.js').ConfigEntry[]} */
@@ -84,15 +125,23 @@ export function showCheckList() {
   const lockOrder = createOrderLock(body, (/** @type {Check} */ check) => check.name);
   const updateRows = createList(body, row => row.check.name, renderRow);
 
-  /** @param {{ check: Check, timelineVersion: number | undefined }} row */
-  function renderRow({ check }) {
+  /** @param {{ check: Check, isSelected: boolean, timelineVersion: number | undefined }} row */
+  function renderRow({ check, isSelected }) {
+    const onchange = () => {
+      selected[isSelected ? 'delete' : 'add'](check.name);
+      render();
+    };
     const status = getStatus(check);
     const locations = getActiveLocations(check);
     const passing = locations.filter(location => location.says === 'good').length;
     return h('tr', { class: status === 'down' && 'down', 'data-name': check.name },
-      h('td', {},
-        h('a', { class: 'name', href: getPageUrl('checks', { name: check.name }, null) }, check.name),
-        h('span', { class: 'sub', title: check.target }, status === 'down' || status === 'unknown' ? check.reason : check.target)),
+      h('td', { class: 'select', 'data-needs': 'configure' },
+        h('input', { type: 'checkbox', checked: isSelected, 'aria-label': `Select ${check.name}`, onchange })),
+      h('td', { class: 'check' },
+        h('a', { class: 'name', href: getPageUrl('checks', { name: check.name }, null) }, check.title ?? check.name),
+        h('span', { class: 'sub', title: check.target }, status === 'down' || status === 'unknown' ? check.reason : check.target),
+        check.group && renderFilterButton('group', check.group, check.group),
+        Object.entries(check.labels).map(([key, value]) => renderFilterButton(key, value, `${key}=${value}`))),
       h('td', { title: check.reason }, renderStatus(STATUSES[status])),
       h('td', { class: 'quiet p3' }, getType(check.kind)?.description),
       h('td', {}, renderBars(check, timelines.get(check.name)?.periods)),
@@ -117,10 +166,16 @@ export function showCheckList() {
       return;
     }
     const checks = getChecks();
-    const matches = createTextFilter(getParam('filter'));
-    const filtered = checks.filter(check => matches(check.name, check.target, check.kind, STATUSES[getStatus(check)].label, check.reason));
-    const visible = lockOrder(filtered.filter(VIEWS[getParam('state')] ?? VIEWS.all).sort(compareChecks));
-    updateRows(visible.map(check => ({ check, timelineVersion: timelines.get(check.name)?.loadedAt })));
+    const filtered = checks.filter(parseCheckFilter(getParam('filter')));
+    visible = lockOrder(filtered.filter(VIEWS[getParam('state')] ?? VIEWS.all).sort(compareChecks));
+    updateRows(visible.map(check =>
+      ({ check, isSelected: selected.has(check.name), timelineVersion: timelines.get(check.name)?.loadedAt })));
+    updateGroups(summarizeGroups(checks));
+    find('#groups').hidden = !find('#groups').hasChildNodes();
+    const selectedCount = getSelectedNames().length;
+    selectAll.checked = selectedCount > 0 && selectedCount === visible.length;
+    find('#selection').hidden = selectedCount === 0;
+    setText(find('#selection b'), `${selectedCount} selected`);
     setText(find('h1'), checks.length ? summarize(checks) : isScoped ? 'No checks in your scope' : 'No checks yet');
     findAll('[data-view]').forEach(element => setText(element, String(filtered.filter(VIEWS[element.dataset.view ?? '']).length)));
     find('#checks table').hidden = find('#checks footer').hidden = visible.length === 0;
@@ -162,10 +217,18 @@ export function showCheckList() {
     render();
     await refreshTimelines(signal);
   });
-  poll(CONFIG_POLL_INTERVAL_MS, async () => {
+  const reloadEntries = poll(CONFIG_POLL_INTERVAL_MS, async () => {
     entries = await listEntries('checks');
     render();
   });
+  selectAll.addEventListener('change', () => {
+    visible.forEach(check => selected[selectAll.checked ? 'add' : 'delete'](check.name));
+    render();
+  });
+  find('#selection').append(...SELECTION_VERBS.map(verb => h('button', {
+    class: 'btn sm',
+    onclick: () => changeChecks(verb, getSelectedNames()).then(isDone => isDone && selected.clear()).then(reloadEntries),
+  }, verb)));
   find('#add').addEventListener('click', () => openCheckEditor().then(
     entry => entry && location.assign(getPageUrl('checks', { name: entry.name }, null)), showErrorToast));
 }

@@ -1,4 +1,5 @@
 // Derives the displayed status of checks. This module does not use the DOM.
+import { STATE_PREFIX, parseLabelTerm, parseNegations } from '../nodes/filter.js';
 import { findType } from './catalog.js';
 
 /**
@@ -17,6 +18,12 @@ import { findType } from './catalog.js';
  * An item of /api/v1/checks.
  * @typedef {object} Check
  * @property {string} name
+ * @property {string | null} title
+ * @property {string | null} description
+ * @property {string | null} group
+ * @property {Record<string, string>} labels
+ * @property {{ last: string | null, deadline: string, duration_s: number | null }} [push]
+ * @property {string} [push_url]
  * @property {string} kind
  * @property {string} target
  * @property {string} state A node state, or `paused` for a check that is configured but disabled.
@@ -67,7 +74,24 @@ export function getStatus({ state, places }) {
  * @param {Check} second
  */
 export function compareChecks(first, second) {
-  return STATUS_ORDER.indexOf(getStatus(first)) - STATUS_ORDER.indexOf(getStatus(second)) || collator.compare(first.name, second.name);
+  return STATUS_ORDER.indexOf(getStatus(first)) - STATUS_ORDER.indexOf(getStatus(second))
+    || collator.compare(first.group ?? '', second.group ?? '') || collator.compare(first.name, second.name);
+}
+
+/**
+ * Implements the same filter as the terminal dashboard (CheckFilter.cs).
+ * @param {string} filter
+ * @returns {(check: Check) => boolean}
+ */
+export function parseCheckFilter(filter) {
+  const terms = parseNegations(filter).map(({ term, isNegated }) => ({ text: term.toLowerCase(), label: parseLabelTerm(term), isNegated }));
+  return check => terms.every(({ text, label, isNegated }) => {
+    const states = [check.state, STATUSES[getStatus(check)].label.toLowerCase()];
+    const texts = [check.name, check.title, check.group, check.target, check.kind, states[1], check.reason];
+    return isNegated !== (text.startsWith(STATE_PREFIX) ? states.some(state => state.startsWith(text.slice(STATE_PREFIX.length)))
+      : label ? label({ type: check.kind, ...check.labels, ...check.group && { group: check.group } })
+        : texts.some(value => value?.toLowerCase().includes(text)));
+  });
 }
 
 /** @param {Check} check */
@@ -124,8 +148,10 @@ export function getTimeInState(periods, state, since) {
 export function createIdleCheck({ name, body }, isEnabled) {
   const kind = findType(body)?.name ?? '';
   return {
-    name, kind, target: String(body[kind] ?? ''), state: isEnabled ? 'joining' : 'paused', since: null, reason: '', availability: {},
-    places: [],
+    name, kind, target: kind === 'push' ? '' : String(body[kind] ?? ''), state: isEnabled ? 'joining' : 'paused', since: null, reason: '',
+    availability: {}, places: [], title: body.title ?? null, description: body.description ?? null,
+    group: body.group == null ? null : String(body.group),
+    labels: Object.fromEntries(Object.entries(body.labels ?? {}).map(([key, value]) => [key, String(value)])),
   };
 }
 

@@ -56,6 +56,21 @@ function parseComparison(term) {
 }
 
 /**
+ * Parses a term such as `rack=a*`. Returns null for other terms.
+ * @param {string} term
+ * @returns {((labels: Record<string, string>) => boolean) | null}
+ */
+export function parseLabelTerm(term) {
+  const separator = term.indexOf('=');
+  const key = term.slice(0, separator);
+  const pattern = term.slice(separator + 1).toLowerCase();
+  return separator <= 0 ? null : labels => {
+    const value = Object.hasOwn(labels, key) ? labels[key].toLowerCase() : null;
+    return value !== null && (pattern.endsWith('*') ? value.startsWith(pattern.slice(0, -1)) : value === pattern);
+  };
+}
+
+/**
  * @param {string} term A term without the leading `!`.
  * @returns {NodePredicate}
  */
@@ -71,14 +86,9 @@ function parseTerm(term) {
       return value !== null && (comparison.isAbove ? value > comparison.threshold : value < comparison.threshold);
     };
   }
-  const separator = term.indexOf('=');
-  if (separator > 0) {
-    const key = term.slice(0, separator);
-    const pattern = term.slice(separator + 1).toLowerCase();
-    return ({ label_map: labels }, index) => {
-      const value = Object.hasOwn(labels[index], key) ? labels[index][key].toLowerCase() : null;
-      return value !== null && (pattern.endsWith('*') ? value.startsWith(pattern.slice(0, -1)) : value === pattern);
-    };
+  const matchesLabels = parseLabelTerm(term);
+  if (matchesLabels) {
+    return (fleet, index) => matchesLabels(fleet.label_map[index]);
   }
   return (fleet, index) => [fleet.name, fleet.address, fleet.os].some(column => column[index].toLowerCase().includes(lowerTerm));
 }
@@ -89,7 +99,7 @@ export function splitTerms(filter) {
 }
 
 /** @param {string} filter */
-function parseNegations(filter) {
+export function parseNegations(filter) {
   return splitTerms(filter).map(term => {
     const isNegated = term.length > 1 && term.startsWith('!');
     return { term: isNegated ? term.slice(1) : term, isNegated };

@@ -1,0 +1,32 @@
+using ClusterMonitor.Client.Dtos;
+
+namespace ClusterMonitor.Client.Fleet;
+
+/// <summary>
+/// Filters checks with the syntax of <see cref="NodeFilter"/>. <c>group</c> and <c>type</c> can be matched like labels. The web UI has
+/// the same filter in js/checks/model.js.
+/// </summary>
+internal static class CheckFilter
+{
+    public const string Hint = "such as shop, group=shop, team=web or state:down";
+
+    /// <summary>The status of a check that is listed from its configuration, because the seed does not run it.</summary>
+    public static NodeStanding PausedStatus { get; } = new() { Availability24H = double.NaN };
+
+    public static bool IsPaused(ServiceInfo check) => ReferenceEquals(check.Standing, PausedStatus);
+
+    public static string FormatState(ServiceInfo check) => IsPaused(check) ? CheckDto.PausedState
+        : check.Standing.State == AvailabilityState.AvailabilityJoining ? "pending"
+        : check.Standing.State.Word();
+
+    public static FilterTerms<ServiceInfo> Parse(string text) => new(
+        text,
+        FormatState,
+        static (check, key) => key == "group" && check.Group.Length > 0 ? check.Group
+            : check.Labels.TryGetValue(key, out var value) ? value
+            : key == "type" ? check.Kind.Word()
+            : null,
+        static (check, term) =>
+            new[] { check.Name, check.Title, check.Group, check.Target, check.Kind.Word(), FormatState(check), check.Standing.Reason }
+                .Any(text => text.Contains(term, StringComparison.OrdinalIgnoreCase)));
+}

@@ -1,0 +1,78 @@
+using ClusterMonitor.Seed.Checks.Definitions;
+using ClusterMonitor.Seed.Pushes;
+using static ClusterMonitor.Messages.AvailabilityState;
+
+namespace ClusterMonitor.Seed.Checks.Push;
+
+/// <summary>The state of a push check, without maintenance.</summary>
+internal sealed record PushEvaluation(AvailabilityState State, string Reason, PushStatus Status)
+{
+    /// <summary>A job does not run at exactly its due time, so an outage this close to that time may have lost its push.</summary>
+    private const long OutageMarginMs = 60_000;
+
+    /// <summary>The start and the result of a short run can reach seeds whose clocks differ.</summary>
+    private const long MaxClockSkewMs = 1_000;
+
+    /// <param name="sinceMs">The time at which the check was added or resumed. Earlier reports are ignored.</param>
+    /// <param name="outages">The outages of the seeds, in chronological order.</param>
+    public static PushEvaluation Create(
+        Check check, long sinceMs, PushReport? start, PushReport? result, IReadOnlyList<SeedOutage> outages, long nowMs)
+    {
+        var push = check.Push!;
+        result = result?.TimeMs >= sinceMs ? result : null;
+        var lastMs = result?.TimeMs ?? sinceMs;
+        var deadlineMs = GetDeadlineMs(check, lastMs, outages);
+        var reason = $"the job missed its scheduled run: {push.Description}";
+
+        // The result of a run that was in progress during an outage may be lost.
+        if (start?.TimeMs > ((result?.TimeMs + MaxClockSkewMs) ?? sinceMs) && start.TimeMs + push.GraceMs is var limitMs
+            && !outages.Any(outage => outage.ToMs > start.TimeMs && outage.FromMs < limitMs))
+        {
+            deadlineMs = check.Retries == 0 ? Math.Min(deadlineMs, limitMs) : deadlineMs;
+            reason = $"the job started but did not finish within its grace period of {Durations.Say(push.GraceMs)}";
+        }
+
+        var suffix = result is { Message.Length: > 0 } ? $": {result.Message}" : "";
+        (var state, reason) = result switch
+        {
+            _ when result?.Failures > check.Retries => (AvailabilityDown, $"the job failed{suffix}"),
+            _ when nowMs > deadlineMs => (AvailabilityDown, reason),
+            null => (AvailabilityJoining, "waiting for the first push"),
+            { Failures: > 0 } => (AvailabilityUp, $"failure {result.Failures} of {check.Retries + 1}{suffix}"),
+            _ => (AvailabilityUp, $"the last push reported success{suffix}"),
+        };
+        state = !check.IsInverted ? state : state == AvailabilityUp && result!.Failures == 0 ? AvailabilityDown : AvailabilityUp;
+        var status = new PushStatus { LastMs = result?.TimeMs ?? 0, DeadlineMs = deadlineMs, DurationMs = result?.DurationMs ?? 0 };
+        return new PushEvaluation(state, check.IsInverted ? $"inverted check; {reason}" : reason, status);
+    }
+
+    /// <summary>A run that was due during an outage is skipped. Any other outage extends the deadline by its duration.</summary>
+    private static long GetDeadlineMs(Check check, long lastMs, IReadOnlyList<SeedOutage> outages)
+    {
+        var push = check.Push!;
+        var dueMs = push.GetNextDueMs(lastMs);
+        var deadlineMs = AddRetriesAndGrace(dueMs);
+        foreach (var outage in outages)
+        {
+            if (outage.ToMs <= lastMs || outage.FromMs >= deadlineMs)
+            {
+                continue;
+            }
+
+            if (outage.FromMs - OutageMarginMs <= dueMs && dueMs <= outage.ToMs + OutageMarginMs)
+            {
+                dueMs = push.GetNextDueMs(outage.ToMs);
+                deadlineMs = Math.Max(deadlineMs, AddRetriesAndGrace(dueMs));
+            }
+            else if (!push.IsCron || outage.FromMs > dueMs)
+            {
+                deadlineMs += outage.ToMs - Math.Max(outage.FromMs, lastMs);
+            }
+        }
+
+        return deadlineMs;
+
+        long AddRetriesAndGrace(long timeMs) =>
+            Enumerable.Range(0, check.Retries).Aggregate(timeMs, (due, _) => push.GetNextDueMs(due)) + push.GraceMs;
+    }
+}

@@ -1,0 +1,168 @@
+using ClusterMonitor.Seed.Checks.Quorum;
+using ClusterMonitor.Seed.Configuration.Store;
+using ClusterMonitor.Seed.Pushes;
+
+namespace ClusterMonitor.Seed.Checks.Push;
+
+/// <summary>Evaluates push checks. On the leader, it also assigns their URLs and records seed outages. See docs/dev/checks.md.</summary>
+/// <param name="isLeader">Whether this seed sends notifications, or null until a leader is elected.</param>
+internal sealed class PushMonitor(ConfigStore store, bool? isLeader)
+{
+    private const string Author = "system";
+    private const long DayMs = TimeSpan.MillisecondsPerDay;
+
+    /// <summary>A check that is added again within this time gets its previous URL, for example after a mistake in a file.</summary>
+    private const long RemovedLifetimeMs = 30 * DayMs;
+
+    private const long OutageLifetimeMs = 400 * DayMs;
+
+    /// <summary>A longer gap between two ticks means that the seed was suspended or that its clock has jumped.</summary>
+    private const long MaxTickGapMs = 30_000;
+
+    /// <summary>The time that a standby seed needs to fetch the pushes that it has missed.</summary>
+    private const long CatchUpMs = 10_000;
+
+    private IReadOnlyList<MonitoredService> _services = [];
+    private IReadOnlySet<string> _names = ImmutableHashSet<string>.Empty;
+    private IReadOnlyCollection<string> _pausedNames = [];
+    private SeedOutage? _unrecordedOutage;
+    private ConfigSnapshot? _evaluatedSnapshot;
+    private object? _registrations;
+    private long _nextDeadlineMs;
+    private long _lastTickMs;
+    private long _startMonotonicMs;
+    private bool _isConfigured;
+
+    /// <param name="lastActiveMs">The last time that this seed is known to have been running, or 0 if never.</param>
+    public void Start(long lastActiveMs, ClockReading now)
+    {
+        // The actor also recovers after a journal failure, during which pushes are still accepted.
+        if (_lastTickMs == 0)
+        {
+            _lastTickMs = now.WallMs;
+            _startMonotonicMs = now.MonotonicMs;
+            _unrecordedOutage = lastActiveMs > 0 ? new SeedOutage(lastActiveMs, now.WallMs) : null;
+        }
+    }
+
+    public void Apply(LeaderElected elected)
+    {
+        isLeader = elected.Address is null;
+        _registrations = null;
+    }
+
+    /// <param name="names">The checks that exist, including those whose definition could not be loaded.</param>
+    public void Configure(IEnumerable<MonitoredService> services, IReadOnlySet<string> names, IReadOnlyCollection<string> pausedNames)
+    {
+        var byType = services.ToLookup(service => service.Check.Push is not null);
+        _services = [.. byType[true]];
+        _names = names.Except(byType[false].Select(service => service.Check.Name)).ToHashSet(StringComparer.Ordinal);
+        _pausedNames = pausedNames;
+        _evaluatedSnapshot = null;
+        _registrations = null;
+        _isConfigured = true;
+    }
+
+    /// <summary>Updates <see cref="MonitoredService.Push"/>, and returns the checks for which it has changed.</summary>
+    /// <exception cref="UserError">Too many changes are waiting for the database.</exception>
+    public List<MonitoredService> Tick(ClockReading now)
+    {
+        _unrecordedOutage = isLeader is false ? null
+            : now.WallMs - _lastTickMs > MaxTickGapMs ? new SeedOutage(_lastTickMs, now.WallMs)
+            : _unrecordedOutage;
+        _lastTickMs = now.WallMs;
+        if (isLeader is null || !_isConfigured || !store.IsSynchronized
+            || (isLeader is false && now.MonotonicMs - _startMonotonicMs < CatchUpMs))
+        {
+            return [];
+        }
+
+        if (isLeader is true)
+        {
+            WriteEntries(now.WallMs);
+        }
+
+        var snapshot = store.Current;
+        if (_services.Count == 0 || (ReferenceEquals(snapshot, _evaluatedSnapshot) && now.WallMs <= _nextDeadlineMs))
+        {
+            return [];
+        }
+
+        _evaluatedSnapshot = snapshot;
+        _nextDeadlineMs = long.MaxValue;
+        var outages = snapshot.GetAll(PushEntries.Outages).Values.Select(PushEntries.Read<SeedOutage>).OfType<SeedOutage>().ToList();
+        List<MonitoredService> changed = [];
+        foreach (var service in _services)
+        {
+            var name = service.Check.Name;
+            if (snapshot.Find<PushRegistration>(PushEntries.Registrations, name) is not { State: PushRegistrationState.Active } active)
+            {
+                continue;
+            }
+
+            var start = snapshot.Find<PushReport>(PushEntries.Starts, name);
+            var result = snapshot.Find<PushReport>(PushEntries.Results, name);
+            var evaluation = PushEvaluation.Create(service.Check, active.SinceMs, start, result, outages, now.WallMs);
+            var deadlineMs = evaluation.Status.DeadlineMs;
+            _nextDeadlineMs = deadlineMs >= now.WallMs ? Math.Min(_nextDeadlineMs, deadlineMs) : _nextDeadlineMs;
+            if (evaluation != service.Push)
+            {
+                service.Push = evaluation;
+                changed.Add(service);
+            }
+        }
+
+        return changed;
+    }
+
+    private void WriteEntries(long nowMs)
+    {
+        var snapshot = store.Current;
+        var registrations = snapshot.GetAll(PushEntries.Registrations);
+        List<ConfigChange> changes = ReferenceEquals(registrations, _registrations) ? [] : [.. GetRegistrationChanges(snapshot, nowMs)];
+        if (_unrecordedOutage is { } outage && _services.Count > 0)
+        {
+            // The names sort chronologically.
+            var name = outage.FromMs.ToString("D15", CultureInfo.InvariantCulture);
+            changes.Add(PushEntries.CreateChange(PushEntries.Outages, name, outage, nowMs + OutageLifetimeMs));
+        }
+
+        if (changes.Count > 0)
+        {
+            store.UpdateEventually(Author, changes);
+        }
+
+        _registrations = registrations;
+        _unrecordedOutage = _services.Count > 0 ? null : _unrecordedOutage;
+    }
+
+    private IEnumerable<ConfigChange> GetRegistrationChanges(ConfigSnapshot snapshot, long nowMs)
+    {
+        foreach (var check in _services.Select(service => service.Check))
+        {
+            var current = snapshot.Find<PushRegistration>(PushEntries.Registrations, check.Name);
+            var configured = check.Push!.Token;
+            var wanted = new PushRegistration(
+                current?.ConfiguredToken == configured ? current.Token
+                    : configured.Length > 0 ? configured
+                    : PushRegistration.GenerateToken(),
+                configured,
+                PushRegistrationState.Active,
+                current is { State: PushRegistrationState.Active } ? current.SinceMs : nowMs);
+            if (wanted != current)
+            {
+                yield return PushEntries.CreateChange(PushEntries.Registrations, check.Name, wanted);
+            }
+        }
+
+        foreach (var (name, entry) in snapshot.GetAll(PushEntries.Registrations))
+        {
+            var state = _pausedNames.Contains(name) ? PushRegistrationState.Paused : PushRegistrationState.Removed;
+            if (!_names.Contains(name) && PushEntries.Read<PushRegistration>(entry) is { } current && current.State != state)
+            {
+                var expiresMs = state == PushRegistrationState.Removed ? nowMs + RemovedLifetimeMs : 0;
+                yield return PushEntries.CreateChange(PushEntries.Registrations, name, current with { State = state }, expiresMs);
+            }
+        }
+    }
+}

@@ -1,0 +1,103 @@
+using ClusterMonitor.Seed.Pushes;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace ClusterMonitor.Seed.Web.Endpoints;
+
+/// <summary>Maps the URLs of push checks, with the conventions of Uptime Kuma and Healthchecks.</summary>
+internal sealed class PushEndpoints(PushReceiver receiver, WebSettings settings)
+{
+    private const int MaxMessageLength = 200;
+
+    /// <summary>Scripts often send the output of the job. Its end is the most likely place for an error.</summary>
+    private const int MaxBodyBytes = 1 << 20;
+
+    /// <summary>TLS is not required, because existing scripts may not use it and the token permits nothing but reports.</summary>
+    public void Map(WebApplication app)
+    {
+        string[] methods = [HttpMethods.Get, HttpMethods.Post, HttpMethods.Put];
+        foreach (var route in new[] { $"/{PushUrlHandler.Route}{{token}}", "/ping/{token}", "/{token:length(36):guid}" })
+        {
+            app.MapMethods(route + "/{signal?}", methods, HandleAsync).WithMetadata(new AllowAnonymousMetadata { AllowInsecure = true });
+        }
+    }
+
+    private static async Task<string> ReadLastLineAsync(HttpContext context)
+    {
+        if (!context.Features.GetRequiredFeature<IHttpRequestBodyDetectionFeature>().CanHaveBody)
+        {
+            return "";
+        }
+
+        // A larger body must not fail the push.
+        context.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = null;
+        using var reader = new StreamReader(context.Request.Body, leaveOpen: true);
+        var (buffer, tail) = (new char[4096], "");
+        for (int total = 0, count = -1; count != 0 && total < MaxBodyBytes; total += count)
+        {
+            count = await reader.ReadAsync(buffer, context.RequestAborted).ConfigureAwait(false);
+            tail = string.Concat(tail.AsSpan(Math.Max(0, tail.Length - buffer.Length)), buffer.AsSpan(0, count));
+        }
+
+        tail = tail.TrimEnd();
+        return tail[(tail.LastIndexOf('\n') + 1)..];
+    }
+
+    private static string ToSingleLine(string text) =>
+        string.Concat(text.Trim().EnumerateRunes().Take(MaxMessageLength).Select(rune => Rune.IsControl(rune) ? " " : rune.ToString()));
+
+    private static Task RespondAsync(HttpContext context, int status, string error)
+    {
+        var response = context.Response;
+        response.StatusCode = status;
+        response.Headers.CacheControl = "no-store";
+        response.Headers.RetryAfter = status >= StatusCodes.Status429TooManyRequests ? "1" : null;
+        var isJson = context.Request.Path.StartsWithSegments("/api");
+        response.ContentType = isJson ? "application/json" : "text/plain";
+        var body = (isJson, error.Length == 0) switch
+        {
+            (true, true) => """{"ok":true}""",
+            (true, false) => $$"""{"ok":false,"msg":"{{error}}"}""",
+            (false, true) => "OK",
+            _ => error,
+        };
+        response.ContentLength = body.Length;
+        return response.WriteAsync(body, context.RequestAborted);
+    }
+
+    private async Task HandleAsync(HttpContext context)
+    {
+        var (route, query) = (context.Request.RouteValues, context.Request.Query);
+        (PushSignal Signal, string Prefix)? parsed = (route["signal"] as string) switch
+        {
+            // Uptime Kuma treats every other status as down.
+            null => (query["status"].ToString() is "" or "up" ? PushSignal.Success : PushSignal.Failure, ""),
+            "start" => (PushSignal.Start, ""),
+            "fail" => (PushSignal.Failure, ""),
+            "log" => (PushSignal.Log, ""),
+            var text => !byte.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var code) ? null
+                : code == 0 ? (PushSignal.Success, "") : (PushSignal.Failure, $"exit code {code}"),
+        };
+        if (parsed is not var (signal, prefix))
+        {
+            const string Error = "the URL must end with the token, /start, /fail or an exit code from 0 to 255";
+            await RespondAsync(context, StatusCodes.Status400BadRequest, Error).ConfigureAwait(false);
+            return;
+        }
+
+        var message = query["msg"].ToString() is { Length: > 0 } given ? given : await ReadLastLineAsync(context).ConfigureAwait(false);
+        message = ToSingleLine(prefix.Length > 0 && message.Length > 0 ? $"{prefix}: {message}" : prefix + message);
+        var hasPing = double.TryParse(query["ping"], NumberStyles.Float, CultureInfo.InvariantCulture, out var ping);
+        var durationMs = hasPing && ping is > 0 and < int.MaxValue ? (long)Math.Ceiling(ping) : 0;
+        var outcome = receiver.Accept(settings.GetClientAddress(context), (string)route["token"]!, signal, message, durationMs);
+        var (status, error) = outcome switch
+        {
+            PushOutcome.Accepted => (StatusCodes.Status200OK, ""),
+            PushOutcome.UnknownToken => (StatusCodes.Status404NotFound, "no check has this URL; it may have been replaced"),
+            PushOutcome.RateLimited => (StatusCodes.Status429TooManyRequests, "too many pushes; try again in a second"),
+            _ => (StatusCodes.Status503ServiceUnavailable, "the seed cannot store pushes now; try again later"),
+        };
+        await RespondAsync(context, status, error).ConfigureAwait(false);
+    }
+}

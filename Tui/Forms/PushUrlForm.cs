@@ -1,0 +1,44 @@
+using ClusterMonitor.Tui.Forms.Settings;
+
+namespace ClusterMonitor.Tui.Forms;
+
+/// <summary>Shows the URL of a push check, and replaces it on request.</summary>
+internal sealed class PushUrlForm : Form
+{
+    private readonly string _name;
+    private bool _isConfirming;
+
+    public PushUrlForm(AppState state, string name)
+    {
+        _name = name;
+        Actions = [new FormAction("Close", state => state.Form = null), new FormAction("Replace URL", Replace)];
+        Load(state, replace: false);
+    }
+
+    public override string Title => $"Push URL of {_name}";
+
+    public override IReadOnlyList<FormField> Fields => [];
+
+    public override IReadOnlyList<FormAction> Actions { get; }
+
+    private void Replace(AppState state)
+    {
+        _isConfirming = !_isConfirming;
+        if (_isConfirming)
+        {
+            Message = new FormMessage("The current URL will stop working. Select Replace URL again to confirm.", false);
+        }
+        else
+        {
+            Load(state, replace: true);
+        }
+    }
+
+    private void Load(AppState state, bool replace)
+    {
+        Message = new FormMessage("waiting for a response from the seed");
+        state.Send(new PushUrlQuery { Check = _name, Replace = replace }, response => Message = response is PushUrl push
+            ? new FormMessage($"Call this secret URL after each run:\n\n{push.Url}\n\nYou can append /start, /fail or /EXIT-CODE.")
+            : new FormMessage(EntryActions.GetError(response), false));
+    }
+}

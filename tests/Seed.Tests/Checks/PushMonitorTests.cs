@@ -1,0 +1,177 @@
+using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Checks.Push;
+using ClusterMonitor.Seed.Configuration.Store;
+using ClusterMonitor.Seed.Pushes;
+using ClusterMonitor.Seed.Storage;
+
+namespace ClusterMonitor.Seed.Tests.Checks;
+
+public sealed class PushMonitorTests : DataFolderTestBase
+{
+    private const string Config = "shop { push = on, every = 10m, grace = 1m }";
+
+    private readonly ManualTimeProvider _time = new(DateTimeOffset.FromUnixTimeMilliseconds(ChecksScenario.StartMs));
+    private readonly ChecksScenario _checks = new("");
+    private readonly ConfigStore _store;
+    private readonly PushReceiver _receiver;
+    private readonly ManualTimer _timer;
+    private PushMonitor _monitor;
+
+    public PushMonitorTests()
+    {
+        _store = new ConfigStore(ControlDatabase.CreateSqlite(Path.Combine(Folder.Path, "config.db")), _time);
+        _store.Refresh();
+        _receiver = new PushReceiver(_store, _timer = new ManualTimer(_time));
+        _monitor = new PushMonitor(_store, isLeader: true);
+        _monitor.Start(0, _checks.Now);
+        Load(Config);
+    }
+
+    private string Token => _store.Current.Find<PushRegistration>(PushEntries.Registrations, "shop")!.Token;
+
+    [Fact]
+    public void The_first_missed_run_is_an_outage_and_needs_no_agent()
+    {
+        Advance(660);
+        Assert.Empty(_checks.SetNodeState("a", AvailabilityUp).Engine.GetAssignments([])["id-a"].Tasks);
+        Assert.Equal((AvailabilityJoining, false), (_checks.State, _checks.Shop.IsUnassigned));
+        Advance(1);
+        Assert.Equal(AvailabilityDown, _checks.State);
+
+        Assert.Equal(PushOutcome.Accepted, Push(Token));
+        Advance(1);
+        Assert.Equal(AvailabilityUp, _checks.State);
+    }
+
+    [Fact]
+    public void The_URL_survives_an_edit_and_a_pause_and_the_pause_is_not_counted()
+    {
+        var token = Token;
+        Load("", "shop");
+        Assert.Equal(PushOutcome.Accepted, Push(token, PushSignal.Failure));
+        Advance(3600);
+        Load(Config.Replace("10m", "20m", StringComparison.Ordinal));
+        Advance(1200);
+        Assert.Equal((token, AvailabilityJoining), (Token, _checks.State));
+
+        Load("");
+        Assert.Equal(PushOutcome.UnknownToken, Push(token));
+    }
+
+    [Fact]
+    public async Task An_imported_token_works_until_it_is_replaced_and_only_operators_see_it()
+    {
+        const string Imported = "shop { push = on, every = 10m, token = KumaToken1 }";
+        Load(Imported);
+        var handler = new PushUrlHandler(_store, _time);
+        Assert.Equal("https://seed/api/push/KumaToken1", await GetUrlAsync(Role.Operator, replace: false));
+        Assert.Equal("", await GetUrlAsync(Role.Viewer, replace: true));
+        Assert.Equal(PushOutcome.Accepted, Push("KumaToken1"));
+
+        var url = await GetUrlAsync(Role.Operator, replace: true);
+        Load(Imported);
+        Assert.Equal((PushOutcome.UnknownToken, PushOutcome.Accepted), (Push("KumaToken1"), Push(url.Split('/')[^1])));
+
+        async Task<string> GetUrlAsync(Role role, bool replace) => ((PushUrl)await handler.HandleAsync(
+            new PushUrlQuery { Check = "shop", Replace = replace }, new Caller("ann", role, "token"), () => "https://seed/")).Url;
+    }
+
+    [Theory]
+    [InlineData(true, AvailabilityUp)]
+    [InlineData(false, AvailabilityDown)]
+    public void A_restart_excuses_a_missed_run_only_if_no_other_seed_was_running(bool isLeader, AvailabilityState expected)
+    {
+        Push(Token);
+        Advance(1);
+        var lastActiveMs = _checks.Now.WallMs;
+        _checks.Advance(3_600_000);
+        _time.Advance(TimeSpan.FromHours(1));
+        _monitor = new PushMonitor(_store, isLeader: null);
+        _monitor.Start(lastActiveMs, _checks.Now);
+        Load(Config);
+        _monitor.Apply(new LeaderElected("a", isLeader ? null : new Address("akka", "seed", "a", 1)));
+
+        Advance(600);
+        Assert.Equal(expected, _checks.State);
+        Advance(61);
+        Assert.Equal(AvailabilityDown, _checks.State);
+    }
+
+    [Fact]
+    public void A_burst_is_limited_and_its_last_accepted_push_counts()
+    {
+        var outcomes = Enumerable.Range(1, 25).Select(i => Push(Token, i < 20 ? PushSignal.Success : PushSignal.Failure)).ToList();
+        Advance(1);
+
+        Assert.Equal([.. Enumerable.Repeat(PushOutcome.Accepted, 20), .. Enumerable.Repeat(PushOutcome.RateLimited, 5)], outcomes);
+        Assert.Equal(AvailabilityDown, _checks.State);
+        Assert.Equal(PushOutcome.Accepted, Push(Token));
+    }
+
+    [Theory]
+    [InlineData("retries = 0", 1)]
+    [InlineData("", 2)]
+    [InlineData("retries = 3", 4)]
+    public void A_probed_check_is_down_after_its_retries_whether_or_not_it_is_inverted(string retries, int probes)
+    {
+        foreach (var isInverted in new[] { false, true })
+        {
+            var checks = new ChecksScenario($"shop {{ tcp = \"db:1\", invert = {(isInverted ? "on" : "off")}\n{retries} }}", "a", "b");
+            checks.Probe(_ => isInverted ? "refused" : null);
+            var states = Enumerable.Range(0, probes).Select(_ => checks.Probe(_ => isInverted ? null : "refused").State);
+
+            Assert.Equal([.. Enumerable.Repeat(AvailabilityUp, probes - 1), AvailabilityDown], states);
+        }
+    }
+
+    private PushOutcome Push(string token, PushSignal signal = PushSignal.Success) =>
+        _receiver.Accept(IPAddress.Loopback, token, signal, "", 0);
+
+    private void Load(string config, params string[] paused)
+    {
+        _checks.LoadChecks(config, paused);
+        _monitor.Configure(_checks.Engine.Services.Values, _checks.Engine.Services.Keys.ToHashSet(), paused);
+        Advance(0);
+    }
+
+    private void Advance(int seconds)
+    {
+        for (var second = Math.Min(seconds, 1); second <= seconds; second++)
+        {
+            _time.Advance(TimeSpan.FromSeconds(Math.Min(second, 1)));
+            _checks.Advance(Math.Min(second, 1) * 1000);
+            _timer.Fire();
+            _monitor.Tick(_checks.Now).ForEach(service => _checks.Engine.Refresh(service, _checks.Now));
+        }
+    }
+
+    private sealed class ManualTimer(TimeProvider clock) : TimeProvider, ITimer
+    {
+        private Action? _callback;
+        private bool _isScheduled;
+
+        public override DateTimeOffset GetUtcNow() => clock.GetUtcNow();
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            _callback = () => callback(state);
+            return this;
+        }
+
+        public bool Change(TimeSpan dueTime, TimeSpan period) => _isScheduled = true;
+
+        public void Fire()
+        {
+            if (Interlocked.Exchange(ref _isScheduled, false))
+            {
+                _callback!();
+            }
+        }
+
+        public void Dispose()
+        {
+        }
+
+        public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+    }
+}
