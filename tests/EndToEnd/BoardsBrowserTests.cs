@@ -64,7 +64,9 @@ public sealed class BoardsBrowserTests : WebUiTestBase
         await ClickAsync("#panels > :last-child .edit:nth-child(2)");
         await WaitForTextAsync("#panels > :nth-last-child(2)", "<i>Answer</i>");
 
-        await ClickAsync("#panels .plot");
+        await Page.EvaluateExpressionAsync("scrollTo(0, 0)");
+        await WaitForExpressionAsync("document.querySelector('#panels .plot').parentElement.querySelector('.legend output')");
+        await Page.ClickAsync("#panels .plot");
         await WaitForExpressionAsync("/node\\?name=.*at=.*#processes/.test(document.querySelector('.moment a')?.href)");
         await ClickButtonAsync("What changed");
         await WaitForTextAsync("dialog", "What changed");
