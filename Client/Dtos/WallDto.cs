@@ -16,9 +16,15 @@ internal sealed record WallDto(
         frame.StartMs,
         frame.StepMs,
         frame.RefreshMs,
-        BoardDto.From(new BoardFrame { Board = frame.Board, Panels = { panels } }).Panels.Select(panel => panel with
-        {
-            Data = panel.Data is { } data ? data with { Series = data.Series.Select(series => series with { Node = null }) } : null,
-        }),
+        BoardDto.From(new BoardFrame { Board = frame.Board, Panels = { panels } }).Panels
+            .Select(panel => panel with { Data = panel.Data is { } data ? Redact(data) : null }),
         omitted);
+
+    /// <summary>Errors and warnings can quote the query, and name series and nodes that the panel does not show.</summary>
+    private static PanelDataDto Redact(PanelDataDto data) => data with
+    {
+        Series = data.Series.Select(series => series with { Node = null }),
+        Error = data.Error is null ? null : "The query failed. Open the board for details.",
+        Warnings = data.Warnings.Count == 0 ? [] : ["The result may be incomplete or approximate. Open the board for details."],
+    };
 }

@@ -25,14 +25,20 @@ internal sealed class BoardEvaluator(Func<PromQLRequest, Task<PromQLResult>> sen
         Validate(board, query);
         var template = new QueryTemplate(query.ToMs - query.FromMs, range.StepMs);
         var frame = new BoardFrame { StartMs = range.StartMs, StepMs = range.StepMs, RefreshMs = refreshMs };
+        List<string> warnings = [];
         foreach (var variable in board.Variables)
         {
             var options = variable.Label.Length == 0
                 ? variable.Values
-                : await ListValuesAsync(variable.Label, template.Expand(variable.From), range.StartMs, query.Scope).ConfigureAwait(false);
+                : await ListValuesAsync(variable.Label, ExpandSelector(variable), range.StartMs, query.Scope).ConfigureAwait(false);
             List<string> selected = [.. query.Variables.LastOrDefault(v => v.Name == variable.Name)?.Selected ?? [.. variable.Default]];
             selected = variable.IsMultiple ? selected : [.. selected.Concat(options).Take(1)];
             template.Add(variable.WithOptions(options), selected);
+            if (variable.All == "listed" && selected.Count == 0 && options.Length == MaxOptions)
+            {
+                warnings.Add($"the result may be incomplete because ${variable.Name} includes only its first {MaxOptions:N0} values");
+            }
+
             frame.Variables.Add(
                 new BoardVariable { Name = variable.Name, Multiple = variable.IsMultiple, Options = { options }, Selected = { selected } });
         }
@@ -46,10 +52,23 @@ internal sealed class BoardEvaluator(Func<PromQLRequest, Task<PromQLResult>> sen
         batch.Results.SetResult(_runner.RunAsync(batch.Queries, query.Scope));
         foreach (var (index, load) in loads)
         {
-            frame.Panels[index].Data = await load.ConfigureAwait(false);
+            var data = await load.ConfigureAwait(false);
+            frame.Panels[index].Data = warnings.Count == 0 ? data : new PanelData(data) { Warnings = { warnings } };
         }
 
         return frame;
+
+        string ExpandSelector(VariableDefinition variable)
+        {
+            try
+            {
+                return template.Expand(variable.From);
+            }
+            catch (PromQLException e)
+            {
+                throw new UserError($"cannot list the values of the label {variable.Label}: {e.Message}", e);
+            }
+        }
     }
 
     /// <summary>Returns the values that a label has had since a time, in natural order.</summary>
@@ -138,7 +157,16 @@ internal sealed class BoardEvaluator(Func<PromQLRequest, Task<PromQLResult>> sen
     private Task<PanelData> EvaluatePanelAsync(
         PanelDefinition panel, QueryTemplate template, QueryRange range, QueryBatch batch, long refreshMs)
     {
-        var expressions = panel.Queries.Select(query => template.Expand(query.Expression)).ToList();
+        List<string> expressions;
+        try
+        {
+            expressions = [.. panel.Queries.Select(query => template.Expand(query.Expression))];
+        }
+        catch (PromQLException e)
+        {
+            return Task.FromResult(new PanelData { Error = e.Message });
+        }
+
         var lifetime = TimeSpan.FromMilliseconds(Math.Min(Math.Max(refreshMs, range.StepMs), 30_000));
         return _cache.GetAsync((panel, string.Join('\0', expressions), range, batch.Scope), lifetime, async () =>
         {

@@ -19,6 +19,15 @@ internal sealed class PanelQueryRunner(Func<PromQLRequest, Task<PromQLResult>> s
     /// <summary>How long a result is extended. Samples that arrive late for older steps appear after this time.</summary>
     private const long MaxAgeMs = 300_000;
 
+    /// <summary>Applies once a query selects more series than before, because a node that has returned may have sent a backlog.</summary>
+    private const long MaxAgeWithNewSeriesMs = 60_000;
+
+    /// <summary>The time for all queries of a request. It is less than the timeouts of the clients, which are at least 40 s.</summary>
+    private const long TimeoutMs = 35_000;
+
+    /// <summary>A request has fewer queries, so results below this fraction of its memory limit need not be counted.</summary>
+    private const int SmallResultDivisor = 1000;
+
     /// <summary>A live value that is computed from at least this many series is refreshed once per <see cref="SlowRefreshMs"/>.</summary>
     private const int MinSeriesForSlowRefresh = 200;
 
@@ -35,24 +44,31 @@ internal sealed class PanelQueryRunner(Func<PromQLRequest, Task<PromQLResult>> s
 
     /// <summary>The latest results, least recently used first.</summary>
     private readonly OrderedDictionary<Key, Entry> _entries = [];
+    private readonly SlowQueryTracker _slowQueries = new(time);
     private long _bytes;
     private ITimer? _idleTimer;
+
+    /// <summary>Gets the memory limit for the results of one request.</summary>
+    public long MaxRequestBytes { get; init; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 16;
 
     /// <summary>Returns one result for each query.</summary>
     public async Task<PromQLResult[]> RunAsync(IReadOnlyList<(string Expression, QueryRange Range)> queries, ResolvedScope? scope)
     {
         var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
         var requests = queries.Distinct().Select(query => new Request(query.Expression, query.Range, scope)).ToList();
-        requests.ForEach(request => Prepare(request, nowMs));
+        foreach (var request in requests)
+        {
+            request.Result = _slowQueries.GetErrorAndRetry(request.Key, () => RetryAsync(new(request.Expression, request.Range, scope)));
+            if (request.Result is null)
+            {
+                Prepare(request, nowMs);
+            }
+        }
+
+        var usage = new Usage(time.GetTimestamp());
         for (var pending = requests.FindAll(request => request.Result is null); pending.Count > 0;)
         {
-            var results = await SendAsync([.. pending.Select(request => request.CreateMessage())], scope).ConfigureAwait(false);
-            foreach (var (request, result) in pending.Zip(results))
-            {
-                request.Result = request.Previous is { } old && result.Error is null ? Extend(old, result, request.Range) : result;
-                request.Previous = request.Result is null ? null : request.Previous;
-            }
-
+            await SendAsync(pending, scope, usage).ConfigureAwait(false);
             pending.RemoveAll(request => request.Result is not null);
         }
 
@@ -60,10 +76,12 @@ internal sealed class PanelQueryRunner(Func<PromQLRequest, Task<PromQLResult>> s
         return [.. queries.Select(query => requests.Find(request => (request.Expression, request.Range) == query)!.Result!)];
     }
 
+    private static PromQLResult CreateError(string type, string text) => new() { Error = new PromQLError { Type = type, Text = text } };
+
     /// <summary>Returns null if the step that both results contain differs, which means that older steps may have changed too.</summary>
     private static PromQLResult? Extend(Entry previous, PromQLResult recent, QueryRange range)
     {
-        var result = new PromQLResult { Type = recent.Type, Warnings = { recent.Warnings } };
+        var result = new PromQLResult { Type = recent.Type, SelectedSeries = recent.SelectedSeries, Warnings = { recent.Warnings } };
         var oldSeries = previous.Result.Series.ToDictionary(series => series.Labels);
         var times = ByteString.Empty;
         return recent.Series.All(series => TryAdd(series.Labels, oldSeries.Remove(series.Labels, out var old) ? old : NoSeries, series))
@@ -106,20 +124,65 @@ internal sealed class PanelQueryRunner(Func<PromQLRequest, Task<PromQLResult>> s
         UnsafeByteOperations.UnsafeWrap((byte[])[.. first, .. second]);
 
     /// <summary>Queries that the batch does not answer are sent individually, so that each gets its own error or warning.</summary>
-    private async Task<PromQLResult[]> SendAsync(PromQLRequest[] requests, ResolvedScope? scope)
+    private async Task SendAsync(List<Request> requests, ResolvedScope? scope, Usage usage)
     {
-        var batch = requests.Length > 1
-            ? await send(new PromQLRequest { Operation = PromQLOperation.Batch, Batch = { requests }, Scope = scope }).ConfigureAwait(false)
+        var batch = requests.Count > 1
+            ? await SendInTimeAsync(new() { Operation = PromQLOperation.Batch, Batch = { requests.Select(r => r.CreateMessage()) } })
+                .ConfigureAwait(false)
             : new PromQLResult();
-        var results = new PromQLResult[requests.Length];
-        batch.Batch.CopyTo(results, 0);
-        await Parallel.ForAsync(
-            batch.Batch.Count,
-            requests.Length,
+        foreach (var (request, result) in requests.Zip(batch.Batch))
+        {
+            Complete(request, result, usage);
+        }
+
+        await Parallel.ForEachAsync(
+            requests.Skip(batch.Batch.Count),
             new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentQueries },
-            async (i, _) => results[i] = await send(new PromQLRequest(requests[i]) { Scope = scope }).ConfigureAwait(false))
+            async (request, _) => Complete(request, await SendInTimeAsync(request.CreateMessage()).ConfigureAwait(false), usage))
             .ConfigureAwait(false);
-        return results;
+
+        Task<PromQLResult> SendInTimeAsync(PromQLRequest message)
+        {
+            message.Scope = scope;
+            message.TimeoutMs = TimeoutMs - (long)time.GetElapsedTime(usage.StartTimestamp).TotalMilliseconds;
+            return message.TimeoutMs > 0
+                ? send(message)
+                : Task.FromResult(CreateError(PromQLResults.Unavailable, "other panels took too long; the next refresh tries again"));
+        }
+    }
+
+    /// <summary>Leaves the request without a result if its whole range must be evaluated again.</summary>
+    private void Complete(Request request, PromQLResult response, Usage usage)
+    {
+        if (response.Error?.Type == PromQLResults.Timeout)
+        {
+            _slowQueries.Add(request.Key, response);
+        }
+
+        var result = request.Previous is { } old && response.Error is null ? Extend(old, response, request.Range) : response;
+        request.Previous = result is null ? null : request.Previous;
+
+        // A panel has a value for each step, even if the series has gaps.
+        var (startMs, endMs, stepMs) = request.Range;
+        var bytes = (result?.Series.Count ?? 0) * (OverheadBytes + (sizeof(double) * (stepMs == 0 ? 1 : (endMs - startMs) / stepMs)));
+        lock (usage)
+        {
+            bytes = bytes > MaxRequestBytes / SmallResultDivisor ? bytes : 0;
+            var fits = usage.Bytes + bytes <= MaxRequestBytes;
+            usage.Bytes += fits ? bytes : 0;
+            request.Result = fits ? result : CreateError(
+                PromQLResults.Execution,
+                $"the results of the visible panels exceed {MaxRequestBytes >> 20} MiB; select fewer nodes, or aggregate the series");
+        }
+    }
+
+    private async Task<PromQLResult> RetryAsync(Request request)
+    {
+        var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
+        var result = await send(new PromQLRequest(request.CreateMessage()) { Scope = request.Scope }).ConfigureAwait(false);
+        request.Result = result;
+        Store(request, nowMs);
+        return result;
     }
 
     private void Prepare(Request request, long nowMs)
@@ -137,7 +200,8 @@ internal sealed class PanelQueryRunner(Func<PromQLRequest, Task<PromQLResult>> s
                 var isCurrent = nowMs - endMs < SlowRefreshMs && entry.EndMs / SlowRefreshMs == endMs / SlowRefreshMs;
                 request.Result = isCurrent ? entry.Result : null;
             }
-            else if (entry.SettledMs >= startMs && entry.UsedMs - entry.EvaluatedMs is >= 0 and < MaxAgeMs)
+            else if (entry.SettledMs >= startMs && nowMs >= entry.EvaluatedMs
+                && nowMs - entry.EvaluatedMs < (entry.HasNewSeries ? MaxAgeWithNewSeriesMs : MaxAgeMs))
             {
                 request.Previous = entry;
             }
@@ -157,6 +221,8 @@ internal sealed class PanelQueryRunner(Func<PromQLRequest, Task<PromQLResult>> s
         var times = result.Series.Select(series => series.TimesMs).Distinct<ByteString>(ReferenceEqualityComparer.Instance);
         var bytes = OverheadBytes + (2L * request.Expression.Length) + times.Sum(array => (long)array.Length)
             + result.Series.Sum(series => series.Values.Length + OverheadBytes);
+        var hasNewSeries = request.Previous is { } old && (old.HasNewSeries || result.SelectedSeries > old.Result.SelectedSeries);
+        var evaluatedMs = request.Previous?.EvaluatedMs ?? nowMs;
         var settledMs = stepMs == 0 ? endMs : Math.Min(endMs, (nowMs - SettleMs) / stepMs * stepMs);
         lock (_entries)
         {
@@ -167,7 +233,7 @@ internal sealed class PanelQueryRunner(Func<PromQLRequest, Task<PromQLResult>> s
             }
 
             _bytes += bytes - (_entries.Remove(request.Key, out var replaced) ? replaced.Bytes : 0);
-            _entries.Add(request.Key, new Entry(result, endMs, settledMs, request.Previous?.EvaluatedMs ?? nowMs, nowMs, bytes));
+            _entries.Add(request.Key, new Entry(result, endMs, settledMs, evaluatedMs, nowMs, bytes, hasNewSeries));
             RemoveOldest(entry => _bytes > MaxBytes || nowMs - entry.UsedMs > MaxIdleTime.TotalMilliseconds);
             _idleTimer ??= time.CreateTimer(_ => RemoveOldest(_ => true), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
             _idleTimer.Change(MaxIdleTime, Timeout.InfiniteTimeSpan);
@@ -190,7 +256,14 @@ internal sealed class PanelQueryRunner(Func<PromQLRequest, Task<PromQLResult>> s
 
     /// <param name="SettledMs">The last step that is not expected to change.</param>
     /// <param name="EvaluatedMs">The time at which the whole range was last evaluated.</param>
-    private sealed record Entry(PromQLResult Result, long EndMs, long SettledMs, long EvaluatedMs, long UsedMs, long Bytes);
+    private sealed record Entry(
+        PromQLResult Result, long EndMs, long SettledMs, long EvaluatedMs, long UsedMs, long Bytes, bool HasNewSeries);
+
+    /// <summary>The time and memory that the queries of one request have used.</summary>
+    private sealed record Usage(long StartTimestamp)
+    {
+        public long Bytes { get; set; }
+    }
 
     private sealed record Request(string Expression, QueryRange Range, ResolvedScope? Scope)
     {

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using ClusterMonitor.Seed.PromQL;
 
 namespace ClusterMonitor.Seed.Boards;
 
@@ -8,7 +9,11 @@ internal sealed partial class QueryTemplate
     /// <summary>Covers at least one poll of an application or scrape of an endpoint.</summary>
     private const long MinRateIntervalMs = 15_000;
 
+    /// <summary>The number of characters that variables can insert into all queries of a request.</summary>
+    private const int MaxInsertedLength = 16 * PromQLLimits.MaxLength;
+
     private readonly Dictionary<string, (string Query, string Text)> _values = new(StringComparer.Ordinal);
+    private long _insertedLength;
 
     public QueryTemplate(long rangeMs, long stepMs)
     {
@@ -49,9 +54,33 @@ internal sealed partial class QueryTemplate
         _values[variable.Name] = (quoted, selected.Count == 0 ? "all" : string.Join(", ", selected));
     }
 
-    public string Expand(string query) => Reference().Replace(query, match => Find(match)?.Query ?? match.Value);
+    /// <exception cref="PromQLException">The values are too long for this query, or for all queries together.</exception>
+    public string Expand(string query)
+    {
+        var length = Reference().Matches(query).Sum(match => (long)(Find(match)?.Query.Length ?? 0));
+        if (length > PromQLLimits.MaxLength || _insertedLength + length > MaxInsertedLength)
+        {
+            throw new PromQLException(
+                QueryErrorKind.BadData,
+                $"the values of the variables exceed {PromQLLimits.MaxLength >> 10} KiB in one query or {MaxInsertedLength >> 20} MiB "
+                    + "in all queries; select fewer values, or set all = any");
+        }
 
-    public string ExpandText(string text) => Reference().Replace(text, match => Find(match)?.Text ?? match.Value);
+        _insertedLength += length;
+        return Reference().Replace(query, match => Find(match)?.Query ?? match.Value);
+    }
+
+    /// <summary>Truncates each value, and omits the remaining ones once the text is too long to be shown.</summary>
+    public string ExpandText(string text)
+    {
+        var length = 0;
+        return Reference().Replace(text, match =>
+        {
+            var value = length < FreeTextTruncator.MaxLength ? FreeTextTruncator.Truncate(Find(match)?.Text ?? match.Value) : "";
+            length += value.Length;
+            return value;
+        });
+    }
 
     public IEnumerable<string> FindUnknownNames(string query) =>
         Reference().Matches(query).Where(match => Find(match) is null).Select(match => match.Value);

@@ -57,6 +57,21 @@ public sealed class WallLinkTests : DataFolderTestBase
     });
 
     [Fact]
+    public Task Errors_and_warnings_do_not_reveal_labels_or_queries() => RunAsync(async () =>
+    {
+        const string Series = "label_replace(vector(1), 'a', 'private', '', '') or label_replace(vector(1), 'a', 'private2', '', '')";
+        await SendAsync(_operator, "PUT", "api/v1/config/boards/shop", $$"""
+            {"panels": [{"query": "vector(1) + on () ({{Series}})"}, {"query": "quantile(7777.5, vector(1))"}]}
+            """);
+        var secret = await CreateAsync(_operator, "lobby", """{"board": "shop"}""");
+
+        Assert.Matches(@"private.*7777\.5", (await SendAsync(_operator, "GET", "api/v1/boards/shop?panel=0&panel=1")).Body);
+        var wall = (await SendAsync(secret, "GET", "wall/data")).Body;
+        Assert.Matches("query failed.*may be incomplete", wall);
+        Assert.DoesNotMatch(@"private|7777\.5", wall);
+    });
+
+    [Fact]
     public Task A_link_keeps_the_scope_of_its_creator() => RunAsync(async () =>
     {
         var scoped = TestAccounts.CreateToken(Folder, Role.Operator, new(["web-*"], []), name: "bob");

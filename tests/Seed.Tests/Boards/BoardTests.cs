@@ -85,6 +85,38 @@ public sealed class BoardTests
         Assert.Equal(["critical", "warning", ""], frame.Panels[1].Data.Series.Take(3).Select(series => series.Level));
     }
 
+    [Theory]
+    [InlineData(1000, 1)]
+    [InlineData(15, 29)]
+    public async Task Long_values_fail_only_the_panel_that_repeats_them_too_often(int references, int queries)
+    {
+        var repeated = string.Concat(Enumerable.Repeat("$a", references));
+        var list = string.Join(',', Enumerable.Repeat($$"""{ query = "one{a='{{repeated}}'}" }""", queries));
+        var board = Read($$"""
+            variables.a.values = [x]
+            panels = [{ title = "{{repeated}}", queries = [{{list}}] }, { query = one }]
+            """);
+        var query = CreateQuery(board, scope: null);
+        query.Variables.Add(new BoardVariable { Name = "a", Selected = { new string('x', 25_000) } });
+
+        var panels = (await _evaluator.EvaluateAsync(board, query)).Panels;
+
+        Assert.StartsWith("the values of the variables exceed", panels[0].Data.Error, StringComparison.Ordinal);
+        Assert.InRange(panels[0].Title.Length, 1, 1000);
+        Assert.Single(panels[1].Data.Series);
+    }
+
+    [Theory]
+    [InlineData("any", 0)]
+    [InlineData("listed", 1)]
+    public async Task A_panel_warns_if_all_values_are_only_the_first_options(string all, int expectedWarnings)
+    {
+        var frame = await EvaluateAsync(
+            $$"""variables.n { label = many, multiple = on, all = {{all}} }, panels = [{ query = "one{many=~'$n'}" }]""");
+
+        Assert.Equal(expectedWarnings, frame.Panels[0].Data.Warnings.Count);
+    }
+
     [Fact]
     public async Task A_table_joins_its_queries_by_their_labels()
     {
@@ -142,7 +174,8 @@ public sealed class BoardTests
             _requests.Add(request);
         }
 
-        return request.Operation == PromQLOperation.LabelValues ? new PromQLResult { Strings = { "web-10", "web-2" } }
+        return request.Label == "many" ? new PromQLResult { Strings = { Enumerable.Range(0, (int)request.Limit).Select(i => $"v{i}") } }
+            : request.Operation == PromQLOperation.LabelValues ? new PromQLResult { Strings = { "web-10", "web-2" } }
             : request.Expression == "failing" ? new PromQLResult { Error = new PromQLError { Text = "too many samples" } }
             : new PromQLResult { Series = { Enumerable.Range(1, request.Expression == "twelve" ? 12 : 1).Select(CreateSeries) } };
 

@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using ClusterMonitor.Client.Dtos;
 using ClusterMonitor.Seed.Boards;
 using ClusterMonitor.Seed.PromQL;
+using static ClusterMonitor.Seed.Tests.Nodes.NodeRegistryHarness;
 
 namespace ClusterMonitor.Seed.Tests.Boards;
 
@@ -49,7 +50,7 @@ public sealed class PanelQueryRunnerTests
             AssertIsCurrent((await RefreshAsync(random.Next(90_000), "a"))[0]);
         }
 
-        Assert.InRange(_sent.Count(request => request.EndMs - request.StartMs == HourMs), 2, 60);
+        Assert.InRange(_sent.Count(request => request.EndMs - request.StartMs == HourMs), 2, 100);
     }
 
     [Fact]
@@ -74,6 +75,80 @@ public sealed class PanelQueryRunnerTests
         }
 
         AssertIsCurrent(results[0]);
+    }
+
+    [Fact]
+    public async Task A_board_that_is_opened_again_does_not_keep_an_older_gap()
+    {
+        _hasValue = (_, timeMs) => timeMs != StartMs - 600_000;
+        await RefreshAsync(0, "a");
+        _hasValue = (_, _) => true;
+
+        AssertIsCurrent((await RefreshAsync(360_000, "a"))[0]);
+    }
+
+    [Fact]
+    public async Task A_backlog_that_ends_before_the_newest_steps_appears_once_the_node_reports_again()
+    {
+        _hasValue = (node, timeMs) => node != 1 || timeMs < StartMs - 600_000;
+        await RefreshAsync(0, "a");
+        await RefreshAsync(60_000, "a");
+        await RefreshAsync(StepMs, "a");
+        var returnedMs = NowMs;
+        _hasValue = (node, timeMs) => node != 1 || timeMs < StartMs - 300_000 || timeMs > returnedMs;
+        await RefreshAsync(StepMs, "a");
+
+        AssertIsCurrent((await RefreshAsync(StepMs, "a"))[0]);
+    }
+
+    [Fact]
+    public async Task A_query_that_timed_out_does_not_delay_later_refreshes_and_recovers_in_the_background()
+    {
+        var timedOut = new PromQLResult { Error = new PromQLError { Type = PromQLResults.Timeout, Text = "timed out" } };
+        var slow = Task.FromResult(timedOut);
+        var runner = new PanelQueryRunner(
+            request => request.Expression == "slow" ? slow : Task.FromResult(request.Batch.Count > 0 ? new() : Answer(request)), _time);
+        await RunAsync();
+        var retry = new TaskCompletionSource<PromQLResult>();
+        slow = retry.Task;
+
+        var results = await RunAsync().WaitAsync(TimeSpan.FromMinutes(1));
+        Assert.Equal("timed out", results[0].Error.Text);
+        AssertIsCurrent(results[1]);
+
+        retry.SetResult(new PromQLResult());
+        await WaitUntilAsync(async () => (await RunAsync())[0].Error is null);
+
+        Task<PromQLResult[]> RunAsync() => runner.RunAsync([("slow", LastHour), ("a", LastHour)], scope: null);
+    }
+
+    [Fact]
+    public async Task All_queries_of_a_request_share_one_timeout()
+    {
+        var runner = new PanelQueryRunner(
+            request =>
+            {
+                _sent.Enqueue(request);
+                _time.Advance(TimeSpan.FromSeconds(20));
+                return Task.FromResult(new PromQLResult());
+            },
+            _time);
+
+        var results = await runner.RunAsync([.. Enumerable.Range(0, 9).Select(i => ($"q{i}", LastHour))], scope: null);
+
+        Assert.Equal([35_000L, 15_000L], _sent.Select(request => request.TimeoutMs).Distinct());
+        Assert.StartsWith("other panels took too long", results[^1].Error.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Results_beyond_the_memory_limit_of_a_request_become_errors()
+    {
+        var runner = new PanelQueryRunner(request => Task.FromResult(Answer(request)), _time) { MaxRequestBytes = 30_000 };
+
+        var results = await runner.RunAsync(
+            [("a", LastHour), ("b", LastHour), ("c", LastHour), ("a", QueryRange.At(NowMs))], scope: null);
+
+        Assert.Equal([false, false, true, false], results.Select(result => result.Error is not null));
     }
 
     [Fact]
@@ -126,8 +201,10 @@ public sealed class PanelQueryRunnerTests
             new() { Batch = { request.Batch.TakeWhile(r => r.Expression != "failing").Select(Answer) } },
         { Expression: "large" } => new() { SelectedSeries = 1000 },
         { Expression: "failing" } => new() { Error = new PromQLError { Text = "too many samples" } },
-        _ => new() { Series = { Enumerable.Range(0, 6).Select(node => CreateSeries(node, request)).Where(s => !s.Values.IsEmpty) } },
+        _ => CreateResult([.. Enumerable.Range(0, 6).Select(node => CreateSeries(node, request)).Where(s => !s.Values.IsEmpty)]),
     };
+
+    private static PromQLResult CreateResult(List<PromQLSeries> series) => new() { Series = { series }, SelectedSeries = series.Count };
 
     private PromQLSeries CreateSeries(int node, PromQLRequest request)
     {
