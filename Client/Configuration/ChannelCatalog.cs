@@ -48,7 +48,10 @@ internal static class ChannelCatalog
             "Webhook (JSON, Slack, Mattermost)",
             Secret("url", "Webhook URL"),
             Choice("format", "Payload format", ("json", "JSON"), ("slack", "Slack"), ("mattermost", "Mattermost")),
-            Advanced("body", "Body template", "replaces the JSON payload, such as {\"text\": \"{{message}}\"}") with { IsSecret = true },
+            Advanced("body", "Body template", "replaces the JSON payload, such as {\"text\": \"{{message}}\"}") with
+            {
+                Type = FieldType.Multiline, IsSecret = true,
+            },
             Advanced("content-type", "Content type of the template") with { Default = "application/json" },
             Advanced("headers", "Request headers", "such as X-Api-Key=TOKEN") with { Type = FieldType.Map, IsSecret = true },
             Authorization,

@@ -28,7 +28,9 @@ internal sealed record ImportedEntryDto(
 
 /// <param name="Name">The name of the entry, for a format that has one entry per file.</param>
 /// <param name="DryRun">Whether to return the report without changing anything.</param>
-internal sealed record ImportRequest(IReadOnlyList<ImportFileDto>? Files, string? Name = null, bool? DryRun = null)
+/// <param name="AppriseUrl">The Apprise API server for notification services that have no built-in receiver.</param>
+internal sealed record ImportRequest(
+    IReadOnlyList<ImportFileDto>? Files, string? Name = null, bool? DryRun = null, string? AppriseUrl = null)
 {
     /// <summary>Keeps the request below the maximum message size.</summary>
     public const int MaxTotalBytes = 2 << 20;

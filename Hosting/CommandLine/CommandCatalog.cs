@@ -53,7 +53,7 @@ internal static class CommandCatalog
         new(Access, "cert", "List and revoke certificates"),
         new(Access, "audit", "Show the audit log"),
         new(Administration, "config", "Read and change stored configuration entries"),
-        new(Administration, "import", "Import alert rules from Prometheus"),
+        new(Administration, "import", "Import checks, rules and dashboards from other products"),
         new(Administration, "output", "List and test metric outputs"),
         new(Administration, "backup", "Back up the seed to a file", SeedPackage),
         new(Administration, "restore", "Restore the seed from a backup", SeedPackage),

@@ -7,10 +7,17 @@ using ClusterMonitor.Seed.Storage;
 namespace ClusterMonitor.Seed.Configuration;
 
 /// <param name="GetBody">Returns the body, given the existing entry. Throws <see cref="ConfigError"/> to skip the entry.</param>
-internal sealed record BatchEntry(string Name, Func<ConfigItem?, HoconObject> GetBody);
+internal sealed record BatchEntry(string Name, Func<ConfigItem?, HoconObject> GetBody)
+{
+    /// <summary>Gets the callback that receives the outcome before the next entry is prepared. A retried transaction repeats it.</summary>
+    public Action<BatchOutcome>? OnPrepared { get; init; }
+}
 
 /// <param name="Change"><c>created</c>, <c>updated</c> or <c>unchanged</c>, or an empty string if the entry was skipped.</param>
-internal sealed record BatchOutcome(string Change, string? Error = null);
+internal sealed record BatchOutcome(string Change, string? Error = null)
+{
+    public ImmutableArray<string> Warnings { get; init; } = [];
+}
 
 /// <summary>
 /// Reads and changes the entries of all kinds. Methods block the calling thread and throw <see cref="ConfigError"/> if a request is
@@ -92,24 +99,51 @@ internal sealed partial class ConfigService(IEnumerable<IConfigKind> kinds, Conf
         });
     }
 
-    /// <summary>Stores all valid entries in one transaction. They must have distinct names and must not refer to each other.</summary>
     public (List<BatchOutcome> Outcomes, List<string> Warnings) PutAll(
-        string kindName, IReadOnlyList<BatchEntry> entries, bool isDryRun, string who, Caller caller)
+        string kindName, IReadOnlyList<BatchEntry> entries, bool isDryRun, string who, Caller caller) =>
+        PutAll([.. entries.Select(entry => (kindName, entry))], isDryRun, who, caller);
+
+    /// <summary>
+    /// Stores all valid entries in one transaction. The entries of a kind must be adjacent and have distinct names, and can refer only to
+    /// entries of the preceding kinds. An entry is skipped if the caller may not write its kind.
+    /// </summary>
+    public (List<BatchOutcome> Outcomes, List<string> Warnings) PutAll(
+        IReadOnlyList<(string Kind, BatchEntry Entry)> entries, bool isDryRun, string who, Caller caller)
     {
-        var kind = GetKind(kindName);
         List<BatchOutcome> outcomes = [];
-        var result = Change(kind, "", isDryRun, GetAuthor(who, caller), (_, snapshot) =>
+        if (entries.Count == 0)
         {
-            List<ConfigChange> changes = [];
-            outcomes = [.. entries.Select(entry => PrepareEntry(entry, snapshot, changes))];
-            var prepared = new PreparedChange([.. changes]);
-            EnsureCapacity(kind, prepared, snapshot);
-            return prepared;
+            return (outcomes, []);
+        }
+
+        var result = Change(GetKind(entries[0].Kind), "", isDryRun, GetAuthor(who, caller), (_, snapshot) =>
+        {
+            List<ConfigChange> allChanges = [];
+            outcomes.Clear();
+            foreach (var group in entries.GroupBy(item => GetKind(item.Kind), item => item.Entry))
+            {
+                List<ConfigChange> changes = [];
+                foreach (var entry in group)
+                {
+                    outcomes.Add(PrepareEntry(group.Key, entry, snapshot, changes));
+                    entry.OnPrepared?.Invoke(outcomes[^1]);
+                }
+
+                snapshot = EnsureCapacity(group.Key, new PreparedChange([.. changes]), snapshot);
+                allChanges.AddRange(changes);
+            }
+
+            return new PreparedChange([.. allChanges]);
         });
         return (outcomes, [.. result.Warnings]);
 
-        BatchOutcome PrepareEntry(BatchEntry entry, ConfigSnapshot snapshot, List<ConfigChange> changes)
+        BatchOutcome PrepareEntry(IConfigKind kind, BatchEntry entry, ConfigSnapshot snapshot, List<ConfigChange> changes)
         {
+            if (!caller.Has(kind.WritePermission))
+            {
+                return new BatchOutcome("", $"your role cannot change {kind.Name}; ask an admin to repeat the import");
+            }
+
             try
             {
                 var current = Find(kind, entry.Name, snapshot);
@@ -117,7 +151,10 @@ internal sealed partial class ConfigService(IEnumerable<IConfigKind> kinds, Conf
                 var prepared = PrepareBody(kind, entry.Name, entry.GetBody(current), snapshot, caller);
                 var isUnchanged = prepared.Changes.All(change => snapshot.Find(change.Kind, change.Name)?.Body == change.Body);
                 changes.AddRange(isUnchanged ? [] : prepared.Changes);
-                return new BatchOutcome(isUnchanged ? "unchanged" : current is null ? "created" : "updated");
+                return new BatchOutcome(isUnchanged ? "unchanged" : current is null ? "created" : "updated")
+                {
+                    Warnings = prepared.Warnings,
+                };
             }
             catch (ConfigError e)
             {
@@ -306,10 +343,12 @@ internal sealed partial class ConfigService(IEnumerable<IConfigKind> kinds, Conf
         }
     }
 
-    private static void EnsureCapacity(IConfigKind kind, PreparedChange prepared, ConfigSnapshot snapshot)
+    /// <returns>The snapshot after the change.</returns>
+    private static ConfigSnapshot EnsureCapacity(IConfigKind kind, PreparedChange prepared, ConfigSnapshot snapshot)
     {
         var before = snapshot.GetAll(kind.Name);
-        var after = Apply(prepared, snapshot, "", 0).GetAll(kind.Name);
+        var updated = Apply(prepared, snapshot, "", 0);
+        var after = updated.GetAll(kind.Name);
         if (after.Count > Math.Max(before.Count, MaxEntriesPerKind))
         {
             throw new ConfigError(QueryRefusal.Conflict, $"too many {kind.Name} (max {MaxEntriesPerKind}); delete unused entries first");
@@ -320,6 +359,8 @@ internal sealed partial class ConfigService(IEnumerable<IConfigKind> kinds, Conf
             throw new ConfigError(
                 QueryRefusal.Conflict, $"the stored {kind.Name} would exceed {MaxBytesPerKind >> 20} MiB; delete unused entries first");
         }
+
+        return updated;
 
         static long GetSize(ImmutableSortedDictionary<string, ConfigEntry> entries) =>
             entries.Values.Sum(entry => (long)Encoding.UTF8.GetByteCount(entry.Body!));

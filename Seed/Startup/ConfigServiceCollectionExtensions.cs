@@ -69,7 +69,7 @@ internal static class ConfigServiceCollectionExtensions
                 options.Time))
             .AddRequestHandler<BoardQuery>(
                 (provider, request, _) => provider.GetRequiredService<BoardRequestHandler>().HandleAsync(request))
-            .AddSingleton<ImportHandler>()
+            .AddSingleton(provider => ActivatorUtilities.CreateInstance<ImportHandler>(provider, options.Time))
             .AddRequestHandler<ImportConfig>(
                 (provider, request, caller) => provider.GetRequiredService<ImportHandler>().ImportAsync(request, caller))
             .AddRequestHandler<KeepRule>((provider, request, caller) => provider.GetRequiredService<RuleRequestHandler>()

@@ -5,12 +5,14 @@ using ClusterMonitor.Seed.Configuration.Store;
 namespace ClusterMonitor.Seed.Configuration.Import;
 
 /// <summary>Converts the files of another product, stores the entries as one change, and reports on each of them.</summary>
-internal sealed class ImportHandler(ConfigService service, RuleRequestHandler rules, BoardRequestHandler boards)
+internal sealed class ImportHandler(ConfigService service, RuleRequestHandler rules, BoardRequestHandler boards, TimeProvider time)
 {
     public Task<IMessage> ImportAsync(ImportConfig request, Caller caller) => request.Format switch
     {
         "prometheus-rules" => ImportRulesAsync(request, caller),
         "grafana" => ImportBoardsAsync(request, caller),
+        "uptime-kuma" => Task.FromResult<IMessage>(KumaConverter.Convert(request, time.GetUtcNow()).Apply(service, caller)),
+        "gatus" => Task.FromResult<IMessage>(GatusConverter.Convert(request).Apply(service, caller)),
         _ => throw new UserError($"unknown format \"{FreeTextTruncator.Truncate(request.Format)}\"; upgrade the seed"),
     };
 

@@ -10,6 +10,8 @@ namespace ClusterMonitor.Seed.Configuration.Kinds;
 /// </summary>
 internal sealed class RoutesKind(ConfigFileCache<RulesDocument> file, ChannelDependencies channels) : IConfigKind
 {
+    public const string UnreachablePrefix = "this route is never reached";
+
     private readonly Lock _lock = new();
     private readonly ParsedEntryCache<StoredRoute> _stored = new(RulesDocument.RoutesKey, StoredRuleReader.ReadRouteOrder);
     private readonly ParsedEntryCache<StoredReceiver> _receivers =
@@ -156,7 +158,7 @@ internal sealed class RoutesKind(ConfigFileCache<RulesDocument> file, ChannelDep
         }
         else if (preceding.FirstOrDefault(route => MatchesAllAlerts(route.Block) && !Continues(route.Block)) is { Name: { } earlier })
         {
-            yield return $"this route is never reached because the earlier route {earlier} matches all alerts; "
+            yield return $"{UnreachablePrefix} because the earlier route {earlier} matches all alerts; "
                 + "change the order, or set `continue = true` on that route";
         }
         else if (!routes.Exists(route => MatchesAllAlerts(route.Block)))

@@ -12,7 +12,7 @@ internal static class ImportEndpoints
     public static void Map(ApiRoutes routes) => routes.Post<ImportRequest, ImportReportDto>(
         Permission.Configure,
         "/import/{format}",
-        "Import files in the format grafana or prometheus-rules, and report on each entry",
+        "Import files in the format gatus, grafana, prometheus-rules or uptime-kuma, and report on each entry",
         ImportAsync).WithMetadata(new BodySizeLimit());
 
     private static async Task<ImportReportDto> ImportAsync(ApiRequest request, ImportRequest body)
@@ -21,6 +21,7 @@ internal static class ImportEndpoints
         {
             Format = request.Name,
             Name = body.Name ?? "",
+            AppriseUrl = body.AppriseUrl ?? "",
             DryRun = body.DryRun ?? false,
             Files =
             {

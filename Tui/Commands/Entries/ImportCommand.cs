@@ -26,6 +26,26 @@ internal static class ImportCommand
             Files = { ReadFiles([run.Arguments.GetRequiredValue(file)]) },
             Name = run.Arguments.GetValue(name) ?? "",
         });
+
+        AddCheckImport(group, "uptime-kuma", "Uptime Kuma", "kuma.db, or a JSON export of version 1", KumaFileReader.Read);
+        AddCheckImport(group, "gatus", "Gatus", "Config file in YAML format", path => ReadFiles([path])[0]);
+    }
+
+    private static void AddCheckImport(ProgramCommand group, string format, string product, string fileHelp, Func<string, ImportFile> read)
+    {
+        var file = new Argument<string>("FILE") { Description = fileHelp };
+        var apprise = new Option<string>("--apprise-url")
+        {
+            HelpName = "URL",
+            Description = "Apprise API server for notification services that have no built-in receiver",
+        }.WithValidator(text => HostNames.TryParseUrl(text, out _) ? null : "must be a URL such as http://apprise.example:8000");
+        var command = group.AddCommand(format, $"Import checks, notifications and maintenance from {product}");
+        command.Add(file, apprise);
+        Configure(command, "entry", run => new ImportConfig
+        {
+            Files = { read(run.Arguments.GetRequiredValue(file)) },
+            AppriseUrl = run.Arguments.GetValue(apprise) ?? "",
+        });
     }
 
     private static void Configure(ProgramCommand command, string noun, Func<CommandInvocation, ImportConfig> readInput)
@@ -79,8 +99,8 @@ internal static class ImportCommand
             run.Context.WriteError($"warning: {warning}");
         }
 
-        // A dashboard is a single entry, so the command has failed if that entry is skipped.
-        var exitCode = report.Entries is [{ Kind: BoardFormat.Kind, Status: ImportStatus.Unsupported }]
+        var isCheckImport = request.Format is "uptime-kuma" or "gatus";
+        var exitCode = request.Format != "prometheus-rules" && entries.Count > 0 && Count(ImportStatus.Unsupported) == entries.Count
             ? ExitCodes.Failure
             : ExitCodes.Success;
         if (asJson)
@@ -91,15 +111,20 @@ internal static class ImportCommand
 
         foreach (var entry in entries)
         {
-            await run.PrintAsync($"{entry.Status.Replace('-', ' '),-12} {entry.Name}").ConfigureAwait(false);
+            await run.PrintAsync(isCheckImport
+                ? $"{entry.Change,-12} {entry.Kind}/{entry.Name}"
+                : $"{entry.Status.Replace('-', ' '),-12} {entry.Name}").ConfigureAwait(false);
             foreach (var detail in GetDetails(entry))
             {
                 await run.PrintAsync($"{"",-14} {detail}").ConfigureAwait(false);
             }
         }
 
+        var differing = entries.Count(entry => entry.Notes.Count > 0);
         await run.PrintAsync(
-            $"{Count(ImportStatus.Working)} working, {Count(ImportStatus.NoData)} lacking data, "
+            (isCheckImport
+                ? $"{Count(ImportStatus.Working) - differing} equivalent, {differing} with differences, "
+                : $"{Count(ImportStatus.Working)} working, {Count(ImportStatus.NoData)} lacking data, ")
                 + $"{Count(ImportStatus.Unsupported)} unsupported. "
                 + $"{(request.DryRun ? "Would create" : "Created")} {CountChanges("created")}, "
                 + $"{(request.DryRun ? "update" : "updated")} {CountChanges("updated")}; {CountChanges("unchanged")} unchanged"

@@ -23,7 +23,8 @@ public abstract class ConfigTestBase : DataFolderTestBase
         Store = new ConfigStore(ControlDatabase.CreateSqlite(DatabaseFile), TimeProvider.System);
         _provider = new(() => new ServiceCollection()
             .AddSingleton<IConfigSource>(Store)
-            .AddSingleton(provider => new ConfigService(provider.GetServices<IConfigKind>(), Store, TimeProvider.System))
+            .AddSingleton(provider => new ConfigService(
+                [.. provider.GetServices<IConfigKind>(), .. OtherKinds], Store, TimeProvider.System))
             .AddConfigRequests(TestSeed.CreateOptions(
                 SettingsLoader.Load(new Dictionary<string, string>(), HoconReader.Read(SettingsText, "seed.conf")),
                 Folder,
@@ -35,6 +36,9 @@ public abstract class ConfigTestBase : DataFolderTestBase
 
     /// <summary>Gets or sets the seed's settings. Must be set before the service is first used.</summary>
     private protected string SettingsText { get; set; } = "";
+
+    /// <summary>Gets the kinds that the seed registers with another feature.</summary>
+    private protected virtual IEnumerable<IConfigKind> OtherKinds => [];
 
     private protected string DatabaseFile => Path.Combine(Folder.Path, "config.db");
 

@@ -7,6 +7,7 @@ import { pluralize } from './format.js';
 
 /**
  * @typedef {object} ImportedEntry
+ * @property {string} kind
  * @property {string} name
  * @property {string} source
  * @property {'working' | 'no-data' | 'unsupported'} status
@@ -24,10 +25,13 @@ import { pluralize } from './format.js';
  * @property {string} accept The file name extensions.
  * @property {boolean} [multiple] Whether several files can be imported together.
  * @property {boolean} [named] Whether the file becomes a single entry whose name the user can choose.
+ * @property {boolean} [apprise] Whether the file has notifications that can require an Apprise API server.
+ * @property {(files: File[]) => Promise<{ name: string, text: string }[]>} [read] Extracts the text to upload from the chosen files.
  */
 
 /** The limit of the API. */
 const MAX_TOTAL_BYTES = 2 * 1024 * 1024;
+const TOO_LARGE = 'The upload exceeds the limit of 2 MiB.';
 const STATUSES = { 'working': ['ok', 'Ready'], 'no-data': ['warn', 'Some metrics have no data'], 'unsupported': ['crit', 'Not supported'] };
 const CHANGES = {
   created: 'will be created', updated: 'exists and will be replaced', unchanged: 'is unchanged', skipped: 'will be skipped',
@@ -56,16 +60,43 @@ function renderEntry({ name, source, status, change, reason, missing_metrics: me
 }
 
 /**
+ * Lists the entries that need attention first, because an import of checks can have thousands of entries.
+ * @param {ImportedEntry[]} entries
+ */
+function renderMixedEntries(entries) {
+  const named = entries.map(entry => ({ ...entry, name: `${entry.kind}/${entry.name}` }));
+  const skipped = named.filter(entry => entry.reason);
+  const differing = named.filter(entry => entry.notes.length > 0);
+  const equivalent = named.filter(entry => !entry.reason && entry.notes.length === 0);
+  return [
+    h('p', {}, `${equivalent.length} equivalent, ${differing.length} with differences, ${skipped.length} not supported.`),
+    ...[...skipped, ...differing].map(entry => renderEntry(entry, true)),
+    renderDetails(`${equivalent.length} equivalent`, equivalent.map(({ name, change }) => `${name} ${CHANGES[change]}`), false) || '',
+  ];
+}
+
+/** @param {File[]} files */
+async function readText(files) {
+  if (files.reduce((sum, file) => sum + file.size, 0) > MAX_TOTAL_BYTES) {
+    throw new FieldError('files', TOO_LARGE);
+  }
+  return Promise.all(files.map(async file => ({ name: file.name, text: await file.text() })));
+}
+
+/**
  * @param {ImportOptions} options
  * @returns {Promise<ImportedEntry[]>} The entries that were imported, which are none if the user canceled.
  */
-export async function openImportDialog({ format, title, hint, accept, multiple = false, named = false }) {
+export async function openImportDialog({ format, title, hint, accept, multiple = false, named = false, apprise = false, read = readText }) {
   const fileField = renderField({ path: 'files', label: multiple ? 'Files' : 'File', hint });
   const input = Object.assign(/** @type {HTMLInputElement} */ (fileField.querySelector('input')), { type: 'file', accept, multiple });
   const nameField = named && renderField({ path: 'name', label: 'Name', placeholder: 'Derived from the file' });
+  const appriseField = apprise && renderField({
+    path: 'apprise_url', label: 'Apprise API server (optional)', hint: 'For notification services that have no built-in receiver.',
+  });
   const report = h('div', { class: 'import-report stack', 'aria-live': 'polite' });
-  const getName = () => nameField ? readFields(nameField).name : undefined;
-  const getInput = () => JSON.stringify([getName(), [...input.files ?? []].map(file => [file.name, file.size, file.lastModified])]);
+  const getOptions = () => ({ ...nameField && readFields(nameField), ...appriseField && readFields(appriseField) });
+  const getInput = () => JSON.stringify([getOptions(), [...input.files ?? []].map(file => [file.name, file.size, file.lastModified])]);
 
   /** @type {ImportedEntry[]} */
   let imported = [];
@@ -74,12 +105,15 @@ export async function openImportDialog({ format, title, hint, accept, multiple =
   /** @param {boolean} isDryRun */
   async function send(isDryRun) {
     const chosen = [...input.files ?? []];
-    if (chosen.length === 0 || chosen.reduce((sum, file) => sum + file.size, 0) > MAX_TOTAL_BYTES) {
-      throw new FieldError('files', chosen.length === 0 ? 'Choose a file.' : 'The upload exceeds the limit of 2 MiB.');
+    if (chosen.length === 0) {
+      throw new FieldError('files', 'Choose a file.');
     }
-    const files = await Promise.all(chosen.map(async file => ({ name: file.name, text: await file.text() })));
+    const files = await read(chosen);
+    if (new Blob(files.map(file => file.text)).size > MAX_TOTAL_BYTES) {
+      throw new FieldError('files', TOO_LARGE);
+    }
     return /** @type {{ entries: ImportedEntry[], warnings: string[] }} */ (
-      await post(`import/${format}`, { files, name: getName(), dry_run: isDryRun }));
+      await post(`import/${format}`, { files, ...getOptions(), dry_run: isDryRun }));
   }
 
   async function preview() {
@@ -88,7 +122,9 @@ export async function openImportDialog({ format, title, hint, accept, multiple =
     setText(report, 'Checking…');
     const { entries, warnings } = await send(true).finally(() => report.replaceChildren());
     report.append(...warnings.map(warning => h('p', { class: 'notice warn' }, warning)),
-      ...entries.map(entry => renderEntry(entry, entries.length === 1)),
+      ...entries.some(entry => entry.kind === 'checks')
+        ? renderMixedEntries(entries)
+        : entries.map(entry => renderEntry(entry, entries.length === 1)),
       h('p', { class: 'hint' }, 'This is a dry run. Nothing has been changed yet.'));
     previewedInput = current;
   }
@@ -98,7 +134,7 @@ export async function openImportDialog({ format, title, hint, accept, multiple =
     title,
     wide: true,
     submitLabel: 'Import',
-    content: [fileField, nameField, report],
+    content: [fileField, nameField, appriseField, report],
     submit: async () => {
       // Another name can replace another entry, so the user must see its report first.
       if (previewedInput !== getInput()) {

@@ -1,4 +1,5 @@
 import { showCheck } from '../checks/detail.js';
+import { initImportButtons } from '../checks/import.js';
 import { showCheckList } from '../checks/list.js';
 import { find } from '../lib/dom.js';
 import { subscribe } from '../lib/live.js';
@@ -16,4 +17,5 @@ if (name) {
   showCheck(name);
 } else {
   showCheckList();
+  initImportButtons();
 }

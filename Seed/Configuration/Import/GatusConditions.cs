@@ -1,0 +1,192 @@
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using static ClusterMonitor.Seed.Configuration.Import.PlannedEntry;
+using static ClusterMonitor.Seed.Configuration.Import.SourceRecord;
+
+namespace ClusterMonitor.Seed.Configuration.Import;
+
+/// <summary>Converts the conditions of one endpoint, following config/endpoint/condition.go of Gatus.</summary>
+/// <param name="type">The key of the check type.</param>
+internal sealed partial class GatusConditions(PlannedEntry check, string type, double timeoutSeconds)
+{
+    private const int MaxConditions = 50;
+
+    /// <summary>The order in which Gatus looks for operators.</summary>
+    private static readonly string[] Operators = ["==", "!=", "<=", ">=", ">", "<"];
+
+    /// <summary>Gatus accepts any status code unless a condition restricts it.</summary>
+    private readonly SortedSet<int> _statuses = [.. Enumerable.Range(100, 500)];
+
+    private double _maxResponseMs = double.MaxValue;
+
+    /// <summary>Gets the number of days for which the domain must stay registered, or null if there is no such condition.</summary>
+    public int? DomainDays { get; private set; }
+
+    /// <summary>Parses a Go duration such as <c>1h30m</c> into seconds, or returns null if it is invalid.</summary>
+    public static double? ParseDuration(string text) => DurationRegex().Match(text) is { Success: true } match
+        ? match.Groups["number"].Captures.Zip(match.Groups["unit"].Captures, (number, unit) =>
+            double.Parse(number.ValueSpan, CultureInfo.InvariantCulture)
+                * unit.Value switch { "h" => 3600, "m" => 60, "s" => 1, _ => 0.001 }).Sum()
+        : null;
+
+    public void Convert(List<string> conditions)
+    {
+        if (conditions.Count is 0 or > MaxConditions)
+        {
+            throw Unsupported($"an endpoint must have 1 to {MaxConditions} conditions");
+        }
+
+        foreach (var condition in conditions)
+        {
+            var op = Array.Find(Operators, candidate => condition.Contains($" {candidate} ", StringComparison.Ordinal));
+            if (op is null || condition.Split($" {op} ", StringSplitOptions.TrimEntries) is not [var left, var right]
+                || PlaceholderRegex().IsMatch(right) || !TryAdd(left, op, right, isOnly: conditions.Count == 1))
+            {
+                throw Unsupported($"the condition {Clean(condition, 150)} has no equivalent; remove it or add the check manually");
+            }
+        }
+
+        if (_maxResponseMs < timeoutSeconds * 1000)
+        {
+            check.Set("slower-than", FormatDuration(_maxResponseMs / 1000));
+        }
+
+        if (type == "http")
+        {
+            var ranges = _statuses.Index().GroupBy(entry => entry.Item - entry.Index, entry => entry.Item)
+                .Select(range => range.Count() == 1 ? $"{range.First()}" : $"{range.First()}-{range.Last()}");
+            check.Body["status"] = _statuses.Count > 0 ? ToArray(ranges) : throw Unsupported("no status code meets the conditions");
+        }
+    }
+
+    private static string? GetArgument(string function, string text) =>
+        text.StartsWith($"{function}(", StringComparison.Ordinal) && text.EndsWith(')') ? text[(function.Length + 1)..^1] : null;
+
+    private static string[] GetOptions(string text) => GetArgument("any", text)?.Split(',', StringSplitOptions.TrimEntries) ?? [text];
+
+    private static int? ParseInteger(string text) => int.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number : null;
+
+    private static double? ParseMilliseconds(string text) => ParseDuration(text) * 1000 ?? ParseInteger(text);
+
+    private static int ToDays(double ms) => (int)Math.Ceiling(Math.Min(ms / 86_400_000, 36_500));
+
+    private static string? GetJsonPath(string? text) => BodyPathRegex().Match(text ?? "") is { Success: true } match
+        ? PlannedEntryExtensions.ToJsonPath(match.Groups["path"].Value)
+        : null;
+
+    private bool TryAdd(string left, string op, string right, bool isOnly)
+    {
+        switch (left.ToUpperInvariant(), op, right)
+        {
+            case ("[CONNECTED]", "==", "true") or ("[CONNECTED]", "!=", "false"):
+                return true;
+            case ("[CONNECTED]", "==", "false") or ("[CONNECTED]", "!=", "true") when isOnly && type != "dns":
+                check.Body["invert"] = true;
+                return true;
+            case ("[DNS_RCODE]", "==", "NOERROR"):
+                return type == "dns";
+            case ("[STATUS]", _, _):
+                return type == "http" && TryRestrictStatuses(op, right);
+            case ("[RESPONSE_TIME]", "<" or "<=", _) when ParseMilliseconds(right) is { } limit:
+                _maxResponseMs = Math.Min(_maxResponseMs, op == "<" ? limit - 1 : limit);
+                return true;
+            case ("[CERTIFICATE_EXPIRATION]", ">" or ">=", _) when type is "http" or "tls" or "smtp" && ParseMilliseconds(right) is { } ms:
+                var days = ToDays(ms);
+                check.Body["min-days-valid"] = Math.Max(days, (int?)check.Body["min-days-valid"] ?? 0);
+                check.Note($"weaker condition: a certificate that expires within {days} days raises an alert, but the check stays up");
+                return true;
+            case ("[DOMAIN_EXPIRATION]", ">" or ">=", _) when ParseMilliseconds(right) is { } validMs:
+                DomainDays = Math.Max(DomainDays ?? 0, ToDays(validMs));
+                return true;
+            case ("[BODY]", "==", _) when type == "dns" && GetArgument("pat", right) is null:
+                // Gatus compares only the last record. For addresses, the default match requires that every record is listed.
+                var recordType = (string?)check.Body["type"];
+                check.Set("match", recordType is "A" or "AAAA" ? null : "any");
+                check.NoteIf(recordType is "NS" or "PTR", "weaker condition: any record of the answer can match, not only the last one");
+                return recordType is "A" or "AAAA" or "CNAME" or "NS" or "PTR" && check.Body.TryAdd("values", ToArray(GetOptions(right)));
+            case ("[BODY]", "==" or "!=", _):
+                return TryAddText(op == "==" ? "" : "not-", right);
+            case ("[BODY].STATUS", "==", "SERVING") when type == "grpc":
+                return true;
+            default:
+                return type == "http" && TryAddJson(left, op, right);
+        }
+    }
+
+    private bool TryRestrictStatuses(string op, string right)
+    {
+        var codes = GetOptions(right).Select(ParseInteger).ToHashSet();
+        if (codes.Contains(null) || (op is not ("==" or "!=") && ParseInteger(right) is null))
+        {
+            return false;
+        }
+
+        var limit = codes.First();
+        _statuses.RemoveWhere(status => !(op switch
+        {
+            "==" => codes.Contains(status),
+            "!=" => !codes.Contains(status),
+            "<" => status < limit,
+            "<=" => status <= limit,
+            ">" => status > limit,
+            _ => status >= limit,
+        }));
+        return true;
+    }
+
+    /// <summary>A pattern must match the whole body, as in Go's filepath.Match. Character classes and escapes are not converted.</summary>
+    private bool TryAddText(string prefix, string right)
+    {
+        var pattern = GetArgument("pat", right);
+        if (pattern?.AsSpan().ContainsAny('[', '\\') is true)
+        {
+            return false;
+        }
+
+        var text = pattern is ['*', .. { Length: > 0 } inner, '*'] && !inner.AsSpan().ContainsAny('*', '?') ? inner : null;
+        if (type != "http")
+        {
+            return type is "tcp" or "websocket" && prefix.Length == 0 && text is not null && check.Body.TryAdd("expect", text);
+        }
+
+        var regex = pattern is null
+            ? string.Join('|', GetOptions(right).Select(Regex.Escape))
+            : string.Concat(pattern.Select(c => c switch { '*' => ".*", '?' => ".", _ => Regex.Escape($"{c}") }));
+        return (text is not null && check.Body.TryAdd($"{prefix}text", text))
+            || check.Body.TryAdd($"{prefix}regex", $@"(?s)\A\s*({regex})\s*\z");
+    }
+
+    private bool TryAddJson(string left, string op, string right)
+    {
+        JsonObject[]? comparisons = (GetJsonPath(left), op) switch
+        {
+            (null, "==") when right == "true" && GetJsonPath(GetArgument("has", left)) is { } path => [new JsonObject { ["path"] = path }],
+            (null, _) => null,
+            _ when GetArgument("pat", right) is not null => null,
+            ({ } path, "!=") => [.. GetOptions(right).Select(value => Compare(path, "!=", value))],
+            ({ } path, "==") => GetOptions(right) is [var value] ? [Compare(path, "=", value)] : null,
+
+            // Gatus truncates both sides to integers, so 5.5 is not greater than 5.
+            ({ } path, _) => ParseInteger(right) is not (>= 0 and var limit) ? null
+                : [Compare(path, op is ">" or ">=" ? ">=" : "<", $"{(op is ">" or "<=" ? limit + 1L : limit)}")],
+        };
+        foreach (var comparison in comparisons ?? [])
+        {
+            ((JsonArray)(check.Body["json"] ??= new JsonArray())).Add((JsonNode)comparison);
+        }
+
+        return comparisons is not null;
+
+        static JsonObject Compare(string key, string comparer, string operand) =>
+            new() { ["path"] = key, ["op"] = comparer, ["value"] = operand };
+    }
+
+    [GeneratedRegex(@"\A((?<number>[0-9]{1,9}(\.[0-9]{1,9})?)(?<unit>ms|h|m|s)){1,4}\z")]
+    private static partial Regex DurationRegex();
+
+    [GeneratedRegex(@"\A\[BODY\](?<path>(\.[\w-]+|\[[0-9]+\])+)\z")]
+    private static partial Regex BodyPathRegex();
+
+    [GeneratedRegex(@"\[(STATUS|IP|DNS_RCODE|RESPONSE_TIME|BODY|CONNECTED|CONTEXT|[A-Z]+_EXPIRATION)\]", RegexOptions.IgnoreCase)]
+    private static partial Regex PlaceholderRegex();
+}

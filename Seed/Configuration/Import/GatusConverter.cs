@@ -1,0 +1,307 @@
+using System.Text.Json.Nodes;
+using static ClusterMonitor.Seed.Configuration.Import.PlannedEntry;
+using static ClusterMonitor.Seed.Configuration.Import.SourceRecord;
+
+namespace ClusterMonitor.Seed.Configuration.Import;
+
+/// <summary>Converts a Gatus config, following config/endpoint/endpoint.go. See docs/reference/check-import.md.</summary>
+internal sealed class GatusConverter
+{
+    /// <summary>Limits the size of the file after its aliases have been expanded.</summary>
+    private const int MaxExpandedSize = 16 << 20;
+
+    /// <summary>These settings are searched for each alert.</summary>
+    private const int MaxProviderSettings = 100;
+
+    private const int DefaultIntervalSeconds = 60;
+    private const int DefaultTimeoutSeconds = 10;
+    private const int DefaultFailureThreshold = 3;
+
+    private readonly ImportPlan _plan;
+    private readonly SourceRecord _root;
+    private readonly Dictionary<(string Type, string Scope), PlannedEntry> _receivers = [];
+
+    private GatusConverter(ImportPlan plan)
+    {
+        _plan = plan;
+        var root = YamlTree.Parse(plan.File.Name, plan.File.Text).FirstOrDefault();
+        string[] lists = ["endpoints", "external-endpoints", "suites"];
+        if (root is null || !Array.Exists(lists, key => root[key] is not null) || Array.Exists(lists, key => root[key] is { Items: null }))
+        {
+            throw new UserError($"{plan.File.Name}: not a Gatus config, because it has no list of endpoints");
+        }
+
+        var pending = new Stack<YamlValue>([root]);
+        for (var size = 0L; pending.TryPop(out var value);)
+        {
+            List<YamlValue> children = value.Items ?? [.. value.Fields?.Values ?? Enumerable.Empty<YamlValue>()];
+            children.ForEach(pending.Push);
+            size += (value.Text?.Length ?? 0) + (16 * children.Count) + (value.Fields?.Keys.Sum(key => key.Length) ?? 0);
+            if (size > MaxExpandedSize)
+            {
+                throw new UserError($"{plan.File.Name}: the file is too large after expanding its aliases");
+            }
+        }
+
+        _root = new SourceRecord(root, hasVariables: true);
+    }
+
+    public static ImportPlan Convert(ImportConfig request)
+    {
+        var converter = new GatusConverter(new ImportPlan(request, "gatus"));
+        converter.Convert();
+        return converter._plan;
+    }
+
+    private static double GetSeconds(SourceRecord record, string key, double defaultValue) => !record.Has(key) ? defaultValue
+        : GatusConditions.ParseDuration(record[key]) is { } seconds ? (seconds > 0 ? seconds : defaultValue)
+        : throw Unsupported($"{key} must be a duration such as 30s");
+
+    private static SourceRecord Merge(params IEnumerable<YamlValue?> layers) => new(
+        new YamlValue(0) { Fields = layers.Reverse().SelectMany(layer => layer?.Fields ?? []).DistinctBy(f => f.Key).ToDictionary() },
+        hasVariables: true);
+
+    private static void ConvertEndpoint(SourceRecord endpoint, PlannedEntry check)
+    {
+        var client = endpoint.GetSection("client");
+        if (Array.Find(["proxy-url", "oauth2", "identity-aware-proxy", "tunnel", "dns-resolver"], client.Has) is { } option)
+        {
+            throw Unsupported($"client.{option} is not supported");
+        }
+
+        var type = SetTarget(endpoint, check);
+        var (_, timeout) = check.SetTiming(
+            GetSeconds(endpoint, "interval", DefaultIntervalSeconds), GetSeconds(client, "timeout", DefaultTimeoutSeconds));
+        if (type is "http" or "websocket" or "tcp" or "tls" && GetBody(endpoint) is { Length: > 0 } body)
+        {
+            check.Set(
+                type switch { "http" => "body", "tls" => throw Unsupported("a TLS check cannot send a body"), _ => "send" },
+                type == "tcp" ? body.Replace(@"\", @"\\", StringComparison.Ordinal) : body);
+        }
+
+        if (type == "http")
+        {
+            check.Set("method", endpoint["method"]);
+            check.Set("content-type", endpoint.IsTrue("graphql") ? "application/json" : null);
+            if (client.IsTrue("ignore-redirect"))
+            {
+                check.Body["follow-redirects"] = false;
+            }
+        }
+
+        if (type is "http" or "websocket")
+        {
+            check.SetHeaders(endpoint.GetPairs("headers"));
+        }
+
+        if (client.GetSection("tls").Has("certificate-file"))
+        {
+            throw Unsupported("client.tls refers to files, which are not read; add a check with tls-cert and tls-key");
+        }
+
+        if (type is not ("tcp" or "ping" or "dns") && client.IsTrue("insecure"))
+        {
+            check.Body["tls-skip-verify"] = true;
+            check.Note("accepts any issuer, but fails if the certificate has expired or is for another name");
+        }
+
+        check.Set("ip-family", type == "ping" ? client["network"] switch { "ip4" => "ipv4", "ip6" => "ipv6", _ => null } : null);
+        var conditions = new GatusConditions(check, type, timeout);
+        var texts = endpoint.GetStrings("conditions");
+        conditions.Convert(texts);
+        if (conditions.DomainDays is { } days)
+        {
+            SetDomainExpiry(endpoint, check, days, isOnlyCondition: texts.Count == 1);
+        }
+    }
+
+    private static void SetDomainExpiry(SourceRecord endpoint, PlannedEntry check, int days, bool isOnlyCondition)
+    {
+        if (!isOnlyCondition || !Uri.TryCreate(endpoint["url"], UriKind.Absolute, out var url))
+        {
+            check.Note($"weaker condition: domain expiry is not checked; add a domain check with min-days-valid = {days}");
+            return;
+        }
+
+        check.Body.Select(field => field.Key).Except(["labels", "title", "group"]).ToList().ForEach(key => check.Body.Remove(key));
+        check.Report.Notes.Clear();
+        check.Body["domain"] = url.Host;
+        check.Body["min-days-valid"] = days;
+        check.Note("runs at the default interval of domain checks, and requires a registered domain instead of a subdomain");
+        check.Note($"weaker condition: a domain that expires within {days} days raises an alert, but the check stays up");
+    }
+
+    private static string SetTarget(SourceRecord endpoint, PlannedEntry check)
+    {
+        var url = endpoint["url"];
+        if (endpoint.Has("dns"))
+        {
+            var query = endpoint.GetSection("dns");
+            check.Body["dns"] = query["query-name"].TrimEnd('.');
+            check.Set("type", query["query-type"]);
+            check.Set("server", url);
+            return "dns";
+        }
+
+        var (scheme, address) = url.Split("://", 2) is [var first, var rest] ? (first, rest) : throw Unsupported("url has no scheme");
+        var (type, target, tls) = scheme switch
+        {
+            "http" or "https" => ("http", url, ""),
+            "ws" or "wss" => ("websocket", url, ""),
+            "tcp" or "tls" => (scheme, address, ""),
+            "icmp" => ("ping", address, ""),
+            "starttls" => ("smtp", address, "starttls"),
+            "grpc" or "grpcs" => ("grpc", address, scheme == "grpc" ? "none" : "implicit"),
+            _ => throw Unsupported($"{Clean(scheme, 20)} endpoints are not supported; add a TCP or command check"),
+        };
+        check.SetTarget(type, target);
+        check.Set("tls", tls);
+        return type;
+    }
+
+    private static string GetBody(SourceRecord endpoint)
+    {
+        var body = endpoint["body"];
+        if (body.Contains("[RANDOM_STRING_", StringComparison.Ordinal))
+        {
+            throw Unsupported("a body cannot contain random text");
+        }
+
+        foreach (var key in (string[])["name", "group", "url"])
+        {
+            var parts = body.Split($"[ENDPOINT_{key.ToUpperInvariant()}]");
+            body = (parts.Length - 1L) * endpoint[key].Length <= ConfigService.MaxBodyBytes
+                ? string.Join(endpoint[key], parts)
+                : throw Unsupported("the body is too large");
+        }
+
+        return endpoint.IsTrue("graphql") ? new JsonObject { ["query"] = body }.ToJsonString() : body;
+    }
+
+    private static void ConvertExternalEndpoint(SourceRecord endpoint, PlannedEntry check)
+    {
+        var interval = GetSeconds(endpoint.GetSection("heartbeat"), "interval", 0);
+        check.Body["push"] = true;
+        check.Set("every", interval > 0 ? FormatDuration(interval) : throw Unsupported("a push check requires heartbeat.interval"));
+        check.Set("grace", "1s");
+        check.Note($"has a new URL and token; see `clustermonitor check show {check.Name}`");
+        endpoint.Ignore("token");
+    }
+
+    private string Locate(YamlValue value) => $"{Path.GetFileName(_plan.File.Name)}:{value.Line}";
+
+    private void Convert()
+    {
+        _root.Ignore("alerting", "maintenance");
+        foreach (var (type, provider) in _root.Value["alerting"]?.Fields ?? [])
+        {
+            AddReceiver(type, "", provider, []);
+        }
+
+        AddEndpoints("endpoints", ConvertEndpoint);
+        AddEndpoints("external-endpoints", ConvertExternalEndpoint);
+        AddEndpoints("suites", (_, _) => throw Unsupported("suites are not supported; add a command check"));
+        if (_root.Value["maintenance"] is { } maintenance)
+        {
+            AddMaintenance("maintenance", "0", new SourceRecord(maintenance, hasVariables: true), checks: null);
+        }
+
+        if (string.Join(", ", _root.UnreadKeys) is { Length: > 0 } keys)
+        {
+            _plan.Warn($"these sections are not imported: {keys}");
+        }
+
+        _plan.Warn("an alert resolves after one successful probe instead of success-threshold, and receivers are always told about it");
+        _plan.Warn("each check runs on up to 3 agents and is down when 2 of them fail; set \"from\" for targets that only some can reach");
+    }
+
+    private void AddEndpoints(string key, Action<SourceRecord, PlannedEntry> convert)
+    {
+        foreach (var (index, endpoint) in _root.GetRecords(key).Index())
+        {
+            var title = $"{endpoint.GetRaw("group")} {endpoint.GetRaw("name")}";
+            _plan.AddCheck(title, $"{index + 1}", Locate(endpoint.Value)).Convert(check =>
+            {
+                check.SetTitle(endpoint["name"], endpoint["group"]);
+                convert(endpoint, check);
+                AddAlerts(endpoint, check);
+                endpoint.GetPairs("extra-labels").ForEach(label => check.AddLabel(Clean(label.Key, 100), label.Value));
+                foreach (var (number, window) in endpoint.GetRecords("maintenance-windows").Index())
+                {
+                    AddMaintenance(check.Name, $"{number + 1}", window, [check]);
+                }
+
+                if (!endpoint.IsTrue("enabled", defaultValue: true))
+                {
+                    check.Body["enabled"] = false;
+                }
+
+                check.NoteLeftOut(endpoint.UnreadKeys);
+            });
+        }
+    }
+
+    private void AddAlerts(SourceRecord endpoint, PlannedEntry check)
+    {
+        List<PlannedEntry> receivers = [];
+        SortedSet<int> thresholds = [];
+        foreach (var own in endpoint.GetRecords("alerts"))
+        {
+            var type = own["type"];
+            if (_root.Value["alerting"]?[type] is not { } provider)
+            {
+                check.Note($"the {Clean(type, 40)} alert is not imported, because its provider is not configured");
+                continue;
+            }
+
+            if (provider["overrides"]?.Items?.Count > MaxProviderSettings || provider["default-alert"]?.Fields?.Count > MaxProviderSettings)
+            {
+                throw Unsupported($"the provider {Clean(type, 40)} has more than {MaxProviderSettings} overrides or defaults");
+            }
+
+            var alert = Merge(provider["default-alert"], own.Value);
+            if (alert.IsTrue("enabled", defaultValue: true))
+            {
+                var group = endpoint["group"];
+                var groupOverride = provider["overrides"]?.Items?.Find(item => item["group"]?.Text == group);
+                var scope = alert.Has("provider-override") ? $"{check.Name} {receivers.Count + 1}" : groupOverride is null ? "" : group;
+                receivers.Add(AddReceiver(type, scope, provider, [groupOverride, alert.Value["provider-override"]]));
+                thresholds.Add(alert.GetNumber("failure-threshold") is >= 1 and var count ? (int)count : DefaultFailureThreshold);
+                alert.Ignore("type", "success-threshold", "send-on-resolved");
+                check.NoteLeftOut(alert.UnreadKeys.Select(key => $"alerts.{key}"));
+            }
+        }
+
+        check.Body["retries"] = Math.Max(0, thresholds.Min - 1);
+        check.NoteIf(thresholds.Min > 1, $"is shown as down only after {thresholds.Min} failures, when its alert fires");
+        check.NoteIf(thresholds.Count > 1, "all receivers are notified at the lowest failure-threshold");
+        ImportPlan.Notify(check, receivers);
+    }
+
+    private PlannedEntry AddReceiver(string type, string scope, YamlValue provider, YamlValue?[] overrides)
+    {
+        if (!_receivers.TryGetValue((type, scope), out var receiver))
+        {
+            receiver = _receivers[(type, scope)] = _plan.AddReceiver($"{type} {scope}", $"{_receivers.Count + 1}", Locate(provider))
+                .Convert(entry => GatusProviderConverter.Convert(type, Merge([provider, .. overrides]), entry, _plan));
+        }
+
+        return receiver;
+    }
+
+    private void AddMaintenance(string title, string id, SourceRecord window, PlannedEntry[]? checks) =>
+        _plan.AddMaintenance(title, id, Locate(window.Value), checks).Convert(schedule =>
+        {
+            var days = window.GetStrings("every");
+            schedule.Body["days"] = ToArray(days.Count > 0 ? days.Select(day => day.ToLowerInvariant()) : ["every day"]);
+            schedule.Set("from", window.GetOptional("start") ?? throw Unsupported("start is missing"));
+            schedule.Set("for", FormatDuration(GetSeconds(window, "duration", 0)));
+            schedule.Set("zone", window.GetOptional("timezone") ?? "UTC");
+            if (!window.IsTrue("enabled", defaultValue: true))
+            {
+                schedule.Body["enabled"] = false;
+            }
+
+            schedule.NoteLeftOut(window.UnreadKeys);
+        });
+}

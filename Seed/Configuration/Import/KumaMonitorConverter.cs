@@ -1,0 +1,307 @@
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using static ClusterMonitor.Seed.Configuration.Import.PlannedEntry;
+using static ClusterMonitor.Seed.Configuration.Import.PlannedEntryExtensions;
+using static ClusterMonitor.Seed.Configuration.Import.SourceRecord;
+
+namespace ClusterMonitor.Seed.Configuration.Import;
+
+/// <summary>Converts one monitor, following server/model/monitor.js and server/monitor-types of Uptime Kuma 1.23.17 and 2.5.3.</summary>
+internal sealed partial class KumaMonitorConverter(SourceRecord monitor, PlannedEntry check, int expiryDays)
+{
+    private const int MaxDescriptionLength = 2_000;
+    private const int MaxRetries = 1_000;
+
+    /// <summary>The default of the tcp-ping package, which port monitors use instead of their timeout setting.</summary>
+    private const int TcpTimeoutSeconds = 5;
+
+    public void Convert()
+    {
+        var type = monitor["type"];
+        var interval = Math.Max(1, monitor.GetNumber("interval", 60));
+        var timeout = monitor.GetNumber("timeout") is > 0 and var seconds ? seconds : interval * 0.8;
+        switch (type)
+        {
+            case "http" or "keyword" or "json-query":
+                ConvertHttp(type);
+                break;
+            case "port":
+                ConvertPort();
+                timeout = check.Body.ContainsKey("tcp") ? Math.Min(TcpTimeoutSeconds, interval) : timeout;
+                break;
+            case "ping":
+                check.SetTarget("ping", monitor["hostname"]);
+                check.NoteIf(monitor.GetNumber("packet_size", 56) != 56, "the packet size is not imported");
+                break;
+            case "dns":
+                ConvertDns();
+                break;
+            case "smtp":
+                ConvertSmtp();
+                break;
+            case "websocket-upgrade":
+                ConvertWebSocket();
+                break;
+            case "grpc-keyword":
+                ConvertGrpc();
+                break;
+            case "ntp":
+                check.SetTarget("ntp", GetEndpoint("123"));
+                var maxOffsetMs = monitor.GetNumber("ntp_time_offset_threshold");
+                check.Set("max-offset", FormatDuration(maxOffsetMs > 0 ? maxOffsetMs / 1000 : 1));
+                check.Note("weaker condition: the limits for stratum and root dispersion are not checked");
+                break;
+            case "push":
+                check.Body["push"] = true;
+                check.Set("token", monitor["push_token"]);
+                check.Set("every", FormatDuration(interval));
+                break;
+            default:
+                throw Unsupported($"the monitor type {Clean(type, 40)} is not supported; {GetAlternative(type)}");
+        }
+
+        SetRetries(interval, type == "push" ? interval : check.SetTiming(interval, timeout).Interval);
+        var description = monitor["description"];
+        check.Set("description", description.Length > MaxDescriptionLength ? Clean(description, MaxDescriptionLength) : description);
+        check.NoteIf(description.Length > MaxDescriptionLength, $"the description is cut to {MaxDescriptionLength:N0} characters");
+        check.NoteIf(monitor.GetNumber("resend_interval") > 0, "the resend interval is not imported; set \"repeat\" in the route");
+        check.NoteIf(monitor.IsTrue("domain_expiry_notification"), "domain expiry is not checked; add a domain check");
+        if (monitor.IsTrue("upside_down"))
+        {
+            check.Body["invert"] = true;
+        }
+    }
+
+    private static string GetAlternative(string type) => type switch
+    {
+        "docker" => "install an agent on the host, which monitors its containers",
+        "postgres" or "mysql" or "redis" or "rabbitmq" => "add the server as an application, or add a TCP check",
+        "snmp" => "add an SNMP device",
+        "system-service" => "add a rule with a unit condition",
+        _ => "add a TCP or command check",
+    };
+
+    private string GetEndpoint(string defaultPort) => JoinHostPort(monitor["hostname"].Trim(), monitor.GetOptional("port") ?? defaultPort);
+
+    /// <summary>Checks have no separate retry interval, so the number of retries is chosen to detect a failure no later.</summary>
+    private void SetRetries(double interval, double every)
+    {
+        var count = monitor.GetNumber("maxretries");
+        var delay = count * (monitor.GetNumber("retry_interval") is > 0 and var seconds ? seconds : interval);
+        var retries = (int)Math.Min(delay / every, MaxRetries);
+        check.Body["retries"] = retries;
+        check.NoteIf(
+            retries != count || retries * every != delay,
+            $"retries = {retries} at the check interval replaces {count} retries within {FormatDuration(delay)}");
+        if (check.Body.ContainsKey("push"))
+        {
+            // Uptime Kuma allows one second for clock differences.
+            check.Set("grace", FormatDuration(delay - (retries * every) + 1));
+        }
+    }
+
+    private void ConvertHttp(string type)
+    {
+        if (monitor.Has("proxy_id"))
+        {
+            throw Unsupported("checks cannot use a proxy; add a check that runs on an agent with direct access");
+        }
+
+        check.SetTarget("http", monitor["url"]);
+        check.Set("method", monitor["method"].ToUpperInvariant() is var method and not "GET" ? method : null);
+        if (!string.IsNullOrWhiteSpace(monitor["body"]))
+        {
+            check.Set("body", monitor["body"]);
+            check.Set("content-type", monitor["http_body_encoding"] switch
+            {
+                "form" => "application/x-www-form-urlencoded",
+                "xml" => "text/xml; charset=utf-8",
+                _ => "application/json",
+            });
+        }
+
+        var statuses = monitor.GetStrings(monitor.Has("accepted_statuscodes") ? "accepted_statuscodes" : "accepted_statuscodes_json");
+        check.Body["status"] = statuses.Count > 0 ? ToArray(statuses) : throw Unsupported("it accepts no status code");
+        var redirects = monitor.GetNumber("maxredirects", 10);
+        check.NoteIf(redirects is not (0 or 10), $"follows up to 10 redirects instead of {redirects}");
+        if (redirects == 0)
+        {
+            check.Body["follow-redirects"] = false;
+        }
+
+        check.NoteIf(monitor.IsTrue("cache_bust"), "weaker condition: no cache-busting parameter is sent, so a cache can hide a failure");
+        check.Set("ip-family", monitor["ip_family"]);
+        SetCredentials();
+        if (type == "keyword")
+        {
+            SetKeyword();
+        }
+        else if (type == "json-query")
+        {
+            SetJsonQuery();
+        }
+    }
+
+    private void SetCredentials()
+    {
+        switch (monitor["auth_method"])
+        {
+            case "":
+                break;
+            case "basic":
+                check.Set("user", monitor["basic_auth_user"]);
+                check.Set("password", monitor["basic_auth_pass"]);
+                break;
+            case "bearer":
+                check.SetHeaders([("Authorization", $"Bearer {monitor["bearer_token"]}")]);
+                break;
+            case "mtls":
+                check.Set("tls-ca", monitor["tls_ca"]);
+                check.Set("tls-cert", monitor["tls_cert"]);
+                check.Set("tls-key", monitor["tls_key"]);
+                break;
+            case var method:
+                throw Unsupported($"the authentication method {Clean(method, 40)} is not supported");
+        }
+
+        check.SetHeaders(monitor.GetPairs("headers"));
+        if (monitor["url"].Trim().ToLowerInvariant().Split(':')[0] is "https" or "wss")
+        {
+            SetExpiryWarning();
+            if (monitor.IsTrue("ignore_tls"))
+            {
+                check.Body["tls-skip-verify"] = true;
+                check.Note("accepts any issuer, but fails if the certificate has expired or is for another name");
+            }
+        }
+    }
+
+    private void SetExpiryWarning() => check.Body["min-days-valid"] = monitor.IsTrue("expiry_notification") ? expiryDays : 0;
+
+    /// <summary>Uptime Kuma removes the whitespace from a JSON response before it searches for the keyword.</summary>
+    private void SetKeyword()
+    {
+        var keyword = monitor["keyword"];
+        var prefix = !monitor.IsTrue("invert_keyword") ? "" : keyword.Length > 0 ? "not-" : throw Unsupported("the keyword is empty");
+        if (JsonFragmentRegex().IsMatch(keyword))
+        {
+            var tokens = JsonPunctuationRegex().Split(keyword).Where(token => token.Length > 0);
+            check.Set($"{prefix}regex", string.Join(@"\s*", tokens.Select(Regex.Escape)));
+            check.Note("the keyword is a regular expression that allows whitespace between JSON tokens");
+        }
+        else
+        {
+            check.Set($"{prefix}text", keyword);
+        }
+    }
+
+    private void SetJsonQuery()
+    {
+        var match = JsonataPathRegex().Match(monitor["json_path"].Trim());
+        var op = monitor.GetOptional("json_path_operator") ?? "==";
+        if (!match.Success || op is not ("==" or "!=" or "<" or "<=" or ">" or ">="))
+        {
+            throw Unsupported(match.Success
+                ? $"the JSON operator {Clean(op, 20)} is not supported; add a check with \"regex\""
+                : $"the JSONata expression {Clean(monitor["json_path"], 80)} is not a plain path");
+        }
+
+        var path = ToJsonPath(match.Groups["path"].Value);
+        JsonNode comparison = new JsonObject { ["path"] = path, ["op"] = op == "==" ? "=" : op, ["value"] = monitor["expected_value"] };
+
+        // Uptime Kuma fails if the value is null, whatever the operator.
+        check.Body["json"] = op == "!="
+            ? new JsonArray(comparison, new JsonObject { ["path"] = path, ["op"] = op, ["value"] = "null" })
+            : new JsonArray(comparison);
+        check.NoteIf(op == "!=", "weaker condition: an object or array at the JSON path counts as a different value, not as a failure");
+        check.NoteIf(monitor.IsTrue("retry_only_on_status_code_failure"), "retries also apply to a failed JSON comparison");
+    }
+
+    private void ConvertPort()
+    {
+        if (monitor["expected_tls_alert"] is not ("" or "none"))
+        {
+            throw Unsupported("a check cannot expect a TLS alert");
+        }
+
+        // The security setting applies only if the expiry notification is enabled.
+        var type = (monitor.IsTrue("expiry_notification") ? monitor["smtp_security"] : "", monitor["port"]) switch
+        {
+            ("secure", _) => "tls",
+            ("starttls", "25" or "587" or "2525") => "smtp",
+            ("starttls", "143") => "imap",
+            ("starttls", _) => throw Unsupported("the protocol for STARTTLS on this port is unknown; add an SMTP or IMAP check"),
+            _ => "tcp",
+        };
+        check.SetTarget(type, GetEndpoint(""));
+        if (type != "tcp")
+        {
+            SetExpiryWarning();
+        }
+    }
+
+    private void ConvertSmtp()
+    {
+        check.SetTarget("smtp", GetEndpoint("25"));
+        check.Set("tls", monitor["smtp_security"] switch { "secure" => "implicit", "nostarttls" => "none", _ => "starttls" });
+        check.NoteIf(!monitor.Has("smtp_security"), "requires STARTTLS, which Uptime Kuma used only if the server offered it");
+    }
+
+    private void ConvertDns()
+    {
+        var type = monitor.GetOptional("dns_resolve_type") ?? "A";
+        var servers = monitor["dns_resolve_server"].Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        check.Body["dns"] = monitor["hostname"].Trim();
+        check.Set("type", type);
+        check.Set("server", servers is [var first, ..] ? JoinHostPort(first, monitor.GetOptional("port") ?? "53") : null);
+        check.NoteIf(servers.Length > 1, "queries only the first name server");
+        if (monitor.GetRecords("conditions") is not { Count: > 0 } conditions)
+        {
+            return;
+        }
+
+        if (type is not ("A" or "AAAA" or "CNAME" or "NS" or "PTR" or "TXT")
+            || conditions.Exists(condition => condition["operator"] != "equals")
+            || conditions.Skip(1).Any(condition => condition["andOr"] != "or"))
+        {
+            throw Unsupported("DNS conditions must be \"equals\", joined by \"or\", on an A, AAAA, CNAME, NS, PTR or TXT record");
+        }
+
+        check.Body["values"] = ToArray(conditions.Select(condition => condition["value"]));
+        check.Set("match", "any");
+    }
+
+    private void ConvertWebSocket()
+    {
+        if (monitor.Has("ws_subprotocol") || monitor.IsTrue("ws_ignore_sec_websocket_accept_header"))
+        {
+            throw Unsupported("WebSocket checks support neither subprotocols nor an invalid Sec-WebSocket-Accept header");
+        }
+
+        check.SetTarget("websocket", monitor["url"]);
+        SetCredentials();
+        check.Note("weaker condition: the close code is not checked");
+    }
+
+    private void ConvertGrpc()
+    {
+        if (monitor["grpc_service_name"].Split('.')[^1] != "Health" || monitor["grpc_method"] is not ("check" or "Check")
+            || monitor["keyword"].Trim('"') != "SERVING" || monitor.IsTrue("invert_keyword"))
+        {
+            throw Unsupported("gRPC checks can only call Health.Check and expect SERVING");
+        }
+
+        check.SetTarget("grpc", monitor["grpc_url"]);
+        check.Set("service", monitor.GetSection("grpc_body")["service"]);
+        check.Set("tls", monitor.IsTrue("grpc_enable_tls") ? "implicit" : "none");
+    }
+
+    [GeneratedRegex("""["\]}][:,\]}]|[:,\[{]["\[{]|[\[{][\]}]""")]
+    private static partial Regex JsonFragmentRegex();
+
+    [GeneratedRegex(@"([:,{}\[\]])")]
+    private static partial Regex JsonPunctuationRegex();
+
+    [GeneratedRegex(@"\A(?!(true|false|null)\z)(\$\.|\$(?=\[)|(?!\[))(?<path>([A-Za-z_]\w*|\[[0-9]+\])(\.[A-Za-z_]\w*|\[[0-9]+\])*)\z")]
+    private static partial Regex JsonataPathRegex();
+}

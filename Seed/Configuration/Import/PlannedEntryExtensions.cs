@@ -1,0 +1,147 @@
+using System.Text.RegularExpressions;
+using static ClusterMonitor.Seed.Configuration.Import.PlannedEntry;
+
+namespace ClusterMonitor.Seed.Configuration.Import;
+
+/// <summary>Sets the keys of checks and receivers that both Uptime Kuma and Gatus have.</summary>
+internal static partial class PlannedEntryExtensions
+{
+    private const int MaxTitleLength = 150;
+    private const int MaxIntervalSeconds = 86_400;
+    private const int MaxTimeoutSeconds = 120;
+
+    public static string JoinHostPort(string host, string port) =>
+        host.Contains(':', StringComparison.Ordinal) && !host.StartsWith('[') ? $"[{host}]:{port}" : $"{host}:{port}";
+
+    public static void SetTitle(this PlannedEntry check, string title, string group)
+    {
+        check.Set("title", Clean(title, MaxTitleLength));
+        check.Set("group", Clean(group, MaxTitleLength));
+        check.NoteIf(Math.Max(title.Length, group.Length) > MaxTitleLength, $"the title or group is cut to {MaxTitleLength} characters");
+    }
+
+    /// <returns>The interval and timeout in seconds, after limits have been applied.</returns>
+    public static (double Interval, double Timeout) SetTiming(this PlannedEntry check, double interval, double timeout)
+    {
+        var every = Math.Clamp(interval, 1, MaxIntervalSeconds);
+        var limit = Math.Clamp(timeout, 0.1, Math.Min(every, MaxTimeoutSeconds));
+        check.Set("every", FormatDuration(every));
+        check.Set("timeout", FormatDuration(limit));
+        check.NoteIf(every != interval, $"runs every {FormatDuration(every)} instead of {FormatDuration(interval)}");
+        check.NoteIf(limit != timeout, $"times out after {FormatDuration(limit)} instead of {FormatDuration(timeout)}");
+        return (every, limit);
+    }
+
+    /// <summary>Moves credentials out of a URL, because all users can see the target of a check.</summary>
+    public static void SetTarget(this PlannedEntry check, string type, string target)
+    {
+        target = target.Trim();
+        if (UserInfoRegex().Match(target) is { Success: true } login)
+        {
+            check.Set("user", Uri.UnescapeDataString(login.Groups["user"].Value));
+            check.Set("password", Uri.UnescapeDataString(login.Groups["password"].Value));
+            target = login.Groups["scheme"].Value + target[login.Length..];
+        }
+
+        check.Body[type] = target;
+        check.NoteIf(LoopbackRegex().IsMatch(target), "the target is local to each agent that runs the check; select one with \"from\"");
+    }
+
+    public static void SetHeaders(this PlannedEntry entry, IEnumerable<(string Key, string Value)> headers)
+    {
+        foreach (var (name, value) in headers)
+        {
+            if (name.Equals("Content-Type", StringComparison.OrdinalIgnoreCase))
+            {
+                entry.Set("content-type", entry.Body.ContainsKey("body") ? value : null);
+                continue;
+            }
+
+            var isAuthorization = name.Equals("Authorization", StringComparison.OrdinalIgnoreCase);
+            entry.GetBlock("headers")[isAuthorization ? "Authorization" : name] = value;
+            if (isAuthorization)
+            {
+                entry.Body.Remove("user");
+                entry.Body.Remove("password");
+            }
+        }
+    }
+
+    public static void AddLabel(this PlannedEntry check, string name, string value)
+    {
+        var key = LabelSeparatorRegex().Replace(name, "-").Trim('-', '.', '_', '/');
+        var labels = check.GetBlock("labels");
+        if (!LabelParser.TryParse($"{key}={value}", out _, out _) || key.StartsWith("notify-", StringComparison.Ordinal)
+            || labels.ContainsKey(key))
+        {
+            check.Note($"the tag {name}={value} is not imported, because it is not a valid label or its name is already in use");
+            return;
+        }
+
+        labels[key] = value;
+        check.NoteIf(key != name, $"the tag {name} is the label {key}");
+    }
+
+    /// <summary>Converts a path such as <c>items[0].name</c> to <c>items.0.name</c>.</summary>
+    public static string ToJsonPath(string path) =>
+        path.Replace('[', '.').Replace("]", "", StringComparison.Ordinal).TrimStart('.');
+
+    /// <param name="settings">The keys and values. Empty values are omitted.</param>
+    public static void SetReceiver(this PlannedEntry receiver, string type, params (string Key, string? Value)[] settings)
+    {
+        receiver.Set("type", type);
+        Array.ForEach(settings, setting => receiver.Set(setting.Key, setting.Value?.Trim()));
+    }
+
+    public static void SetEmail(
+        this PlannedEntry receiver, string server, string tls, string from, string to, string user, string password)
+    {
+        receiver.SetReceiver("email", ("server", server), ("tls", tls), ("from", GetAddresses(from).FirstOrDefault()), ("user", user));
+        receiver.Set("password", password);
+        receiver.Body["to"] = ToArray(GetAddresses(to));
+        receiver.NoteIf(tls == "starttls", "requires STARTTLS; for a local relay without it, set tls = none");
+
+        static IEnumerable<string> GetAddresses(string text) => AddressRegex().Matches(text).Select(match => match.Value);
+    }
+
+    public static void SetGoogleChat(this PlannedEntry receiver, string url) =>
+        receiver.SetReceiver("webhook", ("url", url), ("body", """{"text": "{{message | slack}}"}"""));
+
+    public static void SetSignal(this PlannedEntry receiver, string url, string number, IEnumerable<string> recipients) =>
+        receiver.SetReceiver(
+            "webhook",
+            ("url", url),
+            ("body", $"{{\"message\": \"{{{{message}}}}\", \"number\": {ToArray([number])[0]!.ToJsonString()}, "
+                + $"\"recipients\": {ToArray(recipients).ToJsonString()}}}"));
+
+    public static void SetTemplate(this PlannedEntry receiver, string url, string body, List<(string Key, string Value)> headers)
+    {
+        receiver.SetReceiver("webhook", ("url", url), ("body", body));
+        receiver.Set("content-type", JsonStartRegex().IsMatch(body) ? null : "text/plain");
+        receiver.SetHeaders(headers);
+    }
+
+    public static void SetApprise(this PlannedEntry receiver, ImportPlan plan, string urls)
+    {
+        receiver.SetReceiver("apprise", ("url", plan.AppriseUrl), ("urls", urls));
+        if (plan.AppriseUrl.Length == 0)
+        {
+            throw SourceRecord.Unsupported("requires an Apprise API server; repeat the import with its URL (--apprise-url)");
+        }
+    }
+
+    [GeneratedRegex(@"\A(?<scheme>[a-z]+://)(?<user>[^:/?#@]*)(:(?<password>[^/?#]*))?@", RegexOptions.IgnoreCase)]
+    private static partial Regex UserInfoRegex();
+
+    [GeneratedRegex(@"\A([a-z]+://)?(localhost|127(\.\d+){3}|\[?::1\]?)([:/]|\z)", RegexOptions.IgnoreCase)]
+    private static partial Regex LoopbackRegex();
+
+    [GeneratedRegex("[^A-Za-z0-9._/-]+")]
+    private static partial Regex LabelSeparatorRegex();
+
+    [GeneratedRegex("""[^\s<>,;"@]+@[^\s<>,;"]+""", RegexOptions.NonBacktracking)]
+    private static partial Regex AddressRegex();
+
+    [GeneratedRegex(@"\A\s*[{\[]\s*(""|\{\s*"")")]
+    private static partial Regex JsonStartRegex();
+}

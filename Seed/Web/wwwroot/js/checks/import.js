@@ -1,0 +1,24 @@
+// The buttons that import checks from other products.
+import { find } from '../lib/dom.js';
+import { openImportDialog } from '../lib/import.js';
+import { readKumaFiles } from './kuma.js';
+
+/** @type {import('../lib/import.js').ImportOptions[]} */
+const FORMATS = [
+  {
+    format: 'uptime-kuma',
+    title: 'Import from Uptime Kuma',
+    hint: 'Choose kuma.db, together with kuma.db-wal if it exists, or a JSON export of version 1. Only the settings are uploaded.',
+    accept: '.db,.db-wal,.json',
+    multiple: true,
+    apprise: true,
+    read: readKumaFiles,
+  },
+  { format: 'gatus', title: 'Import from Gatus', hint: 'Choose the config.yaml of Gatus.', accept: '.yaml,.yml', apprise: true },
+];
+
+export function initImportButtons() {
+  for (const options of FORMATS) {
+    find(`#import-${options.format}`).addEventListener('click', () => openImportDialog(options));
+  }
+}

@@ -1,0 +1,37 @@
+using ClusterMonitor.Client.Configuration;
+using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Configuration.Import;
+using ClusterMonitor.Seed.Configuration.Shared;
+using ClusterMonitor.Seed.Configuration.Store;
+using ClusterMonitor.Seed.Web.StatusPage;
+
+namespace ClusterMonitor.Seed.Tests.Configuration;
+
+public abstract class CheckImportTestBase : ConfigTestBase
+{
+    private protected override IEnumerable<IConfigKind> OtherKinds =>
+    [
+        new StatusPagesKind(new SharedSettingsSource(
+            LocalSettings.Load(SettingsLoader.Load(new Dictionary<string, string>(), HoconObject.Empty), Folder, "a", TimeProvider.System),
+            Store)),
+    ];
+
+    private protected ImportReport Import(string format, ImportFile file, bool isDryRun = false, Caller? caller = null)
+    {
+        var request = new ImportConfig { Format = format, Files = { file }, DryRun = isDryRun, AppriseUrl = "http://apprise.example" };
+        var plan = format == "gatus" ? GatusConverter.Convert(request) : KumaConverter.Convert(request, TimeProvider.System.GetUtcNow());
+        return plan.Apply(Service, caller ?? Admin);
+    }
+
+    /// <summary>Asserts that the stored entry has the given values. It can have other keys too.</summary>
+    private protected void AssertStored(string kind, string name, string expected)
+    {
+        var stored = Assert.IsType<ConfigEntry>(Store.Current.Find(kind, name)).ParseBody();
+        foreach (var (path, value) in HoconReader.Read(expected, "expected").GetDescendants())
+        {
+            Assert.Equal((string.Join('.', path), Describe(value)), (string.Join('.', path), Describe(stored.FindAt(path))));
+        }
+
+        static string? Describe(HoconValue? node) => node is HoconArray list ? $"{list.Items.Count()} items" : (node as HoconScalar)?.Text;
+    }
+}

@@ -1,0 +1,95 @@
+namespace ClusterMonitor.Seed.Tests.Configuration;
+
+public sealed class GatusImportTests : CheckImportTestBase
+{
+    private const string Http = "https://a.example/";
+
+    [Fact]
+    public void Config_is_imported_with_alerts_overrides_and_maintenance()
+    {
+        var report = Import("""
+            storage: { type: sqlite }
+            maintenance: { start: "23:00", duration: 1h, every: [Monday] }
+            alerting:
+              slack:
+                webhook-url: https://chat.example/all
+                default-alert: { failure-threshold: 5 }
+                overrides: [{ group: core, webhook-url: "https://chat.example/core" }]
+              custom: { url: "https://a.example/", method: POST, body: '{"text": "[ENDPOINT_NAME] costs $$5"}' }
+              discord: { webhook-url: "${DISCORD_URL}" }
+            endpoints:
+            - name: API
+              group: core
+              url: https://a.example/
+              method: POST
+              graphql: true
+              body: "{ a }"
+              ui: { hide-url: true }
+              conditions: ["[STATUS] == 200"]
+              alerts: [{ type: slack }, { type: discord, enabled: false }]
+            external-endpoints:
+            - { name: backup, token: t, heartbeat: { interval: 1h30m } }
+            """);
+
+        AssertStored("checks", "core-api", """
+            title = API, group = core, every = 1m, timeout = 10s, retries = 4, labels.notify-gatus-slack-core = yes
+            body = "{\"query\":\"{ a }\"}", content-type = application/json
+            """);
+        AssertStored("checks", "backup", "push = true, every = 90m");
+        AssertStored("receivers", "gatus-slack-core", "url = \"https://chat.example/core\"");
+        AssertStored("receivers", "gatus-custom", """body = "{\"text\": \"{{node}} costs $5\"}" """);
+        AssertStored("maintenance", "gatus-maintenance", "days = [monday], for = 1h, nodes.labels.imported-from = gatus");
+        var skipped = Assert.Single(report.Entries, entry => entry.Change.Length == 0);
+        Assert.Contains("environment variable", skipped.Reason, StringComparison.Ordinal);
+        Assert.Contains("not imported: ui", report.Entries.Single(entry => entry.Name == "core-api").Notes);
+        Assert.Contains("these sections are not imported: storage", report.Warnings);
+    }
+
+    [Theory]
+    [InlineData(Http, "[STATUS] < 300; [STATUS] >= 200; [STATUS] != 204", "status = [200-203, 205-299]")]
+    [InlineData(Http, "[STATUS] == any(200, 429); [RESPONSE_TIME] <= 300", "status = [200, 429], slower-than = 300ms")]
+    [InlineData(Http, "[CERTIFICATE_EXPIRATION] > 49h", "status = [100-599], min-days-valid = 3")]
+    [InlineData(Http, "[BODY] == pat(*a b*); [BODY] != pat(*c*)", "text = a b, not-text = c")]
+    [InlineData(Http, "[BODY] == 1.0", """regex = "(?s)\\A\\s*(1\\.0)\\s*\\z" """)]
+    [InlineData(Http, "[BODY].a[0].b > 5; has([BODY].c) == true", """json = [{ path = a.0.b, op = ">=", value = 6 }, { path = c }]""")]
+    [InlineData("tcp://a.example:22", "[CONNECTED] == false", """tcp = "a.example:22", invert = true""")]
+    [InlineData("starttls://a.example:587", "[CONNECTED] == true", """smtp = "a.example:587", tls = starttls""")]
+    [InlineData("grpcs://a.example:443", "[BODY].status == SERVING", """grpc = "a.example:443", tls = implicit""")]
+    [InlineData(Http, "[DOMAIN_EXPIRATION] > 720h", "domain = a.example, min-days-valid = 30")]
+    public void Conditions_are_converted(string url, string conditions, string expected)
+    {
+        Assert.Equal("", ImportEndpoint(url, conditions).Reason);
+
+        AssertStored("checks", "it", expected);
+    }
+
+    [Theory]
+    [InlineData(Http, "len([BODY].a) > 1")]
+    [InlineData(Http, "has([BODY].errors) == false")]
+    [InlineData(Http, "[IP] == 10.0.0.1")]
+    [InlineData(Http, "[BODY].a == any(1, 2)")]
+    [InlineData(Http, "[BODY].a == [BODY].b")]
+    [InlineData(Http, "[BODY] == a; [BODY] == b")]
+    [InlineData(Http, "[STATUS] == 200; [CONNECTED] == false")]
+    [InlineData("icmp://a.example", "[STATUS] == 200")]
+    public void Endpoint_is_skipped_if_a_condition_has_no_equivalent(string url, string conditions)
+    {
+        Assert.Contains(conditions.Split("; ")[^1], ImportEndpoint(url, conditions).Reason, StringComparison.Ordinal);
+        Assert.Empty(Service.List("checks").Items);
+    }
+
+    [Fact]
+    public void Foreign_file_and_excessive_aliases_are_rejected()
+    {
+        var aliases = string.Concat(Enumerable.Range(1, 40).Select(i => $"a{i}: &a{i} [*a{i - 1}, *a{i - 1}]\n"));
+
+        Assert.Contains("not a Gatus config", Assert.Throws<UserError>(() => Import("groups: []")).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "too large", Assert.Throws<UserError>(() => Import($"a0: &a0 x\n{aliases}endpoints: []")).Message, StringComparison.Ordinal);
+    }
+
+    private ImportReport Import(string yaml) => Import("gatus", new ImportFile { Name = "config.yaml", Text = yaml });
+
+    private ImportedEntry ImportEndpoint(string url, string conditions) => Assert.Single(
+        Import($"endpoints: [{{ name: it, url: '{url}', conditions: {JsonSerializer.Serialize(conditions.Split("; "))} }}]").Entries);
+}

@@ -1,0 +1,299 @@
+using System.Text.Json.Nodes;
+using ClusterMonitor.Seed.Tests.Web;
+using ClusterMonitor.Tui.Commands.Entries;
+using Microsoft.Data.Sqlite;
+
+namespace ClusterMonitor.Seed.Tests.Configuration;
+
+public sealed class KumaImportTests : CheckImportTestBase
+{
+    private const string Schema = """
+        PRAGMA page_size = 512; PRAGMA journal_mode = WAL; PRAGMA wal_autocheckpoint = 0; PRAGMA synchronous = OFF;
+        CREATE TABLE "monitor" (
+          `id` INTEGER PRIMARY KEY, [name] VARCHAR(150), -- a comment, with a comma
+          type TEXT DEFAULT 'http', url TEXT, active BOOLEAN DEFAULT 1, parent INTEGER, interval INTEGER DEFAULT 60, timeout DOUBLE,
+          description TEXT, accepted_statuscodes_json TEXT DEFAULT '["200-299"]', CHECK (id IN (id, 0)));
+        CREATE TABLE notification (id INTEGER PRIMARY KEY, name, config);
+        CREATE TABLE monitor_notification (id INTEGER PRIMARY KEY, monitor_id, notification_id);
+        CREATE TABLE tag (id INTEGER PRIMARY KEY, name);
+        CREATE TABLE monitor_tag (id INTEGER PRIMARY KEY, monitor_id, tag_id, value);
+        CREATE TABLE maintenance (
+          id INTEGER PRIMARY KEY, title, strategy, start_date, end_date, start_time, end_time, weekdays, days_of_month, cron, duration);
+        CREATE TABLE monitor_maintenance (id INTEGER PRIMARY KEY, monitor_id, maintenance_id);
+        CREATE TABLE status_page (id INTEGER PRIMARY KEY, slug, title);
+        CREATE TABLE "group" (id INTEGER PRIMARY KEY, name, public, status_page_id);
+        CREATE TABLE monitor_group (id INTEGER PRIMARY KEY, monitor_id, group_id);
+        CREATE TABLE setting (id INTEGER PRIMARY KEY, key, value);
+        INSERT INTO setting VALUES (1, 'jwtSecret', 'signing-key'), (2, 'serverTimezone', '"Europe/Berlin"');
+        INSERT INTO monitor (id, name, type, url, parent, timeout) VALUES
+          (1, 'Shop', 'group', NULL, NULL, 0), (2, 'Front page', 'http', 'https://shop.example/', 1, 2.5), (3, 'Game', 'steam', '', 1, 0);
+        ALTER TABLE monitor ADD maxretries INTEGER NOT NULL DEFAULT '3';
+        INSERT INTO notification VALUES (1, 'Ops', '{"type": "slack", "slackwebhookURL": "https://chat.example/a", "slackchannel": "b"}');
+        INSERT INTO monitor_notification VALUES (1, 1, 1);
+        INSERT INTO tag VALUES (1, 'env');
+        INSERT INTO monitor_tag VALUES (1, 2, 1, 'prod');
+        INSERT INTO status_page VALUES (1, 'shop', 'Shop status');
+        INSERT INTO "group" VALUES (1, 'Web', 1, 1);
+        INSERT INTO monitor_group VALUES (1, 2, 1), (2, 3, 1);
+        PRAGMA wal_checkpoint(TRUNCATE);
+        """;
+
+    private const string ManyMonitors = """
+        WITH RECURSIVE n(i) AS (SELECT 10 UNION ALL SELECT i + 1 FROM n WHERE i < 39)
+        INSERT INTO monitor (id, name, url, interval, description)
+        SELECT i * 1000, 'Größe', 'http://a.example/', i * 100, printf('%.*c', i * 40, 'x') FROM n;
+        """;
+
+    private string KumaFile => Path.Combine(Folder.Path, "kuma.db");
+
+    [Fact]
+    public void Database_is_imported_across_kinds_and_a_second_import_changes_nothing()
+    {
+        using var database = CreateDatabase();
+        var preview = ImportDatabase(isDryRun: true);
+        Assert.Empty(Service.List("checks").Items);
+
+        var report = ImportDatabase();
+
+        Assert.Equal(preview, report);
+        Assert.Equal(
+            ["receivers/kuma-ops", "routes/kuma-ops", "checks/front-page", "checks/game", "status-pages/shop"],
+            report.Entries.Select(entry => $"{entry.Kind}/{entry.Name}"));
+        Assert.Equal(["created", "created", "created", "", "created"], report.Entries.Select(entry => entry.Change));
+        AssertStored("checks", "front-page", """
+            title = Front page, group = Shop, status = ["200-299"], every = 1m, timeout = 2500ms, retries = 3
+            labels { env = prod, notify-kuma-ops = yes, imported-from = uptime-kuma }
+            """);
+        AssertStored("routes", "kuma-ops", "match.labels.notify-kuma-ops = yes, receivers = [kuma-ops], continue = true");
+        AssertStored("status-pages", "shop", """groups.Web { "Front page".check = front-page }""");
+        Assert.Equal(["not imported: slackchannel"], report.Entries[0].Notes);
+        Assert.Equal(["does not show \"Game\", which was not imported"], report.Entries[4].Notes);
+        var digest = Store.Current.Digest;
+        Assert.All(ImportDatabase().Entries, entry => Assert.True(entry.Change is "unchanged" or "" && entry.Notes.Count <= 1));
+        Assert.Equal(digest, Store.Current.Digest);
+    }
+
+    [Fact]
+    public void Import_keeps_existing_checks_locations_and_default_routing()
+    {
+        using var database = CreateDatabase("INSERT INTO monitor (id, name, url) VALUES (4, 'mine', 'https://other.example/')");
+        Put("checks", "mine", "tcp = \"db:1\"");
+        Put("checks", "front-page", "tcp = \"db:2\", from = [web-1], labels.imported-from = uptime-kuma");
+        Put("receivers", "chat", "type = slack, url = \"https://chat.example/\"");
+
+        var entries = ImportDatabase(caller: Operator).Entries.ToDictionary(entry => $"{entry.Kind}/{entry.Name}");
+
+        AssertStored("checks", "mine", "tcp = \"db:1\"");
+        AssertStored("checks", "front-page", "http = \"https://shop.example/\", from = [web-1]");
+        AssertStored("routes", "all-alerts", "receivers = [chat]");
+        AssertStored("receivers", "kuma-ops", "restricted = true");
+        Assert.Equal(["replaces the current value of tcp"], entries["checks/front-page"].Notes);
+        Assert.Contains("was not imported has this name", entries["checks/mine"].Reason, StringComparison.Ordinal);
+        Assert.Contains("ask an admin", entries["status-pages/shop"].Reason, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Nothing_is_stored_if_a_later_kind_exceeds_its_capacity()
+    {
+        using var database = CreateDatabase("""
+            WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 1000)
+            INSERT INTO monitor (name, url) SELECT i, 'http://a.example/' FROM n;
+            """, $"ALTER TABLE monitor ADD body DEFAULT '{new string('x', 2500)}'");
+
+        var error = Assert.Throws<Seed.Configuration.Store.ConfigError>(() => ImportDatabase());
+
+        Assert.Contains("would exceed", error.Message, StringComparison.Ordinal);
+        Assert.Empty(Store.Refresh().EntriesAndTombstones);
+    }
+
+    [Theory]
+    [InlineData("'single', '2100-01-02 22:00', '2100-01-03 01:00', '', '', '', '', '', 0", "days = [2100-01-02], for = 3h")]
+    [InlineData("'recurring-weekday', '', '', '23:00', '01:30', '[0,3]', '', '', 0", "days = [sunday, wednesday], for = 150m")]
+    [InlineData("""'recurring-day-of-month', '', '', '02:00', '03:00', '', '[1,"lastDay1"]', '', 0""", "days = [1, last day]")]
+    [InlineData("'cron', '', '', '', '', '', '', '5 3 * * 1-5', 600", "days = [monday to friday], from = \"03:05\", for = 10m")]
+    [InlineData("'cron', '', '', '', '', '', '', '*/5 * * * *', 60", null)]
+    [InlineData("'single', '2020-01-02 22:00', '2020-01-03 01:00', '', '', '', '', '', 0", null)]
+    [InlineData("'manual', '', '', '', '', '', '', '', 0", null)]
+    public void Maintenance_of_a_group_applies_to_its_imported_checks(string values, string? expected)
+    {
+        using var database = CreateDatabase(
+            $"INSERT INTO maintenance VALUES (1, 'Work', {values}); INSERT INTO monitor_maintenance VALUES (1, 1, 1)");
+
+        Assert.Equal(expected is null, ImportDatabase().Entries.Single(entry => entry.Kind == "maintenance").Reason.Length > 0);
+
+        if (expected is not null)
+        {
+            AssertStored("maintenance", "kuma-work", $"{expected}, zone = Europe/Berlin, nodes.name = [front-page]");
+        }
+    }
+
+    [Theory]
+    [InlineData("type = keyword, keyword = Fatal, invertKeyword = true, upsideDown = true", "not-text = Fatal, invert = true")]
+    [InlineData("""type = keyword, keyword = "\"up\":1" """, """regex = "\"up\"\\s*:\\s*1" """)]
+    [InlineData("""type = json-query, jsonPath = "$.a[0].b", expectedValue = 1""", """json = [{ path = a.0.b, op = "=", value = 1 }]""")]
+    [InlineData("""method = POST, body = "a=1", httpBodyEncoding = form""", "content-type = application/x-www-form-urlencoded")]
+    [InlineData("""url = "http://al:p%40ss@a.example/", maxredirects = 0""", """user = al, password = "p@ss", follow-redirects = false""")]
+    [InlineData("interval = 60, retryInterval = 20, maxretries = 4", "retries = 1, timeout = 48s")]
+    [InlineData("type = push, pushToken = abcdefgh12, interval = 86400, retryInterval = 60, maxretries = 2", "grace = 121s, retries = 0")]
+    [InlineData("""type = port, hostname = "::1", port = 22, active = false""", """tcp = "[::1]:22", enabled = false""")]
+    [InlineData("type = port, hostname = a, port = 143, smtpSecurity = starttls, expiryNotification = 1", "min-days-valid = 21")]
+    [InlineData("type = dns, hostname = a.example, conditions = [{ operator = equals, value = 10.0.0.1 }]", "values = [10.0.0.1]")]
+    [InlineData("type = smtp, hostname = a, smtpSecurity = secure, port = 465", """smtp = "a:465", tls = implicit""")]
+    [InlineData("""type = websocket-upgrade, url = "wss://a.example/" """, """websocket = "wss://a.example/" """)]
+    [InlineData("""type = grpc-keyword, grpcUrl = "a:1", grpcServiceName = Health, grpcMethod = check, keyword = SERVING""", "tls = none")]
+    [InlineData("type = ntp, hostname = a, ntp_time_offset_threshold = 250", "max-offset = 250ms")]
+    [InlineData("type = ping, hostname = a, name = \"${HOME} ../x\", id = 1", "title = \"${HOME} ../x\"", "home-..-x")]
+    public void Monitor_keeps_its_conditions(string monitor, string expected, string name = "it")
+    {
+        Assert.Equal("", Assert.Single(ImportExport(monitor).Entries).Reason);
+
+        AssertStored("checks", name, expected);
+    }
+
+    [Theory]
+    [InlineData("""type = json-query, jsonPath = "$count(a)" """, "is not a plain path")]
+    [InlineData("type = json-query, jsonPath = a, jsonPathOperator = contains", "operator contains")]
+    [InlineData("type = dns, hostname = a, conditions = [{ operator = contains }]", "DNS conditions")]
+    [InlineData("authMethod = ntlm", "ntlm")]
+    [InlineData("proxyId = 1", "proxy")]
+    [InlineData("type = command", "type command is not supported")]
+    [InlineData("authMethod = mtls, tlsCa = /etc/hostname", "not a file name")]
+    [InlineData("headers = \"{\"", "headers must be an object")]
+    [InlineData("interval = soon", "interval must be")]
+    [InlineData("parent = 1", "nested")]
+    public void Monitor_without_an_equivalent_is_skipped(string monitor, string expected)
+    {
+        Assert.Contains(expected, Assert.Single(ImportExport(monitor).Entries).Reason, StringComparison.Ordinal);
+        Assert.Empty(Service.List("checks").Items);
+    }
+
+    [Theory]
+    [InlineData("""type = smtp, smtpHost = a, smtpPort = 587, smtpFrom = "K <k@a.example>", smtpTo = "b@a.example" """, "tls = starttls")]
+    [InlineData("""type = telegram, telegramBotToken = "1:a", telegramChatID = 5""", "type = telegram, chat = 5")]
+    [InlineData("""type = webhook, webhookURL = "https://a.example/" """, "type = webhook")]
+    [InlineData("""type = signal, signalURL = "https://a.example/", signalNumber = 1, signalRecipients = "2, 3" """, "type = webhook")]
+    [InlineData("""type = HomeAssistant, homeAssistantUrl = "https://a.example", longLivedAccessToken = t""", "type = webhook")]
+    [InlineData("type = pushbullet, pushbulletAccessToken = t", """type = apprise, urls = "pbul://t" """)]
+    [InlineData("""type = slack, slackwebhookURL = "file:/etc/hostname" """, null)]
+    [InlineData("""type = apprise, appriseURL = "env:HOME" """, null)]
+    [InlineData("type = command, command = /bin/true", null)]
+    public void Notification_becomes_a_receiver_that_cannot_access_the_seed_host(string config, string? expected)
+    {
+        var report = ImportExport("notificationIDList.1 = true", $"{{ id = 1, name = n, config {{ {config} }} }}");
+
+        if (expected is null)
+        {
+            Assert.Equal(["skipped", "created"], report.Entries.Select(entry => Client.Dtos.ImportedEntryDto.From(entry).Change));
+            Assert.Equal(["its receiver kuma-n was not imported"], report.Entries[1].Notes);
+        }
+        else
+        {
+            Assert.Equal("", report.Entries[0].Reason);
+            AssertStored("receivers", "kuma-n", expected);
+        }
+    }
+
+    [Fact]
+    public void Both_readers_see_only_the_committed_transactions_of_the_log()
+    {
+        using var database = CreateDatabase(ManyMonitors, "UPDATE monitor SET name = 'torn' WHERE id = 2");
+        var (main, wal) = (ReadShared(KumaFile), ReadShared($"{KumaFile}-wal"));
+        Assert.Contains("torn", KumaFileReader.Read(KumaFile).Text, StringComparison.Ordinal);
+        wal[^1] ^= 1;
+        var copy = Path.Combine(Folder.Path, "copy.db");
+        File.WriteAllBytes(copy, main);
+        File.WriteAllBytes($"{copy}-wal", wal);
+
+        var text = KumaFileReader.Read(copy).Text;
+
+        var rows = JsonNode.Parse(text)!["tables"]!["monitor"]!["rows"]!.AsArray();
+        Assert.Equal((33, "Front page", 1560), (rows.Count, (string)rows[1]![2]!, ((string)rows[^1]![9]!).Length));
+        Assert.DoesNotContain("signing-key", text, StringComparison.Ordinal);
+        Assert.True(JsonNode.DeepEquals(JsonNode.Parse(text), JsonNode.Parse(ReadInBrowser(main, wal))));
+        Assert.Equal(main, File.ReadAllBytes(copy));
+        Assert.Equal(2, Directory.GetFiles(Folder.Path, "copy.db*").Length);
+    }
+
+    [Fact]
+    public void Damaged_database_is_either_converted_or_rejected_with_an_error()
+    {
+        CreateDatabase(ManyMonitors).Dispose();
+        var original = File.ReadAllBytes(KumaFile);
+        var random = new Random(1);
+        var rejected = 0;
+        for (var i = 0; i < 200; i++)
+        {
+            var bytes = original[..(i % 10 == 0 ? random.Next(original.Length) : original.Length)];
+            for (var count = 0; count < 20; count++)
+            {
+                bytes[random.Next(bytes.Length)] = (byte)random.Next(256);
+            }
+
+            File.WriteAllBytes(KumaFile, bytes);
+            var error = Record.Exception(() => ImportDatabase(isDryRun: true));
+            Assert.True(error is null or UserError, error?.ToString());
+            rejected += error is null ? 0 : 1;
+        }
+
+        Assert.InRange(rejected, 20, 199);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("endpoints: []")]
+    [InlineData("""{"panels": []}""")]
+    [InlineData("""{"monitorList": [1, 2]}""")]
+    [InlineData("""{"monitorList": [{"id": 1, "name": "\ud800"}]}""")]
+    public void Foreign_file_is_rejected(string text)
+    {
+        File.WriteAllText(KumaFile, text);
+
+        Assert.StartsWith(KumaFile, Assert.Throws<UserError>(() => ImportDatabase()).Message, StringComparison.Ordinal);
+    }
+
+    private static byte[] ReadShared(string path)
+    {
+        using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+        var bytes = new byte[file.Length];
+        file.ReadExactly(bytes);
+        return bytes;
+    }
+
+    private static string ReadInBrowser(byte[] database, byte[] wal) => EmbeddedModuleLoader.Evaluate(
+        $$"""
+        import { readDatabase } from './js/checks/kuma.js';
+        const toBlob = bytes => ({ size: bytes.length, slice: (from, to) => ({ arrayBuffer: async () => bytes.slice(from, to).buffer }) });
+        export const result = await readDatabase(
+          toBlob(new Uint8Array([{{string.Join(',', database)}}])), toBlob(new Uint8Array([{{string.Join(',', wal)}}])));
+        """,
+        "var TextDecoder = class { decode(bytes) { return decodeURIComponent(escape(String.fromCharCode(...bytes))); } };");
+
+    private SqliteConnection CreateDatabase(params string[] statements)
+    {
+        var connection = new SqliteConnection($"Data Source={KumaFile};Pooling=false");
+        connection.Open();
+        foreach (var sql in statements.Prepend(Schema))
+        {
+            using var command = connection.CreateCommand();
+            command.CommandText = sql;
+            command.ExecuteNonQuery();
+        }
+
+        return connection;
+    }
+
+    private ImportReport ImportDatabase(bool isDryRun = false, Seed.Auth.Caller? caller = null) =>
+        Import("uptime-kuma", KumaFileReader.Read(KumaFile), isDryRun, caller);
+
+    private ImportReport ImportExport(string monitor, string notification = "")
+    {
+        var export = HoconReader.Read(
+            $$"""
+            notificationList = [{{notification}}]
+            monitorList = [{ id = 1, name = it, type = http, url = "https://a.example/", accepted_statuscodes = ["200-299"], {{monitor}} }]
+            """,
+            "test");
+        File.WriteAllText(KumaFile, Client.Configuration.ConfigJson.Serialize(export));
+        return ImportDatabase();
+    }
+}
