@@ -95,7 +95,7 @@ internal static class CheckTableWriter
         var buffer = new char[Quantity.BufferSize];
         var duration = push.DurationMs > 0 ? $" after {Quantity.Say(push.DurationMs / 1000.0, "s")}" : "";
         var last = push.LastMs > 0 ? $"last push at {clock.FormatShortTime(push.LastMs, buffer)}{duration}" : "no push yet";
-        return $"{last}; deadline {clock.FormatLongTime(push.DeadlineMs, buffer)}";
+        return $"{last}; deadline {clock.FormatTimestamp(push.DeadlineMs, buffer)}";
     }
 
     /// <summary>Returns the display name of a location's result. The names must match <c>resultLabels</c> in services.js.</summary>

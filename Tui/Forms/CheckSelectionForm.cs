@@ -28,7 +28,7 @@ internal sealed class CheckSelectionForm : Form
         Title = $"{verb} {Quantity.FormatCount(names.Count, "check")}";
         Fields = change is null ? [labels, group] : [];
         Message = new FormMessage(FormatList(names, ", ") + (change is null ? "" : $"\n{verb} them? (y/n)"));
-        var apply = new FormAction(verb, state =>
+        var apply = new FormAction(change is null ? "Save" : verb, state =>
         {
             if (!_isRunning && ValidateFields())
             {

@@ -116,7 +116,10 @@ internal sealed class ApiRequest(HttpContext context, IActorRef router, TimeProv
                 UnknownInput.RejectKeys<T>(json.RootElement.EnumerateObject().Select(property => property.Name));
             }
 
-            return body;
+            // Ignoring a schedule would let the caller believe that a missed run alerts.
+            return body is JobRequest && json.RootElement.EnumerateObject().Any(key => key.Name is "every" or "cron" or "grace")
+                ? throw new UserError("a job report cannot set a schedule; add a push check to alert on missed runs")
+                : body;
         }
         catch (JsonException e) when (e.Path is ['$', '.', .. var field])
         {
@@ -127,7 +130,8 @@ internal sealed class ApiRequest(HttpContext context, IActorRef router, TimeProv
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
-            throw new UserError("the request body must be a JSON object, such as {\"for\": \"2h\", \"why\": \"rack move\"}", e);
+            var keys = string.Join(", ", Json.GetTypeInfo<T>().Properties.Select(property => property.Name));
+            throw new UserError($"the request body must be a JSON object{(keys.Length > 0 ? $"; valid keys: {keys}" : ", such as {}")}", e);
         }
     }
 

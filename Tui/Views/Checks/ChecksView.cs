@@ -201,7 +201,7 @@ internal sealed class ChecksView : IView
     {
         ViewTable<ServiceInfo> table = new()
         {
-            { new("CHECK", 10, 20, 40, 0), (cell, check, _) => DrawName(cell, check) },
+            { new("CHECK", withGroups ? 16 : 10, 20, 40, 0), (cell, check, _) => DrawName(cell, check) },
             { new("STATE", 14, 14, 14, 0), (cell, check, _) => DrawState(cell, check) },
             {
                 new("SINCE", 6, 8, 12, 3, MinTableWidth: 86),

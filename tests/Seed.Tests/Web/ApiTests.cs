@@ -225,6 +225,16 @@ public sealed partial class ApiTests() : WebTestKit(new ManualTimeProvider(DateT
         }
     }
 
+    [Theory]
+    [InlineData("""{"exit_code": 0, "every": "1d"}""", "push check")]
+    [InlineData("", "valid keys: node, started, exit_code")]
+    public async Task An_invalid_job_report_gets_an_error_about_jobs(string body, string error)
+    {
+        using var response = await SendAsync(HttpMethod.Post, "/api/v1/jobs/backup", body);
+        Assert.Equal(HttpStatusCode.BadRequest, response.StatusCode);
+        Assert.Contains(error, await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Returns_500_with_an_error_message_and_logs_an_internal_error()
     {
