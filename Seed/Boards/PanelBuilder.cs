@@ -149,7 +149,8 @@ internal static partial class PanelBuilder
     private static string Shorten(string text) => text.Length <= MaxNameLength ? text
         : $"{text[..(char.IsLowSurrogate(text[MaxNameLength]) ? MaxNameLength - 1 : MaxNameLength)]}…";
 
-    [GeneratedRegex(@"\{(\w+)\}")]
+    /// <summary>Also matches the double braces of Grafana's legends.</summary>
+    [GeneratedRegex(@"\{\{\s*(?<1>\w+)\s*\}\}|\{(?<1>\w+)\}")]
     private static partial Regex Placeholder();
 
     private sealed record Item(int QueryIndex, PanelQuery Query, Dictionary<string, string> Labels, double[] Values)

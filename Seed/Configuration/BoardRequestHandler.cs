@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Boards;
 using ClusterMonitor.Seed.Boards.Explorer;
 using ClusterMonitor.Seed.PromQL;
@@ -9,7 +10,10 @@ namespace ClusterMonitor.Seed.Configuration;
 internal sealed class BoardRequestHandler
 {
     private const int MaxParsedBoards = 64;
+    private const int MaxWarnings = 5;
     private const long DayMs = 86_400_000;
+
+    private static readonly TimeSpan MetricsTimeout = TimeSpan.FromSeconds(2);
 
     private readonly ConcurrentDictionary<string, Board> _parsed = new(StringComparer.Ordinal);
     private readonly ConfigService _service;
@@ -50,6 +54,38 @@ internal sealed class BoardRequestHandler
         var frame = await _evaluator.EvaluateAsync(board, query).ConfigureAwait(false);
         frame.Board = Describe(item, board);
         return frame;
+    }
+
+    /// <summary>Stores a board, and warns about the mistakes that its previous version did not have.</summary>
+    public async Task<IMessage> PutAsync(PutConfig request, Caller caller)
+    {
+        var previous = _service.Find(BoardFormat.Kind, request.Name);
+        var result = _service.Put(request, caller);
+        HashSet<string>? reported = null;
+        try
+        {
+            reported = await ListMetricsAsync(scope: null).WaitAsync(MetricsTimeout, _time).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is TimeoutException or UserError)
+        {
+            result.Warnings.Add($"cannot verify that nodes report the metrics of the board: {e.Message}");
+        }
+
+        result.Warnings.Add(FindWarnings(result.Item).Except(FindWarnings(previous)).Take(MaxWarnings));
+        return result;
+
+        List<string> FindWarnings(ConfigItem? item)
+        {
+            try
+            {
+                return item is null ? [] : [.. BoardWarnings.Find(item.Name, HoconReader.Read(item.Body, item.Name), reported)];
+            }
+            catch (HoconException)
+            {
+                // The previous version can be invalid, for example after a downgrade.
+                return [];
+            }
+        }
     }
 
     /// <summary>Returns the names of the metrics that nodes have reported recently.</summary>

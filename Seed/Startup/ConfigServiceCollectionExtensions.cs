@@ -59,8 +59,10 @@ internal static class ConfigServiceCollectionExtensions
             .AddHandler<ConfigService, GetConfig>(
                 (service, request, _) => RuleRequestHandler.AdjustDefaults(request.Kind, service.Get(request.Kind, request.Name)))
             .AddHandler<ConfigService, ExportConfig>((service, request, _) => service.Export(request.Kind))
-            .AddRequestHandler<PutConfig>((provider, request, caller) => provider.GetRequiredService<RuleRequestHandler>()
-                .AddWarningsAsync(request, provider.GetRequiredService<ConfigService>().Put(request, caller)))
+            .AddRequestHandler<PutConfig>((provider, request, caller) => request.Kind == BoardFormat.Kind
+                ? provider.GetRequiredService<BoardRequestHandler>().PutAsync(request, caller)
+                : provider.GetRequiredService<RuleRequestHandler>()
+                    .AddWarningsAsync(request, provider.GetRequiredService<ConfigService>().Put(request, caller)))
             .AddHandler<ConfigService, DeleteConfig>((service, request, caller) => service.Delete(request, caller))
             .AddSingleton<IConfigKind, BoardsKind>()
             .AddSingleton(provider => new BoardRequestHandler(

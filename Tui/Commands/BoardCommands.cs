@@ -44,8 +44,23 @@ internal static class BoardCommands
             await run.Context.Out.WriteLineAsync(arguments.GetValue(json)
                 ? Json.Serialize(BoardDto.From(frame))
                 : Draw(run.Context, frame, TimeSpan.FromMilliseconds(toMs - fromMs), range.HasEnd(arguments))).ConfigureAwait(false);
+            WarnAboutUnknownValues(run, frame);
             return ExitCodes.Success;
         });
+    }
+
+    public static void WarnAboutUnknownValues(CommandInvocation run, BoardFrame frame)
+    {
+        foreach (var variable in frame.Variables)
+        {
+            foreach (var value in variable.Selected.Except(variable.Options))
+            {
+                var hint = value.Contains('*', StringComparison.Ordinal)
+                    ? "; patterns are not supported, so repeat --var for each value"
+                    : SpellingSuggester.FormatHint(value, variable.Options);
+                AccessCommands.PrintNote(run, $"warning: the variable {variable.Name} has no option \"{value}\"{hint}");
+            }
+        }
     }
 
     private static async Task<BoardFrame> LoadAsync(CommandInvocation run, BoardQuery query, bool unfold)

@@ -47,13 +47,34 @@ internal static class WallCommands
         {
             var arguments = run.Arguments;
             var boardName = arguments.GetRequiredValue(board);
+            var terms = arguments.GetValue(variables) ?? [];
             var request = WallLinkForm.CreateRequest(
-                arguments.GetValue(name) ?? boardName, boardName, arguments.GetValue(since) ?? "1h", arguments.GetValue(variables) ?? []);
+                arguments.GetValue(name) ?? boardName, boardName, arguments.GetValue(since) ?? "1h", terms);
             request.Who = GetUserName(run);
             var url = (await ChangeAsync(run, request).ConfigureAwait(false)).GeneratedSecret;
             await run.PrintAsync(url).ConfigureAwait(false);
             PrintNote(run, WallLinkDto.DescribeUrl(url));
+            if (terms.Length > 0)
+            {
+                await VerifyValuesAsync(run, boardName, terms).ConfigureAwait(false);
+            }
+
             return ExitCodes.Success;
         });
+    }
+
+    /// <summary>Only warns, because the link exists already and a value can become an option later.</summary>
+    private static async Task VerifyValuesAsync(CommandInvocation run, string board, string[] terms)
+    {
+        var nowMs = run.Context.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        var query = new BoardQuery { Name = board, FromMs = nowMs - 3_600_000, ToMs = nowMs, Variables = { BoardSelections.Parse(terms) } };
+        try
+        {
+            BoardCommands.WarnAboutUnknownValues(run, await AskAsync<BoardFrame>(run, query).ConfigureAwait(false));
+        }
+        catch (UserError e)
+        {
+            PrintNote(run, $"warning: cannot verify the values of the variables: {e.Message}");
+        }
     }
 }

@@ -60,6 +60,11 @@ internal sealed class RuleForm : EntryForm
 
     public override int PreviewHeight => _replay?.Series is [{ Values.TimeMs.Count: > 0 }, ..] ? BacktestChart.Height : 0;
 
+    /// <summary>Gets the fields. A query from a chart does not start from a template.</summary>
+    public override IReadOnlyList<FormField> Fields => _chartTitle is null
+        ? base.Fields
+        : [.. base.Fields.Where(other => other != Settings.Find(RuleCatalog.TemplateKey)?.Field)];
+
     protected override IEnumerable<FormField> ExtraFields => _overrides.SelectMany(row => row.Fields);
 
     private string Comparison => Settings.GetText(RuleCatalog.ComparisonKey);

@@ -43,6 +43,7 @@ public sealed class BoardsBrowserTests : WebUiTestBase
         await AssertAccessibleAsync();
 
         await ClickAsync("[aria-label='Copy Fleet']");
+        await WaitForTextAsync("dialog", "Copy board fleet");
         await FillAsync(("$name", "mine"));
         await Task.WhenAll(Page.WaitForNavigationAsync(), ClickAsync("dialog .primary"));
         await WaitForExpressionAsync("document.querySelector('.values strong')?.textContent === '1'");
@@ -63,6 +64,7 @@ public sealed class BoardsBrowserTests : WebUiTestBase
         await ClickButtonAsync("Edit panels");
         await ClickAsync("#panels > :last-child .edit:nth-child(2)");
         await WaitForTextAsync("#panels > :nth-last-child(2)", "<i>Answer</i>");
+        await WaitForExpressionAsync("document.activeElement.matches('#panels > :nth-last-child(2) .edit:nth-child(2)')");
 
         await Page.EvaluateExpressionAsync("scrollTo(0, 0)");
         await WaitForExpressionAsync("document.querySelector('#panels .plot').parentElement.querySelector('.legend output')");
@@ -72,5 +74,27 @@ public sealed class BoardsBrowserTests : WebUiTestBase
         await WaitForTextAsync("dialog", "What changed");
 
         Assert.Matches(@"(?s)<i>Answer</i>.*\b42\b", await Fleet.RunSeedCommandAsync("--unified-cli", "board", "show", "mine"));
+
+        await NavigateAsync("board?name=@endpoint&var=node=a&var=application=b");
+        await WaitForTextAsync("h1", "Prometheus endpoint");
+        Assert.False(await Page.EvaluateExpressionAsync<bool>("document.querySelector('#wall').checkVisibility()"));
+    }
+
+    [Fact]
+    public async Task Commands_warn_about_new_mistakes_in_a_board_and_unknown_values()
+    {
+        await StartAsync($"port = {MonitoredFleet.GetFreePort()}");
+
+        var warnings = await GetWarningsAsync("config", "set", "boards", "mine", """panels = [{ query = "up{a='$first'}" }]""");
+        Assert.Contains("no variable $first", warnings, StringComparison.Ordinal);
+        warnings = await GetWarningsAsync("config", "set", "boards", "mine", """panels = [{ query = "up{a='$first',b='$second'}" }]""");
+        Assert.Contains("no variable $second", warnings, StringComparison.Ordinal);
+        Assert.DoesNotContain("$first", warnings, StringComparison.Ordinal);
+
+        Assert.Contains("has no option", await GetWarningsAsync("board", "show", "fleet", "--var", "node=x"), StringComparison.Ordinal);
+        Assert.Contains("patterns", await GetWarningsAsync("wall", "create", "fleet", "--var", "node=web-*"), StringComparison.Ordinal);
+
+        async Task<string> GetWarningsAsync(params string[] args) =>
+            (await RunningProgram.RunAsync(Programs.Seed, Fleet.Folder, ["--unified-cli", .. args, "--data", Fleet.Data])).Error;
     }
 }

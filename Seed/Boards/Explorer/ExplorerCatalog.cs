@@ -45,15 +45,17 @@ internal sealed class ExplorerCatalog(Func<PromQLRequest, Task<PromQLResult>> se
             MetricDescriptions.Find(column.FilterWord) ?? column.Title) { Attribute = column.Unit == "By/s" ? column.Attribute : null }),
     ];
 
+    public static CatalogMetric? FindShorthand(string name) =>
+        SummaryColumn.Find(name) is { } column ? Shorthands.First(metric => metric.Name == column.FilterWord) : null;
+
     /// <summary>Returns the shorthands, followed by the other metrics in alphabetical order.</summary>
     public Task<ImmutableArray<CatalogMetric>> ListMetricsAsync() => ListMetricsAsync(ListLifetime);
 
     /// <summary>Finds a metric by its shorthand, its stored name or its name in PromQL.</summary>
     public async Task<CatalogMetric?> FindMetricAsync(string name)
     {
-        return SummaryColumn.Find(name) is { } column
-            ? Shorthands.First(metric => metric.Name == column.FilterWord)
-            : Find(await ListMetricsAsync(LookupLifetime).ConfigureAwait(false)) ?? Find(await ListMetricsAsync().ConfigureAwait(false));
+        return FindShorthand(name)
+            ?? Find(await ListMetricsAsync(LookupLifetime).ConfigureAwait(false)) ?? Find(await ListMetricsAsync().ConfigureAwait(false));
 
         CatalogMetric? Find(ImmutableArray<CatalogMetric> metrics) =>
             metrics.FirstOrDefault(metric => metric.Name == name) ?? metrics.LastOrDefault(metric => metric.QueryName == name);

@@ -16,6 +16,10 @@ internal sealed record Combination(string Function, ImmutableArray<string> By)
     public static Combination Parse(string text)
     {
         var words = ExplorerQueryBuilder.SplitTerms(text.Replace('(', ' ').Replace(')', ' '));
+
+        // Keywords ignore case, as in PromQL, but label names do not.
+        var labelsStart = Array.FindIndex(words, word => word.Equals("by", StringComparison.OrdinalIgnoreCase)) + 1;
+        words = [.. words.Select((word, i) => i == 0 || i < labelsStart ? word.ToLowerInvariant() : word)];
         words = words is ["by", ..] ? ["sum", .. words] : words is ["avg", .. var rest] ? ["average", .. rest] : words;
         return words switch
         {

@@ -167,6 +167,11 @@ internal sealed partial class MetricExplorer(BoardEvaluator evaluator, Func<Prom
         ExplorerCatalog catalog, string text, Combination combination)
     {
         var parts = text.Split('{', 2, StringSplitOptions.TrimEntries);
+        if (parts[0].AsSpan().ContainsAny('(', '['))
+        {
+            throw new UsageError("the metric must be a name; enter PromQL as the query");
+        }
+
         var terms = parts is [_, var rest] ? rest.TrimEnd('}').Split(',', StringSplitOptions.RemoveEmptyEntries) : [];
         if (Array.Find(terms, term => !term.Contains('=', StringComparison.Ordinal)) is { } invalid)
         {

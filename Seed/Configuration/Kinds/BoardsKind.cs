@@ -32,9 +32,7 @@ internal sealed class BoardsKind : IConfigKind
             throw new ConfigError(QueryRefusal.Conflict, $"the board {name} is built in; choose another name") { Field = "name" };
         }
 
-        var board = Board.Read(name, body, validate: true);
-        var samples = QueryTemplate.CreateSamples(board.Variables);
-        var unknown = board.Panels.SelectMany(panel => panel.Queries).SelectMany(query => samples.FindUnknownNames(query.Expression));
-        return KindHelpers.CreateChange(Name, name, body, unknown.Distinct().Take(5).Select(text => $"the board has no variable {text}"));
+        Board.Read(name, body, validate: true);
+        return KindHelpers.CreateChange(Name, name, body);
     }
 }

@@ -18,12 +18,13 @@ internal sealed class NewBoardForm : SettingsForm
     private readonly FormField _title = new("Title", "", "Shown in the list of boards") { Default = "the name" };
 
     /// <param name="panel">The first panel of a board that is not a copy.</param>
-    public NewBoardForm(ConfigItem? original, HoconObject? panel = null)
+    public NewBoardForm(ConfigItem? original, HoconObject? panel = null, string name = "")
         : base(Kind, entry: null)
     {
         var body = ConfigValueText.ParseBody(original?.Body ?? "panels = []").WithValue(["requires"], null);
         body = panel is null ? body : body.WithValue(["panels"], new HoconArray([panel], default));
         Title = original is null ? "New board" : $"Copy board {original.Name}";
+        _name.Text = name;
         Fields = [_name, _title];
         Actions =
         [

@@ -66,16 +66,18 @@ internal sealed class PanelForm : SettingsForm
         var panels = GetPanels(board);
         var title = Get((HoconObject)panels[index], "title");
         panels.RemoveAt(index);
-        var request = new PutConfig
-        {
-            Kind = BoardFormat.Kind,
-            Name = board.Name,
-            Body = CreateBody(board, panels),
-            Precondition = new() { IfMatch = { board.Revision } },
-        };
+        var request = CreateRequest(board, panels);
         return new ConfirmationForm("Remove panel", $"Remove the panel \"{title}\"?", "Remove", (state, complete) => state.Send(
             state.WithUser(request),
             result => complete(result is ConfigResult ? "Removed the panel" : EntryActions.GetError(result), result is ConfigResult)));
+    }
+
+    /// <summary>Returns the request that swaps two panels.</summary>
+    public static PutConfig Swap(ConfigItem board, int first, int second)
+    {
+        var panels = GetPanels(board);
+        (panels[first], panels[second]) = (panels[second], panels[first]);
+        return CreateRequest(board, panels);
     }
 
     /// <summary>Shows errors about the edited panel, whose paths are such as <c>panels.3.queries.1.query</c>, at their fields.</summary>
@@ -94,6 +96,14 @@ internal sealed class PanelForm : SettingsForm
     private static List<HoconValue> GetPanels(ConfigItem board) =>
         [.. (ConfigValueText.ParseBody(board.Body).Find([PanelsKey]) as HoconArray)?.Items ?? []];
 
+    private static PutConfig CreateRequest(ConfigItem board, IEnumerable<HoconValue> panels) => new()
+    {
+        Kind = BoardFormat.Kind,
+        Name = board.Name,
+        Body = CreateBody(board, panels),
+        Precondition = new() { IfMatch = { board.Revision } },
+    };
+
     private static string CreateBody(ConfigItem board, IEnumerable<HoconValue> panels) =>
         ConfigJson.Serialize(ConfigValueText.ParseBody(board.Body).WithValue([PanelsKey], new HoconArray([.. panels], default)));
 
@@ -102,7 +112,8 @@ internal sealed class PanelForm : SettingsForm
 
     private void AddQuery(HoconObject block, string expression, string legend)
     {
-        var query = new FormField(_queries.Count == 0 ? "Query" : $"Query {_queries.Count + 1}", expression, "A metric name, or any PromQL")
+        const string Hint = "Any PromQL, such as system_cpu_utilization_ratio";
+        var query = new FormField(_queries.Count == 0 ? "Query" : $"Query {_queries.Count + 1}", expression, Hint)
         {
             IsRequired = _queries.Count == 0,
             IsApplicable = () => !IsHeading,

@@ -2,6 +2,7 @@ using ClusterMonitor.Tui.Fleet;
 using ClusterMonitor.Tui.Forms;
 using ClusterMonitor.Tui.Forms.Boards;
 using ClusterMonitor.Tui.Forms.Config;
+using ClusterMonitor.Tui.Forms.Settings;
 using ClusterMonitor.Tui.Views.Changes;
 using ClusterMonitor.Tui.Views.Processes;
 
@@ -54,9 +55,14 @@ internal sealed class BoardView : IView
                 ShortLabel = "changes",
             }
         },
-        { "add a panel after this one", CreateEditKey('N', "add", 5, (item, _) => new PanelForm(item, _selected + 1, isNew: true)) },
-        { "edit the panel", CreateEditKey('E', "edit", 6, (item, panel) => panel is null ? null : new PanelForm(item, _selected, false)) },
-        { "remove the panel", CreateEditKey('D', "remove", 7, (item, panel) => panel is null ? null : PanelForm.Remove(item, _selected)) },
+        { "add a panel after this one", CreateEditKey('N', "add", 5, (_, item) => new PanelForm(item, _selected + 1, isNew: true)) },
+        { "edit the panel", CreateEditKey('E', "edit", 6, (_, item) => HasPanels ? new PanelForm(item, _selected, false) : null) },
+        { "remove the panel", CreateEditKey('D', "remove", 7, (_, item) => HasPanels ? PanelForm.Remove(item, _selected) : null) },
+        {
+            "move the panel up or down",
+            CreateEditKey(',', "move up", 10, (state, item) => MovePanel(state, item, -1)),
+            CreateEditKey('.', "move down", 11, (state, item) => MovePanel(state, item, 1))
+        },
         {
             "create a link that shows the board on a wall screen",
             ConfigKeys.Create('S', "wall screen", 9, GetDefinitionName, (state, name) =>
@@ -407,11 +413,27 @@ internal sealed class BoardView : IView
         });
     }
 
-    private KeyboardShortcut CreateEditKey(char key, string label, int position, Func<ConfigItem, BoardPanel?, Form?> createForm) =>
+    private Form? MovePanel(AppState state, ConfigItem board, int offset)
+    {
+        var target = _selected + offset;
+        if (target >= 0 && target < _frame!.Panels.Count)
+        {
+            state.Send(state.WithUser(PanelForm.Swap(board, _selected, target)), response =>
+            {
+                var isMoved = response is ConfigResult;
+                _selected = isMoved && _name == board.Name ? target : _selected;
+                state.Notice = (isMoved ? "Moved the panel" : EntryActions.GetError(response), isMoved);
+            });
+        }
+
+        return null;
+    }
+
+    private KeyboardShortcut CreateEditKey(char key, string label, int position, Func<AppState, ConfigItem, Form?> createForm) =>
         ConfigKeys.Create(key, label, position, GetDefinitionName, (state, name) => ConfigEditor.Load(
             state, NewBoardForm.Kind, name, item => item.Source == ConfigItemSource.Default
                 ? new MessageForm("Built-in board", "To change this board, copy it with c in the list of boards.")
                 : item.Revision != _frame?.Board.Revision
                     ? new MessageForm("Board changed", "Someone else has changed this board. Try again.")
-                : createForm(item, SelectedPanel))) with { IsVisible = _ => _frame?.Board.IsBuiltIn == false };
+                : createForm(state, item))) with { IsVisible = _ => _frame?.Board.IsBuiltIn == false };
 }

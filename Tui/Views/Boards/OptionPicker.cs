@@ -14,7 +14,6 @@ internal sealed class OptionPicker
     private readonly List<string> _marked = [];
     private readonly bool _isMultiple;
     private readonly Action<List<string>?> _onClosed;
-    private string _filter = "";
 
     /// <param name="onClosed">Receives the chosen options, an empty list for all of them, or null if the user canceled.</param>
     public OptionPicker(string title, IEnumerable<string> options, bool isMultiple, Action<List<string>?> onClosed)
@@ -25,6 +24,11 @@ internal sealed class OptionPicker
         _onClosed = onClosed;
         _list.SetRows(_options);
     }
+
+    /// <summary>Gets an option that the filter never hides.</summary>
+    public string? Fallback { get; init; }
+
+    public string Filter { get; private set; } = "";
 
     public void OnKey(Key key)
     {
@@ -38,8 +42,8 @@ internal sealed class OptionPicker
         }
         else if (key == Key.Backspace || key.TypedRune is not null)
         {
-            _filter = key == Key.Backspace ? _filter[..Math.Max(0, _filter.Length - 1)] : _filter + key.TypedRune;
-            _list.SetRows([.. _options.Where(option => option.Contains(_filter, StringComparison.OrdinalIgnoreCase))]);
+            Filter = key == Key.Backspace ? Filter[..Math.Max(0, Filter.Length - 1)] : Filter + key.TypedRune;
+            _list.SetRows([.. _options.Where(option => option == Fallback || option.Contains(Filter, StringComparison.OrdinalIgnoreCase))]);
             _list.Select(0);
         }
         else if (key == Key.CursorUp || key == Key.CursorDown || key == Key.PageUp || key == Key.PageDown)
@@ -53,7 +57,7 @@ internal sealed class OptionPicker
     public void Draw(Screen screen, Rect area, Theme theme)
     {
         var note = $"type to filter  {(_isMultiple ? "Space mark  " : "")}Enter choose";
-        var inner = Panel.Draw(screen, area, theme, _filter.Length > 0 ? $"{_title}: {_filter}" : _title, note, highlighted: true);
+        var inner = Panel.Draw(screen, area, theme, Filter.Length > 0 ? $"{_title}: {Filter}" : _title, note, highlighted: true);
         foreach (var (row, option) in _table.GetVisibleRows(screen, _table.Draw(screen, inner, theme), _list, theme))
         {
             var mark = !_isMultiple ? "" : _marked.Contains(option) ? "[x] " : "[ ] ";

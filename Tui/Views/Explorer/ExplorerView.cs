@@ -358,16 +358,18 @@ internal sealed class ExplorerView : IView
             else if (state.View == this && state.Form is null && state.Prompt is null)
             {
                 var names = list.Boards.Where(board => !board.IsBuiltIn).Select(board => board.Name).Append(NewBoard);
-                _picker = new OptionPicker("add to board", names, isMultiple: false, OnPicked);
+                var title = _choices.OffsetMs > 0 ? "add to board, without the earlier period" : "add to board";
+                _picker = new OptionPicker(title, names, isMultiple: false, OnPicked) { Fallback = NewBoard };
             }
         });
 
         void OnPicked(List<string>? names)
         {
+            var typed = _picker!.Filter;
             _picker = null;
             if (names is [NewBoard])
             {
-                state.Form = new NewBoardForm(original: null, panel);
+                state.Form = new NewBoardForm(original: null, panel, typed);
             }
             else if (names is [var name])
             {

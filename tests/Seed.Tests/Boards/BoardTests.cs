@@ -26,6 +26,30 @@ public sealed class BoardTests
     public void An_invalid_board_is_rejected_with_the_place_of_the_error(string body, string error) =>
         Assert.Contains(error, Assert.Throws<HoconException>(() => Read(body)).Message, StringComparison.Ordinal);
 
+    [Theory]
+    [InlineData("query = load_ratoi", "no node reports the metric \"load_ratoi\"; did you mean load_ratio?")]
+    [InlineData("query = mem", "no node reports the metric \"mem\"; did you mean system_memory_utilization_ratio?")]
+    [InlineData("query = \"load_ratio{node='$host'}\"", "the board has no variable $host")]
+    [InlineData("query = load_ratio, unit = \"%\"", "load_ratio is a ratio, so the unit % shows 50% as 0.5 %; use the unit percent")]
+    [InlineData("query = load_ratio, unit = percent, warning = 80", "warning = 80 means 8000%; did you mean 80%?")]
+    [InlineData("query = load_ratio, unit = percent, warning = 0.8, critical = 150%", "")]
+    [InlineData("query = \"load_ratio * 100\", unit = \"%\", warning = 80", "")]
+    [InlineData("query = \"load_$kind\"", "")]
+    [InlineData("type = heading", "")]
+    public void A_likely_mistake_causes_a_warning(string panel, string warning)
+    {
+        var body = HoconReader.Read($$"""variables.kind.values = [a], panels = [{ {{panel}} }]""", "board");
+
+        Assert.Equal(warning, string.Join('\n', BoardWarnings.Find("b", body, new HashSet<string> { "load_ratio" })));
+    }
+
+    [Theory]
+    [InlineData("{node}")]
+    [InlineData("{{node}}")]
+    [InlineData("{{ node }}")]
+    public async Task A_legend_can_have_single_or_double_braces(string legend) => Assert.Equal(
+        "web-1", (await EvaluateAsync($$"""panels = [{ query = one, legend = "{{legend}}" }]""")).Panels[0].Data.Series.Single().Name);
+
     [Fact]
     public void Too_many_panels_are_rejected_with_the_limit() => Assert.Contains(
         "limit of 250",

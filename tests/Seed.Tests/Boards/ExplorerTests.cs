@@ -30,6 +30,7 @@ public sealed class ExplorerTests
     [InlineData("shop_queue{code=5*}", "role!=db", "average", """avg(shop_queue{role!="db", code=~"5.*"})""")]
     [InlineData("rx", "WEB-1", "max", """max(system_network_io_bytes_per_second{node=~"(?i)WEB-1", direction="receive"})""")]
     [InlineData("system.cpu.utilization", "", "sum", "sum(system_cpu_utilization_ratio)")]
+    [InlineData("shop_queue", "", "AVG By (Zone)", "avg by (Zone) (shop_queue)")]
     [InlineData("mem", "a\"}or{b", "", """system_memory_utilization_ratio{node="a\"}or{b"}""")]
     public async Task The_choices_become_a_query(string metric, string nodes, string combine, string expected)
     {
@@ -43,6 +44,7 @@ public sealed class ExplorerTests
     [Theory]
     [InlineData("nginx.request", "", "did you mean nginx.requests?")]
     [InlineData("shop_queue{code}", "", "use KEY=VALUE")]
+    [InlineData("rate(shop_queue{code=\"5\"}[1m])", "", "enter PromQL as the query")]
     [InlineData("cpu", "median", "use each, sum, average, max or min")]
     public async Task An_invalid_choice_is_rejected_with_the_fix(string metric, string combine, string error) => Assert.Contains(
         error,

@@ -85,6 +85,25 @@ public sealed class BoardViewTests : ViewTestBase
     }
 
     [Fact]
+    public void A_moved_panel_stays_selected()
+    {
+        const string Body = """{"panels":[{"query":"a"},{"query":"b"},{"query":"c"}]}""";
+        var board = new ConfigItem { Name = "web", Revision = "5", Source = ConfigItemSource.Store, Body = Body };
+        Type(",");
+        _state.Apply(_state.PendingCommands.Dequeue(), board);
+        Assert.Empty(_state.PendingCommands);
+
+        foreach (var order in new[] { "b.*a.*c", "a.*c.*b" })
+        {
+            Type(".");
+            _state.Apply(_state.PendingCommands.Dequeue(), board);
+            var command = _state.PendingCommands.Dequeue();
+            Assert.Matches($"(?s)\\[.*{order}", ((PutConfig)command.Request).Body);
+            _state.Apply(command, new ConfigResult());
+        }
+    }
+
+    [Fact]
     public void Editing_a_panel_keeps_the_other_panels_and_the_settings_without_a_field()
     {
         Press(Key.CursorRight);

@@ -76,6 +76,21 @@ public sealed class ExplorerViewTests : ViewTestBase
 
         var rule = _state.GetRequests().Select(request => request.Request).OfType<ReplayQuery>().Single().Rule;
         Assert.Matches(@"(?s)nginx_requests_total\[5m\].*above = ""?96", rule);
+        Assert.DoesNotContain("Start from", ScreenText, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Typing_an_unknown_name_creates_a_board()
+    {
+        Type("5o");
+        SampleBoard.LoadExplorer(_state);
+        Type("b");
+        _state.Apply(_state.PendingCommands.Dequeue(), SampleBoard.CreateFrame());
+        Assert.Contains("without the earlier period", ScreenText, StringComparison.Ordinal);
+
+        Type("lobby\n");
+        _state.Form!.Actions[0].Run(_state);
+        Assert.Equal("lobby", ((PutConfig)_state.PendingCommands.Dequeue().Request).Name);
     }
 
     [Fact]

@@ -66,6 +66,7 @@ export async function openBoardEditor(board, { copy = false } = {}) {
   return openEditor({
     kind: KIND,
     noun: 'board',
+    title: copy ? `Copy board ${board?.name}` : undefined,
     entry: copy ? undefined : entry,
     nameHint: 'Used in links and commands, such as "web-servers".',
     wide: true,
@@ -93,7 +94,7 @@ export async function openPanelEditor(board, index) {
     items: queries,
     newItem: {},
     fields: [
-      { path: 'query', label: 'Query', type: 'textarea', hint: 'A metric name, or any PromQL.' },
+      { path: 'query', label: 'Query', type: 'textarea', hint: 'Any PromQL, such as system_cpu_utilization_ratio.' },
       { path: 'legend', label: 'Legend', placeholder: 'The labels that differ', hint: 'For example, "{node} {device}".' },
     ],
   });
@@ -134,8 +135,9 @@ export async function openPanelEditor(board, index) {
 /**
  * Adds a panel to a stored or new board, and opens that board.
  * @param {ConfigBody} panel
+ * @param {boolean} hasEarlier Whether the chart shows an earlier period.
  */
-export async function openAddToBoard(panel) {
+export async function openAddToBoard(panel, hasEarlier) {
   const boards = /** @type {BoardInfo[]} */ (await get('boards')).filter(board => !board.built_in);
   /** @type {[string, string][]} */
   const options = [...boards.map(({ name, title }) => /** @type {[string, string]} */ ([name, title])), ['', 'New board']];
@@ -147,7 +149,10 @@ export async function openAddToBoard(panel) {
   let name = '';
   const isSaved = await openDialog({
     title: 'Add to board',
-    content: [renderField({ path: 'title', label: 'Title of the panel' }, panel), boardField, nameField],
+    content: [
+      hasEarlier && h('p', { class: 'notice info' }, 'The panel will not show the earlier period.'),
+      renderField({ path: 'title', label: 'Title of the panel' }, panel), boardField, nameField,
+    ],
     submitLabel: 'Add panel',
     submit: async form => {
       const values = readFields(form, { title: panel.title, board: options[0][0] });

@@ -14,7 +14,7 @@ const TONES = { warning: 'warn', critical: 'crit' };
 
 /** @param {PanelData} data */
 function describe({ error, warnings, omitted }) {
-  return error ?? [omitted > 0 && `${omitted} more not shown.`, ...warnings].filter(Boolean).join(' ');
+  return error ?? [omitted > 0 && `${omitted} more not shown`, ...warnings].filter(Boolean).join('; ');
 }
 
 /** @param {PanelSeries} series */

@@ -91,6 +91,7 @@ function renderConflict(latest, body) {
  * @property {string} noun The singular name of the kind in lower case, such as "check".
  * @property {ConfigEntry} [entry] The entry to edit. Omit it to create one.
  * @property {Child[]} content The fields, rendered from `entry.body` with `renderField`. The editor adds the name field.
+ * @property {string} [title]
  * @property {string} [defaultName]
  * @property {string} [nameHint]
  * @property {(body: ConfigBody, form: HTMLFormElement) => ConfigBody} [transform] Adds the values of unbound controls to the body.
@@ -103,7 +104,7 @@ function renderConflict(latest, body) {
  * @param {EditorOptions} options
  * @returns {Promise<ConfigEntry | null>} The saved entry, or null if the dialog was canceled.
  */
-export async function openEditor({ kind, noun, entry, content, defaultName, nameHint, transform = body => body, actions, wide }) {
+export async function openEditor({ kind, noun, title, entry, content, defaultName, nameHint, transform = body => body, actions, wide }) {
   const isReadOnly = entry?.source === 'file';
   const save = createSaver(kind, entry);
   const read = (/** @type {HTMLFormElement} */ form) => {
@@ -113,7 +114,7 @@ export async function openEditor({ kind, noun, entry, content, defaultName, name
   /** @type {ConfigEntry | null} */
   let saved = null;
   await openDialog({
-    title: entry ? `${isReadOnly ? 'View' : 'Edit'} ${noun} ${entry.name}` : `Add ${noun}`,
+    title: title ?? (entry ? `${isReadOnly ? 'View' : 'Edit'} ${noun} ${entry.name}` : `Add ${noun}`),
     content: [
       isReadOnly && renderReadOnlyNotice(entry),
       !entry && renderField({ path: NAME_FIELD, label: 'Name', required: true, hint: nameHint }, { [NAME_FIELD]: defaultName }),

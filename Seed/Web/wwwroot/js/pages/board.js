@@ -16,6 +16,9 @@ const container = find('#panels');
 let board;
 let renderedVariables = '';
 
+/** The selector of the button that moves the same panel again, because a move replaces all panels. */
+let focusAfterMove = '';
+
 /**
  * @param {string} label
  * @param {(info: Board['board']) => Promise<unknown>} action Changes the board.
@@ -30,14 +33,30 @@ function renderEditButton(label, action, className = 'btn sm ghost edit') {
 }
 
 /**
+ * @param {string} label
+ * @param {Board} current
+ * @param {number} index
+ * @param {number} offset
+ */
+function renderMoveButton(label, { panels }, index, offset) {
+  const button = renderEditButton(label, async info => {
+    await movePanel(info, index, offset);
+    focusAfterMove = `:nth-child(${index + offset + 1}) [data-offset="${offset}"]`;
+  });
+  button.dataset.offset = String(offset);
+  button.toggleAttribute('disabled', panels[index + offset] === undefined);
+  return button;
+}
+
+/**
  * @param {Board} current
  * @param {number} index
  */
 function renderPanelActions(current, index) {
   return current.board.built_in ? [] : [
     renderEditButton('Edit', info => openPanelEditor(info, index)),
-    renderEditButton('Earlier', info => movePanel(info, index, -1)),
-    renderEditButton('Later', info => movePanel(info, index, 1)),
+    renderMoveButton('Move up', current, index, -1),
+    renderMoveButton('Move down', current, index, 1),
     renderEditButton('Remove', info => confirmRemovePanel(info, index)),
   ];
 }
@@ -64,6 +83,13 @@ function render(current, isNewLayout) {
   board = current;
   if (isNewLayout) {
     find('#actions').replaceChildren(...current.board.revision ? renderActions(current) : []);
+
+    // A generated board has no definition for a wall link to refer to.
+    find('#wall').hidden = current.board.revision === '';
+    if (focusAfterMove) {
+      /** @type {HTMLElement | null} */ (container.querySelector(`:scope > ${focusAfterMove}`))?.focus();
+      focusAfterMove = '';
+    }
     find('.empty').hidden = current.panels.length > 0;
     setText(find('.empty'), current.board.built_in ? 'No metrics have been reported.' : 'This board has no panels.');
     setText(find('h1'), current.board.title);

@@ -100,7 +100,8 @@ function renderActions(chart, title, isOverview) {
     const explore = () => choose('metric', [chart.metric]);
     return [h('button', { class: className, 'aria-label': `Explore ${title}`, onclick: explore }, 'Explore')];
   }
-  const addToBoard = () => openAddToBoard({ title, query: chart.query, unit: chart.unit || undefined }).catch(showErrorToast);
+  const addToBoard = () => openAddToBoard({ title, query: chart.query, unit: chart.unit || undefined }, getParam('earlier') !== '')
+    .catch(showErrorToast);
   return [
     ruleLink,
     h('button', { class: className, 'data-needs': 'configure', 'data-unscoped': true, onclick: addToBoard }, 'Add to board'),
