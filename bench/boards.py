@@ -79,7 +79,7 @@ def measure_cores(seed: Server, seconds: int, refresh: Callable[[], object]) -> 
 def measure_terminal(cluster: Cluster, seconds: int) -> float:
     """Return the bytes per second that the open board sends to a 120x40 terminal."""
     screen = Screen([program("Tui"), "--seed", f"{cluster.host}:{cluster.port}", "--data", cluster.data], 120, 40)
-    for keys, text in (("", "load-"), ("6", "benchmark"), ("\r", "others")):
+    for keys, text in (("", "load-"), ("6", "benchmark"), ("\r", "Panel 3")):
         screen.send(keys)
         while text not in screen.text():
             if not screen.read():

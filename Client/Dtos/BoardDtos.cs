@@ -45,8 +45,9 @@ internal sealed record PanelDataDto(
     IReadOnlyList<string> Warnings)
 {
     public static PanelDataDto From(PanelData data) => new(
-        data.Series.Select(series => new PanelSeriesDto(
+        data.Series.Select((series, index) => new PanelSeriesDto(
             series.Name,
+            index < data.Colors.Count ? data.Colors[index] : index,
             series.Text,
             Json.NullIfEmpty(series.Level),
             Json.NullIfEmpty(series.Node),
@@ -66,5 +67,6 @@ internal sealed record PanelDataDto(
 /// <param name="Text">The last value with its unit.</param>
 /// <param name="Min">The lower edge of the band that summarizes the series beyond the limit.</param>
 /// <param name="Earlier">The values from the period that the explorer compares with.</param>
+/// <param name="Color">The index of the line's color in the palette.</param>
 internal sealed record PanelSeriesDto(
-    string Name, string Text, string? Level, string? Node, double?[] Values, double?[]? Min, double?[]? Max, double?[]? Earlier);
+    string Name, int Color, string Text, string? Level, string? Node, double?[] Values, double?[]? Min, double?[]? Max, double?[]? Earlier);

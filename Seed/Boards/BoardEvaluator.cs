@@ -50,9 +50,11 @@ internal sealed class BoardEvaluator(Func<PromQLRequest, Task<PromQLResult>> sen
         var loads = indexes.ToDictionary(index => index, index => EvaluatePanelAsync(
             board.Panels[index], template, board.Panels[index].Type == BoardFormat.Line ? range : instant, batch, refreshMs));
         batch.Results.SetResult(_runner.RunAsync(batch.Queries, query.Scope));
-        foreach (var (index, load) in loads)
+        var colors = new LineColors();
+        foreach (var (index, load) in loads.OrderBy(load => load.Key))
         {
             var data = await load.ConfigureAwait(false);
+            data = board.Panels[index].Type == BoardFormat.Line ? colors.Apply(data) : data;
             frame.Panels[index].Data = warnings.Count == 0 ? data : new PanelData(data) { Warnings = { warnings } };
         }
 

@@ -13,6 +13,9 @@ internal sealed partial class QueryTemplate
     private const int MaxInsertedLength = 16 * PromQLLimits.MaxLength;
 
     private readonly Dictionary<string, (string Query, string Text)> _values = new(StringComparer.Ordinal);
+
+    /// <summary>The single label values as regular expressions. A value from a fixed list can be a pattern itself.</summary>
+    private readonly Dictionary<string, string> _escapedValues = new(StringComparer.Ordinal);
     private long _insertedLength;
 
     public QueryTemplate(long rangeMs, long stepMs)
@@ -49,15 +52,21 @@ internal sealed partial class QueryTemplate
         var value = !variable.IsMultiple ? string.Concat(selected.Take(1))
             : selected.Count == 0 && variable.Values.IsEmpty ? (variable.All == "nonempty" ? ".+" : ".*")
             : string.Join('|', (selected.Count == 0 ? variable.Values : selected).Select(v => RegexSymbol().Replace(v, @"\$0")));
-        var quoted = value.Replace(@"\", @"\\", StringComparison.Ordinal).Replace("\"", @"\x22", StringComparison.Ordinal)
-            .Replace("'", @"\x27", StringComparison.Ordinal).Replace("\n", @"\n", StringComparison.Ordinal);
-        _values[variable.Name] = (quoted, selected.Count == 0 ? "all" : string.Join(", ", selected));
+        _values[variable.Name] = (Quote(value), selected.Count == 0 ? "all" : string.Join(", ", selected));
+        if (variable is { IsMultiple: false, Label.Length: > 0 })
+        {
+            _escapedValues[variable.Name] = Quote(RegexSymbol().Replace(value, @"\$0"));
+        }
+
+        static string Quote(string text) => new StringBuilder(text)
+            .Replace(@"\", @"\\").Replace("\"", @"\x22").Replace("'", @"\x27").Replace("\n", @"\n").ToString();
     }
 
     /// <exception cref="PromQLException">The values are too long for this query, or for all queries together.</exception>
     public string Expand(string query)
     {
-        var length = Reference().Matches(query).Sum(match => (long)(Find(match)?.Query.Length ?? 0));
+        var patterns = PatternMatcher().Matches(query).ToList();
+        var length = Reference().Matches(query).Sum(match => (long)(FindValue(match)?.Length ?? 0));
         if (length > PromQLLimits.MaxLength || _insertedLength + length > MaxInsertedLength)
         {
             throw new PromQLException(
@@ -67,7 +76,12 @@ internal sealed partial class QueryTemplate
         }
 
         _insertedLength += length;
-        return Reference().Replace(query, match => Find(match)?.Query ?? match.Value);
+        return Reference().Replace(query, match => FindValue(match) ?? match.Value);
+
+        string? FindValue(Match match) => _escapedValues.TryGetValue(match.Groups["name"].Value, out var escaped)
+            && patterns.Exists(pattern => match.Index > pattern.Index && match.Index < pattern.Index + pattern.Length)
+            ? escaped
+            : Find(match)?.Query;
     }
 
     /// <summary>Truncates each value, and omits the remaining ones once the text is too long to be shown.</summary>
@@ -90,6 +104,9 @@ internal sealed partial class QueryTemplate
 
     [GeneratedRegex(@"[\\.+*?()|\[\]{}^$]")]
     private static partial Regex RegexSymbol();
+
+    [GeneratedRegex(@"[=!]~\s*(?:""[^""]*""|'[^']*')", RegexOptions.NonBacktracking)]
+    private static partial Regex PatternMatcher();
 
     private (string Query, string Text)? Find(Match match) => _values.TryGetValue(match.Groups["name"].Value, out var value) ? value : null;
 }

@@ -51,11 +51,20 @@ internal static class ExplorerTables
             }
         }
 
+        var times = Enumerable.Range(0, columns.Count > 0 ? columns[0].Values.Count : 0)
+            .Select(i => TimeZoneInfo.ConvertTime(DateTimeOffset.FromUnixTimeMilliseconds(frame.StartMs + (i * frame.StepMs)), zone))
+            .ToList();
+
+        // Spreadsheets do not parse a time with an offset, so a separate column tells the two instances of a repeated hour apart.
+        if (times.Exists(time => time.Offset != times[0].Offset))
+        {
+            columns.Add(("UTC offset (hours)", times.ConvertAll(time => time.Offset.TotalHours)));
+        }
+
         var csv = new StringBuilder();
         csv.AppendJoin(',', columns.Select(column => column.Heading).Prepend($"time ({zone.Id})").Select(CsvText.Escape)).Append("\r\n");
-        for (var i = 0; columns.Count > 0 && i < columns[0].Values.Count; i++)
+        foreach (var (i, time) in times.Index())
         {
-            var time = TimeZoneInfo.ConvertTime(DateTimeOffset.FromUnixTimeMilliseconds(frame.StartMs + (i * frame.StepMs)), zone);
             csv.Append(CultureInfo.InvariantCulture, $"{time:yyyy-MM-dd HH:mm:ss}");
             foreach (var (_, values) in columns)
             {

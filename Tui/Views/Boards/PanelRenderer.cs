@@ -10,6 +10,8 @@ internal sealed class PanelRenderer(Screen screen, Theme theme, TimeSpan range, 
     private const int MinBarWidth = 6;
     private const int MinPlotHeightAboveSummary = 7;
 
+    private IReadOnlyList<int> _lineColors = [];
+
     /// <summary>Gets whether the data is out of date, in which case it is drawn without colors.</summary>
     public bool IsStale { get; init; }
 
@@ -76,11 +78,14 @@ internal sealed class PanelRenderer(Screen screen, Theme theme, TimeSpan range, 
     private uint GetColor(PanelSeries series, uint normal) =>
         IsStale ? theme.Muted : series.Level switch { "critical" => theme.Error, "warning" => theme.Warning, _ => normal };
 
-    private uint GetLineColor(int index) => IsStale || index >= LineChart.MaxLines ? theme.Muted : LineChart.GetLineColor(index, theme);
+    private uint GetLineColor(int index) => IsStale || index >= LineChart.MaxLines
+        ? theme.Muted
+        : LineChart.GetLineColor(index < _lineColors.Count ? _lineColors[index] : index, theme);
 
     private void DrawLines(Rect inner, BoardPanel panel)
     {
         var series = panel.Data.Series;
+        _lineColors = panel.Data.Colors;
         var legendHeight = panel.Data.Rows.Count > 0 && inner.Height - panel.Data.Rows.Count > MinPlotHeightAboveSummary
             ? DrawSummary(inner, panel.Data)
             : DrawLegend(inner, series, maxLines: Math.Max(1, inner.Height / 5));

@@ -66,8 +66,8 @@ public sealed class BoardTests
         template.Add(new VariableDefinition("one", "node", "", [], [], IsMultiple: false), [value]);
         template.Add(new VariableDefinition("many", "node", "", [], [], IsMultiple: true), [value, "other"]);
 
-        var matchers = PromQLQuery.ParseSelector(template.Expand("{a='$one', b=~\"${many}\"}"));
-        Assert.Equal(2, matchers.Length);
+        var matchers = PromQLQuery.ParseSelector(template.Expand("{a='$one', b=~\"${many}\", c=~'$one'}"));
+        Assert.Equal(3, matchers.Length);
         Assert.All(matchers, matcher => Assert.Equal((true, false), (matcher.Matches(value), matcher.Matches("axb"))));
     }
 
@@ -90,6 +90,17 @@ public sealed class BoardTests
         await EvaluateAsync($$"""variables.n { label = node, multiple = on, all = {{all}} }, panels = [{ query = "one{node=~'$n'}" }]""");
 
         Assert.Equal($"one{{node=~'{pattern}'}}", _requests[^1].Expression);
+    }
+
+    [Fact]
+    public void A_line_keeps_its_color_in_later_panels()
+    {
+        var colors = new LineColors();
+        PanelData Create(string names) => new() { Series = { names.Split(' ').Select(name => new PanelSeries { Name = name }) } };
+
+        Assert.Empty(colors.Apply(Create("a b c")).Colors);
+        Assert.Equal([1, 2, 0], colors.Apply(Create("b c d")).Colors);
+        Assert.Equal([2, 0, 1], colors.Apply(Create("c a d")).Colors);
     }
 
     [Fact]

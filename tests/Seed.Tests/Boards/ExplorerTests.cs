@@ -85,6 +85,21 @@ public sealed class ExplorerTests
         Assert.Equal("2027-01-15 09:00:00,1,2,3,4,5,6,7,8,9,10,11,12", rows[^2]);
     }
 
+    [Fact]
+    public void The_CSV_tells_the_instances_of_a_repeated_hour_apart()
+    {
+        var frame = new BoardFrame
+        {
+            StartMs = new DateTimeOffset(2027, 10, 31, 0, 30, 0, TimeSpan.Zero).ToUnixTimeMilliseconds(),
+            StepMs = 3_600_000,
+            Panels = { new BoardPanel { Data = new() { Series = { new PanelSeries { Name = "a", Values = { 5, 6 } } } } } },
+        };
+
+        Assert.Equal(
+            "time (Europe/Berlin),a,UTC offset (hours)\r\n2027-10-31 02:30:00,5,2\r\n2027-10-31 02:30:00,6,1\r\n",
+            Seed.Boards.Explorer.ExplorerTables.FormatCsv(frame, "Europe/Berlin", earlierName: null));
+    }
+
     [Theory]
     [InlineData("metric", "http req", "nginx.requests")]
     [InlineData("metric", "memory", "mem")]

@@ -5,6 +5,7 @@
 /**
  * @typedef {object} PanelSeries
  * @property {string} name
+ * @property {number} color The index of the line's color in the palette.
  * @property {string} text The last value with its unit.
  * @property {'warning' | 'critical' | null} level
  * @property {string | null} node

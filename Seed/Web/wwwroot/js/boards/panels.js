@@ -65,8 +65,9 @@ function createLinePanel(panel, actions, options) {
       ...axis,
       thresholds,
       message: describe(data),
-      series: data.series.map(({ name, values, min, max, earlier }, index) =>
-        ({ name, values, min: min ?? undefined, max: max ?? undefined, earlier: earlier ?? undefined, muted: index >= MAX_LINES })),
+      series: data.series.map(({ name, color, values, min, max, earlier }, index) =>
+        ({ name, colorIndex: color, values, min: min ?? undefined, max: max ?? undefined, earlier: earlier ?? undefined,
+          muted: index >= MAX_LINES })),
     }),
   };
 }

@@ -28,6 +28,7 @@ const MIN_STALE_AGE_MS = 15 * SECOND;
  * @property {Values} [min] The lower edge of the min/max band around the line. Stacked charts have no bands.
  * @property {Values} [max]
  * @property {Values} [earlier] The values from an earlier period, which are drawn as a dashed line.
+ * @property {number} [colorIndex] Defaults to the index of the series.
  * @property {boolean} [muted] Draws the series in gray, for example because it summarizes other series.
  * @property {number | null} [current] The legend value while there is no cursor. Defaults to the last value.
  */
@@ -80,7 +81,7 @@ onUrlChange(renderAllCursors);
  * @param {number} index
  */
 function getColor(series, index) {
-  return `s${series.muted ? COLOR_COUNT + 1 : index % COLOR_COUNT + 1}`;
+  return `s${series.muted ? COLOR_COUNT + 1 : (series.colorIndex ?? index) % COLOR_COUNT + 1}`;
 }
 
 /**
