@@ -50,7 +50,8 @@ internal static class ChannelCatalog
             Choice("format", "Payload format", ("json", "JSON"), ("slack", "Slack"), ("mattermost", "Mattermost")),
             Advanced("body", "Body template", "replaces the JSON payload, such as {\"text\": \"{{message}}\"}") with
             {
-                Type = FieldType.Multiline, IsSecret = true,
+                Type = FieldType.Multiline,
+                IsSecret = true,
             },
             Advanced("content-type", "Content type of the template") with { Default = "application/json" },
             Advanced("headers", "Request headers", "such as X-Api-Key=TOKEN") with { Type = FieldType.Map, IsSecret = true },

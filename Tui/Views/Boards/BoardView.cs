@@ -435,5 +435,6 @@ internal sealed class BoardView : IView
                 ? new MessageForm("Built-in board", "To change this board, copy it with c in the list of boards.")
                 : item.Revision != _frame?.Board.Revision
                     ? new MessageForm("Board changed", "Someone else has changed this board. Try again.")
-                : createForm(state, item))) with { IsVisible = _ => _frame?.Board.IsBuiltIn == false };
+                : createForm(state, item))) with
+        { IsVisible = _ => _frame?.Board.IsBuiltIn == false };
 }
