@@ -80,7 +80,7 @@ public sealed class BoardsBrowserTests : WebUiTestBase
         Assert.False(await Page.EvaluateExpressionAsync<bool>("document.querySelector('#wall').checkVisibility()"));
     }
 
-    [Fact]
+    [FactRequires("chromium")]
     public async Task Commands_warn_about_new_mistakes_in_a_board_and_unknown_values()
     {
         await StartAsync($"port = {MonitoredFleet.GetFreePort()}");

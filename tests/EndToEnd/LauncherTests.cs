@@ -184,8 +184,7 @@ public sealed class LauncherTests : IDisposable
     {
         var path = Path.Combine(_folder, name);
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-        File.WriteAllText(path, text);
-        File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        TestScript.Write(path, text);
     }
 
     private async Task<string> RunAsync(string script) =>

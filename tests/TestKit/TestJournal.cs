@@ -26,16 +26,12 @@ public sealed class TestJournal
     public void LowerMemoryLimit()
     {
         File.Delete(_journalctl);
-        File.WriteAllText($"{_journalctl}.sh", $"""
+        TestScript.Write(_journalctl, $"""
             #!/bin/sh
             [ "$(ulimit -d)" != unlimited ] || exit 137
             ulimit -d 16384
             exec {FactRequiresAttribute.FindExecutable("journalctl")} "$@"
             """);
-
-        // Executing a file that this process wrote can fail with ETXTBSY if another test forks at the same time.
-        using var install = Process.Start("install", [$"{_journalctl}.sh", _journalctl]);
-        install.WaitForExit();
     }
 
     /// <summary>Adds a truncated copy of the last file, as a power failure can leave behind.</summary>

@@ -48,8 +48,7 @@ public sealed class ChildProcessTests : IDisposable
     public async Task Script_without_a_shebang_requires_the_shell_fallback()
     {
         var script = Path.Combine(_folder, "script");
-        await File.WriteAllTextAsync(script, "echo \"$1\"\n");
-        File.SetUnixFileMode(script, UnixFileMode.UserRead | UnixFileMode.UserExecute);
+        TestScript.Write(script, "echo \"$1\"\n");
 
         Assert.Throws<Win32Exception>(() => ChildProcess.Start(CreateStartInfo(script)));
         Assert.Equal("a b\n", await ReadOutputAsync(CreateStartInfo(script, "a b") with { UseShellFallback = true }));

@@ -260,8 +260,7 @@ public sealed class NodeActionRunnerTests : IDisposable
     private void InstallTool(string name, string script)
     {
         var path = $"{Directory.CreateDirectory($"{_root}/usr/bin").FullName}/{name}";
-        File.WriteAllText(path, $"#!/bin/sh\n{script}\n");
-        File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserExecute);
+        TestScript.Write(path, $"#!/bin/sh\n{script}\n");
     }
 
     private async Task<ActionsAllowed> ListActionsAsync() =>
