@@ -1,13 +1,15 @@
+using ClusterMonitor.Seed.Nodes;
 using ClusterMonitor.Seed.PromQL;
 
 namespace ClusterMonitor.Seed.Boards;
 
 /// <summary>Resolves the variables of a board and runs the queries of its panels. Instances are thread-safe.</summary>
 /// <param name="send">Runs a query. A failure is returned as the error of the result.</param>
-internal sealed class BoardEvaluator(Func<PromQLRequest, Task<PromQLResult>> send, TimeProvider time)
+internal sealed class BoardEvaluator(Func<PromQLRequest, Task<PromQLResult>> send, LateSampleSignal lateSamples, TimeProvider time)
 {
     private const int MaxPoints = 500;
     private const int MaxOptions = 10_000;
+    private const long PendingRefreshMs = 2_000;
     private const long MaxRangeMs = 3650 * 86_400_000L;
 
     private static readonly TimeSpan OptionsLifetime = TimeSpan.FromSeconds(10);
@@ -16,7 +18,7 @@ internal sealed class BoardEvaluator(Func<PromQLRequest, Task<PromQLResult>> sen
     private static readonly int[] StepSeconds = [1, 2, 5, 15, 30, 60, 120, 300, 600, 1800, 3600, 7200, 21_600, 43_200, 86_400];
 
     private readonly ResultCache _cache = new(time);
-    private readonly PanelQueryRunner _runner = new(send, time);
+    private readonly PanelQueryRunner _runner = new(send, lateSamples, time);
 
     /// <exception cref="UserError">The query is invalid.</exception>
     public async Task<BoardFrame> EvaluateAsync(Board board, BoardQuery query)
@@ -46,14 +48,20 @@ internal sealed class BoardEvaluator(Func<PromQLRequest, Task<PromQLResult>> sen
         frame.Panels.Add(board.Panels.Select(panel => Describe(panel, template)));
         var instant = QueryRange.At(Math.Min(query.ToMs, time.GetUtcNow().ToUnixTimeMilliseconds() / refreshMs * refreshMs));
         var indexes = query.Panels.Distinct().Where(i => i >= 0 && i < board.Panels.Length && !board.Panels[i].Queries.IsEmpty);
-        var batch = new QueryBatch(query.Scope);
+        var batch = new QueryBatch(query.Scope, query.SkipsSlowPanels);
         var loads = indexes.ToDictionary(index => index, index => EvaluatePanelAsync(
             board.Panels[index], template, board.Panels[index].Type == BoardFormat.Line ? range : instant, batch, refreshMs));
-        batch.Results.SetResult(_runner.RunAsync(batch.Queries, query.Scope));
+        batch.Results.SetResult(_runner.RunAsync(batch.Queries, query.Scope, query.SkipsSlowPanels));
         var colors = new LineColors();
         foreach (var (index, load) in loads.OrderBy(load => load.Key))
         {
-            var data = await load.ConfigureAwait(false);
+            if (await load.ConfigureAwait(false) is not { } data)
+            {
+                frame.RefreshMs = Math.Min(refreshMs, PendingRefreshMs);
+                frame.HasPendingPanels = true;
+                continue;
+            }
+
             data = board.Panels[index].Type == BoardFormat.Line ? colors.Apply(data) : data;
             frame.Panels[index].Data = warnings.Count == 0 ? data : new PanelData(data) { Warnings = { warnings } };
         }
@@ -156,7 +164,8 @@ internal sealed class BoardEvaluator(Func<PromQLRequest, Task<PromQLResult>> sen
     }
 
     /// <summary>Adds the queries of a panel to the batch, unless another viewer has already requested them.</summary>
-    private Task<PanelData> EvaluatePanelAsync(
+    /// <returns>The data, or null if a slow query has no result yet.</returns>
+    private Task<PanelData?> EvaluatePanelAsync(
         PanelDefinition panel, QueryTemplate template, QueryRange range, QueryBatch batch, long refreshMs)
     {
         List<string> expressions;
@@ -166,19 +175,27 @@ internal sealed class BoardEvaluator(Func<PromQLRequest, Task<PromQLResult>> sen
         }
         catch (PromQLException e)
         {
-            return Task.FromResult(new PanelData { Error = e.Message });
+            return Task.FromResult<PanelData?>(new PanelData { Error = e.Message });
         }
 
         var lifetime = TimeSpan.FromMilliseconds(Math.Min(Math.Max(refreshMs, range.StepMs), 30_000));
-        return _cache.GetAsync((panel, string.Join('\0', expressions), range, batch.Scope), lifetime, async () =>
+        var key = (panel, string.Join('\0', expressions), range, batch.Scope, batch.SkipsSlowQueries);
+        return _cache.GetAsync(key, lifetime, async () =>
         {
             var own = batch.Queries.Count..(batch.Queries.Count + expressions.Count);
             batch.Queries.AddRange(expressions.Select(expression => (expression, range)));
-            return PanelBuilder.Build(panel, (await batch.Results.Task.Unwrap().ConfigureAwait(false))[own], range);
+            var results = (await batch.Results.Task.Unwrap().ConfigureAwait(false))[own];
+            if (Array.Exists(results, result => ReferenceEquals(result, SlowQueryTracker.Pending)))
+            {
+                _cache.Remove(key);
+                return null;
+            }
+
+            return PanelBuilder.Build(panel, results, range);
         });
     }
 
-    private sealed record QueryBatch(ResolvedScope? Scope)
+    private sealed record QueryBatch(ResolvedScope? Scope, bool SkipsSlowQueries)
     {
         public List<(string Expression, QueryRange Range)> Queries { get; } = [];
 

@@ -67,7 +67,12 @@ internal static partial class PanelBuilder
         var points = series.GetValues();
         for (var i = 0; i < points.Length; i++)
         {
-            values[range.StepMs == 0 ? 0 : (times[i] - range.StartMs) / range.StepMs] = double.IsFinite(points[i]) ? points[i] : double.NaN;
+            // The result of a slow query can belong to an earlier or later refresh.
+            var index = range.StepMs == 0 ? 0 : (times[i] - range.StartMs) / range.StepMs;
+            if (index >= 0 && index < values.Length && double.IsFinite(points[i]))
+            {
+                values[index] = points[i];
+            }
         }
 
         return values;

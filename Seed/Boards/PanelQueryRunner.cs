@@ -1,5 +1,5 @@
+using ClusterMonitor.Seed.Nodes;
 using ClusterMonitor.Seed.PromQL;
-using Google.Protobuf.Collections;
 
 namespace ClusterMonitor.Seed.Boards;
 
@@ -8,7 +8,7 @@ namespace ClusterMonitor.Seed.Boards;
 /// previous result. See docs/dev/queries.md. Instances are thread-safe.
 /// </summary>
 /// <param name="send">Runs a query. A failure is returned as the error of the result.</param>
-internal sealed class PanelQueryRunner(Func<PromQLRequest, Task<PromQLResult>> send, TimeProvider time)
+internal sealed class PanelQueryRunner(Func<PromQLRequest, Task<PromQLResult>> send, LateSampleSignal lateSamples, TimeProvider time)
 {
     /// <summary>Leaves half of the seed's query slots to other callers.</summary>
     private const int MaxConcurrentQueries = PromQLLimits.MaxConcurrentQueries / 2;
@@ -16,16 +16,21 @@ internal sealed class PanelQueryRunner(Func<PromQLRequest, Task<PromQLResult>> s
     /// <summary>Newer steps can still change, because agents send their samples in blocks of 10 s.</summary>
     private const long SettleMs = 12_000;
 
-    /// <summary>How long a result is extended. Samples that arrive late for older steps appear after this time.</summary>
+    /// <summary>How long a result is extended without any sign of a backlog.</summary>
     private const long MaxAgeMs = 300_000;
 
-    /// <summary>Applies once a query selects more series than before, because a node that has returned may have sent a backlog.</summary>
-    private const long MaxAgeWithNewSeriesMs = 60_000;
+    /// <summary>
+    /// Applies once this seed has stored late samples, or a query selects more series than before. With a shared database, only the latter
+    /// reveals the backlog of a node that has returned to another seed.
+    /// </summary>
+    private const long MaxAgeAfterBacklogMs = 60_000;
+
+    private const long MaxBatchedLookbackMs = 900_000;
 
     /// <summary>The time for all queries of a request. It is less than the timeouts of the clients, which are at least 40 s.</summary>
     private const long TimeoutMs = 35_000;
 
-    /// <summary>A request has fewer queries, so results below this fraction of its memory limit need not be counted.</summary>
+    /// <summary>A request has fewer queries, so results below this fraction of the memory limit need not be counted.</summary>
     private const int SmallResultDivisor = 1000;
 
     /// <summary>A live value that is computed from at least this many series is refreshed once per <see cref="SlowRefreshMs"/>.</summary>
@@ -36,153 +41,147 @@ internal sealed class PanelQueryRunner(Func<PromQLRequest, Task<PromQLResult>> s
     /// <summary>The estimated size of the objects and labels of an entry or series.</summary>
     private const long OverheadBytes = 300;
 
-    private const double Tolerance = 1e-9;
+    private const string SlowQueryWarning = "the query is slow, so its result lags behind the other panels";
 
     private static readonly TimeSpan MaxIdleTime = TimeSpan.FromMinutes(10);
     private static readonly long MaxBytes = Math.Min(64 << 20, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 32);
-    private static readonly PromQLSeries NoSeries = new();
 
     /// <summary>The latest results, least recently used first.</summary>
     private readonly OrderedDictionary<Key, Entry> _entries = [];
-    private readonly SlowQueryTracker _slowQueries = new(time);
+    private readonly SlowQueryTracker _slowQueries = new(time, MaxBytes);
     private long _bytes;
+    private long _runningBytes;
     private ITimer? _idleTimer;
 
-    /// <summary>Gets the memory limit for the results of one request.</summary>
-    public long MaxRequestBytes { get; init; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 16;
+    /// <summary>Gets the memory limit for the results of all running requests.</summary>
+    public long MaxRunningBytes { get; init; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 16;
 
     /// <summary>Returns one result for each query.</summary>
-    public async Task<PromQLResult[]> RunAsync(IReadOnlyList<(string Expression, QueryRange Range)> queries, ResolvedScope? scope)
+    /// <param name="skipsSlowQueries">
+    /// Whether a slow query runs in the background. Its result is then an earlier one, or <see cref="SlowQueryTracker.Pending"/>.
+    /// </param>
+    public async Task<PromQLResult[]> RunAsync(
+        IReadOnlyList<(string Expression, QueryRange Range)> queries, ResolvedScope? scope, bool skipsSlowQueries = false)
     {
         var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
         var requests = queries.Distinct().Select(query => new Request(query.Expression, query.Range, scope)).ToList();
-        foreach (var request in requests)
-        {
-            request.Result = _slowQueries.GetErrorAndRetry(request.Key, () => RetryAsync(new(request.Expression, request.Range, scope)));
-            if (request.Result is null)
-            {
-                Prepare(request, nowMs);
-            }
-        }
-
-        var usage = new Usage(time.GetTimestamp());
-        for (var pending = requests.FindAll(request => request.Result is null); pending.Count > 0;)
-        {
-            await SendAsync(pending, scope, usage).ConfigureAwait(false);
-            pending.RemoveAll(request => request.Result is not null);
-        }
-
-        requests.ForEach(request => Store(request, nowMs));
+        var run = new Run(time.GetTimestamp(), skipsSlowQueries);
+        var evaluated = requests.FindAll(request => !run.SkipsSlowQueries || !TryUseBackgroundResult(request, isSlow: false));
+        evaluated.ForEach(request => Prepare(request, nowMs));
+        await CompleteAllAsync(evaluated, scope, run, nowMs).ConfigureAwait(false);
         return [.. queries.Select(query => requests.Find(request => (request.Expression, request.Range) == query)!.Result!)];
     }
 
+    public static PromQLResult CreateMemoryError(long maxBytes) => CreateError(
+        PromQLResults.Execution,
+        $"the results of the open panels exceed {maxBytes >> 20} MiB; select fewer nodes, or aggregate the series");
+
     private static PromQLResult CreateError(string type, string text) => new() { Error = new PromQLError { Type = type, Text = text } };
 
-    /// <summary>Returns null if the step that both results contain differs, which means that older steps may have changed too.</summary>
-    private static PromQLResult? Extend(Entry previous, PromQLResult recent, QueryRange range)
+    /// <summary>A batch reads the samples of all its queries first, so a query that reads much more would delay the others.</summary>
+    private static bool CanBatch(Request request)
     {
-        var result = new PromQLResult { Type = recent.Type, SelectedSeries = recent.SelectedSeries, Warnings = { recent.Warnings } };
-        var oldSeries = previous.Result.Series.ToDictionary(series => series.Labels);
-        var times = ByteString.Empty;
-        return recent.Series.All(series => TryAdd(series.Labels, oldSeries.Remove(series.Labels, out var old) ? old : NoSeries, series))
-            && oldSeries.Values.All(old => TryAdd(old.Labels, old, NoSeries))
-            ? result
-            : null;
-
-        bool TryAdd(RepeatedField<string> labels, PromQLSeries old, PromQLSeries added)
+        try
         {
-            var (oldValue, newValue) = (FindValue(old, previous.SettledMs), FindValue(added, previous.SettledMs));
-            if (!oldValue.Equals(newValue) && !(oldValue is { } a && newValue is { } b && Math.Abs((a / b) - 1) <= Tolerance))
-            {
-                return false;
-            }
-
-            var kept = (CountBefore(old, range.StartMs) * sizeof(long))..(CountBefore(old, previous.SettledMs) * sizeof(long));
-            var (oldTimes, newTimes) = (old.TimesMs.Memory[kept], added.TimesMs.Memory);
-
-            // Most series have the same times.
-            times = times.Length == oldTimes.Length + newTimes.Length && times.Span.StartsWith(oldTimes.Span)
-                && times.Span.EndsWith(newTimes.Span)
-                ? times
-                : Concat(oldTimes.Span, newTimes.Span);
-            if (!times.IsEmpty)
-            {
-                result.Series.Add(
-                    new PromQLSeries { Labels = { labels }, TimesMs = times, Values = Concat(old.Values.Span[kept], added.Values.Span) });
-            }
-
-            return true;
+            var (startMs, _, stepMs) = request.Range;
+            return PromQLQuery.Parse(request.Expression).GetSelectors(request.Range)
+                .All(selector => startMs - selector.StartMs + selector.RangeMs <= Math.Max(MaxBatchedLookbackMs, 2 * stepMs));
+        }
+        catch (PromQLException)
+        {
+            // The query gets its error when it is sent individually.
+            return false;
         }
     }
 
-    private static double? FindValue(PromQLSeries series, long timeMs) =>
-        series.GetTimesMs().BinarySearch(timeMs) is >= 0 and var index ? series.GetValues()[index] : null;
-
-    private static int CountBefore(PromQLSeries series, long timeMs) => series.GetTimesMs().BinarySearch(timeMs) is var i && i < 0 ? ~i : i;
-
-    private static ByteString Concat(ReadOnlySpan<byte> first, ReadOnlySpan<byte> second) =>
-        UnsafeByteOperations.UnsafeWrap((byte[])[.. first, .. second]);
-
-    /// <summary>Queries that the batch does not answer are sent individually, so that each gets its own error or warning.</summary>
-    private async Task SendAsync(List<Request> requests, ResolvedScope? scope, Usage usage)
+    private async Task CompleteAllAsync(List<Request> requests, ResolvedScope? scope, Run run, long nowMs)
     {
-        var batch = requests.Count > 1
-            ? await SendInTimeAsync(new() { Operation = PromQLOperation.Batch, Batch = { requests.Select(r => r.CreateMessage()) } })
-                .ConfigureAwait(false)
-            : new PromQLResult();
-        foreach (var (request, result) in requests.Zip(batch.Batch))
+        try
         {
-            Complete(request, result, usage);
+            for (var pending = requests.FindAll(request => request.Result is null); pending.Count > 0;)
+            {
+                await SendAsync(pending, scope, run).ConfigureAwait(false);
+                pending.RemoveAll(request => request.Result is not null);
+            }
+        }
+        finally
+        {
+            Interlocked.Add(ref _runningBytes, -run.Bytes);
         }
 
+        requests.FindAll(request => !request.IsSlow).ForEach(request => Store(request, nowMs));
+    }
+
+    /// <summary>Queries that the batch does not answer are sent individually, so that each gets its own error or warning.</summary>
+    private async Task SendAsync(List<Request> requests, ResolvedScope? scope, Run run)
+    {
+        var batched = requests.Count > 1 ? requests.FindAll(CanBatch) : [];
+        var batch = batched.Count > 1
+            ? await SendInTimeAsync(new() { Operation = PromQLOperation.Batch, Batch = { batched.Select(r => r.CreateMessage()) } })
+                .ConfigureAwait(false)
+            : new PromQLResult();
+        var answered = batched.Zip(batch.Batch).Where(pair => pair.Second.Error is null || IsSlow(pair.Second, run)).ToList();
+        answered.ForEach(pair => Complete(pair.First, pair.Second, run));
         await Parallel.ForEachAsync(
-            requests.Skip(batch.Batch.Count),
+            requests.Where(request => !answered.Exists(pair => ReferenceEquals(pair.First, request))),
             new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentQueries },
-            async (request, _) => Complete(request, await SendInTimeAsync(request.CreateMessage()).ConfigureAwait(false), usage))
+            async (request, _) => Complete(request, await SendInTimeAsync(request.CreateMessage()).ConfigureAwait(false), run))
             .ConfigureAwait(false);
 
         Task<PromQLResult> SendInTimeAsync(PromQLRequest message)
         {
+            var remainingMs = TimeoutMs - (long)time.GetElapsedTime(run.StartTimestamp).TotalMilliseconds;
             message.Scope = scope;
-            message.TimeoutMs = TimeoutMs - (long)time.GetElapsedTime(usage.StartTimestamp).TotalMilliseconds;
-            return message.TimeoutMs > 0
+            message.TimeoutMs = run.SkipsSlowQueries && message.Operation != PromQLOperation.Batch
+                ? Math.Min(remainingMs, (long)SlowQueryTracker.Threshold.TotalMilliseconds)
+                : remainingMs;
+            return remainingMs > 0
                 ? send(message)
-                : Task.FromResult(CreateError(PromQLResults.Unavailable, "other panels took too long; the next refresh tries again"));
+                : Task.FromResult(CreateError(PromQLResults.Timeout, "other panels took too long; request fewer panels at once"));
         }
     }
 
+    private static bool IsSlow(PromQLResult response, Run run) => run.SkipsSlowQueries && response.Error?.Type == PromQLResults.Timeout;
+
     /// <summary>Leaves the request without a result if its whole range must be evaluated again.</summary>
-    private void Complete(Request request, PromQLResult response, Usage usage)
+    private void Complete(Request request, PromQLResult response, Run run)
     {
-        if (response.Error?.Type == PromQLResults.Timeout)
+        if (IsSlow(response, run) && TryUseBackgroundResult(request, isSlow: true))
         {
-            _slowQueries.Add(request.Key, response);
+            return;
         }
 
-        var result = request.Previous is { } old && response.Error is null ? Extend(old, response, request.Range) : response;
+        var result = request.Previous is { } old && response.Error is null
+            ? ResultExtender.Extend(old.Result, old.SettledMs, response, request.Range)
+            : response;
         request.Previous = result is null ? null : request.Previous;
 
         // A panel has a value for each step, even if the series has gaps.
         var (startMs, endMs, stepMs) = request.Range;
         var bytes = (result?.Series.Count ?? 0) * (OverheadBytes + (sizeof(double) * (stepMs == 0 ? 1 : (endMs - startMs) / stepMs)));
-        lock (usage)
+        lock (_entries)
         {
-            bytes = bytes > MaxRequestBytes / SmallResultDivisor ? bytes : 0;
-            var fits = usage.Bytes + bytes <= MaxRequestBytes;
-            usage.Bytes += fits ? bytes : 0;
-            request.Result = fits ? result : CreateError(
-                PromQLResults.Execution,
-                $"the results of the visible panels exceed {MaxRequestBytes >> 20} MiB; select fewer nodes, or aggregate the series");
+            bytes = bytes > MaxRunningBytes / SmallResultDivisor ? bytes : 0;
+            var fits = Interlocked.Read(ref _runningBytes) + bytes <= MaxRunningBytes;
+            run.Bytes += fits ? bytes : 0;
+            Interlocked.Add(ref _runningBytes, fits ? bytes : 0);
+            request.Result = fits ? result : CreateMemoryError(MaxRunningBytes);
         }
     }
 
-    private async Task<PromQLResult> RetryAsync(Request request)
+    private bool TryUseBackgroundResult(Request request, bool isSlow)
     {
+        // Live viewers share a result while their range moves.
         var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
-        var result = await send(new PromQLRequest(request.CreateMessage()) { Scope = request.Scope }).ConfigureAwait(false);
-        request.Result = result;
-        Store(request, nowMs);
-        return result;
+        var pastEndMs = nowMs - request.Range.EndMs > request.Range.StepMs + TimeoutMs ? request.Range.EndMs : 0;
+        request.Result = _slowQueries.GetAndRefresh((request.Key, pastEndMs), isSlow, RunInBackgroundAsync);
+        return request.IsSlow = request.Result is not null;
+
+        async Task<PromQLResult> RunInBackgroundAsync()
+        {
+            var result = (await RunAsync([(request.Expression, request.Range)], request.Scope).ConfigureAwait(false))[0];
+            return pastEndMs != 0 || result.Error is not null ? result : new PromQLResult(result) { Warnings = { SlowQueryWarning } };
+        }
     }
 
     private void Prepare(Request request, long nowMs)
@@ -201,7 +200,8 @@ internal sealed class PanelQueryRunner(Func<PromQLRequest, Task<PromQLResult>> s
                 request.Result = isCurrent ? entry.Result : null;
             }
             else if (entry.SettledMs >= startMs && nowMs >= entry.EvaluatedMs
-                && nowMs - entry.EvaluatedMs < (entry.HasNewSeries ? MaxAgeWithNewSeriesMs : MaxAgeMs))
+                && nowMs - entry.EvaluatedMs
+                    < (entry.HasNewSeries || lateSamples.LastStoredMs >= entry.EvaluatedMs ? MaxAgeAfterBacklogMs : MaxAgeMs))
             {
                 request.Previous = entry;
             }
@@ -259,9 +259,9 @@ internal sealed class PanelQueryRunner(Func<PromQLRequest, Task<PromQLResult>> s
     private sealed record Entry(
         PromQLResult Result, long EndMs, long SettledMs, long EvaluatedMs, long UsedMs, long Bytes, bool HasNewSeries);
 
-    /// <summary>The time and memory that the queries of one request have used.</summary>
-    private sealed record Usage(long StartTimestamp)
+    private sealed record Run(long StartTimestamp, bool SkipsSlowQueries)
     {
+        /// <summary>Gets or sets the memory that the results of this run use.</summary>
         public long Bytes { get; set; }
     }
 
@@ -273,6 +273,9 @@ internal sealed class PanelQueryRunner(Func<PromQLRequest, Task<PromQLResult>> s
         public Entry? Previous { get; set; }
 
         public PromQLResult? Result { get; set; }
+
+        /// <summary>Gets or sets whether the result comes from a run in the background.</summary>
+        public bool IsSlow { get; set; }
 
         public PromQLRequest CreateMessage() =>
             new() { Expression = Expression, StartMs = Previous?.SettledMs ?? Range.StartMs, EndMs = Range.EndMs, StepMs = Range.StepMs };

@@ -34,4 +34,12 @@ internal sealed class ResultCache(TimeProvider time)
             return (Task<T>)entry.Result;
         }
     }
+
+    public void Remove(object key)
+    {
+        lock (_entries)
+        {
+            _entries.Remove(key);
+        }
+    }
 }

@@ -1,66 +1,71 @@
 namespace ClusterMonitor.Seed.Boards;
 
 /// <summary>
-/// Tracks the queries that have timed out and retries them in the background, one at a time, so that they do not delay every refresh of
-/// the other panels. Instances are thread-safe.
+/// Runs slow queries in the background, one at a time, and keeps their last results, so that they do not delay the other panels.
+/// Instances are thread-safe.
 /// </summary>
-internal sealed class SlowQueryTracker(TimeProvider time)
+/// <param name="maxBytes">The memory limit for all results.</param>
+internal sealed class SlowQueryTracker(TimeProvider time, long maxBytes)
 {
+    /// <summary>A query that takes longer than this is slow.</summary>
+    public static readonly TimeSpan Threshold = TimeSpan.FromSeconds(2);
+
+    /// <summary>Stands for the result of a query that has not completed yet.</summary>
+    public static readonly PromQLResult Pending = new();
+
     /// <summary>Exceeds the refresh interval of every open board.</summary>
     private static readonly TimeSpan Lifetime = TimeSpan.FromMinutes(2);
 
     private readonly Dictionary<object, Entry> _entries = [];
-    private Task _lastRetry = Task.CompletedTask;
+    private Task _lastRun = Task.CompletedTask;
 
-    public void Add(object key, PromQLResult error)
+    /// <summary>Returns the last result of a slow query and schedules its next run, or returns null if the query is not slow.</summary>
+    /// <param name="isSlow">Whether the caller has found the query to be slow.</param>
+    public PromQLResult? GetAndRefresh(object key, bool isSlow, Func<Task<PromQLResult>> run)
     {
         lock (_entries)
         {
-            _entries[key] = new Entry(error, time.GetTimestamp(), IsRetrying: false);
-        }
-    }
-
-    /// <summary>Returns the error of a query that has timed out and schedules its retry, or returns null.</summary>
-    public PromQLResult? GetErrorAndRetry(object key, Func<Task<PromQLResult>> retry)
-    {
-        lock (_entries)
-        {
-            foreach (var expired in _entries.Where(e => !e.Value.IsRetrying && time.GetElapsedTime(e.Value.Timestamp) > Lifetime).ToList())
+            foreach (var expired in _entries.Where(e => !e.Value.IsRunning && time.GetElapsedTime(e.Value.Timestamp) > Lifetime).ToList())
             {
                 _entries.Remove(expired.Key);
             }
 
-            if (_entries.TryGetValue(key, out var entry) && !entry.IsRetrying)
+            var entry = _entries.GetValueOrDefault(key) ?? (isSlow ? new Entry(Pending, 0, 0, IsRunning: false) : null);
+            if (entry is { IsRunning: false })
             {
-                _entries[key] = entry with { IsRetrying = true };
-                _lastRetry = RetryAsync(_lastRetry, key, retry);
+                _entries[key] = entry with { IsRunning = true };
+                _lastRun = RunAsync(_lastRun, key, run);
             }
 
-            return entry?.Error;
+            return entry?.Result;
         }
     }
 
-    private async Task RetryAsync(Task previous, object key, Func<Task<PromQLResult>> retry)
+    private async Task RunAsync(Task previous, object key, Func<Task<PromQLResult>> run)
     {
         await previous.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+        var start = time.GetTimestamp();
         PromQLResult? result = null;
         try
         {
-            result = await retry().ConfigureAwait(false);
+            result = await run().ConfigureAwait(false);
         }
         finally
         {
-            // After any other outcome, the next refresh runs the query and gets its result or error.
             lock (_entries)
             {
-                _entries.Remove(key);
-                if (result?.Error?.Type == PromQLResults.Timeout)
+                // The first result is always kept, because the query may be too slow for a batch even if it is below the threshold.
+                _entries.Remove(key, out var entry);
+                if (result is not null && (ReferenceEquals(entry?.Result, Pending) || time.GetElapsedTime(start) > Threshold / 4))
                 {
-                    Add(key, result);
+                    var bytes = result.CalculateSize();
+                    _entries[key] = bytes + _entries.Values.Sum(other => other.Bytes) <= maxBytes
+                        ? new Entry(result, bytes, time.GetTimestamp(), IsRunning: false)
+                        : new Entry(PanelQueryRunner.CreateMemoryError(maxBytes), 0, time.GetTimestamp(), IsRunning: false);
                 }
             }
         }
     }
 
-    private sealed record Entry(PromQLResult Error, long Timestamp, bool IsRetrying);
+    private sealed record Entry(PromQLResult Result, long Bytes, long Timestamp, bool IsRunning);
 }

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Boards;
 using ClusterMonitor.Seed.Boards.Explorer;
+using ClusterMonitor.Seed.Nodes;
 using ClusterMonitor.Seed.PromQL;
 
 namespace ClusterMonitor.Seed.Configuration;
@@ -22,12 +23,12 @@ internal sealed class BoardRequestHandler
     private readonly ApplicationBoardService _applications;
     private readonly MetricExplorer _explorer;
 
-    public BoardRequestHandler(ConfigService service, ICanTell router, TimeProvider time)
+    public BoardRequestHandler(ConfigService service, LateSampleSignal lateSamples, ICanTell router, TimeProvider time)
     {
         _service = service;
         _time = time;
         var sender = new BoardQuerySender(router);
-        _evaluator = new BoardEvaluator(sender.SendAsync, time);
+        _evaluator = new BoardEvaluator(sender.SendAsync, lateSamples, time);
         _applications = new ApplicationBoardService(sender.SendAsync, time);
         _explorer = new MetricExplorer(_evaluator, sender.SendAsync, time);
     }

@@ -24,6 +24,8 @@ internal sealed record NodeRegistrySettings(string SeedName, ulong SeedIncarnati
     /// </summary>
     public int BlocksPerSnapshot { get; init; } = 60;
 
+    public LateSampleSignal LateSamples { get; init; } = new();
+
     /// <summary>The maximum time to delay the handshake response while waiting for journal recovery.</summary>
     public TimeSpan MaxHandshakeDelay { get; init; } = TimeSpan.FromMilliseconds(500);
 

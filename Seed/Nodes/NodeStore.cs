@@ -262,6 +262,7 @@ internal sealed class NodeStore(
                 _nodeState.Apply(stored, written.SequenceNr);
                 _snapshotPolicy.OnBlockStored(stored.Offered.FirstMs);
                 _pendingTailBlocks.Remove(stored);
+                settings.LateSamples.OnBlockStored(stored.Offered.FirstMs, NowMs);
                 OnWriteSucceeded();
                 break;
             case BlockOffered invalidBlock:

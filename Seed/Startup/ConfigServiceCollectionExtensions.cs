@@ -5,6 +5,7 @@ using ClusterMonitor.Seed.Configuration;
 using ClusterMonitor.Seed.Configuration.Import;
 using ClusterMonitor.Seed.Configuration.Kinds;
 using ClusterMonitor.Seed.Configuration.Store;
+using ClusterMonitor.Seed.Nodes;
 using ClusterMonitor.Seed.Notifications;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -65,8 +66,10 @@ internal static class ConfigServiceCollectionExtensions
                     .AddWarningsAsync(request, provider.GetRequiredService<ConfigService>().Put(request, caller)))
             .AddHandler<ConfigService, DeleteConfig>((service, request, caller) => service.Delete(request, caller))
             .AddSingleton<IConfigKind, BoardsKind>()
+            .AddSingleton<LateSampleSignal>()
             .AddSingleton(provider => new BoardRequestHandler(
                 provider.GetRequiredService<ConfigService>(),
+                provider.GetRequiredService<LateSampleSignal>(),
                 provider.GetRequiredService<ActorSystem>().SelectTopLevelActor(SeedPaths.Router),
                 options.Time))
             .AddRequestHandler<BoardQuery>(

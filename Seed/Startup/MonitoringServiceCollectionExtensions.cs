@@ -123,6 +123,7 @@ internal static class MonitoringServiceCollectionExtensions
         {
             GetRawRetention = provider.WatchSetting(s => s.GetDuration(SettingDefinition.KeepRaw)),
             MaxArchiveLag = TimeSpan.FromHours(6),
+            LateSamples = provider.GetRequiredService<LateSampleSignal>(),
         })
         .AddActor(SeedPaths.Nodes, (provider, options, context) =>
         {

@@ -206,6 +206,7 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
         {
             GetRawRetention = () => shared.Current.GetDuration(SettingDefinition.KeepRaw),
             MaxArchiveLag = TimeSpan.FromHours(6),
+            LateSamples = services.GetRequiredService<LateSampleSignal>(),
         };
         var nodeDependencies = new ShardedNodeDependencies(settings, localRegistry, samples, clock)
         {

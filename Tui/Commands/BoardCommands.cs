@@ -51,15 +51,9 @@ internal static class BoardCommands
 
     public static void WarnAboutUnknownValues(CommandInvocation run, BoardFrame frame)
     {
-        foreach (var variable in frame.Variables)
+        foreach (var warning in BoardSelections.FindUnknownValues(frame))
         {
-            foreach (var value in variable.Selected.Except(variable.Options))
-            {
-                var hint = value.Contains('*', StringComparison.Ordinal)
-                    ? "; patterns are not supported, so repeat --var for each value"
-                    : SpellingSuggester.FormatHint(value, variable.Options);
-                AccessCommands.PrintNote(run, $"warning: the variable {variable.Name} has no option \"{value}\"{hint}");
-            }
+            AccessCommands.PrintNote(run, warning);
         }
     }
 

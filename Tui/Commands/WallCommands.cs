@@ -66,8 +66,7 @@ internal static class WallCommands
     /// <summary>Only warns, because the link exists already and a value can become an option later.</summary>
     private static async Task VerifyValuesAsync(CommandInvocation run, string board, string[] terms)
     {
-        var nowMs = run.Context.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        var query = new BoardQuery { Name = board, FromMs = nowMs - 3_600_000, ToMs = nowMs, Variables = { BoardSelections.Parse(terms) } };
+        var query = BoardSelections.CreateQuery(board, terms, run.Context.Time.GetUtcNow().ToUnixTimeMilliseconds());
         try
         {
             BoardCommands.WarnAboutUnknownValues(run, await AskAsync<BoardFrame>(run, query).ConfigureAwait(false));

@@ -3,17 +3,19 @@ namespace ClusterMonitor.Tui.Forms;
 /// <summary>Shows a secret link and offers to copy it.</summary>
 internal sealed class LinkForm : Form
 {
+    private string _text;
+
     public LinkForm(string title, string url, string description)
     {
-        var text = $"{url}\n{description}";
+        _text = $"{url}\n{description}";
         Title = title;
-        Message = new FormMessage(text);
+        Message = new FormMessage(_text);
         Actions =
         [
             new FormAction("Copy", state =>
             {
                 state.PendingClipboardText = url;
-                Message = new FormMessage($"{text}\nSent to the terminal clipboard, if the terminal supports it.", true);
+                Message = new FormMessage($"{_text}\nSent to the terminal clipboard, if the terminal supports it.", true);
             }),
             new FormAction("Close", state => state.Form = null),
         ];
@@ -24,4 +26,6 @@ internal sealed class LinkForm : Form
     public override IReadOnlyList<FormField> Fields => [];
 
     public override IReadOnlyList<FormAction> Actions { get; }
+
+    public void AddLines(IEnumerable<string> lines) => Message = new FormMessage(_text = string.Join('\n', [_text, .. lines]));
 }

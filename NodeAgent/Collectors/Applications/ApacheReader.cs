@@ -86,6 +86,7 @@ internal sealed class ApacheReader : IApplicationReader
         var recentSeconds = _durationMs.Update(status.GetNumber("Total Duration")) / 1000;
         reading.AddCounter("apache.requests", "{request}", requests);
         reading.AddCounter("apache.traffic", "By", status.GetNumber("Total kBytes") * 1024);
+        reading.AddCounter("apache.request.time", "s", status.GetNumber("Total Duration") / 1000);
         reading.AddGauge("apache.request.duration", "s", recentRequests > 0 ? recentSeconds / recentRequests : double.NaN);
     }
 }

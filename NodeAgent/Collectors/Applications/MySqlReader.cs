@@ -288,6 +288,8 @@ internal sealed class MySqlReader(ApplicationTarget target, ApplicationContext c
         reading.AddCounter("mysql.temp.disk_tables", "{table}", status.GetNumber("Created_tmp_disk_tables"));
         reading.AddCounter("mysql.io", "By", status.GetNumber("Bytes_received"), ("direction", "receive"));
         reading.AddCounter("mysql.io", "By", status.GetNumber("Bytes_sent"), ("direction", "transmit"));
+        reading.AddCounter("mysql.buffer_pool.reads", "{read}", status.GetNumber("Innodb_buffer_pool_read_requests"));
+        reading.AddCounter("mysql.buffer_pool.misses", "{read}", status.GetNumber("Innodb_buffer_pool_reads"));
         var requests = _pageRequests.Update(status.GetNumber("Innodb_buffer_pool_read_requests"));
         var misses = _diskReads.Update(status.GetNumber("Innodb_buffer_pool_reads"));
         reading.AddRatio("mysql.buffer_pool.hit_ratio", Math.Max(0, requests - misses), requests);

@@ -289,6 +289,8 @@ internal sealed class PostgresReader(ApplicationTarget target, ApplicationContex
         reading.AddCounter("postgresql.deadlocks", "{deadlock}", row.GetNumber("deadlocks"));
         reading.AddCounter("postgresql.temp.io", "By", row.GetNumber("temp_bytes"));
         reading.AddGauge("postgresql.transactions.id_age", "{transaction}", row.GetNumber("xid_age"));
+        reading.AddCounter("postgresql.cache.hits", "{block}", row.GetNumber("hits"));
+        reading.AddCounter("postgresql.cache.misses", "{block}", row.GetNumber("misses"));
         var hits = _hits.Update(row.GetNumber("hits"));
         reading.AddRatio("postgresql.cache.hit_ratio", hits, hits + _misses.Update(row.GetNumber("misses")));
     }

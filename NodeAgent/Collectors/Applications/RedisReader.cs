@@ -122,6 +122,8 @@ internal sealed class RedisReader(ApplicationTarget target, ApplicationContext c
         reading.AddGauge("redis.keys.count", "{key}", keys);
         reading.AddCounter("redis.keys.evicted", "{key}", info.GetNumber("evicted_keys"));
         reading.AddCounter("redis.keys.expired", "{key}", info.GetNumber("expired_keys"));
+        reading.AddCounter("redis.keyspace.hits", "{lookup}", info.GetNumber("keyspace_hits"));
+        reading.AddCounter("redis.keyspace.misses", "{lookup}", info.GetNumber("keyspace_misses"));
         var hits = _hits.Update(info.GetNumber("keyspace_hits"));
         reading.AddRatio("redis.keyspace.hit_ratio", hits, hits + _misses.Update(info.GetNumber("keyspace_misses")));
     }

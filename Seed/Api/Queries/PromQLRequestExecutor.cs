@@ -10,8 +10,8 @@ namespace ClusterMonitor.Seed.Api.Queries;
 /// <summary>Executes a <see cref="PromQLRequest"/> on the calling thread.</summary>
 internal sealed class PromQLRequestExecutor(PromQLRequest request, HistoryQuerier querier, QueryContext context)
 {
-    /// <summary>A query that takes longer to evaluate is left out of its batch, so that it cannot make the others time out.</summary>
-    private static readonly TimeSpan BatchedQueryTimeout = TimeSpan.FromSeconds(2);
+    /// <summary>A query that takes longer to evaluate times out in its batch, so that it cannot delay the others.</summary>
+    private static readonly TimeSpan BatchedQueryTimeout = TimeSpan.FromSeconds(1);
 
     private readonly PromQLResult _result = new();
 
@@ -98,6 +98,7 @@ internal sealed class PromQLRequestExecutor(PromQLRequest request, HistoryQuerie
             var own = new QueryContext(context.Limits, timeout.Token);
             var executor = new PromQLRequestExecutor(queries[i].Part, querier, own);
             List<SeriesSet> sets = [.. data.Skip(offset).Take(selectors[i].Count)];
+            offset += selectors[i].Count;
             try
             {
                 own.AddSamples(context.SampleCount);
@@ -105,14 +106,16 @@ internal sealed class PromQLRequestExecutor(PromQLRequest request, HistoryQuerie
             }
             catch (Exception e) when (e is PromQLException or OperationCanceledException)
             {
-                // The caller sends this query again on its own, and then gets its result or error.
-                return;
+                // The error can be due to the limits of the batch, so the caller sends this query again on its own.
+                context.CancellationToken.ThrowIfCancellationRequested();
+                var type = timeout.IsCancellationRequested ? PromQLResults.Timeout : PromQLResults.Execution;
+                _result.Batch.Add(CreateError(type, e.Message));
+                continue;
             }
 
             executor._result.Warnings.Add(own.Warnings);
             executor._result.SelectedSeries = sets.Sum(set => set.Series.Count);
             _result.Batch.Add(executor._result);
-            offset += selectors[i].Count;
             points += executor._result.Series.Sum(series => (long)series.GetValues().Length);
         }
     }

@@ -19,7 +19,8 @@ internal static class BoardEndpoints
             ("since", "The start of the range; the default is 1h"),
             ("until", "The end of the range; the default is now"),
             ("panel", "The zero-based index of a panel to evaluate; can be repeated"),
-            ("var", "The value of a variable as NAME=VALUE; can be repeated"));
+            ("var", "The value of a variable as NAME=VALUE; can be repeated"),
+            ("skip_slow", "If true, a slow panel has no data until its query has completed in the background"));
     }
 
     private static async Task<BoardDto> EvaluateAsync(ApiRequest request)
@@ -32,6 +33,12 @@ internal static class BoardEndpoints
             FromMs = fromMs,
             ToMs = toMs,
             Points = BoardFormat.Points,
+            SkipsSlowPanels = request.GetQueryValue("skip_slow") switch
+            {
+                "true" => true,
+                "false" or "" => false,
+                _ => throw new UsageError("\"skip_slow\" must be true or false"),
+            },
             Variables = { BoardSelections.Parse(parameters["var"].OfType<string>()) },
             Panels =
             {

@@ -56,6 +56,7 @@ internal sealed class WallEndpoint(RequestAuthenticator authenticator, IActorRef
             FromMs = nowMs - (long)link.Range.TotalMilliseconds,
             ToMs = nowMs,
             Points = BoardFormat.Points,
+            SkipsSlowPanels = true,
             Variables = { BoardSelections.Parse(link.Variables) },
         };
         var frame = await AskAsync([]).ConfigureAwait(false);

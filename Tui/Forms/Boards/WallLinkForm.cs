@@ -70,9 +70,18 @@ internal sealed class WallLinkForm : Form
             }
             else if (state.Form is null || state.Form == this)
             {
-                state.Form = new LinkForm("Wall link", url, WallLinkDto.DescribeUrl(url));
+                var form = new LinkForm("Wall link", url, WallLinkDto.DescribeUrl(url));
+                state.Form = form;
                 state.View.OnEntryAdded(state, Kind.Name, request.Name);
+                if (terms.Length > 0)
+                {
+                    state.Send(BoardSelections.CreateQuery(board, terms, state.Clock.ViewTimeMs), frame => AddWarnings(form, frame));
+                }
             }
         });
     }
+
+    private static void AddWarnings(LinkForm form, object response) => form.AddLines(response is BoardFrame frame
+        ? BoardSelections.FindUnknownValues(frame)
+        : [$"warning: cannot verify the values of the variables: {EntryActions.GetError(response)}"]);
 }

@@ -144,12 +144,14 @@ internal sealed class BoardView : IView
             ToMs = toMs,
             Points = BoardFormat.Points,
             Panels = { _visible },
+            SkipsSlowPanels = true,
             Variables = { _selections },
         };
         var key = $"board {name} {_rangeIndex} {state.Clock.SelectedTimeMs} {state.CompletedCommandCount} {query.Variables}";
         yield return new SeedRequest($"{key} {query.Panels}", query, response => Apply((name, instance), key, response))
         {
-            Interval = TimeSpan.FromMilliseconds(state.TimeTravel.IsActive ? 60_000 : _frame?.RefreshMs ?? 5_000),
+            Interval = TimeSpan.FromMilliseconds(
+                state.TimeTravel.IsActive && _frame is not { HasPendingPanels: true } ? 60_000 : _frame?.RefreshMs ?? 5_000),
             Timeout = _frame is null ? TimeSpan.FromSeconds(10) : PromQLResults.RequestTimeout,
             QueueName = Name,
         };

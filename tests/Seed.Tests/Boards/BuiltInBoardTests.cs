@@ -35,8 +35,8 @@ public sealed class BuiltInBoardTests
                 .Except(["node", LabelSet.NameLabel, .. attributes[matchers.Single(m => m.Name == LabelSet.NameLabel).Value]])));
         });
 
-        static bool IsCounter(KnownMetric metric) =>
-            metric.Unit.EndsWith("/s", StringComparison.Ordinal) && !metric.Name.EndsWith(".limit", StringComparison.Ordinal);
+        static bool IsCounter(KnownMetric metric) => (metric.Unit == "1" && metric.Name.EndsWith("time", StringComparison.Ordinal))
+            || (metric.Unit.EndsWith("/s", StringComparison.Ordinal) && !metric.Name.EndsWith(".limit", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Runtime.InteropServices;
 using ClusterMonitor.Client.Dtos;
 using ClusterMonitor.Seed.Boards;
+using ClusterMonitor.Seed.Nodes;
 using ClusterMonitor.Seed.PromQL;
 using static ClusterMonitor.Seed.Tests.Nodes.NodeRegistryHarness;
 
@@ -15,6 +16,7 @@ public sealed class PanelQueryRunnerTests
 
     private readonly ConcurrentQueue<PromQLRequest> _sent = [];
     private readonly ManualTimeProvider _time = new(DateTimeOffset.FromUnixTimeMilliseconds(StartMs));
+    private readonly LateSampleSignal _lateSamples = new();
     private readonly PanelQueryRunner _runner;
     private Func<int, long, bool> _hasValue = (_, _) => true;
 
@@ -24,6 +26,7 @@ public sealed class PanelQueryRunnerTests
             _sent.Enqueue(request);
             return Task.FromResult(Answer(request));
         },
+        _lateSamples,
         _time);
 
     private long NowMs => _time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -102,24 +105,70 @@ public sealed class PanelQueryRunnerTests
     }
 
     [Fact]
-    public async Task A_query_that_timed_out_does_not_delay_later_refreshes_and_recovers_in_the_background()
+    public async Task Late_samples_that_this_seed_has_stored_appear_within_a_minute()
+    {
+        _hasValue = (_, timeMs) => timeMs != StartMs - 600_000;
+        await RefreshAsync(0, "a");
+        _hasValue = (_, _) => true;
+        _lateSamples.OnBlockStored(StartMs - 600_000, NowMs);
+        await RefreshAsync(30_000, "a");
+
+        AssertIsCurrent((await RefreshAsync(30_000, "a"))[0]);
+    }
+
+    [Theory]
+    [InlineData("slow")]
+    [InlineData("max_over_time(slow[7d])")]
+    public async Task A_slow_query_runs_in_the_background_and_does_not_delay_the_others(string expression)
     {
         var timedOut = new PromQLResult { Error = new PromQLError { Type = PromQLResults.Timeout, Text = "timed out" } };
-        var slow = Task.FromResult(timedOut);
+        var background = new TaskCompletionSource<PromQLResult>();
         var runner = new PanelQueryRunner(
-            request => request.Expression == "slow" ? slow : Task.FromResult(request.Batch.Count > 0 ? new() : Answer(request)), _time);
-        await RunAsync();
-        var retry = new TaskCompletionSource<PromQLResult>();
-        slow = retry.Task;
+            request =>
+            {
+                Assert.DoesNotContain(request.Batch, part => part.Expression.Contains("7d", StringComparison.Ordinal));
+                return request.Expression == expression && request.TimeoutMs > 2_000
+                    ? background.Task
+                    : Task.FromResult(request.Batch.Count > 0 ? new() { Batch = { request.Batch.Select(Evaluate) } } : Evaluate(request));
+            },
+            _lateSamples,
+            _time);
 
-        var results = await RunAsync().WaitAsync(TimeSpan.FromMinutes(1));
-        Assert.Equal("timed out", results[0].Error.Text);
-        AssertIsCurrent(results[1]);
+        foreach (var results in new[] { await RunAsync(), await RunAsync() })
+        {
+            Assert.Same(SlowQueryTracker.Pending, results[0]);
+            Assert.All(results[1..], AssertIsCurrent);
+        }
 
-        retry.SetResult(new PromQLResult());
-        await WaitUntilAsync(async () => (await RunAsync())[0].Error is null);
+        background.SetResult(Answer(new PromQLRequest { StartMs = LastHour.StartMs, EndMs = LastHour.EndMs }));
+        var late = SlowQueryTracker.Pending;
+        await WaitUntilAsync(async () => !ReferenceEquals(late = (await RunAsync())[0], SlowQueryTracker.Pending));
+        AssertIsCurrent(late);
+        Assert.Contains("lags behind", Assert.Single(late.Warnings), StringComparison.Ordinal);
 
-        Task<PromQLResult[]> RunAsync() => runner.RunAsync([("slow", LastHour), ("a", LastHour)], scope: null);
+        PromQLResult Evaluate(PromQLRequest request) => request.Expression == expression ? timedOut : Answer(request);
+
+        Task<PromQLResult[]> RunAsync() =>
+            runner.RunAsync([(expression, LastHour), ("a", LastHour), ("b", LastHour)], scope: null, skipsSlowQueries: true)
+                .WaitAsync(TimeSpan.FromMinutes(1));
+    }
+
+    [Fact]
+    public async Task Requests_that_run_at_the_same_time_share_the_memory_limit()
+    {
+        var blocked = new TaskCompletionSource<PromQLResult>();
+        var runner = new PanelQueryRunner(
+            request => request.Expression == "failing" ? blocked.Task : Task.FromResult(Answer(request)), _lateSamples, _time)
+        {
+            MaxRunningBytes = 30_000,
+        };
+
+        var first = runner.RunAsync([("a", LastHour), ("b", LastHour), ("failing", LastHour)], scope: null);
+        Assert.NotNull((await runner.RunAsync([("c", LastHour)], scope: null))[0].Error);
+        blocked.SetResult(new PromQLResult());
+        await first;
+
+        AssertIsCurrent((await runner.RunAsync([("c", LastHour)], scope: null))[0]);
     }
 
     [Fact]
@@ -132,6 +181,7 @@ public sealed class PanelQueryRunnerTests
                 _time.Advance(TimeSpan.FromSeconds(20));
                 return Task.FromResult(new PromQLResult());
             },
+            _lateSamples,
             _time);
 
         var results = await runner.RunAsync([.. Enumerable.Range(0, 9).Select(i => ($"q{i}", LastHour))], scope: null);
@@ -143,7 +193,7 @@ public sealed class PanelQueryRunnerTests
     [Fact]
     public async Task Results_beyond_the_memory_limit_of_a_request_become_errors()
     {
-        var runner = new PanelQueryRunner(request => Task.FromResult(Answer(request)), _time) { MaxRequestBytes = 30_000 };
+        var runner = new PanelQueryRunner(request => Task.FromResult(Answer(request)), _lateSamples, _time) { MaxRunningBytes = 30_000 };
 
         var results = await runner.RunAsync(
             [("a", LastHour), ("b", LastHour), ("c", LastHour), ("a", QueryRange.At(NowMs))], scope: null);

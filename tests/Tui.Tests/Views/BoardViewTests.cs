@@ -1,4 +1,5 @@
 using ClusterMonitor.Client.Configuration;
+using ClusterMonitor.Tui.Forms.Boards;
 using Hocon;
 
 namespace ClusterMonitor.Tui.Tests.Views;
@@ -43,6 +44,18 @@ public sealed class BoardViewTests : ViewTestBase
 
         Assert.Equal(["web-1", "web-2"], Query.Variables.Single().Selected);
         Assert.Equal(SampleFleet.Now.AddMinutes(-1).ToUnixTimeSeconds() * 1000, Query.ToMs);
+    }
+
+    [Fact]
+    public void A_new_wall_link_warns_about_an_unknown_value()
+    {
+        var variable = new BoardVariable { Name = "node", Selected = { "web-3" }, Options = { "web-1" } };
+        var form = new WallLinkForm("web", "1h", [variable]);
+        form.Actions[0].Run(_state);
+        _state.PendingCommands.Dequeue().OnResponse(new ConfigResult { GeneratedSecret = "https://monitor.example/wall#secret" });
+        _state.PendingCommands.Dequeue().OnResponse(new BoardFrame { Variables = { variable } });
+
+        Assert.Contains("has no option \"web-3\"", _state.Form!.Message!.Text, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -32,6 +32,7 @@ public sealed class RedisReaderTests : IDisposable
         Assert.Equal(1, agent.GetValue("application.up", "cache", "redis"));
         Assert.Equal(3, agent.GetValue("redis.keys.count"));
         Assert.Equal(0.75, agent.GetValue("redis.keyspace.hit_ratio"));
+        Assert.Equal(info.GetNumber("keyspace_misses"), agent.GetValue("redis.keyspace.misses"));
         Assert.Equal(info.GetNumber("total_commands_processed") - 1, agent.GetValue("redis.commands.processed"));
         Assert.Equal(agent.GetValue("redis.memory.used") / (100 << 20), agent.GetValue("redis.memory.utilization", "noeviction"), 1e-4);
 

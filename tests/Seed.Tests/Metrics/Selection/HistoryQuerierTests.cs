@@ -256,7 +256,7 @@ public sealed class HistoryQuerierTests : ArchiveTestBase
     }
 
     [Fact]
-    public void A_batch_returns_the_results_of_its_queries_up_to_the_first_that_fails()
+    public void A_batch_returns_the_result_or_error_of_each_query()
     {
         Store(0, 900);
         var querier = new HistoryQuerier(new NodeHistory(Harness.Registry, History, Warnings.Add), [Node], null, null);
@@ -270,7 +270,9 @@ public sealed class HistoryQuerierTests : ArchiveTestBase
         var expected = Array.ConvertAll(requests, Execute);
         Assert.All(expected[..6], result => Assert.NotEmpty(result.Series));
         Assert.NotNull(expected[6].Error);
-        Assert.Equal(expected[..6], Execute(new PromQLRequest { Operation = PromQLOperation.Batch, Batch = { requests } }).Batch);
+        var batch = Execute(new PromQLRequest { Operation = PromQLOperation.Batch, Batch = { requests } }).Batch;
+        Assert.Equal(expected.Where((_, i) => i != 6), batch.Where((_, i) => i != 6));
+        Assert.Equal(expected[6].Error.Text, batch[6].Error.Text);
 
         static PromQLRequest Create(string expression, int firstSecond, int stepSeconds) =>
             new() { Expression = expression, StartMs = T0 + (firstSecond * 1000), EndMs = T0 + 885_000, StepMs = stepSeconds * 1000 };

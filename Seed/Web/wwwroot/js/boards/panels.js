@@ -10,6 +10,8 @@ import { getPageUrl } from '../lib/url.js';
 /** @typedef {Partial<import('../charts/chart.js').ChartOptions>} ChartOptions */
 
 const MAX_LINES = 8;
+/** @type {PanelData} */
+const PENDING = { series: [], columns: [], rows: [], omitted: 0, error: null, warnings: ['Loading…'] };
 const TONES = { warning: 'warn', critical: 'crit' };
 
 /** @param {PanelData} data */
@@ -76,12 +78,19 @@ function createLinePanel(panel, actions, options) {
  * @param {Panel} panel Any panel except a heading.
  * @param {Node[]} actions
  * @param {ChartOptions} [options] Applies to lines.
- * @returns {{ element: HTMLElement, update: (data: PanelData, axis: Axis) => void }}
+ * @returns {{ element: HTMLElement, update: (data: PanelData | null, axis: Axis) => void }} The data is null while a slow query runs.
  */
 export function createPanel(panel, actions, options = {}) {
-  if (panel.type === 'line') {
-    return createLinePanel(panel, actions, options);
-  }
+  const { element, update } = panel.type === 'line' ? createLinePanel(panel, actions, options) : createInstantPanel(panel, actions);
+  return { element, update: (data, axis) => update(data ?? PENDING, axis) };
+}
+
+/**
+ * @param {Panel} panel
+ * @param {Node[]} actions
+ * @returns {{ element: HTMLElement, update: (data: PanelData, axis: Axis) => void }}
+ */
+function createInstantPanel(panel, actions) {
   const body = h('div', { class: 'panel-body' }, h('p', { class: 'quiet' }, 'Loading…'));
   let rendered = '';
   return {

@@ -21,6 +21,7 @@ import { createPanel } from './panels.js';
 /** The limit of the API. */
 const MAX_PANELS_PER_REQUEST = 24;
 const PINNED_REFRESH_MS = 60 * SECOND;
+const PENDING_REFRESH_MS = 2 * SECOND;
 
 /**
  * @param {HTMLElement} container
@@ -117,7 +118,8 @@ export function createBoardView(container, { getSource, getActions = () => [], o
   async function fetchBoard({ name, selections }, indexes, { from, to }, signal) {
     const request = (/** @type {number[]} */ panels, /** @type {number} */ end) => {
       const [since, until] = [end - (to - from), end].map(time => new Date(time).toISOString());
-      return get(`boards/${encodeURIComponent(name)}`, { since, until, panel: panels.map(String), var: selections }, signal);
+      const parameters = { since, until, panel: panels.map(String), var: selections, skip_slow: 'true' };
+      return get(`boards/${encodeURIComponent(name)}`, parameters, signal);
     };
     const pinnedTime = getPinnedTime();
     const instant = pinnedTime === null ? [] : indexes.filter(index => board?.panels[index].type !== 'line');
@@ -143,7 +145,9 @@ export function createBoardView(container, { getSource, getActions = () => [], o
     const { from, to, isLive } = getRange();
     const indexes = [...views.keys()].filter(index => inViewport.has(views[index].element)).slice(0, MAX_PANELS_PER_REQUEST);
     const key = JSON.stringify([location.search, source, indexes]);
-    if (key === loaded.key && performance.now() - loaded.at < (isLive && board ? board.refresh_ms : PINNED_REFRESH_MS)) {
+    const isPending = indexes.some(index => !board?.panels[index]?.data);
+    const refreshMs = isPending ? PENDING_REFRESH_MS : isLive && board ? board.refresh_ms : PINNED_REFRESH_MS;
+    if (key === loaded.key && performance.now() - loaded.at < refreshMs) {
       return;
     }
     try {
@@ -153,13 +157,14 @@ export function createBoardView(container, { getSource, getActions = () => [], o
       throw error;
     }
     container.classList.remove('stale');
+    const isRefresh = key === loaded.key;
     loaded = { key, at: performance.now() };
     const isNewLayout = renderLayout(board);
     onLoad?.(board, isNewLayout);
 
     // Each value covers the step that ends at its time.
     const axis = { from, to, step: board.step_ms, start: board.start_ms - board.step_ms };
-    board.panels.forEach(({ data }, index) => data && views[index].update?.(data, axis));
+    board.panels.forEach(({ data }, index) => (data || (!isRefresh && indexes.includes(index))) && views[index].update?.(data, axis));
     momentBar.update(board, clickedIndex);
   }
 

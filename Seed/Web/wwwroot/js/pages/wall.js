@@ -71,7 +71,8 @@ function fitToScreen() {
 /** @param {Wall} wall */
 function render(wall) {
   const current = JSON.stringify(wall.panels.map(panel => ({ ...panel, data: null })));
-  if (current !== layout) {
+  const isNewLayout = current !== layout;
+  if (isNewLayout) {
     views = wall.panels.map(panel => panel.type === 'heading' ? { element: h('h2', {}, panel.title) } : createPanel(panel, []));
     views.forEach(({ element }, index) => element.style.setProperty('--width', String(wall.panels[index].width)));
     container.replaceChildren(...views.map(view => view.element));
@@ -81,7 +82,7 @@ function render(wall) {
 
   // Each value covers the step that ends at its time.
   const axis = { from: wall.from_ms, to: wall.to_ms, step: wall.step_ms, start: wall.start_ms - wall.step_ms };
-  wall.panels.forEach(({ data }, index) => data && views[index].update?.(data, axis));
+  wall.panels.forEach(({ data }, index) => (data || isNewLayout) && views[index].update?.(data, axis));
   const omitted = wall.omitted > 0 ? [`${wall.omitted} more panels not shown`] : [];
   document.title = wall.title;
   setText(find('h1'), wall.title);
