@@ -61,9 +61,8 @@ internal sealed record AppriseChannel(
             payload["tag"] = Tag;
         }
 
-        var path = Key is null ? "notify/" : $"notify/{Uri.EscapeDataString(redactor.Resolve(Key))}";
         using var content = HttpNotificationSender.CreateJsonContent(payload);
-        using var request = HttpNotificationSender.CreateRequest(Server.Resolve(redactor, path), notification, content);
+        using var request = HttpNotificationSender.CreateRequest(ResolveUrl(redactor), notification, content);
         request.Headers.Accept.ParseAdd("application/json");
         HttpNotificationSender.SetHeader(request, "Authorization", Authorization, redactor);
         return await HttpNotificationSender.SendAsync(request, Service, Tls, Dependencies, redactor, cancellationToken)
@@ -78,4 +77,17 @@ internal sealed record AppriseChannel(
         { Severity: Severity.Warning } => "warning",
         _ => "info",
     };
+
+    /// <summary>The server's web page shows the URL with <c>/notify/KEY</c>, so that form is accepted too.</summary>
+    private Uri ResolveUrl(SecretRedactor redactor)
+    {
+        var url = Server.Resolve(redactor);
+        var key = Key is null ? "" : Uri.EscapeDataString(redactor.Resolve(Key));
+        return url.AbsolutePath.TrimEnd('/').Split('/') switch
+        {
+            [.., "notify"] => Server.Resolve(redactor, key),
+            [.., "notify", _] when Key is null && Urls is null => url,
+            _ => Server.Resolve(redactor, $"notify/{key}"),
+        };
+    }
 }

@@ -88,6 +88,20 @@ public sealed class TemplateAndAppriseTests
     }
 
     [Theory]
+    [InlineData("/apprise", "", "/apprise/notify/")]
+    [InlineData("/notify", "", "/notify/")]
+    [InlineData("/notify/", "key = \"env:TOKEN\"", "/notify/s3cret")]
+    [InlineData("/notify/ops", "", "/notify/ops")]
+    public async Task Apprise_url_can_include_the_notify_path(string path, string settings, string expected)
+    {
+        await using var server = FakeHttpServer.WithResponse("200 OK", """{"error":null}""");
+
+        await NotificationTestData.TrySendAsync($"type = apprise, url = \"{server.Url}{path}\"\n{settings}", Dependencies);
+
+        Assert.Equal(expected, Assert.Single(server.Requests).Target);
+    }
+
+    [Theory]
     [InlineData("204 No Content", "", "no service to notify")]
     [InlineData("424 Failed Dependency", """{"error":"One or more notifications could not be sent"}""", "could not be sent")]
     public async Task Apprise_reports_that_nothing_was_delivered(string status, string body, string expected)
