@@ -48,7 +48,7 @@ internal sealed class GrpcProber(ProbeDialer dialer) : IProber
         };
         request.Headers.TryAddWithoutValidation("TE", "trailers");
         request.Headers.TryAddWithoutValidation("User-Agent", "ClusterMonitor/" + ProgramContext.Version);
-        using var response = await client.SendAsync(request, context.TimeoutToken).ConfigureAwait(false);
+        using var response = await SendAsync(client, request, target, context).ConfigureAwait(false);
         ValidateCall(response, context.Task.GrpcService);
         var status = ParseStatus(await response.Content.ReadAsByteArrayAsync(context.TimeoutToken).ConfigureAwait(false));
         if (status != 1)
@@ -113,6 +113,25 @@ internal sealed class GrpcProber(ProbeDialer dialer) : IProber
         }
 
         return 0;
+    }
+
+    private async Task<HttpResponseMessage> SendAsync(HttpClient client, HttpRequestMessage request, HostPort target, ProbeContext context)
+    {
+        try
+        {
+            return await client.SendAsync(request, context.TimeoutToken).ConfigureAwait(false);
+        }
+        catch (HttpRequestException) when (context.Task.TlsMode == TlsMode.None)
+        {
+            if (await dialer.DetectTlsAsync(target, target.Host, context).ConfigureAwait(false))
+            {
+                throw CheckException.Failed($"port {target.Port} requires TLS; set tls = implicit");
+            }
+
+            // The detection has changed the step that the error names.
+            context.BeginStep(Step);
+            throw;
+        }
     }
 
     private async Task<Stream> ConnectAsync(HostPort target, ProbeContext context)

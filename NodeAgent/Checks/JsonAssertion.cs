@@ -46,8 +46,8 @@ internal sealed class JsonAssertion(JsonComparison comparison, string? charset)
         var (isMet, expectation) = comparison.Operator switch
         {
             "" => (true, ""),
-            "=" => (actual == comparison.Value, CheckReasonFormatter.Quote(comparison.Value)),
-            "!=" => (actual != comparison.Value, "any other value"),
+            "=" => (IsEqual(actual), CheckReasonFormatter.Quote(comparison.Value)),
+            "!=" => (!IsEqual(actual), "any other value"),
             var op => (CompareNumbers(ParseNumber(actual), op, ParseNumber(comparison.Value)), $"a number {op} {comparison.Value}"),
         };
         if (!isMet)
@@ -68,4 +68,10 @@ internal sealed class JsonAssertion(JsonComparison comparison, string? charset)
     /// <summary>Returns NaN for other text, so that every comparison with it is false.</summary>
     private static double ParseNumber(string text) =>
         double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) ? number : double.NaN;
+
+    /// <summary>A double cannot distinguish all 64-bit integers, and a decimal rounds very small numbers to zero.</summary>
+    private bool IsEqual(string actual) => actual == comparison.Value
+        || (_extractor.IsNumber && ParseNumber(actual) == ParseNumber(comparison.Value)
+            && decimal.TryParse(actual, NumberStyles.Float, CultureInfo.InvariantCulture, out var left)
+            && decimal.TryParse(comparison.Value, NumberStyles.Float, CultureInfo.InvariantCulture, out var right) && left == right);
 }

@@ -31,6 +31,8 @@ internal sealed partial class JsonValueExtractor(string path, string? charset = 
     /// </summary>
     public string? Value { get; private set; }
 
+    public bool IsNumber { get; private set; }
+
     /// <summary>Gets a value indicating whether the search is complete and further input is ignored.</summary>
     public bool IsDone { get; private set; }
 
@@ -107,6 +109,7 @@ internal sealed partial class JsonValueExtractor(string path, string? charset = 
                 JsonTokenType.String => ReadString(ref reader),
                 _ => Encoding.UTF8.GetString(reader.ValueSpan),
             };
+            IsNumber = reader.TokenType == JsonTokenType.Number;
             IsDone = true;
         }
         else if (reader.TokenType is JsonTokenType.StartObject or JsonTokenType.StartArray)

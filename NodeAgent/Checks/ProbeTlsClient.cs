@@ -92,9 +92,11 @@ internal sealed class ProbeTlsClient(TrustedRootStore trustedRoots, TimeProvider
             await stream.DisposeAsync().ConfigureAwait(false);
             if (e is AuthenticationException or IOException && recorder.IsPlaintext)
             {
-                throw CheckException.Failed(
-                    $"TLS handshake failed: server sent the plaintext response {CheckReasonFormatter.Quote(recorder.FirstLine)}; "
-                        + GetPlaintextHint(context.Task.Kind));
+                // Quoting a binary response, such as an HTTP/2 frame, would push the hint beyond the length limit of a reason.
+                var response = recorder.FirstLine.Any(char.IsControl)
+                    ? "a response that is not TLS"
+                    : $"the plaintext response {CheckReasonFormatter.Quote(recorder.FirstLine)}";
+                throw CheckException.Failed($"TLS handshake failed: server sent {response}; {GetPlaintextHint(context.Task.Kind)}");
             }
 
             throw;

@@ -181,7 +181,14 @@ internal sealed class RdapClient(ProbeDialer dialer, string bootstrapUrl)
     {
         context.BeginStep("reading the response");
         await response.Content.LoadIntoBufferAsync(MaxResponseBytes, context.TimeoutToken).ConfigureAwait(false);
-        return JsonElement.Parse(await response.Content.ReadAsByteArrayAsync(context.TimeoutToken).ConfigureAwait(false));
+        try
+        {
+            return JsonElement.Parse(await response.Content.ReadAsByteArrayAsync(context.TimeoutToken).ConfigureAwait(false));
+        }
+        catch (JsonException)
+        {
+            throw CheckException.Failed("response is not JSON");
+        }
     }
 
     /// <param name="Error">The reason that the last request failed. The value of an earlier response is kept.</param>

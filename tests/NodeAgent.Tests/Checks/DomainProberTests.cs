@@ -74,7 +74,7 @@ public sealed class DomainProberTests : IAsyncLifetime
     [InlineData("404 Not Found", "", "shop.test is not registered according to 127.0.0.1")]
     [InlineData("500 Error", "", "RDAP lookup at 127.0.0.1: status 500 Error")]
     [InlineData("200 OK", "{}", "RDAP lookup at 127.0.0.1: the registry does not publish the expiration date")]
-    [InlineData("200 OK", "<html>", "RDAP lookup at 127.0.0.1: reading the response failed: ")]
+    [InlineData("200 OK", "<html>", "RDAP lookup at 127.0.0.1: response is not JSON")]
     public async Task Failed_lookup_is_not_repeated_at_once(string status, string body, string reason)
     {
         _response = (status, body);

@@ -5,7 +5,8 @@ namespace ClusterMonitor.NodeAgent.Tests.Checks;
 
 public sealed class HttpOptionsTests
 {
-    private const string Json = """{"status": "ok", "note": "", "queue": {"length": 12, "age": "1.5"}}""";
+    private const string Json =
+        """{"status": "ok", "note": "", "queue": {"length": 12, "age": "1.5", "free": 0.0, "id": 9007199254740993}}""";
 
     [Theory]
     [InlineData("", "", "application/json")]
@@ -103,6 +104,10 @@ public sealed class HttpOptionsTests
     [InlineData("queue.length", ">=", "12.0", "")]
     [InlineData("queue.age", ">", "1", "")]
     [InlineData("note", "=", "", "")]
+    [InlineData("queue.free", "=", "0", "")]
+    [InlineData("queue.age", "!=", "1.50", "")]
+    [InlineData("queue.id", "!=", "9007199254740992", "")]
+    [InlineData("queue.free", "!=", "0", "queue.free is \"0.0\"; expected any other value")]
     [InlineData("status", "!=", "down", "")]
     [InlineData("queue.length", "<", "12", "queue.length is \"12\"; expected a number < 12")]
     [InlineData("queue.length", ">", "12", "queue.length is \"12\"; expected a number > 12")]

@@ -131,6 +131,16 @@ public sealed class ProtocolProberTests
         await probe.AssertOutcomeAsync(outcome, reason);
     }
 
+    [Fact]
+    public async Task Grpc_check_of_an_http1_server_names_its_own_step()
+    {
+        await using var server = LoopbackServer.RespondWith(_ => "HTTP/1.1 400 Bad Request\r\n\r\n");
+
+        var result = await ProbeAsync(CreateTask(CheckKind.Grpc, $"127.0.0.1:{server.Port}", t => t.TlsMode = TlsMode.None));
+
+        Assert.StartsWith("gRPC health check failed", result.Reason, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(CheckKind.Smtp, "")]
     [InlineData(CheckKind.Imap, "")]

@@ -125,6 +125,10 @@ public sealed class RealServerProbeTests : IDisposable
         await ProbeAsync(CreateServerTask(CheckKind.Grpc, _tlsPort, TlsMode.Implicit)).AssertFailedAsync("health status is NOT_SERVING");
         await ProbeAsync(CreateServerTask(CheckKind.Grpc, _port, TlsMode.None))
             .AssertFailedAsync("response is not gRPC: HTTP status 502 Bad Gateway without grpc-status");
+        await ProbeAsync(CreateServerTask(CheckKind.Grpc, _tlsPort, TlsMode.None))
+            .AssertFailedAsync($"port {_tlsPort} requires TLS; set tls = implicit");
+        await ProbeAsync(CreateServerTask(CheckKind.Grpc, _port, TlsMode.Implicit))
+            .AssertFailedAsync("TLS handshake failed: server sent a response that is not TLS; set tls = none for this port");
     }
 
     [FactRequires("nginx")]
