@@ -18,9 +18,12 @@ internal sealed partial class GatusConditions(PlannedEntry check, string type, d
     private readonly SortedSet<int> _statuses = [.. Enumerable.Range(100, 500)];
 
     private double _maxResponseMs = double.MaxValue;
+    private bool _requiresServing;
 
     /// <summary>Gets the number of days for which the domain must stay registered, or null if there is no such condition.</summary>
     public int? DomainDays { get; private set; }
+
+    public bool IsInverted { get; private set; }
 
     /// <summary>Parses a Go duration such as <c>1h30m</c> into seconds, or returns null if it is invalid.</summary>
     public static double? ParseDuration(string text) => DurationRegex().Match(text) is { Success: true } match
@@ -55,8 +58,10 @@ internal sealed partial class GatusConditions(PlannedEntry check, string type, d
         {
             var ranges = _statuses.Index().GroupBy(entry => entry.Item - entry.Index, entry => entry.Item)
                 .Select(range => range.Count() == 1 ? $"{range.First()}" : $"{range.First()}-{range.Last()}");
-            check.Body["status"] = _statuses.Count > 0 ? ToArray(ranges) : throw Unsupported("no status code meets the conditions");
+            check.SetStatuses(_statuses.Count > 0 ? ranges : throw Unsupported("no status code meets the conditions"));
         }
+
+        NoteDifferences();
     }
 
     private static string? GetArgument(string function, string text) =>
@@ -74,6 +79,19 @@ internal sealed partial class GatusConditions(PlannedEntry check, string type, d
         ? PlannedEntryExtensions.ToJsonPath(match.Groups["path"].Value)
         : null;
 
+    /// <summary>Compares the probe with the client of the same protocol in client/client.go of Gatus.</summary>
+    private void NoteDifferences()
+    {
+        var (sends, expects) = (check.Body.ContainsKey("send"), check.Body.ContainsKey("expect"));
+        check.NoteStreaming();
+        check.NoteWeakerIf(!expects && (sends || type == "websocket"), "does not wait for a response; set \"expect\" to require one");
+        check.NoteWeakerIf(expects, "the text can be in any response, not only in the first one");
+        check.NoteStricterIf(expects && !sends && type == "websocket", "does not send an empty message first; set \"send\" if needed");
+        check.NoteWeakerIf(type is "ping" or "dns", "a probe sends up to three requests instead of one, so it tolerates packet loss");
+        check.NoteStricterIf(type == "dns" && !check.Body.ContainsKey("values"), "the answer must have a record of the queried type");
+        check.NoteStricterIf(type == "grpc" && !_requiresServing, "the health status must be SERVING");
+    }
+
     private bool TryAdd(string left, string op, string right, bool isOnly)
     {
         switch (left.ToUpperInvariant(), op, right)
@@ -81,7 +99,7 @@ internal sealed partial class GatusConditions(PlannedEntry check, string type, d
             case ("[CONNECTED]", "==", "true") or ("[CONNECTED]", "!=", "false"):
                 return true;
             case ("[CONNECTED]", "==", "false") or ("[CONNECTED]", "!=", "true") when isOnly && type != "dns":
-                check.Body["invert"] = true;
+                IsInverted = true;
                 return true;
             case ("[DNS_RCODE]", "==", "NOERROR"):
                 return type == "dns";
@@ -107,6 +125,7 @@ internal sealed partial class GatusConditions(PlannedEntry check, string type, d
             case ("[BODY]", "==" or "!=", _):
                 return TryAddText(op == "==" ? "" : "not-", right);
             case ("[BODY].STATUS", "==", "SERVING") when type == "grpc":
+                _requiresServing = true;
                 return true;
             default:
                 return type == "http" && TryAddJson(left, op, right);
@@ -143,7 +162,11 @@ internal sealed partial class GatusConditions(PlannedEntry check, string type, d
             return false;
         }
 
-        var text = pattern is ['*', .. { Length: > 0 } inner, '*'] && !inner.AsSpan().ContainsAny('*', '?') ? inner : null;
+        // Gatus removes all slashes from the pattern and the body, so a pattern for one tag also rejects its closing and empty forms.
+        var ignoresSlashes = prefix.Length > 0 && pattern?.AsSpan().ContainsAny('/', '<', '>') is true;
+        var text = !ignoresSlashes && pattern is ['*', .. { Length: > 0 } inner, '*'] && !inner.AsSpan().ContainsAny('*', '?')
+            ? inner
+            : null;
         if (type != "http")
         {
             return type is "tcp" or "websocket" && prefix.Length == 0 && text is not null && check.Body.TryAdd("expect", text);
@@ -151,7 +174,8 @@ internal sealed partial class GatusConditions(PlannedEntry check, string type, d
 
         var regex = pattern is null
             ? string.Join('|', GetOptions(right).Select(Regex.Escape))
-            : string.Concat(pattern.Select(c => c switch { '*' => ".*", '?' => ".", _ => Regex.Escape($"{c}") }));
+            : string.Join(ignoresSlashes ? "/*" : "", pattern.EnumerateRunes().Where(rune => !ignoresSlashes || rune.Value != '/')
+                .Select(rune => rune.Value switch { '*' => ".*", '?' => ".", _ => Regex.Escape($"{rune}") }));
         return (text is not null && check.Body.TryAdd($"{prefix}text", text))
             || check.Body.TryAdd($"{prefix}regex", $@"(?s)\A\s*({regex})\s*\z");
     }
@@ -160,9 +184,15 @@ internal sealed partial class GatusConditions(PlannedEntry check, string type, d
     {
         JsonObject[]? comparisons = (GetJsonPath(left), op) switch
         {
-            (null, "==") when right == "true" && GetJsonPath(GetArgument("has", left)) is { } path => [new JsonObject { ["path"] = path }],
+            // Gatus treats null as a missing value.
+            (null, "==") when right == "true" && GetJsonPath(GetArgument("has", left)) is { } path => [Compare(path, "!=", "null")],
+            (_, "==") when right == "null" => null,
             (null, _) => null,
             _ when GetArgument("pat", right) is not null => null,
+
+            // Gatus compares arrays and objects as text, but a check does not.
+            ({ } path, "!=") when right == "[]" => [new JsonObject { ["path"] = $"{path}.0" }],
+            _ when GetOptions(right).Any(value => value is ['[' or '{', ..]) => null,
             ({ } path, "!=") => [.. GetOptions(right).Select(value => Compare(path, "!=", value))],
             ({ } path, "==") => GetOptions(right) is [var value] ? [Compare(path, "=", value)] : null,
 
@@ -175,6 +205,7 @@ internal sealed partial class GatusConditions(PlannedEntry check, string type, d
             ((JsonArray)(check.Body["json"] ??= new JsonArray())).Add((JsonNode)comparison);
         }
 
+        check.NoteStricterIf(op == "!=", "a comparison with != fails if the JSON path is missing");
         return comparisons is not null;
 
         static JsonObject Compare(string key, string comparer, string operand) =>

@@ -17,9 +17,13 @@ internal sealed class GatusConverter
     private const int DefaultTimeoutSeconds = 10;
     private const int DefaultFailureThreshold = 3;
 
+    /// <summary>Gatus waits two seconds for a DNS response, regardless of client.timeout. A probe makes three attempts.</summary>
+    private const int DnsTimeoutSeconds = 6;
+
     private readonly ImportPlan _plan;
     private readonly SourceRecord _root;
     private readonly Dictionary<(string Type, string Scope), PlannedEntry> _receivers = [];
+    private readonly List<PlannedEntry> _checks = [];
 
     private GatusConverter(ImportPlan plan)
     {
@@ -70,8 +74,9 @@ internal sealed class GatusConverter
         }
 
         var type = SetTarget(endpoint, check);
+        var interval = GetSeconds(endpoint, "interval", DefaultIntervalSeconds);
         var (_, timeout) = check.SetTiming(
-            GetSeconds(endpoint, "interval", DefaultIntervalSeconds), GetSeconds(client, "timeout", DefaultTimeoutSeconds));
+            interval, type == "dns" ? DnsTimeoutSeconds : GetSeconds(client, "timeout", DefaultTimeoutSeconds));
         if (type is "http" or "websocket" or "tcp" or "tls" && GetBody(endpoint) is { Length: > 0 } body)
         {
             check.Set(
@@ -91,7 +96,14 @@ internal sealed class GatusConverter
 
         if (type is "http" or "websocket")
         {
-            check.SetHeaders(endpoint.GetPairs("headers"));
+            var headers = endpoint.GetPairs("headers");
+            if (type == "websocket" && !headers.Exists(header => header.Key.Equals("Origin", StringComparison.OrdinalIgnoreCase)))
+            {
+                // The default of Gatus. Some servers reject a handshake without an origin.
+                headers.Add(("Origin", "http://localhost/"));
+            }
+
+            check.SetHeaders(headers);
         }
 
         if (client.GetSection("tls").Has("certificate-file"))
@@ -99,16 +111,16 @@ internal sealed class GatusConverter
             throw Unsupported("client.tls refers to files, which are not read; add a check with tls-cert and tls-key");
         }
 
-        if (type is not ("tcp" or "ping" or "dns") && client.IsTrue("insecure"))
-        {
-            check.Body["tls-skip-verify"] = true;
-            check.Note("accepts any issuer, but fails if the certificate has expired or is for another name");
-        }
-
+        check.SetSkipVerify(type is not ("tcp" or "ping" or "dns") && client.IsTrue("insecure"));
         check.Set("ip-family", type == "ping" ? client["network"] switch { "ip4" => "ipv4", "ip6" => "ipv6", _ => null } : null);
         var conditions = new GatusConditions(check, type, timeout);
         var texts = endpoint.GetStrings("conditions");
         conditions.Convert(texts);
+        if (conditions.IsInverted)
+        {
+            check.Invert();
+        }
+
         if (conditions.DomainDays is { } days)
         {
             SetDomainExpiry(endpoint, check, days, isOnlyCondition: texts.Count == 1);
@@ -162,9 +174,9 @@ internal sealed class GatusConverter
     private static string GetBody(SourceRecord endpoint)
     {
         var body = endpoint["body"];
-        if (body.Contains("[RANDOM_STRING_", StringComparison.Ordinal))
+        if (body.Contains("[RANDOM_STRING_", StringComparison.Ordinal) || body.Contains("[LOCAL_ADDRESS]", StringComparison.Ordinal))
         {
-            throw Unsupported("a body cannot contain random text");
+            throw Unsupported("a body cannot contain random text or the local address");
         }
 
         foreach (var key in (string[])["name", "group", "url"])
@@ -211,6 +223,7 @@ internal sealed class GatusConverter
             _plan.Warn($"these sections are not imported: {keys}");
         }
 
+        _plan.WarnAboutStreaming(_checks);
         _plan.Warn("an alert resolves after one successful probe instead of success-threshold, and receivers are always told about it");
         _plan.Warn("each check runs on up to 3 agents and is down when 2 of them fail; set \"from\" for targets that only some can reach");
     }
@@ -222,6 +235,7 @@ internal sealed class GatusConverter
             var title = $"{endpoint.GetRaw("group")} {endpoint.GetRaw("name")}";
             _plan.AddCheck(title, $"{index + 1}", Locate(endpoint.Value)).Convert(check =>
             {
+                _checks.Add(check);
                 check.SetTitle(endpoint["name"], endpoint["group"]);
                 convert(endpoint, check);
                 AddAlerts(endpoint, check);

@@ -211,6 +211,7 @@ internal sealed class KumaConverter
                 + string.Join(", ", groups.Select(group => group.GetRaw("name"))));
         }
 
+        _plan.WarnAboutStreaming(_checks.Values);
         _plan.Warn("history, users, API keys and settings are not imported, and reminders follow grouping.repeat (default 4h)");
         _plan.Warn("each check runs on up to 3 agents and is down when 2 of them fail; set \"from\" for targets that only some can reach");
     }

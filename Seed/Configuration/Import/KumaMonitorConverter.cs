@@ -15,6 +15,11 @@ internal sealed partial class KumaMonitorConverter(SourceRecord monitor, Planned
     /// <summary>The default of the tcp-ping package, which port monitors use instead of their timeout setting.</summary>
     private const int TcpTimeoutSeconds = 5;
 
+    /// <summary>Version 1, which has no ping_count column, uses this deadline instead of the timeout setting.</summary>
+    private const int PingTimeoutSeconds = 10;
+
+    private const int PingPayloadBytes = 56;
+
     public void Convert()
     {
         var type = monitor["type"];
@@ -31,7 +36,10 @@ internal sealed partial class KumaMonitorConverter(SourceRecord monitor, Planned
                 break;
             case "ping":
                 check.SetTarget("ping", monitor["hostname"]);
-                check.NoteIf(monitor.GetNumber("packet_size", 56) != 56, "the packet size is not imported");
+                timeout = monitor.Has("ping_count") ? timeout : Math.Min(PingTimeoutSeconds, interval);
+                var size = monitor.GetNumber("packet_size", PingPayloadBytes);
+                check.NoteWeakerIf(size > PingPayloadBytes, $"sends {PingPayloadBytes} bytes instead of {size}");
+                check.NoteIf(size < PingPayloadBytes, $"sends {PingPayloadBytes} bytes instead of {size}");
                 break;
             case "dns":
                 ConvertDns();
@@ -65,10 +73,10 @@ internal sealed partial class KumaMonitorConverter(SourceRecord monitor, Planned
         check.Set("description", description.Length > MaxDescriptionLength ? Clean(description, MaxDescriptionLength) : description);
         check.NoteIf(description.Length > MaxDescriptionLength, $"the description is cut to {MaxDescriptionLength:N0} characters");
         check.NoteIf(monitor.GetNumber("resend_interval") > 0, "the resend interval is not imported; set \"repeat\" in the route");
-        check.NoteIf(monitor.IsTrue("domain_expiry_notification"), "domain expiry is not checked; add a domain check");
+        check.NoteWeakerIf(monitor.IsTrue("domain_expiry_notification"), "domain expiry is not checked; add a domain check");
         if (monitor.IsTrue("upside_down"))
         {
-            check.Body["invert"] = true;
+            check.Invert();
         }
     }
 
@@ -81,6 +89,12 @@ internal sealed partial class KumaMonitorConverter(SourceRecord monitor, Planned
         _ => "add a TCP or command check",
     };
 
+    /// <summary>Splitting at a capture group puts the characters that can be escaped at the odd indexes.</summary>
+    private static string ToJsonTextPattern(string text) => string.Concat(JsonEscapableRegex().Split(text).Select((part, index) =>
+        index % 2 == 0 ? Regex.Escape(part)
+        : part == "/" ? @"\\?/"
+        : $"({Regex.Escape(part)}|(?i:{string.Concat(part.Select(c => $@"\\u{(int)c:x4}"))}))"));
+
     private string GetEndpoint(string defaultPort) => JoinHostPort(monitor["hostname"].Trim(), monitor.GetOptional("port") ?? defaultPort);
 
     /// <summary>Checks have no separate retry interval, so the number of retries is chosen to detect a failure no later.</summary>
@@ -88,12 +102,15 @@ internal sealed partial class KumaMonitorConverter(SourceRecord monitor, Planned
     {
         var count = monitor.GetNumber("maxretries");
         var delay = count * (monitor.GetNumber("retry_interval") is > 0 and var seconds ? seconds : interval);
-        var retries = (int)Math.Min(delay / every, MaxRetries);
+        var isPush = check.Body.ContainsKey("push");
+
+        // Each push that reports a failure uses up a retry, regardless of the retry interval.
+        var retries = (int)Math.Min(delay / every, isPush ? Math.Min(count, MaxRetries) : MaxRetries);
         check.Body["retries"] = retries;
-        check.NoteIf(
-            retries != count || retries * every != delay,
-            $"retries = {retries} at the check interval replaces {count} retries within {FormatDuration(delay)}");
-        if (check.Body.ContainsKey("push"))
+        var change = $"retries = {retries} at the check interval instead of {count} within {FormatDuration(delay)}";
+        check.NoteWeakerIf(retries > count, change);
+        check.NoteIf(retries < count || (retries == count && !isPush && retries * every != delay), change);
+        if (isPush)
         {
             // Uptime Kuma allows one second for clock differences.
             check.Set("grace", FormatDuration(delay - (retries * every) + 1));
@@ -120,18 +137,23 @@ internal sealed partial class KumaMonitorConverter(SourceRecord monitor, Planned
             });
         }
 
-        var statuses = monitor.GetStrings(monitor.Has("accepted_statuscodes") ? "accepted_statuscodes" : "accepted_statuscodes_json");
-        check.Body["status"] = statuses.Count > 0 ? ToArray(statuses) : throw Unsupported("it accepts no status code");
         var redirects = monitor.GetNumber("maxredirects", 10);
-        check.NoteIf(redirects is not (0 or 10), $"follows up to 10 redirects instead of {redirects}");
+        check.NoteWeakerIf(redirects is > 0 and < 10, $"follows up to 10 redirects instead of {redirects}");
+        check.NoteStricterIf(redirects > 10, $"follows up to 10 redirects instead of {redirects}");
         if (redirects == 0)
         {
             check.Body["follow-redirects"] = false;
         }
 
-        check.NoteIf(monitor.IsTrue("cache_bust"), "weaker condition: no cache-busting parameter is sent, so a cache can hide a failure");
+        var statuses = monitor.GetStrings(monitor.Has("accepted_statuscodes") ? "accepted_statuscodes" : "accepted_statuscodes_json");
+        check.SetStatuses(statuses.Count > 0 ? statuses : throw Unsupported("it accepts no status code"));
+        check.NoteWeakerIf(monitor.IsTrue("cache_bust"), "no cache-busting parameter is sent, so a cache can hide a failure");
         check.Set("ip-family", monitor["ip_family"]);
         SetCredentials();
+
+        // The TLS settings also apply after a redirect from HTTP to HTTPS.
+        SetExpiryWarning();
+        check.SetSkipVerify(monitor.IsTrue("ignore_tls"));
         if (type == "keyword")
         {
             SetKeyword();
@@ -165,29 +187,24 @@ internal sealed partial class KumaMonitorConverter(SourceRecord monitor, Planned
         }
 
         check.SetHeaders(monitor.GetPairs("headers"));
-        if (monitor["url"].Trim().ToLowerInvariant().Split(':')[0] is "https" or "wss")
-        {
-            SetExpiryWarning();
-            if (monitor.IsTrue("ignore_tls"))
-            {
-                check.Body["tls-skip-verify"] = true;
-                check.Note("accepts any issuer, but fails if the certificate has expired or is for another name");
-            }
-        }
     }
 
     private void SetExpiryWarning() => check.Body["min-days-valid"] = monitor.IsTrue("expiry_notification") ? expiryDays : 0;
 
-    /// <summary>Uptime Kuma removes the whitespace from a JSON response before it searches for the keyword.</summary>
+    /// <summary>Uptime Kuma serializes a JSON response again, without whitespace and optional escapes, before it searches it.</summary>
     private void SetKeyword()
     {
         var keyword = monitor["keyword"];
         var prefix = !monitor.IsTrue("invert_keyword") ? "" : keyword.Length > 0 ? "not-" : throw Unsupported("the keyword is empty");
-        if (JsonFragmentRegex().IsMatch(keyword))
+
+        // If the keyword indicates a failure, any spelling that is not found would hide that failure.
+        var indicatesFailure = monitor.IsTrue("invert_keyword") != monitor.IsTrue("upside_down");
+        var isFragment = JsonFragmentRegex().IsMatch(keyword) || (indicatesFailure && JsonLiteralRegex().IsMatch(keyword));
+        if (isFragment || (indicatesFailure && JsonEscapableRegex().IsMatch(keyword)))
         {
-            var tokens = JsonPunctuationRegex().Split(keyword).Where(token => token.Length > 0);
-            check.Set($"{prefix}regex", string.Join(@"\s*", tokens.Select(Regex.Escape)));
-            check.Note("the keyword is a regular expression that allows whitespace between JSON tokens");
+            var tokens = isFragment ? JsonPunctuationRegex().Split(keyword).Where(token => token.Length > 0) : [keyword];
+            check.Set($"{prefix}regex", string.Join(@"\s*", tokens.Select(ToJsonTextPattern)));
+            check.Note("the keyword is a regular expression that allows JSON whitespace and escapes");
         }
         else
         {
@@ -213,8 +230,10 @@ internal sealed partial class KumaMonitorConverter(SourceRecord monitor, Planned
         check.Body["json"] = op == "!="
             ? new JsonArray(comparison, new JsonObject { ["path"] = path, ["op"] = op, ["value"] = "null" })
             : new JsonArray(comparison);
-        check.NoteIf(op == "!=", "weaker condition: an object or array at the JSON path counts as a different value, not as a failure");
-        check.NoteIf(monitor.IsTrue("retry_only_on_status_code_failure"), "retries also apply to a failed JSON comparison");
+        check.NoteWeakerIf(op == "!=", "an object or array at the JSON path counts as a different value, not as a failure");
+        check.NoteStricterIf(monitor.IsTrue("upside_down"), "the JSON path is not found if it crosses an array without an index");
+        check.NoteStreaming();
+        check.NoteWeakerIf(monitor.IsTrue("retry_only_on_status_code_failure"), "retries also apply to a failed JSON comparison");
     }
 
     private void ConvertPort()
@@ -244,7 +263,7 @@ internal sealed partial class KumaMonitorConverter(SourceRecord monitor, Planned
     {
         check.SetTarget("smtp", GetEndpoint("25"));
         check.Set("tls", monitor["smtp_security"] switch { "secure" => "implicit", "nostarttls" => "none", _ => "starttls" });
-        check.NoteIf(!monitor.Has("smtp_security"), "requires STARTTLS, which Uptime Kuma used only if the server offered it");
+        check.NoteStricterIf(!monitor.Has("smtp_security"), "requires STARTTLS, which Uptime Kuma used only if the server offered it");
     }
 
     private void ConvertDns()
@@ -254,7 +273,7 @@ internal sealed partial class KumaMonitorConverter(SourceRecord monitor, Planned
         check.Body["dns"] = monitor["hostname"].Trim();
         check.Set("type", type);
         check.Set("server", servers is [var first, ..] ? JoinHostPort(first, monitor.GetOptional("port") ?? "53") : null);
-        check.NoteIf(servers.Length > 1, "queries only the first name server");
+        check.NoteStricterIf(servers.Length > 1, "queries only the first name server");
         if (monitor.GetRecords("conditions") is not { Count: > 0 } conditions)
         {
             return;
@@ -273,14 +292,23 @@ internal sealed partial class KumaMonitorConverter(SourceRecord monitor, Planned
 
     private void ConvertWebSocket()
     {
-        if (monitor.Has("ws_subprotocol") || monitor.IsTrue("ws_ignore_sec_websocket_accept_header"))
+        if (monitor.IsTrue("ws_ignore_sec_websocket_accept_header"))
         {
-            throw Unsupported("WebSocket checks support neither subprotocols nor an invalid Sec-WebSocket-Accept header");
+            throw Unsupported("WebSocket checks require a valid Sec-WebSocket-Accept header");
         }
 
         check.SetTarget("websocket", monitor["url"]);
         SetCredentials();
         check.Note("weaker condition: the close code is not checked");
+        if (monitor.GetOptional("ws_subprotocol") is { } subprotocols)
+        {
+            check.SetHeaders([("Sec-WebSocket-Protocol", subprotocols)]);
+            check.Note("weaker condition: the server does not have to select a subprotocol");
+        }
+
+        // Uptime Kuma ignores TLS errors of a WebSocket only if it uses a client certificate.
+        SetExpiryWarning();
+        check.SetSkipVerify(monitor.IsTrue("ignore_tls") && monitor["auth_method"] == "mtls");
     }
 
     private void ConvertGrpc()
@@ -298,6 +326,13 @@ internal sealed partial class KumaMonitorConverter(SourceRecord monitor, Planned
 
     [GeneratedRegex("""["\]}][:,\]}]|[:,\[{]["\[{]|[\[{][\]}]""")]
     private static partial Regex JsonFragmentRegex();
+
+    [GeneratedRegex(@"[:,\[](true|false|null|-?[0-9])")]
+    private static partial Regex JsonLiteralRegex();
+
+    /// <summary>Matches the characters that the default JSON encoders of Python, PHP, Go or .NET escape.</summary>
+    [GeneratedRegex(@"([^\x00-\x7F]+|[/<>&'+])")]
+    private static partial Regex JsonEscapableRegex();
 
     [GeneratedRegex(@"([:,{}\[\]])")]
     private static partial Regex JsonPunctuationRegex();

@@ -9,6 +9,7 @@ internal static partial class PlannedEntryExtensions
     private const int MaxTitleLength = 150;
     private const int MaxIntervalSeconds = 86_400;
     private const int MaxTimeoutSeconds = 120;
+    private const string StricterPrefix = "stricter condition: ";
 
     public static string JoinHostPort(string host, string port) =>
         host.Contains(':', StringComparison.Ordinal) && !host.StartsWith('[') ? $"[{host}]:{port}" : $"{host}:{port}";
@@ -28,8 +29,57 @@ internal static partial class PlannedEntryExtensions
         check.Set("every", FormatDuration(every));
         check.Set("timeout", FormatDuration(limit));
         check.NoteIf(every != interval, $"runs every {FormatDuration(every)} instead of {FormatDuration(interval)}");
-        check.NoteIf(limit != timeout, $"times out after {FormatDuration(limit)} instead of {FormatDuration(timeout)}");
+        check.NoteStricterIf(limit < timeout, $"times out after {FormatDuration(limit)} instead of {FormatDuration(timeout)}");
+        check.NoteWeakerIf(limit > timeout, $"times out after {FormatDuration(limit)} instead of {FormatDuration(timeout)}");
         return (every, limit);
+    }
+
+    /// <summary>Notes a case in which the probe succeeds although the original fails.</summary>
+    public static void NoteWeakerIf(this PlannedEntry check, bool condition, string text) =>
+        check.NoteIf(condition, $"weaker condition: {text}");
+
+    /// <summary>Notes a case in which the probe fails although the original succeeds.</summary>
+    public static void NoteStricterIf(this PlannedEntry check, bool condition, string text) =>
+        check.NoteIf(condition, StricterPrefix + text);
+
+    /// <summary>Must be called after the notes have been added, because a stricter probe makes an inverted check weaker.</summary>
+    public static void Invert(this PlannedEntry check)
+    {
+        check.Body["invert"] = true;
+        var notes = check.Report.Notes;
+        for (var i = 0; i < notes.Count; i++)
+        {
+            notes[i] = notes[i].Replace(StricterPrefix, "weaker condition, because the check is inverted: ", StringComparison.Ordinal);
+        }
+    }
+
+    public static void SetSkipVerify(this PlannedEntry check, bool isEnabled)
+    {
+        check.NoteStricterIf(isEnabled, "accepts any issuer, but fails if the certificate has expired or is for another name");
+        if (isEnabled)
+        {
+            check.Body["tls-skip-verify"] = true;
+        }
+    }
+
+    /// <summary>Both products follow a redirect even if they accept its code. A check does so only if the code is in a range.</summary>
+    public static void SetStatuses(this PlannedEntry check, IEnumerable<string> statuses)
+    {
+        var followsRedirects = !check.Body.ContainsKey("follow-redirects");
+        check.Body["status"] = ToArray(
+            statuses.Select(code => followsRedirects && code is "301" or "302" or "303" or "307" or "308" ? $"{code}-{code}" : code));
+    }
+
+    /// <summary>Both products read and parse the whole body, whereas a check also supports endless streams.</summary>
+    public static void NoteStreaming(this PlannedEntry check) => check.NoteWeakerIf(
+        check.Body.ContainsKey("json"), "a response that becomes invalid JSON or stalls after the compared values is accepted");
+
+    public static void WarnAboutStreaming(this ImportPlan plan, IEnumerable<PlannedEntry> checks)
+    {
+        if (checks.Any(check => !check.IsSkipped && check.Body.ContainsKey("text")))
+        {
+            plan.Warn("weaker condition: a response of unknown length that stalls after the expected text is accepted");
+        }
     }
 
     /// <summary>Moves credentials out of a URL, because all users can see the target of a check.</summary>
@@ -51,9 +101,9 @@ internal static partial class PlannedEntryExtensions
     {
         foreach (var (name, value) in headers)
         {
-            if (name.Equals("Content-Type", StringComparison.OrdinalIgnoreCase))
+            if (name.Equals("Content-Type", StringComparison.OrdinalIgnoreCase) && entry.Body.ContainsKey("body"))
             {
-                entry.Set("content-type", entry.Body.ContainsKey("body") ? value : null);
+                entry.Set("content-type", value);
                 continue;
             }
 
@@ -126,7 +176,7 @@ internal static partial class PlannedEntryExtensions
         receiver.SetReceiver("apprise", ("url", plan.AppriseUrl), ("urls", urls));
         if (plan.AppriseUrl.Length == 0)
         {
-            throw SourceRecord.Unsupported("requires an Apprise API server; repeat the import with its URL (--apprise-url)");
+            throw SourceRecord.Unsupported("requires an Apprise API server; repeat the import with its URL (CLI: --apprise-url)");
         }
     }
 

@@ -51,7 +51,11 @@ public sealed class GatusImportTests : CheckImportTestBase
     [InlineData(Http, "[CERTIFICATE_EXPIRATION] > 49h", "status = [100-599], min-days-valid = 3")]
     [InlineData(Http, "[BODY] == pat(*a b*); [BODY] != pat(*c*)", "text = a b, not-text = c")]
     [InlineData(Http, "[BODY] == 1.0", """regex = "(?s)\\A\\s*(1\\.0)\\s*\\z" """)]
-    [InlineData(Http, "[BODY].a[0].b > 5; has([BODY].c) == true", """json = [{ path = a.0.b, op = ">=", value = 6 }, { path = c }]""")]
+    [InlineData(Http, "[BODY].a[0].b > 5; [BODY].c != []", """json = [{ path = a.0.b, op = ">=", value = 6 }, { path = c.0 }]""")]
+    [InlineData(Http, "has([BODY].c) == true", """json = [{ path = c, op = "!=", value = "null" }]""")]
+    [InlineData(Http, "[STATUS] == any(200, 302)", "status = [200, 302-302]")]
+    [InlineData(Http, "[BODY] != pat(*</e>*)", """not-regex = "(?s)\\A\\s*(.*/*</*e/*>/*.*)\\s*\\z" """)]
+    [InlineData("ws://a.example/", "[CONNECTED] == true", """headers.Origin = "http://localhost/" """)]
     [InlineData("tcp://a.example:22", "[CONNECTED] == false", """tcp = "a.example:22", invert = true""")]
     [InlineData("starttls://a.example:587", "[CONNECTED] == true", """smtp = "a.example:587", tls = starttls""")]
     [InlineData("grpcs://a.example:443", "[BODY].status == SERVING", """grpc = "a.example:443", tls = implicit""")]
@@ -69,6 +73,8 @@ public sealed class GatusImportTests : CheckImportTestBase
     [InlineData(Http, "[IP] == 10.0.0.1")]
     [InlineData(Http, "[BODY].a == any(1, 2)")]
     [InlineData(Http, "[BODY].a == [BODY].b")]
+    [InlineData(Http, "[BODY].a != {}")]
+    [InlineData(Http, "[BODY].a == null")]
     [InlineData(Http, "[BODY] == a; [BODY] == b")]
     [InlineData(Http, "[STATUS] == 200; [CONNECTED] == false")]
     [InlineData("icmp://a.example", "[STATUS] == 200")]
@@ -77,6 +83,19 @@ public sealed class GatusImportTests : CheckImportTestBase
         Assert.Contains(conditions.Split("; ")[^1], ImportEndpoint(url, conditions).Reason, StringComparison.Ordinal);
         Assert.Empty(Service.List("checks").Items);
     }
+
+    [Theory]
+    [InlineData(Http, "[BODY].a == 1", "", "weaker condition: a response that becomes invalid JSON")]
+    [InlineData(Http, "[BODY].a != 1", "", "stricter condition: a comparison with !=")]
+    [InlineData(Http, "[CONNECTED] == false", "client: { insecure: true }", "weaker condition, because the check is inverted")]
+    [InlineData("tcp://a.example:1", "[CONNECTED] == true", "body: PING", "weaker condition: does not wait")]
+    [InlineData("ws://a.example/", "[CONNECTED] == true", "", "weaker condition: does not wait")]
+    [InlineData("ws://a.example/", "[BODY] == pat(*a*)", "body: b", "weaker condition: the text can be in any response")]
+    [InlineData("icmp://a.example", "[CONNECTED] == true", "", "weaker condition: a probe sends up to three")]
+    [InlineData("10.0.0.1", "[DNS_RCODE] == NOERROR", "dns: { query-name: a, query-type: A }", "stricter condition: the answer")]
+    [InlineData("grpc://a.example:1", "[CONNECTED] == true", "", "stricter condition: the health status")]
+    public void Report_names_a_condition_that_differs(string url, string conditions, string settings, string expected) =>
+        Assert.Contains(ImportEndpoint(url, conditions, settings).Notes, note => note.StartsWith(expected, StringComparison.Ordinal));
 
     [Fact]
     public void Foreign_file_and_excessive_aliases_are_rejected()
@@ -90,6 +109,6 @@ public sealed class GatusImportTests : CheckImportTestBase
 
     private ImportReport Import(string yaml) => Import("gatus", new ImportFile { Name = "config.yaml", Text = yaml });
 
-    private ImportedEntry ImportEndpoint(string url, string conditions) => Assert.Single(
-        Import($"endpoints: [{{ name: it, url: '{url}', conditions: {JsonSerializer.Serialize(conditions.Split("; "))} }}]").Entries);
+    private ImportedEntry ImportEndpoint(string url, string conditions, string settings = "") => Assert.Single(Import(
+        $"endpoints: [{{ name: it, url: '{url}', conditions: {JsonSerializer.Serialize(conditions.Split("; "))}, {settings} }}]").Entries);
 }

@@ -1,4 +1,6 @@
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using ClusterMonitor.Client.Configuration;
 using ClusterMonitor.Seed.Tests.Web;
 using ClusterMonitor.Tui.Commands.Entries;
 using Microsoft.Data.Sqlite;
@@ -141,6 +143,14 @@ public sealed class KumaImportTests : CheckImportTestBase
     [InlineData("type = smtp, hostname = a, smtpSecurity = secure, port = 465", """smtp = "a:465", tls = implicit""")]
     [InlineData("""type = websocket-upgrade, url = "wss://a.example/" """, """websocket = "wss://a.example/" """)]
     [InlineData("""type = grpc-keyword, grpcUrl = "a:1", grpcServiceName = Health, grpcMethod = check, keyword = SERVING""", "tls = none")]
+    [InlineData("type = push, pushToken = abcdefgh12, interval = 20, retryInterval = 600, maxretries = 1", "grace = 581s, retries = 1")]
+    [InlineData("accepted_statuscodes = [200-299, 302]", "status = [200-299, 302-302]")]
+    [InlineData("accepted_statuscodes = [302], maxredirects = 0", "status = [302]")]
+    [InlineData("""url = "http://a.example/", ignoreTls = 1, expiryNotification = 1""", "tls-skip-verify = true, min-days-valid = 21")]
+    [InlineData("headers.Content-Type = application/json", "headers.Content-Type = application/json")]
+    [InlineData("type = ping, hostname = a, timeout = 48", "timeout = 10s")]
+    [InlineData("type = ping, hostname = a, timeout = 30, ping_count = 1", "timeout = 30s")]
+    [InlineData("""type = websocket-upgrade, url = "ws://a.example/", wsSubprotocol = mqtt""", "headers.Sec-WebSocket-Protocol = mqtt")]
     [InlineData("type = ntp, hostname = a, ntp_time_offset_threshold = 250", "max-offset = 250ms")]
     [InlineData("type = ping, hostname = a, name = \"${HOME} ../x\", id = 1", "title = \"${HOME} ../x\"", "home-..-x")]
     public void Monitor_keeps_its_conditions(string monitor, string expected, string name = "it")
@@ -148,6 +158,38 @@ public sealed class KumaImportTests : CheckImportTestBase
         Assert.Equal("", Assert.Single(ImportExport(monitor).Entries).Reason);
 
         AssertStored("checks", name, expected);
+    }
+
+    [Theory]
+    [InlineData("Störung 🔥", """{"m": "St\u00f6rung \uD83D\uDD25"}""")]
+    [InlineData("<b>I/O", """{"m": "\u003cb\u003eI\/O"}""")]
+    [InlineData(":false", """{"ok": false}""")]
+    public void Inverted_keyword_matches_the_spellings_of_json_encoders(string keyword, string body)
+    {
+        ImportExport($"type = keyword, invertKeyword = true, keyword = \"{keyword}\"");
+
+        var pattern = Assert.IsType<HoconScalar>(Store.Current.Find("checks", "it")!.ParseBody().FindAt(["not-regex"])).Text;
+        var regex = new Regex(pattern, RegexOptions.NonBacktracking);
+        Assert.Equal([true, true, false], new[] { keyword, body, """{"m": "ok"}""" }.Select(text => regex.IsMatch(text)));
+    }
+
+    [Theory]
+    [InlineData("maxredirects = 1", "redirects")]
+    [InlineData("interval = 20, retryInterval = 60, maxretries = 1", "retries = 3")]
+    [InlineData("ignoreTls = true, upsideDown = true", "another name")]
+    [InlineData("type = ping, hostname = a, packetSize = 1472", "1472")]
+    [InlineData("type = json-query, jsonPath = a, expectedValue = 1", "invalid JSON")]
+    [InlineData("domainExpiryNotification = true", "domain expiry")]
+    public void Weaker_condition_is_reported(string monitor, string expected) => Assert.Contains(
+        Assert.Single(ImportExport(monitor).Entries).Notes,
+        note => note.StartsWith("weaker condition", StringComparison.Ordinal) && note.Contains(expected, StringComparison.Ordinal));
+
+    [Fact]
+    public void WebSocket_monitor_without_a_client_certificate_keeps_verifying_the_server()
+    {
+        ImportExport("""type = websocket-upgrade, url = "wss://a.example/", ignoreTls = true""");
+
+        Assert.Null(Store.Current.Find("checks", "it")!.ParseBody().FindAt(["tls-skip-verify"]));
     }
 
     [Theory]
@@ -293,7 +335,7 @@ public sealed class KumaImportTests : CheckImportTestBase
             monitorList = [{ id = 1, name = it, type = http, url = "https://a.example/", accepted_statuscodes = ["200-299"], {{monitor}} }]
             """,
             "test");
-        File.WriteAllText(KumaFile, Client.Configuration.ConfigJson.Serialize(export));
+        File.WriteAllText(KumaFile, ConfigJson.Serialize(export));
         return ImportDatabase();
     }
 }
