@@ -1,4 +1,5 @@
 using ClusterMonitor.Seed.Alerts.Evaluation;
+using ClusterMonitor.Seed.Alerts.Rules;
 
 namespace ClusterMonitor.Seed.Alerts;
 
@@ -17,6 +18,7 @@ internal sealed class UnmatchedNameMonitor(ILoggingAdapter log, Action<string> p
     private const long MetricIntervalMs = 30_000;
 
     private List<string> _warnings = [];
+    private RuleSet? _rules;
     private long _revision;
     private long _nextCheckMs;
     private long _nextMetricCheckMs;
@@ -34,6 +36,13 @@ internal sealed class UnmatchedNameMonitor(ILoggingAdapter log, Action<string> p
 
     public void Check(RuleEvaluator evaluator, ClockReading now)
     {
+        // An import stores checks together with the maintenance schedules that name them, but the checks are loaded separately.
+        if (!ReferenceEquals(_rules, evaluator.Rules))
+        {
+            _rules = evaluator.Rules;
+            _nextCheckMs = now.MonotonicMs + IntervalMs;
+        }
+
         // Metrics appear and disappear without a new revision. After startup, they are unknown until the agents have reconnected.
         if (now.MonotonicMs >= _nextMetricCheckMs)
         {

@@ -39,6 +39,15 @@ public sealed class UnmatchedNameTests
     public void Does_not_report_matching_names_or_metric_attributes(string rules) => Assert.Empty(RunMonitor(rules));
 
     [Fact]
+    public void Does_not_report_a_check_that_is_loaded_shortly_after_the_rules()
+    {
+        _nowMs = 10_000;
+        SetRules("maintenance.m { nodes = imported, days = sunday }");
+        _evaluator.UpdateCheckStatus(new CheckStatusChanged("imported", new Dictionary<string, string>(), "", new NodeStanding()), default);
+        Assert.Empty(RunMonitor());
+    }
+
+    [Fact]
     public void A_rule_can_name_a_paused_check_until_it_is_deleted()
     {
         _evaluator.SetPausedChecks([new() { Name = "mail" }]);
@@ -120,14 +129,20 @@ public sealed class UnmatchedNameTests
 
     private List<string> RunMonitor(string? rules = null)
     {
-        _nowMs += 5_000;
-        var now = new ClockReading(_nowMs, _nowMs);
         if (rules is not null)
         {
-            _evaluator.SetRules(AlertScenario.ParseRules(rules), now);
+            SetRules(rules);
         }
 
-        _monitor.Check(_evaluator, now);
+        _nowMs += 5_000;
+        _monitor.Check(_evaluator, new ClockReading(_nowMs, _nowMs));
         return _warnings;
+    }
+
+    private void SetRules(string rules)
+    {
+        var now = new ClockReading(_nowMs, _nowMs);
+        _evaluator.SetRules(AlertScenario.ParseRules(rules), now);
+        _monitor.Check(_evaluator, now);
     }
 }
