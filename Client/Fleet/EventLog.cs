@@ -1,8 +1,12 @@
 namespace ClusterMonitor.Client.Fleet;
 
 /// <summary>Holds state transitions, rejected registrations and node actions, newest first.</summary>
-internal sealed class EventLog(int capacity = 2000)
+/// <param name="mergesDevices">
+/// Whether a state change of an SNMP device is listed once. The seed records it both for the device's check and for its node.
+/// </param>
+internal sealed class EventLog(int capacity = 2000, bool mergesDevices = false)
 {
+    private readonly HashSet<(string Name, AvailabilityState To, string Reason, bool IsCheck, long Second)> _changeKeys = [];
     private readonly HashSet<(long TimeMs, string Node, int To)> _eventKeys = [];
     private readonly Dictionary<ulong, MachineAction> _actions = [];
 
@@ -27,7 +31,11 @@ internal sealed class EventLog(int capacity = 2000)
             if (_eventKeys.Add((change.TimeMs, change.NodeId, (int)change.To)))
             {
                 var name = change.Name.Length > 0 ? change.Name : change.NodeId;
-                newLines.Add(new EventLine(change.TimeMs, change.NodeId, name, change.From, change.To, change.Reason, false, isCheck));
+                var line = new EventLine(change.TimeMs, change.NodeId, name, change.From, change.To, change.Reason, false, isCheck);
+                if (!mergesDevices || !IsDuplicate(line))
+                {
+                    newLines.Add(line);
+                }
             }
         }
 
@@ -68,6 +76,16 @@ internal sealed class EventLog(int capacity = 2000)
         }
 
         return Add(newLines);
+    }
+
+    /// <summary>Records a change, and returns whether it was already recorded for the check or node of the same name.</summary>
+    private bool IsDuplicate(EventLine line)
+    {
+        // The node's change is recorded a few milliseconds after the check's.
+        var second = line.TimeMs / 1000;
+        _changeKeys.Add((line.Name, line.To, line.Reason, line.IsCheck, second));
+        return _changeKeys.Contains((line.Name, line.To, line.Reason, !line.IsCheck, second))
+            || _changeKeys.Contains((line.Name, line.To, line.Reason, !line.IsCheck, line.IsCheck ? second + 1 : second - 1));
     }
 
     private List<EventLine> Add(List<EventLine> newLines)

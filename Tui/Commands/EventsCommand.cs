@@ -21,9 +21,9 @@ internal static class EventsCommand
             }
 
             await using var link = SeedLink.Open(run);
-            var log = new EventLog();
             var clock = new Clock(run.Context.Time);
             var isJson = run.Arguments.GetValue(json);
+            var log = new EventLog(mergesDevices: !isJson);
             var query = new EventsQuery { FromMs = from, ToMs = isFollowing ? long.MaxValue : to };
             async Task<IReadOnlyList<EventLine>> ReadEventsAsync()
             {

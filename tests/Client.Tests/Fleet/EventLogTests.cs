@@ -2,6 +2,20 @@ namespace ClusterMonitor.Client.Tests.Fleet;
 
 public sealed class EventLogTests
 {
+    [Theory]
+    [InlineData(true, 2)]
+    [InlineData(false, 3)]
+    public void A_state_change_of_a_device_can_be_listed_once(bool mergesDevices, int count)
+    {
+        var log = new EventLog(mergesDevices: mergesDevices);
+        log.Append(new EventsAnswer { Services = { CreateChange("switch", 1_999), CreateChange("switch", 9_000) } });
+        log.Append(new EventsAnswer { Transitions = { CreateChange("device-id", 2_004) } });
+        Assert.Equal(count, log.Lines.Count);
+
+        static StateChanged CreateChange(string id, long timeMs) =>
+            new() { NodeId = id, Name = "switch", TimeMs = timeMs, To = AvailabilityState.AvailabilityDown, Reason = "timed out" };
+    }
+
     [Fact]
     public void The_result_of_an_action_replaces_its_start_entry_in_the_event_log()
     {

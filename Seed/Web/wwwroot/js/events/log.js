@@ -1,6 +1,6 @@
 import { get, send, withQuery } from '../lib/api.js';
 import { pluralize } from '../lib/format.js';
-import { MINUTE } from '../lib/time.js';
+import { MINUTE, SECOND } from '../lib/time.js';
 
 /**
  * A state change, or an operator's action.
@@ -43,9 +43,19 @@ export class EventLog {
     return this.#loadedUntil > 0;
   }
 
-  /** Returns the events, newest first. */
+  /** Returns the events, newest first. A state change of an SNMP device is recorded for its node and its check, but is returned once. */
   getEvents() {
-    return [...this.#events.values()].sort((first, second) => second.time.localeCompare(first.time));
+    /** @type {Map<string, number>} */
+    const nodeTimes = new Map();
+    const newestFirst = [...this.#events.values()]
+      .sort((first, second) => second.time.localeCompare(first.time) || Number(first.service ?? 0) - Number(second.service ?? 0));
+    return newestFirst.filter(({ time, node, to, reason, service }) => {
+      const key = JSON.stringify([node, to, reason]);
+      if (!service) {
+        nodeTimes.set(key, Date.parse(time));
+      }
+      return !service || (nodeTimes.get(key) ?? Infinity) - Date.parse(time) > SECOND;
+    });
   }
 
   /**
