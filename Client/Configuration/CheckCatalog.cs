@@ -103,7 +103,7 @@ internal static class CheckCatalog
     private static readonly FieldDefinition[] ServerCertificate =
     [
         Number("min-days-valid", "Certificate warning", "14", "days before the certificate expires") with { Unit = "days" },
-        Switch("tls-skip-verify", "Accept any certificate", "off") with { IsDestination = true },
+        Switch("tls-skip-verify", "Accept any CA", "off") with { IsDestination = true },
         Advanced("tls-ca", "CA certificate", "PEM text of a private CA") with
         {
             Type = FieldType.Multiline, IsDestination = true, DefaultDescription = "the CAs of the agent's host",
@@ -144,7 +144,10 @@ internal static class CheckCatalog
                 Advanced("not-regex", "Must not match", "a regular expression"),
                 Advanced("json", "JSON comparisons", "such as status = ok or queue.length < 100") with { Type = FieldType.Comparisons },
                 Advanced("method", "Method", "such as HEAD or POST") with { Default = "GET" },
-                Advanced("body", "Request body") with { Type = FieldType.Multiline, IsSecret = true },
+                Advanced("body", "Request body", "usually requires a method such as POST") with
+                {
+                    Type = FieldType.Multiline, IsSecret = true,
+                },
                 Advanced("content-type", "Content type", "the media type of the request body") with { Default = "application/json" },
                 .. HttpCredentials,
                 Advanced("response-headers", "Expected headers", "such as Content-Type=text/html") with { Type = FieldType.Map },
@@ -318,7 +321,7 @@ internal static class CheckCatalog
             "Push from a cron job",
             TargetSyntax.None,
             ("Push", ""),
-            Duration("every", "Runs every", "", "such as 5m, 1h or 1d") with { IsAdvanced = false },
+            Duration("every", "Runs every", "", "such as 5m, 1h or 1d. Required without a cron schedule") with { IsAdvanced = false },
             Optional("cron", "Or cron schedule", "such as 30 2 * * *"),
             Optional("zone", "Time zone", "of the cron schedule, such as Europe/Berlin") with { Default = "UTC" },
             Duration("grace", "Grace period", "", "how late the job may report") with

@@ -54,7 +54,7 @@ internal static partial class HttpOptionsReader
 
     private static void ReadStatuses(ConfigBlock fields, HttpExpected http)
     {
-        foreach (var status in fields.GetStrings("status"))
+        foreach (var status in fields.GetStrings("status").SelectMany(text => text.Split(',', StringSplitOptions.TrimEntries)))
         {
             int[] codes = [.. StatusRegex().Match(status).Groups["code"].Captures.Select(
                 code => int.Parse(code.ValueSpan, CultureInfo.InvariantCulture))];

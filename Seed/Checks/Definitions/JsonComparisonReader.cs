@@ -61,7 +61,7 @@ internal static partial class JsonComparisonReader
         var path = ReadText(json, "path");
         json.RejectUnknownKeys();
         return path.Length > 0
-            ? path
+            ? RemoveRoot(path)
             : throw json.CreateError("missing key \"path\"; expected a JSON path such as status or \"items.0.name\"");
     }
 
@@ -74,13 +74,21 @@ internal static partial class JsonComparisonReader
 
         var match = ComparisonRegex().Match(text.Trim());
         return match.Success && Unquote(match.Groups["value"].Value) is { } value
-            && Create(match.Groups["path"].Value, match.Groups["op"].Value, value) is { } comparison
+            && Create(RemoveRoot(match.Groups["path"].Value), match.Groups["op"].Value, value) is { } comparison
             ? comparison
             : throw fields.CreateError(
                 Key,
                 $"has invalid comparison \"{text}\"; expected a path, optionally followed by = or != and a value, "
                     + "or by <, <=, > or >= and a number, such as \"status = ok\"");
     }
+
+    /// <summary>Removes the root identifier with which JSONPath expressions start (RFC 9535, section 2.2).</summary>
+    private static string RemoveRoot(string path) => path switch
+    {
+        ['$', '.', not '.', ..] => path[2..],
+        ['$', '[', ..] => path[1..],
+        _ => path,
+    };
 
     /// <summary>Returns null if the operator requires a number and the value is not one.</summary>
     private static JsonComparison? Create(string path, string op, string value) =>

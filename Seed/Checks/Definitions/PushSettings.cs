@@ -57,6 +57,11 @@ internal sealed class PushSettings
                 ? fields.CreateError("missing schedule; set how often the job runs, such as every = 1d, or set cron = \"30 2 * * *\"")
                 : fields.CreateError("cron", "cannot be combined with every; remove one of them");
         }
+
+        if (cron is null && zone is not null)
+        {
+            throw fields.CreateError("zone", "requires cron, because every is measured from the last push");
+        }
     }
 
     public string Description { get; }

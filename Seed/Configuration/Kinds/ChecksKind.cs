@@ -57,8 +57,14 @@ internal sealed class ChecksKind(ConfigFileCache<Dictionary<string, HoconObject>
         }
 
         var stored = snapshot.GetAll(Name);
+        var warnings = GetWarnings(check).ToList();
+        if (warnings.Count > 0 && snapshot.Find(Name, name) is { } previous)
+        {
+            warnings = [.. warnings.Except(GetWarnings(TryRead(name, previous.ParseBody)))];
+        }
+
         return stored.ContainsKey(name) || stored.Count + file.Get().Keys.Count(key => !stored.ContainsKey(key)) < CheckReader.MaxChecks
-            ? KindHelpers.CreateChange(Name, name, body)
+            ? KindHelpers.CreateChange(Name, name, body, warnings)
             : throw new ConfigError(QueryRefusal.Conflict, $"too many checks (max {CheckReader.MaxChecks}); delete unused checks first");
     }
 
@@ -67,6 +73,20 @@ internal sealed class ChecksKind(ConfigFileCache<Dictionary<string, HoconObject>
 
     private static IEnumerable<string> GetKeys(Func<FieldDefinition, bool> predicate) =>
         CheckCatalog.Types.SelectMany(type => type.Fields).Where(predicate).Select(field => field.RootKey).Distinct();
+
+    /// <summary>Warns about settings that are valid, but usually do not mean what the user intends.</summary>
+    private static IEnumerable<string> GetWarnings(Check? check)
+    {
+        if (check?.Task is { Kind: CheckKind.Http, Http.Text: ['!', ..] })
+        {
+            yield return "\"!\" at the start of text is matched literally; to fail if the response contains a text, use not-text";
+        }
+
+        if (check?.Task.Http is { Body.Length: > 0, Method: "" })
+        {
+            yield return "the body is sent with a GET request; set method to POST if the server expects it, or to GET to confirm";
+        }
+    }
 
     /// <summary>Parses a check even if it is paused. Returns null if the check is invalid, because such a check does not run.</summary>
     private static Check? TryRead(string name, Func<HoconObject> getBody)

@@ -18,6 +18,10 @@ public sealed class CheckOptionsTests : ConfigTestBase
     [Theory]
     [InlineData("status = \"200-299\"", """{ "statusRanges": [{ "min": 200, "max": 299 }] }""")]
     [InlineData("status = [200 to 299, 301]", """{ "statuses": [301], "statusRanges": [{ "min": 200, "max": 299 }] }""")]
+    [InlineData("status = \"200-299, 301\"", """{ "statuses": [301], "statusRanges": [{ "min": 200, "max": 299 }] }""")]
+    [InlineData(
+        """json = ["$.a[0]", "$['b']", "$c"]""",
+        """{ "jsonComparisons": [{ "path": "a[0]" }, { "path": "['b']" }, { "path": "$c" }] }""")]
     [InlineData("body = \"a\\nb\"", """{ "body": "a\nb" }""")]
     [InlineData("content-type = text/xml", """{ "contentType": "text/xml" }""")]
     [InlineData("not-text = Fatal", """{ "notText": "Fatal" }""")]
@@ -44,6 +48,7 @@ public sealed class CheckOptionsTests : ConfigTestBase
 
     [Theory]
     [InlineData("json { path = status, value = ok }")]
+    [InlineData("json { path = \"$.status\", value = ok }")]
     [InlineData("json = [{ path = status, op = \"=\", value = ok }]")]
     [InlineData("json = \"status == ok\", follow-redirects = on, status = [200, 301], tls-skip-verify = on")]
     public void Single_json_equality_runs_on_old_agents(string option)

@@ -61,6 +61,7 @@ public sealed class PushEvaluationTests
 
     [Theory]
     [InlineData("", "missing schedule")]
+    [InlineData("every = 1h, zone = UTC", "requires cron")]
     [InlineData("evrey = 1d", "evrey")]
     [InlineData("every = 60", "every")]
     [InlineData("""every = 1d, cron = "0 0 * * *" """, "cannot be combined")]
