@@ -4,7 +4,7 @@ namespace ClusterMonitor.Client.Fleet;
 
 /// <summary>
 /// Filters checks with the syntax of <see cref="NodeFilter"/>. <c>group</c> and <c>type</c> can be matched like labels. The web UI has
-/// the same filter in js/checks/model.js.
+/// the same filter in js/checks/model.js, and CheckFilterScriptTests compares the two.
 /// </summary>
 internal static class CheckFilter
 {
@@ -19,14 +19,28 @@ internal static class CheckFilter
         : check.Standing.State == AvailabilityState.AvailabilityJoining ? "pending"
         : check.Standing.State.Word();
 
+    /// <summary>Returns whether a check is up but fails at some locations.</summary>
+    public static bool IsDegraded(ServiceInfo check) =>
+        check.Standing.State == AvailabilityState.AvailabilityUp && check.Places.Any(p => p.Says is PlaceSays.Bad or PlaceSays.Slow);
+
     public static FilterTerms<ServiceInfo> Parse(string text) => new(
         text,
-        FormatState,
+        static (check, prefix) => GetStateNames(check).Any(name => name.StartsWith(prefix, StringComparison.OrdinalIgnoreCase)),
         static (check, key) => key == "group" && check.Group.Length > 0 ? check.Group
             : check.Labels.TryGetValue(key, out var value) ? value
             : key == "type" ? check.Kind.Word()
             : null,
         static (check, term) =>
-            new[] { check.Name, check.Title, check.Group, check.Target, check.Kind.Word(), FormatState(check), check.Standing.Reason }
+            new[] { check.Name, check.Title, check.Group, check.Target, check.Kind.Word(), check.Standing.Reason }
+                .Concat(GetStateNames(check))
                 .Any(text => text.Contains(term, StringComparison.OrdinalIgnoreCase)));
+
+    /// <summary>Returns the name of the state in JSON output and its label in the web UI.</summary>
+    private static string[] GetStateNames(ServiceInfo check) => IsPaused(check) ? [CheckDto.PausedState] :
+    [
+        check.Standing.State.Word(),
+        IsDegraded(check) ? "degraded"
+            : check.Standing.State == AvailabilityState.AvailabilityExpectedOff ? "maintenance"
+            : FormatState(check),
+    ];
 }

@@ -5,7 +5,7 @@ namespace ClusterMonitor.Client.Fleet;
 /// <summary>
 /// Filters nodes by space-separated terms, all of which must match. <c>web</c> matches part of the name, address or OS. <c>rack=a7</c>
 /// matches a label, with an optional trailing <c>*</c>. <c>state:down</c> matches a state. <c>cpu&gt;80</c> or <c>rx&gt;10MB</c> compares a
-/// summary metric. A leading <c>!</c> negates a term.
+/// summary metric. A leading <c>!</c> negates a term. Double quotes enclose text with spaces.
 /// </summary>
 internal sealed class NodeFilter
 {
@@ -16,7 +16,7 @@ internal sealed class NodeFilter
         Text = text;
         _terms = new FilterTerms<FleetRow>(
             text,
-            static row => row.State.Word(),
+            static (row, prefix) => row.State.Word().StartsWith(prefix, StringComparison.OrdinalIgnoreCase),
             static (row, key) => row.Identity.Labels.TryGetValue(key, out var value) ? value : null,
             static (row, term) => Contains(row.Name, term) || Contains(row.Identity.Address, term) || Contains(row.Identity.Os, term),
             TryParseComparison);

@@ -10,26 +10,30 @@ internal static class CheckTableWriter
     public static void WriteTable(ProgramContext context, ChecksFrame frame, Clock clock, params IEnumerable<ServiceInfo> paused)
     {
         var buffer = new char[Quantity.BufferSize];
+        var hasGroups = frame.Services.Concat(paused).Any(s => s.Group.Length > 0);
         var rows = frame.Services
             .OrderBy(s => s.Standing.State == AvailabilityState.AvailabilityDown ? 0 : 1)
+            .ThenBy(s => s.Group, NaturalOrder.Comparer)
             .ThenBy(s => s.Name, NaturalOrder.Comparer)
-            .Select(s => new[]
-            {
+            .Select(string[] (s) =>
+            [
                 s.Name,
-                s.Standing.State.Word(),
+                CheckFilter.FormatState(s),
                 clock.FormatShortTime(s.Standing.SinceMs, buffer).ToString(),
                 Quantity.Availability(s.Standing.Availability24H, buffer).ToString(),
                 FormatLatency(GetMaxLatencyUs(s), buffer).ToString(),
+                .. GetGroupCell(s.Group),
                 FormatTarget(s),
                 s.Standing.Reason,
-            })
-            .Concat(paused.Select(s => new[] { s.Name, CheckDto.PausedState, "", "", "", FormatTarget(s), "" }))
+            ])
+            .Concat(paused.Select(string[] (s) =>
+                [s.Name, CheckDto.PausedState, "", "", "", .. GetGroupCell(s.Group), FormatTarget(s), ""]))
             .ToList();
         if (rows.Count > 0)
         {
             ReportTableWriter.Write(
                 context,
-                ["CHECK", "STATE", "SINCE", "24h", "LATENCY", "TARGET", "REASON"],
+                ["CHECK", "STATE", "SINCE", "24h", "LATENCY", .. GetGroupCell("GROUP"), "TARGET", "REASON"],
                 rows,
                 firstNumericColumn: 3,
                 lastNumericColumn: 4);
@@ -48,6 +52,8 @@ internal static class CheckTableWriter
         {
             context.Out.WriteLine(ControlCharEscaper.Escape(FormatConfigMismatch(frame.Differing)));
         }
+
+        string[] GetGroupCell(string text) => hasGroups ? [text] : [];
     }
 
     /// <summary>Formats the warning shown when checks.conf differs between seeds. The file is not replicated.</summary>
@@ -59,7 +65,7 @@ internal static class CheckTableWriter
     {
         var buffer = new char[Quantity.BufferSize];
         context.Out.WriteLine(ControlCharEscaper.Escape(
-            $"{check.Name} ({FormatTarget(check)}) has been {check.Standing.State.Word()} since "
+            $"{check.Name} ({FormatTarget(check)}) has been {CheckFilter.FormatState(check)} since "
                 + $"{clock.FormatLongTime(check.Standing.SinceMs, buffer)}: {check.Standing.Reason}"));
         if (check.Push is { } push)
         {

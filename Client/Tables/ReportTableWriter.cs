@@ -207,7 +207,7 @@ internal static class ReportTableWriter
         "up" => Color.Green,
         "down" or "unreachable" => Color.Red,
         "suspect" => Color.Yellow,
-        "joining" => Color.Blue,
+        "joining" or "pending" => Color.Blue,
         _ => Color.Grey,
     };
 

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using ClusterMonitor.Tui.Forms;
 using ClusterMonitor.Tui.Forms.Config;
 using Hocon;
 
@@ -34,13 +35,8 @@ internal static class CheckCommands
         AddAddCommand(verbs);
         verbs.AddEdit();
         var newName = new Argument<string>("NEW-NAME") { Description = "Name of the copy" };
-        verbs.Add("clone", "Copy a check, except for its secrets", [verbs.Name, newName, verbs.Settings, verbs.DryRun], async session =>
-        {
-            var changes = verbs.ParseSettings(session);
-            var body = CheckChange.Copy((await session.GetAsync(verbs.GetName(session)).ConfigureAwait(false)).Settings);
-            return await session.AddAsync(session.Run.Arguments.GetRequiredValue(newName), EntryChange.ApplyAll(changes, body))
-                .ConfigureAwait(false);
-        });
+        verbs.Add("clone", "Copy a check, except for its secrets", [verbs.Name, newName, verbs.Settings, verbs.DryRun], session =>
+            CloneAsync(session, verbs.GetName(session), session.Run.Arguments.GetRequiredValue(newName), verbs.ParseSettings(session)));
         selection.AddLabel();
         selection.AddSwitch("pause", "Pause checks without deleting their history", CheckChange.Pause);
         selection.AddSwitch("resume", "Resume paused checks", CheckChange.Resume);
@@ -93,8 +89,7 @@ internal static class CheckCommands
             name ??= address;
             await session.AddAsync(name, EntryChange.ApplyAll([EntryChange.Set(type, "on"), .. changes], HoconObject.Empty))
                 .ConfigureAwait(false);
-            return session.IsDryRun ? ExitCodes.Success : session.Print(
-                $"After each run, call: curl -fsS --retry 3 {await GetPushUrlAsync(session, name).ConfigureAwait(false)}");
+            return await PrintPushCommandAsync(session, name).ConfigureAwait(false);
         }
 
         var hasSnmpScheme = type is null or "snmp" && address.StartsWith(SnmpScheme, StringComparison.OrdinalIgnoreCase);
@@ -122,6 +117,36 @@ internal static class CheckCommands
             : ExitCodes.Success;
     }
 
+    private static async Task<int> CloneAsync(EntrySession session, string name, string newName, List<EntryChange> changes)
+    {
+        var body = EntryChange.ApplyAll(changes, CheckChange.Copy((await session.GetAsync(name).ConfigureAwait(false)).Settings));
+        var secrets = body.GetDescendants()
+            .Where(field => field.Value is HoconScalar { Text: ConfigFields.SecretPlaceholder })
+            .Select(field => $"{HoconPath.Render(field.Path)}=VALUE")
+            .ToList();
+        if (secrets.Count > 0)
+        {
+            throw new UsageError($"secrets are not copied; add {string.Join(' ', secrets)} to the command");
+        }
+
+        await session.AddAsync(newName, body).ConfigureAwait(false);
+        return body.TryGet(CheckKind.Push.Word(), out _)
+            ? await PrintPushCommandAsync(session, newName).ConfigureAwait(false)
+            : ExitCodes.Success;
+    }
+
+    private static async Task<int> PrintPushCommandAsync(EntrySession session, string name)
+    {
+        if (session.IsDryRun)
+        {
+            return ExitCodes.Success;
+        }
+
+        var url = await GetPushUrlAsync(session, name).ConfigureAwait(false);
+        session.Print($"After each run, call: curl -fsS --retry 3 {url}");
+        return PushUrlForm.GetHint(url) is { } hint ? session.Print(hint) : ExitCodes.Success;
+    }
+
     private static async Task<string> GetPushUrlAsync(EntrySession session, string name, bool replace = false) =>
         (await session.Link.AskAsync<PushUrl>(new PushUrlQuery { Check = name, Replace = replace }).ConfigureAwait(false)).Url;
 
@@ -146,9 +171,9 @@ internal static class CheckCommands
             JsonLinesOutput.Write(session.Run, frame.Services.Select(check => new CheckDto(check)));
             JsonLinesOutput.Write(session.Run, paused.Select(check => new CheckDto(check, isPaused: true)));
         }
-        else if (frame.Services.Count + paused.Count == 0 && session.Run.Arguments.GetValue(selection.Filter) is not null)
+        else if (frame.Services.Count + paused.Count == 0 && session.Run.Arguments.GetValue(selection.Filter) is { } filter)
         {
-            session.Print("no checks match the filter");
+            session.Print(CheckSelectionCommands.FormatNoMatch(filter));
         }
         else
         {

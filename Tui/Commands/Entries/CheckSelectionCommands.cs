@@ -11,6 +11,12 @@ internal sealed class CheckSelectionCommands(EntryVerbs verbs)
 
     public Option<string?> Filter { get; } = new("--filter") { HelpName = "FILTER", Description = $"Select checks, {CheckFilter.Hint}" };
 
+    /// <summary>The shell removes the quotes from <c>--filter group="Web shop"</c>, which then has two terms.</summary>
+    public static string FormatNoMatch(string filter) => $"no checks match the filter {filter}"
+        + (filter.Split(' ') is [.., var label, var word] && label.Contains('=') && !label.Contains('"') && word.All(char.IsLetterOrDigit)
+            ? "; if a value has spaces, quote it as in --filter 'group=\"Web shop\"'"
+            : "");
+
     /// <summary>Returns the running and the paused checks that match <see cref="Filter"/>.</summary>
     public async Task<(ChecksFrame Frame, List<ServiceInfo> Paused)> ListAsync(EntrySession session)
     {
@@ -71,7 +77,7 @@ internal sealed class CheckSelectionCommands(EntryVerbs verbs)
             names = [.. frame.Services.Concat(paused).Select(check => check.Name)];
         }
 
-        var exitCode = names.Length > 0 ? ExitCodes.Success : throw new UserError($"no checks match the filter {filter}");
+        var exitCode = names.Length > 0 ? ExitCodes.Success : throw new UserError(FormatNoMatch(filter!));
         foreach (var name in names.Distinct())
         {
             try

@@ -15,8 +15,12 @@ internal sealed record CheckChange(string Verb, Func<HoconObject, HoconObject?> 
 
     public static CheckChange Remove { get; } = new("Removed", _ => null);
 
-    /// <summary>Returns the settings for a copy. It keeps the placeholders of secrets, so that the seed asks for their values.</summary>
-    public static HoconObject Copy(HoconObject body) => body.WithValue(["token"], null).WithValue([ConfigBody.EnabledKey], null);
+    /// <summary>
+    /// Returns the settings for a copy. It keeps the placeholders of secrets, so that the user is asked for their values. The display name
+    /// is omitted, because lists would show two checks that look the same.
+    /// </summary>
+    public static HoconObject Copy(HoconObject body) =>
+        body.WithValue(["token"], null).WithValue(["title"], null).WithValue([ConfigBody.EnabledKey], null);
 
     /// <param name="terms">Labels as <c>KEY=VALUE</c>. An empty value removes the label.</param>
     /// <param name="group">The new group, an empty string to remove it, or null to keep it.</param>

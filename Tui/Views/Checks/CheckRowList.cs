@@ -5,6 +5,8 @@ namespace ClusterMonitor.Tui.Views.Checks;
 /// <summary>A selectable list of checks, built from the seed's frames, with failing checks first.</summary>
 internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.Name == b.Name)
 {
+    private const string ImportLabel = "imported-from";
+
     private readonly Dictionary<string, ServiceInfo> _byName = new(StringComparer.Ordinal);
     private List<ServiceInfo> _paused = [];
     private ulong _incarnation;
@@ -30,6 +32,12 @@ internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.N
     public List<ServiceInfo> Marked => [.. Rows.Where(check => MarkedNames.Contains(check.Name))];
 
     public bool HasGroupsOrLabels { get; private set; }
+
+    /// <summary>Omits the labels that an import adds to every check, because they would crowd out the user's own.</summary>
+    public static IEnumerable<string> GetListedLabels(ServiceInfo check) => check.Labels
+        .Where(label => !check.Labels.ContainsKey(ImportLabel)
+            || !(label.Key == ImportLabel || label.Key.StartsWith("notify-", StringComparison.Ordinal)))
+        .Select(label => $"{label.Key}={label.Value}");
 
     public ChecksPull CreateRequest(int maxWaitMs) =>
         new() { SeedIncarnation = _incarnation, KnownVersion = _version, MaxWaitMs = maxWaitMs, After = _nextPage };
@@ -122,7 +130,7 @@ internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.N
         var checks = _byName.Values.Concat(_paused.Where(check => !_byName.ContainsKey(check.Name)));
         var matches = checks.Where(CheckFilter.Parse(Filter).Matches);
         SetRows([.. matches.OrderBy(GetSortRank).ThenBy(s => s.Group, nameComparer).ThenBy(s => s.Name, nameComparer)]);
-        HasGroupsOrLabels = Rows.Any(check => check.Group.Length + check.Labels.Count > 0);
+        HasGroupsOrLabels = Rows.Any(check => check.Group.Length > 0 || GetListedLabels(check).Any());
         if (_pendingSelection.Length > 0 && TrySelect(new ServiceInfo { Name = _pendingSelection }))
         {
             _pendingSelection = "";
@@ -133,7 +141,7 @@ internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.N
     {
         _ when CheckFilter.IsPaused(check) => 4,
         AvailabilityDown => 0,
-        AvailabilityUp when check.Places.Any(p => p.Says is PlaceSays.Bad or PlaceSays.Slow) => 1,
+        _ when CheckFilter.IsDegraded(check) => 1,
         AvailabilityUp => 3,
         _ => 2,
     };

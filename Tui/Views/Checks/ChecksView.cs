@@ -193,7 +193,7 @@ internal sealed class ChecksView : IView
         }
         else if (state.Form is null && state.Prompt is null)
         {
-            state.Form = new CheckForm(item: null, template: CheckChange.Copy(new LoadedEntry(item).Settings));
+            state.Form = new CheckForm(item: null, original: new LoadedEntry(item));
         }
     });
 
@@ -223,7 +223,7 @@ internal sealed class ChecksView : IView
         if (withGroups)
         {
             table.Add(new("GROUP, LABELS", 13, 13, 40, 3), (cell, check, _) => cell.DrawText(
-                string.Join(' ', check.Labels.Select(label => $"{label.Key}={label.Value}").Prepend(check.Group)).TrimStart(),
+                string.Join(' ', CheckRowList.GetListedLabels(check).Prepend(check.Group)).TrimStart(),
                 cell.MutedStyle));
         }
 

@@ -37,19 +37,31 @@ public sealed class EntryCommandTests : UnifiedCliTestBase
     public async Task Checks_are_cloned_grouped_filtered_and_changed_together()
     {
         await RunSuccessfullyAsync("check", "add", "https://shop.example/", "--name", "a", "title=The shop", "headers.X-Key=hidden");
-        await AssertFailsAsync("check clone a b", ExitCodes.Usage, "headers.X-Key");
+        await AssertFailsAsync("check clone a b", ExitCodes.Usage, "secrets are not copied; add headers.X-Key=VALUE");
         await RunSuccessfullyAsync("check", "clone", "a", "b", "headers.X-Key=other");
         await RunSuccessfullyAsync("check", "add", "db.example:5432", "--name", "c", "labels.env=test");
         await RunSuccessfullyAsync("check", "label", "a", "b", "env=prod", "--group", "Web shop");
 
-        Assert.Equal("Paused check a\nPaused check b\n", await RunSuccessfullyAsync("check", "pause", "--filter", "group=web*"));
-        Assert.Matches(@"\nb +paused[^\n]*\n$", await RunSuccessfullyAsync("check", "list", "--filter", "env=prod state:paused"));
+        Assert.Equal("Paused check a\nPaused check b\n", await RunSuccessfullyAsync("check", "pause", "--filter", "group=\"web shop\""));
+        Assert.Contains("quote it", await RunSuccessfullyAsync("check", "list", "--filter", "group=Web shop"), StringComparison.Ordinal);
+        Assert.Matches(@"\nb +paused +Web shop[^\n]*\n$", await RunSuccessfullyAsync("check", "list", "--filter", "env=prod state:paused"));
         await AssertFailsAsync("check resume a missing b", ExitCodes.Failure, "missing");
         Assert.Empty(await RunSuccessfullyAsync("check", "list", "--filter", "state:paused", "--json"));
 
         await AssertFailsAsync("check remove --filter type=http", ExitCodes.Usage, "--yes");
         await RunSuccessfullyAsync("check", "remove", "--filter", "!env=test", "--yes");
         Assert.Equal("test", (await GetJsonAsync("check list")).GetProperty("labels").GetProperty("env").GetString());
+    }
+
+    [Theory]
+    [InlineData("text=!Fatal error", "use not-text")]
+    [InlineData("body=a", "sent with a GET request")]
+    public async Task A_check_setting_that_is_probably_a_mistake_is_reported_once(string setting, string warning)
+    {
+        var (code, _, error) = await RunAsync("check", "add", "https://shop.example/", setting);
+        Assert.Equal(ExitCodes.Success, code);
+        Assert.Contains(warning, error, StringComparison.Ordinal);
+        Assert.Empty((await RunAsync("check", "pause", "shop.example")).Error);
     }
 
     [Fact]

@@ -49,7 +49,7 @@ public sealed class FilterScriptTests : IDisposable
         "cpu>49 CPU<51%", "cpu>50", "memory>24.5 mem<2.55e1", "swap>9", "disk>=50", "load>3.9", "rx>1.9MB", "rx>2MB", "rx>1M",
         "rx<2Mi", "rx<2mb", "tx<2kilobytes", "read>.5kB", "write>1.2.3", "cpu>", "<5", "constructor>5", "constructor=a*",
         "rack=A1", "Rack=a1", "rack=", "!rack=*", "place=hall*", "left", "STATE:DO", "state:", "!gpu !web", "(1)*.", "10.0.0.7",
-        "debian", "!!gpu",
+        "debian", "!!gpu", "place=\"hall 2, left = west\"", "!\"place=Hall 2*\" gpu", "\"debian gnu", "\"!gpu\"", "\"\"",
     ];
 
     public void Dispose() => _engine.Dispose();

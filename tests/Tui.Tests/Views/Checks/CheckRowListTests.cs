@@ -5,6 +5,15 @@ namespace ClusterMonitor.Tui.Tests.Views.Checks;
 public sealed class CheckRowListTests
 {
     [Fact]
+    public void The_labels_of_an_import_are_not_listed()
+    {
+        var check = new ServiceInfo { Labels = { ["notify-ops"] = "yes", ["team"] = "web" } };
+        Assert.Equal(["notify-ops=yes", "team=web"], CheckRowList.GetListedLabels(check).Order(StringComparer.Ordinal));
+        check.Labels["imported-from"] = "gatus";
+        Assert.Equal(["team=web"], CheckRowList.GetListedLabels(check));
+    }
+
+    [Fact]
     public void A_check_can_be_selected_before_the_list_is_loaded()
     {
         var list = new CheckRowList();

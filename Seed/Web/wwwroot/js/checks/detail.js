@@ -55,7 +55,7 @@ function renderLocation({ node, says, reason, warning, ms, recent_probes: probes
   return h('tr', {},
     h('td', {}, h('a', { class: 'name', href: getPageUrl('node', { name: node }, null) }, node)),
     h('td', { class: 'wrap' }, renderStatus(RESULTS[says]),
-      [reason, warning, share].filter(Boolean).map(text => h('span', { class: 'sub' }, text))),
+      [...new Set([reason, warning, share])].filter(Boolean).map(text => h('span', { class: 'sub' }, text))),
     h('td', { class: 'num' }, formatSeconds(ms.all === null ? null : ms.all / 1000)));
 }
 
@@ -116,7 +116,7 @@ function renderConfiguration(entry, kind) {
     : typeof value === 'object' && value !== null ? Object.entries(value).map(pair => pair.join(' = ')).join('\n') : String(value);
   return [
     h('header', {}, h('h2', {}, 'Configuration'), h('span', { class: 'end' }, renderSource(entry))),
-    h('dl', { class: 'body facts' }, Object.entries(entry.body).filter(([key]) => key !== 'enabled')
+    h('dl', { class: 'body facts' }, Object.entries(entry.body).filter(([key]) => key !== 'enabled' && key !== 'push')
       .flatMap(([key, value]) => [h('dt', {}, getFieldLabel(kind, key)),
         h('dd', {}, key === 'json' ? [value ?? []].flat().map(formatComparison).join('\n') : format(value))])),
   ];

@@ -30,8 +30,20 @@ function isEditable({ key, type }, values) {
  * @param {CatalogField} field
  * @param {Record<string, any>} values
  */
-function renderCheckField(field, values) {
+function hasSavedSecret({ key }, values) {
+  return JSON.stringify(getPath(values, key) ?? '').includes(SECRET_PLACEHOLDER);
+}
+
+/**
+ * @param {CatalogField} field
+ * @param {Record<string, any>} values
+ * @param {boolean} isCopy
+ */
+function renderCheckField(field, values, isCopy) {
   const spec = toFieldSpec(field, getPath(values, field.key));
+  if (isCopy && hasSavedSecret(field, values)) {
+    spec.hint = `Secrets are not copied. Replace ${SECRET_PLACEHOLDER} with the value.`;
+  }
   return field.key === 'from' || field.key === 'runs-on' ? renderSelectorField('node', spec, values, ['all']) : renderField(spec, values);
 }
 
@@ -42,7 +54,7 @@ function renderCheckField(field, values) {
  * @returns {Promise<ConfigEntry | null>} The saved entry.
  */
 export function openCheckEditor(entry, template) {
-  const initial = entry?.body ?? { ...template?.body, token: undefined, enabled: undefined };
+  const initial = entry?.body ?? { ...template?.body, token: undefined, title: undefined, enabled: undefined };
   /** @type {Record<string, any>} */
   const values = { ...initial.user !== undefined && { 'snmp-version': '3' }, ...initial };
   if (isLabelSelector(values.from)) {
@@ -59,7 +71,7 @@ export function openCheckEditor(entry, template) {
   const elements = new Map();
   const getElement = (/** @type {CatalogField} */ field) => {
     const id = JSON.stringify(field);
-    const element = elements.get(id) ?? renderCheckField(field, values);
+    const element = elements.get(id) ?? renderCheckField(field, values, Boolean(template));
     elements.set(id, element);
     return element;
   };
@@ -72,8 +84,9 @@ export function openCheckEditor(entry, template) {
   });
   const showType = () => {
     const fields = getFields().filter(field => field.key !== 'push' && isEditable(field, values));
-    main.replaceChildren(...fields.filter(field => !field.advanced).map(getElement));
-    advanced.replaceChildren(...fields.filter(field => field.advanced).map(getElement));
+    const isAdvanced = (/** @type {CatalogField} */ field) => field.advanced && !(template && hasSavedSecret(field, values));
+    main.replaceChildren(...fields.filter(field => !isAdvanced(field)).map(getElement));
+    advanced.replaceChildren(...fields.filter(isAdvanced).map(getElement));
     showApplicableFields();
   };
   typeSelect.addEventListener('change', showType);

@@ -10,7 +10,7 @@ import { renderStatus } from '../lib/states.js';
 import { DAY, MINUTE, SECOND, now } from '../lib/time.js';
 import { bindParam, getPageUrl, getParam, onUrlChange } from '../lib/url.js';
 import { currentUser } from '../lib/user.js';
-import { getLabelTerm, replaceTerm } from '../nodes/filter.js';
+import { getLabelTerm, replaceTerm, splitTerms } from '../nodes/filter.js';
 import { getType } from './catalog.js';
 import { openCheckEditor } from './editor.js';
 import {
@@ -85,10 +85,18 @@ function renderFilterButton(key, value, ...content) {
   const onclick = () => {
     const input = /** @type {HTMLInputElement} */ (find('[name=filter]'));
     const term = getLabelTerm(key, value);
-    input.value = replaceTerm(input.value, `${key}=`, input.value.split(' ').includes(term) ? '' : term);
+    input.value = replaceTerm(input.value, getLabelTerm(key, ''), splitTerms(input.value).includes(term) ? '' : term);
     input.dispatchEvent(new Event('input', { bubbles: true }));
   };
   return h('button', { type: 'button', class: 'badge', onclick }, content);
+}
+
+/**
+ * Omits the labels that an import adds to every check, because they would crowd out the user's own.
+ * @param {Check} check
+ */
+function getListedLabels({ labels }) {
+  return Object.entries(labels).filter(([key]) => !('imported-from' in labels && /^(imported-from$|notify-)/.test(key)));
 }
 
 /** @param {Check[]} checks */
@@ -134,15 +142,17 @@ export function showCheckList() {
     const status = getStatus(check);
     const locations = getActiveLocations(check);
     const passing = locations.filter(location => location.says === 'good').length;
+    const details = status === 'down' || status === 'unknown' ? check.reason
+      : locations.find(location => location.warning)?.warning ?? check.target;
     return h('tr', { class: status === 'down' && 'down', 'data-name': check.name },
       h('td', { class: 'select', 'data-needs': 'configure' },
         h('input', { type: 'checkbox', checked: isSelected, 'aria-label': `Select ${check.name}`, onchange })),
       h('td', { class: 'check' },
         h('a', { class: 'name', href: getPageUrl('checks', { name: check.name }, null) }, check.title ?? check.name),
-        h('span', { class: 'sub', title: check.target }, status === 'down' || status === 'unknown' ? check.reason : check.target),
+        h('span', { class: 'sub', title: check.target }, details),
         h('div', { class: 'p2' },
           check.group && renderFilterButton('group', check.group, check.group),
-          Object.entries(check.labels).map(([key, value]) => renderFilterButton(key, value, `${key}=${value}`)))),
+          getListedLabels(check).map(([key, value]) => renderFilterButton(key, value, `${key}=${value}`)))),
       h('td', { title: check.reason }, renderStatus(STATUSES[status])),
       h('td', { class: 'quiet p3' }, getType(check.kind)?.description),
       h('td', {}, renderBars(check, timelines.get(check.name)?.periods)),

@@ -87,7 +87,7 @@ export function parseCheckFilter(filter) {
   const terms = parseNegations(filter).map(({ term, isNegated }) => ({ text: term.toLowerCase(), label: parseLabelTerm(term), isNegated }));
   return check => terms.every(({ text, label, isNegated }) => {
     const states = [check.state, STATUSES[getStatus(check)].label.toLowerCase()];
-    const texts = [check.name, check.title, check.group, check.target, check.kind, states[1], check.reason];
+    const texts = [check.name, check.title, check.group, check.target, check.kind, check.reason, ...states];
     return isNegated !== (text.startsWith(STATE_PREFIX) ? states.some(state => state.startsWith(text.slice(STATE_PREFIX.length)))
       : label ? label({ type: check.kind, ...check.labels, ...check.group && { group: check.group } })
         : texts.some(value => value?.toLowerCase().includes(text)));

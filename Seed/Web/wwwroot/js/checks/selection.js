@@ -57,7 +57,9 @@ export function changeChecks(verb, names) {
       const errors = new Map();
       for (const [index, name] of pending.entries()) {
         const entry = entries.get(name);
-        if (entry && form.isConnected) {
+        if (!entry) {
+          errors.set(name, `${name}: the check no longer exists`);
+        } else if (form.isConnected) {
           setText(progress, `${index} of ${pending.length} done`);
           const body = CHANGES[verb](entry.body, values);
           await (body ? putEntry('checks', name, body, { revision: entry.revision }) : deleteEntry('checks', entry))

@@ -62,15 +62,18 @@ function renderEntry({ name, source, status, change, reason, missing_metrics: me
 /**
  * Lists the entries that need attention first, because an import of checks can have thousands of entries.
  * @param {ImportedEntry[]} entries
+ * @param {HTMLElement[]} notices
  */
-function renderMixedEntries(entries) {
+function renderMixedEntries(entries, notices) {
   const named = entries.map(entry => ({ ...entry, name: `${entry.kind}/${entry.name}` }));
   const skipped = named.filter(entry => entry.reason);
   const differing = named.filter(entry => entry.notes.length > 0);
   const equivalent = named.filter(entry => !entry.reason && entry.notes.length === 0);
   return [
-    h('p', {}, `${equivalent.length} equivalent, ${differing.length} with differences, ${skipped.length} not supported.`),
-    ...[...skipped, ...differing].map(entry => renderEntry(entry, true)),
+    h('b', {}, `${equivalent.length} equivalent, ${differing.length} with differences, ${skipped.length} not supported`),
+    ...skipped.map(entry => renderEntry(entry, true)),
+    ...notices,
+    ...differing.map(entry => renderEntry(entry, true)),
     renderDetails(`${equivalent.length} equivalent`, equivalent.map(({ name, change }) => `${name} ${CHANGES[change]}`), false) || '',
   ];
 }
@@ -121,10 +124,11 @@ export async function openImportDialog({ format, title, hint, accept, multiple =
     previewedInput = '';
     setText(report, 'Checking…');
     const { entries, warnings } = await send(true).finally(() => report.replaceChildren());
-    report.append(...warnings.map(warning => h('p', { class: 'notice warn' }, warning)),
+    const notices = warnings.map(warning => h('p', { class: 'notice warn' }, warning));
+    report.append(
       ...entries.some(entry => entry.kind === 'checks')
-        ? renderMixedEntries(entries)
-        : entries.map(entry => renderEntry(entry, entries.length === 1)),
+        ? renderMixedEntries(entries, notices)
+        : [...notices, ...entries.map(entry => renderEntry(entry, entries.length === 1))],
       h('p', { class: 'hint' }, 'This is a dry run. Nothing has been changed yet.'));
     previewedInput = current;
   }

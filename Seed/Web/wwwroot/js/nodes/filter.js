@@ -93,16 +93,20 @@ function parseTerm(term) {
   return (fleet, index) => [fleet.name, fleet.address, fleet.os].some(column => column[index].toLowerCase().includes(lowerTerm));
 }
 
-/** @param {string} filter */
+/**
+ * Splits a filter at the spaces outside quotes. The closing quote is optional, because a filter is applied while it is being typed.
+ * @param {string} filter
+ */
 export function splitTerms(filter) {
-  return filter.split(' ').map(term => term.trim()).filter(Boolean);
+  return [...filter.match(/(?:"[^"]*"?|[^\s"])+/g) ?? []];
 }
 
 /** @param {string} filter */
 export function parseNegations(filter) {
   return splitTerms(filter).map(term => {
     const isNegated = term.length > 1 && term.startsWith('!');
-    return { term: isNegated ? term.slice(1) : term, isNegated };
+    // As in CSV, two quotes inside quotes represent one.
+    return { term: term.slice(Number(isNegated)).replace(/"((?:[^"]|"")*)"?/g, (match, text) => text.replaceAll('""', '"')), isNegated };
   });
 }
 
@@ -121,12 +125,12 @@ export function parseFilter(filter) {
 }
 
 /**
- * Returns the term that selects a label. Terms cannot contain spaces, so a value with spaces is matched by its first word.
+ * Returns the term that selects a label.
  * @param {string} key
  * @param {string} value
  */
 export function getLabelTerm(key, value) {
-  return `${key}=${value.replace(/ .*/, '*')}`;
+  return [key, value].map(text => /[\s"]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text).join('=');
 }
 
 /**

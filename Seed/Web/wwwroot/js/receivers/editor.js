@@ -128,6 +128,8 @@ function toChoiceError(form, error) {
  */
 function renderTestButton(form, sendTest) {
   const button = h('button', { type: 'button', class: 'btn', 'data-needs': 'configure' }, 'Send test');
+  // A successful test says nothing about settings that have changed since.
+  form.addEventListener('input', () => form.querySelector('.form-notice.ok')?.remove());
   button.addEventListener('click', () => runFormAction(form, async () => {
     setText(button, 'Sending…');
     try {
