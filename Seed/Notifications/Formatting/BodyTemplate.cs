@@ -40,7 +40,8 @@ internal static partial class BodyTemplate
     /// <returns>An error fragment such as "must be ...", or null if the content type is supported.</returns>
     public static string? ValidateContentType(string contentType) => GetEncoder(contentType) is null
         ? "must be a JSON or XML type, application/x-www-form-urlencoded, text/html or text/plain"
-        : null;
+        : MediaTypeHeaderValue.Parse(contentType).CharSet?.Trim('"').ToLowerInvariant() is null or "utf-8" ? null
+        : "must have the charset utf-8, or none";
 
     /// <returns>An error fragment such as "must be ...", or null if the template is valid.</returns>
     public static string? Validate(string template, string contentType)
@@ -53,6 +54,14 @@ internal static partial class BodyTemplate
                 return $"has the unknown placeholder {FreeTextTruncator.Truncate(match.Value)}; the placeholders are "
                     + $"{string.Join(", ", Values.Keys)}, and the filters are {string.Join(", ", Filters.Keys)}";
             }
+        }
+
+        var unclosed = PlaceholderStartRegex().Matches(PlaceholderRegex().Replace(template, " "))
+            .Select(match => match.Groups[1].Value)
+            .FirstOrDefault(Values.ContainsKey);
+        if (unclosed is not null)
+        {
+            return $"has the placeholder {{{{{unclosed} without a closing }}}}";
         }
 
         if (!IsJson(GetMediaType(contentType)))
@@ -76,13 +85,15 @@ internal static partial class BodyTemplate
     public static string Render(string template, string contentType, Notification notification)
     {
         var encode = GetEncoder(contentType)!;
+        var isHtml = GetMediaType(contentType) == "text/html";
         return PlaceholderRegex().Replace(template, match =>
         {
             var (name, filter) = Split(match);
 
             // The round trip replaces unpaired surrogates, which the encoders reject.
             var value = Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(Values[name](notification)));
-            return encode(filter is null ? value : Filters[filter](value));
+            var isEscapedByEncoder = isHtml && filter == "html";
+            return encode(filter is null || isEscapedByEncoder ? value : Filters[filter](value));
         });
     }
 
@@ -110,4 +121,7 @@ internal static partial class BodyTemplate
 
     [GeneratedRegex(@"\{\{([^{}]*)\}\}")]
     private static partial Regex PlaceholderRegex();
+
+    [GeneratedRegex(@"\{\{\s*([a-z]+)")]
+    private static partial Regex PlaceholderStartRegex();
 }

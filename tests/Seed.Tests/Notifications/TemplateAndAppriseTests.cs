@@ -33,7 +33,13 @@ public sealed class TemplateAndAppriseTests
         Assert.Contains("&amp;c=&lt;d&gt;", request.Json.GetProperty("text").GetString(), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Html_is_escaped_once() =>
+        Assert.Equal(Markup, WebUtility.HtmlDecode((await SendAsync("text/html", "{{rule | html}}")).Body));
+
     [Theory]
+    [InlineData("""webhook, body = "[\"{{subject}\"]" """, "{{subject without a closing }}")]
+    [InlineData("""webhook, body = a, content-type = "text/plain; charset=iso-8859-1" """, "charset utf-8")]
     [InlineData("""webhook, body = "{\"a\": {{subject}} }" """, "each placeholder inside a string")]
     [InlineData("""webhook, body = "[\"\\{{subject}}\"]" """, "each placeholder inside a string")]
     [InlineData("""webhook, body = "[\"{{msg}}\"]" """, "unknown placeholder {{msg}}")]
