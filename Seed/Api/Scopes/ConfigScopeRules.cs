@@ -43,9 +43,10 @@ internal static class ConfigScopeRules
         : WithCheckAsync(request.Kind, request.Name, context, async item =>
         {
             var body = HoconReader.Read(request.Body, $"{Kind}/{request.Name}");
+            var hasLocations = body.Find([CheckKind.Push.Word()]) is not HoconScalar { IsNull: false };
             var error = !IsInScope(request.Name, body, context) || (item is not null && !IsInScope(item, context))
                     ? "the name and labels of the check must be in your scope"
-                : !NamesVisibleNodes(body.Find([LocationsKey]), context)
+                : hasLocations && !NamesVisibleNodes(body.Find([LocationsKey]), context)
                     ? $"\"{LocationsKey}\" must list the names of nodes in your scope"
                 : body.Find([HostNodeKey]) is { } hostNode && !NamesVisibleNodes(hostNode, context)
                     ? $"\"{HostNodeKey}\" must be the name of a node in your scope"

@@ -167,6 +167,16 @@ public sealed class ScopeTests : DataFolderTestBase
             Assert.Equal(expected, (await SendAsync(_scopedOperator, HttpMethod.Put, $"config/{path}", body)).Status);
         }
 
+        foreach (var (settings, expected) in new[]
+        {
+            ("push = on, labels.team = zebra", 403), ("push = null, ping = a.invalid", 403), ("push = on, ping = a.invalid", 400),
+            ("push = on", 201), ("push = on, enabled = off", 200),
+        })
+        {
+            var body = ConfigJson.Serialize(HoconReader.Read($"every = 1h, labels.team = apple, {settings}", "job"));
+            Assert.Equal(expected, (await SendAsync(_scopedOperator, HttpMethod.Put, "config/checks/job", body)).Status);
+        }
+
         await seed.StopAsync();
     }
 
