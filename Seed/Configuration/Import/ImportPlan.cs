@@ -44,7 +44,7 @@ internal sealed partial class ImportPlan(ImportConfig request, string prefix)
     /// <param name="id">Distinguishes entries whose titles result in the same name.</param>
     public PlannedEntry AddCheck(string title, string id, string source)
     {
-        var check = Add(ChecksFile.Kind, ToSlug(title, "check"), id, source);
+        var check = Add(ChecksFile.Kind, GetName(title, "check", id), id, source);
         check.GetBlock("labels")[OriginLabel] = request.Format;
         return check;
     }
@@ -52,7 +52,7 @@ internal sealed partial class ImportPlan(ImportConfig request, string prefix)
     /// <summary>Adds a receiver, and a route that limits it to the checks that are passed to <see cref="Notify"/>.</summary>
     public PlannedEntry AddReceiver(string title, string id, string source)
     {
-        var receiver = Add(RulesDocument.ReceiversKey, $"{prefix}-{ToSlug(title, "receiver")}", id, source);
+        var receiver = Add(RulesDocument.ReceiversKey, $"{prefix}-{GetName(title, "receiver", id)}", id, source);
         var route = Add(RulesDocument.RoutesKey, receiver.Name, id, source);
         route.GetBlock("match")["labels"] = new JsonObject { [GetLabel(receiver)] = "yes" };
         route.Body["receivers"] = PlannedEntry.ToArray([receiver.Name]);
@@ -74,7 +74,7 @@ internal sealed partial class ImportPlan(ImportConfig request, string prefix)
     /// <param name="checks">The affected checks, or null for all checks of this product.</param>
     public PlannedEntry AddMaintenance(string title, string id, string source, IEnumerable<PlannedEntry>? checks)
     {
-        var schedule = Add(RulesDocument.MaintenanceKey, $"{prefix}-{ToSlug(title, "maintenance")}", id, source);
+        var schedule = Add(RulesDocument.MaintenanceKey, $"{prefix}-{GetName(title, "maintenance", id)}", id, source);
         schedule.GetBlock("nodes")["labels"] = new JsonObject { [OriginLabel] = request.Format };
         schedule.Complete = checks is null ? null : () =>
         {
@@ -125,10 +125,23 @@ internal sealed partial class ImportPlan(ImportConfig request, string prefix)
         }
     }
 
+    /// <summary>A title without Latin letters or digits gets a name that does not depend on the other entries.</summary>
+    private static string GetName(string title, string noun, string id) => ToSlug(title, $"{noun}-{ToSlug(id, "0", maxLength: 6)}");
+
     private static string ToSlug(string title, string fallback, int maxLength = MaxSlugLength) =>
-        SeparatorRegex().Replace(title.ToLowerInvariant(), "-").TrimStart('-', '.', '_') is { Length: > 0 } slug
+        SeparatorRegex().Replace(RemoveDiacritics(title.ToLowerInvariant()), "-").TrimStart('-', '.', '_') is { Length: > 0 } slug
             ? slug[..Math.Min(slug.Length, maxLength)].TrimEnd('-', '.')
             : fallback;
+
+    /// <summary>Unicode normalization is not available in globalization-invariant mode.</summary>
+    private static string RemoveDiacritics(string text)
+    {
+        const string Accented = "àáâãäåçèéêëìíîïñòóôõöùúûüýÿāăąćĉċčďēĕėęěĝğġģĥĩīĭįĵķĺļľńņňōŏőŕŗřśŝşšţťũūŭůűųŵŷźżžșțøłđı";
+        const string Plain = "aaaaaaceeeeiiiinooooouuuuyyaaaccccdeeeeegggghiiiijklllnnnooorrrssssttuuuuuuwyzzzstoldi";
+        return string.Concat(text.Replace("ß", "ss", StringComparison.Ordinal)
+            .Where(c => char.GetUnicodeCategory(c) != UnicodeCategory.NonSpacingMark)
+            .Select(c => Accented.IndexOf(c, StringComparison.Ordinal) is var index and >= 0 ? Plain[index] : c));
+    }
 
     private static HoconObject Parse(ConfigItem item) => HoconReader.Read(item.Body, item.Name);
 

@@ -9,8 +9,15 @@ internal sealed partial class KumaData
     private const int MaxColumns = 300;
     private const int MaxValues = 1_500_000;
 
+    /// <summary>Limits the memory for rows to about 80 MiB. A monitor has about 40 fields that are not empty.</summary>
+    private const int MaxFields = 500_000;
+
+    /// <summary>An empty row needs as much memory as this number of fields.</summary>
+    private const int FieldsPerRow = 4;
+
     private readonly Dictionary<string, List<SourceRecord>> _tables = new(StringComparer.Ordinal);
     private long _valueCount;
+    private long _fieldCount;
 
     public bool IsExport { get; private set; }
 
@@ -41,6 +48,10 @@ internal sealed partial class KumaData
         catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
             throw new UserError($"{file.Name}: not a valid JSON export of Uptime Kuma", e);
+        }
+        catch (InvalidDataException e)
+        {
+            throw new UserError($"{file.Name}: {e.Message}", e);
         }
 
         throw new UserError($"{file.Name}: not a database or JSON export of Uptime Kuma, because it has no list of monitors");
@@ -94,6 +105,19 @@ internal sealed partial class KumaData
         return new SourceRecord(new YamlValue(0) { Fields = fields });
     }
 
+    private void Add(string table, params IEnumerable<SourceRecord> rows)
+    {
+        foreach (var row in rows)
+        {
+            if ((_fieldCount += FieldsPerRow + (row.Value.Fields?.Count ?? 0)) > MaxFields)
+            {
+                throw new InvalidDataException("the file has too many monitors, tags and other settings");
+            }
+
+            this[table].Add(row);
+        }
+    }
+
     private void ReadTable(string name, JsonElement table)
     {
         var columns = ParseColumns(table.At("sql").Text());
@@ -104,11 +128,11 @@ internal sealed partial class KumaData
         {
             if ((_valueCount += rowSize) > MaxValues)
             {
-                throw new UserError($"the database has more than {MaxValues:N0} values");
+                throw new InvalidDataException($"the database has more than {MaxValues:N0} values");
             }
 
             // The first value is the row ID, which SQLite stores in place of an INTEGER PRIMARY KEY column.
-            this[name].Add(CreateRow(columns.Select((column, index) => (
+            Add(name, CreateRow(columns.Select((column, index) => (
                 column.Name,
                 column.Name == "id" ? values.FirstOrDefault().ToString()
                     : index + 1 < values.Count ? values[index + 1].ToString()
@@ -119,15 +143,15 @@ internal sealed partial class KumaData
     private void ReadExport(JsonElement root)
     {
         IsExport = true;
-        this["notification"].AddRange(root.At("notificationList").Items().Select(item => new SourceRecord(SourceRecord.FromJson(item))));
+        Add("notification", root.At("notificationList").Items().Select(item => new SourceRecord(SourceRecord.FromJson(item))));
         foreach (var monitor in root.At("monitorList").Items())
         {
             var id = ("monitor_id", monitor.At("id").ToString());
-            this["monitor"].Add(new SourceRecord(SourceRecord.FromJson(monitor)));
-            this["monitor_notification"].AddRange(monitor.At("notificationIDList").Properties()
+            Add("monitor", new SourceRecord(SourceRecord.FromJson(monitor)));
+            Add("monitor_notification", monitor.At("notificationIDList").Properties()
                 .Where(link => link.Value.IsTrue())
                 .Select(link => CreateRow(id, ("notification_id", link.Name))));
-            this["monitor_tag"].AddRange(monitor.At("tags").Items()
+            Add("monitor_tag", monitor.At("tags").Items()
                 .Select(tag => CreateRow(id, ("name", tag.At("name").Text()), ("value", tag.At("value").Text()))));
         }
     }

@@ -26,7 +26,7 @@ internal static class KumaFileReader
             var start = new byte[SqliteFileReader.Magic.Length];
             var length = file.ReadAtLeast(start, start.Length, throwOnEndOfStream: false);
             var text = !SqliteFileReader.Magic.SequenceEqual(start) ? ReadExport(start.AsSpan(0, length), file)
-                : file.CanSeek ? ReadLiveDatabase(file, $"{File.ResolveLinkTarget(path, returnFinalTarget: true)?.FullName ?? path}-wal")
+                : file.CanSeek ? ReadLiveDatabase(file, GetWalPath(path))
                 : throw new IOException("a database cannot be read from a pipe; copy it to a file");
             return Encoding.UTF8.GetByteCount(text) <= ImportRequest.MaxTotalBytes
                 ? new ImportFile { Name = path, Text = text }
@@ -38,7 +38,8 @@ internal static class KumaFileReader
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
-            throw new UserError($"{path}: not an SQLite database or a JSON export of Uptime Kuma", e);
+            var location = e is JsonException { LineNumber: > 0 and var line } ? $" (invalid JSON in line {line + 1})" : "";
+            throw new UserError($"{path}: not an SQLite database or a JSON export of Uptime Kuma{location}", e);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
         {
@@ -48,6 +49,10 @@ internal static class KumaFileReader
 
     private static FileStream Open(string path) =>
         new(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, bufferSize: 0);
+
+    /// <summary><see cref="File.ResolveLinkTarget"/> resolves a relative target incorrectly if the path has no directory.</summary>
+    private static string GetWalPath(string path) =>
+        $"{new FileInfo(path).ResolveLinkTarget(returnFinalTarget: true)?.FullName ?? path}-wal";
 
     /// <summary>A checkpoint can rewrite pages during a read, so a result counts only if the next read confirms it.</summary>
     private static string ReadLiveDatabase(Stream database, string walPath)
@@ -136,36 +141,47 @@ internal static class KumaFileReader
                 : throw new IOException($"it is not an SQLite database, and a JSON export is limited to {MaxExportBytes >> 20} MiB"));
         }
 
-        using var document = JsonDocument.Parse(content.ToArray());
-        return WriteJson(json => WriteWithoutNulls(json, document.RootElement));
+        return WriteJson(json => CopyWithoutNulls(content.GetBuffer().AsSpan(0, (int)content.Length), json));
     }
 
-    private static void WriteWithoutNulls(Utf8JsonWriter json, JsonElement value)
+    /// <summary>Stops as soon as the output exceeds the upload limit.</summary>
+    private static void CopyWithoutNulls(ReadOnlySpan<byte> source, Utf8JsonWriter json)
     {
-        if (value.ValueKind == JsonValueKind.Object)
+        var reader = new Utf8JsonReader(source);
+        while (json.BytesCommitted + json.BytesPending <= ImportRequest.MaxTotalBytes && reader.Read())
         {
-            json.WriteStartObject();
-            foreach (var property in value.EnumerateObject().Where(property => property.Value.ValueKind != JsonValueKind.Null))
+            if (reader.TokenType == JsonTokenType.PropertyName)
             {
-                json.WritePropertyName(property.Name);
-                WriteWithoutNulls(json, property.Value);
+                var name = reader.GetString()!;
+                if (reader.Read() && reader.TokenType == JsonTokenType.Null)
+                {
+                    continue;
+                }
+
+                json.WritePropertyName(name);
             }
 
-            json.WriteEndObject();
-        }
-        else if (value.ValueKind == JsonValueKind.Array)
-        {
-            json.WriteStartArray();
-            foreach (var item in value.EnumerateArray())
+            switch (reader.TokenType)
             {
-                WriteWithoutNulls(json, item);
+                case JsonTokenType.StartObject:
+                    json.WriteStartObject();
+                    break;
+                case JsonTokenType.EndObject:
+                    json.WriteEndObject();
+                    break;
+                case JsonTokenType.StartArray:
+                    json.WriteStartArray();
+                    break;
+                case JsonTokenType.EndArray:
+                    json.WriteEndArray();
+                    break;
+                case JsonTokenType.String:
+                    json.WriteStringValue(reader.GetString());
+                    break;
+                default:
+                    json.WriteRawValue(reader.ValueSpan);
+                    break;
             }
-
-            json.WriteEndArray();
-        }
-        else
-        {
-            value.WriteTo(json);
         }
     }
 

@@ -39,6 +39,10 @@ internal sealed class SqliteFileReader
         {
             IndexWal(wal);
         }
+
+        // The page count is valid if both change counters are equal. During a checkpoint, the last pages may be only in the log.
+        var hasPageCount = _walOffsets.Count == 0 && ReadUInt32(header, 24) == ReadUInt32(header, 92);
+        Require(!hasPageCount || database.Length >= (long)ReadUInt32(header, 28) * _pageSize, "the file is truncated");
     }
 
     public static ReadOnlySpan<byte> Magic => "SQLite format 3\0"u8;

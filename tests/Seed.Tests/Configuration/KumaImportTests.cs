@@ -293,6 +293,35 @@ public sealed class KumaImportTests : CheckImportTestBase
         Assert.StartsWith(KumaFile, Assert.Throws<UserError>(() => ImportDatabase()).Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void Both_readers_reject_a_database_that_lacks_pages_of_other_tables()
+    {
+        CreateDatabase("CREATE TABLE history (data); INSERT INTO history VALUES (zeroblob(9000))").Dispose();
+        var truncated = File.ReadAllBytes(KumaFile)[..^1];
+        File.WriteAllBytes(KumaFile, truncated);
+
+        Assert.Contains("truncated", Assert.Throws<UserError>(() => ImportDatabase()).Message, StringComparison.Ordinal);
+        Assert.Contains("truncated", Assert.ThrowsAny<Exception>(() => ReadInBrowser(truncated, [])).Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("{},", 600_000, "too many monitors")]
+    [InlineData("1,", 2_000_000, "exceed 2 MiB")]
+    [InlineData("\n,", 1, "invalid JSON in line 2")]
+    public void Oversized_or_malformed_export_is_rejected(string item, int count, string expected)
+    {
+        File.WriteAllText(KumaFile, $$"""{"monitorList": [{{string.Concat(Enumerable.Repeat(item, count))}} 1]}""");
+
+        Assert.Contains(expected, Assert.Throws<UserError>(() => ImportDatabase()).Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("Büro Łódź Straße", "buro-lodz-strasse")]
+    [InlineData("Cafe\u0301s", "cafes")]
+    [InlineData("Сайт", "check-1")]
+    public void Name_is_derived_from_a_title_that_is_not_ASCII(string title, string expected) =>
+        Assert.Equal(expected, Assert.Single(ImportExport($"name = \"{title}\"").Entries).Name);
+
     private static byte[] ReadShared(string path)
     {
         using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);

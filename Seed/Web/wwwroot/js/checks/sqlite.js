@@ -133,6 +133,10 @@ export async function openDatabase(database, wal) {
   check(Number.isInteger(Math.log2(pageSize)) && usableSize >= 480, 'invalid page size');
   const usesWal = header.getUint8(18) === 2;
   const walOffsets = usesWal && wal && wal.size > WAL_HEADER_SIZE ? await indexWal(wal, pageSize) : new Map();
+
+  // The page count is valid if both change counters are equal. During a checkpoint, the last pages may be only in the log.
+  const hasPageCount = walOffsets.size === 0 && header.getUint32(24) === header.getUint32(92);
+  check(!hasPageCount || database.size >= header.getUint32(28) * pageSize, 'the file is truncated');
   const visitedPages = new Set();
   let payloadBytes = 0;
 
