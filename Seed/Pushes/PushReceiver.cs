@@ -1,4 +1,3 @@
-using ClusterMonitor.Seed.Auth.Accounts;
 using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Storage;
 
@@ -31,6 +30,9 @@ internal sealed class PushReceiver : IDisposable
     /// <summary>Exceeds the longest interval and grace period together.</summary>
     private const long ReportLifetimeMs = 800 * TimeSpan.MillisecondsPerDay;
 
+    /// <summary>A stored report that is further ahead than this has a wrong time, and is replaced.</summary>
+    private const long MaxReorderMs = 2_000;
+
     private static readonly TimeSpan FlushInterval = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();
@@ -41,9 +43,9 @@ internal sealed class PushReceiver : IDisposable
 
     /// <summary>The requests in the current second, by client address and by token.</summary>
     private readonly Dictionary<object, int> _counts = [];
-    private (object Source, ILookup<string, string> NamesByTokenHash)? _index;
     private bool _isTimerRunning;
     private bool _hasWriteFailed;
+    private bool _isStopped;
 
     public PushReceiver(ConfigStore store, TimeProvider time)
     {
@@ -58,8 +60,8 @@ internal sealed class PushReceiver : IDisposable
         lock (_lock)
         {
             var outcome = !TryCount(client, MaxPerAddressAndSecond) ? PushOutcome.RateLimited
-                : !_store.IsSynchronized || _hasWriteFailed ? PushOutcome.Unavailable
-                : FindChecks(token) is not [_, ..] names ? PushOutcome.UnknownToken
+                : !_store.IsSynchronized || _hasWriteFailed || _isStopped ? PushOutcome.Unavailable
+                : PushEntries.FindChecks(_store.Current, token) is var names && !names.Any() ? PushOutcome.UnknownToken
                 : !TryCount(token, MaxPerCheckAndSecond) ? PushOutcome.RateLimited
                 : Record(names, signal, message, durationMs);
             if (!_isTimerRunning)
@@ -72,48 +74,49 @@ internal sealed class PushReceiver : IDisposable
         }
     }
 
-    public void Dispose()
+    /// <summary>Writes the remaining pushes and rejects further ones. Must be called before the store is saved for the last time.</summary>
+    public void Stop()
     {
         lock (_lock)
         {
-            _timer.Dispose();
+            _isStopped = true;
             Flush();
         }
     }
 
-    private bool TryCount(object key, int limit) => (_counts[key] = _counts.GetValueOrDefault(key) + 1) <= limit;
-
-    /// <summary>Compares hashes, so that the response time reveals nothing about a token.</summary>
-    private List<string> FindChecks(string token)
+    public void Dispose()
     {
-        var entries = _store.Current.GetAll(PushEntries.Registrations);
-        if (!ReferenceEquals(_index?.Source, entries))
-        {
-            var registrations = entries.Select(entry => (Name: entry.Key, Value: PushEntries.Read<PushRegistration>(entry.Value)))
-                .Where(entry => entry.Value is { State: not PushRegistrationState.Removed });
-            _index = (entries, registrations.ToLookup(entry => Secrets.Hash(entry.Value!.Token), entry => entry.Name));
-        }
-
-        return [.. _index!.Value.NamesByTokenHash[Secrets.Hash(token)]];
+        Stop();
+        _timer.Dispose();
     }
 
-    private PushOutcome Record(List<string> names, PushSignal signal, string message, long durationMs)
+    private bool TryCount(object key, int limit) => (_counts[key] = _counts.GetValueOrDefault(key) + 1) <= limit;
+
+    private PushOutcome Record(IEnumerable<string> names, PushSignal signal, string message, long durationMs)
     {
         var nowMs = _time.GetUtcNow().ToUnixTimeMilliseconds();
         foreach (var name in names)
         {
+            var previous = Find(PushEntries.Results, name) ?? new PushReport(0);
             if (signal == PushSignal.Start)
             {
-                _unwritten[(PushEntries.Starts, name)] = new PushReport(nowMs);
+                _unwritten[(PushEntries.Starts, name)] = new PushReport(nowMs, PreviousResultMs: previous.TimeMs);
             }
             else if (signal != PushSignal.Log)
             {
-                var (start, previous) = (Find(PushEntries.Starts, name), Find(PushEntries.Results, name));
-                _unwritten[(PushEntries.Results, name)] = new PushReport(
-                    nowMs,
-                    signal == PushSignal.Failure ? Math.Min(previous?.Failures ?? 0, int.MaxValue - 1) + 1 : 0,
-                    message,
-                    durationMs == 0 && start?.TimeMs > (previous?.TimeMs ?? 0) ? Math.Max(0, nowMs - start.TimeMs) : durationMs);
+                var start = Find(PushEntries.Starts, name);
+                var isRunning = start is not null && (start.TimeMs > previous.TimeMs || start.PreviousResultMs == previous.TimeMs);
+
+                // A start identifies the preceding result by its time, so consecutive results must have different times.
+                var result = new PushReport(
+                    previous.TimeMs - nowMs is >= 0 and < MaxReorderMs ? previous.TimeMs + 1 : nowMs,
+                    Message: message,
+                    DurationMs: durationMs == 0 && isRunning ? Math.Max(0, nowMs - start!.TimeMs) : durationMs);
+                _unwritten[(PushEntries.Results, name)] = signal == PushSignal.Success ? result : result with
+                {
+                    Failures = Math.Min(previous.Failures, int.MaxValue - 1) + 1,
+                    LastSuccessMs = previous.Failures == 0 ? previous.TimeMs : previous.LastSuccessMs,
+                };
             }
         }
 
@@ -141,7 +144,7 @@ internal sealed class PushReceiver : IDisposable
         [
             .. from entry in _unwritten
                let stored = _store.Current.Find<PushReport>(entry.Key.Kind, entry.Key.Name)
-               where !(stored?.TimeMs - entry.Value.TimeMs is > 0 and < 2_000)
+               where !(stored?.TimeMs - entry.Value.TimeMs is > 0 and < MaxReorderMs)
                select PushEntries.CreateChange(entry.Key.Kind, entry.Key.Name, entry.Value, entry.Value.TimeMs + ReportLifetimeMs),
         ];
         try

@@ -145,6 +145,9 @@ internal sealed class WebServer : IAsyncDisposable
         return server;
     }
 
+    /// <inheritdoc cref="PushReceiver.Stop"/>
+    public void StopAcceptingPushes() => _pushes.Stop();
+
     public async ValueTask DisposeAsync()
     {
         using var timeoutSource = new CancellationTokenSource(TimeSpan.FromSeconds(1));

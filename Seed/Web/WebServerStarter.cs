@@ -30,7 +30,11 @@ internal sealed class WebServerStarter(
     }
 
     /// <summary>Leaves the server running until disposal, because a drained seed must still respond to health probes.</summary>
-    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    public async Task StopAsync(CancellationToken cancellationToken)
+    {
+        await _shutdown.CancelAsync().ConfigureAwait(false);
+        (await _startTask.ConfigureAwait(false))?.StopAcceptingPushes();
+    }
 
     public async ValueTask DisposeAsync()
     {

@@ -21,24 +21,29 @@ internal sealed record PushEvaluation(AvailabilityState State, string Reason, Pu
         var push = check.Push!;
         result = result?.TimeMs >= sinceMs ? result : null;
         var lastMs = result?.TimeMs ?? sinceMs;
-        var deadlineMs = GetDeadlineMs(check, lastMs, outages);
+        var failures = result is { Failures: > 0 } ? CountFailedRuns(check, sinceMs, result, outages) : 0;
+        var retries = Math.Max(0, check.Retries - failures);
+        var deadlineMs = GetDeadlineMs(push, retries, lastMs, outages);
         var reason = $"the job missed its scheduled run: {push.Description}";
+        var isRunning = start is not null && (result is null
+            ? start.TimeMs > sinceMs
+            : start.PreviousResultMs == result.TimeMs || start.TimeMs > result.TimeMs + MaxClockSkewMs);
 
         // The result of a run that was in progress during an outage may be lost.
-        if (start?.TimeMs > ((result?.TimeMs + MaxClockSkewMs) ?? sinceMs) && start.TimeMs + push.GraceMs is var limitMs
+        if (isRunning && start!.TimeMs + push.GraceMs is var limitMs
             && !outages.Any(outage => outage.ToMs > start.TimeMs && outage.FromMs < limitMs))
         {
-            deadlineMs = check.Retries == 0 ? Math.Min(deadlineMs, limitMs) : deadlineMs;
+            deadlineMs = retries == 0 ? Math.Min(deadlineMs, limitMs) : deadlineMs;
             reason = $"the job started but did not finish within its grace period of {Durations.Say(push.GraceMs)}";
         }
 
         var suffix = result is { Message.Length: > 0 } ? $": {result.Message}" : "";
         (var state, reason) = result switch
         {
-            _ when result?.Failures > check.Retries => (AvailabilityDown, $"the job failed{suffix}"),
+            _ when failures > check.Retries => (AvailabilityDown, $"the job failed{suffix}"),
             _ when nowMs > deadlineMs => (AvailabilityDown, reason),
             null => (AvailabilityJoining, "waiting for the first push"),
-            { Failures: > 0 } => (AvailabilityUp, $"failure {result.Failures} of {check.Retries + 1}{suffix}"),
+            { Failures: > 0 } => (AvailabilityUp, $"failure {failures} of {check.Retries + 1}{suffix}"),
             _ => (AvailabilityUp, $"the last push reported success{suffix}"),
         };
         state = !check.IsInverted ? state : state == AvailabilityUp && result!.Failures == 0 ? AvailabilityDown : AvailabilityUp;
@@ -46,10 +51,27 @@ internal sealed record PushEvaluation(AvailabilityState State, string Reason, Pu
         return new PushEvaluation(state, check.IsInverted ? $"inverted check; {reason}" : reason, status);
     }
 
-    /// <summary>A run that was due during an outage is skipped. Any other outage extends the deadline by its duration.</summary>
-    private static long GetDeadlineMs(Check check, long lastMs, IReadOnlyList<SeedOutage> outages)
+    /// <summary>Includes the runs that were missed since the last success, up to the number at which the check is down.</summary>
+    private static int CountFailedRuns(Check check, long sinceMs, PushReport failure, IReadOnlyList<SeedOutage> outages)
     {
         var push = check.Push!;
+        var count = 0;
+        for (var dueMs = push.GetNextDueMs(Math.Max(sinceMs, failure.LastSuccessMs)); dueMs <= failure.TimeMs && count <= check.Retries;)
+        {
+            var outage = outages.FirstOrDefault(outage => Affects(outage, dueMs));
+            count += outage is null ? 1 : 0;
+            dueMs = push.GetNextDueMs(Math.Max(dueMs, outage?.ToMs ?? 0));
+        }
+
+        return Math.Max(count, failure.Failures);
+    }
+
+    private static bool Affects(SeedOutage outage, long dueMs) =>
+        outage.FromMs - OutageMarginMs <= dueMs && dueMs <= outage.ToMs + OutageMarginMs;
+
+    /// <summary>A run that was due during an outage is skipped. Any other outage extends the deadline by its duration.</summary>
+    private static long GetDeadlineMs(PushSettings push, int retries, long lastMs, IReadOnlyList<SeedOutage> outages)
+    {
         var dueMs = push.GetNextDueMs(lastMs);
         var deadlineMs = AddRetriesAndGrace(dueMs);
         foreach (var outage in outages)
@@ -59,7 +81,7 @@ internal sealed record PushEvaluation(AvailabilityState State, string Reason, Pu
                 continue;
             }
 
-            if (outage.FromMs - OutageMarginMs <= dueMs && dueMs <= outage.ToMs + OutageMarginMs)
+            if (Affects(outage, dueMs))
             {
                 dueMs = push.GetNextDueMs(outage.ToMs);
                 deadlineMs = Math.Max(deadlineMs, AddRetriesAndGrace(dueMs));
@@ -73,6 +95,6 @@ internal sealed record PushEvaluation(AvailabilityState State, string Reason, Pu
         return deadlineMs;
 
         long AddRetriesAndGrace(long timeMs) =>
-            Enumerable.Range(0, check.Retries).Aggregate(timeMs, (due, _) => push.GetNextDueMs(due)) + push.GraceMs;
+            Enumerable.Range(0, retries).Aggregate(timeMs, (due, _) => push.GetNextDueMs(due)) + push.GraceMs;
     }
 }

@@ -32,6 +32,7 @@ internal sealed class PushMonitor(ConfigStore store, bool? isLeader)
     private long _lastTickMs;
     private long _startMonotonicMs;
     private bool _isConfigured;
+    private bool _mayHaveFutureEntries = true;
 
     /// <param name="lastActiveMs">The last time that this seed is known to have been running, or 0 if never.</param>
     public void Start(long lastActiveMs, ClockReading now)
@@ -41,7 +42,7 @@ internal sealed class PushMonitor(ConfigStore store, bool? isLeader)
         {
             _lastTickMs = now.WallMs;
             _startMonotonicMs = now.MonotonicMs;
-            _unrecordedOutage = lastActiveMs > 0 ? new SeedOutage(lastActiveMs, now.WallMs) : null;
+            _unrecordedOutage = lastActiveMs > 0 && lastActiveMs < now.WallMs ? new SeedOutage(lastActiveMs, now.WallMs) : null;
         }
     }
 
@@ -70,6 +71,7 @@ internal sealed class PushMonitor(ConfigStore store, bool? isLeader)
         _unrecordedOutage = isLeader is false ? null
             : now.WallMs - _lastTickMs > MaxTickGapMs ? new SeedOutage(_lastTickMs, now.WallMs)
             : _unrecordedOutage;
+        _mayHaveFutureEntries |= _lastTickMs - now.WallMs > MaxTickGapMs;
         _lastTickMs = now.WallMs;
         if (isLeader is null || !_isConfigured || !store.IsSynchronized
             || (isLeader is false && now.MonotonicMs - _startMonotonicMs < CatchUpMs))
@@ -115,8 +117,30 @@ internal sealed class PushMonitor(ConfigStore store, bool? isLeader)
         return changed;
     }
 
+    /// <summary>Entries from a time when the clock was ahead would postpone deadlines and hide pushes until that time is reached.</summary>
+    private static IEnumerable<ConfigChange> CorrectFutureEntries(ConfigSnapshot snapshot, long nowMs)
+    {
+        return Correct<SeedOutage>(PushEntries.Outages, outage => outage.ToMs, outage => new(Math.Min(outage.FromMs, nowMs), nowMs))
+            .Concat(Correct<PushRegistration>(PushEntries.Registrations, entry => entry.SinceMs, entry => entry with { SinceMs = nowMs }))
+            .Concat(Correct<PushReport>(PushEntries.Starts, start => start.TimeMs, _ => new PushReport(nowMs)))
+            .Concat(Correct<PushReport>(PushEntries.Results, result => result.TimeMs, result => result with { TimeMs = nowMs }));
+
+        IEnumerable<ConfigChange> Correct<T>(string kind, Func<T, long> getTimeMs, Func<T, T> correct)
+            where T : class =>
+            from entry in snapshot.GetAll(kind).Values
+            let value = PushEntries.Read<T>(entry)
+            where value is not null && getTimeMs(value) - nowMs > MaxTickGapMs
+            select PushEntries.CreateChange(kind, entry.Name, correct(value), entry.ExpiresMs);
+    }
+
     private void WriteEntries(long nowMs)
     {
+        if (_mayHaveFutureEntries)
+        {
+            store.UpdateEventually(Author, CorrectFutureEntries(store.Current, nowMs));
+            _mayHaveFutureEntries = false;
+        }
+
         var snapshot = store.Current;
         var registrations = snapshot.GetAll(PushEntries.Registrations);
         List<ConfigChange> changes = ReferenceEquals(registrations, _registrations) ? [] : [.. GetRegistrationChanges(snapshot, nowMs)];
@@ -141,7 +165,9 @@ internal sealed class PushMonitor(ConfigStore store, bool? isLeader)
         foreach (var check in _services.Select(service => service.Check))
         {
             var current = snapshot.Find<PushRegistration>(PushEntries.Registrations, check.Name);
-            var configured = check.Push!.Token;
+
+            // Removing the token setting keeps the URL.
+            var configured = check.Push!.Token is { Length: > 0 } token ? token : current?.ConfiguredToken ?? "";
             var wanted = new PushRegistration(
                 current?.ConfiguredToken == configured ? current.Token
                     : configured.Length > 0 ? configured

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using ClusterMonitor.Seed.Pushes;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -6,20 +7,25 @@ using Microsoft.AspNetCore.Http.Features;
 namespace ClusterMonitor.Seed.Web.Endpoints;
 
 /// <summary>Maps the URLs of push checks, with the conventions of Uptime Kuma and Healthchecks.</summary>
-internal sealed class PushEndpoints(PushReceiver receiver, WebSettings settings)
+internal sealed partial class PushEndpoints(PushReceiver receiver, WebSettings settings)
 {
     private const int MaxMessageLength = 200;
 
     /// <summary>Scripts often send the output of the job. Its end is the most likely place for an error.</summary>
     private const int MaxBodyBytes = 1 << 20;
 
-    /// <summary>TLS is not required, because existing scripts may not use it and the token permits nothing but reports.</summary>
+    /// <summary>
+    /// The routes bypass authentication and the TLS and origin requirements, because existing scripts may not use TLS, and the token is the
+    /// only credential and permits nothing but reports.
+    /// </summary>
     public void Map(WebApplication app)
     {
         string[] methods = [HttpMethods.Get, HttpMethods.Post, HttpMethods.Put];
         foreach (var route in new[] { $"/{PushUrlHandler.Route}{{token}}", "/ping/{token}", "/{token:length(36):guid}" })
         {
-            app.MapMethods(route + "/{signal?}", methods, HandleAsync).WithMetadata(new AllowAnonymousMetadata { AllowInsecure = true });
+            app.MapMethods(route + "/{signal?}", methods, HandleAsync)
+                .WithMetadata(new AllowAnonymousMetadata { AllowInsecure = true })
+                .ShortCircuit();
         }
     }
 
@@ -40,18 +46,28 @@ internal sealed class PushEndpoints(PushReceiver receiver, WebSettings settings)
             tail = string.Concat(tail.AsSpan(Math.Max(0, tail.Length - buffer.Length)), buffer.AsSpan(0, count));
         }
 
-        tail = tail.TrimEnd();
-        return tail[(tail.LastIndexOf('\n') + 1)..];
+        // Progress indicators overwrite their line after a carriage return.
+        tail = FormattingRegex().Replace(tail, "").TrimEnd();
+        return tail[(tail.AsSpan().LastIndexOfAny('\n', '\r') + 1)..];
     }
 
-    private static string ToSingleLine(string text) =>
-        string.Concat(text.Trim().EnumerateRunes().Take(MaxMessageLength).Select(rune => Rune.IsControl(rune) ? " " : rune.ToString()));
+    /// <summary>Viewers can see the message, and the output of a script can contain its URL, for example with <c>set -x</c>.</summary>
+    private static string Sanitize(string message, string token)
+    {
+        var text = FormattingRegex().Replace(message, "").Replace(token, "***", StringComparison.Ordinal).Trim();
+        return string.Concat(text.EnumerateRunes().Take(MaxMessageLength).Select(rune => Rune.IsControl(rune) ? " " : rune.ToString()));
+    }
+
+    /// <summary>Matches terminal control sequences, such as colors, and the characters that change the direction of text.</summary>
+    [GeneratedRegex(@"\e\[[0-?]*[ -/]*[@-~]|[\u202A-\u202E\u2066-\u2069]")]
+    private static partial Regex FormattingRegex();
 
     private static Task RespondAsync(HttpContext context, int status, string error)
     {
         var response = context.Response;
         response.StatusCode = status;
         response.Headers.CacheControl = "no-store";
+        response.Headers.XContentTypeOptions = "nosniff";
         response.Headers.RetryAfter = status >= StatusCodes.Status429TooManyRequests ? "1" : null;
         var isJson = context.Request.Path.StartsWithSegments("/api");
         response.ContentType = isJson ? "application/json" : "text/plain";
@@ -87,10 +103,11 @@ internal sealed class PushEndpoints(PushReceiver receiver, WebSettings settings)
         }
 
         var message = query["msg"].ToString() is { Length: > 0 } given ? given : await ReadLastLineAsync(context).ConfigureAwait(false);
-        message = ToSingleLine(prefix.Length > 0 && message.Length > 0 ? $"{prefix}: {message}" : prefix + message);
+        var token = (string)route["token"]!;
+        message = Sanitize(prefix.Length > 0 && message.Length > 0 ? $"{prefix}: {message}" : prefix + message, token);
         var hasPing = double.TryParse(query["ping"], NumberStyles.Float, CultureInfo.InvariantCulture, out var ping);
         var durationMs = hasPing && ping is > 0 and < int.MaxValue ? (long)Math.Ceiling(ping) : 0;
-        var outcome = receiver.Accept(settings.GetClientAddress(context), (string)route["token"]!, signal, message, durationMs);
+        var outcome = receiver.Accept(settings.GetClientAddress(context), token, signal, message, durationMs);
         var (status, error) = outcome switch
         {
             PushOutcome.Accepted => (StatusCodes.Status200OK, ""),

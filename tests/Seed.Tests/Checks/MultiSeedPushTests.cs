@@ -29,12 +29,16 @@ public sealed class MultiSeedPushTests : MultiSeedTestBase
         using var lockB = SeedLock.TryAcquire(GetDataFolder("b"), out _);
         await WaitUntilAsync("seed a serves requests", async () => (await RunAsync("a", "list")).Length > 0);
         await RunAsync("a", "add", "backup", "--type", "push", "every=1d");
-        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false });
         var (urlA, urlB) = (await GetUrlAsync("a"), await GetUrlAsync("b"));
         Assert.Equal(urlA.Split('/')[^1], urlB.Split('/')[^1]);
 
         Assert.Equal("""{"ok":true}""", await http.GetStringAsync($"{urlB}?status=down&msg=disk+full%0A&ping="));
         await WaitForReasonAsync("a", "the job failed: disk full");
+
+        using var trace = new StringContent($"10%\r\e[31mcurl {urlA.Split('/')[^1]} \u202Efailed\n\e[0m");
+        (await http.PostAsync($"{urlA}/fail", trace)).Dispose();
+        await WaitForReasonAsync("a", "the job failed: curl *** failed");
 
         using var log = new StringContent($"{new string('x', 100_000)}\nno space left\n");
         using var response = await http.PostAsync($"{urlA.Replace("api/push", "ping", StringComparison.Ordinal)}/3", log);
@@ -47,8 +51,10 @@ public sealed class MultiSeedPushTests : MultiSeedTestBase
         Assert.StartsWith("no check has this URL", await unknown.Content.ReadAsStringAsync(), StringComparison.Ordinal);
 
         await seeds["a"].StopAsync();
+        using var rejected = await http.GetAsync(urlA);
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, rejected.StatusCode);
         await WaitForReasonAsync("b", "the job failed: exit code 3: no space left");
-        await http.GetStringAsync(urlB);
+        await http.GetStringAsync($"{urlB.Replace("api/push", "ping", StringComparison.Ordinal)}/");
         await WaitForReasonAsync("b", "the last push reported success");
         await seeds["b"].StopAsync();
 

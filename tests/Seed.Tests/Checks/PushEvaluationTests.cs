@@ -59,6 +59,17 @@ public sealed class PushEvaluationTests
         Assert.StartsWith(expected, $"{evaluation.State.Word()}: {evaluation.Reason}", StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void A_run_that_was_due_during_an_outage_does_not_use_a_retry()
+    {
+        var failure = new PushReport(At("03-05 02:00"), Failures: 1, LastSuccessMs: At("03-01 02:00"));
+        SeedOutage[] outages = [new(At("03-02 00:00"), At("03-04 01:00"))];
+
+        var evaluation = PushEvaluation.Create(Read(Daily + ", retries = 1"), 0, null, failure, outages, failure.TimeMs);
+
+        Assert.Equal("failure 1 of 2", evaluation.Reason);
+    }
+
     [Theory]
     [InlineData("", "missing schedule")]
     [InlineData("every = 1h, zone = UTC", "requires cron")]

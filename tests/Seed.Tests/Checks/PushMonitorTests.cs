@@ -98,6 +98,75 @@ public sealed class PushMonitorTests : DataFolderTestBase
     }
 
     [Fact]
+    public void Removing_the_token_setting_keeps_the_URL()
+    {
+        Load("shop { push = on, every = 10m, token = KumaToken1 }");
+        Load(Config);
+
+        Assert.Equal("KumaToken1", Token);
+    }
+
+    [Fact]
+    public void A_stopping_seed_writes_the_accepted_pushes_and_rejects_further_ones()
+    {
+        Push(Token);
+        Push(Token, PushSignal.Failure);
+        _receiver.Stop();
+
+        Assert.Equal(1, _store.Current.Find<PushReport>(PushEntries.Results, "shop")!.Failures);
+        Assert.Equal(PushOutcome.Unavailable, Push(Token));
+    }
+
+    [Theory]
+    [InlineData(false, AvailabilityDown)]
+    [InlineData(true, AvailabilityUp)]
+    public void A_run_that_starts_right_after_a_result_must_finish_within_the_grace_period(bool finishes, AvailabilityState expected)
+    {
+        Push(Token);
+        Push(Token, PushSignal.Start);
+        Push(Token, finishes ? PushSignal.Success : PushSignal.Log);
+        Advance(61);
+
+        Assert.Equal(expected, _checks.State);
+    }
+
+    [Theory]
+    [InlineData(600, AvailabilityUp)]
+    [InlineData(1200, AvailabilityDown)]
+    [InlineData(3600, AvailabilityDown)]
+    public void Failed_and_missed_runs_count_toward_the_same_retries(int secondsToFailure, AvailabilityState expected)
+    {
+        Load("shop { push = on, every = 10m, grace = 1m, retries = 1 }");
+        Advance(900);
+        Push(Token);
+        Advance(secondsToFailure);
+        Push(Token, PushSignal.Failure);
+        Advance(660);
+        Assert.Equal(expected, _checks.State);
+
+        Advance(1);
+        Assert.Equal(AvailabilityDown, _checks.State);
+    }
+
+    [Fact]
+    public void A_clock_that_was_ahead_does_not_postpone_the_deadline()
+    {
+        var now = _checks.Now;
+        _time.Advance(TimeSpan.FromDays(10));
+        var ahead = now with { WallMs = now.WallMs + (10 * TimeSpan.MillisecondsPerDay) };
+        Load("", "shop");
+        _checks.LoadChecks(Config);
+        _monitor.Configure(_checks.Engine.Services.Values, _checks.Engine.Services.Keys.ToHashSet(), []);
+        _monitor.Tick(ahead);
+        Push(Token);
+
+        Advance(600);
+        Assert.Equal(AvailabilityUp, _checks.State);
+        Advance(120);
+        Assert.Equal(AvailabilityDown, _checks.State);
+    }
+
+    [Fact]
     public void A_burst_is_limited_and_its_last_accepted_push_counts()
     {
         var outcomes = Enumerable.Range(1, 25).Select(i => Push(Token, i < 20 ? PushSignal.Success : PushSignal.Failure)).ToList();
