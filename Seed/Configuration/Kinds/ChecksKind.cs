@@ -2,6 +2,7 @@ using System.Collections.Frozen;
 using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Checks.Definitions;
 using ClusterMonitor.Seed.Configuration.Store;
+using ClusterMonitor.Seed.Pushes;
 
 namespace ClusterMonitor.Seed.Configuration.Kinds;
 
@@ -61,6 +62,11 @@ internal sealed class ChecksKind(ConfigFileCache<Dictionary<string, HoconObject>
         if (warnings.Count > 0 && snapshot.Find(Name, name) is { } previous)
         {
             warnings = [.. warnings.Except(GetWarnings(TryRead(name, previous.ParseBody)))];
+        }
+
+        if (check.Push is { } push && PushEntries.FindChecks(snapshot, push.Token).FirstOrDefault(found => found != name) is { } other)
+        {
+            warnings.Add($"check {other} has the same token, so each push counts for both checks");
         }
 
         return stored.ContainsKey(name) || stored.Count + file.Get().Keys.Count(key => !stored.ContainsKey(key)) < CheckReader.MaxChecks

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using ClusterMonitor.Client.Configuration;
+using ClusterMonitor.Seed.Pushes;
 using ClusterMonitor.Seed.Tests.Web;
 using ClusterMonitor.Tui.Commands.Entries;
 using Microsoft.Data.Sqlite;
@@ -321,6 +322,19 @@ public sealed class KumaImportTests : CheckImportTestBase
     [InlineData("Сайт", "check-1")]
     public void Name_is_derived_from_a_title_that_is_not_ASCII(string title, string expected) =>
         Assert.Equal(expected, Assert.Single(ImportExport($"name = \"{title}\"").Entries).Name);
+
+    [Theory]
+    [InlineData("backup", 0)]
+    [InlineData("report", 1)]
+    public void Token_of_another_push_check_causes_a_warning(string name, int expected)
+    {
+        var registration = new PushRegistration("abcdefgh12", "abcdefgh12", PushRegistrationState.Active, 0);
+        Store.Update("system", _ => [PushEntries.CreateChange(PushEntries.Registrations, "backup", registration)]);
+
+        var result = Service.Put(new PutConfig { Kind = "checks", Name = name, Body = "push = on, every = 1d, token = abcdefgh12" }, Admin);
+
+        Assert.Equal(expected, result.Warnings.Count(text => text.StartsWith("check backup has the same token", StringComparison.Ordinal)));
+    }
 
     private static byte[] ReadShared(string path)
     {
