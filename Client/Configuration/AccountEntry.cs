@@ -6,6 +6,8 @@ namespace ClusterMonitor.Client.Configuration;
 /// <summary>Reads the configuration entries of users and API tokens for display.</summary>
 internal static class AccountEntry
 {
+    public const string SecondFactorsKind = "second-factors";
+
     public static AccountDto Read(ConfigItem item, bool isToken)
     {
         var block = new ConfigBlock(HoconReader.Read(item.Body, item.Name), "");
@@ -17,8 +19,11 @@ internal static class AccountEntry
             block.Contains("nodes") || block.Contains("checks")
                 ? new ScopeDto(block.GetStrings("nodes"), block.GetStrings("checks"))
                 : null,
-            block.GetOptionalString("expires") is { } expires ? DateTimeOffset.Parse(expires, CultureInfo.InvariantCulture) : null);
+            block.GetOptionalString("expires") is { } expires ? DateTimeOffset.Parse(expires, CultureInfo.InvariantCulture) : null,
+            isToken || block.Contains("issuer") ? null : block.Contains("two-factor"));
     }
+
+    public static string FormatTwoFactor(AccountDto user) => user.TwoFactor switch { true => "on", false => "off", null => "-" };
 
     public static string FormatScope(ScopeDto? scope) =>
         scope is null ? "all" : $"nodes {FormatTerms(scope.Nodes)}, checks {FormatTerms(scope.Checks)}";

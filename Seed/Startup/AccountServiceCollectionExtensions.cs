@@ -18,6 +18,7 @@ internal static class AccountServiceCollectionExtensions
         })
         .AddSingleton<IConfigKind>(provider => new UserKind(provider.GetRequiredService<AccountStore>(), options.Time))
         .AddSingleton<IConfigKind>(provider => new TokenKind(provider.GetRequiredService<AccountStore>(), options.Time))
+        .AddSingleton<IConfigKind>(provider => new SecondFactorKind(provider.GetRequiredService<AccountStore>(), options.Time))
         .AddStartupStep(provider =>
         {
             try

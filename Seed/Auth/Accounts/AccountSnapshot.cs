@@ -8,21 +8,32 @@ namespace ClusterMonitor.Seed.Auth.Accounts;
 internal sealed record Credential(string Hash, Caller Caller, DateTimeOffset ExpiresAt, User? User);
 
 /// <summary>An immutable view of the users and their credentials. The <c>Find</c> methods use indexes.</summary>
+/// <param name="TwoFactorRole">The least privileged role that requires a second factor. See <see cref="TwoFactorPolicy"/>.</param>
 internal sealed record AccountSnapshot(
     ConfigSnapshot Config,
     EntryIndex<User> Users,
     EntryIndex<ApiToken> Tokens,
     EntryIndex<Session> Sessions,
     EntryIndex<Invitation> Invitations,
-    EntryIndex<WallLink> WallLinks)
+    EntryIndex<WallLink> WallLinks,
+    EntryIndex<SecondFactor> SecondFactors,
+    EntryIndex<CodeAttempt> CodeAttempts,
+    EntryIndex<SignInChallenge> Challenges,
+    string TwoFactorRole)
 {
+    private readonly HashSet<string> _replayedSessions = CodeAttempt.FindReplayedSessions(CodeAttempts.Values);
+
     public static AccountSnapshot Empty { get; } = new(
         ConfigSnapshot.Empty,
         new EntryIndex<User>(User.Kind, User.Read, user => user.Name) { GetRevocationId = user => user.Id },
         new EntryIndex<ApiToken>(ApiToken.Kind, ApiToken.Read, token => token.Hash) { GetRevocationId = token => token.RevocationId },
         new EntryIndex<Session>(Session.Kind, Session.Read, session => session.Hash),
         new EntryIndex<Invitation>(Invitation.Kind, Invitation.Read, invitation => invitation.Hash),
-        new EntryIndex<WallLink>(WallLink.Kind, WallLink.Read, link => link.Hash) { GetRevocationId = link => link.Hash });
+        new EntryIndex<WallLink>(WallLink.Kind, WallLink.Read, link => link.Hash) { GetRevocationId = link => link.Hash },
+        new EntryIndex<SecondFactor>(SecondFactor.Kind, SecondFactor.Read, factor => factor.UserName),
+        new EntryIndex<CodeAttempt>(CodeAttempt.Kind, CodeAttempt.Read, attempt => attempt.Id),
+        new EntryIndex<SignInChallenge>(SignInChallenge.Kind, SignInChallenge.Read, challenge => challenge.Hash),
+        TwoFactorPolicy.None);
 
     public AccountSnapshot Update(ConfigSnapshot config, Action<string> warn) => new(
         config,
@@ -30,14 +41,42 @@ internal sealed record AccountSnapshot(
         Tokens.Update(config, warn),
         Sessions.Update(config, warn),
         Invitations.Update(config, warn),
-        WallLinks.Update(config, warn));
+        WallLinks.Update(config, warn),
+        SecondFactors.Update(config, warn),
+        CodeAttempts.Update(config, warn),
+        Challenges.Update(config, warn),
+        ReadTwoFactorRole(config, warn));
+
+    public SecondFactor? FindSecondFactor(User user) =>
+        SecondFactors.Find(user.Name) is { } factor && factor.UserId == user.Id ? factor : null;
+
+    /// <summary>Also returns true if the stored second factor is invalid, so that the password alone is never sufficient.</summary>
+    public bool HasSecondFactor(User user) =>
+        FindSecondFactor(user) is not null || (user.IsEnrolled && Config.Find(SecondFactor.Kind, user.Name) is not null);
+
+    public bool RequiresSecondFactor(Role role) => TwoFactorPolicy.Applies(TwoFactorRole, role.Name);
+
+    /// <summary>Returns true if the user must set up a second factor. Identity providers enforce their own requirements.</summary>
+    public bool MustEnroll(User user) => user.External is null && RequiresSecondFactor(user.Rights.Role) && !HasSecondFactor(user);
+
+    /// <summary>Returns the challenge with the specified hash, or null if it cannot be completed.</summary>
+    public SignInChallenge? FindChallenge(string hash, DateTimeOffset now) =>
+        Challenges.Find(hash) is { } challenge && challenge.ExpiresAt > now && FindUser(challenge.UserName, now)?.Id == challenge.UserId
+            && (challenge.InvitationHash is null || FindInvitation(challenge.InvitationHash, now) is not null)
+            ? challenge
+            : null;
+
+    /// <summary>Returns the challenges of a user, oldest first.</summary>
+    public IEnumerable<SignInChallenge> GetChallenges(User user) =>
+        Challenges.Values.Where(challenge => challenge.UserId == user.Id).OrderBy(challenge => challenge.ExpiresAt);
 
     public User? FindUser(string name, DateTimeOffset now) => Users.Find(name) is { } user && !user.IsExpired(now) ? user : null;
 
     /// <summary>Returns the session or token with the specified hash, or null if it is unknown, revoked or expired.</summary>
     public Credential? FindCredential(string hash, DateTimeOffset now)
     {
-        if (Tokens.Find(hash) is { } token && token.ExpiresAt > now)
+        if (Tokens.Find(hash) is { } token && token.ExpiresAt > now
+            && !(token.Origin == ApiToken.GuestOrigin && RequiresSecondFactor(token.Rights.Role)))
         {
             return new Credential(hash, token.Rights.ToCaller(token.Name, "token"), token.ExpiresAt, User: null);
         }
@@ -75,20 +114,45 @@ internal sealed record AccountSnapshot(
     public bool HasAdmin(DateTimeOffset now) => Users.Values.Any(user => user.Rights.IsAdmin && !user.IsExpired(now)
         && (user.CanSignIn || GetSessions(user, now).Any() || GetInvitations(user, now).Any()));
 
-    /// <summary>Returns the changes that delete a user together with the user's sessions and invitations.</summary>
+    /// <summary>Returns the changes that delete a user together with the user's second factor, sessions and invitations.</summary>
     public IEnumerable<ConfigChange> GetDeletions(User user, DateTimeOffset now) =>
-        [new ConfigChange(User.Kind, user.Name, null), Revocation.Create(user.Id), .. GetSignOutChanges(user, now)];
+    [
+        new ConfigChange(User.Kind, user.Name, null),
+        Revocation.Create(user.Id),
+        .. Config.Find(SecondFactor.Kind, user.Name) is null ? [] : new[] { new ConfigChange(SecondFactor.Kind, user.Name, null) },
+        .. GetSignOutChanges(user, now),
+    ];
 
     /// <summary>Returns the changes that revoke the unused guest links with the specified name.</summary>
     public IEnumerable<ConfigChange> GetGuestDeletions(string name) => Invitations.Values.OfType<GuestInvitation>()
         .Where(invitation => invitation.Name.Equals(name, StringComparison.OrdinalIgnoreCase))
         .SelectMany(invitation => new[] { invitation.ToDeletion(), Revocation.Create(invitation.Hash) });
 
-    /// <summary>Returns the changes that end the sessions of a user and cancel the user's invitations.</summary>
+    /// <summary>Returns the changes that end the sessions of a user and cancel the user's invitations and challenges.</summary>
     public IEnumerable<ConfigChange> GetSignOutChanges(User user, DateTimeOffset now) =>
         GetSessions(user, now).Select(session => session.ToDeletion())
-            .Concat(GetInvitations(user, now).Select(invitation => invitation.ToDeletion()));
+            .Concat(GetInvitations(user, now).Select(invitation => invitation.ToDeletion()))
+            .Concat(GetChallenges(user).Select(challenge => challenge.ToDeletion()));
 
     private User? FindUser(Session session, DateTimeOffset now) =>
-        session.ExpiresAt > now && FindUser(session.UserName, now) is { } user && user.Id == session.UserId ? user : null;
+        session.ExpiresAt > now && FindUser(session.UserName, now) is { } user && user.Id == session.UserId
+            && !MustEnroll(user) && !_replayedSessions.Contains(session.Hash)
+            ? user
+            : null;
+
+    private string ReadTwoFactorRole(ConfigSnapshot config, Action<string> warn)
+    {
+        var entry = config.Find(TwoFactorPolicy.Kind, TwoFactorPolicy.Name);
+        try
+        {
+            return entry == Config.Find(TwoFactorPolicy.Kind, TwoFactorPolicy.Name) ? TwoFactorRole
+                : entry is null ? TwoFactorPolicy.None
+                : TwoFactorPolicy.Read(entry.ParseBody());
+        }
+        catch (HoconException e)
+        {
+            warn($"Requiring two-factor authentication for all users, because its settings are invalid: {e.Problem}");
+            return Role.Viewer.Name;
+        }
+    }
 }

@@ -129,6 +129,12 @@ internal sealed class AccountStore(ConfigStore store, TimeProvider time, Action<
             // Use a guest link to avoid modifying the existing user or granting more than the requested role and lifetime.
             if (existing is not null && (options.Lifetime is not null || (options.Role is null && existing.Rights.Role != Role.Viewer)))
             {
+                if (accounts.RequiresSecondFactor(rights.Role))
+                {
+                    throw new UserError($"cannot create a guest link, because the {rights.Role.Name} role requires two-factor "
+                        + "authentication; invite a new user name, or specify a role and no lifetime");
+                }
+
                 result = new CreatedInvitation(secret, expiresAt, existing.Name, rights, User: null, existing);
                 return [new GuestInvitation(Secrets.Hash(secret), expiresAt, existing.Name, rights).ToChange()];
             }

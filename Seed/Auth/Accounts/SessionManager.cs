@@ -3,19 +3,28 @@ using ClusterMonitor.Seed.Storage;
 
 namespace ClusterMonitor.Seed.Auth.Accounts;
 
-/// <param name="Secret">The cookie value.</param>
-internal sealed record NewSession(string Secret, Caller Caller, DateTimeOffset ExpiresAt);
+/// <param name="Secret">The cookie value, or the secret of the challenge.</param>
+internal sealed record NewSession(string Secret, Caller Caller, DateTimeOffset ExpiresAt)
+{
+    /// <summary>Gets a value indicating whether this is only a <see cref="SignInChallenge"/>, which grants no access.</summary>
+    public bool IsChallenge { get; init; }
+}
 
 /// <summary>
-/// Manages sessions. Sign-in and sign-out work even if the database is unavailable. Redeeming an invitation and changing a password block
-/// the calling thread and throw <see cref="DatabaseUnavailableError"/> if the database is unavailable.
+/// Manages sessions. Sign-in and sign-out work even if the database is unavailable. Redeeming an invitation, changing a password and
+/// verifying a code block the calling thread and throw <see cref="DatabaseUnavailableError"/> if the database is unavailable.
 /// </summary>
 internal sealed class SessionManager(AccountStore accounts, TimeProvider time)
 {
     /// <summary>When this limit is exceeded, the user's oldest session is revoked.</summary>
     public const int MaxSessionsPerUser = 100;
 
+    private const int MaxChallengesPerUser = 5;
+
     private static readonly TimeSpan SessionLifetime = TimeSpan.FromDays(30);
+
+    /// <summary>Leaves enough time to install an authenticator app.</summary>
+    private static readonly TimeSpan ChallengeLifetime = TimeSpan.FromMinutes(15);
 
     /// <summary>Limits how long a user keeps access after being removed from the identity provider.</summary>
     private static readonly TimeSpan ExternalSessionLifetime = TimeSpan.FromHours(12);
@@ -24,7 +33,10 @@ internal sealed class SessionManager(AccountStore accounts, TimeProvider time)
 
     public bool IsKnownUser(string name) => accounts.Current.Users.Find(name) is not null;
 
-    /// <summary>Verifies a password and starts a session. Call <see cref="FlushAsync"/> before responding.</summary>
+    public bool HasSecondFactor(string name) =>
+        accounts.Current is var snapshot && snapshot.Users.Find(name) is { } user && snapshot.HasSecondFactor(user);
+
+    /// <summary>Verifies a password and starts a session or challenge. Call <see cref="FlushAsync"/> before responding.</summary>
     /// <returns>Null if the name or password is incorrect.</returns>
     public NewSession? SignInWithPassword(string name, string password, ClientInfo client)
     {
@@ -42,7 +54,7 @@ internal sealed class SessionManager(AccountStore accounts, TimeProvider time)
             return null;
         }
 
-        accounts.Store.UpdateEventually(current.Name, Start(snapshot, current, now + SessionLifetime, client, out var session));
+        accounts.Store.UpdateEventually(current.Name, StartOrChallenge(snapshot, current, client, out var session));
         return session;
     }
 
@@ -101,13 +113,13 @@ internal sealed class SessionManager(AccountStore accounts, TimeProvider time)
         await FlushAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Consumes an invitation and starts a session.</summary>
+    /// <summary>Consumes an invitation and starts a session, or starts a challenge that does so when it is completed.</summary>
     /// <param name="name">The name of the first admin. It is used only for a <see cref="SetupInvitation"/>.</param>
     /// <param name="passwordHash">
     /// The hash of the new password, or null to keep the password and create a session that expires with the invitation.
     /// </param>
     /// <returns>Null if the invitation is unknown, used or expired.</returns>
-    /// <exception cref="UsageError">The name of the first admin is already in use.</exception>
+    /// <exception cref="UsageError">The first admin's name is in use, or a guest's role requires a second factor.</exception>
     public NewSession? Redeem(string invitationHash, string name, string? passwordHash, ClientInfo client)
     {
         var now = time.GetUtcNow();
@@ -122,6 +134,8 @@ internal sealed class SessionManager(AccountStore accounts, TimeProvider time)
         {
             UserInvitation invitation => RedeemForUser(snapshot, invitation),
             SetupInvitation => CreateFirstAdmin(snapshot),
+            GuestInvitation { Rights.Role: var role } when snapshot.RequiresSecondFactor(role) => throw new UsageError(
+                $"The {role.Name} role requires two-factor authentication, which guest links do not support. Ask an admin for an account."),
             GuestInvitation invitation => RedeemForGuest(invitation),
             _ => [],
         });
@@ -130,7 +144,8 @@ internal sealed class SessionManager(AccountStore accounts, TimeProvider time)
         List<ConfigChange> RedeemForUser(AccountSnapshot snapshot, UserInvitation invitation)
         {
             var user = snapshot.FindUser(invitation.UserName, now)!;
-            return passwordHash is null
+            return NeedsChallenge(snapshot, user) ? Challenge(snapshot, user, invitation.Hash, passwordHash, out session)
+                : passwordHash is null
                 ? [invitation.ToDeletion(), .. Start(snapshot, user, invitation.ExpiresAt, client, out session)]
                 :
                 [
@@ -153,7 +168,7 @@ internal sealed class SessionManager(AccountStore accounts, TimeProvider time)
             [
                 admin.ToChange(),
                 .. snapshot.Invitations.Values.OfType<SetupInvitation>().Select(invitation => invitation.ToDeletion()),
-                .. Start(snapshot, admin, now + SessionLifetime, client, out session),
+                .. StartOrChallenge(snapshot, admin, client, out session),
             ];
         }
 
@@ -171,6 +186,59 @@ internal sealed class SessionManager(AccountStore accounts, TimeProvider time)
             return [invitation.ToDeletion(), token.ToChange()];
         }
     }
+
+    /// <summary>
+    /// Verifies the code for a challenge and starts a session. The attempt is stored in the same transaction, so neither concurrent
+    /// requests nor a restart can bypass throttling or reuse the code.
+    /// </summary>
+    /// <param name="key">The key to enroll. It is used only if the user has no second factor.</param>
+    public (CodeVerification Verification, NewSession? Session) CompleteChallenge(
+        SignInChallenge challenge, string code, string key, ClientInfo client)
+    {
+        var now = time.GetUtcNow();
+        (CodeVerification Verification, NewSession? Session) result = (new CodeVerification(CodeResult.Expired), null);
+        accounts.Update(challenge.UserName, snapshot =>
+        {
+            result = (new CodeVerification(CodeResult.Expired), null);
+            if (snapshot.FindChallenge(challenge.Hash, now) is null)
+            {
+                return [];
+            }
+
+            var user = snapshot.FindUser(challenge.UserName, now)!;
+            SecondFactor? enrolled = null;
+            var verification = snapshot.HasSecondFactor(user)
+                ? Verify(snapshot, user, code, now)
+                : Enroll(user, key, code, now, out enrolled);
+            result = (verification, null);
+            if (!verification.IsAccepted)
+            {
+                return verification.Attempt is { } failure ? [failure.ToChange()] : [];
+            }
+
+            var invitation = challenge.InvitationHash is { } hash ? snapshot.FindInvitation(hash, now) : null;
+            var expiresAt = invitation is not null && challenge.NewPasswordHash is null ? invitation.ExpiresAt : now + SessionLifetime;
+            var updated = user with { IsEnrolled = true, PasswordHash = challenge.NewPasswordHash ?? user.PasswordHash };
+            List<ConfigChange?> changes = enrolled is null && challenge.NewPasswordHash is null
+                ? [challenge.ToDeletion(), invitation?.ToDeletion()]
+                : [updated.ToChange(), enrolled?.ToChange(), .. snapshot.GetSignOutChanges(user, now)];
+            changes.AddRange(Start(snapshot, user, expiresAt, client, out var session));
+            changes.Add((verification.Attempt! with { SessionHash = Secrets.Hash(session.Secret) }).ToChange());
+            result = (verification, session);
+            return changes.OfType<ConfigChange>();
+        });
+        return result;
+    }
+
+    /// <summary>Enrolls a signed-in user, and ends the user's other sessions, which were started without a code.</summary>
+    /// <param name="session">The user's session. The caller must have already verified the password.</param>
+    public CodeVerification AddSecondFactor(Credential session, string key, string code) =>
+        ChangeSecondFactor(session, isEnrolled: true, key, code);
+
+    /// <summary>Removes the second factor of a signed-in user, and ends the user's other sessions.</summary>
+    /// <param name="session">The user's session. The caller must have already verified the password.</param>
+    public CodeVerification RemoveSecondFactor(Credential session, string code) =>
+        ChangeSecondFactor(session, isEnrolled: false, key: "", code);
 
     /// <summary>Changes the password of a signed-in user, ends the user's other sessions and cancels the user's invitations.</summary>
     /// <param name="session">The user's session. The caller must have already verified the current password.</param>
@@ -209,6 +277,20 @@ internal sealed class SessionManager(AccountStore accounts, TimeProvider time)
     public async Task FlushAsync() =>
         await Task.Run(accounts.Store.Flush).WaitAsync(FlushTimeout, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
+    private static bool NeedsChallenge(AccountSnapshot snapshot, User user) => snapshot.HasSecondFactor(user) || snapshot.MustEnroll(user);
+
+    private static CodeVerification Verify(AccountSnapshot snapshot, User user, string code, DateTimeOffset now) =>
+        snapshot.FindSecondFactor(user)?.Verify(code, snapshot.CodeAttempts.Values, now) ?? new CodeVerification(CodeResult.Incorrect);
+
+    /// <summary>Incorrect codes are not recorded, because the client already knows the key.</summary>
+    private static CodeVerification Enroll(User user, string key, string code, DateTimeOffset now, out SecondFactor factor)
+    {
+        factor = SecondFactor.Create(user, key, out var recoveryCodes);
+        return SecondFactor.IsValidKey(key) && factor.Verify(code, [], now) is { IsAccepted: true } verification
+            ? verification with { RecoveryCodes = recoveryCodes }
+            : new CodeVerification(CodeResult.Incorrect);
+    }
+
     private static User? FindExternalUser(AccountSnapshot snapshot, ExternalIdentity identity) =>
         snapshot.Users.Values.FirstOrDefault(user => user.External == identity);
 
@@ -227,6 +309,51 @@ internal sealed class SessionManager(AccountStore accounts, TimeProvider time)
         bool IsAvailable(string text) => AccountValidators.ValidateName(text) is null && !text.Contains('/') && text.Any(c => c != '.')
             && snapshot.Users.Find(text) is null
             && !snapshot.Tokens.Values.Any(token => token.Name.Equals(text, StringComparison.OrdinalIgnoreCase));
+    }
+
+    private CodeVerification ChangeSecondFactor(Credential session, bool isEnrolled, string key, string code)
+    {
+        var now = time.GetUtcNow();
+        var verification = new CodeVerification(CodeResult.Expired);
+        accounts.Update(session.Caller.Name, snapshot =>
+        {
+            if (snapshot.FindCredential(session.Hash, now)?.User is not { } user || snapshot.HasSecondFactor(user) == isEnrolled)
+            {
+                verification = new CodeVerification(CodeResult.Expired);
+                return [];
+            }
+
+            SecondFactor? factor = null;
+            verification = isEnrolled ? Enroll(user, key, code, now, out factor) : Verify(snapshot, user, code, now);
+            List<ConfigChange> changes = verification.Attempt is { } attempt ? [attempt.ToChange()] : [];
+            if (verification.IsAccepted)
+            {
+                changes.Add(factor?.ToChange() ?? new ConfigChange(SecondFactor.Kind, user.Name, null));
+                changes.Add((user with { IsEnrolled = isEnrolled }).ToChange());
+                changes.AddRange(snapshot.GetSignOutChanges(user, now).Where(change => change.Name != session.Hash));
+            }
+
+            return changes;
+        });
+        return verification;
+    }
+
+    private List<ConfigChange> StartOrChallenge(AccountSnapshot snapshot, User user, ClientInfo client, out NewSession result) =>
+        NeedsChallenge(snapshot, user)
+            ? Challenge(snapshot, user, invitationHash: null, newPasswordHash: null, out result)
+            : Start(snapshot, user, time.GetUtcNow() + SessionLifetime, client, out result);
+
+    private List<ConfigChange> Challenge(
+        AccountSnapshot snapshot, User user, string? invitationHash, string? newPasswordHash, out NewSession result)
+    {
+        var caller = user.Rights.ToCaller(user.Name, "session");
+        result = new NewSession(Secrets.Generate(), caller, time.GetUtcNow() + ChallengeLifetime) { IsChallenge = true };
+        var challenge = new SignInChallenge(Secrets.Hash(result.Secret), user.Name, user.Id, result.ExpiresAt)
+        {
+            InvitationHash = invitationHash,
+            NewPasswordHash = newPasswordHash,
+        };
+        return [.. snapshot.GetChallenges(user).SkipLast(MaxChallengesPerUser - 1).Select(old => old.ToDeletion()), challenge.ToChange()];
     }
 
     private List<ConfigChange> Start(

@@ -12,10 +12,18 @@ internal sealed record User(string Name, string Id, AccessRights Rights)
 {
     public const string Kind = "users";
     public const string PasswordHashKey = "password-hash";
+    public const string TwoFactorKey = "two-factor";
+    public const string TotpMethod = "totp";
 
     public string? PasswordHash { get; init; }
 
     public ExternalIdentity? External { get; init; }
+
+    /// <summary>
+    /// Gets a value indicating whether the user has a <see cref="SecondFactor"/>. Releases without two-factor authentication ignore a user
+    /// with this key, so they cannot be used to sign in without a code.
+    /// </summary>
+    public bool IsEnrolled { get; init; }
 
     /// <summary>Gets the expiration date of the account, or null if the account does not expire.</summary>
     public DateTimeOffset? ExpiresAt { get; init; }
@@ -23,7 +31,7 @@ internal sealed record User(string Name, string Id, AccessRights Rights)
     /// <summary>Gets a value indicating whether the user can start a session without an invitation.</summary>
     public bool CanSignIn => PasswordHash is not null || External is not null;
 
-    public static User Create(string name, AccessRights rights) => new(name, Secrets.Hash(Secrets.Generate())[..16], rights);
+    public static User Create(string name, AccessRights rights) => new(name, Secrets.GenerateId(), rights);
 
     /// <exception cref="HoconException">The entry is invalid.</exception>
     public static User Read(string name, ConfigBlock block) =>
@@ -33,6 +41,7 @@ internal sealed record User(string Name, string Id, AccessRights Rights)
                 : Base64.IsValid(hash) ? hash
                 : throw block.CreateError(PasswordHashKey, "must be Base64"),
             External = block.GetOptionalString("issuer") is { } issuer ? new ExternalIdentity(issuer, block.GetString("subject")) : null,
+            IsEnrolled = block.Contains(TwoFactorKey),
             ExpiresAt = EntryBody.ReadTime(block, "expires"),
         };
 
@@ -47,5 +56,6 @@ internal sealed record User(string Name, string Id, AccessRights Rights)
             .Add("subject", External?.Subject)
             .Add("id", Id)
             .Add(PasswordHashKey, PasswordHash)
+            .Add(TwoFactorKey, IsEnrolled ? TotpMethod : null)
             .ToString());
 }

@@ -83,6 +83,11 @@ internal sealed class UserKind(AccountStore accounts, TimeProvider time) : Accou
         EnsureUnchanged(block, User.PasswordHashKey, existing?.PasswordHash, $"set \"{PasswordKey}\" instead");
         EnsureUnchanged(block, "issuer", existing?.External?.Issuer, "it is set by signing in with an identity provider");
         EnsureUnchanged(block, "subject", existing?.External?.Subject, "it is set by signing in with an identity provider");
+        EnsureUnchanged(
+            block,
+            User.TwoFactorKey,
+            existing?.IsEnrolled is true ? User.TotpMethod : null,
+            "users set it up on their account page, and `clustermonitor user reset-2fa` resets it");
         EnsureUnchanged(block, "id", existing?.Id, "remove it");
         block.RejectUnknownKeys();
 

@@ -63,9 +63,15 @@ internal sealed class SettingsKind(SharedSettingsSource source, Action<HoconObje
             return;
         }
 
+        if (name == TwoFactorPolicy.Name)
+        {
+            TwoFactorPolicy.Read(body);
+            return;
+        }
+
         if (!Blocks.Contains(name))
         {
-            var names = string.Join(", ", Blocks.Select(b => b.Key).Append(SharedKinds.SignIn));
+            var names = string.Join(", ", Blocks.Select(b => b.Key).Append(SharedKinds.SignIn).Append(TwoFactorPolicy.Name));
             throw new HoconException(body.Origin, $"unknown settings block \"{name}\": must be one of {names}");
         }
 

@@ -6,7 +6,8 @@ namespace ClusterMonitor.Seed.Configuration.Store;
 /// <param name="Reapplied">The changes to accounts, which are written again so that revoked access stays revoked.</param>
 internal sealed record ConfigRollback(string CommitId, IReadOnlyList<ConfigEntry> Reverted, IReadOnlyList<ConfigEntry> Reapplied)
 {
-    private static readonly string[] AccountKinds = ["users", "tokens", "sessions", "invitations", "walls", "revocations"];
+    private static readonly string[] AccountKinds =
+        ["users", "tokens", "sessions", "invitations", "walls", "revocations", "second-factors", "code-attempts", "sign-in-challenges"];
 
     public string Summary => "the settings database was rolled back to an earlier state, possibly by a restore or failover "
         + $"(changes reverted: {Reverted.Count}, account changes reapplied: {Reapplied.Count}); recent audit entries may be missing";

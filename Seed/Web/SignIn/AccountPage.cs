@@ -7,9 +7,12 @@ using static ClusterMonitor.Seed.Web.SignIn.SignInPages;
 
 namespace ClusterMonitor.Seed.Web.SignIn;
 
-/// <summary>Serves <c>/account</c>, where users change their password and end sessions. The page works without JavaScript.</summary>
+/// <summary>Serves <c>/account</c>, where users manage their password, second factor and sessions. It needs no JavaScript.</summary>
 internal sealed class AccountPage(WebSettings settings, AccountService accounts)
 {
+    private static readonly string CurrentPasswordField =
+        CreatePasswordField("current", "Current password", "current-password", "required");
+
     public void Map(WebApplication app)
     {
         app.MapGet("/account", context => SendAsync(context, StatusCodes.Status200OK, RenderResult(context.Request)))
@@ -21,6 +24,7 @@ internal sealed class AccountPage(WebSettings settings, AccountService accounts)
     {
         "password" => """<p class="notice ok" role="status">Your password has been changed, and your other sessions were signed out.</p>""",
         "session" => """<p class="notice ok" role="status">The session has ended.</p>""",
+        "two-factor" => """<p class="notice ok" role="status">Two-factor authentication is off.</p>""",
         _ => "",
     };
 
@@ -30,7 +34,7 @@ internal sealed class AccountPage(WebSettings settings, AccountService accounts)
         { PasswordHash: not null } => $"""
             <form class="stack" method="post" action="account">
             {CreateNameField(user.Name, "readonly")}
-            {CreatePasswordField("current", "Current password", "current-password", "required")}
+            {CurrentPasswordField}
             {CreateNewPasswordFields("required")}
             <button class="btn primary">Change password</button>
             </form>
@@ -69,6 +73,21 @@ internal sealed class AccountPage(WebSettings settings, AccountService accounts)
                 return;
             }
 
+            if (form["two-factor"] == "add")
+            {
+                await EnrollAsync(context, credential, form).ConfigureAwait(false);
+                return;
+            }
+
+            if (form["two-factor"] == "remove")
+            {
+                await accounts.RemoveSecondFactorAsync(
+                    credential, settings.GetClientAddress(context), form["current"].ToString(), form["code"].ToString())
+                    .ConfigureAwait(false);
+                SignInEndpoints.Redirect(context, "account?done=two-factor");
+                return;
+            }
+
             var password = form["password"].ToString();
             if (form["confirm"].ToString() != password)
             {
@@ -83,6 +102,57 @@ internal sealed class AccountPage(WebSettings settings, AccountService accounts)
         {
             await SendAsync(context, e.StatusCode, CreateAlert(e.Message)).ConfigureAwait(false);
         }
+    }
+
+    private async Task EnrollAsync(HttpContext context, Credential credential, IFormCollection form)
+    {
+        if (credential.User is not { PasswordHash: not null } user || accounts.CountRecoveryCodes(user) is not null)
+        {
+            throw new BadHttpRequestException("To set up two-factor authentication, you must have a password and no second factor.");
+        }
+
+        var key = form["key"].ToString();
+        BadHttpRequestException? error = null;
+        MessagePage? page = null;
+        if (key.Length > 0)
+        {
+            try
+            {
+                var codes = await accounts.AddSecondFactorAsync(
+                    credential, settings.GetClientAddress(context), form["current"].ToString(), key, form["code"].ToString())
+                    .ConfigureAwait(false);
+                page = TwoFactorPages.CreateRecoveryCodesPage(codes, "account");
+            }
+            catch (BadHttpRequestException e)
+            {
+                error = e;
+            }
+        }
+
+        var fields = CreateHiddenField("two-factor", "add") + CurrentPasswordField;
+        page ??= TwoFactorPages.CreateEnrollmentPage(context.Request, "account", user.Name, key, fields, error?.Message ?? "");
+        await page.SendAsync(context, error?.StatusCode ?? StatusCodes.Status200OK).ConfigureAwait(false);
+    }
+
+    private string RenderTwoFactorSection(User? user)
+    {
+        if (user is not { PasswordHash: not null })
+        {
+            return "";
+        }
+
+        var content = accounts.CountRecoveryCodes(user) is not { } count
+            ? """
+                <p>Off. Turn it on to require a code from an authenticator app when you sign in.</p>
+                <button class="btn" name="two-factor" value="add">Set up</button>
+                """
+            : $"""
+                <p>On. Recovery codes left: {count}. To change your device or get new recovery codes, turn it off and set it up again.
+                {(accounts.RequiresSecondFactor(user) ? "Your role requires it, so you must then sign in again." : "")}</p>
+                {CurrentPasswordField}{TwoFactorPages.CreateCodeField("")}
+                <button class="btn" name="two-factor" value="remove">Turn off</button>
+                """;
+        return $"""<h2>Two-factor authentication</h2><form class="stack" method="post" action="account">{content}</form>""";
     }
 
     private Task SendAsync(HttpContext context, int statusCode, string messageHtml)
@@ -101,6 +171,7 @@ internal sealed class AccountPage(WebSettings settings, AccountService accounts)
             $"""
             {messageHtml}
             <h2>Password</h2>{RenderPasswordForm(credential.User)}
+            {RenderTwoFactorSection(credential.User)}
             <h2>{(credential.Caller.Has(Permission.Administer) ? "Sessions of all users" : "Sessions")}</h2>{string.Concat(sessions)}
             """).SendAsync(context, statusCode);
     }

@@ -30,7 +30,7 @@ internal sealed class AccountService(
 
     public async Task ChangePasswordAsync(Credential credential, IPAddress address, string currentPassword, string newPassword)
     {
-        if (credential.User is not { PasswordHash: { } hash } user)
+        if (credential.User is not { PasswordHash: not null } user)
         {
             throw new BadHttpRequestException("To change your password, you must be signed in as a user who has a password.");
         }
@@ -41,15 +41,7 @@ internal sealed class AccountService(
         }
 
         var auditEvent = new AuditEvent("password.change", user.Name, $"from {address}") { IsAdminOnly = true };
-        switch (await throttle.RunAsync(user.Name, address, () => Passwords.Verify(hash, currentPassword)).ConfigureAwait(false))
-        {
-            case SignInAttemptResult.Throttled:
-                throw new BadHttpRequestException("Too many attempts. Try again in a few seconds.", StatusCodes.Status429TooManyRequests);
-            case SignInAttemptResult.Failed:
-                audit.Append(credential.Caller, auditEvent with { Outcome = AuditOutcome.Denied, Error = "incorrect password" });
-                throw new BadHttpRequestException("The current password is incorrect.", StatusCodes.Status403Forbidden);
-        }
-
+        await VerifyPasswordAsync(credential, address, currentPassword, auditEvent).ConfigureAwait(false);
         if (!Write(() => sessions.ChangePassword(credential, newPassword)))
         {
             throw new BadHttpRequestException(
@@ -59,6 +51,21 @@ internal sealed class AccountService(
         audit.Append(credential.Caller, auditEvent);
     }
 
+    /// <returns>Null if the user has no second factor.</returns>
+    public int? CountRecoveryCodes(User user) =>
+        accounts.Current.FindSecondFactor(user)?.CountUnusedRecoveryCodes(accounts.Current.CodeAttempts.Values);
+
+    public bool RequiresSecondFactor(User user) => accounts.Current.RequiresSecondFactor(user.Rights.Role);
+
+    /// <returns>The recovery codes.</returns>
+    public Task<ImmutableArray<string>> AddSecondFactorAsync(
+        Credential credential, IPAddress address, string password, string key, string code) =>
+        ChangeSecondFactorAsync(
+            credential, address, password, "second-factor.create", () => sessions.AddSecondFactor(credential, key, code));
+
+    public Task RemoveSecondFactorAsync(Credential credential, IPAddress address, string password, string code) =>
+        ChangeSecondFactorAsync(credential, address, password, "second-factor.delete", () => sessions.RemoveSecondFactor(credential, code));
+
     public CreatedInvitation Invite(Caller caller, InvitationOptions options) => CreateInvitation(
         caller,
         () => accounts.Invite(options, caller.Name, (snapshot, user) =>
@@ -66,6 +73,36 @@ internal sealed class AccountService(
 
     public CreatedInvitation CreateResetLink(Caller caller, string userName) =>
         CreateInvitation(caller, () => accounts.CreateResetLink(userName, caller.Name));
+
+    private async Task<ImmutableArray<string>> ChangeSecondFactorAsync(
+        Credential credential, IPAddress address, string password, string action, Func<CodeVerification> change)
+    {
+        var auditEvent = new AuditEvent(action, credential.Caller.Name, $"from {address}") { IsAdminOnly = true };
+        await VerifyPasswordAsync(credential, address, password, auditEvent).ConfigureAwait(false);
+        var verification = Write(change);
+        if (!verification.IsAccepted)
+        {
+            audit.Append(credential.Caller, TwoFactorPages.ToDenial(auditEvent, verification));
+            throw TwoFactorPages.CreateError(verification);
+        }
+
+        var isRecovery = verification.Result == CodeResult.RecoveryCodeAccepted;
+        audit.Append(credential.Caller, isRecovery ? auditEvent with { Detail = $"recovery code from {address}" } : auditEvent);
+        return verification.RecoveryCodes;
+    }
+
+    private async Task VerifyPasswordAsync(Credential credential, IPAddress address, string password, AuditEvent auditEvent)
+    {
+        var hash = credential.User?.PasswordHash;
+        switch (await throttle.RunAsync(credential.Caller.Name, address, () => Passwords.Verify(hash, password)).ConfigureAwait(false))
+        {
+            case SignInAttemptResult.Throttled:
+                throw new BadHttpRequestException("Too many attempts. Try again in a few seconds.", StatusCodes.Status429TooManyRequests);
+            case SignInAttemptResult.Failed:
+                audit.Append(credential.Caller, auditEvent with { Outcome = AuditOutcome.Denied, Error = "incorrect password" });
+                throw new BadHttpRequestException("The current password is incorrect.", StatusCodes.Status403Forbidden);
+        }
+    }
 
     private CreatedInvitation CreateInvitation(Caller caller, Func<CreatedInvitation> create)
     {

@@ -44,6 +44,9 @@ internal sealed class RequestAuthenticator(AccountStore accounts, TimeProvider t
     public ValueTask<Invitation?> FindInvitationAsync(string secret) =>
         FindAsync([secret], static (snapshot, hash, now) => snapshot.FindInvitation(hash, now));
 
+    public ValueTask<SignInChallenge?> FindChallengeAsync(string secret) =>
+        FindAsync([secret], static (snapshot, hash, now) => snapshot.FindChallenge(hash, now));
+
     public ValueTask<WallLink?> FindWallLinkAsync(string secret) =>
         FindAsync([secret], static (snapshot, hash, _) => snapshot.WallLinks.Find(hash));
 

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 
 namespace ClusterMonitor.Seed.Web.SignIn;
 
-/// <summary>Maps the pages for signing in with a password or an invitation, and for signing out.</summary>
+/// <summary>Maps the pages for signing in with a password or an invitation and a second factor, and for signing out.</summary>
 internal sealed class SignInEndpoints(
     WebSettings settings,
     RequestAuthenticator authenticator,
@@ -55,6 +55,9 @@ internal sealed class SignInEndpoints(
         : form.TryGetValue("confirm", out var confirmation) && confirmation != password ? "The passwords do not match."
         : null;
 
+    private static string DescribeInvitation(string? passwordHash) =>
+        passwordHash is null ? "invitation" : "invitation with a new password";
+
     private async Task ShowAsync(HttpContext context)
     {
         var secret = context.Request.Query["k"].ToString();
@@ -76,8 +79,68 @@ internal sealed class SignInEndpoints(
     private async Task SignInAsync(HttpContext context)
     {
         var form = await ReadFormAsync(context).ConfigureAwait(false);
-        await (form.ContainsKey("name") && !form.ContainsKey("k") ? SignInWithPasswordAsync(context, form) : RedeemAsync(context, form))
-            .ConfigureAwait(false);
+        await (form.ContainsKey("challenge") ? CompleteChallengeAsync(context, form)
+            : form.ContainsKey("name") && !form.ContainsKey("k") ? SignInWithPasswordAsync(context, form)
+            : RedeemAsync(context, form)).ConfigureAwait(false);
+    }
+
+    private async Task CompleteChallengeAsync(HttpContext context, IFormCollection form)
+    {
+        var secret = form["challenge"].ToString();
+        var returnUrl = form["next"].ToString();
+        var key = form["key"].ToString();
+        if (await authenticator.FindChallengeAsync(secret).ConfigureAwait(false) is not { } challenge)
+        {
+            var expired = TwoFactorPages.CreateError(new CodeVerification(CodeResult.Expired));
+            await SignInPages.CreatePasswordPage(returnUrl, authenticator.HasAdmin, error: expired.Message)
+                .SendAsync(context, expired.StatusCode).ConfigureAwait(false);
+            return;
+        }
+
+        BadHttpRequestException error;
+        try
+        {
+            var client = GetClient(settings, context);
+            var (verification, session) = sessions.CompleteChallenge(challenge, form["code"].ToString(), key, client);
+            var method = challenge.InvitationHash is null ? "password" : DescribeInvitation(challenge.NewPasswordHash);
+            if (session is not null)
+            {
+                cookies.Set(context, session);
+                var codeType = verification.Result == CodeResult.RecoveryCodeAccepted ? "recovery code" : "code";
+                Audit(context, session.Caller, "session.create", $"{method} and {codeType}");
+                if (verification.RecoveryCodes.IsEmpty)
+                {
+                    Redirect(context, returnUrl);
+                    return;
+                }
+
+                Audit(context, session.Caller, "second-factor.create", "at sign-in");
+                await TwoFactorPages.CreateRecoveryCodesPage(verification.RecoveryCodes, returnUrl)
+                    .SendAsync(context, StatusCodes.Status200OK).ConfigureAwait(false);
+                return;
+            }
+
+            var failure = new AuditEvent("session.create", challenge.UserName, $"{method} from {client.Address}") { IsAdminOnly = true };
+            audit.Append("anonymous", "none", TwoFactorPages.ToDenial(failure, verification));
+            error = TwoFactorPages.CreateError(verification);
+        }
+        catch (DatabaseUnavailableError e)
+        {
+            logger.LogWarning("Failed to verify a two-factor code: {Error}", e.Message);
+            error = new BadHttpRequestException("The database is unavailable. Try again later.", StatusCodes.Status503ServiceUnavailable);
+        }
+
+        await SendChallengeAsync(context, secret, challenge.UserName, returnUrl, key, error).ConfigureAwait(false);
+    }
+
+    private Task SendChallengeAsync(
+        HttpContext context, string secret, string userName, string returnUrl, string key = "", BadHttpRequestException? error = null)
+    {
+        var fields = SignInPages.CreateHiddenField("challenge", secret) + SignInPages.CreateHiddenField("next", returnUrl);
+        var page = sessions.HasSecondFactor(userName)
+            ? TwoFactorPages.CreateCodePage(fields, error?.Message ?? "")
+            : TwoFactorPages.CreateEnrollmentPage(context.Request, "signin", userName, key, fields, error?.Message ?? "");
+        return page.SendAsync(context, error?.StatusCode ?? StatusCodes.Status200OK);
     }
 
     private async Task SignInWithPasswordAsync(HttpContext context, IFormCollection form)
@@ -93,6 +156,12 @@ internal sealed class SignInEndpoints(
         if (session is not null)
         {
             await sessions.FlushAsync().ConfigureAwait(false);
+            if (session.IsChallenge)
+            {
+                await SendChallengeAsync(context, session.Secret, session.Caller.Name, returnUrl).ConfigureAwait(false);
+                return;
+            }
+
             cookies.Set(context, session);
             Audit(context, session.Caller, "session.create", "password");
             Redirect(context, returnUrl);
@@ -144,13 +213,19 @@ internal sealed class SignInEndpoints(
                 return;
             }
 
-            cookies.Set(context, session);
             if (invitation is SetupInvitation)
             {
                 Audit(context, session.Caller, "user.create", "role admin, first admin link");
             }
 
-            Audit(context, session.Caller, "session.create", password.Length == 0 ? "invitation" : "invitation with a new password");
+            if (session.IsChallenge)
+            {
+                await SendChallengeAsync(context, session.Secret, session.Caller.Name, returnUrl: "").ConfigureAwait(false);
+                return;
+            }
+
+            cookies.Set(context, session);
+            Audit(context, session.Caller, "session.create", DescribeInvitation(passwordHash));
             Redirect(context, "");
         }
         catch (UsageError e)

@@ -112,7 +112,7 @@ internal static class SignInPages
         SingleSignOnUrl = "signin-sso",
     };
 
-    private static string CreateForm(string button, string error, params ReadOnlySpan<string> fields)
+    public static string CreateForm(string button, string error, params ReadOnlySpan<string> fields)
     {
         var alert = error.Length == 0 ? "" : CreateAlert(error);
         return $"""
@@ -121,7 +121,7 @@ internal static class SignInPages
             """;
     }
 
-    private static string CreateHiddenField(string name, string value) =>
+    public static string CreateHiddenField(string name, string value) =>
         $"""<input type="hidden" name="{name}" value="{Encode(value)}">""";
 
     public static string CreateNameField(string value, string attributes) => $"""

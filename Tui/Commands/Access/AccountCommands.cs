@@ -18,14 +18,20 @@ internal static class AccountCommands
             user,
             "List users",
             run => ReadAsync(run, UsersKind),
-            ["NAME", "ROLE", "SIGN-IN", "EXPIRES", "SCOPE"],
-            u => [u.Name, u.Role, u.SignIn!, FormatTime(u.Expires), AccountEntry.FormatScope(u.Scope)]);
+            ["NAME", "ROLE", "SIGN-IN", "2FA", "EXPIRES", "SCOPE"],
+            u => [u.Name, u.Role, u.SignIn!, AccountEntry.FormatTwoFactor(u), FormatTime(u.Expires), AccountEntry.FormatScope(u.Scope)]);
         ConfigureEdit(user.AddCommand("edit", "Change the role, scope or expiration date of a user"));
         AddWithArgument(
             user.AddCommand("remove", "Remove a user and end their sessions"),
             "NAME",
             "User name",
             (run, name) => DeleteAsync(run, UsersKind, name, $"Removed user {name}"));
+        ConfigureRequireTwoFactor(user.AddCommand("require-2fa", "Require two-factor authentication for a role, or show the requirement"));
+        AddWithArgument(
+            user.AddCommand("reset-2fa", "Delete a user's second factor and recovery codes, and end their sessions"),
+            "NAME",
+            "User name",
+            ResetTwoFactorAsync);
 
         var token = root.GetOrAddGroup("token");
         ConfigureCreateToken(token.AddCommand("create", ApiTokenOptions.CommandDescription));
@@ -103,6 +109,55 @@ internal static class AccountCommands
             await PutAsync(run, UsersKind, name, body, new ConfigPrecondition { IfMatch = { entry.Revision } }).ConfigureAwait(false);
             return await run.PrintAsync($"Updated user {name} (role {body["role"]})").ConfigureAwait(false);
         });
+    }
+
+    private static void ConfigureRequireTwoFactor(ProgramCommand command)
+    {
+        var argument = new Argument<string?>("ROLE")
+        {
+            Description = "admin, operator (and admin), viewer (all users) or none",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        argument.CompletionSources.Add(TwoFactorPolicy.Choices);
+        command.Add(argument);
+        command.SetHandler(async run =>
+        {
+            if (run.Arguments.GetValue(argument) is not { } role)
+            {
+                var settings = await AskAsync<ConfigList>(run, new ListConfig { Kind = TwoFactorPolicy.Kind }).ConfigureAwait(false);
+                return await run.PrintAsync(TwoFactorPolicy.Describe(TwoFactorPolicy.Read(settings))).ConfigureAwait(false);
+            }
+
+            if (!TwoFactorPolicy.Choices.Contains(role))
+            {
+                throw new UsageError($"ROLE must be admin, operator, viewer or none, got \"{ControlCharEscaper.Escape(role)}\"");
+            }
+
+            var request = TwoFactorPolicy.CreateRequest(role);
+            request.Who = GetUserName(run);
+            await ChangeAsync(run, request).ConfigureAwait(false);
+            await run.PrintAsync(TwoFactorPolicy.Describe(role)).ConfigureAwait(false);
+            foreach (var user in await ReadAsync(run, UsersKind).ConfigureAwait(false))
+            {
+                if (user.TwoFactor is false && TwoFactorPolicy.Applies(role, user.Role))
+                {
+                    var method = user.SignIn == "password" ? "sign in again" : "open a sign-in link";
+                    PrintNote(run, $"{user.Name} must {method} and set up a second factor.");
+                }
+            }
+
+            return ExitCodes.Success;
+        });
+    }
+
+    private static async Task<int> ResetTwoFactorAsync(CommandInvocation run, string name)
+    {
+        var factors = await AskAsync<ConfigList>(run, new ListConfig { Kind = AccountEntry.SecondFactorsKind }).ConfigureAwait(false);
+        var factor = factors.Items.FirstOrDefault(item => item.Name.Equals(name, StringComparison.OrdinalIgnoreCase))
+            ?? throw new UserError(
+                $"no user named \"{ControlCharEscaper.Escape(name)}\" has a second factor; see `clustermonitor user list`");
+        return await DeleteAsync(run, AccountEntry.SecondFactorsKind, factor.Name, $"Reset two-factor authentication for {factor.Name}")
+            .ConfigureAwait(false);
     }
 
     private static void ConfigureCreateToken(ProgramCommand command)

@@ -7,6 +7,8 @@ namespace ClusterMonitor.Tui.Views.Settings;
 /// <summary>Lists the users of the web UI.</summary>
 internal sealed class UsersView : EntryListView<UsersView.Row>
 {
+    private string? _twoFactorRole;
+
     public UsersView()
         : base(SettingsKinds.Users)
     {
@@ -15,12 +17,19 @@ internal sealed class UsersView : EntryListView<UsersView.Row>
         {
             RequiresAdmin = true,
         };
+        var reset = CreateKey('R', "reset 2FA", 6, (state, row) => state.Form = row.Account.TwoFactor is true
+            ? new ResetTwoFactorForm(row.Name)
+            : new MessageForm("Reset two-factor authentication", $"{row.Name} has no second factor."));
+        var require = new KeyboardShortcut('F', "require 2FA", 5, state =>
+            state.Form = _twoFactorRole is { } role ? new TwoFactorPolicyForm(role) : null);
         Keys = new KeyMap
         {
             { "invite a user", new KeyboardShortcut('N', "invite", 1, s => s.Form = new UserForm(null, Exists)) { RequiresAdmin = true } },
             { "change the role, scope or expiration date", edit, edit.CreateAlias(Key.Enter) },
             { "create a link that sets a new password", CreateKey('i', "new link", 3, CreateLink) with { RequiresAdmin = true } },
             { "remove the user", ConfigKeys.CreateDeleteKey(SettingsKinds.Users, () => Selected?.Name, 4) with { RequiresAdmin = true } },
+            { "require two-factor authentication (2FA) for a role", require with { RequiresAdmin = true } },
+            { "reset the user's two-factor authentication", reset with { RequiresAdmin = true } },
             { "", ListKeys },
         };
     }
@@ -32,6 +41,7 @@ internal sealed class UsersView : EntryListView<UsersView.Row>
         { new("USER", 10, 20, 40, 0), DrawName },
         { new("ROLE", 8, 8, 8, 1), (cell, row, _) => cell.DrawText(row.Account.Role, cell.DefaultStyle) },
         { new("SIGN-IN", 10, 10, 10, 3), (cell, row, _) => cell.DrawText(row.Account.SignIn, cell.MutedStyle) },
+        { new("2FA", 3, 3, 3, 3), (cell, row, _) => cell.DrawText(AccountEntry.FormatTwoFactor(row.Account), cell.MutedStyle) },
         { new("EXPIRES", 12, 16, 16, 4), (cell, row, state) => cell.DrawText(FormatExpiration(row, state), cell.MutedStyle) },
         { new("SCOPE", 10, 40, 400, 2), (cell, row, _) => cell.DrawText(AccountEntry.FormatScope(row.Account.Scope), cell.MutedStyle) },
     };
@@ -41,7 +51,18 @@ internal sealed class UsersView : EntryListView<UsersView.Row>
     protected override Row CreateRow(ConfigItem item) => new(item);
 
     protected override IEnumerable<(string Label, string Text)> GetDetails(Row row, AppState state) =>
-        [("Role", row.Account.Role), ("Scope", AccountEntry.FormatScope(row.Account.Scope)), ("Expires", FormatExpiration(row, state))];
+    [
+        ("Role", row.Account.Role),
+        ("Scope", AccountEntry.FormatScope(row.Account.Scope)),
+        ("Expires", FormatExpiration(row, state)),
+        ("Two-factor", DescribeTwoFactor(row.Account)),
+    ];
+
+    protected override IEnumerable<SeedRequest> GetOtherRequests(AppState state) =>
+    [
+        Poll(state, TwoFactorPolicy.Name, new ListConfig { Kind = TwoFactorPolicy.Kind }, response =>
+            _twoFactorRole = response is ConfigList settings ? TwoFactorPolicy.Read(settings) : _twoFactorRole),
+    ];
 
     private static string FormatExpiration(Row row, AppState state) => row.Account.Expires is { } expires
         ? TimeZoneInfo.ConvertTime(expires, state.Clock.Zone).ToString("yyyy-MM-dd HH:mm", CultureInfo.InvariantCulture)
@@ -49,6 +70,15 @@ internal sealed class UsersView : EntryListView<UsersView.Row>
 
     private static void CreateLink(AppState state, Row row) => UserForm.SendInvitation(
         state, new InviteUser { Name = row.Name }, error => state.Form ??= new MessageForm("Sign-in link", error));
+
+    private string DescribeTwoFactor(AccountDto user) =>
+        (user.TwoFactor, TwoFactorPolicy.Applies(_twoFactorRole ?? TwoFactorPolicy.None, user.Role)) switch
+        {
+            (null, _) => "managed by the identity provider",
+            (true, true) => "on, required for the role",
+            (false, true) => "off, must be set up at the next sign-in",
+            _ => AccountEntry.FormatTwoFactor(user),
+        };
 
     private bool Exists(string name) => Entries.Any(row => row.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
 

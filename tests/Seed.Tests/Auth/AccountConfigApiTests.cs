@@ -32,7 +32,7 @@ public sealed class AccountConfigApiTests : DataFolderTestBase
         }
 
         var admin = accounts.CreateToken(Role.Admin);
-        foreach (var kind in new[] { "sessions", "invitations", "keys", "files", "meta" })
+        foreach (var kind in new[] { "sessions", "invitations", "keys", "files", "meta", "code-attempts", "sign-in-challenges" })
         {
             Assert.Equal(404, (await SendAsync(admin, "GET", $"config/{kind}")).Status);
         }
@@ -86,6 +86,29 @@ public sealed class AccountConfigApiTests : DataFolderTestBase
         Assert.Equal(200, (await SendAsync(admin, "DELETE", "config/users/bob")).Status);
         Assert.Equal(201, (await SendAsync(admin, "PUT", "config/users/bob", "{}")).Status);
         Assert.Equal(401, (await SendAsync("phone", "GET", "me")).Status);
+    });
+
+    [Fact]
+    public Task A_second_factor_is_never_returned_and_survives_changes_to_the_user() => RunAsync(async _ =>
+    {
+        var accounts = TestAccounts.Open(Folder);
+        accounts.AddSecondFactor(accounts.AddUser("bob", Role.Viewer));
+        var admin = accounts.CreateToken(Role.Admin);
+        var responses = await RoundTripAsync(admin, "users", "bob")
+            + (await SendAsync(admin, "GET", "config/second-factors")).Body
+            + (await SendAsync(admin, "GET", "config/second-factors?format=hocon")).Body;
+        Assert.Contains(SecondFactor.RecoveryHashesKey, responses, StringComparison.Ordinal);
+        Assert.All(
+            accounts.Current.SecondFactors.Find("bob")!.RecoveryHashes.Add(TestAccounts.TotpKey),
+            secret => Assert.DoesNotContain(secret, responses, StringComparison.Ordinal));
+
+        Assert.Equal(400, (await SendAsync(admin, "PUT", "config/users/bob", """{"two-factor":"off"}""")).Status);
+        Assert.Contains("\"two-factor\":", (await SendAsync(admin, "PUT", "config/users/bob", "{}")).Body, StringComparison.Ordinal);
+        var invalid = await SendAsync(admin, "PUT", "config/settings/two-factor", """{"required-role":"owner"}""");
+        Assert.Contains("required-role must be one of none, admin, operator, viewer", invalid.Body, StringComparison.Ordinal);
+        Assert.Equal(403, (await SendAsync(accounts.CreateToken(Role.Operator), "DELETE", "config/second-factors/bob")).Status);
+        Assert.Equal(200, (await SendAsync(admin, "DELETE", "config/users/bob")).Status);
+        Assert.Empty(TestAccounts.Open(Folder).Current.SecondFactors.Values);
     });
 
     [Fact]

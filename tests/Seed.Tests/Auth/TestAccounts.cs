@@ -1,7 +1,9 @@
+using ClusterMonitor.Client.Configuration;
 using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Auth.Accounts;
 using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Storage;
+using OtpNet;
 using Scope = ClusterMonitor.Seed.Auth.Scope;
 
 namespace ClusterMonitor.Seed.Tests.Auth;
@@ -10,6 +12,9 @@ namespace ClusterMonitor.Seed.Tests.Auth;
 internal static class TestAccounts
 {
     public const string Password = "correct horse";
+
+    /// <summary>The key of the test vectors in RFC 6238.</summary>
+    public const string TotpKey = "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ";
 
     private static readonly DateTimeOffset FarFuture = new(2200, 1, 1, 0, 0, 0, TimeSpan.Zero);
     private static readonly Lazy<string> LazyPasswordHash = new(() => Passwords.Hash(Password));
@@ -23,6 +28,19 @@ internal static class TestAccounts
         accounts.Update("test", _ => [user.ToChange()]);
         return user;
     }
+
+    /// <summary>Enrolls a user with <see cref="TotpKey"/>, and returns the recovery codes.</summary>
+    public static ImmutableArray<string> AddSecondFactor(this AccountStore accounts, User user)
+    {
+        var factor = SecondFactor.Create(user, TotpKey, out var recoveryCodes);
+        accounts.Update("test", _ => [factor.ToChange(), (user with { IsEnrolled = true }).ToChange()]);
+        return recoveryCodes;
+    }
+
+    public static void RequireSecondFactor(this AccountStore accounts, Role role) => accounts.Update(
+        "test", _ => [new ConfigChange(TwoFactorPolicy.Kind, TwoFactorPolicy.Name, TwoFactorPolicy.CreateRequest(role.Name).Body)]);
+
+    public static string GetCode(string key, DateTimeOffset time) => new Totp(Base32Encoding.ToBytes(key)).ComputeTotp(time.UtcDateTime);
 
     public static Session AddSession(this AccountStore accounts, User user, string secret)
     {

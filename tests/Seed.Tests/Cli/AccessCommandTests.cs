@@ -4,6 +4,7 @@ using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Auth.Accounts;
 using ClusterMonitor.Seed.Startup;
 using ClusterMonitor.Seed.Storage;
+using ClusterMonitor.Seed.Tests.Auth;
 using ClusterMonitor.Seed.Tests.Nodes;
 using ClusterMonitor.Seed.Web;
 using ClusterMonitor.Tui.Commands;
@@ -111,6 +112,26 @@ public sealed class AccessCommandTests : UnifiedCliTestBase
         Assert.Matches(@"ann +operator .*Z +nodes web-\*", await RunSuccessfullyAsync("user", "list"));
         await RunSuccessfullyAsync("user", "remove", "ann");
         Assert.Empty(await ListAsync("user"));
+    }
+
+    [Fact]
+    public async Task Two_factor_authentication_can_be_required_and_reset_for_the_last_admin()
+    {
+        var accounts = TestAccounts.Open(Folder);
+        accounts.AddSecondFactor(accounts.AddUser("root", Role.Admin));
+        accounts.AddUser("ann", Role.Operator);
+        var (exitCode, _, _) = await RunAsync("user", "require-2fa", "owner");
+        Assert.Equal(2, exitCode);
+        var (_, _, note) = await RunAsync("user", "require-2fa", "operator");
+        Assert.Equal("ann must sign in again and set up a second factor.", note.Trim());
+        Assert.EndsWith("for operators and admins", (await RunSuccessfullyAsync("user", "require-2fa")).Trim(), StringComparison.Ordinal);
+        Assert.Matches("root +admin +password +on ", await RunSuccessfullyAsync("user", "list"));
+
+        await RunSuccessfullyAsync("user", "reset-2fa", "ROOT");
+        Assert.All(await ListAsync("user"), user => Assert.False((bool?)user["two_factor"]));
+        Assert.Contains("second-factors/root", await RunSuccessfullyAsync("audit", "list"), StringComparison.Ordinal);
+        var (_, _, error) = await RunAsync("user", "reset-2fa", "root");
+        Assert.Contains("has a second factor", error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -62,7 +62,7 @@ internal static class SampleSettings
                  "zone":"Europe/Berlin","reason":"kernels","enabled":false}
                 """),
         ],
-        "users" => [Create("ann", """{"role":"operator","password-hash":"<secret>","nodes":["web-*"]}""")],
+        "users" => [Create("ann", """{"role":"operator","password-hash":"<secret>","two-factor":"totp","nodes":["web-*"]}""")],
         "checks" => [Create("legacy", """{"http":"https://legacy.example/","enabled":false}""")],
         _ => [],
     };

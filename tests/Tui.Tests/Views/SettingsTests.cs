@@ -189,6 +189,20 @@ public sealed class SettingsTests : ViewTestBase
     }
 
     [Fact]
+    public void Two_factor_authentication_can_be_required_and_reset()
+    {
+        Open("users");
+        Type("F");
+        Set(("Required for", "operator"));
+        AssertBody("required-role = operator", Save<PutConfig>());
+
+        Type("R");
+        _state.Form!.Actions.Single(action => action.Name == "Reset").Run(_state);
+        var reset = Respond<DeleteConfig>(new ConfigResult());
+        Assert.Equal(("second-factors", "ann"), (reset.Kind, reset.Name));
+    }
+
+    [Fact]
     public void An_invitation_does_not_replace_the_role_of_an_existing_user()
     {
         Open("users");

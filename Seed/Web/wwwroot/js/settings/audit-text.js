@@ -20,7 +20,7 @@ const VERBS = new Map(Object.entries({
 }));
 
 /** For these resources, the audit entry's `target` is the user who owns the resource. */
-const OWNED_RESOURCES = ['invitation', 'password', 'session'];
+const OWNED_RESOURCES = ['invitation', 'password', 'second-factor', 'session'];
 
 /**
  * Returns, for example, "Saved route" and "critical" for the action `config.set` on `routes/critical`.
@@ -34,7 +34,7 @@ export function describeAction(action, target) {
   const entry = resource === 'config' && /^(.+?)s?\/(.*)/.exec(target);
   return !verb ? [action, target]
     : entry ? [`${verb} ${entry[1].replaceAll('-', ' ')}`, entry[2]]
-      : [`${verb} ${resource}${OWNED_RESOURCES.includes(resource) ? ' for' : ''}`, target];
+      : [`${verb} ${resource.replace('second-', 'second ')}${OWNED_RESOURCES.includes(resource) ? ' for' : ''}`, target];
 }
 
 /**

@@ -1,5 +1,5 @@
 import { ApiError, get, post } from '../lib/api.js';
-import { listEntries } from '../lib/config.js';
+import { deleteEntry, listEntries, putEntry } from '../lib/config.js';
 import { find, h } from '../lib/dom.js';
 import { confirmDelete, openEditor } from '../lib/editor.js';
 import { FieldError, readFields, renderField } from '../lib/fields.js';
@@ -15,6 +15,14 @@ import { createTable, handle, renderButton, renderMenu } from './table.js';
 /** @typedef {{ id: string, user: string, created: string, address: string, user_agent: string, current: boolean }} Session */
 /** @typedef {ConfigEntry & { sessions: Session[], isCurrent: boolean }} Row */
 /** @typedef {{ url: string, name: string, until: string }} Invitation */
+
+/** @type {[role: string, label: string][]} */
+const TWO_FACTOR_ROLES = [
+  ['none', 'Optional'], ['admin', 'Required for admins'], ['operator', 'Required for operators and admins'],
+  ['viewer', 'Required for all users'],
+];
+
+const findTwoFactorPolicy = async () => (await listEntries('settings')).find(entry => entry.name === 'two-factor');
 
 const findUser = async (/** @type {string} */ name) =>
   (await listEntries('users')).find(user => user.name.toLowerCase() === name.toLowerCase());
@@ -79,6 +87,31 @@ function editUser(row) {
   });
 }
 
+async function editTwoFactorPolicy() {
+  const entry = await findTwoFactorPolicy();
+  const hint = 'Affected users without a second factor, including you, are signed out and set one up when they sign in again. '
+    + 'Single sign-on users and API tokens are not affected.';
+  return openDialog({
+    title: 'Two-factor authentication',
+    content: [renderField({ path: 'required-role', label: 'Requirement', type: 'select', options: TWO_FACTOR_ROLES, hint }, entry?.body)],
+    submit: async form => void await putEntry('settings', 'two-factor', readFields(form), { revision: entry?.revision }),
+  });
+}
+
+/** @param {Row} row */
+async function resetTwoFactor({ name }) {
+  const factor = (await listEntries('second-factors')).find(entry => entry.name === name);
+  if (!factor) {
+    throw new Error(`${name} has no second factor.`);
+  }
+  return openDialog({
+    title: `Reset two-factor authentication for ${name}?`,
+    submitLabel: 'Reset',
+    content: [h('p', {}, `${name} will be signed out everywhere, and their authenticator app and recovery codes will stop working.`)],
+    submit: async () => void await deleteEntry('second-factors', factor),
+  });
+}
+
 /** @param {Session} session */
 function renderSession({ id, created, address, user_agent: userAgent, current }) {
   const button = h('button', { type: 'button', class: 'btn sm' }, 'End session');
@@ -107,10 +140,11 @@ function renderRow(row) {
   const method = body.issuer ? 'Single sign-on' : body['password-hash'] ? 'Password' : sessions.length ? 'Link only' : null;
   return h('tr', {},
     h('td', { class: 'wrap' }, h('b', {}, name), row.isCurrent && h('span', { class: 'quiet' }, ' (you)'),
-      h('span', { class: 'sub only-narrow' }, describeScope(body))),
+      h('span', { class: 'sub only-narrow' }, describeScope(body), body['two-factor'] && ' · Two-factor on')),
     h('td', {}, capitalize(body.role ?? 'viewer')),
     h('td', { class: 'wrap p2' }, describeScope(body)),
     h('td', { class: 'p2' }, method ?? h('span', { class: 'badge info' }, 'Invited')),
+    h('td', { class: 'p2' }, body['two-factor'] ? 'On' : h('span', { class: 'quiet' }, body.issuer ? 'At provider' : 'Off')),
     h('td', { class: 'p3' }, sessions.length ? pluralize(sessions.length, 'session') : h('span', { class: 'quiet' }, 'None')),
     h('td', { class: 'p2' }, renderExpiry(body.expires)),
     h('td', { class: 'fit' }, h('div', { class: 'actions' },
@@ -118,6 +152,7 @@ function renderRow(row) {
       renderMenu(name, [
         ['Sessions', () => showSessions(row)],
         !body.issuer && ['Create reset link', () => createResetLink(row)],
+        Boolean(body['two-factor']) && ['Reset two-factor', () => resetTwoFactor(row)],
         ['Delete', () => confirmDelete('users', 'user', row, `${name} will be signed out everywhere. This cannot be undone.`)],
       ]))));
 }
@@ -127,9 +162,12 @@ export function initTab() {
   const card = find('#users-tab');
   const updateTable = createTable(card, renderRow);
   find('header button', card).addEventListener('click', handle(inviteUser));
+  find('#two-factor-policy button').addEventListener('click', handle(editTwoFactorPolicy));
   return async () => {
-    /** @type {[ConfigEntry[], Session[]]} */
-    const [users, allSessions] = await Promise.all([listEntries('users'), get('sessions')]);
+    /** @type {[ConfigEntry[], Session[], ConfigEntry | undefined]} */
+    const [users, allSessions, policy] = await Promise.all([listEntries('users'), get('sessions'), findTwoFactorPolicy()]);
+    const [, requirement] = TWO_FACTOR_ROLES.find(([role]) => role === policy?.body['required-role']) ?? TWO_FACTOR_ROLES[0];
+    find('#two-factor-policy span').textContent = `Two-factor authentication is ${requirement.toLowerCase()}.`;
     updateTable(users.map(user => {
       const sessions = allSessions.filter(session => session.user === user.name);
       return { ...user, sessions, isCurrent: sessions.some(session => session.current) };
