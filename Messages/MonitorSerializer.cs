@@ -183,6 +183,11 @@ public sealed class MonitorSerializer : SerializerWithStringManifest
         ("d350", typeof(BoardQuery), BoardQuery.Parser),
         ("d351", typeof(BoardFrame), BoardFrame.Parser),
 
+        // Actions and labels on several nodes
+        ("d410", typeof(RolloutRequest), RolloutRequest.Parser),
+        ("d411", typeof(Rollout), Rollout.Parser),
+        ("d412", typeof(LabelNodes), LabelNodes.Parser),
+
         // Check queries and the check snapshot
         ("d60", typeof(ChecksPull), ChecksPull.Parser),
         ("d61", typeof(ChecksFrame), ChecksFrame.Parser),

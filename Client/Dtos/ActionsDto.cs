@@ -56,3 +56,32 @@ internal readonly record struct ActionResultDto(int ExitCode, string Text);
 /// <param name="Follow">For logs, whether to keep streaming new lines.</param>
 internal sealed record RunActionRequest(
     string? Ticket, string? Verb, string? Target, string? Why, string? Alert, string? Filter, int? Lines, bool? Follow);
+
+/// <param name="State">"planned", "running", "succeeded", "failed" or "stopped".</param>
+/// <param name="Parallel">The number of nodes per batch.</param>
+/// <param name="Actions">For a plan without a verb, the actions that any of the nodes allows.</param>
+internal sealed record RolloutDto(
+    string Id, string State, string Summary, int Parallel, IEnumerable<RolloutNodeDto> Nodes, IEnumerable<AllowedActionDto> Actions)
+{
+    public static RolloutDto From(Rollout rollout) => new(
+        rollout.Id.ToString(CultureInfo.InvariantCulture),
+        rollout.State,
+        rollout.Summary,
+        rollout.BatchSize,
+        rollout.Nodes.Select(node => new RolloutNodeDto(node.Name, node.State, node.Text, node.Lines)),
+        rollout.Actions.Select(action => new AllowedActionDto(action.Verb, action.Target, action.State)));
+}
+
+/// <param name="State">"ready", "blocked", "running", "verifying", "succeeded", "failed" or "skipped".</param>
+/// <param name="Lines">The last lines of output of a failed action.</param>
+internal sealed record RolloutNodeDto(string Name, string State, string Text, IEnumerable<string> Lines);
+
+/// <param name="Nodes">Name patterns and LABEL=PATTERN terms.</param>
+internal sealed record PlanRolloutRequest(string[]? Nodes, string? Verb, string? Target);
+
+/// <param name="Wait">How long a node may take to come back after the action.</param>
+internal sealed record StartRolloutRequest(int? Parallel, string? Wait, bool? SkipBlocked, string? Why);
+
+/// <param name="Nodes">Name patterns and LABEL=PATTERN terms.</param>
+/// <param name="Unset">The keys of the labels to remove.</param>
+internal sealed record LabelNodesRequest(string[]? Nodes, Dictionary<string, string>? Labels, string[]? Unset);

@@ -4,11 +4,12 @@ using ClusterMonitor.Client.Fleet;
 
 namespace ClusterMonitor.Client.Dtos;
 
-internal readonly struct FleetDto(FleetState fleet)
+internal readonly struct FleetDto(FleetState fleet, NodeFilter? filter = null)
 {
     public DateTimeOffset? Time => Json.ToTimestamp(fleet.TimeMs);
     public SeedDto Seed => new(fleet.Seed);
-    public IEnumerable<NodeDto> Nodes => fleet.Rows.OrderBy(r => r.Name, NaturalOrder.Comparer).Select(r => new NodeDto(r));
+    public IEnumerable<NodeDto> Nodes =>
+        fleet.Rows.Where((filter ?? NodeFilter.None).Matches).OrderBy(r => r.Name, NaturalOrder.Comparer).Select(r => new NodeDto(r));
 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IEnumerable<MemberDto>? Members => fleet.Members.Count > 0 ? fleet.Members.Select(m => new MemberDto(m)) : null;

@@ -95,6 +95,7 @@ internal static class Json
 [JsonSerializable(typeof(IEnumerable<ReceiverStatusDto>))]
 [JsonSerializable(typeof(CommandResultDto))]
 [JsonSerializable(typeof(IEnumerable<SeedStatusDto>))]
+[JsonSerializable(typeof(IEnumerable<OnCallShiftDto>))]
 [JsonSerializable(typeof(ErrorDto))]
 [JsonSerializable(typeof(IEnumerable<ConfigKindDto>))]
 [JsonSerializable(typeof(ImportedEntryDto))]
@@ -118,6 +119,10 @@ internal static class Json
 [JsonSerializable(typeof(LogResultsDto))]
 [JsonSerializable(typeof(OutputDto))]
 [JsonSerializable(typeof(RunActionRequest))]
+[JsonSerializable(typeof(RolloutDto))]
+[JsonSerializable(typeof(PlanRolloutRequest))]
+[JsonSerializable(typeof(StartRolloutRequest))]
+[JsonSerializable(typeof(LabelNodesRequest))]
 [JsonSerializable(typeof(TextRequest))]
 [JsonSerializable(typeof(IncidentRequest))]
 internal sealed partial class ReportJsonContext : JsonSerializerContext;

@@ -44,6 +44,7 @@ internal readonly struct NotificationWarningDto(NotificationWarning warning)
         NotificationWarningKind.NoRoute => "no-route",
         NotificationWarningKind.Silenced => "silenced",
         NotificationWarningKind.EscalationIgnored => "escalation-ignored",
+        NotificationWarningKind.OnCallGap => "on-call-gap",
         _ => "other",
     };
 

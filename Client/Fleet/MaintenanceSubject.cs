@@ -14,13 +14,14 @@ internal sealed record MaintenanceSubject(string Name, IReadOnlyDictionary<strin
 
     /// <param name="terms">Name patterns and <c>LABEL=PATTERN</c> terms.</param>
     /// <returns>The matches, and a message for the first term that matches nothing, if any.</returns>
-    public static (List<MaintenanceSubject> Matches, string? Problem) Select(List<MaintenanceSubject> subjects, string[] terms)
+    public static (List<MaintenanceSubject> Matches, string? Problem) Select(
+        List<MaintenanceSubject> subjects, string[] terms, string noun = "node or check")
     {
         var matches = Match(terms);
         var unmatched = terms.FirstOrDefault(term => Match([term]).Count == 0) ?? (matches.Count == 0 ? string.Join(',', terms) : null);
         return (matches, unmatched is null
             ? null
-            : $"no node or check matches \"{unmatched}\"{SpellingSuggester.FormatHint(unmatched, subjects.Select(s => s.Name))}");
+            : $"no {noun} matches \"{unmatched}\"{SpellingSuggester.FormatHint(unmatched, subjects.Select(s => s.Name))}");
 
         List<MaintenanceSubject> Match(string[] selected)
         {

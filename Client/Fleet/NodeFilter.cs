@@ -5,10 +5,12 @@ namespace ClusterMonitor.Client.Fleet;
 /// <summary>
 /// Filters nodes by space-separated terms, all of which must match. <c>web</c> matches part of the name, address or OS. <c>rack=a7</c>
 /// matches a label, with an optional trailing <c>*</c>. <c>state:down</c> matches a state. <c>cpu&gt;80</c> or <c>rx&gt;10MB</c> compares a
-/// summary metric. A leading <c>!</c> negates a term. Double quotes enclose text with spaces.
+/// summary metric. <c>version:1.2</c> matches the agent's version. A leading <c>!</c> negates a term. Double quotes enclose spaces.
 /// </summary>
 internal sealed class NodeFilter
 {
+    private const string VersionPrefix = "version:";
+
     private readonly FilterTerms<FleetRow> _terms;
 
     private NodeFilter(string text)
@@ -19,7 +21,7 @@ internal sealed class NodeFilter
             static (row, prefix) => row.State.Word().StartsWith(prefix, StringComparison.OrdinalIgnoreCase),
             static (row, key) => row.Identity.Labels.TryGetValue(key, out var value) ? value : null,
             static (row, term) => Contains(row.Name, term) || Contains(row.Identity.Address, term) || Contains(row.Identity.Os, term),
-            TryParseComparison);
+            static term => TryParseVersion(term) ?? TryParseComparison(term));
     }
 
     public static NodeFilter None { get; } = new("");
@@ -29,6 +31,13 @@ internal sealed class NodeFilter
     public static NodeFilter Parse(string text) => new(text);
 
     public bool Matches(FleetRow row) => _terms.Matches(row);
+
+    /// <summary>Matches whole components, so that 1.2 matches 1.2.3 but not 1.20.0.</summary>
+    private static Func<FleetRow, bool>? TryParseVersion(string term) =>
+        term.StartsWith(VersionPrefix, StringComparison.OrdinalIgnoreCase) && term[VersionPrefix.Length..].TrimEnd('*', '.') is var prefix
+            ? row => row.Identity.AgentVersion is var version && version.StartsWith(prefix, StringComparison.OrdinalIgnoreCase)
+                && (prefix.Length == 0 || version.Length == prefix.Length || !char.IsAsciiDigit(version[prefix.Length]))
+            : null;
 
     private static Func<FleetRow, bool>? TryParseComparison(string term)
     {

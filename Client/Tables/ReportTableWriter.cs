@@ -8,15 +8,21 @@ namespace ClusterMonitor.Client.Tables;
 /// <summary>Writes human-readable reports, as tables on a terminal and as plain columns when the output is redirected.</summary>
 internal static class ReportTableWriter
 {
-    public static void WriteStatus(ProgramContext context, FleetState fleet, Clock clock)
+    public static void WriteStatus(ProgramContext context, FleetState fleet, Clock clock, NodeFilter? filter = null)
     {
         var columns = SummaryColumn.All.Where(c => c.ListRank is not null).ToList();
-        string[] headers = ["NODE", "STATE", "SINCE", .. columns.Select(c => c.Heading), "24h", "MEMBER", "REASON"];
+        string[] headers = ["NODE", "STATE", "SINCE", .. columns.Select(c => c.Heading), "24h", "MEMBER", "VERSION", "REASON"];
         var members = fleet.Members.ToDictionary(m => m.Address, StringComparer.Ordinal);
         var rows = new List<string[]>();
         var buffer = new char[Quantity.BufferSize];
         foreach (var row in fleet.GetRowsByUrgency())
         {
+            var memberText = members.Remove(row.Identity.Address, out var member) ? FormatMember(member) : "";
+            if (filter?.Matches(row) == false)
+            {
+                continue;
+            }
+
             rows.Add(
             [
                 row.Name,
@@ -24,7 +30,8 @@ internal static class ReportTableWriter
                 clock.FormatShortTime(row.Status.SinceMs, buffer).ToString(),
                 .. columns.Select(c => Quantity.Summary(row.GetValue(c), c.Unit, buffer).ToString()),
                 Quantity.Availability(row.Status.Availability24H, buffer).ToString(),
-                members.Remove(row.Identity.Address, out var member) ? FormatMember(member) : "",
+                memberText,
+                row.Identity.AgentVersion,
                 row.IsInMaintenance
                     ? ReasonFormatter.FormatMaintenance(row.Status, clock)
                     : ReasonFormatter.FormatCurrent(row.Status.Reason),

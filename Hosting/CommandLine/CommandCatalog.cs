@@ -44,6 +44,7 @@ internal static class CommandCatalog
         new(Alerting, "rule", "Manage alert rules"),
         new(Alerting, "receiver", "Manage notification receivers"),
         new(Alerting, "route", "Route alerts to receivers"),
+        new(Alerting, "on-call", "Show who is notified now and during the next two weeks"),
         new(Alerting, "maintenance", "Suppress alerts during planned work"),
         new(Alerting, "status-page", "Manage public status pages"),
         new(Alerting, "incident", "Post incidents on a status page"),

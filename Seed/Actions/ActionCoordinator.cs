@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ClusterMonitor.Seed.Audit;
 using ClusterMonitor.Seed.Fleet;
 using ClusterMonitor.Seed.Nodes;
 
@@ -59,6 +60,9 @@ internal sealed class ActionCoordinator : ReceiveActor
         var logs = new LogSearchCoordinator(dependencies.Nodes, dependencies.Fleet, dependencies.Clock);
         ReceiveRequest<LogSearch>(logs.SearchAsync);
         ReceiveRequest<LogPoll>(logs.PollAsync);
+        var rollouts = new RolloutCoordinator(
+            NodeSelection.CreateReader(dependencies.Fleet), CreateRolloutDependencies(Self, Context.System), _stoppingCts.Token);
+        ReceiveRequest<RolloutRequest>(rollouts.HandleAsync);
         ReceiveRequest<ActionsQuery>(ListAsync);
         ReceiveRequest<DoAction>(BeginAsync);
         ReceiveRequest<ActionNext>(GetNextOutputAsync);
@@ -71,6 +75,12 @@ internal sealed class ActionCoordinator : ReceiveActor
     protected override void PostStop() => _stoppingCts.Cancel();
 
     private static QueryRefused CreateRejection(string reason) => new() { Text = reason };
+
+    private RolloutDependencies CreateRolloutDependencies(IActorRef self, ActorSystem system) => new(
+        request => self.Ask<object>(request, 4 * RequestTimeout),
+        async id => await _dependencies.Fleet.Ask<IMessage>(new FleetNodeQuery(id), RequestTimeout).ConfigureAwait(false) as FleetNode,
+        (user, auditEvent) => system.EventStream.Publish(new BackgroundAuditEvent(user, auditEvent)),
+        _dependencies.Clock);
 
     private void ReceiveRequest<T>(Func<T, Task<IMessage>> handler) => Receive<T>(request => handler(request).PipeTo(
         Sender, Self, failure: e => CreateRejection($"failed to process the request: {e.Message}")));

@@ -27,6 +27,9 @@ internal sealed record AlertDependencies(
     /// <summary>Returns one description for each seed that has a problem with its config files, if there are several seeds.</summary>
     public required Func<IReadOnlyList<string>> GetConfigProblems { get; init; }
 
+    /// <summary>Describes the scheduled backups that have failed or are overdue on any seed.</summary>
+    public Func<IReadOnlyList<string>> GetBackupProblems { get; init; } = () => [];
+
     /// <summary>The actor that generates scheduled reports.</summary>
     public required ICanTell Reports { get; init; }
 

@@ -156,7 +156,7 @@ internal sealed class AlertEngine
     {
         problems ??= new ConfigProblemReport([], [], []);
         Evaluator.EvaluateSeedSample(
-            SeedMetrics.CreateSeedSample(now.WallMs, diskUsed, _maxEvaluationLagMs, isDatabaseUp, problems.Seeds.Count),
+            SeedMetrics.CreateSeedSample(now.WallMs, diskUsed, _maxEvaluationLagMs, isDatabaseUp, problems),
             problems,
             State.OpenAlerts.Values,
             now);

@@ -17,15 +17,16 @@ internal sealed class AlertTable(ulong seedIncarnation)
     private Dictionary<string, (AlertInfo Alert, long Version)> _rows = new(StringComparer.Ordinal);
     private AlertsFrame _summary = new() { Counts = new AlertCounts() };
     private long _minDeltaVersion;
+    private OnCallCalendar? _calendar;
 
     /// <summary>The version of the most recent change. Starts at 1 because clients send 0 when they have no frame.</summary>
     public long Version { get; private set; } = 1;
 
-    /// <summary>Gets or sets the notification warnings for the next update.</summary>
-    public IReadOnlyList<NotificationWarning> Warnings { get; set; } = [];
-
     /// <summary>Gets all open alerts as of the most recent change. Unlike the rows, they are not truncated.</summary>
     public OpenAlerts OpenAlerts { get; private set; } = new(null, []);
+
+    /// <summary>Returns whether time alone may have changed the warnings.</summary>
+    public bool IsOutdated(long nowMs) => _calendar is { Rules.HasSchedules: true } && !_calendar.IsValidAt(nowMs);
 
     /// <summary>Returns the row key: the alert ID, or the rule, node and instance for a pending alert that has no ID yet.</summary>
     public static string GetRowKey(AlertInfo alert) => alert.Id.Length > 0 ? alert.Id : AlertsState.GetKey(alert).ToString();
@@ -36,7 +37,12 @@ internal sealed class AlertTable(ulong seedIncarnation)
         var view = new AlertView(suppressions, ScopeMatcher.All);
         var open = view.OpenAlerts.ToList();
         var (alerts, counts) = SelectRows(view, open, nowMs);
-        List<NotificationWarning> warnings = [.. NotificationWarnings.Find(view.Silences, nowMs), .. Warnings];
+        if (!ReferenceEquals(_calendar?.Rules, suppressions.Rules) || !_calendar.IsValidAt(nowMs))
+        {
+            _calendar = new OnCallCalendar(suppressions.Rules, nowMs);
+        }
+
+        List<NotificationWarning> warnings = [.. NotificationWarnings.Find(view.Silences, nowMs), .. _calendar.Warnings];
         var summary = new AlertsFrame
         {
             RulesProblem = rulesError,

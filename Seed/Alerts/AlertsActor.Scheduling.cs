@@ -23,12 +23,12 @@ internal sealed partial class AlertsActor
 
     private void RecordSeedMetrics()
     {
-        var seedProblems = _dependencies.GetConfigProblems();
-        var problems = new ConfigProblemReport(seedProblems, _dependencies.RulesFile.Problems, _checkConfigProblems);
+        var problems = new ConfigProblemReport(_dependencies.GetConfigProblems(), _dependencies.RulesFile.Problems, _checkConfigProblems);
+        problems = problems with { Backups = _dependencies.GetBackupProblems() };
         _engine.RecordSeedMetrics(_dependencies.GetDiskUsage(), Now, isDatabaseUp: !_dependencies.Journal.IsFailing, problems);
 
         // The problems with rules and checks have their own dashboard warnings.
-        if (string.Join("; ", seedProblems) is var warning && warning != _configWarning)
+        if (string.Join("; ", problems.Seeds) is var warning && warning != _configWarning)
         {
             _configWarning = warning;
             _dependencies.Fleet.Tell(new WarningRaised("seed-config", warning), Self);

@@ -226,22 +226,23 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
     private void ReloadRules()
     {
         _dependencies.Fleet.Tell(_table.OpenAlerts, Self); // Lets the fleet actor recover from a restart.
-        if (_rulesReloader.TryReload(ApplyRules))
+        var hasReloaded = _rulesReloader.TryReload(ApplyRules);
+        if (hasReloaded)
         {
             _dependencies.Fleet.Tell(new WarningRaised(SeedPaths.Alerts + "-rules", _rulesReloader.Warning), Self);
             _engine.MarkChanged();
             _throttledUntilMs = 0; // Bypass the throttle, because a user is waiting for the change.
-            if (IsFollower)
-            {
-                RefreshView();
-            }
+        }
+
+        if (IsFollower && (hasReloaded || _table.IsOutdated(Now.WallMs)))
+        {
+            RefreshView();
         }
     }
 
     private void ApplyRules(RuleSet rules)
     {
         _engine.Evaluator.SetRules(rules, Now);
-        _table.Warnings = NotificationWarnings.Find(rules);
         _dependencies.Reports.Tell(new QuotasUpdated(rules.Quotas), Self);
         UpdateDeadMansSwitch();
         _dependencies.Nodes.Tell(new ProcessWatchListChanged(rules.GetWatchList), Self);
@@ -281,7 +282,7 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
         Receive<RuleStatusQuery>(query =>
         {
             ApplyStoredChanges(); // The caller may have added a rule since the last tick.
-            Sender.Tell(RuleStatusReader.Read(query, _engine.Evaluator));
+            Sender.Tell(RuleStatusReader.Read(query, _engine.Evaluator, Now.WallMs));
         });
         Receive<NotificationHealthQuery>(_ => Sender.Tell(new NotificationHealthResponse(_engine.NotificationBlockedReason)));
         Receive<NotificationCompleted>(completed =>

@@ -5,8 +5,13 @@ namespace ClusterMonitor.Seed.Alerts;
 
 internal static class RuleStatusReader
 {
-    public static IMessage Read(RuleStatusQuery query, RuleEvaluator evaluator)
+    public static IMessage Read(RuleStatusQuery query, RuleEvaluator evaluator, long nowMs)
     {
+        if (query.OnCall)
+        {
+            return new RuleStatusList { OnCall = { new OnCallCalendar(evaluator.Rules, nowMs).Shifts } };
+        }
+
         var coverage = new RuleCoverage(evaluator.Nodes, evaluator.QueryRules);
         if (query.Drafts.Count == 0)
         {

@@ -38,6 +38,18 @@ internal static class CommandDescriptions
             Node = request.Node,
         };
 
+    public static AuditEvent? Describe(RolloutRequest request) => request.Operation switch
+    {
+        RolloutOperation.Start => new("rollout.start", "", request.Why),
+        RolloutOperation.Stop => new("rollout.stop", "", request.Why),
+        _ => null,
+    };
+
+    public static AuditEvent Describe(LabelNodes request) => new(
+        "node.label",
+        string.Join(',', request.Nodes),
+        string.Join(", ", request.Labels.Select(l => $"{l.Key}={l.Value}").Concat(request.Unset.Select(key => $"unset {key}"))));
+
     public static AuditEvent Describe(LogSearch request) => new(
         SearchTextRedactor.Action,
         request.Sources.Count > 0 ? string.Join(',', request.Sources) : "all logs",

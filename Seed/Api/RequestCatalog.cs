@@ -60,6 +60,7 @@ internal static class RequestCatalog
         Query<ActionNext>(RunActions, RequestTarget.Actions, NodeScopeRules.ApplyAsync),
         Query<ActionStop>(RunActions, RequestTarget.Actions, NodeScopeRules.ApplyAsync),
         Command<DoAction>(RunActions, RequestTarget.Actions, CommandDescriptions.Describe, NodeScopeRules.ApplyAsync),
+        Command<RolloutRequest>(RunActions, RequestTarget.Actions, CommandDescriptions.Describe, NodeScopeRules.ApplyAsync),
         Command<LogSearch>(RunActions, RequestTarget.Actions, CommandDescriptions.Describe, NodeScopeRules.ApplyAsync),
         Query<LogPoll>(RunActions, RequestTarget.Actions, NodeScopeRules.ApplyAsync),
 
@@ -75,6 +76,7 @@ internal static class RequestCatalog
         Query<ListReceiverTypes>(Read, RequestTarget.Local),
         Command<MakeToken>(ManageNodes, RequestTarget.Local, CommandDescriptions.Describe),
         Command<ForgetNode>(ManageNodes, RequestTarget.Local, r => new("node.remove", r.Node) { Node = r.Node }),
+        Command<LabelNodes>(Administer, RequestTarget.Local, CommandDescriptions.Describe),
         Query<ListJoinTokens>(ManageNodes, RequestTarget.Local),
         Command<RevokeJoinToken>(ManageNodes, RequestTarget.Local, r => new("join-token.revoke", r.Id)),
         Query<ListCertificates>(ManageNodes, RequestTarget.Local),

@@ -21,6 +21,12 @@ internal static class RequestLimits
             Target = FreeTextTruncator.Truncate(r.Target),
             Alert = FreeTextTruncator.Truncate(r.Alert),
         },
+        RolloutRequest r => new RolloutRequest(r)
+        {
+            Who = FreeTextTruncator.Truncate(r.Who),
+            Why = FreeTextTruncator.Truncate(r.Why),
+            Target = FreeTextTruncator.Truncate(r.Target),
+        },
         _ => request,
     };
 

@@ -47,6 +47,8 @@ internal sealed class RequestPipeline : ReceiveActor
         _dependencies = dependencies;
         Receive<CallerRequest>(envelope => Handle(envelope.Caller, envelope.Request));
         Receive<RequestDenied>(RecordDenial);
+        Receive<BackgroundAuditEvent>(
+            e => dependencies.AuditLog.Append(e.Event.ToEntry(e.User, AuditLog.SystemName, dependencies.Time.GetUtcNow())));
         Receive<DisassociatedEvent>(e =>
         {
             if (_queryOwners.Remove(e.RemoteAddress))
@@ -75,6 +77,7 @@ internal sealed class RequestPipeline : ReceiveActor
     protected override void PreStart()
     {
         Context.System.EventStream.Subscribe(Self, typeof(RequestDenied));
+        Context.System.EventStream.Subscribe(Self, typeof(BackgroundAuditEvent));
         Context.System.EventStream.Subscribe(Self, typeof(DisassociatedEvent));
     }
 

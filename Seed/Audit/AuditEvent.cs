@@ -46,3 +46,6 @@ internal sealed record AuditEvent(string Action, string Target, string Detail = 
     private static string Sanitize(string text) =>
         Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(FreeTextTruncator.Truncate(text).Replace('\0', '\uFFFD')));
 }
+
+/// <summary>Published for work that continues after the request of a user has been answered.</summary>
+internal sealed record BackgroundAuditEvent(string User, AuditEvent Event);

@@ -1,4 +1,3 @@
-using ClusterMonitor.Seed.Nodes;
 using ClusterMonitor.Seed.PromQL;
 
 namespace ClusterMonitor.Seed.Boards;

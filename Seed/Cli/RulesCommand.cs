@@ -57,12 +57,14 @@ internal static class RulesCommand
         }
 
         // Alerts without a route have been listed above in more detail.
-        foreach (var warning in NotificationWarnings.Find(rules).Where(warning => warning.Kind != NotificationWarningKind.NoRoute))
+        var calendar = new OnCallCalendar(rules, run.Context.Time.GetUtcNow().ToUnixTimeMilliseconds());
+        foreach (var warning in calendar.Warnings.Where(warning => warning.Kind != NotificationWarningKind.NoRoute))
         {
             var remedy = warning.Kind switch
             {
                 NotificationWarningKind.NoReceivers => "add receivers { NAME { type = … } } (see docs/notifications.md)",
                 NotificationWarningKind.EscalationIgnored => "add a receiver to the route, or remove \"escalate\"",
+                NotificationWarningKind.OnCallGap => "extend a schedule, or add a catch-all route",
                 _ => "remove \"enabled = false\" from a receiver",
             };
             run.Context.WriteError($"{warning.Text}; {remedy}");

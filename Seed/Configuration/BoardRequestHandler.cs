@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Boards;
 using ClusterMonitor.Seed.Boards.Explorer;
-using ClusterMonitor.Seed.Nodes;
 using ClusterMonitor.Seed.PromQL;
 
 namespace ClusterMonitor.Seed.Configuration;

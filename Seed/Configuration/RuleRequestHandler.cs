@@ -24,9 +24,14 @@ internal sealed class RuleRequestHandler(ICanTell router)
         return new ConfigItem(item) { DefaultBody = ConfigJson.Serialize(InheritedValues.WithField(defaults, Key, window)) };
     }
 
-    /// <summary>Adds the status of each rule. The list is returned without it if the alerts actor is unavailable.</summary>
+    /// <summary>Adds the status of each rule, or the on-call shifts. They are omitted if the alerts actor is unavailable.</summary>
     public async Task<IMessage> AddStatusAsync(ListConfig request, ConfigList list)
     {
+        if (request is { Kind: RulesDocument.RoutesKey, DisabledOnly: false })
+        {
+            list.OnCall.Add((await AskAsync(new RuleStatusQuery { OnCall = true }).ConfigureAwait(false) as RuleStatusList)?.OnCall ?? []);
+        }
+
         if (request is not { Kind: RulesDocument.RulesKey, DisabledOnly: false })
         {
             return list;

@@ -137,6 +137,18 @@ internal sealed record RecurringTimeWindow(CalendarDays Days, TimeOnly From, Tim
         return null;
     }
 
+    /// <summary>Returns the windows that can overlap a period.</summary>
+    public IEnumerable<(long FromMs, long ToMs)> GetWindows(long fromMs, long toMs)
+    {
+        for (var day = GetLocalDate(fromMs).AddDays(-1 - (Length?.Days ?? 0)); day <= GetLocalDate(toMs); day = day.AddDays(1))
+        {
+            if (Days.Matches(day))
+            {
+                yield return GetWindowForDay(day);
+            }
+        }
+    }
+
     /// <summary>Extends a window by all windows that touch or overlap it, up to a year in each direction.</summary>
     public (long FromMs, long ToMs) Merge((long FromMs, long ToMs) window)
     {

@@ -5,7 +5,6 @@ using ClusterMonitor.Seed.Configuration;
 using ClusterMonitor.Seed.Configuration.Import;
 using ClusterMonitor.Seed.Configuration.Kinds;
 using ClusterMonitor.Seed.Configuration.Store;
-using ClusterMonitor.Seed.Nodes;
 using ClusterMonitor.Seed.Notifications;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -1,5 +1,5 @@
-using ClusterMonitor.Seed.Auth.Accounts;
 using ClusterMonitor.Seed.Audit;
+using ClusterMonitor.Seed.Auth.Accounts;
 using ClusterMonitor.Seed.Certificates;
 using ClusterMonitor.Seed.Configuration;
 using ClusterMonitor.Seed.Configuration.Shared;
@@ -7,6 +7,7 @@ using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Metrics.Archive;
 using ClusterMonitor.Seed.Metrics.Query;
 using ClusterMonitor.Seed.Storage;
+using ClusterMonitor.Seed.Storage.Backup;
 using ClusterMonitor.Seed.Web;
 using ClusterMonitor.Seed.Web.StatusPage;
 using Microsoft.Extensions.DependencyInjection;
@@ -32,6 +33,16 @@ internal static class HostServiceCollectionExtensions
             return new SqlHistoryStore(database, text => logger.LogWarning("{Text}", text));
         })
         .AddSingleton<INodeJournal>(provider => provider.GetRequiredService<SqlHistoryStore>());
+
+    public static IServiceCollection AddBackups(this IServiceCollection services, SeedOptions options) => services
+        .AddSingleton<IHostedService>(provider =>
+        {
+            var store = provider.GetRequiredService<ConfigStore>();
+            return new BackupService(options.Backups, GetSources, options.Name, store, options.Time, provider.GetLogger<BackupService>());
+
+            List<BackupSource> GetSources() => BackupService.CreateSources(
+                options.Name, options.Folder, provider.GetRequiredService<SqlHistoryStore>().Database, store.IsShared);
+        });
 
     public static IServiceCollection AddConfigStore(this IServiceCollection services, SeedOptions options) => services
         .AddSingleton(_ => ControlDatabase.FromSettings(options.Settings, options.Folder))

@@ -85,6 +85,10 @@ internal static class MonitoringServiceCollectionExtensions
                 Journal = provider.GetRequiredService<JournalHealth>(),
                 GetConfigProblems = () => !options.HasPeers ? [] : ConfigProblems.GetAll(
                     provider.GetRequiredService<IConfigSource>().Current, options.Time.GetUtcNow().ToUnixTimeMilliseconds()),
+                GetBackupProblems = () => BackupStatus.GetProblems(
+                    provider.GetRequiredService<IConfigSource>().Current,
+                    name => name == options.Name || options.Seeds.Current.Seeds.Any(seed => seed.Name == name),
+                    options.Time.GetUtcNow().ToUnixTimeMilliseconds()),
                 Checks = context.SelectActor(SeedPaths.Checks),
                 Reports = context.SelectActor(SeedPaths.Reports),
                 Actions = context.SelectActor(SeedPaths.Router),

@@ -30,6 +30,9 @@ internal static class RequestServiceCollectionExtensions
             provider.GetRequiredService<ActorSystem>().SelectTopLevelActor(SeedPaths.Router),
             new EnrollmentStore(options.Folder, options.Time),
             options.Time).HandleAsync(request))
+        .AddRequestHandler<LabelNodes>((provider, request, caller) => new LabelNodesHandler(
+            provider.GetRequiredService<ConfigService>(),
+            provider.GetRequiredService<ActorSystem>().SelectTopLevelActor(SeedPaths.Router)).HandleAsync(request, caller))
         .AddRequestHandler<SeedListQuery>((provider, query, _) =>
             provider.GetRequiredService<ActorSystem>().SelectTopLevelActor(SeedPaths.Peers).Ask<IMessage>(query, SeedListTimeout))
         .AddRequestHandler<MakeToken>((provider, request, caller) =>

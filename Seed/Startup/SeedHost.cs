@@ -80,7 +80,8 @@ internal sealed class SeedHost : IAsyncDisposable
             .AddAccounts(options)
             .AddFirstAdminLink(options)
             .AddStatusPage(options)
-            .AddWebServer(options);
+            .AddWebServer(options)
+            .AddBackups(options);
 
         var host = builder.Build();
         try

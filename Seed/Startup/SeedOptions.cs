@@ -6,6 +6,7 @@ using ClusterMonitor.Seed.Metrics.Archive;
 using ClusterMonitor.Seed.Notifications;
 using ClusterMonitor.Seed.Outputs;
 using ClusterMonitor.Seed.Storage;
+using ClusterMonitor.Seed.Storage.Backup;
 using ClusterMonitor.Seed.Web;
 using ClusterMonitor.Seed.Web.StatusPage;
 
@@ -23,6 +24,9 @@ internal sealed record SeedOptions(MonitorSettings Settings, DataFolder Folder, 
 
     /// <summary>The settings of the web server, or null if it is disabled.</summary>
     public required WebSettings? Web { get; init; }
+
+    /// <summary>Gets the schedule of backups, or null if there is none.</summary>
+    public BackupSchedule? Backups { get; init; }
 
     public string RulesFile => Settings.GetOptionalString("monitor.seed.alerts.file") ?? Folder.RulesFile;
 
@@ -50,6 +54,7 @@ internal sealed record SeedOptions(MonitorSettings Settings, DataFolder Folder, 
             GetDiskUsage = DataDiskUsage.CreateUsageProvider(folder),
             Seeds = new SeedRosterStore(SeedRosterStore.Read(folder.SeedListFile)),
             Web = WebSettings.From(settings),
+            Backups = BackupSchedule.From(settings, folder),
         };
     }
 

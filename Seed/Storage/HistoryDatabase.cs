@@ -61,6 +61,8 @@ internal sealed class HistoryDatabase
     /// <summary>The path of the SQLite file, or null for PostgreSQL.</summary>
     public string? FilePath { get; }
 
+    public string? PostgresConnectionString { get; private init; }
+
     public bool IsSqlite => FilePath is not null;
 
     /// <summary>The statement that starts a read-only transaction with snapshot isolation.</summary>
@@ -87,7 +89,7 @@ internal sealed class HistoryDatabase
     }
 
     public static HistoryDatabase CreatePostgres(string connectionString) =>
-        new(filePath: null, () => new NpgsqlConnection(connectionString));
+        new(filePath: null, () => new NpgsqlConnection(connectionString)) { PostgresConnectionString = connectionString };
 
     /// <summary>
     /// Verifies that the database is empty or belongs to this application, and initializes the SQLite file with

@@ -7,8 +7,8 @@ internal static class ActionCommand
 {
     public static void AddTo(ProgramCommand parent)
     {
-        var command = parent.AddCommand("action", "Run an allowed action on a node, or list the allowed actions");
-        var node = new Argument<string>("NODE") { Description = "Node name" };
+        var command = parent.AddCommand("action", "Run an allowed action on one or more nodes, or list the allowed actions");
+        var node = new Argument<string>("NODE") { Description = RolloutRunner.NodesDescription };
         var action = new Argument<string?>("ACTION")
         {
             Description = "restart, start, stop or log (unit or container), run (predefined command), or kill (process)",
@@ -27,7 +27,8 @@ internal static class ActionCommand
             "--lines", "-n")
         { HelpName = "COUNT", Description = "Number of recent log lines to show [default: 200]" };
         var grep = new Option<string>("--grep") { HelpName = "TEXT", Description = "Show only lines that contain TEXT (log only)" };
-        command.Add(node, action, target, skipConfirmation, reason, alert, follow, lines, grep);
+        var rollout = new RolloutRunner();
+        command.Add([node, action, target, skipConfirmation, reason, alert, follow, lines, grep, .. rollout.Options]);
         command.SetHandler(async run =>
         {
             var actionRequest = new DoAction
@@ -43,6 +44,11 @@ internal static class ActionCommand
                 Filter = run.Arguments.GetValue(grep) ?? "",
             };
             await using var link = SeedLink.OpenAsOperator(run);
+            if (rollout.AppliesTo(run, actionRequest.Node))
+            {
+                return await rollout.RunAsync(run, link, actionRequest, run.Arguments.GetValue(skipConfirmation)).ConfigureAwait(false);
+            }
+
             if (actionRequest.Verb.Length == 0)
             {
                 await ListAllowedActionsAsync(run, link, actionRequest).ConfigureAwait(false);
@@ -66,6 +72,21 @@ internal static class ActionCommand
                 ? await RunSessionAsync(run, link, new ActionSession(actionRequest, run.Context.Time)).ConfigureAwait(false)
                 : ExitCodes.Failure;
         });
+    }
+
+    public static bool Confirm(ProgramContext context, string question)
+    {
+        EnsureCanConfirm(context);
+        context.Error.Write(ControlCharEscaper.Escape($"{question}? [y/N] "));
+        return context.ReadLine(false)?.Trim().ToLowerInvariant() is "y" or "yes";
+    }
+
+    private static void EnsureCanConfirm(ProgramContext context)
+    {
+        if (!context.Terminals.IsInputTerminal)
+        {
+            throw new UsageError("cannot prompt for confirmation because standard input is not a terminal; use --yes");
+        }
     }
 
     private static async Task ListAllowedActionsAsync(CommandInvocation run, SeedLink link, DoAction actionRequest)
@@ -99,18 +120,13 @@ internal static class ActionCommand
 
     private static async Task<bool> ConfirmAsync(CommandInvocation run, SeedLink link, DoAction actionRequest)
     {
-        if (!run.Context.Terminals.IsInputTerminal)
-        {
-            throw new UsageError("cannot prompt for confirmation because standard input is not a terminal; use --yes");
-        }
-
+        EnsureCanConfirm(run.Context);
         var state = actionRequest.Verb == ActionVerbs.KillWireValue
             ? (await FindProcessAsync(link, actionRequest).ConfigureAwait(false)).Name
             : (await GetAllowedActionsAsync(link, actionRequest).ConfigureAwait(false))
                 .Actions.FirstOrDefault(a => ActionSession.Matches(actionRequest, a))?.State ?? "not allowed";
         var name = ActionVerbs.ToName(actionRequest.Verb);
-        run.Context.Error.Write(ControlCharEscaper.Escape($"{name} {actionRequest.Target} ({state}) on {actionRequest.Node}? [y/N] "));
-        return run.Context.ReadLine(false)?.Trim().ToLowerInvariant() is "y" or "yes";
+        return Confirm(run.Context, $"{name} {actionRequest.Target} ({state}) on {actionRequest.Node}");
     }
 
     private static async Task<int> RunSessionAsync(CommandInvocation run, SeedLink link, ActionSession session)

@@ -12,7 +12,12 @@ internal static class StatusCommand
         var json = JsonLinesOutput.CreateListOption(parent.Context);
         var at = new Option<string>("--at") { Description = $"Point in time to show, such as {TimeParser.Examples}", HelpName = "TIME" };
         var follow = new Option<bool>("--follow", "-f") { Description = "Repeat the output every second (requires --json)" };
-        command.Add(json, at, follow);
+        var filter = new Option<string>("--filter")
+        {
+            HelpName = "FILTER",
+            Description = "Select nodes as in the dashboard, such as 'role=db state:up !version:1.2'",
+        };
+        command.Add(json, at, follow, filter);
         command.SetHandler(async run =>
         {
             var requestedTime = run.Arguments.GetValue(at) is { } text and not "now"
@@ -24,10 +29,11 @@ internal static class StatusCommand
                 throw new UsageError("--follow requires --json and cannot be used with --at; run `clustermonitor` for an interactive view");
             }
 
+            var nodes = NodeFilter.Parse(run.Arguments.GetValue(filter) ?? "");
             await using var link = SeedLink.Open(run);
             if (isFollowing)
             {
-                return await FollowAsync(run, link).ConfigureAwait(false);
+                return await FollowAsync(run, link, nodes).ConfigureAwait(false);
             }
 
             var clock = new Clock(run.Context.Time);
@@ -37,11 +43,11 @@ internal static class StatusCommand
                 : await GetCurrentFleetAsync(link, includeStatus, clock).ConfigureAwait(false);
             if (run.Arguments.GetValue(json))
             {
-                WriteJson(run, fleet);
+                WriteJson(run, fleet, nodes);
             }
             else
             {
-                ReportTableWriter.WriteStatus(run.Context, fleet, clock);
+                ReportTableWriter.WriteStatus(run.Context, fleet, clock, nodes);
                 AlertTableWriter.WriteWarnings(run.Context, fleet.Status?.Warnings ?? []);
             }
 
@@ -57,7 +63,7 @@ internal static class StatusCommand
         return fleet;
     }
 
-    private static Task<int> FollowAsync(CommandInvocation run, SeedLink link)
+    private static Task<int> FollowAsync(CommandInvocation run, SeedLink link, NodeFilter nodes)
     {
         var fleet = new FleetState();
         return FollowModeRunner.RunAsync(run, async () =>
@@ -68,13 +74,13 @@ internal static class StatusCommand
                 await link.UpdateFleetAsync(fleet).ConfigureAwait(false);
             }
 
-            WriteJson(run, fleet);
+            WriteJson(run, fleet, nodes);
         });
     }
 
-    private static void WriteJson(CommandInvocation run, FleetState fleet)
+    private static void WriteJson(CommandInvocation run, FleetState fleet, NodeFilter nodes)
     {
-        var report = new FleetDto(fleet);
+        var report = new FleetDto(fleet, nodes);
         if (run.Context.IsUnifiedCli)
         {
             JsonLinesOutput.Write(run, report.Nodes);

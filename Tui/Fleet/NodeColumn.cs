@@ -6,6 +6,7 @@ internal abstract class NodeColumn(string key, string heading, string unit = "")
 {
     public static readonly NodeColumn State = new StateColumn();
     public static readonly NodeColumn Name = new NameColumn();
+    public static readonly NodeColumn Version = new VersionColumn();
 
     public static readonly NodeColumn CpuSparkline = new SparklineColumn();
 
@@ -39,7 +40,7 @@ internal abstract class NodeColumn(string key, string heading, string unit = "")
     public static NodeColumn? Parse(string key, out string error)
     {
         error = "";
-        if (new[] { State, CpuSparkline }.FirstOrDefault(c => c.Key == key) is { } builtIn)
+        if (new[] { State, CpuSparkline, Version }.FirstOrDefault(c => c.Key == key) is { } builtIn)
         {
             return builtIn;
         }
@@ -95,6 +96,16 @@ internal abstract class NodeColumn(string key, string heading, string unit = "")
         public override Column Layout => new(Heading, 10, 16, 30, 0);
 
         public override void Draw(TableCell cell, FleetRow row, FleetFreshness freshness) => cell.DrawText(row.Name, cell.NameStyle);
+    }
+
+    private sealed class VersionColumn() : NodeColumn("version", "VERSION")
+    {
+        public override NodeColumn SortColumn => Name;
+
+        public override Column Layout => new(Heading, 8, 10, 20, 2);
+
+        public override void Draw(TableCell cell, FleetRow row, FleetFreshness freshness) =>
+            cell.DrawText(row.Identity.AgentVersion, cell.DefaultStyle);
     }
 
     private sealed class SparklineColumn() : NodeColumn("trail", "LAST 60 s")

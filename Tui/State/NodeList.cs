@@ -10,6 +10,9 @@ namespace ClusterMonitor.Tui.State;
 /// </remarks>
 internal sealed class NodeList : RowList<FleetRow>
 {
+    /// <summary>Marked nodes get live updates even off the screen, which must stay cheap if all nodes are marked.</summary>
+    private const int MaxLiveMarkedNodes = 100;
+
     private readonly SortedFleetRows _sortedRows = new();
     private NodeFilter _filter = NodeFilter.None;
     private FleetState? _fleet;
@@ -69,6 +72,14 @@ internal sealed class NodeList : RowList<FleetRow>
         }
     }
 
+    /// <summary>Marks all listed nodes, or clears all marks if there are any.</summary>
+    public void ToggleAllMarks()
+    {
+        var hadMarks = MarkedIds.Count > 0;
+        MarkedIds.Clear();
+        MarkedIds.AddRange(hadMarks ? [] : Rows.Select(row => row.Id));
+    }
+
     public void Reverse() => SortBy(SortColumn);
 
     public void Refresh(FleetState fleet)
@@ -116,7 +127,7 @@ internal sealed class NodeList : RowList<FleetRow>
             viewport.NodeIds.Add(Rows[i].Id);
         }
 
-        viewport.NodeIds.Add(MarkedIds);
+        viewport.NodeIds.Add(MarkedIds.Take(MaxLiveMarkedNodes));
         if (openNodeId is not null)
         {
             viewport.NodeIds.Add(openNodeId);

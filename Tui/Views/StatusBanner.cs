@@ -44,7 +44,8 @@ internal static class StatusBanner
         }
 
         var hint = !state.IsOperator || ViewCatalog.FindTab(state.View.Name)?.Name == "settings" || screen.Width < 60 ? ""
-            : warnings[0].Kind is NotificationWarningKind.NoRoute or NotificationWarningKind.EscalationIgnored ? " (type :routes)"
+            : warnings[0].Kind is NotificationWarningKind.NoRoute or NotificationWarningKind.EscalationIgnored
+                or NotificationWarningKind.OnCallGap ? " (type :routes)"
             : warnings[0].Kind == NotificationWarningKind.Silenced ? " (type :unsilence)"
             : " (type :receivers)";
         var text = warnings[0].Text;

@@ -101,6 +101,7 @@ internal static class ViewCatalog
             new("routes", "which receivers get which alerts", static () => new RoutesView()),
             new("maintenance", "active and scheduled maintenance", static () => new MaintenanceView()),
             new("users", "users of the web UI", static () => new UsersView()) { IsAvailable = static state => state.IsAdmin is true },
+            new("seeds", "seeds and their last backups", static () => new SeedsView()),
         ])
         { ShortName = "sett" },
     ];

@@ -48,13 +48,13 @@ public sealed class LayeringTests
         ("Seed.Pushes", "Auth Auth.Accounts Configuration.Store"),
         ("Seed.Checks", "Common Storage.Journal Alerts Membership Configuration.Store Pushes"),
         ("Seed.Reports", "Common Metrics Notifications Alerts"),
-        ("Seed.Boards", "PromQL Alerts"),
-        ("Seed.Actions", "Common Nodes Fleet"),
+        ("Seed.Boards", "Common PromQL Alerts"),
+        ("Seed.Actions", "Common Nodes Fleet Audit"),
         ("Seed.Api", "Boards Changes Common PromQL Storage Auth Audit Metrics Alerts Membership Nodes Fleet Actions Configuration.Store"),
         ("Seed.Certificates", "Common Storage Auth Nodes Api"),
         ("Seed.Clustering.Sharding", "Common Storage Metrics Membership Nodes Fleet"),
-        ("Seed.Configuration",
-            "Common Maintenance Notifications Alerts Certificates Storage Auth Auth.Accounts Configuration.Store Checks PromQL Boards"),
+        ("Seed.Configuration", "Common Maintenance Notifications Alerts Certificates Storage Auth Auth.Accounts "
+            + "Configuration.Store Checks PromQL Boards Pushes"),
         ("Seed.Web", "Common Outbound PromQL Notifications Storage Storage.Legacy Auth Audit Auth.Accounts "
             + "Configuration.Store Reports Configuration Configuration.Shared Pushes"),
         ("Seed.Storage.Backup", "Common Storage Metrics Certificates Clustering.Sharding Audit Configuration.Store"),

@@ -19,6 +19,9 @@ internal sealed class ConfigProblemSeries
     private bool _isComplete;
     private (MetricSchema Base, MetricSchema Extended)? _schemas;
 
+    /// <summary>Gets the text of all problems with scheduled backups.</summary>
+    public string BackupReason { get; private set; } = "";
+
     /// <param name="openAlerts">The open alerts. A source keeps its series until its alert has resolved.</param>
     /// <returns>True if the text of any problem has changed.</returns>
     public bool Update(ConfigProblemReport report, IEnumerable<AlertInfo> openAlerts)
@@ -42,7 +45,9 @@ internal sealed class ConfigProblemSeries
             _reasons[SeedsSource] = string.Join("; ", report.Seeds);
         }
 
-        return _reasons.Except(previous).Any();
+        var previousBackupReason = BackupReason;
+        BackupReason = string.Join("; ", report.Backups);
+        return _reasons.Except(previous).Any() || BackupReason != previousBackupReason;
     }
 
     public static string GetSource(RuleTarget target) => target.Attributes is [{ Value: var source }] ? source : SeedsSource;

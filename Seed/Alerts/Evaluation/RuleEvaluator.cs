@@ -207,7 +207,8 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
         EvaluateSource(node, node.DerivedMetricsEvaluator, schema, extended, now);
         foreach (var instance in hasNewText ? node.DerivedMetricsEvaluator.ActiveInstances : [])
         {
-            if (instance.State is { Rule.Metric: ConfigProblemSeries.Metric, Phase: ConditionPhase.Firing, Value: > 0 })
+            if (instance.State is { Phase: ConditionPhase.Firing, Value: > 0 }
+                and { Rule.Metric: ConfigProblemSeries.Metric or SeedMetrics.BackupMetric })
             {
                 _transitions.Record(node, instance, instance.State, ConditionTransition.Confirmed);
             }

@@ -1,7 +1,11 @@
+using ClusterMonitor.Seed.Configuration.Store;
+
 namespace ClusterMonitor.Seed.Alerts.Evaluation;
 
 internal static class SeedMetrics
 {
+    public const string BackupMetric = "monitor.seed.backup.failing";
+
     /// <summary>The per-node metrics computed by the seed: clock skew and the number of failed collectors.</summary>
     public static MetricSchema NodeSchema { get; } = new(
     [
@@ -9,13 +13,14 @@ internal static class SeedMetrics
         MetricDescriptor.Of("monitor.collectors.failed", "{collector}", MetricKind.Gauge, 0),
     ]);
 
-    /// <summary>The seed's own metrics: data disk utilization, sample processing lag, database availability and config errors.</summary>
+    /// <summary>The seed's own metrics: disk utilization, processing lag, database availability, config errors and backups.</summary>
     public static MetricSchema SeedSchema { get; } = new(
     [
         MetricDescriptor.Of("monitor.seed.disk.utilization", "1", MetricKind.Gauge, -4),
         MetricDescriptor.Of("monitor.seed.lag", "s", MetricKind.Gauge, -3),
         MetricDescriptor.Of("monitor.seed.database.up", "{database}", MetricKind.Gauge, 0),
         MetricDescriptor.Of(ConfigProblemSeries.Metric, "{seed}", MetricKind.Gauge, 0),
+        MetricDescriptor.Of(BackupMetric, "{backup}", MetricKind.Gauge, 0),
     ]);
 
     public static Sample CreateNodeSample(long timeMs, long skewMs, int failedCollectors) =>
@@ -23,14 +28,15 @@ internal static class SeedMetrics
 
     /// <param name="diskUsage">The used fraction of the disk, from 0 to 1, or NaN if unknown.</param>
     /// <param name="lagMs">The maximum delay between receiving a sample and evaluating it, in milliseconds.</param>
-    /// <param name="misconfiguredSeeds">The number of seeds that report a problem with their config files.</param>
-    public static Sample CreateSeedSample(long timeMs, double diskUsage, long lagMs, bool isDatabaseUp, int misconfiguredSeeds) => new(
+    public static Sample CreateSeedSample(
+        long timeMs, double diskUsage, long lagMs, bool isDatabaseUp, ConfigProblemReport problems) => new(
         timeMs,
         [
             double.IsNaN(diskUsage) ? MetricValue.Missing : (long)Math.Round(diskUsage * 10_000),
             lagMs,
             isDatabaseUp ? 1 : 0,
-            misconfiguredSeeds,
+            problems.Seeds.Count,
+            problems.Backups.Count,
         ],
         []);
 }

@@ -34,6 +34,7 @@ internal sealed class AlertSuppressions
         BootTimes = bootTimes;
         State = state;
         Rules = rules;
+        CurrentRules = rules.At(now.WallMs);
         PendingAlerts = pending;
         _actions = state.AuditLog.Select(d => d.Action).OfType<MachineAction>().ToLookup(a => a.Alert, StringComparer.Ordinal);
         var inhibitor = new Inhibitor(rules, state.OpenAlerts.Values.Concat(pending.Select(p => p.Alert)));
@@ -60,6 +61,9 @@ internal sealed class AlertSuppressions
 
     public AlertsState State { get; }
     public RuleSet Rules { get; }
+
+    /// <summary>Gets the rules with only the routes that apply at the time of this snapshot.</summary>
+    public RuleSet CurrentRules { get; }
 
     /// <summary>The boot time of each node in Unix milliseconds, keyed by node ID.</summary>
     public IReadOnlyDictionary<string, long> BootTimes { get; }

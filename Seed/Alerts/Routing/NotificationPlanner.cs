@@ -10,6 +10,7 @@ namespace ClusterMonitor.Seed.Alerts.Routing;
 internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle lifecycle)
 {
     private const long QuietHoursRecheckMs = 15_000;
+    private const long MinuteMs = 60_000;
 
     private readonly Dictionary<string, long> _groupWaitStartMs = new(StringComparer.Ordinal);
 
@@ -19,6 +20,12 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
     public void Plan(AlertSuppressions suppressions, ClockReading now)
     {
         NextRunMs = suppressions.NextRemediationWaitMs is var wait and < long.MaxValue ? now.MonotonicMs + wait : long.MaxValue;
+        if (suppressions.Rules.HasSchedules)
+        {
+            // A handover can occur at the start of any minute.
+            ScheduleRunAt(now.MonotonicMs + MinuteMs - (now.WallMs % MinuteMs));
+        }
+
         GroupAlerts(suppressions, now);
         foreach (var alertGroup in state.Groups.Values.ToList())
         {
@@ -70,7 +77,8 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
         var groups = new Dictionary<string, List<string>>(StringComparer.Ordinal);
         foreach (var alert in state.OpenAlerts.Values.Where(suppressions.ShouldNotify))
         {
-            foreach (var destination in AlertRouter.GetDestinations(alert, suppressions.Rules).Where(d => !IsAlreadyGrouped(alert, d)))
+            var destinations = AlertRouter.GetDestinations(alert, suppressions.CurrentRules);
+            foreach (var destination in destinations.Where(d => !IsAlreadyGrouped(alert, d)))
             {
                 if (!groups.TryGetValue(destination.GroupKey, out var alerts))
                 {
@@ -120,7 +128,7 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
             // Add a margin because the pending alert only fires on the next tick.
             var due = Math.Min(dueMs + grouping.WaitMs, waitStartMs + Math.Max(grouping.WaitMs, grouping.MaxPendingWaitMs));
             if (due > flushAtMs && dueMs <= waitStartMs + grouping.MaxPendingWaitMs
-                && AlertRouter.GetDestinations(alert, suppressions.Rules).Any(d => d.GroupKey == groupKey))
+                && AlertRouter.GetDestinations(alert, suppressions.CurrentRules).Any(d => d.GroupKey == groupKey))
             {
                 flushAtMs = due;
             }
@@ -160,7 +168,7 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
         }
 
         // If receivers were added or renamed, fall back to a route that includes a previously notified receiver.
-        var destinations = AlertRouter.GetDestinations(notifiable[0], suppressions.Rules).ToList();
+        var destinations = AlertRouter.GetDestinations(notifiable[0], suppressions.CurrentRules).ToList();
         var destination = destinations.Find(d => d.GroupKey == alertGroup.GroupKey)
             ?? destinations.Find(d => d.Steps[0].Receivers.Any(alertGroup.LastNotifications.ContainsKey));
         for (var step = 0; step < destination?.Steps.Length; step++)
@@ -172,9 +180,10 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
                 break;
             }
 
-            // A receiver added to the first step is only notified of new alert groups.
+            // A receiver added to the first step is only notified of new alert groups, unless it may have taken over the shift.
             foreach (var receiver in destination.Steps[step].Receivers.Where(r => step > 0 || destination.GroupKey == alertGroup.GroupKey
-                || alertGroup.LastNotifications.ContainsKey(r)))
+                || alertGroup.LastNotifications.ContainsKey(r)
+                || (suppressions.Rules.HasSchedules && notifiable.Exists(alert => !state.GetNotifiedReceivers(alert.Id).Contains(r)))))
             {
                 PlanForGroup(alertGroup, receiver, step, notifiable, destination.RepeatIntervalMs, suppressions, now);
             }

@@ -3,9 +3,9 @@ namespace ClusterMonitor.Seed.Alerts.Rules;
 /// <summary>Finds the receivers, routes and silences that prevent notifications from being sent.</summary>
 internal static class NotificationWarnings
 {
-    private const string Prefix = "nobody will be notified";
+    public const string Prefix = "nobody will be notified";
 
-    /// <summary>Returns the warnings, most important first.</summary>
+    /// <summary>Returns the warnings, most important first. <see cref="OnCallCalendar"/> finds those that depend on the time.</summary>
     public static List<NotificationWarning> Find(RuleSet rules)
     {
         if (rules.Receivers.IsEmpty)
@@ -19,7 +19,7 @@ internal static class NotificationWarnings
         }
 
         // No alert reaches the routes after a catch-all route. A route that names no receivers at all drops alerts intentionally.
-        var reachableCount = rules.Routes.TakeWhile(route => route.Continue || !MatchesAll(route)).Count() + 1;
+        var reachableCount = rules.Routes.TakeWhile(route => !route.IsCatchAll).Count() + 1;
         var paused =
             from route in rules.Routes.Take(reachableCount)
             let receivers = route.Steps[0].Receivers
@@ -32,7 +32,7 @@ internal static class NotificationWarnings
             from route in rules.Routes.Take(reachableCount)
             where route.IgnoresEscalation
             select Create(NotificationWarningKind.EscalationIgnored, $"{Prefix} by route {route.Name}: escalation needs receivers");
-        return RouteCoverageAnalyzer.DescribeUnroutedAlerts(rules) is { } alerts
+        return RouteCoverageAnalyzer.DescribeUnroutedAlerts(rules).FirstOrDefault() is { } alerts
             ? [.. paused, .. ignored, Create(NotificationWarningKind.NoRoute, $"{Prefix} of {alerts}")]
             : [.. paused, .. ignored];
     }
@@ -43,8 +43,6 @@ internal static class NotificationWarnings
         where silence is { AlertId: "", Rule: "" or "*", Node: "" or "*", Labels.Count: 0 }
             && silence.FromMs <= nowMs && nowMs < silence.UntilMs
         select Create(NotificationWarningKind.Silenced, $"{Prefix}: silence {silence.Id} matches all alerts");
-
-    private static bool MatchesAll(Route route) => route.Rule.All.IsEmpty && route.Severities.IsEmpty && !route.Labels.Keys.Any();
 
     private static string DescribePaused(ImmutableArray<string> receivers) =>
         receivers is [var name] ? $"receiver {name} is paused" : $"receivers {string.Join(", ", receivers)} are paused";

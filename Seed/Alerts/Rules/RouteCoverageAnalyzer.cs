@@ -18,13 +18,11 @@ internal static class RouteCoverageAnalyzer
     public static IEnumerable<string> GetWarnings(RuleSet rules) =>
         FindGaps(rules).Select(gap => FormatWarning(gap.Key.Coverage, gap.Key.Severity, [.. gap]));
 
-    /// <summary>Describes the most important alerts that match no route in a few words. Returns null if there are none.</summary>
-    public static string? DescribeUnroutedAlerts(RuleSet rules) => FindGaps(rules).FirstOrDefault() switch
-    {
-        null => null,
-        { Key: (Coverage.DependsOnLabels, _) } => "alerts that match no route: add a catch-all route",
-        var gap => $"{gap.Key.Severity.Word()} alerts from {(gap.Count() == 1 ? gap.First() : $"{gap.Count()} rules")}: no route matches",
-    };
+    /// <summary>Describes the alerts that match no route in a few words, most important first.</summary>
+    public static IEnumerable<string> DescribeUnroutedAlerts(RuleSet rules) => FindGaps(rules).Select(gap =>
+        gap.Key.Coverage == Coverage.DependsOnLabels
+            ? "alerts that match no route: add a catch-all route"
+            : $"{gap.Key.Severity.Word()} alerts from {(gap.Count() == 1 ? gap.First() : $"{gap.Count()} rules")}: no route matches");
 
     private static IEnumerable<IGrouping<(Coverage Coverage, Severity Severity), string>> FindGaps(RuleSet rules) =>
         from rule in rules.Receivers.IsEmpty ? [] : rules.Rules

@@ -39,6 +39,8 @@ internal sealed record RuleSet(
     public ReceiverSet Channels { get; init; } = ReceiverSet.Empty;
     public DeadMansSwitchConfig? Heartbeat { get; init; }
 
+    public bool HasSchedules => Routes.Any(route => route.Schedule is not null);
+
     public RuleSet PauseReceiver(string name) => this with
     {
         PausedReceivers = PausedReceivers.Add(name),
@@ -46,6 +48,10 @@ internal sealed record RuleSet(
         QuietHoursByReceiver = QuietHoursByReceiver.Remove(name),
         Reports = Reports.Remove(name),
     };
+
+    /// <summary>Removes the routes that do not apply at a time.</summary>
+    public RuleSet At(long timeMs) =>
+        HasSchedules ? this with { Routes = Routes.RemoveAll(route => route.Schedule?.AppliesAt(timeMs) == false) } : this;
 
     public Rule? Find(string name) => Rules.FirstOrDefault(r => r.Name == name);
 
@@ -126,6 +132,12 @@ internal sealed record Route(
 
     /// <summary>False for a paused route, which is validated but omitted from the <see cref="RuleSet"/>.</summary>
     public bool IsEnabled { get; init; } = true;
+
+    /// <summary>Gets the times at which the route applies, or null if it always does.</summary>
+    public RouteSchedule? Schedule { get; init; }
+
+    /// <summary>Gets whether the route takes all remaining alerts at all times.</summary>
+    public bool IsCatchAll => Rule.All.IsEmpty && Severities.IsEmpty && !Labels.Keys.Any() && Schedule is null && !Continue;
 
     /// <summary>Gets whether the route has escalation steps that never run, because it has no receivers and so drops its alerts.</summary>
     public bool IgnoresEscalation => Steps[0].Receivers.IsEmpty && Steps.Any(step => !step.Receivers.IsEmpty);

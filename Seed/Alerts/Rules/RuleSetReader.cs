@@ -135,9 +135,11 @@ internal static class RuleSetReader
 
     private static Route ReadRoute(ConfigBlock fields, GroupingConfig grouping, Func<ConfigBlock, ImmutableArray<string>> readReceivers)
     {
-        var (rule, severities, labels) = fields.ReadBlock("match", match => (
-            match.ReadPatterns("rule"), match.GetChoices("severity", RuleReader.Severities), match.ReadKeyedPatterns(
-                "labels", "owner", "node")));
+        var (rule, severities, labels, schedule) = fields.ReadBlock("match", match => (
+            match.ReadPatterns("rule"),
+            match.GetChoices("severity", RuleReader.Severities),
+            match.ReadKeyedPatterns("labels", "owner", "node"),
+            RouteSchedule.Read(match)));
         var steps = fields.GetSections("escalate").Select(e =>
         {
             var step = new EscalationStep(Math.Max(1, e.ReadDurationMs("after", 15 * 60_000)), readReceivers(e));
@@ -153,6 +155,7 @@ internal static class RuleSetReader
             fields.GetBoolean("continue", defaultValue: false))
         {
             IsEnabled = fields.GetBoolean("enabled", defaultValue: true),
+            Schedule = schedule,
         };
         fields.RejectUnknownKeys();
         return route;
@@ -224,7 +227,7 @@ internal static class RuleSetReader
         return schedule;
     }
 
-    private static RecurringTimeWindow ReadHours(ConfigBlock fields, TimeZoneInfo zone)
+    public static RecurringTimeWindow ReadHours(ConfigBlock fields, TimeZoneInfo zone)
     {
         var days = CalendarDays.TryParse(fields.GetStrings("days"), out var unknown)
             ?? throw fields.CreateError("days", $"has invalid value \"{unknown}\"; expected {CalendarDays.FormatHint}");
@@ -247,14 +250,14 @@ internal static class RuleSetReader
             ReadZone(fields, zone));
     }
 
-    private static TimeZoneInfo ReadZone(ConfigBlock fields, TimeZoneInfo defaultZone) =>
+    public static TimeZoneInfo ReadZone(ConfigBlock fields, TimeZoneInfo defaultZone) =>
         fields.GetOptionalString("zone") is not { } name ? defaultZone
         : TimeZoneLookup.TryFind(name, out var zone) ? zone
         : throw fields.CreateError("zone", $"has invalid value \"{name}\"; expected a time zone such as Europe/Berlin");
 
     private static TimeOnly ReadTimeOfDay(ConfigBlock fields, string key) =>
         TimeOnly.TryParseExact(
-            fields.GetOptionalString(key) ?? "", "HH:mm", CultureInfo.InvariantCulture, DateTimeStyles.None, out var time)
+            fields.GetOptionalString(key) ?? "", "H:mm", CultureInfo.InvariantCulture, DateTimeStyles.None, out var time)
             ? time
             : throw fields.CreateError(key, "must be a time of day in the form \"HH:MM\", such as \"22:00\"");
 }

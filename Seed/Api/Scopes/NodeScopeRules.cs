@@ -131,6 +131,9 @@ internal static class NodeScopeRules
             ? context.SendAsync(new DoAction(action) { Node = id })
             : AlertScopeRules.WithAlertAsync(action.Alert, context, () => context.SendAsync(new DoAction(action) { Node = id })));
 
+    public static Task<IMessage> ApplyAsync(RolloutRequest request, ScopeContext context) =>
+        context.SendAsync(new RolloutRequest(request) { Scope = context.Resolved });
+
     public static Task<IMessage> ApplyAsync(ActionNext next, ScopeContext context) =>
         context.WithNodeAsync(next.Node, id => context.SendAsync(new ActionNext(next) { Node = id }));
 

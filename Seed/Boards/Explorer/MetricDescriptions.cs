@@ -231,6 +231,7 @@ internal static class MetricDescriptions
         ["monitor.seed.lag"] = "Delay with which the seed processes samples",
         ["monitor.seed.database.up"] = "1 if the seed reaches its database",
         ["monitor.seed.config.failing"] = "Seeds whose configuration cannot be loaded",
+        ["monitor.seed.backup.failing"] = "Scheduled backups that have failed or are overdue",
     };
 
     public static string? Find(string name) => Descriptions.GetValueOrDefault(name);

@@ -11,7 +11,7 @@ internal static class SeedListBuilder
     public static readonly TimeSpan StatusTimeout = TimeSpan.FromSeconds(2);
 
     /// <param name="rows">The local seed first, followed by the other seeds.</param>
-    public static async Task<SeedList> BuildAsync(IReadOnlyList<SeedListRow> rows, ConfigSnapshot config)
+    public static async Task<SeedList> BuildAsync(IReadOnlyList<SeedListRow> rows, ConfigSnapshot config, long nowMs)
     {
         var seeds = rows.Zip(await Task.WhenAll(rows.Select(GetStatusAsync)).ConfigureAwait(false)).ToList();
 
@@ -25,6 +25,7 @@ internal static class SeedListBuilder
         foreach (var (row, response) in seeds.OrderBy(seed => seed.First.Name, StringComparer.Ordinal))
         {
             var status = new SeedStatus { Name = row.Name, Address = row.Address, IsLeader = row.IsLeader, State = row.State };
+            status.Backups.Add(BackupStatus.GetAll(config).Where(b => b.Seed == row.Name).Select(b => b.ToProto(nowMs)));
             if (response is not null)
             {
                 status.Version = response.Version;

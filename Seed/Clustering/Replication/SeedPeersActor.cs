@@ -49,7 +49,8 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
         ReceiveFromPeers<ConfigEntriesChanged>((_, message) => _replicator.Handle(message));
         ReceiveFromPeers<ConfigSyncRequest>(_replicator.Handle);
         ReceiveFromPeers<ConfigSyncResponse>(_replicator.Handle);
-        Receive<SeedListQuery>(_ => SeedListBuilder.BuildAsync(GetSeedListRows(), dependencies.Config.Current).PipeTo(Sender, Self));
+        Receive<SeedListQuery>(_ => SeedListBuilder
+            .BuildAsync(GetSeedListRows(), dependencies.Config.Current, clock.GetUtcNow().ToUnixTimeMilliseconds()).PipeTo(Sender, Self));
         Receive<SeedStatusRequest>(_ => SendStatus());
         Receive<Tick>(_ => OnTick());
         Receive<SeedHello>(HandleHello);

@@ -6,8 +6,8 @@ namespace ClusterMonitor.Seed.Configuration.Kinds;
 /// <summary>Manages labels assigned to nodes by node name. These labels override the labels that agents report.</summary>
 internal sealed class NodeLabelsKind : IConfigKind
 {
-    private const string Kind = "node-labels";
-    private const string LabelsKey = "labels";
+    public const string Kind = "node-labels";
+    public const string LabelsKey = "labels";
 
     private volatile Cache? _cache;
 

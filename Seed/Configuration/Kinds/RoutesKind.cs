@@ -59,11 +59,18 @@ internal sealed class RoutesKind(ConfigFileCache<RulesDocument> file, ChannelDep
         string[] escalation = parsed.IgnoresEscalation
             ? [$"route {name} has no receivers, so it drops its alerts and never escalates; add a receiver, or remove \"escalate\""]
             : [];
+        string[] zone = parsed.Schedule is not null && body.Find(["match", "zone"]) is null
+            ? ["the times of this route are in UTC; for local times, set match.zone, such as Europe/Berlin"]
+            : [];
+        string[] ended = parsed.Schedule?.EndsMs <= channels.Clock.GetUtcNow().ToUnixTimeMilliseconds()
+            ? ["this route has already ended; change match.ends, or delete the route"]
+            : [];
         return change with
         {
             Warnings =
             [
-                .. unknownRules, .. escalation, .. GetCoverageWarnings(name, updated), .. GetPauseWarnings(updated, r => r.Name == name),
+                .. unknownRules, .. escalation, .. zone, .. ended, .. GetCoverageWarnings(name, updated),
+                .. GetPauseWarnings(updated, r => r.Name == name),
             ],
         };
     }

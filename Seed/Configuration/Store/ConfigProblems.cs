@@ -3,7 +3,11 @@ namespace ClusterMonitor.Seed.Configuration.Store;
 /// <param name="Seeds">The reports of the seeds in a cluster with several seeds.</param>
 /// <param name="Checks">The problems with checks, or null if the checks have not been loaded yet.</param>
 internal sealed record ConfigProblemReport(
-    IReadOnlyList<string> Seeds, IReadOnlyList<ConfigProblem> Rules, IReadOnlyList<ConfigProblem>? Checks);
+    IReadOnlyList<string> Seeds, IReadOnlyList<ConfigProblem> Rules, IReadOnlyList<ConfigProblem>? Checks)
+{
+    /// <summary>Gets the scheduled backups that have failed or are overdue.</summary>
+    public IReadOnlyList<string> Backups { get; init; } = [];
+}
 
 /// <summary>Stores each seed's config file problems so that the leader can raise an alert.</summary>
 internal static class ConfigProblems

@@ -16,9 +16,10 @@ internal static class BackupFile
 
     /// <summary>Writes a backup. Can be called while the seed is running.</summary>
     /// <param name="database">The SQLite file, or null if the history is stored in PostgreSQL.</param>
+    /// <param name="context">Shows the progress, unless it is null.</param>
     /// <returns>The included and skipped files.</returns>
     /// <exception cref="UserError">There is nothing to back up, or the backup cannot be written.</exception>
-    public static BackupFileSet Write(DataFolder folder, string? database, string file, ProgramContext context)
+    public static BackupFileSet Write(DataFolder folder, string? database, string file, ProgramContext? context)
     {
         if (database is null && !File.Exists(folder.SeedCertificate.CaCertificate))
         {
@@ -52,9 +53,9 @@ internal static class BackupFile
         var tempPath = GetTempPath(file);
         try
         {
-            using var progress = new ConsoleProgressBar(context, "Backup");
+            using var progress = context is null ? null : new ConsoleProgressBar(context, "Backup");
             using var connection = Open(database ?? ":memory:", SqliteOpenMode.ReadWrite);
-            progress.Track(() => database is null ? 0 : GetCopyProgress(tempPath, database));
+            progress?.Track(() => database is null ? 0 : GetCopyProgress(tempPath, database));
             var files = new ControlDatabaseBackup(folder).AddTo(BackupFileSet.Read(folder, database ?? folder.SeedDatabaseFile), file);
             Write(connection, files.Files, file);
             return files;
@@ -79,6 +80,25 @@ internal static class BackupFile
             }
         }
     }
+
+    /// <summary>Writes a backup and applies the checks of a restore to it.</summary>
+    /// <exception cref="UserError">The backup cannot be written, is incomplete or is corrupt.</exception>
+    public static void WriteAndVerify(DataFolder folder, string? database, string file)
+    {
+        if (Write(folder, database, file, context: null) is { IsComplete: false } files)
+        {
+            throw new UserError($"cannot include {string.Join("; ", files.Skipped)}; repair it or move it out of {folder.Path}");
+        }
+
+        Verify(file, context: null);
+        ReadFiles(file);
+    }
+
+    /// <summary>Returns an upper estimate of the space for a backup. The settings are first copied to a file of their own.</summary>
+    public static long GetMaxBytes(DataFolder folder, string? database) =>
+        BackupFileSet.Read(folder, database ?? folder.SeedDatabaseFile).Files.Sum(entry => (long)entry.Data.Length)
+            + new[] { database, folder.ConfigDatabaseFile, folder.ConfigDatabaseFile }.OfType<string>()
+                .Sum(path => Math.Max(0, FileStamp.FromPath(path).Length) + Math.Max(0, FileStamp.FromPath(path + "-wal").Length));
 
     /// <summary>Writes a backup of the connection's database and the given files, replacing any existing backup.</summary>
     /// <exception cref="SqliteException">
@@ -220,7 +240,7 @@ internal static class BackupFile
     }
 
     /// <returns>True if the backup contains a database.</returns>
-    private static bool Verify(string file, ProgramContext context)
+    private static bool Verify(string file, ProgramContext? context)
     {
         if (!File.Exists(file))
         {
@@ -230,7 +250,7 @@ internal static class BackupFile
         var notABackup = $"{file} is not a valid backup; specify a file created by `clustermonitor backup`";
         try
         {
-            using var progress = new ConsoleProgressBar(context, "Verify");
+            using var progress = context is null ? null : new ConsoleProgressBar(context, "Verify");
             using var connection = Open(file, SqliteOpenMode.ReadOnly);
             var hasHistory = QueryScalar(connection, "SELECT COUNT(*) FROM sqlite_master WHERE name IN ('journal', 'snapshot')") == "2";
             if (QueryScalar(connection, $"SELECT COUNT(*) FROM sqlite_master WHERE name = '{FilesTable}'") != "1")

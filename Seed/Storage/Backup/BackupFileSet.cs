@@ -30,6 +30,7 @@ internal sealed record BackupFileSet(IReadOnlyList<BackupEntry> Files, IReadOnly
         "outage", // The marker file for a shared database outage that has been reported.
         "seed.log*",
         "saved-*.backup", // Emergency backups of a deleted database.
+        BackupDirectory.Pattern,
         "*.new", "*.part", ".probe-*", // Partially written files.
     ];
 

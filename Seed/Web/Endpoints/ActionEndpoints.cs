@@ -31,7 +31,56 @@ internal static class ActionEndpoints
                 })
                 .ConfigureAwait(false)),
             ("after", "The value of \"next\" from the previous response"));
+        MapRollouts(routes);
+        routes.PostCommand<LabelNodesRequest>(
+            Permission.Administer, "/node-labels", "Set or remove labels on several nodes", (_, body, userName) => new LabelNodes
+            {
+                Nodes = { RejectNulls("nodes", body.Nodes) },
+                Labels = { (body.Labels ?? []).Keys.Zip(RejectNulls("labels", body.Labels?.Values)).ToDictionary() },
+                Unset = { RejectNulls("unset", body.Unset) },
+                Who = userName,
+            });
     }
+
+    private static void MapRollouts(ApiRoutes routes)
+    {
+        routes.Post<PlanRolloutRequest, RolloutDto>(
+            Permission.RunActions,
+            "/rollouts",
+            "Plan an action on several nodes without running it. Without a verb, list the allowed actions",
+            (request, body) => SendAsync(request, new()
+            {
+                Operation = RolloutOperation.Plan,
+                Nodes = { RejectNulls("nodes", body.Nodes) },
+                Verb = body.Verb ?? "",
+                Target = body.Target ?? "",
+            }));
+        routes.Post<StartRolloutRequest, RolloutDto>(
+            Permission.RunActions, "/rollouts/{id}/start", "Start a planned rollout", (request, body) => SendAsync(request, new()
+            {
+                Operation = RolloutOperation.Start,
+                BatchSize = body.Parallel switch { null => 0, 0 => -1, var count => count.Value },
+                WaitMs = body.Wait is null ? 0 : ApiRequest.ParseDurationMs("wait", body.Wait),
+                SkipsBlocked = body.SkipBlocked ?? false,
+                Why = body.Why ?? "",
+            }));
+        routes.Get(
+            Permission.RunActions,
+            "/rollouts/{id}",
+            "Get the progress of a rollout. It stops if it is not polled for a minute between two batches",
+            request => SendAsync(request, new()));
+        routes.Post<ReasonRequest, RolloutDto>(
+            Permission.RunActions,
+            "/rollouts/{id}/stop",
+            "Stop a rollout after its current batch",
+            (request, body) => SendAsync(request, new() { Operation = RolloutOperation.Stop, Why = body.Why ?? "" }));
+
+        static async Task<RolloutDto> SendAsync(ApiRequest request, RolloutRequest message) => RolloutDto.From(await AskAsync<Rollout>(
+            request, new RolloutRequest(message) { Id = ParseUInt64OrZero(request.Id), Who = request.Caller.Name }).ConfigureAwait(false));
+    }
+
+    private static IEnumerable<string> RejectNulls(string field, IEnumerable<string?>? values) =>
+        (values ?? []).Select(value => value ?? throw new UserError($"\"{field}\" must contain only strings"));
 
     private static async Task<OutputDto> StartActionAsync(ApiRequest request, RunActionRequest body)
     {

@@ -163,6 +163,7 @@ internal sealed class ColumnarFleetSerializer
                 JsonSerializer.Serialize(writer, Json.ToSortedMap(node.Labels), Json.GetTypeInfo<SortedList<string, string>>())),
         CreateTextColumn("address", r => r.Identity.Address),
         CreateTextColumn("os", r => r.Identity.Os),
+        CreateTextColumn("version", r => r.Identity.AgentVersion),
         CreateTextColumn("state", r => r.State.Word()),
         new Column<long>("since", r => r.Status.SinceMs, (writer, time) => writer.WriteNumberValue(time)),
         CreateTextColumn("reason", r => r.State == AvailabilityState.AvailabilityUp ? "" : r.Status.Reason),

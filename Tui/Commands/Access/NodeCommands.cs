@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using ClusterMonitor.Tui.Forms.Settings;
 using static ClusterMonitor.Tui.Commands.Access.AccessCommands;
 
 namespace ClusterMonitor.Tui.Commands.Access;
@@ -26,9 +27,10 @@ internal static class NodeCommands
             return OperatorCommandRunner.RunAsync(run, user => new ForgetNode { Node = name, Who = user });
         });
 
-        var label = node.AddCommand("label", "Assign labels to a node. These labels override those set on the agent");
-        var nodeName = new Argument<string>("NAME") { Description = "Node name" };
-        nodeName.Validators.Add(OptionValidators.CreateValidator("NAME", OptionValidators.ValidateNodeName));
+        var label = node.AddCommand("label", "Assign labels to nodes. These labels override those set on the agent");
+        var nodeName = new Argument<string>("NAME") { Description = RolloutRunner.NodesDescription };
+        nodeName.Validators.Add(OptionValidators.CreateValidator(
+            "NAME", text => RolloutRunner.IsSelector(text) ? null : OptionValidators.ValidateNodeName(text)));
         var labels = new Argument<string[]>("KEY=VALUE") { Description = "Labels to set", Arity = ArgumentArity.ZeroOrMore };
         labels.Validators.Add(OptionValidators.CreateValidator("KEY=VALUE", OptionValidators.ValidateLabel));
         var unset = new Option<string[]>("--unset") { HelpName = "KEY", Description = "Label to remove (repeatable)" };
@@ -56,6 +58,12 @@ internal static class NodeCommands
         if (assignments.Length + unset.Length == 0)
         {
             throw new UsageError("specify labels to set, such as role=db, or --unset KEY");
+        }
+
+        if (RolloutRunner.IsSelector(name))
+        {
+            var request = new LabelNodes { Nodes = { name }, Labels = { LabelText.ToDictionary(assignments) }, Unset = { unset } };
+            return await OperatorCommandRunner.RunAsync(run, user => new LabelNodes(request) { Who = user }).ConfigureAwait(false);
         }
 
         var entries = await AskAsync<ConfigList>(run, new ListConfig { Kind = LabelsKind }).ConfigureAwait(false);

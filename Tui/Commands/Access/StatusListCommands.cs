@@ -2,12 +2,12 @@ using static ClusterMonitor.Tui.Commands.Access.AccessCommands;
 
 namespace ClusterMonitor.Tui.Commands.Access;
 
-/// <summary>Implements <c>seed list</c> and <c>output list</c>.</summary>
+/// <summary>Implements <c>seed list</c>, <c>on-call list</c> and <c>output list</c>.</summary>
 internal static class StatusListCommands
 {
     private const string Unknown = "-";
 
-    public static string[] SeedHeader => ["NAME", "ADDRESS", "VERSION", "ROLE", "STATE", "NODES", "SETTINGS"];
+    public static string[] SeedHeader => ["NAME", "ADDRESS", "VERSION", "ROLE", "STATE", "NODES", "SETTINGS", "LAST BACKUP"];
 
     public static void AddTo(ProgramCommand root)
     {
@@ -17,6 +17,12 @@ internal static class StatusListCommands
             async run => (await AskAsync<SeedList>(run, new SeedListQuery()).ConfigureAwait(false)).Seeds.Select(SeedStatusDto.From),
             SeedHeader,
             FormatRow);
+        AddList(
+            root.GetOrAddGroup("on-call"),
+            "List who is notified now and during the next two weeks",
+            async run => OnCallShiftDto.From(await AskAsync<ConfigList>(run, new ListConfig { Kind = "routes" }).ConfigureAwait(false)),
+            ["FROM", "NOTIFIED"],
+            shift => [shift.StartText, shift.Gap ? $"{shift.Receivers} (gap)" : shift.Receivers]);
         AddList(
             root.GetOrAddGroup("output"),
             "List outputs and their status",
@@ -35,6 +41,7 @@ internal static class StatusListCommands
         seed.Nodes?.ToString(CultureInfo.InvariantCulture) ?? Unknown,
         seed.FileError is not null ? "file error"
             : seed.SettingsCurrent switch { true => "current", false => "out of sync", null => Unknown },
+        seed.FormatBackups(timeMs => $"{TimestampFormat.Format(timeMs)} UTC"),
     ];
 
     public static string FormatStatus(OutputStatusDto output)

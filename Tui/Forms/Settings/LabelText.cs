@@ -12,4 +12,10 @@ internal static partial class LabelText
 
     [GeneratedRegex(@"[, ]+(?=[^, =]+ *=)", RegexOptions.CultureInvariant)]
     private static partial Regex Separator();
+
+    /// <summary>Parses valid <c>KEY=VALUE</c> terms. The last value of a repeated key applies.</summary>
+    public static Dictionary<string, string> ToDictionary(IEnumerable<string> terms) => terms
+        .Select(term => term.Split('=', 2, StringSplitOptions.TrimEntries))
+        .GroupBy(parts => parts[0], StringComparer.Ordinal)
+        .ToDictionary(label => label.Key, label => label.Last()[1]);
 }

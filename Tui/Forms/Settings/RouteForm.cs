@@ -8,6 +8,7 @@ internal sealed class RouteForm : SettingsForm
 {
     private const string OwnerReceiver = "{owner}";
     private const string ReceiversKey = "receivers";
+    private const StringSplitOptions SplitOptions = StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries;
 
     private static readonly string[] Severities = ["critical", "warning", "info"];
 
@@ -23,7 +24,8 @@ internal sealed class RouteForm : SettingsForm
     private readonly List<LoadedEntry> _storedRoutes;
 
     /// <param name="storedRoutes">The routes in the configuration store, in evaluation order.</param>
-    public RouteForm(LoadedEntry? entry, List<LoadedEntry> storedRoutes, IEnumerable<string> receiverNames)
+    /// <param name="localZone">The time zone that is suggested for a new schedule.</param>
+    public RouteForm(LoadedEntry? entry, List<LoadedEntry> storedRoutes, IEnumerable<string> receiverNames, string localZone)
         : base(SettingsKinds.Routes, entry)
     {
         _storedRoutes = storedRoutes;
@@ -43,6 +45,7 @@ internal sealed class RouteForm : SettingsForm
         var labels = LabelText.Join(SettingText.GetTerms(body.Find(["match", "labels"])));
         var labelsField = new FormField("Labels", labels, "For example, env=prod, dc=fra*") { Default = "any", Validate = ValidateLabels };
         Add(labelsField, ParseLabels, "match", "labels");
+        AddSchedule(localZone);
         var repeat = new FormField("Remind every", entry?.Format("repeat") ?? "", "Until the alert is acknowledged; 0s turns reminders off")
         {
             Default = "the global interval",
@@ -69,6 +72,8 @@ internal sealed class RouteForm : SettingsForm
     /// <summary>Returns the escalation steps of a route.</summary>
     public static IEnumerable<HoconObject> GetSteps(HoconObject route) =>
         route.Find(["escalate"]) switch { HoconArray list => list.Items.OfType<HoconObject>(), HoconObject step => [step], _ => [] };
+
+    protected override FormField? FindField(string key) => _settings.Find(s => string.Join('.', s.Path) == key).Field;
 
     private static string? ValidateChoices(string text, IReadOnlyList<string> choices) =>
         FieldText.SplitTerms(text).FirstOrDefault(item => !choices.Contains(item)) is { } unknown
@@ -112,6 +117,31 @@ internal sealed class RouteForm : SettingsForm
         bool IsEmptyList(string text) => text == emptyList && !_receiverNames.Contains(text);
     }
 
+    private void AddSchedule(string localZone)
+    {
+        FormField[] times =
+        [
+            AddText("Starts", "starts", "now", "For example, 2027-01-04 09:00"),
+            AddText("Ends", "ends", "never", "For example, 2027-01-11 09:00. A date alone includes that day"),
+            AddText("Days", "days", "every day", "For example, monday to friday, or saturday, sunday"),
+            AddText("Daily from", "from", "all day", "For example, 18:00"),
+            AddText("Daily to", "to", "all day", "For example, 09:00, which can be on the next day"),
+        ];
+        var zone = AddText("Time zone", "zone", "UTC", "For example, Europe/Berlin", () => times.Any(time => time.Text.Trim().Length > 0));
+        zone.Text = zone.IsApplicable() ? zone.Text : localZone;
+
+        FormField AddText(string label, string key, string defaultText, string hint, Func<bool>? isApplicable = null)
+        {
+            var field = new FormField(label, string.Join(", ", Entry?.GetStrings(["match", key]) ?? []), hint)
+            {
+                Default = defaultText,
+                IsApplicable = isApplicable ?? (() => true),
+            };
+            Add(field, key == "days" ? text => SettingText.ToList(text.Split(',', SplitOptions)) : SettingText.ToScalar, "match", key);
+            return field;
+        }
+    }
+
     private void AddStep(HoconObject step, Func<bool> isDropped)
     {
         var names = string.Join(", ", SettingText.GetStrings(step.Find([ReceiversKey])));
@@ -140,8 +170,9 @@ internal sealed class RouteForm : SettingsForm
         var steps = _steps.Where(step => step.After.IsApplicable()).Select(step => HoconObject.Empty
             .WithValue(["after"], SettingText.ToScalar(step.After.Text))
             .WithValue([ReceiversKey], SettingText.ToList(FieldText.SplitTerms(step.Receivers.Text)))).ToList();
-        var body = _settings.Where(s => s.Field.Text != s.InitialText)
-            .Aggregate(Entry?.Settings ?? HoconObject.Empty, (current, s) => current.WithValue(s.Path, s.Parse(s.Field.Text.Trim())))
+        var body = _settings.Select(s => (Setting: s, Text: s.Field.IsApplicable() ? s.Field.Text : ""))
+            .Where(s => s.Text != s.Setting.InitialText)
+            .Aggregate(Entry?.Settings ?? HoconObject.Empty, (all, s) => all.WithValue(s.Setting.Path, s.Setting.Parse(s.Text.Trim())))
             .WithValue(["escalate"], steps.Count > 0 ? new HoconArray([.. steps], default) : null);
         Put(state, _name.Text.Trim(), ConfigJson.Serialize(Entry is null ? RouteOrder.PlaceNew(body, _storedRoutes) : body));
     }

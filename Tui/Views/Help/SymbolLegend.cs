@@ -46,7 +46,7 @@ internal static class SymbolLegend
             new("ack: ann", "in problems: acknowledged by ann"),
             new($"{critical} {warning} {theme.ResolvedGlyph}", $"below a chart: an alert fired or resolved ({theme.ResolvedGlyph})"),
             new(theme.SparklineGlyphs, "in a sparkline: lowest to highest"),
-            new($"{theme.MarkGlyph}", "node marked for comparison"),
+            new($"{theme.MarkGlyph}", "marked node"),
             new($"{theme.SortAscendingGlyph} {theme.SortDescendingGlyph}", "beside a heading: sort order"),
             new($"{theme.StateTimelineGlyph}", "in the 24h timeline: up; outages use the state symbols", theme.Success),
             new($"{theme.DotGlyph} -", "no data"),

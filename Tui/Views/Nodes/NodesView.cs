@@ -42,8 +42,9 @@ internal sealed class NodesView : IView
         { "filter nodes; Esc to clear", CommonKeys.Filter.WithPosition(2) },
         { "select and reorder columns", new KeyboardShortcut('c', "columns", 11, state => _columnChooser.Open(state.Nodes)) },
         {
-            "mark nodes; compare marked nodes",
+            "mark a node; mark all or none; compare marked nodes",
             new(Key.Space, "mark", 8, static state => state.Nodes.ToggleMark()),
+            new('A', "", 0, static state => state.Nodes.ToggleAllMarks()),
             CommonKeys.Compare.WithPosition(9)
         },
         { "show the node's processes", CommonKeys.Processes.WithPosition(10) },
@@ -53,7 +54,8 @@ internal sealed class NodesView : IView
         { "add a node (create a join command)", CommonKeys.AddNode.WithPosition(5) },
         { "", CommonKeys.AddNode.CreateAlias('a') },
         { "start maintenance for the selected or marked nodes", Settings.NodeKeys.Maintenance.WithPosition(12) },
-        { "edit the node's labels", Settings.NodeKeys.Labels.WithPosition(13) },
+        { "run an action on the selected or marked nodes", Settings.NodeKeys.Action.WithPosition(15) },
+        { "edit the labels of the selected or marked nodes", Settings.NodeKeys.Labels.WithPosition(13) },
         { "remove a stopped node", Settings.NodeKeys.Remove.WithPosition(2) },
         {
             "",

@@ -32,6 +32,8 @@ internal abstract class EntryListView<TRow>(ConfigKind kind) : IView
     /// <summary>Gets the entries in the order in which the seed lists them.</summary>
     protected IReadOnlyList<TRow> Entries => _entries ?? [];
 
+    protected ConfigList? List { get; private set; }
+
     protected TRow? Selected => _list.Selected;
 
     /// <summary>Gets the keys that select and filter rows and that leave the view.</summary>
@@ -77,6 +79,7 @@ internal abstract class EntryListView<TRow>(ConfigKind kind) : IView
     [
         Poll(state, kind.Name, new ListConfig { Kind = kind.Name }, response =>
         {
+            List = response as ConfigList ?? List;
             _entries = response is ConfigList list ? [.. list.Items.Select(CreateRow)] : _entries;
             _error = response is ConfigList ? "" : (response as QueryRefused)?.Text ?? "no response from the seed";
         }),

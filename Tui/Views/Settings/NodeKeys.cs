@@ -1,5 +1,6 @@
 using ClusterMonitor.Tui.Forms;
 using ClusterMonitor.Tui.Forms.Settings;
+using ClusterMonitor.Tui.Views.Actions;
 
 namespace ClusterMonitor.Tui.Views.Settings;
 
@@ -7,12 +8,24 @@ namespace ClusterMonitor.Tui.Views.Settings;
 internal static class NodeKeys
 {
     public static readonly KeyboardShortcut Maintenance = Create('m', "maintenance", static (state, node) =>
-    {
-        var marked = state.View.SelectsNodes ? state.LiveFleet.Rows.Where(row => state.Nodes.MarkedIds.Contains(row.Id)) : [];
-        state.Form = new MaintenanceForm(state, nodes: string.Join(", ", marked.DefaultIfEmpty(node).Select(row => row.Name)));
-    });
+        state.Form = new MaintenanceForm(state, nodes: string.Join(", ", GetMarked(state, node).Select(row => row.Name))));
 
-    public static readonly KeyboardShortcut Labels = Create('E', "labels", NodeLabelsForm.Open) with { RequiresAdmin = true };
+    public static readonly KeyboardShortcut Action = Create('x', "action", static (state, node) =>
+        RolloutForm.Open(state, GetMarked(state, node).ConvertAll(row => row.Name)));
+
+    public static readonly KeyboardShortcut Labels = Create('E', "labels", static (state, node) =>
+    {
+        var nodes = GetMarked(state, node);
+        if (nodes is [var single])
+        {
+            NodeLabelsForm.Open(state, single);
+        }
+        else
+        {
+            state.Form = new LabelNodesForm(nodes.ConvertAll(row => row.Name));
+        }
+    }) with
+    { RequiresAdmin = true };
 
     public static readonly KeyboardShortcut Remove = Create('D', "remove", static (state, node) => state.Form = CreateRemoveForm(node)) with
     {
@@ -26,6 +39,12 @@ internal static class NodeKeys
             $"Remove {node.Name}, delete its history and revoke its certificate?",
             "Remove",
             (state, complete) => state.SendCommand(new ForgetNode { Node = node.Id }, complete));
+
+    /// <summary>Returns the marked nodes, or the selected node if there are none.</summary>
+    private static List<FleetRow> GetMarked(AppState state, FleetRow selected) =>
+    [
+        .. (state.View.SelectsNodes ? state.Nodes.MarkedIds : []).Select(state.LiveFleet.Find).OfType<FleetRow>().DefaultIfEmpty(selected),
+    ];
 
     private static FleetRow? GetNode(AppState state) =>
         state.LiveFleet.Find(state.View.SelectsNodes ? state.Nodes.Selected?.Id : state.Node.Id);

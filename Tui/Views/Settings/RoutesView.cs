@@ -8,6 +8,8 @@ namespace ClusterMonitor.Tui.Views.Settings;
 /// <summary>Lists the notification routes in evaluation order.</summary>
 internal sealed class RoutesView : EntryListView<LoadedEntry>
 {
+    private const int MinRoutesHeight = 14;
+
     private List<string> _receiverNames = [];
 
     public RoutesView()
@@ -22,7 +24,8 @@ internal sealed class RoutesView : EntryListView<LoadedEntry>
             { new("SOURCE", 6, 6, 6, 4), (cell, row, _) => cell.DrawText(row.SourceKind, cell.MutedStyle) },
         };
         var edit = CreateKey('E', "edit", 2, (state, row) =>
-            ConfigEditor.Load(state, SettingsKinds.Routes, row.Name, item => new RouteForm(new(item), StoredRoutes, _receiverNames)));
+            ConfigEditor.Load(state, SettingsKinds.Routes, row.Name, item =>
+                new RouteForm(new(item), StoredRoutes, _receiverNames, state.Clock.Zone.Id)));
         Keys = new KeyMap
         {
             { "add a route", new KeyboardShortcut('N', "new", 1, Add) { RequiresOperator = true } },
@@ -45,6 +48,28 @@ internal sealed class RoutesView : EntryListView<LoadedEntry>
     protected override string EmptyText => "without a route, every receiver gets every alert";
 
     private List<LoadedEntry> StoredRoutes => [.. Entries.Where(route => route.Item.Source == ConfigItemSource.Store)];
+
+    public override void Draw(Screen screen, Rect area, AppState state, Theme theme)
+    {
+        // The shifts use the lines that the routes and their details leave free.
+        var count = Math.Min(List?.OnCall.Count ?? 0, Math.Max(1, area.Height - MinRoutesHeight - Entries.Count));
+        var (upper, lower) = area.SplitTop(count > 0 && area.Height >= 8 ? count + 2 : 0);
+        base.Draw(screen, lower, state, theme);
+        if (upper.Height == 0)
+        {
+            return;
+        }
+
+        var shifts = List!.OnCall;
+        var inner = Panel.Draw(screen, upper, theme, "who is notified", count < shifts.Count ? "more: clustermonitor on-call list" : "");
+        var width = shifts[count - 1].FromText.Length + 3;
+        for (var i = 0; i < count; i++)
+        {
+            var style = new Style(shifts[i].IsGap ? theme.Warning : theme.Text);
+            screen.DrawField(inner.X + 1, inner.Y + i, shifts[i].FromText, Math.Min(width, inner.Width - 2), new Style(theme.Muted));
+            screen.DrawField(inner.X + 1 + width, inner.Y + i, shifts[i].Receivers, Math.Max(0, inner.Width - 2 - width), style);
+        }
+    }
 
     protected override LoadedEntry CreateRow(ConfigItem item) => new(item);
 
@@ -83,7 +108,7 @@ internal sealed class RoutesView : EntryListView<LoadedEntry>
     }
 
     private void Add(AppState state) => state.Form = _receiverNames.Count > 0
-        ? new RouteForm(null, StoredRoutes, _receiverNames)
+        ? new RouteForm(null, StoredRoutes, _receiverNames, state.Clock.Zone.Id)
         : new MessageForm("New route", "A route chooses which receivers get an alert. Add a receiver first.");
 
     private void Move(AppState state, LoadedEntry route, int offset)

@@ -42,7 +42,9 @@ public sealed class RuleCoverageTests
         var rule = StoredRuleReader.ReadRule(name, HoconReader.Read(change, name)).Rule!;
 
         var query = RuleStatusReader.CreateValidationQuery([rule]);
-        var warnings = query is null ? [] : RuleStatusReader.GetWarnings((RuleStatusList)RuleStatusReader.Read(query, scenario.Evaluator));
+        var warnings = query is null
+            ? []
+            : RuleStatusReader.GetWarnings((RuleStatusList)RuleStatusReader.Read(query, scenario.Evaluator, scenario.WallMs));
 
         Assert.Equal(hasWarning, warnings.Any());
     }

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Runtime.InteropServices;
 using ClusterMonitor.Client.Dtos;
 using ClusterMonitor.Seed.Boards;
-using ClusterMonitor.Seed.Nodes;
 using ClusterMonitor.Seed.PromQL;
 using static ClusterMonitor.Seed.Tests.Nodes.NodeRegistryHarness;
 

@@ -15,7 +15,7 @@ public sealed class SeedListBuilderTests : AkkaTestKit
         var config = ConfigSnapshot.Empty.With(ConfigSnapshot.Empty.CreateEntry(change, "b", 1));
 
         var list = await SeedListBuilder.BuildAsync(
-            [new("a", "a:1", true, SeedState.Up, source), new("b", "b:1", false, SeedState.Up, source)], config);
+            [new("a", "a:1", true, SeedState.Up, source), new("b", "b:1", false, SeedState.Up, source)], config, nowMs: 0);
 
         Assert.Equal(["", "rules.conf is invalid"], list.Seeds.Select(seed => seed.FileError));
         Assert.All(list.Seeds, seed => Assert.Equal(isDatabaseUp, seed.HasSettingsCurrent));

@@ -1,7 +1,7 @@
 namespace ClusterMonitor.Seed.Tests.Web;
 
 /// <summary>Returns canned responses in which each list has one fully populated item and one item without optional fields.</summary>
-internal sealed class FakeApiRouter : ReceiveActor
+internal sealed partial class FakeApiRouter : ReceiveActor
 {
     public const long NowMs = 1_766_094_540_123;
     private static readonly NodeStanding EmptyStatus = new()
@@ -325,27 +325,7 @@ internal sealed class FakeApiRouter : ReceiveActor
                 },
             },
         });
-        ReplyTo<ActionsQuery>(new ActionsAllowed
-        {
-            Ticket = ulong.MaxValue,
-            Actions = { new AllowedAction { Verb = "restart", Target = "nginx.service", State = "active (running)" } },
-        });
-        ReplyTo<LogSearch>(new LogResults
-        {
-            Lines = { new LogLine { TimeUs = 1_700_000_000_000_000, Node = "web-1", Source = "nginx.service", Text = "upstream error" } },
-            Warnings = { new LogWarning { Kind = "offline", Message = "the agent is not connected", Nodes = { "web-2" } } },
-            SearchedNodes = 1,
-            Cursor = "5f0c",
-        });
-        ReplyTo<LogPoll>(new LogResults { Cursor = "9a41" });
-        ReplyTo<DoAction>(new ActionOutput { Id = ulong.MaxValue });
-        ReplyTo<ActionNext>(new ActionOutput
-        {
-            Id = ulong.MaxValue,
-            Next = 1,
-            Lines = { "Reloading" },
-            End = new ActionEnd { Text = "active (running)" },
-        });
+        AnswerActions();
         var leader = new SeedStatus
         {
             Name = "a",
@@ -355,6 +335,7 @@ internal sealed class FakeApiRouter : ReceiveActor
             State = SeedState.Up,
             NodeCount = 12,
             SettingsCurrent = true,
+            Backups = { new BackupInfo { Kind = "seed", TimeMs = NowMs, File = "/var/backups/a.backup", Bytes = 4096 } },
         };
         ReplyTo<SeedListQuery>(new SeedList { Seeds = { leader, new SeedStatus { Name = "b", Address = "10.0.0.2:4053" } } });
         var goodLocation = new PlaceSeen { Node = "oslo", Says = PlaceSays.Good, SinceMs = NowMs - 1, Last = checkResult };
@@ -410,7 +391,8 @@ internal sealed class FakeApiRouter : ReceiveActor
             Line = 3,
         };
         ReplyTo<ListConfigKinds>(new ConfigKindList { Kinds = { new ConfigKindInfo { Name = "checks", Writable = true } } });
-        ReplyTo<ListConfig>(new ConfigList { Items = { inFile, stored } });
+        var shift = new OnCallShift { FromMs = NowMs, FromText = "now", Receivers = "ops" };
+        ReplyTo<ListConfig>(new ConfigList { Items = { inFile, stored }, OnCall = { shift } });
         ReplyTo<GetConfig>(stored);
         ReplyTo<PutConfig>(new ConfigResult { Item = stored });
         ReplyTo<DeleteConfig>(new ConfigResult());

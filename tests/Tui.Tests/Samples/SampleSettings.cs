@@ -18,6 +18,28 @@ internal static class SampleSettings
 
     private static object Answer(object request) => request switch
     {
+        ListConfig { Kind: "routes" } => new ConfigList
+        {
+            Items = { List("routes") },
+            OnCall =
+            {
+                new OnCallShift { FromText = "now", Receivers = "critical: ops; warning, info: chat" },
+                new OnCallShift { FromText = "Sat 9 Jan 00:00 Europe/Berlin", Receivers = "nobody", IsGap = true },
+            },
+        },
+        SeedListQuery => new SeedList
+        {
+            Seeds =
+            {
+                new SeedStatus
+                {
+                    Name = "a",
+                    Address = "10.0.0.1:4053",
+                    State = SeedState.Up,
+                    Backups = { new BackupInfo { TimeMs = NowMs, File = "/srv/a.backup", Bytes = 4096, Problem = "not enough space" } },
+                },
+            },
+        },
         ListConfig list => new ConfigList { Items = { List(list.Kind) } },
         ReceiverStatusQuery => new ReceiverStatusList
         {

@@ -1,5 +1,6 @@
 using ClusterMonitor.Client.Configuration;
 using ClusterMonitor.Hosting.Settings;
+using ClusterMonitor.Tui.Forms.Config;
 using ClusterMonitor.Tui.Forms.Settings;
 using Hocon;
 
@@ -130,6 +131,17 @@ public sealed class SettingsTests : ViewTestBase
             escalate = [{ after = 30m, receivers = [chat] }, { receivers = [ops] }]
             """,
             Save<PutConfig>());
+    }
+
+    [Fact]
+    public void A_route_with_times_is_saved_with_the_local_time_zone()
+    {
+        Open("routes");
+        Type("N");
+        Set(("Name", "weekend"), ("Send to", "chat"), ("Days", "saturday, last friday"));
+
+        var match = HoconReader.Read(Save<PutConfig>().Body, "").Find(["match"]);
+        Assert.Equal(["days=saturday", "days=last friday", $"zone={_state.Clock.Zone.Id}"], SettingText.GetTerms(match));
     }
 
     [Fact]

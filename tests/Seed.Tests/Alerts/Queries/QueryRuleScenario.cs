@@ -91,7 +91,7 @@ internal sealed class QueryRuleScenario
     }
 
     public RuleStatus GetStatus(string rule) =>
-        ((RuleStatusList)RuleStatusReader.Read(new RuleStatusQuery(), Engine.Evaluator)).Rules[rule];
+        ((RuleStatusList)RuleStatusReader.Read(new RuleStatusQuery(), Engine.Evaluator, 0)).Rules[rule];
 
     public QueryRuleScenario Run(int seconds)
     {

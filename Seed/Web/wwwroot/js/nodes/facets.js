@@ -2,7 +2,7 @@
 import { find, findAll, h } from '../lib/dom.js';
 import { STATES } from '../lib/states.js';
 import { getParam, setParams } from '../lib/url.js';
-import { STATE_PREFIX, getLabelTerm, replaceTerm, splitTerms } from './filter.js';
+import { STATE_PREFIX, VERSION_PREFIX, getLabelTerm, replaceTerm, splitTerms } from './filter.js';
 import { countLabels } from './fleet.js';
 import { compareText } from './order.js';
 
@@ -48,13 +48,15 @@ export function renderFacets(fleet) {
       .map(([value, count]) => [getLabelTerm(key, value), `${value} (${count})`]),
   }));
   const keys = [...new Set([...labels.map(label => label.key), getParam('group')])].filter(Boolean).sort(compareText);
-  const json = JSON.stringify([facets, keys]);
+  const versions = [...new Set(fleet.version)].filter(Boolean).sort(compareText);
+  const json = JSON.stringify([facets, keys, versions]);
   if (renderedLabels === json) {
     return;
   }
   renderedLabels = json;
   container.replaceChildren(
     renderFacet('Status', STATE_PREFIX, Object.entries(STATES).map(([state, { label }]) => [STATE_PREFIX + state, label])),
+    ...versions.length > 1 ? [renderFacet('Version', VERSION_PREFIX, versions.map(version => [VERSION_PREFIX + version, version]))] : [],
     ...facets.map(({ key, options }) => renderFacet(key, `${key}=`, options)));
   groupSelect.replaceChildren(
     h('option', { value: '' }, 'No grouping'), ...keys.map(key => h('option', { value: key }, `Group by ${key}`)));

@@ -14,6 +14,7 @@ const RATE_COLUMNS = { rx: 'rx_bytes_per_s', tx: 'tx_bytes_per_s', read: 'read_b
 const EXTRA_COLUMNS = ['swap', 'read_bytes_per_s', 'write_bytes_per_s', 'updates'];
 
 export const STATE_PREFIX = 'state:';
+export const VERSION_PREFIX = 'version:';
 
 /** @type {Map<string, number>} The size units of HOCON. */
 const BYTES_PER_UNIT = new Map(['', 'B', 'b', 'byte', 'bytes'].map(unit => [unit, 1]));
@@ -78,6 +79,11 @@ function parseTerm(term) {
   const lowerTerm = term.toLowerCase();
   if (lowerTerm.startsWith(STATE_PREFIX)) {
     return (fleet, index) => fleet.state[index].startsWith(lowerTerm.slice(STATE_PREFIX.length));
+  }
+  if (lowerTerm.startsWith(VERSION_PREFIX)) {
+    const prefix = lowerTerm.slice(VERSION_PREFIX.length).replace(/[*.]+$/, '');
+    return ({ version }, index) =>
+      !prefix || (version[index].toLowerCase().startsWith(prefix) && !/\d/.test(version[index].charAt(prefix.length)));
   }
   const comparison = parseComparison(term);
   if (comparison) {

@@ -25,6 +25,7 @@ import { isReporting } from '../lib/states.js';
  * @property {string[]} name
  * @property {string[]} address
  * @property {string[]} os
+ * @property {string[]} version The version of the agent.
  * @property {string[]} state
  * @property {string[]} reason
  * @property {number[]} urgency The rank that the seed assigns to each node. Higher is more urgent.

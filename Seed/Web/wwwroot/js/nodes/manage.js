@@ -1,10 +1,11 @@
-// Dialogs that change or remove a node.
-import { get, request } from '../lib/api.js';
+// Dialogs that change or remove nodes.
+import { get, post, request } from '../lib/api.js';
 import { deleteEntry, listEntries } from '../lib/config.js';
 import { h } from '../lib/dom.js';
 import { createSaver } from '../lib/editor.js';
 import { FieldError, readFields, renderField } from '../lib/fields.js';
 import { openDialog } from '../lib/form.js';
+import { pluralize } from '../lib/format.js';
 import { showErrorToast, showToast } from '../lib/notices.js';
 import { isReporting } from '../lib/states.js';
 
@@ -54,6 +55,22 @@ export async function openLabelsDialog(name) {
       }
       return true;
     },
+  });
+}
+
+/**
+ * Sets or removes labels on several nodes, and keeps their other labels. Requires the `administer` permission.
+ * @param {string[]} nodes
+ */
+export function openBulkLabelsDialog(nodes) {
+  return openDialog({
+    title: `Labels for ${pluralize(nodes.length, 'node')}`,
+    content: [
+      renderField({ path: 'labels', label: 'Set', type: 'map', placeholder: 'role=web', hint: 'One "key=value" pair per line.' }),
+      renderField({ path: 'unset', label: 'Remove', type: 'list', hint: 'The keys of labels that were set here, separated by commas.' }),
+    ],
+    submitLabel: 'Save labels',
+    submit: async form => showToast((await post('node-labels', { ...readFields(form), nodes })).text),
   });
 }
 

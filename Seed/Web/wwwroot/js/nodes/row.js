@@ -54,8 +54,13 @@ function createGauge(graphic) {
   };
 }
 
-/** @param {string} name */
-export function createNodeRow(name) {
+/**
+ * @param {string} name
+ * @param {Set<string>} marked The names of the marked nodes.
+ */
+export function createNodeRow(name, marked) {
+  const mark = h('input', { type: 'checkbox', class: 'mark', value: name, 'aria-label': `Mark ${name}`, 'data-needs': 'run-actions' });
+  const version = h('td', { class: 'quiet p3' });
   const link = h('a', { class: 'name', title: name }, name);
   const status = h('td', { class: 'p2' });
   const alerts = h('td', { class: 'alerts' });
@@ -65,7 +70,8 @@ export function createNodeRow(name) {
   const [cpu, memory, disk] = [sparkline.element, createMeter(), createMeter()].map(createGauge);
   const numbers = Array.from({ length: 4 }, () => h('td', { class: 'num p3' }));
   const labels = h('td', { class: 'labels p2' });
-  const element = h('tr', {}, h('td', {}, link), status, alerts, reason, cpu.element, memory.element, disk.element, numbers, labels);
+  const element = h('tr', {},
+    h('td', {}, mark, link), status, alerts, reason, cpu.element, memory.element, disk.element, numbers, version, labels);
 
   /** @type {Map<Element, string>} */
   const renderedValues = new Map();
@@ -95,6 +101,8 @@ export function createNodeRow(name) {
     if (link.getAttribute('href') !== href) {
       link.href = href;
     }
+    mark.checked = marked.has(name);
+    setText(version, fleet.version[index]);
     element.classList.toggle('down', state === 'down' || state === 'unreachable');
     const maintenanceEnd = fleet.maintenance_until[index];
     const isInMaintenance = maintenanceEnd > fleet.time;

@@ -38,14 +38,18 @@ function createSpacer() {
 /**
  * @param {HTMLElement} table
  * @param {Fleet} fleet
+ * @param {Set<string>} marked The names of the marked nodes.
  */
-export function createNodeTable(table, fleet) {
+export function createNodeTable(table, fleet, marked) {
   const body = find('tbody', table);
   const headers = COLUMNS.map(({ sortKey, title, className, note }) => h('th', { scope: 'col', class: className },
     h('button', { onclick: () => toggleSort(sortKey) }, title, note && h('span', { class: 'p3' }, note))));
   const topSpacer = createSpacer();
   const bottomSpacer = createSpacer();
-  find('thead tr', table).append(...headers, h('th', { scope: 'col', class: 'labels p2' }, 'Labels'));
+  headers[0].prepend(
+    h('input', { type: 'checkbox', class: 'mark', id: 'mark-all', 'aria-label': 'Mark all listed nodes', 'data-needs': 'run-actions' }));
+  find('thead tr', table).append(
+    ...headers, h('th', { scope: 'col', class: 'p3' }, 'Version'), h('th', { scope: 'col', class: 'labels p2' }, 'Labels'));
   body.append(topSpacer, bottomSpacer);
 
   /** @type {(string | import('./order.js').NodeGroup)[]} Node names and group headers. */
@@ -64,9 +68,9 @@ export function createNodeTable(table, fleet) {
    * @returns {Row}
    */
   function createRow(item) {
-    return typeof item === 'string' ? createNodeRow(item) : {
+    return typeof item === 'string' ? createNodeRow(item, marked) : {
       element: h('tr', { class: 'group' },
-        h('th', { scope: 'colgroup', colspan: COLUMNS.length + 1 }, item.title, h('span', { class: 'quiet' }, ` · ${item.names.length}`))),
+        h('th', { scope: 'colgroup', colspan: COLUMNS.length + 2 }, item.title, h('span', { class: 'quiet' }, ` · ${item.names.length}`))),
     };
   }
 

@@ -10,6 +10,7 @@ import { renderFacets, syncFacets } from '../nodes/facets.js';
 import { needsExtraColumns, parseFilter, replaceTerm, splitTerms } from '../nodes/filter.js';
 import { applyFrame, createFleet } from '../nodes/fleet.js';
 import { createNodeMap } from '../nodes/map.js';
+import { initMarks } from '../nodes/marks.js';
 import { arrangeNodes } from '../nodes/order.js';
 import { initOutageBars } from '../nodes/outages.js';
 import { renderSummary } from '../nodes/summary.js';
@@ -36,7 +37,10 @@ const SETUP_STATE_KEY = 'setup';
 const FOCUS_KEYS = { ArrowDown: 1, j: 1, ArrowUp: -1, k: -1 };
 
 const fleet = createFleet();
-const table = createNodeTable(find('#table'), fleet);
+/** @type {Set<string>} */
+const marked = new Set();
+const table = createNodeTable(find('#table'), fleet, marked);
+const setListedNodes = initMarks(marked, table.update);
 const map = createNodeMap(find('#map'), fleet);
 let lastFrameAt = -Infinity;
 let hasExtraColumns = false;
@@ -57,6 +61,7 @@ function arrange() {
   const groups = arrangeNodes(fleet, indexes, isMapView() ? 'name' : getParam('sort', DEFAULT_SORT), getParam('group'));
   (isMapView() ? map : table).setGroups(groups);
   arrangeAt = performance.now() + REORDER_INTERVAL_MS;
+  setListedNodes(indexes.map(index => fleet.name[index]));
 
   const compare = find('#compare');
   const compared = indexes.length === fleet.name.length ? [] : indexes;
@@ -139,7 +144,7 @@ function render(frame) {
   lastFrameAt = performance.now();
   showPageNotice('seed-warning', fleet.warning || null, 'warn');
   renderSummary(fleet);
-  if (frame.label_map) {
+  if (frame.label_map || frame.version) {
     renderFacets(fleet);
   }
   if (frame.name || frame.state || frame.urgency || frame.alert || frame.label_map) {

@@ -8,15 +8,18 @@ const VERBS = new Map(Object.entries({
   delete: 'Deleted',
   end: 'Ended',
   expire: 'Expired',
+  label: 'Labeled',
   read: 'Read',
   remove: 'Removed',
   resolve: 'Resolved',
   search: 'Searched',
   set: 'Saved',
   start: 'Started',
+  stop: 'Stopped',
   test: 'Tested',
   unacknowledge: 'Unacknowledged',
   update: 'Updated',
+  verify: 'Verified',
 }));
 
 /** For these resources, the audit entry's `target` is the user who owns the resource. */

@@ -4,15 +4,21 @@ import { find, h } from '../lib/dom.js';
 import { createSaver, renderReadOnlyNotice, renderSource } from '../lib/editor.js';
 import { readFields, renderField, toBoolean } from '../lib/fields.js';
 import { openDialog, runFormAction, showFormNotice } from '../lib/form.js';
-import { NO_DATA } from '../lib/format.js';
+import { NO_DATA, formatNumber } from '../lib/format.js';
 import { createList } from '../lib/list.js';
+import { formatDateTime } from '../lib/time.js';
 import { capitalize } from './access.js';
 import { initOutputs } from './outputs.js';
 import { createTable, renderButton } from './table.js';
 
 /** @typedef {import('../lib/config.js').ConfigEntry} ConfigEntry */
 /** @typedef {import('../lib/fields.js').FieldSpec} FieldSpec */
-/** @typedef {{ name: string, address: string, version: string | null, role: string, state: string, nodes: number | null }} Seed */
+/** @typedef {{ kind: string, time: string | null, file: string | null, bytes: number, problem: string | null }} Backup */
+
+/**
+ * @typedef {{ name: string, address: string, version: string | null, role: string, state: string, nodes: number | null,
+ *   backups: Backup[] }} Seed
+ */
 
 /**
  * @typedef {object} Block
@@ -117,15 +123,24 @@ function renderBlock(block) {
     h('td', { class: 'fit' }, renderButton(entry?.source === 'file' ? 'View' : 'Edit', title, () => editBlock(block))));
 }
 
+/** @param {Backup} backup */
+function renderBackup({ kind, time, file, bytes, problem }) {
+  const text = time ? `${formatDateTime(Date.parse(time))}, ${formatNumber(bytes, 'By')}` : 'None yet';
+  return h('div', { title: file },
+    h('span', { class: `status ${problem ? 'crit' : time ? 'ok' : ''}` }, kind === 'postgresql' ? `PostgreSQL: ${text}` : text),
+    problem && h('span', { class: 'sub' }, problem));
+}
+
 /** @param {Seed} seed */
-function renderSeed({ name, address, version, role, state, nodes }) {
+function renderSeed({ name, address, version, role, state, nodes, backups }) {
   return h('tr', {},
     h('td', { class: 'wrap' }, h('b', {}, name)),
     h('td', {}, h('span', { class: `status ${state === 'up' ? 'ok' : 'crit'}` }, capitalize(state))),
     h('td', {}, capitalize(role)),
     h('td', { class: 'wrap quiet p2' }, address),
     h('td', { class: 'p2' }, version ?? NO_DATA),
-    h('td', { class: 'num' }, nodes ?? NO_DATA));
+    h('td', { class: 'num' }, nodes ?? NO_DATA),
+    h('td', { class: 'wrap' }, backups.length > 0 ? backups.map(renderBackup) : h('span', { class: 'quiet' }, 'Not scheduled')));
 }
 
 async function renderExportLinks() {

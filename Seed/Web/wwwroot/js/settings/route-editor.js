@@ -1,7 +1,7 @@
 import { isEnabled, listEntries } from '../lib/config.js';
 import { h } from '../lib/dom.js';
 import { openEditor } from '../lib/editor.js';
-import { FieldError, renderField, setPath, toBoolean } from '../lib/fields.js';
+import { FieldError, getPath, renderField, setPath, toBoolean } from '../lib/fields.js';
 import { createRows } from '../lib/rows.js';
 import { validateName } from '../receivers/editor.js';
 import { findOrder } from './route-order.js';
@@ -11,6 +11,15 @@ import { findOrder } from './route-order.js';
 
 const OWNER = '{owner}';
 const NOBODY = '';
+
+/** @type {import('../lib/fields.js').FieldSpec[]} */
+const SCHEDULE_FIELDS = [
+  { path: 'match.starts', label: 'Starts', placeholder: 'Now', hint: 'For example, "2027-01-04 09:00".' },
+  { path: 'match.ends', label: 'Ends', placeholder: 'Never', hint: 'A date without a time includes that day.' },
+  { path: 'match.days', label: 'Days', type: 'list', placeholder: 'Every day', options: ['monday to friday', 'saturday, sunday'] },
+  { path: 'match.from', label: 'Daily from', placeholder: 'All day', hint: 'For example, "18:00".' },
+  { path: 'match.to', label: 'Daily to', placeholder: 'All day', hint: 'Can be on the next day.' },
+];
 
 /**
  * HOCON accepts a single value in place of a list.
@@ -47,6 +56,24 @@ function createCheckboxes(path, legend, options, selected) {
       return [...new Set([...selected.filter(value => checked.includes(value)), ...checked])];
     },
   };
+}
+
+/** @param {ConfigBody} body */
+function hasSchedule(body) {
+  return SCHEDULE_FIELDS.some(({ path }) => getPath(body, path) !== undefined);
+}
+
+/** @param {ConfigBody} body */
+function renderSchedule(body) {
+  const zone = renderField(
+    { path: 'match.zone', label: 'Time zone', placeholder: 'UTC', options: Intl.supportedValuesOf('timeZone') }, body);
+  const element = h('details', { open: hasSchedule(body) }, h('summary', {}, 'Only at certain times'),
+    h('div', { class: 'fields' }, SCHEDULE_FIELDS.map(field => renderField(field, body)), zone));
+  const input = /** @type {HTMLInputElement} */ (zone.querySelector('input'));
+  if (!hasSchedule(body)) {
+    element.addEventListener('input', () => input.value ||= Intl.DateTimeFormat().resolvedOptions().timeZone, { once: true });
+  }
+  return element;
 }
 
 /**
@@ -98,6 +125,7 @@ export async function openRouteEditor(routes, entry) {
         renderField({ path: 'match.node', label: 'Nodes or checks', type: 'list', placeholder: 'Any' }, body),
         renderField({ path: 'match.owner', label: 'Owners', type: 'list', placeholder: 'Any' }, body)),
       renderField({ path: 'match.labels', label: 'Labels', type: 'map', hint: 'One name=value per line, such as "env=prod".' }, body),
+      renderSchedule(body),
       recipients.element,
       escalation.element,
       renderField(
@@ -123,6 +151,7 @@ export async function openRouteEditor(routes, entry) {
       }
       values.receivers = names.filter(name => name !== NOBODY);
       setPath(values, 'match.severity', severities.read().length ? severities.read() : undefined);
+      setPath(values, 'match.zone', hasSchedule(values) ? values.match.zone : undefined);
       setPath(values, 'escalate', steps);
       setPath(values, 'order', entry ? values.order : getNewOrder(routes.filter(route => route.source === 'store'), values));
       return values;

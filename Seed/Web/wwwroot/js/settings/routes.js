@@ -1,7 +1,9 @@
+import { get } from '../lib/api.js';
 import { isEnabled, listEntries, putEntry } from '../lib/config.js';
 import { find, h, setText } from '../lib/dom.js';
 import { confirmDelete, renderSource } from '../lib/editor.js';
 import { toBoolean } from '../lib/fields.js';
+import { capitalize } from './access.js';
 import { matchesAll, openRouteEditor, toList } from './route-editor.js';
 import { planMove } from './route-order.js';
 import { createTable, handle, renderButton, renderEnabledSwitch, renderMenu, showWarnings } from './table.js';
@@ -27,6 +29,12 @@ function renderRecipients(body) {
   ];
 }
 
+/** @param {{ start_text: string, receivers: string, gap: boolean }} shift */
+function renderShift({ start_text: start, receivers, gap }) {
+  return h('tr', {},
+    h('td', { class: 'wrap' }, capitalize(start)), h('td', { class: 'wrap' }, h('span', { class: gap && 'status warn' }, receivers)));
+}
+
 /** @param {ConfigEntry[]} routes */
 function describeFallback(routes) {
   const enabled = routes.filter(isEnabled);
@@ -40,7 +48,7 @@ function describeFallback(routes) {
  * @returns {() => Promise<void>} A function that loads the tab.
  */
 export function initTab(user) {
-  const card = find('#routes-tab');
+  const card = find('#route-list');
   const canConfigure = user.permissions.includes('configure');
   const updateTable = createTable(card, renderRow);
   /** @type {ConfigEntry[]} */
@@ -94,5 +102,6 @@ export function initTab(user) {
     const footer = find('footer', card);
     setText(footer, describeFallback(routes));
     footer.hidden = routes.length === 0 || footer.textContent === '';
+    find('#on-call tbody').replaceChildren(...(await get('on-call')).map(renderShift));
   };
 }

@@ -1,4 +1,4 @@
-namespace ClusterMonitor.Seed.Nodes;
+namespace ClusterMonitor.Seed.Common;
 
 /// <summary>Tells caches of query results when this seed last stored samples of the past. Instances are thread-safe.</summary>
 internal sealed class LateSampleSignal

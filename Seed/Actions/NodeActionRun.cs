@@ -1,0 +1,115 @@
+using ClusterMonitor.Client.Connection;
+
+namespace ClusterMonitor.Seed.Actions;
+
+/// <summary>What a rollout needs from the rest of the seed.</summary>
+/// <param name="Send">Sends a request for one node to the <see cref="ActionCoordinator"/>, and returns its response.</param>
+/// <param name="FindNode">Returns the current state of a node by its ID, or null if it is unknown.</param>
+/// <param name="Audit">Records an event for a user.</param>
+internal sealed record RolloutDependencies(
+    Func<object, Task<object>> Send, Func<string, Task<FleetNode?>> FindNode, Action<string, Audit.AuditEvent> Audit, TimeProvider Clock);
+
+/// <summary>Runs the action of a rollout on one node, and verifies that the node and the target are still up afterward.</summary>
+/// <param name="command">The action, with the ID of the node.</param>
+/// <param name="wait">How long the node may take to come back.</param>
+internal sealed class NodeActionRun(DoAction command, TimeSpan wait, RolloutDependencies dependencies)
+{
+    /// <summary>A reboot or a crash begins only after the action has returned, so the node must keep reporting for this long.</summary>
+    private const long SettleMs = 5_000;
+
+    private const int MaxLines = 20;
+
+    public static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>The states of systemd units, as "ACTIVE (SUB)", and of containers in which a start has not lasted.</summary>
+    private static readonly string[] CrashedStates = ["failed", "activating (auto-restart", "exited", "restarting", "dead"];
+
+    /// <param name="onVerifying">Called when the action has ended.</param>
+    public async Task<RolloutNode> RunAsync(Action onVerifying, CancellationToken cancellationToken)
+    {
+        var incarnation = (await dependencies.FindNode(command.Node).ConfigureAwait(false))?.Identity?.Incarnation;
+        var session = new ActionSession(command, dependencies.Clock);
+        var hasRestarted = false;
+        long? lostTimestamp = null;
+        while (!hasRestarted && session.NextMessage is { } request)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            session.HandleResponse(await dependencies.Send(request).ConfigureAwait(false));
+
+            // An agent that the action has restarted never reports the result.
+            var node = await dependencies.FindNode(command.Node).ConfigureAwait(false);
+            hasRestarted = session is { HasStarted: true, Result: null } && IsUp(node) && node!.Identity.Incarnation != incarnation;
+            lostTimestamp = IsUp(node) || session.NextMessage is null ? null : lostTimestamp ?? dependencies.Clock.GetTimestamp();
+            if (lostTimestamp is { } timestamp && dependencies.Clock.GetElapsedTime(timestamp) > wait)
+            {
+                return Fail(FormatTimeout(), session);
+            }
+        }
+
+        if (!hasRestarted && session.Result is not { ExitCode: 0 })
+        {
+            return Fail(session.Result?.Text ?? session.Error, session);
+        }
+
+        onVerifying();
+        if (await WaitUntilStableAsync(cancellationToken).ConfigureAwait(false) is not { } returned)
+        {
+            return Fail(FormatTimeout(), session);
+        }
+
+        if (command.Verb is "start" or "restart"
+            && await dependencies.Send(new ActionsQuery { Node = command.Node }).ConfigureAwait(false) is ActionsAllowed allowed
+            && allowed.Actions.FirstOrDefault(action => ActionSession.Matches(command, action))?.State is { } state
+            && CrashedStates.Any(prefix => state.StartsWith(prefix, StringComparison.Ordinal)))
+        {
+            return Fail($"{command.Target} did not stay up: {state}", session);
+        }
+
+        var restart = $"the agent restarted with version {returned.Identity.AgentVersion}";
+        return new RolloutNode
+        {
+            State = RolloutStates.Succeeded,
+            Text = session.Result is not { } result ? $"{restart}, so the exit code is unknown"
+                : returned.Identity.Incarnation != incarnation ? $"{result.Text}; {restart}"
+                : result.Text,
+        };
+    }
+
+    private static bool IsUp(FleetNode? node) => node is { Standing.State: AvailabilityState.AvailabilityUp, Identity: not null };
+
+    private static RolloutNode Fail(string text, ActionSession session) => new()
+    {
+        State = RolloutStates.Failed,
+        Text = text,
+        Lines = { session.Lines.TakeLast(MaxLines).Select(FreeTextTruncator.Truncate) },
+    };
+
+    private string FormatTimeout() => $"the node did not come back within {Durations.Say((long)wait.TotalMilliseconds)}";
+
+    /// <summary>Waits until one agent process has sent samples for <see cref="SettleMs"/>. Returns null on a timeout.</summary>
+    private async Task<FleetNode?> WaitUntilStableAsync(CancellationToken cancellationToken)
+    {
+        var start = dependencies.Clock.GetTimestamp();
+        FleetNode? first = null;
+        while (dependencies.Clock.GetElapsedTime(start) < wait + TimeSpan.FromMilliseconds(SettleMs))
+        {
+            var node = await dependencies.FindNode(command.Node).ConfigureAwait(false);
+            if (!IsUp(node) || node!.Vitals is not { TimeMs: > 0 })
+            {
+                first = null;
+            }
+            else if (first?.Identity.Incarnation != node.Identity.Incarnation || node.Vitals.TimeMs < first.Vitals.TimeMs)
+            {
+                first = node.Clone();
+            }
+            else if (node.Vitals.TimeMs - first.Vitals.TimeMs >= SettleMs)
+            {
+                return node;
+            }
+
+            await Task.Delay(PollInterval, dependencies.Clock, cancellationToken).ConfigureAwait(false);
+        }
+
+        return null;
+    }
+}

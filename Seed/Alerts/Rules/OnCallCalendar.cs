@@ -1,0 +1,109 @@
+namespace ClusterMonitor.Seed.Alerts.Rules;
+
+/// <summary>Determines who is notified during the next two weeks, and when the schedules of the routes leave a gap.</summary>
+internal sealed class OnCallCalendar
+{
+    private const long HourMs = 3_600_000;
+    private const long HorizonMs = 14 * 24 * HourMs;
+    private const string Nobody = "nobody";
+
+    private static readonly Severity[] Severities = [Severity.Critical, Severity.Warning, Severity.Info];
+
+    private readonly long _fromMs;
+    private readonly long _validUntilMs;
+
+    public OnCallCalendar(RuleSet rules, long nowMs)
+    {
+        Rules = rules;
+        var current = rules with { Routes = rules.Routes.RemoveAll(route => route.Schedule?.EndsMs <= nowMs) };
+        Warnings = NotificationWarnings.Find(current);
+        var schedules = rules.Routes.Select(route => route.Schedule).OfType<RouteSchedule>().ToList();
+        List<long> times = [nowMs, .. schedules.SelectMany(s => s.GetBoundaries(nowMs, nowMs + HorizonMs)).Distinct().Order()];
+        _fromMs = nowMs;
+        _validUntilMs = Math.Min(nowMs + HourMs, times is [_, var next, ..] ? next : long.MaxValue);
+
+        // Schedules repeat, so few of the periods have distinct routes.
+        var expected = FindUnnotified(current).ToHashSet();
+        Dictionary<string, (string Receivers, string? Gap)> descriptions = [];
+        List<string?> gaps = [];
+        foreach (var timeMs in times)
+        {
+            var active = rules.At(timeMs);
+            var key = string.Join(',', active.Routes.Select(route => rules.Routes.IndexOf(route, ReferenceEqualityComparer.Instance)));
+            if (!descriptions.TryGetValue(key, out var description))
+            {
+                descriptions[key] = description = (DescribeReceivers(active), FindUnnotified(active).Except(expected).FirstOrDefault());
+            }
+
+            if (Shifts is not [.., var last] || (last.Receivers, gaps[^1]) != description)
+            {
+                gaps.Add(description.Gap);
+                Shifts.Add(new OnCallShift
+                {
+                    FromMs = timeMs,
+                    FromText = timeMs == nowMs ? "now" : FormatTime(timeMs, schedules[0].Zone),
+                    Receivers = description.Receivers,
+                    IsGap = description.Gap is not null,
+                });
+            }
+        }
+
+        if (Shifts.FindIndex(shift => shift.IsGap) is >= 0 and var index)
+        {
+            var end = Shifts.Skip(index).FirstOrDefault(shift => !shift.IsGap);
+            var period = (index == 0 && end is not null ? "" : $" from {Shifts[index].FromText}")
+                + (end is null ? " on" : $" until {end.FromText}");
+            var subject = Shifts[index].Receivers == Nobody ? ": no route with a receiver applies" : gaps[index];
+            Warnings.Add(new() { Kind = NotificationWarningKind.OnCallGap, Text = NotificationWarnings.Prefix + period + subject });
+        }
+    }
+
+    public RuleSet Rules { get; }
+
+    public List<OnCallShift> Shifts { get; } = [];
+
+    /// <summary>Gets all warnings about the routes and receivers, most important first.</summary>
+    public List<NotificationWarning> Warnings { get; }
+
+    public bool IsValidAt(long timeMs) => timeMs >= _fromMs && timeMs < _validUntilMs;
+
+    /// <summary>
+    /// Describes the alerts that nobody receives. A route that always drops all remaining alerts does not make a gap intentional, but one
+    /// with matchers or a schedule does.
+    /// </summary>
+    private static IEnumerable<string> FindUnnotified(RuleSet rules) => RouteCoverageAnalyzer
+        .DescribeUnroutedAlerts(rules with
+        {
+            Routes = [.. rules.Routes.TakeWhile(route => !route.IsCatchAll || !route.Steps[0].Receivers.IsEmpty)],
+        })
+        .Select(alerts => $" of {alerts}");
+
+    private static string DescribeReceivers(RuleSet rules)
+    {
+        var groups = Severities.GroupBy(severity => DescribeReceivers(rules, severity)).ToList();
+        return groups is [var all]
+            ? all.Key
+            : string.Join("; ", groups.Select(group => $"{string.Join(", ", group.Select(severity => severity.Word()))}: {group.Key}"));
+    }
+
+    private static string DescribeReceivers(RuleSet rules, Severity severity)
+    {
+        List<string> all = [];
+        List<string> some = [];
+        foreach (var route in rules.Routes.Where(route => route.Severities.IsEmpty || route.Severities.Contains(severity)))
+        {
+            var isSelective = !route.Rule.All.IsEmpty || route.Labels.Keys.Any();
+            (isSelective ? some : all).AddRange(route.Steps[0].Receivers.Where(name => !rules.PausedReceivers.Contains(name)));
+            if (!isSelective && !route.Continue)
+            {
+                break;
+            }
+        }
+
+        var names = string.Join(", ", all.Distinct().DefaultIfEmpty(Nobody));
+        return some.Except(all).ToList() is [_, ..] others ? $"{names} (for some nodes or rules: {string.Join(", ", others)})" : names;
+    }
+
+    private static string FormatTime(long timeMs, TimeZoneInfo zone) => FormattableString.Invariant(
+        $"{TimeZoneInfo.ConvertTime(DateTimeOffset.FromUnixTimeMilliseconds(timeMs), zone):ddd d MMM HH:mm} {zone.Id}");
+}

@@ -1,0 +1,65 @@
+using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Configuration.Kinds;
+
+namespace ClusterMonitor.Seed.Configuration;
+
+/// <summary>Changes the assigned labels of all nodes that a selector matches.</summary>
+internal sealed class LabelNodesHandler(ConfigService service, ICanTell router)
+{
+    private const int MaxListedNodes = 10;
+
+    public async Task<IMessage> HandleAsync(LabelNodes request, Caller caller)
+    {
+        if (request.Labels.Count + request.Unset.Count == 0)
+        {
+            throw new UserError("specify labels to set, such as role=db, or keys to remove");
+        }
+
+        var rows = await NodeSelection.ResolveAsync(NodeSelection.CreateReader(router), request.Nodes, _ => true).ConfigureAwait(false);
+        var stored = service.List(NodeLabelsKind.Kind).Items.ToLookup(item => item.Name, StringComparer.OrdinalIgnoreCase);
+        var current = rows.ConvertAll(row => stored[row.Name].FirstOrDefault());
+        if (request.Unset.FirstOrDefault(key => !current.Exists(item => ReadLabels(item).ContainsKey(key))) is { } missing)
+        {
+            throw new UserError(
+                $"none of these nodes has the assigned label \"{missing}\"; to remove a label that an agent reports, edit its config");
+        }
+
+        List<BatchEntry> entries =
+        [
+            .. rows.Zip(current).Where(node => node.Second is not null || request.Labels.Count > 0)
+                .Select(node => new BatchEntry(node.Second?.Name ?? node.First.Name, item => Apply(request, item))),
+        ];
+
+        // A batch skips invalid entries, so the dry run keeps one error from leaving a partial change.
+        Put(isDryRun: true);
+        Put(isDryRun: false);
+        var others = rows.Count > MaxListedNodes ? $" and {rows.Count - MaxListedNodes} more" : "";
+        var names = string.Join(", ", rows.Take(MaxListedNodes).Select(row => row.Name));
+        return new OperatorDone { Text = $"Updated the labels of {Quantity.FormatCount(rows.Count, "node")}: {names}{others}" };
+
+        void Put(bool isDryRun)
+        {
+            var outcomes = service.PutAll(NodeLabelsKind.Kind, entries, isDryRun, request.Who, caller).Outcomes;
+            if (outcomes.Find(outcome => outcome.Error is not null) is { } failure)
+            {
+                throw new UserError(failure.Error!);
+            }
+        }
+    }
+
+    private static Dictionary<string, HoconValue> ReadLabels(ConfigItem? item) =>
+        (item is null ? null : HoconReader.Read(item.Body, item.Name).Find([NodeLabelsKind.LabelsKey]) as HoconObject)
+            ?.Fields.ToDictionary() ?? [];
+
+    private static HoconObject Apply(LabelNodes request, ConfigItem? item)
+    {
+        var labels = ReadLabels(item);
+        request.Unset.ToList().ForEach(key => labels.Remove(key));
+        foreach (var (key, value) in request.Labels)
+        {
+            labels[key] = new HoconScalar(value, quoted: true, default);
+        }
+
+        return new HoconObject([new(NodeLabelsKind.LabelsKey, new HoconObject([.. labels], default))], default);
+    }
+}

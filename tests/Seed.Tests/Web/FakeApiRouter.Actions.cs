@@ -1,0 +1,38 @@
+namespace ClusterMonitor.Seed.Tests.Web;
+
+internal sealed partial class FakeApiRouter
+{
+    private void AnswerActions()
+    {
+        ReplyTo<ActionsQuery>(new ActionsAllowed
+        {
+            Ticket = ulong.MaxValue,
+            Actions = { new AllowedAction { Verb = "restart", Target = "nginx.service", State = "active (running)" } },
+        });
+        ReplyTo<LogSearch>(new LogResults
+        {
+            Lines = { new LogLine { TimeUs = 1_700_000_000_000_000, Node = "web-1", Source = "nginx.service", Text = "upstream error" } },
+            Warnings = { new LogWarning { Kind = "offline", Message = "the agent is not connected", Nodes = { "web-2" } } },
+            SearchedNodes = 1,
+            Cursor = "5f0c",
+        });
+        ReplyTo<LogPoll>(new LogResults { Cursor = "9a41" });
+        ReplyTo<DoAction>(new ActionOutput { Id = ulong.MaxValue });
+        ReplyTo<ActionNext>(new ActionOutput
+        {
+            Id = ulong.MaxValue,
+            Next = 1,
+            Lines = { "Reloading" },
+            End = new ActionEnd { Text = "active (running)" },
+        });
+        ReplyTo<RolloutRequest>(new Rollout
+        {
+            Id = ulong.MaxValue,
+            State = "planned",
+            Summary = "restart nginx.service on 1 node, 1 at a time",
+            BatchSize = 1,
+            Nodes = { new RolloutNode { Name = "web-1", State = "ready", Text = "active (running)" } },
+        });
+        ReplyTo<LabelNodes>(new OperatorDone { Text = "Updated the labels of 1 node: web-1" });
+    }
+}

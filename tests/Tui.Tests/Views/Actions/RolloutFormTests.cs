@@ -1,0 +1,46 @@
+namespace ClusterMonitor.Tui.Tests.Views.Actions;
+
+public sealed class RolloutFormTests : ViewTestBase
+{
+    [Fact]
+    public void An_action_runs_on_the_marked_nodes_only_after_they_have_been_shown()
+    {
+        Type("  x");
+        var list = Respond<RolloutRequest>(new Rollout { Actions = { new AllowedAction { Verb = "restart", Target = "nginx.service" } } });
+        Assert.Equal(_state.Nodes.Rows.Take(2).Select(row => row.Name), list.Nodes);
+
+        _state.Form!.Actions[0].Run(_state);
+        var planned = new Rollout { Id = 7, State = "planned", Nodes = { new RolloutNode { Name = "web-1", State = "blocked" } } };
+        var plan = Respond<RolloutRequest>(planned);
+        Assert.Equal((RolloutOperation.Plan, "restart", "nginx.service"), (plan.Operation, plan.Verb, plan.Target));
+        Assert.Equal(["Cancel", "Skip 1 and run"], _state.Form.Actions.Select(action => action.Name));
+
+        _state.Form.Actions[1].Run(_state);
+        var start = Respond<RolloutRequest>(new Rollout(planned) { State = "running" });
+        Assert.Equal((RolloutOperation.Start, 7UL), (start.Operation, start.Id));
+
+        _state.Form.GetRequests(_state).Single().OnResponse(new Rollout(planned) { State = "failed", Summary = "stopped at web-1" });
+        Assert.Equal(new FormMessage("stopped at web-1", false), _state.Form.Message);
+        Assert.Empty(_state.Form.GetRequests(_state));
+    }
+
+    [Fact]
+    public void Labels_apply_to_all_nodes_that_match_the_filter()
+    {
+        _state.FilterNodes("rack=a1 role=db");
+        Type("AE");
+        _state.Form!.Fields[0].Text = "team=shop";
+        _state.Form.Actions[0].Run(_state);
+
+        var request = Respond<LabelNodes>(new OperatorDone());
+        Assert.Equal((5, "shop"), (request.Nodes.Count, request.Labels["team"]));
+        Assert.Null(_state.Form);
+    }
+
+    private T Respond<T>(object response)
+    {
+        var request = _state.PendingCommands.Dequeue();
+        _state.Apply(request, response);
+        return Assert.IsType<T>(request.Request);
+    }
+}
