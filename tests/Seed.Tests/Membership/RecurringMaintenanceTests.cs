@@ -153,7 +153,7 @@ public sealed class RecurringMaintenanceTests
     [InlineData("maintenance.x { from = \"02:00\", to = \"04:00\", for = 2d }", "maintenance.x.for cannot be combined with \"to\"")]
     [InlineData("maintenance.x { days = sunday, for = 32d }", "between 1m and 31d")]
     [InlineData("maintenance.x { days = someday }", "maintenance.x.days has invalid value \"someday\"")]
-    [InlineData("maintenance.x { from = \"2:00\", to = \"04:00\" }", "maintenance.x.from must be a time of day")]
+    [InlineData("maintenance.x { from = \"25:00\", to = \"04:00\" }", "maintenance.x.from must be a time of day")]
     [InlineData("maintenance.x { days = sunday, form = \"02:00\" }", "unknown key \"maintenance.x.form\"")]
     [InlineData("maintenance.x { days = sunday, zone = Mars }", "Europe/Berlin")]
     [InlineData("maintenance.\"a b\" { days = sunday }", "name must be")]
