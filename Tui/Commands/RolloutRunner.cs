@@ -61,6 +61,11 @@ internal sealed class RolloutRunner
 
         ReportTableWriter.Write(run.Context, ["NODE", "STATE", "DETAIL"], [.. plan.Nodes.Select(n => new[] { n.Name, n.State, n.Text })]);
         var blockedCount = plan.Nodes.Count(node => node.State == RolloutStates.Blocked);
+        if (blockedCount == plan.Nodes.Count)
+        {
+            throw new UserError("nothing was run, because none of these nodes can run this action; omit it to list the allowed actions");
+        }
+
         if (blockedCount > 0 && !start.SkipsBlocked)
         {
             throw new UserError(

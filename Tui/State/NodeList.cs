@@ -72,10 +72,24 @@ internal sealed class NodeList : RowList<FleetRow>
         }
     }
 
-    /// <summary>Marks all listed nodes, or clears all marks if there are any.</summary>
+    /// <summary>Returns the node with the given ID, or null if the filter hides it.</summary>
+    public FleetRow? FindListed(string id) => _fleet?.Find(id) is { } row && _filter.Matches(row) ? row : null;
+
+    public int CountListedMarks()
+    {
+        var count = 0;
+        foreach (var id in MarkedIds)
+        {
+            count += FindListed(id) is null ? 0 : 1;
+        }
+
+        return count;
+    }
+
+    /// <summary>Marks all listed nodes, or clears all marks if any listed node is marked.</summary>
     public void ToggleAllMarks()
     {
-        var hadMarks = MarkedIds.Count > 0;
+        var hadMarks = CountListedMarks() > 0;
         MarkedIds.Clear();
         MarkedIds.AddRange(hadMarks ? [] : Rows.Select(row => row.Id));
     }

@@ -1,5 +1,6 @@
 using ClusterMonitor.Tui.Forms;
 using ClusterMonitor.Tui.Forms.Settings;
+using Hocon;
 
 namespace ClusterMonitor.Tui.Views.Actions;
 
@@ -15,9 +16,14 @@ internal sealed class RolloutForm : Form
             Default = "a tenth, from 1 to 10",
             Validate = text => ParseCount(text) is >= 1 and <= 100 ? null : "must be a number from 1 to 100",
         };
+        var wait = new FormField("Wait", "", "How long a node may take to come back after the action")
+        {
+            Default = "5m",
+            Validate = text => OptionValidators.ValidateDuration(text) ?? OptionValidators.ValidateDurationUnit(text),
+        };
         var reason = new FormField("Reason", "", "Recorded in the audit log") { Default = "none" };
         Title = $"Run an action on {(names is [var name] ? name : $"{names.Count} nodes")}";
-        Fields = [action, parallel, reason];
+        Fields = [action, parallel, wait, reason];
         Message = new FormMessage("The next step lists the nodes and asks for confirmation.");
         Actions = [new FormAction("Next", state =>
         {
@@ -25,7 +31,8 @@ internal sealed class RolloutForm : Form
             {
                 var chosen = actions[options.IndexOf(action.Text)];
                 var request = new RolloutRequest { Verb = chosen.Verb, Target = chosen.Target, BatchSize = ParseCount(parallel.Text) };
-                Plan(state, names, request, plan => new RolloutProgressForm(plan, reason.Text.Trim()));
+                var waitMs = HoconUnits.TryDuration(wait.Text.Trim(), out var duration) ? (long)duration.TotalMilliseconds : 0;
+                Plan(state, names, request, plan => new RolloutProgressForm(plan, reason.Text.Trim(), waitMs));
             }
         })];
     }

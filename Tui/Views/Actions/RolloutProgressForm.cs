@@ -8,17 +8,20 @@ internal sealed class RolloutProgressForm : Form
 {
     private const int MaxRows = 12;
 
+    /// <summary>The width of a line of output in an 80-column terminal.</summary>
+    private const int OutputWidth = 72;
+
     /// <summary>If the nodes do not fit, those that need attention are listed.</summary>
     private static readonly string[] Priority = [Failed, Blocked, Running, Verifying, Ready, Succeeded, Skipped];
 
     private Rollout _rollout;
     private int _responseCount;
 
-    public RolloutProgressForm(Rollout rollout, string reason)
+    public RolloutProgressForm(Rollout rollout, string reason = "", long waitMs = 0)
     {
         _rollout = rollout;
         var blockedCount = rollout.Nodes.Count(node => node.State == Blocked);
-        var start = new RolloutRequest { Operation = RolloutOperation.Start, SkipsBlocked = true, Why = reason };
+        var start = new RolloutRequest { Operation = RolloutOperation.Start, SkipsBlocked = true, Why = reason, WaitMs = waitMs };
 
         // Cancel comes first so that pressing Enter does not run an action by accident.
         Actions = rollout.State switch
@@ -40,7 +43,7 @@ internal sealed class RolloutProgressForm : Form
 
     public override IReadOnlyList<FormAction> Actions { get; }
 
-    public override int PreviewHeight => Math.Min(MaxRows, _rollout.Nodes.Sum(node => 1 + node.Lines.Count));
+    public override int PreviewHeight => Math.Min(MaxRows, _rollout.Nodes.Sum(node => 1 + WrapOutput(node).Count()));
 
     public override IEnumerable<SeedRequest> GetRequests(AppState state) => _rollout.State != Running ? [] :
     [
@@ -61,7 +64,7 @@ internal sealed class RolloutProgressForm : Form
             var color = node.State switch { Failed => theme.Error, Blocked => theme.Warning, Succeeded => theme.Success, _ => theme.Text };
             var text = $"{node.Name.PadRight(width)}  {node.State,-9}  {node.Text}";
             screen.DrawField(area.X + 1, y++, text, area.Width - 2, new Style(color));
-            foreach (var line in node.Lines.TakeLast(spareLines))
+            foreach (var line in WrapOutput(node).TakeLast(spareLines))
             {
                 screen.DrawField(area.X + 3, y++, line, area.Width - 4, new Style(theme.Muted));
                 spareLines--;
@@ -74,10 +77,12 @@ internal sealed class RolloutProgressForm : Form
         }
     }
 
+    private static IEnumerable<string> WrapOutput(RolloutNode node) => node.Lines.SelectMany(line => TextWrapper.Wrap(line, OutputWidth));
+
     private static FormMessage Describe(Rollout rollout) => rollout.State switch
     {
         Planned => new($"{rollout.Summary}. Run it? (y/n)"),
-        Running => new(rollout.Summary),
+        Running => new($"{rollout.Summary}. Closing this form stops it after the current batch."),
         _ => new(rollout.Summary, rollout.State == Succeeded),
     };
 
@@ -98,7 +103,7 @@ internal sealed class RolloutProgressForm : Form
         }
         else if (state.Form == this)
         {
-            state.Form = new RolloutProgressForm(rollout, "");
+            state.Form = new RolloutProgressForm(rollout);
         }
     }
 }

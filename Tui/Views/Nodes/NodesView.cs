@@ -17,6 +17,7 @@ internal sealed class NodesView : IView
     private (FleetCounts? Counts, string Text) _upCount = (null, "");
     private NodeColumn[] _columns = [];
     private TableColumns _table = new();
+    private (int Count, string Keys, string Text) _marks = (0, "", "");
 
     public NodesView() => Keys = new KeyMap
     {
@@ -168,12 +169,25 @@ internal sealed class NodesView : IView
         }
 
         DrawRows(screen, inner, state, theme);
-        Panel.DrawFooter(
-            screen, area, list.Columns.OfType<MetricColumn>().FirstOrDefault(c => c.Error.Length > 0)?.Error ?? "", theme.Warning, theme);
+        var error = list.Columns.OfType<MetricColumn>().FirstOrDefault(c => c.Error.Length > 0)?.Error;
+        Panel.DrawFooter(screen, area, error ?? DescribeMarks(state), error is null ? theme.Accent : theme.Warning, theme);
         if (_columnChooser.IsOpen)
         {
             _columnChooser.Draw(screen, area, theme);
         }
+    }
+
+    /// <summary>Lists the keys for marked nodes, because the footer has no room for them in a narrow terminal.</summary>
+    private string DescribeMarks(AppState state)
+    {
+        var count = state.Nodes.CountListedMarks();
+        var keys = state.IsAdmin is true ? "x action  E labels  m maintenance  " : state.IsOperator ? "x action  m maintenance  " : "";
+        if (count != _marks.Count || keys != _marks.Keys)
+        {
+            _marks = (count, keys, count == 0 ? "" : $"{count} marked: {keys}v compare  A clear");
+        }
+
+        return _marks.Text;
     }
 
     private void DrawRows(Screen screen, Rect inner, AppState state, Theme theme)

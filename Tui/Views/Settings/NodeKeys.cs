@@ -40,10 +40,14 @@ internal static class NodeKeys
             "Remove",
             (state, complete) => state.SendCommand(new ForgetNode { Node = node.Id }, complete));
 
-    /// <summary>Returns the marked nodes, or the selected node if there are none.</summary>
+    /// <summary>Returns the marked nodes that match the filter, or the selected node if there are none.</summary>
     private static List<FleetRow> GetMarked(AppState state, FleetRow selected) =>
     [
-        .. (state.View.SelectsNodes ? state.Nodes.MarkedIds : []).Select(state.LiveFleet.Find).OfType<FleetRow>().DefaultIfEmpty(selected),
+        .. (state.View.SelectsNodes ? state.Nodes.MarkedIds : [])
+            .Where(id => state.Nodes.FindListed(id) is not null)
+            .Select(state.LiveFleet.Find)
+            .OfType<FleetRow>()
+            .DefaultIfEmpty(selected),
     ];
 
     private static FleetRow? GetNode(AppState state) =>

@@ -94,7 +94,12 @@ internal sealed class RoutesView : EntryListView<LoadedEntry>
     ];
 
     private static string FormatMatchers(LoadedEntry route) => RouteOrder.MatchesAll(route.Settings) ? "all alerts" : string.Join(
-        ", ", SettingText.GetTerms(route.Settings.Find(["match"])).Concat(SettingText.GetTerms(route.Settings.Find(["match", "labels"]))));
+        ", ",
+        from block in new[] { route.Settings.Find(["match"]), route.Settings.Find(["match", "labels"]) }.OfType<HoconObject>()
+        from matcher in block.Fields
+        let patterns = string.Join(',', SettingText.GetStrings(matcher.Value))
+        where patterns.Length > 0
+        select $"{matcher.Key}={patterns}");
 
     private static string FormatReceivers(HoconObject block) =>
         string.Join(", ", SettingText.GetStrings(block.Find(["receivers"])).DefaultIfEmpty("nobody"));
@@ -102,7 +107,7 @@ internal sealed class RoutesView : EntryListView<LoadedEntry>
     private static void DrawState(TableCell cell, LoadedEntry row, AppState state)
     {
         var (text, color) = row.Item.Problem.Length > 0 ? ("problem", cell.Theme.Error)
-            : row.IsEnabled ? ("active", cell.Theme.Success)
+            : row.IsEnabled ? ("enabled", cell.Theme.Success)
             : ("paused", cell.Theme.Warning);
         cell.DrawText(text, cell.GetStyle(color));
     }

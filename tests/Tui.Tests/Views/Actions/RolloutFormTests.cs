@@ -9,7 +9,8 @@ public sealed class RolloutFormTests : ViewTestBase
         var list = Respond<RolloutRequest>(new Rollout { Actions = { new AllowedAction { Verb = "restart", Target = "nginx.service" } } });
         Assert.Equal(_state.Nodes.Rows.Take(2).Select(row => row.Name), list.Nodes);
 
-        _state.Form!.Actions[0].Run(_state);
+        _state.Form!.Fields[2].Text = "10m";
+        _state.Form.Actions[0].Run(_state);
         var planned = new Rollout { Id = 7, State = "planned", Nodes = { new RolloutNode { Name = "web-1", State = "blocked" } } };
         var plan = Respond<RolloutRequest>(planned);
         Assert.Equal((RolloutOperation.Plan, "restart", "nginx.service"), (plan.Operation, plan.Verb, plan.Target));
@@ -17,7 +18,7 @@ public sealed class RolloutFormTests : ViewTestBase
 
         _state.Form.Actions[1].Run(_state);
         var start = Respond<RolloutRequest>(new Rollout(planned) { State = "running" });
-        Assert.Equal((RolloutOperation.Start, 7UL), (start.Operation, start.Id));
+        Assert.Equal((RolloutOperation.Start, 7UL, 600_000L), (start.Operation, start.Id, start.WaitMs));
 
         _state.Form.GetRequests(_state).Single().OnResponse(new Rollout(planned) { State = "failed", Summary = "stopped at web-1" });
         Assert.Equal(new FormMessage("stopped at web-1", false), _state.Form.Message);
@@ -35,6 +36,19 @@ public sealed class RolloutFormTests : ViewTestBase
         var request = Respond<LabelNodes>(new OperatorDone());
         Assert.Equal((5, "shop"), (request.Nodes.Count, request.Labels["team"]));
         Assert.Null(_state.Form);
+    }
+
+    [Fact]
+    public void Marked_nodes_that_the_filter_hides_are_not_changed()
+    {
+        _state.FilterNodes("rack=a1 role=db");
+        Type("A");
+        Assert.Contains("5 marked: x action  E labels", ScreenText);
+
+        _state.FilterNodes("rack=a2");
+        Assert.DoesNotContain("marked", ScreenText);
+        Type("x");
+        Assert.Equal([_state.Nodes.Selected!.Name], Respond<RolloutRequest>(new QueryRefused()).Nodes);
     }
 
     private T Respond<T>(object response)
