@@ -30,11 +30,14 @@ public abstract class ChromiumTestBase : IAsyncLifetime
 
     /// <summary>Starts the seed and the browser.</summary>
     /// <param name="webConfig">The contents of the <c>monitor.seed.web</c> config section.</param>
-    protected async Task StartAsync(string webConfig)
+    /// <param name="otherConfig">Additional lines of the seed's config file.</param>
+    protected async Task StartAsync(string webConfig, string otherConfig = "")
     {
         _configPath = Path.Combine(Fleet.Folder, "seed.conf");
-        await File.WriteAllTextAsync(
-            _configPath, $$"""monitor.seed.web { {{webConfig}}, public { enabled = on, groups { Shop { Website = "rack=a5" } } } }""");
+        await File.WriteAllTextAsync(_configPath, $$"""
+            monitor.seed.web { {{webConfig}}, public { enabled = on, groups { Shop { Website = "rack=a5" } } } }
+            {{otherConfig}}
+            """);
         var seed = await Fleet.StartSeedAsync("--config", _configPath);
         await seed.WaitForOutputAsync("Web UI at");
 

@@ -68,6 +68,39 @@ public sealed class OverviewBrowserTests : WebUiTestBase
         AssertNoBrowserErrors();
     }
 
+    [FactRequires("chromium")]
+    public async Task Labels_apply_to_the_marked_nodes_that_match_the_filter()
+    {
+        const string Labels = "[...document.querySelectorAll('#table .tag')].map(tag => tag.textContent).join()";
+        await StartAsync($"port = {MonitoredFleet.GetFreePort()}");
+        await SignInAsync("admin");
+        var token = await Fleet.CreateTokenAsync("agent");
+        Fleet.Start(
+            Programs.NodeAgent, "join", Fleet.Address, "--token", token, "--data", Path.Combine(Fleet.Folder, "web-1"), "--name", "web-1");
+        await Fleet.WaitForStateAsync("web-1", "up");
+        await NavigateAsync("./");
+        await WaitForExpressionAsync($"{Names}.length === 2");
+
+        await ClickAsync("#mark-all");
+        await WaitForTextAsync("#selection", "2 nodes marked");
+        await ClickButtonAsync("Labels");
+        await FillAsync(("labels", "env=prod, team=shop"));
+        await WaitForTextAsync("dialog", "web-1");
+        await AssertAccessibleAsync();
+        await SaveAsync();
+        await WaitForExpressionAsync($"{Labels} === 'env=prod,team=shop,env=prod,team=shop'");
+
+        await Page.TypeAsync(".filter input", "web-1 !version:99");
+        await WaitForTextAsync("#selection", "1 node marked");
+        await WaitForExpressionAsync("document.querySelector('#table td.version').checkVisibility()");
+        await ClickButtonAsync("Labels");
+        await FillAsync(("unset", "team"));
+        await SaveAsync();
+        await NavigateAsync("./?sort=name");
+        await WaitForExpressionAsync($"{Labels}.split(',').sort().join() === 'env=prod,env=prod,team=shop'");
+        AssertNoBrowserErrors();
+    }
+
     private async Task OpenDialogAsync(string function)
     {
         await Page.EvaluateExpressionAsync(

@@ -78,6 +78,45 @@ public sealed class SettingsBrowserTests : WebUiTestBase
         AssertNoBrowserErrors();
     }
 
+    [FactRequires("chromium")]
+    public async Task A_route_with_times_uses_the_local_time_zone_and_its_gaps_are_reported()
+    {
+        await StartAsync($"port = {MonitoredFleet.GetFreePort()}");
+        await SignInAsync("admin");
+        await Page.EmulateTimezoneAsync("Asia/Tokyo");
+        await using var webhook = FakeHttpServer.WithResponse("200 OK");
+        await SendAsync("PUT", "config/receivers/chat", $$"""{ "type": "webhook", "url": "{{webhook.Url}}" }""");
+        await NavigateAsync("settings#routes");
+
+        await ClickAsync("#routes-tab header button");
+        await ClickAsync("dialog summary");
+        await FillAsync(("$name", "office"), ("match.days", "monday to friday"), ("match.from", "09:00"), ("match.to", "17:00"));
+        await ClickAsync("dialog [value=chat]");
+        await AssertAccessibleAsync();
+        await SaveAsync();
+        await WaitForTextAsync("#on-call tr", "09:00 Asia/Tokyo\tchat");
+        await WaitForTextAsync("#on-call tr:has(.warn)", "17:00 Asia/Tokyo");
+        await WaitForTextAsync("main > .notice", "Nobody will be notified");
+        await WaitForExpressionAsync("document.querySelector('#toasts .warn')");
+
+        await AddRouteAsync(("$name", "rest"));
+        await WaitForExpressionAsync("!document.querySelector('main > .notice, #on-call .warn, #toasts .warn')");
+        AssertNoBrowserErrors();
+    }
+
+    [FactRequires("chromium")]
+    public async Task The_last_scheduled_backup_is_shown_with_its_size()
+    {
+        await StartAsync($"port = {MonitoredFleet.GetFreePort()}", "monitor.seed.backup.directory = backups");
+        await SignInAsync("admin");
+        await NavigateAsync("settings#general");
+
+        await Page.EvaluateExpressionAsync("setInterval(() => dispatchEvent(new Event('settingschange')), 1000)");
+        await WaitForTextAsync("#seeds .status.ok", "iB");
+        await WaitForExpressionAsync("document.querySelector('#seeds footer').hidden");
+        AssertNoBrowserErrors();
+    }
+
     private async Task AddRouteAsync(params (string Name, string Value)[] values)
     {
         await ClickAsync("#routes-tab header button");

@@ -1,7 +1,7 @@
 // Runs one action on several nodes. The seed plans and runs the rollout.
 import { get, getErrorMessage, post } from '../lib/api.js';
 import { h, setText } from '../lib/dom.js';
-import { readFields, renderField } from '../lib/fields.js';
+import { FieldError, readFields, renderField } from '../lib/fields.js';
 import { openDialog } from '../lib/form.js';
 import { pluralize } from '../lib/format.js';
 
@@ -9,18 +9,22 @@ import { pluralize } from '../lib/format.js';
 /** @typedef {{ id: string, state: string, summary: string, parallel: number, nodes: RolloutNode[] }} Rollout */
 
 const MAX_CONSECUTIVE_FAILURES = 3;
+const MAX_PARALLEL = 100;
 
 /** @type {Record<string, string>} */
 const TONES = { blocked: 'warn', stopped: 'warn', failed: 'crit', succeeded: 'ok', running: 'info', verifying: 'info' };
 
 /** @param {Rollout} rollout */
 function renderNodes({ nodes }) {
-  return h('table', {},
+  return h('table', { class: 'rollout' },
     h('thead', {}, h('tr', {}, h('th', {}, 'Node'), h('th', {}, 'State'), h('th', {}, 'Detail'))),
-    h('tbody', {}, nodes.map(({ name, state, text, lines }) => h('tr', {},
-      h('td', { class: 'wrap' }, name),
-      h('td', {}, h('span', { class: `status ${TONES[state] ?? ''}` }, state)),
-      h('td', { class: 'wrap' }, text, lines.length > 0 && h('pre', { class: 'output' }, lines.join('\n')))))));
+    h('tbody', {}, nodes.flatMap(({ name, state, text, lines }) => [
+      h('tr', {},
+        h('td', { class: 'wrap' }, name),
+        h('td', {}, h('span', { class: `status ${TONES[state] ?? 'off'}` }, state)),
+        h('td', { class: 'wrap' }, text)),
+      lines.length > 0 && h('tr', {}, h('td', { class: 'wrap', colspan: 3 }, h('pre', { class: 'output' }, lines.join('\n')))),
+    ])));
 }
 
 /**
@@ -35,12 +39,14 @@ async function showProgress(rollout) {
     Object.assign(status, { textContent: getErrorMessage(error), className: 'notice crit' });
   const stop = h('button', { type: 'button', class: 'btn', onclick: () => post(`${path}/stop`, {}).catch(showError) },
     'Stop after this batch');
-  openDialog({ title: 'Rollout', content: [status, nodes], wide: true, actions: () => [stop] });
+  const hint = h('p', { class: 'hint' }, 'Keep this dialog open. Closing it stops the rollout after the current batch.');
+  openDialog({ title: 'Rollout', content: [status, hint, nodes], wide: true, actions: () => [stop] });
   for (let failures = 0; status.isConnected && failures < MAX_CONSECUTIVE_FAILURES;) {
     setText(status, rollout.summary);
     status.className = `notice ${TONES[rollout.state]}`;
     nodes.replaceChildren(renderNodes(rollout));
     stop.hidden = rollout.state !== 'running';
+    hint.hidden = stop.hidden;
     if (stop.hidden) {
       return;
     }
@@ -66,13 +72,18 @@ async function confirm(plan) {
       h('p', {}, `${plan.summary}. It stops at the first failure.`),
       h('div', { class: 'fields' },
         renderField({ path: 'parallel', label: 'Nodes at a time', type: 'number', placeholder: String(plan.parallel) }),
-        renderField({ path: 'wait', label: 'Wait for a node to come back', placeholder: '5m' }),
+        renderField({ path: 'wait', label: 'Wait', placeholder: '5m', unit: 'm', hint: 'For each node to come back.' }),
         renderField({ path: 'why', label: 'Reason' })),
       renderNodes(plan),
     ],
     submitLabel: blockedCount > 0 ? `Skip ${blockedCount} and run` : 'Run',
     submit: async form => {
-      started = await post(`rollouts/${plan.id}/start`, { ...readFields(form), skip_blocked: true });
+      const options = readFields(form);
+      const { parallel = plan.parallel } = options;
+      if (!Number.isInteger(parallel) || parallel < 1 || parallel > MAX_PARALLEL) {
+        throw new FieldError('parallel', `Enter a whole number from 1 to ${MAX_PARALLEL}.`);
+      }
+      started = await post(`rollouts/${plan.id}/start`, { ...options, skip_blocked: true });
     },
   });
   if (started) {

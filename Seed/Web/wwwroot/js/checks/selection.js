@@ -4,11 +4,9 @@ import { deleteEntry, listEntries, putEntry } from '../lib/config.js';
 import { h, setText } from '../lib/dom.js';
 import { readFields, renderField } from '../lib/fields.js';
 import { openDialog, showFormNotice } from '../lib/form.js';
-import { pluralize } from '../lib/format.js';
+import { formatList, pluralize } from '../lib/format.js';
 
 /** @typedef {import('../lib/config.js').ConfigBody} ConfigBody */
-
-const MAX_LISTED = 10;
 
 /** @type {Record<string, (body: ConfigBody, values: Record<string, any>) => ConfigBody | null>} Null deletes the check. */
 const CHANGES = {
@@ -24,14 +22,6 @@ const CHANGES = {
 };
 
 export const SELECTION_VERBS = Object.keys(CHANGES);
-
-/**
- * @param {string[]} items
- * @param {string} separator
- */
-function formatList(items, separator) {
-  return [...items.slice(0, MAX_LISTED), ...items.length > MAX_LISTED ? [`and ${items.length - MAX_LISTED} more`] : []].join(separator);
-}
 
 /**
  * Asks for confirmation, and changes one check after the other. The dialog stays open to list the checks that could not be changed.

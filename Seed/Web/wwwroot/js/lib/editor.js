@@ -5,7 +5,7 @@ import { h } from './dom.js';
 import { FieldError, readFields, renderField } from './fields.js';
 import { openDialog, showFormNotice } from './form.js';
 import { replaceMap } from './json.js';
-import { showToast } from './notices.js';
+import { showConfigWarnings } from './notices.js';
 
 /** @typedef {import('./config.js').ConfigEntry} ConfigEntry */
 /** @typedef {import('./config.js').ConfigBody} ConfigBody */
@@ -42,7 +42,7 @@ export function createSaver(kind, entry) {
     try {
       const result = await putEntry(kind, name, body, { revision });
       revision = entry && result.entry?.revision;
-      result.warnings.forEach(warning => showToast(warning, { tone: 'warn' }));
+      showConfigWarnings(kind, result.warnings);
       return result.entry;
     } catch (error) {
       if (error instanceof ApiError && error.field === 'name' && !('name' in body)) {
@@ -147,7 +147,7 @@ export function confirmDelete(kind, noun, entry, consequence = 'This cannot be u
     submitLabel: `Delete ${noun}`,
     submit: async () => {
       const { warnings } = await deleteEntry(kind, entry);
-      warnings.forEach(warning => showToast(warning, { tone: 'warn' }));
+      showConfigWarnings(kind, warnings);
     },
   });
 }

@@ -160,10 +160,20 @@ export class FieldError extends Error {
 }
 
 /**
+ * Splits a line such as `role=db, team=shop` into labels, as the dashboard does. A quoted value is not split.
+ * @param {string} line
+ */
+function splitLabels(line) {
+  const quoted = /^([^=]+=)\s*"([^"]*)"\s*$/.exec(line);
+  return quoted ? [quoted[1] + quoted[2]] : line.split(/(?<==.*)[, ]+(?=[^, =]+ *=)/);
+}
+
+/**
  * @param {FieldSpec} spec
  * @param {string} state
+ * @param {string} initialState
  */
-function parseValue({ path, type, unit, default: checkedByDefault = false }, state) {
+function parseValue({ path, type, unit, default: checkedByDefault = false }, state, initialState) {
   const text = type === 'secret' || (type === 'multiline' && state.trim()) ? state : state.trim();
   if (text === '') {
     return undefined;
@@ -178,14 +188,18 @@ function parseValue({ path, type, unit, default: checkedByDefault = false }, sta
       return Number(text);
     case 'list': case 'lines':
       return text.split(type === 'list' ? ',' : '\n').map(item => item.trim()).filter(Boolean);
-    case 'map':
-      return Object.fromEntries(text.split('\n').filter(line => line.trim()).map(line => {
+    case 'map': {
+      // Saved labels are not split, because their values can contain anything.
+      const savedLines = initialState.split('\n');
+      const lines = text.split('\n').flatMap(line => /(^|\.)labels$/.test(path) && !savedLines.includes(line) ? splitLabels(line) : line);
+      return Object.fromEntries(lines.filter(line => line.trim()).map(line => {
         const match = /^\s*([^=:]+?)\s*[=:]\s*(.*?)\s*$/.exec(line);
         if (!match) {
           throw new FieldError(path, `"${line.trim()}" has no value. Use "name=value", one per line.`);
         }
         return [match[1], match[2]];
       }));
+    }
     default:
       return unit && /^\d+(\.\d+)?$/.test(text) ? text + unit : text;
   }
@@ -211,7 +225,7 @@ export function readFields(root, base = {}) {
       throw new FieldError(spec.path, 'Enter both a date and a time.');
     }
     const state = getState(control);
-    const value = state === initialState && original !== undefined ? original : parseValue(spec, state);
+    const value = state === initialState && original !== undefined ? original : parseValue(spec, state, initialState);
     if (spec.required && (value === undefined || value === '')) {
       throw new FieldError(spec.path, `${spec.label} is required.`);
     }

@@ -3,6 +3,8 @@
 
 export const NO_DATA = '–';
 
+const MAX_LISTED = 10;
+
 // `toLocaleString` with options creates a formatter on each call.
 const INTEGER_FORMAT = new Intl.NumberFormat('en', { maximumFractionDigits: 0 });
 const THREE_DIGIT_FORMAT = new Intl.NumberFormat('en', { maximumSignificantDigits: 3 });
@@ -109,4 +111,12 @@ export function getFormatter(unit) {
  */
 export function pluralize(count, noun, plural = `${noun}s`) {
   return `${count.toLocaleString('en')} ${count === 1 ? noun : plural}`;
+}
+
+/**
+ * @param {string[]} items
+ * @param {string} separator
+ */
+export function formatList(items, separator) {
+  return [...items.slice(0, MAX_LISTED), ...items.length > MAX_LISTED ? [`and ${items.length - MAX_LISTED} more`] : []].join(separator);
 }

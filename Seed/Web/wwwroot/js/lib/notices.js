@@ -6,12 +6,25 @@ const TOAST_DURATION_MS = 8000;
 /** @type {Map<unknown, HTMLElement>} */
 const pageNotices = new Map();
 
+/** @type {Map<string, HTMLElement[]>} */
+const warningsByKind = new Map();
+
+/** @typedef {{ tone?: 'ok' | 'warn' | 'crit', undo?: () => Promise<unknown> }} ToastOptions */
+
 /**
  * Shows a short message. Warnings and errors stay until they are dismissed.
  * @param {string} text
- * @param {{ tone?: 'ok' | 'warn' | 'crit', undo?: () => Promise<unknown> }} [options]
+ * @param {ToastOptions} [options]
  */
-export function showToast(text, { tone = 'ok', undo } = {}) {
+export function showToast(text, options = {}) {
+  createToast(text, options);
+}
+
+/**
+ * @param {string} text
+ * @param {ToastOptions} options
+ */
+function createToast(text, { tone = 'ok', undo }) {
   const dismiss = () => toast.remove();
   const toast = h('div', { class: `notice ${tone}` },
     h('span', { class: 'grow' }, text),
@@ -21,6 +34,17 @@ export function showToast(text, { tone = 'ok', undo } = {}) {
   if (tone === 'ok') {
     setTimeout(dismiss, TOAST_DURATION_MS);
   }
+  return toast;
+}
+
+/**
+ * Shows the warnings about a configuration change, and removes those about the previous change, which may no longer apply.
+ * @param {string} kind
+ * @param {string[]} warnings
+ */
+export function showConfigWarnings(kind, warnings) {
+  warningsByKind.get(kind)?.forEach(toast => toast.remove());
+  warningsByKind.set(kind, warnings.map(warning => createToast(warning, { tone: 'warn' })));
 }
 
 /** @param {unknown} error */

@@ -5,7 +5,7 @@ import { h } from '../lib/dom.js';
 import { createSaver } from '../lib/editor.js';
 import { FieldError, readFields, renderField } from '../lib/fields.js';
 import { openDialog } from '../lib/form.js';
-import { pluralize } from '../lib/format.js';
+import { formatList, pluralize } from '../lib/format.js';
 import { showErrorToast, showToast } from '../lib/notices.js';
 import { isReporting } from '../lib/states.js';
 
@@ -66,8 +66,9 @@ export function openBulkLabelsDialog(nodes) {
   return openDialog({
     title: `Labels for ${pluralize(nodes.length, 'node')}`,
     content: [
+      h('p', {}, formatList(nodes, ', ')),
       renderField({ path: 'labels', label: 'Set', type: 'map', placeholder: 'role=web', hint: 'One "key=value" pair per line.' }),
-      renderField({ path: 'unset', label: 'Remove', type: 'list', hint: 'The keys of labels that were set here, separated by commas.' }),
+      renderField({ path: 'unset', label: 'Remove', type: 'list', hint: 'Label keys, separated by commas, such as "team, env".' }),
     ],
     submitLabel: 'Save labels',
     submit: async form => showToast((await post('node-labels', { ...readFields(form), nodes })).text),

@@ -60,7 +60,7 @@ function createGauge(graphic) {
  */
 export function createNodeRow(name, marked) {
   const mark = h('input', { type: 'checkbox', class: 'mark', value: name, 'aria-label': `Mark ${name}`, 'data-needs': 'run-actions' });
-  const version = h('td', { class: 'quiet p3' });
+  const version = h('td', { class: 'version quiet p3' });
   const link = h('a', { class: 'name', title: name }, name);
   const status = h('td', { class: 'p2' });
   const alerts = h('td', { class: 'alerts' });

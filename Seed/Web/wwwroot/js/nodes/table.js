@@ -49,7 +49,7 @@ export function createNodeTable(table, fleet, marked) {
   headers[0].prepend(
     h('input', { type: 'checkbox', class: 'mark', id: 'mark-all', 'aria-label': 'Mark all listed nodes', 'data-needs': 'run-actions' }));
   find('thead tr', table).append(
-    ...headers, h('th', { scope: 'col', class: 'p3' }, 'Version'), h('th', { scope: 'col', class: 'labels p2' }, 'Labels'));
+    ...headers, h('th', { scope: 'col', class: 'version p3' }, 'Version'), h('th', { scope: 'col', class: 'labels p2' }, 'Labels'));
   body.append(topSpacer, bottomSpacer);
 
   /** @type {(string | import('./order.js').NodeGroup)[]} Node names and group headers. */

@@ -7,7 +7,7 @@ import { readStorage, writeStorage } from '../lib/storage.js';
 import { bindParam, getPageUrl, getParam, getPinnedTime, onUrlChange, setParams } from '../lib/url.js';
 import { currentUser } from '../lib/user.js';
 import { renderFacets, syncFacets } from '../nodes/facets.js';
-import { needsExtraColumns, parseFilter, replaceTerm, splitTerms } from '../nodes/filter.js';
+import { VERSION_PREFIX, needsExtraColumns, parseFilter, replaceTerm, splitTerms } from '../nodes/filter.js';
 import { applyFrame, createFleet } from '../nodes/fleet.js';
 import { createNodeMap } from '../nodes/map.js';
 import { initMarks } from '../nodes/marks.js';
@@ -62,6 +62,8 @@ function arrange() {
   (isMapView() ? map : table).setGroups(groups);
   arrangeAt = performance.now() + REORDER_INTERVAL_MS;
   setListedNodes(indexes.map(index => fleet.name[index]));
+  find('#table').classList.toggle(
+    'show-versions', getParam('filter').includes(VERSION_PREFIX) || new Set(fleet.version.filter(Boolean)).size > 1);
 
   const compare = find('#compare');
   const compared = indexes.length === fleet.name.length ? [] : indexes;
@@ -147,7 +149,7 @@ function render(frame) {
   if (frame.label_map || frame.version) {
     renderFacets(fleet);
   }
-  if (frame.name || frame.state || frame.urgency || frame.alert || frame.label_map) {
+  if (frame.name || frame.state || frame.urgency || frame.alert || frame.label_map || frame.version) {
     arrangeAt = 0;
   }
   if (isFirstFrame || (lastFrameAt >= arrangeAt && !(isMapView() ? map : table).isInUse())) {

@@ -4,7 +4,7 @@ import { find, h } from '../lib/dom.js';
 import { createSaver, renderReadOnlyNotice, renderSource } from '../lib/editor.js';
 import { readFields, renderField, toBoolean } from '../lib/fields.js';
 import { openDialog, runFormAction, showFormNotice } from '../lib/form.js';
-import { NO_DATA, formatNumber } from '../lib/format.js';
+import { NO_DATA, formatSize } from '../lib/format.js';
 import { createList } from '../lib/list.js';
 import { formatDateTime } from '../lib/time.js';
 import { capitalize } from './access.js';
@@ -125,7 +125,7 @@ function renderBlock(block) {
 
 /** @param {Backup} backup */
 function renderBackup({ kind, time, file, bytes, problem }) {
-  const text = time ? `${formatDateTime(Date.parse(time))}, ${formatNumber(bytes, 'By')}` : 'None yet';
+  const text = time ? `${formatDateTime(Date.parse(time))}, ${formatSize(bytes)}` : 'None yet';
   return h('div', { title: file },
     h('span', { class: `status ${problem ? 'crit' : time ? 'ok' : ''}` }, kind === 'postgresql' ? `PostgreSQL: ${text}` : text),
     problem && h('span', { class: 'sub' }, problem));
@@ -136,10 +136,10 @@ function renderSeed({ name, address, version, role, state, nodes, backups }) {
   return h('tr', {},
     h('td', { class: 'wrap' }, h('b', {}, name)),
     h('td', {}, h('span', { class: `status ${state === 'up' ? 'ok' : 'crit'}` }, capitalize(state))),
-    h('td', {}, capitalize(role)),
+    h('td', { class: 'p2' }, capitalize(role)),
     h('td', { class: 'wrap quiet p2' }, address),
     h('td', { class: 'p2' }, version ?? NO_DATA),
-    h('td', { class: 'num' }, nodes ?? NO_DATA),
+    h('td', { class: 'num p2' }, nodes ?? NO_DATA),
     h('td', { class: 'wrap' }, backups.length > 0 ? backups.map(renderBackup) : h('span', { class: 'quiet' }, 'Not scheduled')));
 }
 
@@ -159,6 +159,13 @@ export function initTab(user) {
   const updateSeeds = createTable(find('#seeds'), renderSeed);
   const loadOutputs = initOutputs();
 
+  async function loadSeeds() {
+    /** @type {Seed[]} */
+    const seeds = await get('seeds');
+    updateSeeds(seeds);
+    find('#seeds footer').hidden = !seeds.some(seed => seed.state === 'up' && seed.backups.length === 0);
+  }
+
   async function loadBlocks() {
     const entries = await listEntries('settings');
     updateBlocks(BLOCKS.map(block => ({ ...block, entry: entries.find(entry => entry.name === block.name) })));
@@ -166,7 +173,7 @@ export function initTab(user) {
 
   return async () => {
     await Promise.all([
-      get('seeds').then(updateSeeds),
+      loadSeeds(),
       find('#export-links').hasChildNodes() || renderExportLinks(),
       ...user.permissions.includes('administer') ? [loadBlocks(), loadOutputs()] : [],
     ]);

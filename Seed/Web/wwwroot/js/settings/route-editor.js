@@ -16,9 +16,16 @@ const NOBODY = '';
 const SCHEDULE_FIELDS = [
   { path: 'match.starts', label: 'Starts', placeholder: 'Now', hint: 'For example, "2027-01-04 09:00".' },
   { path: 'match.ends', label: 'Ends', placeholder: 'Never', hint: 'A date without a time includes that day.' },
-  { path: 'match.days', label: 'Days', type: 'list', placeholder: 'Every day', options: ['monday to friday', 'saturday, sunday'] },
   { path: 'match.from', label: 'Daily from', placeholder: 'All day', hint: 'For example, "18:00".' },
   { path: 'match.to', label: 'Daily to', placeholder: 'All day', hint: 'Can be on the next day.' },
+  {
+    path: 'match.days',
+    label: 'Days',
+    type: 'list',
+    placeholder: 'Every day',
+    options: ['monday to friday', 'saturday, sunday'],
+    hint: 'For example, "monday to friday".',
+  },
 ];
 
 /**
@@ -68,7 +75,7 @@ function renderSchedule(body) {
   const zone = renderField(
     { path: 'match.zone', label: 'Time zone', placeholder: 'UTC', options: Intl.supportedValuesOf('timeZone') }, body);
   const element = h('details', { open: hasSchedule(body) }, h('summary', {}, 'Only at certain times'),
-    h('div', { class: 'fields' }, SCHEDULE_FIELDS.map(field => renderField(field, body)), zone));
+    h('div', { class: 'fields pairs' }, SCHEDULE_FIELDS.map(field => renderField(field, body)), zone));
   const input = /** @type {HTMLInputElement} */ (zone.querySelector('input'));
   if (!hasSchedule(body)) {
     element.addEventListener('input', () => input.value ||= Intl.DateTimeFormat().resolvedOptions().timeZone, { once: true });

@@ -68,7 +68,7 @@ export function initTab(user) {
 
     // Only show the warnings from the last update, because earlier ones refer to an intermediate route order.
     if (result) {
-      showWarnings(result);
+      showWarnings('routes', result);
     }
   }
 

@@ -2,7 +2,7 @@
 import { isEnabled, toggleEnabled } from '../lib/config.js';
 import { find, h, icon } from '../lib/dom.js';
 import { createList } from '../lib/list.js';
-import { showErrorToast, showToast } from '../lib/notices.js';
+import { showConfigWarnings, showErrorToast } from '../lib/notices.js';
 
 /** @typedef {import('../lib/config.js').ConfigEntry} ConfigEntry */
 /** @typedef {() => Promise<unknown>} Action */
@@ -61,9 +61,12 @@ export function renderMenu(name, items) {
   return [h('button', { class: 'btn sm ghost', popovertarget: menu.id, 'aria-label': `More actions for ${name}` }, icon('more')), menu];
 }
 
-/** @param {import('../lib/config.js').ConfigResult} result */
-export function showWarnings({ entry, warnings }) {
-  warnings.forEach(warning => showToast(`${entry?.name}: ${warning}`, { tone: 'warn' }));
+/**
+ * @param {string} kind
+ * @param {import('../lib/config.js').ConfigResult} result
+ */
+export function showWarnings(kind, { entry, warnings }) {
+  showConfigWarnings(kind, warnings.map(warning => `${entry?.name}: ${warning}`));
 }
 
 /**
@@ -73,7 +76,7 @@ export function showWarnings({ entry, warnings }) {
  * @param {boolean} canConfigure
  */
 export function renderEnabledSwitch(kind, entry, canConfigure) {
-  const toggle = handle(async () => showWarnings(await toggleEnabled(kind, entry)));
+  const toggle = handle(async () => showWarnings(kind, await toggleEnabled(kind, entry)));
   return h('input', {
     type: 'checkbox',
     role: 'switch',
