@@ -1,3 +1,5 @@
+using ClusterMonitor.Tui.Views.Actions;
+
 namespace ClusterMonitor.Tui.Tests.Views.Actions;
 
 public sealed class RolloutFormTests : ViewTestBase
@@ -49,6 +51,18 @@ public sealed class RolloutFormTests : ViewTestBase
         Assert.DoesNotContain("marked", ScreenText);
         Type("x");
         Assert.Equal([_state.Nodes.Selected!.Name], Respond<RolloutRequest>(new QueryRefused()).Nodes);
+    }
+
+    [Fact]
+    public void Long_output_of_a_failed_node_is_wrapped()
+    {
+        var node = new RolloutNode { Name = "web-1", State = "failed", Lines = { $"{new string('x', 70)} {new string('y', 70)} line 12" } };
+        var form = new RolloutProgressForm(new Rollout { State = "failed", Nodes = { node } });
+        var screen = new Screen(80, form.PreviewHeight);
+
+        form.DrawPreview(screen, new Rect(1, 0, 78, form.PreviewHeight), new Theme(ColorDepth.None, GlyphTier.Ascii));
+
+        Assert.Contains("line 12", screen.Dump(trimRight: true));
     }
 
     private T Respond<T>(object response)
