@@ -6,8 +6,8 @@ internal static class AuditActions
     private static readonly string[] Resources =
     [
         "access", "action", "alert", "audit", "certificate", "check", "config", "event", "history", "incident", "invitation", "job",
-        "join-token", "log", "maintenance", "node", "output", "password", "receiver", "report", "request", "route", "rule", "seed",
-        "session", "setting", "silence", "status-page", "token", "user", "workload",
+        "join-token", "log", "maintenance", "node", "output", "password", "receiver", "report", "request", "rollout", "route", "rule",
+        "second-factor", "seed", "session", "setting", "silence", "status-page", "token", "user", "workload",
     ];
 
     /// <summary>Validates an action filter. The filter must be empty or have the form <c>RESOURCE</c> or <c>RESOURCE.VERB</c>.</summary>
