@@ -62,10 +62,10 @@ public static partial class TimeParser
     /// Returns the first occurrence of a local time in a time zone. A time skipped by daylight saving time moves forward, so 2:30 becomes
     /// 3:30.
     /// </summary>
-    public static DateTimeOffset GetFirstOccurrence(DateTime local, TimeZoneInfo zone) => GetOccurrences(local, zone).First();
+    public static DateTimeOffset GetFirstOccurrence(DateTime local, TimeZoneInfo zone) => GetOccurrences(local, zone)[0];
 
     /// <summary>Returns the last occurrence of a local time in a time zone.</summary>
-    public static DateTimeOffset GetLastOccurrence(DateTime local, TimeZoneInfo zone) => GetOccurrences(local, zone).Last();
+    public static DateTimeOffset GetLastOccurrence(DateTime local, TimeZoneInfo zone) => GetOccurrences(local, zone)[^1];
 
     /// <summary>
     /// Returns the most recent occurrence of a time of day. Subtracting 24 hours would be incorrect across a daylight saving time
@@ -80,11 +80,18 @@ public static partial class TimeParser
     }
 
     /// <summary>
-    /// Returns the occurrences of a local time in ascending order. A time occurs twice when daylight saving time ends. Results are clamped
-    /// because the offset can move a time in the year 1 or 9999 out of range.
+    /// Returns the occurrences of a local time in ascending order. A time occurs twice when clocks are set back, and a skipped time moves
+    /// forward. <see cref="TimeZoneInfo.IsAmbiguousTime(DateTime)"/> is incorrect for zones with negative daylight saving time, such as
+    /// Europe/Dublin, so offsets are looked up only by UTC time.
     /// </summary>
-    private static IEnumerable<DateTimeOffset> GetOccurrences(DateTime local, TimeZoneInfo zone) =>
-        (zone.IsAmbiguousTime(local) ? zone.GetAmbiguousTimeOffsets(local) : [zone.GetUtcOffset(local)])
-            .Select(offset => new DateTimeOffset(Math.Clamp(local.Ticks - offset.Ticks, 0, DateTime.MaxValue.Ticks), TimeSpan.Zero))
-            .Order();
+    private static DateTimeOffset[] GetOccurrences(DateTime local, TimeZoneInfo zone)
+    {
+        var (before, after) = (zone.GetUtcOffset(ToUtc(TimeSpan.FromDays(1))), zone.GetUtcOffset(ToUtc(TimeSpan.FromDays(-1))));
+        return before == after || zone.GetUtcOffset(ToUtc(after)) != after ? [ToUtc(before)]
+            : zone.GetUtcOffset(ToUtc(before)) != before ? [ToUtc(after)]
+            : [ToUtc(before), ToUtc(after)];
+
+        // The offset can move a time in the year 1 or 9999 out of range.
+        DateTimeOffset ToUtc(TimeSpan offset) => new(Math.Clamp(local.Ticks - offset.Ticks, 0, DateTime.MaxValue.Ticks), TimeSpan.Zero);
+    }
 }

@@ -64,10 +64,10 @@ internal static class DpkgLogReader
             _ when DebianVersion.IsOlder(to, from) => $"package {name} downgraded from {from} to {to}",
             _ => from == to ? $"package {name} {to} reinstalled" : $"package {name} upgraded from {from} to {to}",
         };
-        var offsets = zone.IsAmbiguousTime(local) ? zone.GetAmbiguousTimeOffsets(local) : [zone.GetUtcOffset(local)];
-        return offsets.Select(offset => new ChangeEvent
+        DateTimeOffset[] times = [TimeParser.GetLastOccurrence(local, zone), TimeParser.GetFirstOccurrence(local, zone)];
+        return times.Distinct().Select(time => new ChangeEvent
         {
-            TimeMs = new DateTimeOffset(local, offset).ToUnixTimeMilliseconds(),
+            TimeMs = time.ToUnixTimeMilliseconds(),
             Kind = ChangeEventKind.Package,
             Subject = name,
             Text = text,

@@ -69,9 +69,9 @@ internal static partial class LogTimestamp
     // An hour repeats when daylight saving time ends. A line cannot be newer than the file's modification time, within the resolution of
     // the file system clock.
     private static TimeSpan GetOffset(DateTime local, TimeZoneInfo zone, DateTimeOffset modified) =>
-        !zone.IsAmbiguousTime(local) ? zone.GetUtcOffset(local)
-        : zone.GetAmbiguousTimeOffsets(local) is var offsets && local - offsets.Min() > modified.UtcDateTime.AddMinutes(1) ? offsets.Max()
-        : offsets.Min();
+        local - (TimeParser.GetLastOccurrence(local, zone) is var last && last <= modified.AddMinutes(1)
+            ? last
+            : TimeParser.GetFirstOccurrence(local, zone)).UtcDateTime;
 
     [GeneratedRegex(
         @"((?<year>2\d{3})[-/.](?<month>\d\d)[-/.](?<day>\d\d)(T| - |  ?)"
