@@ -5,6 +5,7 @@ using System.Data.Common;
 using ClusterMonitor.Seed.Metrics.Query;
 using ClusterMonitor.Seed.Storage;
 using Microsoft.Data.Sqlite;
+using Npgsql;
 
 namespace ClusterMonitor.Seed.Metrics.Archive;
 
@@ -39,7 +40,7 @@ internal sealed class SqlHistoryStore(HistoryDatabase database, Action<string> l
         var connection = database.Open();
         try
         {
-            var session = new Session(this, connection, database.EnsureArchiveSchema(connection));
+            var session = new Session(this, connection, database.EnsureArchiveSchema(connection), CanPrepare(connection));
             session.Begin();
             return session;
         }
@@ -58,6 +59,14 @@ internal sealed class SqlHistoryStore(HistoryDatabase database, Action<string> l
         command.Parameters.Add(parameter);
         return parameter;
     }
+
+    /// <summary>
+    /// Returns false behind a connection pooler, which can send each transaction to another server process and therefore reports a process
+    /// ID of its own. PgBouncer does not track prepared statements before version 1.21.
+    /// </summary>
+    private static bool CanPrepare(DbConnection connection) =>
+        connection is not NpgsqlConnection postgres
+        || postgres.ProcessID == HistoryDatabase.QueryInt64(postgres, "SELECT pg_backend_pid()");
 
     private static long ReadInt64(DbDataReader reader, int column) =>
         reader is SqliteDataReader { Handle: { } statement }
@@ -83,7 +92,7 @@ internal sealed class SqlHistoryStore(HistoryDatabase database, Action<string> l
     }
 
     /// <summary>A pooled connection with its prepared statements. Supports one reader at a time.</summary>
-    private sealed class Session(SqlHistoryStore owner, DbConnection connection, bool hasArchive) : IHistorySession
+    private sealed class Session(SqlHistoryStore owner, DbConnection connection, bool hasArchive, bool canPrepare) : IHistorySession
     {
         private readonly Dictionary<string, DbCommand> _commands = [];
         private readonly RowBuffer[] _rowBuffers = [.. Enum.GetValues<ArchiveTier>().Select(_ => new RowBuffer())];
@@ -298,7 +307,11 @@ internal sealed class SqlHistoryStore(HistoryDatabase database, Action<string> l
                 }
 
                 _commands.Add(sql, command);
-                command.Prepare();
+                if (canPrepare)
+                {
+                    command.Prepare();
+                }
+
                 return command;
             }
 

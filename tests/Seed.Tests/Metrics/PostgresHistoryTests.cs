@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using ClusterMonitor.Seed.Metrics.Query;
 using ClusterMonitor.Seed.Storage;
 using ClusterMonitor.Seed.Tests.Nodes;
@@ -39,6 +40,45 @@ public sealed class PostgresHistoryTests
         await NodeRegistryHarness.WaitUntilAsync(
             () => ((string[])["row", "schema", "node"]).All(table => harness.QueryScalar($"SELECT COUNT(*) FROM history_{table}") == 0));
         Assert.Empty(warnings);
+    }
+
+    [FactRequires(PostgresSchema.EnvironmentVariableName + " pgbouncer root")]
+    public async Task Reads_history_through_PgBouncer_in_transaction_mode()
+    {
+        using var postgres = new PostgresSchema();
+        using var folder = new TemporaryFolder();
+        using var harness = new NodeRegistryHarness(postgres);
+        harness.Ingest(harness.ConnectAgent(), last: 10);
+        var server = new NpgsqlConnectionStringBuilder(postgres.ConnectionString);
+        var password = server.Password is null ? "" : $"password={server.Password}";
+
+        // The reset query has the effect of a different server connection for each transaction.
+        await File.WriteAllTextAsync(folder.File("pool.ini"), $"""
+            [databases]
+            * = host={server.Host} port={server.Port} user={server.Username} {password} connect_query='SET search_path={server.SearchPath}'
+            [pgbouncer]
+            unix_socket_dir = @{server.SearchPath}
+            auth_type = any
+            pool_mode = transaction
+            server_reset_query = DEALLOCATE ALL
+            server_reset_query_always = 1
+            """);
+        using var pooler = Process.Start(FactRequiresAttribute.FindExecutable("pgbouncer")!, ["-qu", "nobody", folder.File("pool.ini")]);
+        try
+        {
+            await NodeRegistryHarness.WaitUntilAsync(() => File.ReadAllText("/proc/net/unix").Contains($"@{server.SearchPath}/"));
+            var database = HistoryDatabase.CreatePostgres($"Host=@{server.SearchPath};Port=6432;Username=any;Database={server.Database}");
+            var history = new SqlHistoryStore(database, Assert.Fail);
+            for (var i = 0; i < 2; i++)
+            {
+                using var session = history.Open();
+                Assert.Equal(0, session.GetCompactedSequenceNr("n1"));
+            }
+        }
+        finally
+        {
+            pooler.Kill();
+        }
     }
 
     [FactRequires(PostgresSchema.EnvironmentVariableName)]
