@@ -9,6 +9,9 @@ internal sealed class CalendarDays
 
     private const string RangeSeparator = " to ";
 
+    /// <summary>Includes the separators of cron, Alertmanager and systemd.</summary>
+    private static readonly string[] WeekdayRangeSeparators = [RangeSeparator, "-", ":", ".."];
+
     private static readonly string[] Weekdays = ["sunday", "monday", "tuesday", "wednesday", "thursday", "friday", "saturday"];
     private static readonly string[] Ordinals = ["first", "second", "third", "fourth"];
 
@@ -43,11 +46,16 @@ internal sealed class CalendarDays
 
     private static Func<DateOnly, bool>? ParsePredicate(string text)
     {
+        var range = text switch { "weekdays" => "monday-friday", "weekends" => "saturday-sunday", _ => text };
+        if (range.Split(WeekdayRangeSeparators, StringSplitOptions.TrimEntries) is [var firstName, var lastName]
+            && ParseWeekday(firstName) is { } first && ParseWeekday(lastName) is { } last)
+        {
+            return day => ((int)day.DayOfWeek - first + 7) % 7 <= (last - first + 7) % 7;
+        }
+
         if (text.Split(RangeSeparator) is [var from, var to])
         {
-            return ParseWeekday(from) is { } first && ParseWeekday(to) is { } last
-                ? day => ((int)day.DayOfWeek - first + 7) % 7 <= (last - first + 7) % 7
-                : ParseDate(from) is { } begin && ParseDate(to) is { } end && begin <= end ? day => day >= begin && day <= end : null;
+            return ParseDate(from) is { } begin && ParseDate(to) is { } end && begin <= end ? day => day >= begin && day <= end : null;
         }
 
         if (text.Split(' ', StringSplitOptions.RemoveEmptyEntries) is [var ordinal, var name] && ParseWeekday(name) is { } weekday)

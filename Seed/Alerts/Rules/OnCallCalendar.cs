@@ -17,8 +17,12 @@ internal sealed class OnCallCalendar
         Rules = rules;
         var current = rules with { Routes = rules.Routes.RemoveAll(route => route.Schedule?.EndsMs <= nowMs) };
         Warnings = NotificationWarnings.Find(current);
-        var schedules = rules.Routes.Select(route => route.Schedule).OfType<RouteSchedule>().ToList();
-        List<long> times = [nowMs, .. schedules.SelectMany(s => s.GetBoundaries(nowMs, nowMs + HorizonMs)).Distinct().Order()];
+        var zone = rules.Routes.Select(route => route.Schedule?.Zone).OfType<TimeZoneInfo>().FirstOrDefault() ?? TimeZoneInfo.Utc;
+
+        // Time zone conversions are slow, so the windows of each route are computed only once.
+        var windows = rules.Routes.Select(route => route.Schedule?.GetWindows(nowMs, nowMs + HorizonMs).ToArray()).ToList();
+        var boundaries = windows.SelectMany(route => route ?? []).SelectMany(window => new[] { window.FromMs, window.ToMs });
+        List<long> times = [nowMs, .. boundaries.Where(timeMs => timeMs > nowMs && timeMs < nowMs + HorizonMs).Distinct().Order()];
         _fromMs = nowMs;
         _validUntilMs = Math.Min(nowMs + HourMs, times is [_, var next, ..] ? next : long.MaxValue);
 
@@ -28,10 +32,11 @@ internal sealed class OnCallCalendar
         List<string?> gaps = [];
         foreach (var timeMs in times)
         {
-            var active = rules.At(timeMs);
-            var key = string.Join(',', active.Routes.Select(route => rules.Routes.IndexOf(route, ReferenceEqualityComparer.Instance)));
+            var indexes = Enumerable.Range(0, windows.Count).Where(i => windows[i] is not { } route || Contains(route, timeMs)).ToList();
+            var key = string.Join(',', indexes);
             if (!descriptions.TryGetValue(key, out var description))
             {
+                var active = rules with { Routes = [.. indexes.Select(i => rules.Routes[i])] };
                 descriptions[key] = description = (DescribeReceivers(active), FindUnnotified(active).Except(expected).FirstOrDefault());
             }
 
@@ -41,14 +46,14 @@ internal sealed class OnCallCalendar
                 Shifts.Add(new OnCallShift
                 {
                     FromMs = timeMs,
-                    FromText = timeMs == nowMs ? "now" : FormatTime(timeMs, schedules[0].Zone),
+                    FromText = timeMs == nowMs ? "now" : FormatTime(timeMs, zone),
                     Receivers = description.Receivers,
-                    IsGap = description.Gap is not null,
+                    IsGap = description.Gap is not null || (rules.HasSchedules && current.Routes.IsEmpty),
                 });
             }
         }
 
-        if (Shifts.FindIndex(shift => shift.IsGap) is >= 0 and var index)
+        if (gaps.FindIndex(gap => gap is not null) is >= 0 and var index)
         {
             var end = Shifts.Skip(index).FirstOrDefault(shift => !shift.IsGap);
             var period = (index == 0 && end is not null ? "" : $" from {Shifts[index].FromText}")
@@ -66,6 +71,19 @@ internal sealed class OnCallCalendar
     public List<NotificationWarning> Warnings { get; }
 
     public bool IsValidAt(long timeMs) => timeMs >= _fromMs && timeMs < _validUntilMs;
+
+    private static bool Contains((long FromMs, long ToMs)[] windows, long timeMs)
+    {
+        foreach (var window in windows)
+        {
+            if (timeMs >= window.FromMs && timeMs < window.ToMs)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
 
     /// <summary>
     /// Describes the alerts that nobody receives. A route that always drops all remaining alerts does not make a gap intentional, but one

@@ -34,11 +34,11 @@ internal sealed record RouteSchedule(long StartsMs, long EndsMs, RecurringTimeWi
     public bool AppliesAt(long timeMs) =>
         timeMs >= StartsMs && timeMs < EndsMs && (Hours is null || Hours.GetWindowAt(timeMs) is not null);
 
-    /// <summary>Returns all times within a period at which <see cref="AppliesAt"/> can change, and possibly others.</summary>
-    public IEnumerable<long> GetBoundaries(long fromMs, long toMs) =>
-        (Hours?.GetWindows(fromMs, toMs) ?? []).Append((FromMs: StartsMs, ToMs: EndsMs))
-            .SelectMany(window => new[] { window.FromMs, window.ToMs })
-            .Where(timeMs => timeMs > fromMs && timeMs < toMs);
+    /// <summary>Returns the windows in which the route applies. They include all that overlap the given period.</summary>
+    public IEnumerable<(long FromMs, long ToMs)> GetWindows(long fromMs, long toMs) =>
+        (Hours?.GetWindows(fromMs, toMs) ?? [(StartsMs, EndsMs)])
+            .Select(window => (FromMs: Math.Max(window.FromMs, StartsMs), ToMs: Math.Min(window.ToMs, EndsMs)))
+            .Where(window => window.FromMs < window.ToMs);
 
     /// <summary>A time that occurs twice means its first occurrence, so that one route ends exactly when the next one starts.</summary>
     /// <param name="days">The number of days to add to a date without a time, because an end date is inclusive.</param>

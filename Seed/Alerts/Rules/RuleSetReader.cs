@@ -246,7 +246,7 @@ internal static class RuleSetReader
         return new RecurringTimeWindow(
             days,
             isAllDay ? TimeOnly.MinValue : ReadTimeOfDay(fields, "from"),
-            isAllDay ? TimeOnly.MinValue : ReadTimeOfDay(fields, "to"),
+            isAllDay || fields.GetOptionalString("to") == "24:00" ? TimeOnly.MinValue : ReadTimeOfDay(fields, "to"),
             ReadZone(fields, zone));
     }
 

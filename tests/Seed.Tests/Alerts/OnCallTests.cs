@@ -41,6 +41,20 @@ public sealed class OnCallTests
             scenario.Notifications.Where(n => n.Kind == (int)NotificationKind.Resolved).Select(n => n.Receiver).Order());
     }
 
+    // The expected times are those of Python's zoneinfo. Dublin and Casablanca have negative daylight saving time.
+    [Theory]
+    [InlineData("Europe/Dublin", "2027-03-28T01:30", "2027-03-28T01:30Z", "2027-03-28T01:30Z")]
+    [InlineData("Europe/Dublin", "2027-10-31T01:30", "2027-10-31T00:30Z", "2027-10-31T01:30Z")]
+    [InlineData("Africa/Casablanca", "2025-02-23T02:30", "2025-02-23T01:30Z", "2025-02-23T02:30Z")]
+    [InlineData("Australia/Lord_Howe", "2027-04-04T01:45", "2027-04-03T14:45Z", "2027-04-03T15:15Z")]
+    public void Skipped_and_repeated_times_follow_the_time_zone_database(string zoneName, string time, string first, string last)
+    {
+        var (local, zone) = (DateTime.Parse(time, CultureInfo.InvariantCulture), TimeZoneInfo.FindSystemTimeZoneById(zoneName));
+
+        Assert.Equal(ToMs(first), TimeParser.GetFirstOccurrence(local, zone).ToUnixTimeMilliseconds());
+        Assert.Equal(ToMs(last), TimeParser.GetLastOccurrence(local, zone).ToUnixTimeMilliseconds());
+    }
+
     [Fact]
     public void An_alert_that_fires_in_a_gap_is_sent_when_the_next_shift_starts()
     {
@@ -74,6 +88,11 @@ public sealed class OnCallTests
     [Theory]
     [InlineData("{ match.days = \"monday to friday\", receivers = ann }", "from Sat 9 Jan 00:00 UTC until Mon 11 Jan 00:00 UTC: no route")]
     [InlineData("{ match.days = \"monday to friday\", receivers = ann }, { receivers = [] }", "from Sat 9 Jan")]
+    [InlineData("{ match.days = Mon-Fri, receivers = ann }", "from Sat 9 Jan 00:00 UTC until Mon 11 Jan 00:00 UTC")]
+    [InlineData("{ match.days = \"monday:friday\", receivers = ann }", "from Sat 9 Jan 00:00 UTC until Mon 11 Jan 00:00 UTC")]
+    [InlineData("{ match.days = weekdays, receivers = ann }", "from Sat 9 Jan 00:00 UTC until Mon 11 Jan 00:00 UTC")]
+    [InlineData("{ match.days = weekends, receivers = ann }", "notified until Sat 9 Jan 00:00 UTC")]
+    [InlineData("{ match { from = \"9:00\", to = \"24:00\" }, receivers = ann }", "from Tue 5 Jan 00:00 UTC until Tue 5 Jan 09:00 UTC")]
     [InlineData("{ match.starts = 2027-01-05, receivers = ann }", "notified until Tue 5 Jan 00:00 UTC")]
     [InlineData("{ match.ends = 2027-01-16, receivers = ann }", "from Sun 17 Jan 00:00 UTC on")]
     [InlineData("{ match.ends = 2027-01-01, receivers = ann }", "no route matches")]
@@ -90,6 +109,10 @@ public sealed class OnCallTests
         Assert.Equal(expected is null ? 0 : 1, warnings.Count);
         Assert.All(warnings, warning => Assert.Contains(expected!, warning.Text, StringComparison.Ordinal));
     }
+
+    [Fact]
+    public void The_time_after_the_last_route_has_ended_is_a_gap() =>
+        Assert.True(Assert.Single(CreateCalendar("{ match.ends = 2027-01-01, receivers = ann }").Shifts).IsGap);
 
     [Theory]
     [InlineData("starts = tomorrow", "starts has invalid value")]
