@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs the packages on clean machines: two booted Debian 12 systems in containers, with a network of their own.
+# Installs the packages on clean machines: booted Debian 12 systems in containers, with a network of their own.
 #
 # usage: tests/packages.sh [--packages DIR] [--base DIR] [--old DIR]
 #
@@ -35,9 +35,9 @@ done
 # No build server stays behind.
 export MSBUILDDISABLENODEREUSE=1
 
-# What a Debian 12 has when systemd runs it, and what the packages depend on.
+# What a Debian 12 has when systemd runs it, what the packages depend on, and curl for the upgrade action.
 state=/var/lib/clustermonitor
-needs=systemd-sysv,dbus,libssl3,libstdc++6,passwd,man-db,bash-completion
+needs=systemd-sysv,dbus,libssl3,libstdc++6,passwd,man-db,bash-completion,curl
 work=$(mktemp -d /tmp/clustermonitor-packages-XXXXXX)
 id=${work##*-}
 declare -A init=()
@@ -408,6 +408,56 @@ joined_by_the_command() {
     on agent systemctl is-enabled clustermonitor-agent
 }
 
+fleet=(app-1 app-2 app-3)
+
+# Each node runs shop.service, and allows the upgrade action from the manual.
+fleet_joined() {
+    local m
+    for m in "${fleet[@]}"; do
+        on "$m" dpkg -i "/packages/$(package agent)"
+        on "$m" sh -c "$(join_command agent)"
+        printf '[Service]\nExecStart=/bin/sh /root/shop\nRestart=always\n' >"$work/$m/root/etc/systemd/system/shop.service"
+        echo 'echo >>/root/starts; exec sleep infinity' >"$work/$m/root/root/shop"
+        {
+            echo 'monitor.agent.actions.restart = [shop.service]'
+            sed -n '/^monitor.agent.actions.run.upgrade/,/^}/{s|https://files.example.org|http://10.99.0.1:8000|;p}' "$here/docs/install.md"
+        } >>"$work/$m/root/etc/clustermonitor/agent.conf"
+    done
+    until_true 60 on seed clustermonitor node action app-1,app-2,app-3 restart shop.service --dry-run
+}
+
+start_count() { wc -l <"$work/$1/root/root/starts"; }
+
+unit_restarted() {
+    local m
+    on seed clustermonitor node action 'app-*' restart shop.service --yes
+    for m in "${fleet[@]}"; do (($(start_count "$m") == 1)); done
+}
+
+# Restart=always keeps the unit active for most of the time, and it never reaches its start limit.
+crash_stops_the_rollout() {
+    echo 'sleep 3; exit 1' >"$work/app-2/root/root/shop"
+    not on seed clustermonitor node action 'app-*' restart shop.service --yes >"$work/rollout"
+    grep 'app-2: failed: shop.service did not stay up' "$work/rollout"
+    (($(start_count app-1) == 2 && $(start_count app-3) == 1))
+}
+
+fleet_upgraded() {
+    local m
+    mkdir "$work/files"
+    dpkg-deb --raw-extract "$packages/$(package agent)" "$work/repacked"
+    sed -i 's/^Version: .*/Version: 99.0/' "$work/repacked/DEBIAN/control"
+    dpkg-deb -Znone --build "$work/repacked" "$work/files/clustermonitor-agent.deb"
+    trap 'kill $(jobs -p)' EXIT
+    ip netns exec "$id-seed" python3 -m http.server --directory "$work/files" 8000 &
+    until_true 30 on app-1 curl -fsI http://10.99.0.1:8000/clustermonitor-agent.deb
+    on seed clustermonitor node action 'app-*' run upgrade --yes
+    for m in "${fleet[@]}"; do
+        on "$m" dpkg-query --show --showformat '${Status} ${Version}' clustermonitor-agent | grep 'ok installed 99.0'
+    done
+    on seed clustermonitor node list --filter "version:$(on app-1 clustermonitor --version | cut -d ' ' -f 2)" | grep app-3
+}
+
 removed() {
     local part=$1 m=$2
     on "$m" dpkg --remove "clustermonitor-$part"
@@ -519,6 +569,12 @@ check "the agent's package provides the clustermonitor command" has_command agen
 check "the command samples and runs jobs on an agent" command_on_an_agent
 check "the agent package enables log search on the seed host" seed_host_logs
 check "a login takes precedence over the service" login_overrides_the_service
+for i in "${!fleet[@]}"; do machine "${fleet[i]}" "10.99.0.1$i"; done
+check "three more agents join" fleet_joined
+check "one command restarts a unit on all of them" unit_restarted
+check "a crash loop on one node stops the rollout" crash_stops_the_rollout
+check "the action from the manual upgrades the agents" fleet_upgraded
+for m in "${fleet[@]}"; do on "$m" systemctl stop clustermonitor-agent shop || true; done
 check "removing the agent leaves configuration and state" removed agent agent
 check "purging the agent leaves nothing" purged agent clustermonitor-agent
 check "clustermonitor agent join starts the service" joined_by_the_command

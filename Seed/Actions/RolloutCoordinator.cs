@@ -31,7 +31,12 @@ internal sealed class RolloutCoordinator(Func<Task<IMessage>> getFleet, RolloutD
 
             if (_rollouts.GetValueOrDefault(request.Id) is not { } rollout || !rollout.NodeIds.All(id => IsInScope(id, request)))
             {
-                throw new UserError("the rollout has expired, or its seed has restarted; see the audit log for the actions that ran");
+                return new QueryRefused
+                {
+                    Reason = QueryRefusal.NotFound,
+                    Text = "the rollout has expired, was planned on another seed, or its seed has restarted; "
+                        + "see the audit log for the actions that ran",
+                };
             }
 
             switch (request.Operation)

@@ -40,7 +40,7 @@ internal sealed class SystemctlClient(HelperRequest request)
             return [];
         }
 
-        string[] arguments = ["--no-pager", "show", "--property=LoadState,ActiveState,SubState", "--", .. units];
+        string[] arguments = ["--no-pager", "show", "--property=LoadState,ActiveState,SubState,NRestarts", "--", .. units];
         var (_, output) = await Tool.RunAsync(arguments, CommandTimeout, request.CancellationToken).ConfigureAwait(false);
         var states = output.Split("\n\n", StringSplitOptions.RemoveEmptyEntries).Select(ParseState).ToList();
         return states.Count == units.Count ? states : throw new IOException("systemctl show did not return a state for every unit");
@@ -50,14 +50,23 @@ internal sealed class SystemctlClient(HelperRequest request)
     public async Task<bool> IsActiveAsync(string unit) =>
         (await GetStatesAsync([unit]).ConfigureAwait(false))[0].Split(' ')[0] is "active" or "activating" or "deactivating";
 
+    /// <summary>The seed parses this suffix to detect a crash loop during a rollout.</summary>
+    private static string FormatRestarts(long count) =>
+        count > 0 ? string.Create(CultureInfo.InvariantCulture, $", {count} automatic restart{(count == 1 ? "" : "s")}") : "";
+
     private static string ParseState(string properties)
     {
         var values = properties.Split('\n', StringSplitOptions.RemoveEmptyEntries)
             .Select(line => line.Split('=', 2))
             .Where(pair => pair.Length == 2)
             .ToDictionary(pair => pair[0], pair => pair[1], StringComparer.Ordinal);
+        var activeState = values.GetValueOrDefault("ActiveState");
+        var restarts = activeState is not ("failed" or "inactive")
+            && long.TryParse(values.GetValueOrDefault("NRestarts"), CultureInfo.InvariantCulture, out var count)
+            ? FormatRestarts(count)
+            : "";
         return values.GetValueOrDefault("LoadState") == "not-found"
             ? NotFoundState
-            : $"{values.GetValueOrDefault("ActiveState")} ({values.GetValueOrDefault("SubState")})";
+            : $"{activeState} ({values.GetValueOrDefault("SubState")}){restarts}";
     }
 }

@@ -54,6 +54,17 @@ public sealed class NodeActionRunnerTests : IDisposable
         Assert.Equal(4, (await ReadToEndAsync()).End.ExitCode);
     }
 
+    [Theory]
+    [InlineData("active", "running", 0, "active (running)")]
+    [InlineData("active", "running", 2, "active (running), 2 automatic restarts")]
+    [InlineData("failed", "failed", 5, "failed (failed)")]
+    public async Task Lists_the_automatic_restarts_of_a_running_unit(string state, string subState, int count, string expected)
+    {
+        AllowActions("restart = [web]");
+        InstallTool("systemctl", $"printf 'NRestarts={count}\\nLoadState=loaded\\nActiveState={state}\\nSubState={subState}\\n'");
+        Assert.Equal(expected, Assert.Single((await ListActionsAsync()).Actions).State);
+    }
+
     [Fact]
     public async Task Reports_a_failing_tool_and_still_lists_the_other_allowed_actions()
     {

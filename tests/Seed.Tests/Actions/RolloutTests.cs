@@ -8,11 +8,15 @@ namespace ClusterMonitor.Seed.Tests.Actions;
 /// <summary>Runs rollouts against simulated agents.</summary>
 public sealed class RolloutTests
 {
+    private const string RestartedState = "active (running), 2 automatic restarts";
+
     private readonly ConcurrentQueue<string> _started = [];
     private readonly ConcurrentQueue<AuditEvent> _audit = [];
     private readonly Dictionary<string, string> _faults = [];
     private readonly SimulatedClock _clock = new();
     private readonly RolloutCoordinator _coordinator;
+    private int _remainingCommandPolls = 3;
+    private ActionEnd? _commandResult;
 
     public RolloutTests() => _coordinator = new RolloutCoordinator(
         () => Task.FromResult<IMessage>(new FleetFrame { Full = true, Seed = new SeedInfo(), Nodes = { Names.Select(CreateNode) } }),
@@ -43,6 +47,9 @@ public sealed class RolloutTests
     [InlineData("exit", "exit code 1")]
     [InlineData("refuse", "not allowed")]
     [InlineData("crash", "did not stay up")]
+    [InlineData("crash-loop", "did not stay up: active (running), 2 automatic restarts")]
+    [InlineData("clean-exit", "did not stay up: inactive")]
+    [InlineData("no-state", "did not report the state")]
     [InlineData("down", "did not come back")]
     [InlineData("silent", "did not come back")]
     [InlineData("lost", "did not come back")]
@@ -67,6 +74,40 @@ public sealed class RolloutTests
 
         Assert.Equal("succeeded", result.State);
         Assert.Contains("restarted with version 2", result.Nodes[0].Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Waits_for_a_command_that_continues_after_it_has_restarted_the_agent()
+    {
+        _faults["web-1"] = "upgrade";
+        var plan = await SendAsync(new() { Operation = RolloutOperation.Plan, Nodes = { "web-1" }, Verb = "run", Target = "upgrade" });
+
+        Assert.Equal("succeeded", (await RunAsync(plan)).State);
+        Assert.Equal(0, _remainingCommandPolls);
+    }
+
+    [Theory]
+    [InlineData("upgrade", 1, "the helper response was truncated", "succeeded")]
+    [InlineData("upgrade", 143, "exit code 143", "succeeded")]
+    [InlineData("upgrade", 1, "result unknown: the agent restarted", "succeeded")]
+    [InlineData("upgrade", 3, "exit code 3", "failed")]
+    [InlineData("none", 1, "the helper response was truncated", "failed")]
+    [InlineData("down", 1, "the helper response was truncated", "failed")]
+    public async Task An_interrupted_command_succeeds_only_if_the_agent_restarts(string fault, int exitCode, string text, string expected)
+    {
+        _faults["web-1"] = fault;
+        _commandResult = new ActionEnd { ExitCode = exitCode, Text = text };
+        var plan = await SendAsync(new() { Operation = RolloutOperation.Plan, Nodes = { "web-1" }, Verb = "run", Target = "upgrade" });
+
+        Assert.Equal(expected, (await RunAsync(plan)).State);
+    }
+
+    [Fact]
+    public async Task Ignores_automatic_restarts_from_before_the_action()
+    {
+        _faults["web-1"] = "earlier-crashes";
+
+        Assert.Equal("succeeded", (await RunAsync(await PlanAsync("web-1"))).State);
     }
 
     [Fact]
@@ -103,7 +144,8 @@ public sealed class RolloutTests
         var request = new RolloutRequest { Operation = RolloutOperation.Plan, Nodes = { "*" }, Verb = "run", Target = "a", Scope = scope };
 
         Assert.Equal("web-1", Assert.Single((await SendAsync(request)).Nodes).Name);
-        Assert.IsType<QueryRefused>(await _coordinator.HandleAsync(new() { Id = (await PlanAsync("web-*")).Id, Scope = scope }));
+        var response = await _coordinator.HandleAsync(new() { Id = (await PlanAsync("web-*")).Id, Scope = scope });
+        Assert.Equal(QueryRefusal.NotFound, Assert.IsType<QueryRefused>(response).Reason);
     }
 
     private async Task<Rollout> SendAsync(RolloutRequest request) => Assert.IsType<Rollout>(await _coordinator.HandleAsync(request));
@@ -142,9 +184,21 @@ public sealed class RolloutTests
     {
         if (request is ActionsQuery query)
         {
-            var state = GetFault(query.Node) == "crash" ? "activating (auto-restart)" : "active (running)";
+            var state = GetFault(query.Node) switch
+            {
+                "crash" => "activating (auto-restart)",
+                "crash-loop" or "earlier-crashes" => RestartedState,
+                "clean-exit" => "inactive (dead)",
+                _ => "active (running)",
+            };
             var target = query.Node == "db-1" ? "postgresql.service" : "nginx.service";
-            return new ActionsAllowed { Ticket = 1, Actions = { new AllowedAction { Verb = "restart", Target = target, State = state } } };
+            var commandState = GetFault(query.Node) is not null && --_remainingCommandPolls > 0 ? "running" : "timeout 1h, user root";
+            AllowedAction[] actions =
+            [
+                new() { Verb = "restart", Target = target, State = state },
+                new() { Verb = "run", Target = "upgrade", State = commandState },
+            ];
+            return new ActionsAllowed { Ticket = 1, Actions = { GetFault(query.Node) == "no-state" ? [] : actions } };
         }
 
         if (request is not DoAction action)
@@ -156,10 +210,12 @@ public sealed class RolloutTests
         _started.Enqueue(action.Node);
         return GetFault(action.Node) switch
         {
+            _ when _commandResult is not null => new ActionOutput { End = _commandResult },
             "refuse" => new QueryRefused { Text = "not allowed" },
             "upgrade" or "lost" => new ActionOutput(),
             "exit" => new ActionOutput { End = new() { ExitCode = 1, Text = "exit code 1" } },
-            _ => new ActionOutput { End = new() { Text = "active" } },
+            "earlier-crashes" => new ActionOutput { End = new() { Text = RestartedState } },
+            _ => new ActionOutput { End = new() { Text = "active (running)" } },
         };
     }
 
