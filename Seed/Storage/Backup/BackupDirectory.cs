@@ -28,11 +28,11 @@ internal sealed class BackupDirectory(BackupSchedule schedule, BackupSource sour
     /// <exception cref="UserError">The backup failed. It leaves no file behind.</exception>
     public FileInfo Add(DateTimeOffset now, CancellationToken cancellationToken)
     {
-        var name = _prefix + now.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture) + source.Extension;
+        var name = _prefix + FormatTime(now) + source.Extension;
         var file = Path.Combine(schedule.Directory, name);
         try
         {
-            Prepare();
+            Prepare(now);
             try
             {
                 source.WriteAndVerify(file + UnverifiedSuffix, cancellationToken);
@@ -43,8 +43,7 @@ internal sealed class BackupDirectory(BackupSchedule schedule, BackupSource sour
                 File.Delete(file + UnverifiedSuffix);
             }
 
-            // The new file is not necessarily the last one by name, because the clock can have been reset.
-            Delete(ListFiles(isVerified: true).Where(other => other != file).SkipLast(schedule.KeepCount - 1));
+            Delete(ListFiles(isVerified: true, now).SkipLast(schedule.KeepCount));
             return new FileInfo(file);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -56,9 +55,11 @@ internal sealed class BackupDirectory(BackupSchedule schedule, BackupSource sour
         }
     }
 
+    private static string FormatTime(DateTimeOffset time) => time.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture);
+
     private static void Delete(IEnumerable<string> files) => files.ToList().ForEach(File.Delete);
 
-    private void Prepare()
+    private void Prepare(DateTimeOffset now)
     {
         // If the parent is missing too, a disk is probably not mounted.
         if (Path.GetDirectoryName(schedule.Directory) is { } parent && !Directory.Exists(parent))
@@ -66,12 +67,20 @@ internal sealed class BackupDirectory(BackupSchedule schedule, BackupSource sour
             throw new UserError($"directory {parent} not found; create or mount it, or change monitor.seed.backup.directory");
         }
 
+        if (File.Exists(schedule.Directory))
+        {
+            throw new UserError($"{schedule.Directory} is not a directory; remove it, or change monitor.seed.backup.directory");
+        }
+
         _ = OperatingSystem.IsWindows()
             ? Directory.CreateDirectory(schedule.Directory)
             : Directory.CreateDirectory(schedule.Directory, FileModes.OwnerFile | UnixFileMode.UserExecute);
-        Delete(ListFiles(isVerified: false));
+        Delete(ListFiles(isVerified: false, now));
+
+        // Overwriting an existing probe would follow a symbolic link.
         var probe = Path.Combine(schedule.Directory, $".probe-{source.Name}");
-        File.WriteAllBytes(probe, []);
+        File.Delete(probe);
+        File.Open(probe, FileMode.CreateNew).Dispose();
         File.Delete(probe);
 
         var bytes = source.GetMaxBytes();
@@ -79,7 +88,7 @@ internal sealed class BackupDirectory(BackupSchedule schedule, BackupSource sour
         if (GetSpace(schedule.Directory).Free < bytes + reserveBytes)
         {
             // Lowering "keep" must free space even though no new backup fits.
-            Delete(ListFiles(isVerified: true).SkipLast(schedule.KeepCount));
+            Delete(ListFiles(isVerified: true, now).SkipLast(schedule.KeepCount));
             if (GetSpace(schedule.Directory).Free < bytes + reserveBytes)
             {
                 throw new UserError(
@@ -90,7 +99,8 @@ internal sealed class BackupDirectory(BackupSchedule schedule, BackupSource sour
     }
 
     /// <summary>Lists the backups, oldest first, or the remains of interrupted ones.</summary>
-    private IEnumerable<string> ListFiles(bool isVerified) =>
+    /// <remarks>A future time predates a correction of the clock. It counts as oldest, or the file would never be deleted.</remarks>
+    private IEnumerable<string> ListFiles(bool isVerified, DateTimeOffset now) =>
         from path in Directory.EnumerateFiles(schedule.Directory)
         let name = Path.GetFileName(path)
         where name.StartsWith(_prefix, StringComparison.Ordinal)
@@ -99,6 +109,6 @@ internal sealed class BackupDirectory(BackupSchedule schedule, BackupSource sour
             && (isVerified
                 ? $".{parts[1]}" == source.Extension
                 : $".{parts[1]}".StartsWith(source.Extension + UnverifiedSuffix, StringComparison.Ordinal))
-        orderby parts[0]
+        orderby string.CompareOrdinal(parts[0], FormatTime(now)) <= 0, parts[0]
         select path;
 }

@@ -8,13 +8,31 @@ namespace ClusterMonitor.Seed.Storage.Backup;
 /// <summary>Backs up a PostgreSQL database with its client programs.</summary>
 internal static partial class PostgresDump
 {
+    /// <summary>By default, pg_dump waits indefinitely for a table lock, which would also block the seed's other backups.</summary>
+    private const string LockTimeoutOption = "--lock-wait-timeout=10min";
+
+    /// <summary>The CA bundles of Debian and Red Hat.</summary>
+    private static readonly string?[] SystemTrustStores = ["/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt"];
+
     /// <exception cref="UserError">The dump cannot be written or read.</exception>
     public static void WriteAndVerify(string connectionString, string file, CancellationToken cancellationToken)
     {
-        // The variables keep the password off the command line. See https://www.postgresql.org/docs/current/libpq-envars.html.
+        var environment = GetEnvironment(connectionString, Environment.GetEnvironmentVariable);
+        FileModes.WriteAtomically(file, [], FileModes.OwnerFile);
+        Run("pg_dump", ["--format=custom", "--no-password", LockTimeoutOption, $"--file={file}"], environment, cancellationToken);
+
+        // Converting the dump to SQL reads and decompresses all of it.
+        Run("pg_restore", [$"--file={(OperatingSystem.IsWindows() ? "NUL" : "/dev/null")}", file], [], cancellationToken);
+    }
+
+    /// <summary>Returns the variables that configure libpq, which keep the password off the command line.</summary>
+    /// <remarks>See https://www.postgresql.org/docs/current/libpq-envars.html.</remarks>
+    public static Dictionary<string, string?> GetEnvironment(string connectionString, Func<string, string?> getVariable)
+    {
         var connection = new NpgsqlConnectionStringBuilder(connectionString);
         var hosts = (connection.Host ?? "").Split(',', StringSplitOptions.TrimEntries).Select(host => HostAndPort().Match(host)).ToList();
-        Dictionary<string, string?> environment = new()
+        var verifiesServer = connection.SslMode is SslMode.VerifyCA or SslMode.VerifyFull;
+        return new()
         {
             ["PGHOST"] = string.Join(',', hosts.Select(host => host.Groups["host"].Value)),
             ["PGPORT"] = string.Join(',', hosts.Select(h => h.Groups["port"] is { Success: true } p ? p.Value : $"{connection.Port}")),
@@ -23,17 +41,22 @@ internal static partial class PostgresDump
             ["PGPASSWORD"] = connection.Password,
             ["PGPASSFILE"] = connection.Passfile,
             ["PGSSLMODE"] = connection.SslMode.ToString().ToLowerInvariant().Replace("verify", "verify-", StringComparison.Ordinal),
-            ["PGSSLROOTCERT"] = connection.RootCertificate,
+            ["PGSSLROOTCERT"] = connection.RootCertificate ?? (verifiesServer ? FindSystemTrustStore(getVariable) : null),
             ["PGSSLCERT"] = connection.SslCertificate,
             ["PGSSLKEY"] = connection.SslKey,
+            ["PGCHANNELBINDING"] = connection.ChannelBinding.ToString().ToLowerInvariant(),
             ["PGCONNECT_TIMEOUT"] = "30",
-        };
-        FileModes.WriteAtomically(file, [], FileModes.OwnerFile);
-        Run("pg_dump", ["--format=custom", "--no-password", $"--file={file}"], environment, cancellationToken);
 
-        // Converting the dump to SQL reads and decompresses all of it.
-        Run("pg_restore", [$"--file={(OperatingSystem.IsWindows() ? "NUL" : "/dev/null")}", file], [], cancellationToken);
+            // The first server that responds can be a stale replica.
+            ["PGTARGETSESSIONATTRS"] = hosts.Count > 1 ? "read-write" : null,
+        };
     }
+
+    /// <summary>Npgsql falls back to the system's trust store if no root certificate is configured, but libpq does not.</summary>
+    private static string? FindSystemTrustStore(Func<string, string?> getVariable) =>
+        getVariable("PGSSLROOTCERT") is not null || File.Exists(Path.Combine(getVariable("HOME") ?? "/", ".postgresql", "root.crt"))
+            ? null
+            : SystemTrustStores.Prepend(getVariable("SSL_CERT_FILE")).FirstOrDefault(File.Exists);
 
     private static void Run(string program, string[] arguments, Dictionary<string, string?> variables, CancellationToken cancellationToken)
     {

@@ -73,6 +73,62 @@ public sealed class ScheduledBackupTests : DataFolderTestBase
     }
 
     [Fact]
+    public void A_backup_from_a_clock_that_was_ahead_does_not_displace_later_ones()
+    {
+        var directory = new BackupDirectory(_schedule, Sources[0]);
+        foreach (var days in new[] { 0, 3650, 1, 2 })
+        {
+            directory.Add(_time.GetUtcNow().AddDays(days), CancellationToken.None);
+        }
+
+        Assert.Equal(["clustermonitor-a-20270105T030000Z.backup", "clustermonitor-a-20270106T030000Z.backup"], Files);
+    }
+
+    [Fact]
+    public void A_file_in_place_of_the_directory_is_reported()
+    {
+        File.WriteAllText(_schedule.Directory, "");
+
+        Poll(Sources);
+
+        Assert.Contains("is not a directory", Assert.Single(Problems), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_symbolic_link_in_the_directory_is_not_followed()
+    {
+        var target = Path.Combine(Folder.Path, "notes.txt");
+        File.WriteAllText(target, "text");
+        File.CreateSymbolicLink(Path.Combine(Directory.CreateDirectory(_schedule.Directory).FullName, ".probe-a"), target);
+
+        Poll(Sources);
+
+        Assert.Empty(Problems);
+        Assert.Equal("text", File.ReadAllText(target));
+    }
+
+    [Fact]
+    public void A_dump_uses_the_same_server_and_trust_store_as_the_seed()
+    {
+        var bundle = Path.Combine(Folder.Path, "ca.crt");
+        File.WriteAllText(bundle, "");
+        Dictionary<string, string> variables = new() { ["HOME"] = Folder.Path, ["SSL_CERT_FILE"] = bundle };
+
+        var environment = Get("Host=db1,db2:5433;SSL Mode=VerifyFull;Channel Binding=Require");
+
+        Assert.Equal(
+            (bundle, "read-write", "require"),
+            (environment["PGSSLROOTCERT"], environment["PGTARGETSESSIONATTRS"], environment["PGCHANNELBINDING"]));
+        Assert.Equal("/own.crt", Get("Host=db1;SSL Mode=VerifyFull;Root Certificate=/own.crt")["PGSSLROOTCERT"]);
+
+        // With a root certificate, libpq would verify the server in this mode too.
+        Assert.Null(Get("Host=db1;SSL Mode=Require")["PGSSLROOTCERT"]);
+
+        Dictionary<string, string?> Get(string connectionString) =>
+            PostgresDump.GetEnvironment(connectionString, name => variables.GetValueOrDefault(name));
+    }
+
+    [Fact]
     public void A_backup_that_does_not_run_becomes_overdue()
     {
         Poll(Sources);
