@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Auth.Accounts;
 using ClusterMonitor.Seed.Configuration.Shared;
 using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Notifications;
@@ -23,7 +24,11 @@ internal static class SettingsServiceCollectionExtensions
                 AddSignIn(local, options, provider.GetLogger<SharedSettingsSource>()), provider.GetRequiredService<IConfigSource>()))
             .AddSingleton(provider => new IncidentStore(
                 provider.GetRequiredService<ConfigStore>(), IncidentStore.GetNumberOffset(local, options.Settings)))
-            .AddKind(source => new SettingsKind(source, body => OidcSettings.ReadStored(body)))
+            .AddSingleton<IConfigKind>(provider => new SettingsKind(
+                provider.GetRequiredService<SharedSettingsSource>(),
+                body => OidcSettings.ReadStored(body),
+                config => provider.GetRequiredService<AccountStore>().GetSnapshot(config)
+                    .GetBlockedSessionDeletions(options.Time.GetUtcNow())))
             .AddKind(source => new SeedSettingsKind(source))
             .AddKind(source => new OutputsKind(source, new ChannelDependencies(options.Time, options.GetEnvironmentVariable)))
             .AddKind(source => new StatusPagesKind(source))

@@ -75,8 +75,7 @@ internal sealed record AccountSnapshot(
     /// <summary>Returns the session or token with the specified hash, or null if it is unknown, revoked or expired.</summary>
     public Credential? FindCredential(string hash, DateTimeOffset now)
     {
-        if (Tokens.Find(hash) is { } token && token.ExpiresAt > now
-            && !(token.Origin == ApiToken.GuestOrigin && RequiresSecondFactor(token.Rights.Role)))
+        if (Tokens.Find(hash) is { } token && token.ExpiresAt > now && !IsBlockedGuest(token))
         {
             return new Credential(hash, token.Rights.ToCaller(token.Name, "token"), token.ExpiresAt, User: null);
         }
@@ -133,6 +132,21 @@ internal sealed record AccountSnapshot(
         GetSessions(user, now).Select(session => session.ToDeletion())
             .Concat(GetInvitations(user, now).Select(invitation => invitation.ToDeletion()))
             .Concat(GetChallenges(user).Select(challenge => challenge.ToDeletion()));
+
+    /// <summary>
+    /// Returns the changes that delete the sessions that lack a required second factor. Apply them when the requirement changes, or the
+    /// sessions would become valid again.
+    /// </summary>
+    public IEnumerable<ConfigChange> GetBlockedSessionDeletions(DateTimeOffset now) =>
+        Users.Values.SelectMany(user => GetBlockedSessionDeletions(user, now))
+            .Concat(Tokens.Values.Where(IsBlockedGuest).SelectMany(token => token.ToDeletions()));
+
+    /// <summary>Returns the changes that delete a user's sessions if they lack a required second factor.</summary>
+    /// <param name="user">The user before a change of role, or null for a new user.</param>
+    public IEnumerable<ConfigChange> GetBlockedSessionDeletions(User? user, DateTimeOffset now) =>
+        user is not null && MustEnroll(user) ? GetSessions(user, now).Select(session => session.ToDeletion()) : [];
+
+    private bool IsBlockedGuest(ApiToken token) => token.Origin == ApiToken.GuestOrigin && RequiresSecondFactor(token.Rights.Role);
 
     private User? FindUser(Session session, DateTimeOffset now) =>
         session.ExpiresAt > now && FindUser(session.UserName, now) is { } user && user.Id == session.UserId

@@ -148,7 +148,9 @@ internal sealed class AccountStore(ConfigStore store, TimeProvider time, Action<
             validate?.Invoke(accounts, user);
             result = new CreatedInvitation(secret, expiresAt, user.Name, rights, user, existing);
             var invitation = new UserInvitation(Secrets.Hash(secret), expiresAt, user.Name, user.Id);
-            return user == existing ? [invitation.ToChange()] : [user.ToChange(), invitation.ToChange()];
+            return user == existing
+                ? [invitation.ToChange()]
+                : [user.ToChange(), invitation.ToChange(), .. accounts.GetBlockedSessionDeletions(existing, now)];
         });
         return result!;
     }

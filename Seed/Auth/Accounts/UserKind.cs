@@ -60,7 +60,9 @@ internal sealed class UserKind(AccountStore accounts, TimeProvider time) : Accou
 
         var user = Read(name, new ConfigBlock(body, ""), existing, now);
         EnsureAdminRemains(current, caller, existing, user, now);
-        var signOutChanges = existing is not null && user.PasswordHash != existing.PasswordHash ? current.GetSignOutChanges(user, now) : [];
+        var signOutChanges = existing is not null && user.PasswordHash != existing.PasswordHash
+            ? current.GetSignOutChanges(user, now)
+            : current.GetBlockedSessionDeletions(existing, now);
         List<string> warnings = [.. GetOmittedLimitWarnings(name, existing?.Rights, body)];
         if (existing?.ExpiresAt is not null && user.ExpiresAt is null)
         {

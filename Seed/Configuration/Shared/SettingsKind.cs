@@ -5,7 +5,11 @@ namespace ClusterMonitor.Seed.Configuration.Shared;
 
 /// <summary>The monitor-wide settings, with one entry for each block of <c>seed.conf</c>.</summary>
 /// <param name="validateSignIn">Throws a <see cref="HoconException"/> if the body of the sign-in entry is invalid.</param>
-internal sealed class SettingsKind(SharedSettingsSource source, Action<HoconObject> validateSignIn) : IConfigKind
+/// <param name="getBlockedSessionDeletions">Returns the changes that delete the sessions that lack a required second factor.</param>
+internal sealed class SettingsKind(
+    SharedSettingsSource source,
+    Action<HoconObject> validateSignIn,
+    Func<ConfigSnapshot, IEnumerable<ConfigChange>> getBlockedSessionDeletions) : IConfigKind
 {
     private static readonly ILookup<string, SettingDefinition> Blocks = SettingDefinition.All.ToLookup(d => d.Block);
 
@@ -48,7 +52,7 @@ internal sealed class SettingsKind(SharedSettingsSource source, Action<HoconObje
         }
 
         var shortened = Blocks[name].Where(d => d.IsRetention && after.GetDuration(d) < before.GetDuration(d));
-        return new PreparedChange([change])
+        return new PreparedChange([change, .. name == TwoFactorPolicy.Name ? getBlockedSessionDeletions(snapshot) : []])
         {
             Warnings = [.. shortened.Select(d =>
                 $"{d.Name} is now shorter; data older than {Durations.Say((long)after.GetDuration(d).TotalMilliseconds)} will be deleted")],

@@ -1,16 +1,12 @@
 using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Auth.Accounts;
-using ClusterMonitor.Seed.Startup;
-using ClusterMonitor.Seed.Storage;
 using static ClusterMonitor.Seed.Tests.Nodes.NodeRegistryHarness;
 
 namespace ClusterMonitor.Seed.Tests.Auth;
 
 /// <summary>Manages users and tokens through <c>/api/v1/config</c> of a complete seed.</summary>
-public sealed class AccountConfigApiTests : DataFolderTestBase
+public sealed class AccountConfigApiTests : SeedApiTestBase
 {
-    private Uri _baseUrl = null!;
-
     [Fact]
     public Task Only_an_admin_can_read_or_change_users_and_tokens() => RunAsync(async _ =>
     {
@@ -112,6 +108,33 @@ public sealed class AccountConfigApiTests : DataFolderTestBase
     });
 
     [Fact]
+    public Task Sessions_that_a_two_factor_requirement_ended_stay_invalid_after_it_no_longer_applies() => RunAsync(async _ =>
+    {
+        var accounts = TestAccounts.Open(Folder);
+        var admin = accounts.CreateToken(Role.Admin);
+        foreach (var (name, role) in new[] { ("bob", Role.Operator), ("cat", Role.Operator), ("dan", Role.Operator), ("eve", Role.Viewer) })
+        {
+            accounts.AddSession(accounts.AddUser(name, role), name);
+        }
+
+        var link = accounts.Invite(new InvitationOptions("eve") { Role = Role.Operator, Lifetime = TimeSpan.FromHours(1) }, "test");
+        var guest = new SessionManager(accounts, TimeProvider.System).Redeem(Secrets.Hash(link.Secret), "", null, new("192.0.2.1", ""))!;
+        Assert.Equal(200, (await SendAsync(guest.Secret, "GET", "me")).Status);
+        Assert.Equal(201, (await SendAsync(admin, "PUT", "config/settings/two-factor", """{"required-role":"operator"}""")).Status);
+
+        Assert.Equal(200, (await SendAsync(admin, "PUT", "config/users/bob", """{"role":"viewer"}""")).Status);
+        TestAccounts.Open(Folder).Invite(new InvitationOptions("cat") { Role = Role.Viewer }, "test");
+        Assert.Equal(200, (await SendAsync(admin, "DELETE", "config/settings/two-factor")).Status);
+
+        foreach (var secret in new[] { "bob", "cat", "dan", guest.Secret })
+        {
+            Assert.Equal(401, (await SendAsync(secret, "GET", "me")).Status);
+        }
+
+        Assert.Equal(200, (await SendAsync("eve", "GET", "me")).Status);
+    });
+
+    [Fact]
     public Task The_first_admin_link_creates_an_admin_who_cannot_be_removed_until_there_is_another() => RunAsync(async seed =>
     {
         await WaitUntilAsync(() => seed.FirstAdminLink.Length > 0);
@@ -167,22 +190,6 @@ public sealed class AccountConfigApiTests : DataFolderTestBase
         Assert.Equal("config.list users", $"{entry.GetProperty("action")} {entry.GetProperty("target")}");
     });
 
-    private async Task RunAsync(Func<SeedHost, Task> test)
-    {
-        Folder.CreateSubdirectory(Folder.SeedDirectory);
-        using var seedLock = SeedLock.TryAcquire(Folder, out _);
-        var settings = SettingsLoader.Load(
-            new Dictionary<string, string> { ["MONITOR_SEED_PORT"] = "0", ["MONITOR_SEED_WEB_PORT"] = "0", ["MONITOR_SEED_AGENT"] = "off" },
-            HoconObject.Empty);
-        var context = TestCli.CreateContext();
-        await using var seed = await TestSeed.StartAsync(
-            SeedOptions.Load(context, settings, Folder), ProgramLog.CreateForStandardError(context, settings));
-        await WaitUntilAsync(() => new WebUrlFile(Folder).Read() is not null);
-        _baseUrl = new Uri(new WebUrlFile(Folder).Read() + "api/v1/");
-        await test(seed);
-        await seed.StopAsync();
-    }
-
     /// <summary>Sends an entry back unchanged, and returns the text of all responses that contain it.</summary>
     private async Task<string> RoundTripAsync(string secret, string kind, string name)
     {
@@ -197,15 +204,5 @@ public sealed class AccountConfigApiTests : DataFolderTestBase
         ];
         Assert.All(responses, response => Assert.Equal(200, response.Status));
         return string.Concat(responses.Select(response => response.Body));
-    }
-
-    private async Task<(int Status, string Body)> SendAsync(string secret, string method, string path, string? body = null)
-    {
-        using var http = new HttpClient { BaseAddress = _baseUrl, DefaultRequestHeaders = { Authorization = new("Bearer", secret) } };
-        using var request = new HttpRequestMessage(
-            new HttpMethod(method), path)
-        { Content = body is null ? null : new StringContent(body) };
-        using var response = await http.SendAsync(request);
-        return ((int)response.StatusCode, await response.Content.ReadAsStringAsync());
     }
 }
