@@ -187,6 +187,12 @@ internal sealed class RequestPipeline : ReceiveActor
             auditEvent = auditEvent with { Node = done.Node, Check = done.Check };
         }
 
+        // The request contains only the ID of the plan.
+        if (response is Rollout rollout)
+        {
+            auditEvent = auditEvent with { Target = rollout.Summary };
+        }
+
         auditEvent = auditEvent with { Remark = remark, Outcome = outcome, Error = (response as QueryRefused)?.Text ?? "" };
         _dependencies.AuditLog.Append(auditEvent.ToEntry(caller.Name, caller.Credential, startTime));
         await _dependencies.AuditLog.FlushAsync().ConfigureAwait(false);

@@ -10,11 +10,7 @@ internal sealed class LabelNodesHandler(ConfigService service, ICanTell router)
 
     public async Task<IMessage> HandleAsync(LabelNodes request, Caller caller)
     {
-        if (request.Labels.Count + request.Unset.Count == 0)
-        {
-            throw new UserError("specify labels to set, such as role=db, or keys to remove");
-        }
-
+        Validate(request);
         var rows = await NodeSelection.ResolveAsync(NodeSelection.CreateReader(router), request.Nodes, _ => true).ConfigureAwait(false);
         var stored = service.List(NodeLabelsKind.Kind).Items.ToLookup(item => item.Name, StringComparer.OrdinalIgnoreCase);
         var current = rows.ConvertAll(row => stored[row.Name].FirstOrDefault());
@@ -43,6 +39,27 @@ internal sealed class LabelNodesHandler(ConfigService service, ICanTell router)
             if (outcomes.Find(outcome => outcome.Error is not null) is { } failure)
             {
                 throw new UserError(failure.Error!);
+            }
+        }
+    }
+
+    private static void Validate(LabelNodes request)
+    {
+        if (request.Labels.Count + request.Unset.Count == 0)
+        {
+            throw new UserError("specify labels to set, such as role=db, or keys to remove");
+        }
+
+        foreach (var (key, value) in request.Labels)
+        {
+            if (!LabelParser.TryParse($"{key}={value}", out var label, out _) || label.Key != key)
+            {
+                throw new UserError($"invalid label \"{FreeTextTruncator.Truncate(key)}\": expected {LabelParser.ExpectedFormat}");
+            }
+
+            if (request.Unset.Contains(key))
+            {
+                throw new UserError($"cannot both set and remove the label \"{key}\"; specify only one");
             }
         }
     }

@@ -20,7 +20,7 @@ internal static class ConfigScopeRules
 
     public static Task<IMessage> ApplyAsync(ListConfig request, ScopeContext context) => request.Kind == WallsKind
         ? WallLinkScopeRules.ListAsync(request, context)
-        : request.Kind != Kind ? RejectKindAsync()
+        : request.Kind != Kind ? RejectKindAsync(request.Kind)
         : context.SendAsync<ConfigList>(
             request, list => new ConfigList { Items = { list.Items.Where(i => IsInScope(i, context)).Select(i => Filter(i, context)) } });
 
@@ -74,8 +74,9 @@ internal static class ConfigScopeRules
     public static string? FilterIfInScope(string name, string body, ScopeContext context) =>
         IsInScope(name, HoconReader.Read(body, name), context) ? FilterBody(name, body, context) : null;
 
-    private static Task<IMessage> RejectKindAsync() =>
-        ScopeContext.RejectAsync(QueryRefusal.NotAuthorized, $"users and tokens with a scope can access only {Kind} and {WallsKind}");
+    private static Task<IMessage> RejectKindAsync(string kind) => ScopeContext.RejectAsync(
+        QueryRefusal.NotAuthorized,
+        $"users and tokens with a scope cannot access {FreeTextTruncator.Truncate(kind)}; they can configure only {Kind} and {WallsKind}");
 
     /// <summary>Returns a not-found error without spelling suggestions, which could reveal out-of-scope checks.</summary>
     private static Task<IMessage> RejectUnknownCheckAsync(string name) =>
@@ -84,7 +85,7 @@ internal static class ConfigScopeRules
     /// <param name="handler">Called with the entry, even if it is out of scope, or with null if the entry does not exist.</param>
     private static async Task<IMessage> WithCheckAsync(
         string kind, string name, ScopeContext context, Func<ConfigItem?, Task<IMessage>> handler) => kind != Kind
-        ? await RejectKindAsync().ConfigureAwait(false)
+        ? await RejectKindAsync(kind).ConfigureAwait(false)
         : await context.SendAsync(new GetConfig { Kind = kind, Name = name }).ConfigureAwait(false) switch
         {
             ConfigItem item => await handler(item).ConfigureAwait(false),

@@ -1,10 +1,14 @@
 using ClusterMonitor.Seed.Auth;
+using Microsoft.AspNetCore.Builder;
 
 namespace ClusterMonitor.Seed.Web.Endpoints;
 
 /// <summary>Maps the endpoints that let operators run allowed actions and read logs on a node.</summary>
 internal static class ActionEndpoints
 {
+    /// <summary>The web UI lists marked nodes by name. This fits 1,000 names of the maximum length of a host name.</summary>
+    private static readonly BodySizeLimit NodeListLimit = new(256 << 10);
+
     public static void Map(ApiRoutes routes)
     {
         routes.Get(
@@ -39,7 +43,7 @@ internal static class ActionEndpoints
                 Labels = { (body.Labels ?? []).Keys.Zip(RejectNulls("labels", body.Labels?.Values)).ToDictionary() },
                 Unset = { RejectNulls("unset", body.Unset) },
                 Who = userName,
-            });
+            }).WithMetadata(NodeListLimit);
     }
 
     private static void MapRollouts(ApiRoutes routes)
@@ -54,13 +58,13 @@ internal static class ActionEndpoints
                 Nodes = { RejectNulls("nodes", body.Nodes) },
                 Verb = body.Verb ?? "",
                 Target = body.Target ?? "",
-            }));
+            })).WithMetadata(NodeListLimit);
         routes.Post<StartRolloutRequest, RolloutDto>(
             Permission.RunActions, "/rollouts/{id}/start", "Start a planned rollout", (request, body) => SendAsync(request, new()
             {
                 Operation = RolloutOperation.Start,
                 BatchSize = body.Parallel switch { null => 0, 0 => -1, var count => count.Value },
-                WaitMs = body.Wait is null ? 0 : ApiRequest.ParseDurationMs("wait", body.Wait),
+                WaitMs = body.Wait is null ? 0 : ParseWaitMs(body.Wait),
                 SkipsBlocked = body.SkipBlocked ?? false,
                 Why = body.Why ?? "",
             }));
@@ -77,6 +81,14 @@ internal static class ActionEndpoints
 
         static async Task<RolloutDto> SendAsync(ApiRequest request, RolloutRequest message) => RolloutDto.From(await AskAsync<Rollout>(
             request, new RolloutRequest(message) { Id = ParseUInt64OrZero(request.Id), Who = request.Caller.Name }).ConfigureAwait(false));
+    }
+
+    /// <summary>Rejects zero, which would select the default, and a number without a unit, which would mean milliseconds.</summary>
+    private static long ParseWaitMs(string text)
+    {
+        var waitMs = ApiRequest.ParseDurationMs("wait", text);
+        var error = OptionValidators.ValidateDurationUnit(text) ?? (waitMs == 0 ? "must be positive, such as 10m" : null);
+        return error is null ? waitMs : throw new UserError($"\"wait\" {error}") { Data = { [ErrorMiddleware.FieldKey] = "wait" } };
     }
 
     private static IEnumerable<string> RejectNulls(string field, IEnumerable<string?>? values) =>

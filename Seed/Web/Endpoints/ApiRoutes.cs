@@ -35,7 +35,7 @@ internal sealed class ApiRoutes(WebApplication app, IActorRef router, TimeProvid
             .WithMetadata(new ApiOperation(summary, typeof(T)) { RequestBodyType = typeof(TBody) });
 
     /// <param name="createCommand">Creates the command from the first route value, the request body and the caller's name.</param>
-    public void PostCommand<TBody>(
+    public IEndpointConventionBuilder PostCommand<TBody>(
         Permission permission, string path, string summary, Func<string, TBody, string, IMessage> createCommand) =>
             Post<TBody, CommandResultDto>(permission, path, summary, async (request, body) => new CommandResultDto(
                 (await request.AskAsync<OperatorDone>(createCommand(request.Name, body, request.Caller.Name)).ConfigureAwait(false)).Text));

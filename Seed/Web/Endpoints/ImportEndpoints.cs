@@ -1,19 +1,21 @@
 using ClusterMonitor.Seed.Auth;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Http.Metadata;
 
 namespace ClusterMonitor.Seed.Web.Endpoints;
 
 /// <summary>Maps the endpoint that imports the files of other products.</summary>
 internal static class ImportEndpoints
 {
+    /// <summary>Leaves room for escaping the files as JSON strings.</summary>
+    private static readonly BodySizeLimit SizeLimit = new(2 * ImportRequest.MaxTotalBytes);
+
     private static readonly TimeSpan ImportTimeout = TimeSpan.FromSeconds(55);
 
     public static void Map(ApiRoutes routes) => routes.Post<ImportRequest, ImportReportDto>(
         Permission.Configure,
         "/import/{format}",
         "Import files in the format gatus, grafana, prometheus-rules or uptime-kuma, and report on each entry",
-        ImportAsync).WithMetadata(new BodySizeLimit());
+        ImportAsync).WithMetadata(SizeLimit);
 
     private static async Task<ImportReportDto> ImportAsync(ApiRequest request, ImportRequest body)
     {
@@ -37,11 +39,5 @@ internal static class ImportEndpoints
 
         var report = await request.AskAsync<ImportReport>(import, ImportTimeout).ConfigureAwait(false);
         return new ImportReportDto(report.Entries.Select(ImportedEntryDto.From), report.Warnings);
-    }
-
-    /// <summary>Leaves room for escaping the files as JSON strings.</summary>
-    private sealed class BodySizeLimit : IRequestSizeLimitMetadata
-    {
-        public long? MaxRequestBodySize => 2 * ImportRequest.MaxTotalBytes;
     }
 }
