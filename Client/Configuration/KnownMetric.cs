@@ -179,8 +179,6 @@ internal sealed record KnownMetric(string Name, string Unit, params string[] Att
         new("haproxy.backend.connection_errors", "{error}/s", "application", "backend"),
         new("haproxy.backend.io", "By/s", "application", "backend", "direction"),
         CreateRatio("haproxy.backend.error_ratio", "application", "backend"),
-        new("haproxy.backend.responses", "{response}/s", "application", "backend"),
-        new("haproxy.backend.errors", "{response}/s", "application", "backend"),
         new("haproxy.backend.response_time", "s", "application", "backend"),
         new("rabbitmq.messages.ready", "{message}", "application"),
         new("rabbitmq.messages.unacknowledged", "{message}", "application"),

@@ -214,8 +214,6 @@ internal sealed class HaproxyReader(ApplicationTarget target, ApplicationContext
             // Use responses as the denominator, because the request count includes in-flight requests.
             string[] statusClasses = ["1xx", "2xx", "3xx", "4xx", "5xx", "other"];
             var responses = statusClasses.Sum(statusClass => row.GetNumber($"hrsp_{statusClass}"));
-            reading.AddCounter("haproxy.backend.responses", "{response}", responses, backend);
-            reading.AddCounter("haproxy.backend.errors", "{response}", errors, backend);
             reading.AddRatio("haproxy.backend.error_ratio", state.Errors.Update(errors), state.Responses.Update(responses), backend);
             reading.AddGauge("haproxy.backend.response_time", "s", row.GetNumber("rtime") / 1000, backend);
         }

@@ -200,8 +200,6 @@ internal static class MetricDescriptions
         ["haproxy.backend.connection_errors"] = "Failed connections to a backend",
         ["haproxy.backend.io"] = "Traffic of a backend",
         ["haproxy.backend.error_ratio"] = "Share of requests to a backend that fail",
-        ["haproxy.backend.responses"] = "Responses of a backend",
-        ["haproxy.backend.errors"] = "Responses with a 5xx status",
         ["haproxy.backend.response_time"] = "Mean response time of a backend",
         ["rabbitmq.messages.ready"] = "Messages that wait for a consumer",
         ["rabbitmq.messages.unacknowledged"] = "Messages delivered but not acknowledged",
