@@ -71,6 +71,11 @@ public sealed class DocumentTests
         Assert.InRange(Repository.Files.Where(f => Path.GetDirectoryName(f) == "docs").Sum(CountWords), 1, 14_000);
 
     [Fact]
+    public void No_hand_written_reference_page_exceeds_2500_words() => Violations.AssertNone(Repository.Files
+        .Where(f => Path.GetDirectoryName(f) == "docs/reference" && CountWords(f) > 2_500)
+        .Where(f => !Repository.Read(f).Contains("<!-- Generated.", StringComparison.Ordinal)));
+
+    [Fact]
     public void The_architecture_overview_does_not_exceed_2500_words() => Assert.InRange(CountWords("docs/dev/architecture.md"), 1, 2_500);
 
     /// <summary>Counts words like <c>wc -w</c>.</summary>

@@ -54,7 +54,7 @@ public sealed class ReferencePageTests
         "These rules are enabled by default. An alert fires after its condition has been true for the `for` period, and resolves after it",
         "has been false for the `clear-for` period. See [Alerts](../alerts.md) to change a rule, [Rules](rules.md) for the keys, and",
         "[rules.conf](../../hocon/rules.conf) for the complete definitions.",
-        .. FormatTable(["Rule", "Severity", "Condition", "`for`", "`clear-for`"], DefaultRules.RuleSet.Rules.Select(FormatRule)),
+        .. FormatTable(["Rule", "Severity", "Condition", "`for`", "`clear-for`", "Notes"], DefaultRules.RuleSet.Rules.Select(FormatRule)),
     ]);
 
     private static string[] FormatCommand(CommandHelp command, IEnumerable<ParameterHelp> commonOptions)
@@ -104,12 +104,14 @@ public sealed class ReferencePageTests
     {
         var block = (HoconObject)DefaultRules.Document.Find(["rules", rule.Name])!;
         var condition = block.Fields.Where(f => !NonConditionKeys.Contains(f.Key)).Select(f => $"`{f.Key} = {FormatValue(f.Value)}`");
+        var lines = File.ReadLines(Path.Combine(RepositoryPaths.Root, "hocon", "rules.conf"));
         return FormatRow(
             $"`{rule.Name}`",
             rule.Severity.ToString().ToLowerInvariant(),
             string.Join("<br>", condition),
             FormatDelay(rule.ForMs),
-            FormatDelay(rule.ClearForMs));
+            FormatDelay(rule.ClearForMs),
+            GetComment(lines.Take(block.Origin.Line - 1)));
 
         static string FormatDelay(long ms) => ms == 0 ? "0" : ConfigBlock.FormatDuration(TimeSpan.FromMilliseconds(ms));
     }
