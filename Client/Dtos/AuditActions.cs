@@ -5,9 +5,9 @@ internal static class AuditActions
     /// <summary>The valid resource names: the action prefixes (before the dot) and the singular names of the config kinds.</summary>
     private static readonly string[] Resources =
     [
-        "access", "action", "alert", "audit", "certificate", "check", "config", "event", "history", "incident", "invitation", "job",
-        "join-token", "log", "maintenance", "node", "output", "password", "receiver", "report", "request", "rollout", "route", "rule",
-        "second-factor", "seed", "session", "setting", "silence", "status-page", "token", "user", "workload",
+        "access", "action", "alert", "audit", "board", "certificate", "check", "config", "event", "history", "incident", "invitation",
+        "job", "join-token", "log", "maintenance", "node", "output", "password", "receiver", "report", "request", "rollout", "route",
+        "rule", "second-factor", "seed", "session", "setting", "silence", "status-page", "token", "user", "wall", "workload",
     ];
 
     /// <summary>Validates an action filter. The filter must be empty or have the form <c>RESOURCE</c> or <c>RESOURCE.VERB</c>.</summary>
