@@ -36,7 +36,7 @@ internal sealed partial class NodeActionRun(DoAction command, TimeSpan wait, Rol
     /// <param name="onVerifying">Called when the action has ended.</param>
     public async Task<RolloutNode> RunAsync(Action onVerifying, CancellationToken cancellationToken)
     {
-        var incarnation = (await dependencies.FindNode(command.Node).ConfigureAwait(false))?.Identity?.Incarnation;
+        var process = GetProcess(await dependencies.FindNode(command.Node).ConfigureAwait(false));
         var session = new ActionSession(command, dependencies.Clock);
         var hasRestarted = false;
         long? lostTimestamp = null;
@@ -47,7 +47,7 @@ internal sealed partial class NodeActionRun(DoAction command, TimeSpan wait, Rol
 
             // An agent that the action has restarted never reports the result.
             var node = await dependencies.FindNode(command.Node).ConfigureAwait(false);
-            hasRestarted = session is { HasStarted: true, Result: null } && IsUp(node) && node!.Identity.Incarnation != incarnation;
+            hasRestarted = session is { HasStarted: true, Result: null } && IsUp(node) && GetProcess(node) != process;
             lostTimestamp = IsUp(node) || session.NextMessage is null ? null : lostTimestamp ?? dependencies.Clock.GetTimestamp();
             if (lostTimestamp is { } timestamp && dependencies.Clock.GetElapsedTime(timestamp) > wait)
             {
@@ -63,7 +63,7 @@ internal sealed partial class NodeActionRun(DoAction command, TimeSpan wait, Rol
                 return Fail(FormatTimeout(), session);
             }
 
-            hasRestarted = node.Identity.Incarnation != incarnation;
+            hasRestarted = GetProcess(node) != process;
             result = hasRestarted ? null : result;
         }
 
@@ -103,12 +103,16 @@ internal sealed partial class NodeActionRun(DoAction command, TimeSpan wait, Rol
         {
             State = RolloutStates.Succeeded,
             Text = result is null ? $"{restart}, so the exit code is unknown"
-                : returned.Identity.Incarnation != incarnation ? $"{result.Text}; {restart}"
+                : GetProcess(returned) != process ? $"{result.Text}; {restart}"
                 : result.Text,
         };
     }
 
     private static bool IsUp(FleetNode? node) => node is { Standing.State: AvailabilityState.AvailabilityUp, Identity: not null };
+
+    /// <summary>Identifies the agent process. An agent that stops with undelivered samples keeps its incarnation.</summary>
+    private static (ulong? Incarnation, long? StartedMs) GetProcess(FleetNode? node) =>
+        (node?.Identity?.Incarnation, node?.Identity?.StartedMs);
 
     private static long GetRestartCount(string state) =>
         long.TryParse(RestartCountRegex.Match(state).Groups[1].ValueSpan, CultureInfo.InvariantCulture, out var count) ? count : 0;
@@ -158,7 +162,7 @@ internal sealed partial class NodeActionRun(DoAction command, TimeSpan wait, Rol
             {
                 first = null;
             }
-            else if (first?.Identity.Incarnation != node.Identity.Incarnation || node.Vitals.TimeMs < first.Vitals.TimeMs)
+            else if (first is null || GetProcess(first) != GetProcess(node) || node.Vitals.TimeMs < first.Vitals.TimeMs)
             {
                 first = node.Clone();
             }

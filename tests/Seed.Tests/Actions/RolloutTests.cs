@@ -173,7 +173,8 @@ public sealed class RolloutTests
         {
             Name = name,
             Labels = { ["role"] = name.Split('-')[0] },
-            Incarnation = GetFault(name) == "upgrade" ? 2UL : 1,
+            Incarnation = 1,
+            StartedMs = GetFault(name) == "upgrade" ? 2 : 1,
             AgentVersion = GetFault(name) == "upgrade" ? "2" : "1",
         },
         Standing = new NodeStanding { State = GetFault(name) is "down" or "lost" ? AvailabilityDown : AvailabilityUp },
