@@ -1,15 +1,28 @@
+using ClusterMonitor.Client.Configuration;
 using ClusterMonitor.Hosting.Manual;
 using ClusterMonitor.Seed.Alerts.Rules;
+using ClusterMonitor.Seed.Boards.Explorer;
 using ClusterMonitor.Seed.Cli;
 using static ClusterMonitor.TestKit.ReferencePage;
 
 namespace ClusterMonitor.Seed.Tests.Cli;
 
-/// <summary>Generates the command, configuration and default rule references.</summary>
+/// <summary>Generates the command, configuration, default rule and application metric references.</summary>
 public sealed class ReferencePageTests
 {
     /// <summary>The rule keys that do not affect when an alert fires or resolves, or that have their own column.</summary>
     private static readonly string[] NonConditionKeys = ["text", "clear-text", "inhibits", "severity", "for", "clear-for"];
+
+    private static readonly (string Type, string Title, string Setup)[] Applications =
+    [
+        ("postgresql", "PostgreSQL", "databases.md#postgresql"),
+        ("mysql", "MySQL and MariaDB", "databases.md#mysql-and-mariadb"),
+        ("redis", "Redis and Valkey", "databases.md#redis-and-valkey"),
+        ("rabbitmq", "RabbitMQ", "databases.md#rabbitmq"),
+        ("nginx", "nginx", "web-servers.md#nginx"),
+        ("apache", "Apache", "web-servers.md#apache"),
+        ("haproxy", "HAProxy", "web-servers.md#haproxy"),
+    ];
 
     [Fact]
     public void The_command_reference_is_up_to_date()
@@ -56,6 +69,29 @@ public sealed class ReferencePageTests
         "[rules.conf](../../hocon/rules.conf) for the complete definitions.",
         .. FormatTable(["Rule", "Severity", "Condition", "`for`", "`clear-for`", "Notes"], DefaultRules.RuleSet.Rules.Select(FormatRule)),
     ]);
+
+    [Fact]
+    public void The_application_metric_reference_is_up_to_date() => Verify("application-metrics.md", "Application metrics",
+    [
+        "Every series of an [application](applications.md) has the attribute `application`. Counts of connections and requests include",
+        "those of the agent. Hit and error ratios and `apache.request.duration` cover the time since the previous poll, and are missing",
+        "if nothing happened. For traffic, `direction` is `receive` from clients or `transmit` to clients.",
+        .. Applications.SelectMany(application => FormatMetrics(application.Type, application.Title, application.Setup)),
+    ]);
+
+    private static string[] FormatMetrics(string type, string title, string setup) =>
+    [
+        "",
+        $"## {title}",
+        "",
+        $"See the [setup and notes]({setup}).",
+        .. FormatTable(
+            ["Metric", "Unit", "Attributes", "Description"],
+            from metric in KnownMetric.All.Values.OrderBy(m => m.Name, StringComparer.Ordinal)
+            where metric.Name.StartsWith($"{type}.", StringComparison.Ordinal)
+            let attributes = metric.Attributes.Where(name => name != "application").Select(name => $"`{name}`")
+            select FormatRow($"`{metric.Name}`", metric.Unit, string.Join(", ", attributes), MetricDescriptions.Find(metric.Name)!)),
+    ];
 
     private static string[] FormatCommand(CommandHelp command, IEnumerable<ParameterHelp> commonOptions)
     {
