@@ -35,7 +35,7 @@ done
 # No build server stays behind.
 export MSBUILDDISABLENODEREUSE=1
 
-# What a Debian 12 has when systemd runs it, what the packages depend on, and curl for the upgrade action.
+# The base packages of Debian 12 with systemd, the package dependencies, and curl for the upgrade action.
 state=/var/lib/clustermonitor
 needs=systemd-sysv,dbus,libssl3,libstdc++6,passwd,man-db,bash-completion,curl
 work=$(mktemp -d /tmp/clustermonitor-packages-XXXXXX)

@@ -2,7 +2,7 @@ namespace ClusterMonitor.Client.Fleet;
 
 /// <summary>Holds state transitions, rejected registrations and node actions, newest first.</summary>
 /// <param name="mergesDevices">
-/// Whether a state change of an SNMP device is listed once. The seed records it both for the device's check and for its node.
+/// Whether to deduplicate the state changes of SNMP devices. The seed records each for both the device's check and its node.
 /// </param>
 internal sealed class EventLog(int capacity = 2000, bool mergesDevices = false)
 {

@@ -128,7 +128,7 @@ internal sealed class GrpcProber(ProbeDialer dialer) : IProber
                 throw CheckException.Failed($"port {target.Port} requires TLS; set tls = implicit");
             }
 
-            // The detection has changed the step that the error names.
+            // TLS detection begins its own step, so restore the step that the error message reports.
             context.BeginStep(Step);
             throw;
         }

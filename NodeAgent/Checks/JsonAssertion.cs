@@ -69,7 +69,7 @@ internal sealed class JsonAssertion(JsonComparison comparison, string? charset)
     private static double ParseNumber(string text) =>
         double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) ? number : double.NaN;
 
-    /// <summary>A double cannot distinguish all 64-bit integers, and a decimal rounds very small numbers to zero.</summary>
+    /// <summary>Compares numbers as both double and decimal: a double rounds large integers, and a decimal underflows to zero.</summary>
     private bool IsEqual(string actual) => actual == comparison.Value
         || (_extractor.IsNumber && ParseNumber(actual) == ParseNumber(comparison.Value)
             && decimal.TryParse(actual, NumberStyles.Float, CultureInfo.InvariantCulture, out var left)

@@ -3,7 +3,7 @@ using ClusterMonitor.Client.Connection;
 
 namespace ClusterMonitor.Seed.Actions;
 
-/// <summary>What a rollout needs from the rest of the seed.</summary>
+/// <summary>The seed services that a rollout depends on.</summary>
 /// <param name="Send">Sends a request for one node to the <see cref="ActionCoordinator"/>, and returns its response.</param>
 /// <param name="FindNode">Returns the current state of a node by its ID, or null if it is unknown.</param>
 /// <param name="Audit">Records an event for a user.</param>
@@ -26,7 +26,7 @@ internal sealed partial class NodeActionRun(DoAction command, TimeSpan wait, Rol
     /// <summary>Each poll starts the helper on the node.</summary>
     private static readonly TimeSpan CommandPollInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>The states of systemd units, as "ACTIVE (SUB)", and of containers in which a start has not lasted.</summary>
+    /// <summary>The states of a container or systemd unit that exited after starting. Unit states have the form "ACTIVE (SUB)".</summary>
     private static readonly string[] CrashedStates = ["failed", "activating (auto-restart", "exited", "restarting", "dead"];
 
     /// <summary>Gets the pattern of the suffix that the agent's helper appends to a state.</summary>
@@ -126,7 +126,7 @@ internal sealed partial class NodeActionRun(DoAction command, TimeSpan wait, Rol
 
     /// <summary>
     /// Returns whether a failure may have been caused by a reboot. A shutdown can terminate the helper or systemd-run before the agent,
-    /// and the seed records an unknown result for an agent that stays away for a minute.
+    /// and the seed records an unknown result for an agent that is disconnected for a minute.
     /// </summary>
     private bool WasInterrupted(ActionEnd result) => result is { ExitCode: not 0, Rejected: false }
         && (result.Text.StartsWith(ActionCoordinator.UnknownResult, StringComparison.Ordinal)

@@ -178,7 +178,7 @@ internal sealed class RolloutRun(
         }
     }
 
-    /// <summary>Replaces the instance, because responses share it.</summary>
+    /// <summary>Replaces the node instead of modifying it, because earlier responses reference the same instance.</summary>
     private void SetState(int index, RolloutNode node)
     {
         lock (_lock)

@@ -25,7 +25,7 @@ internal sealed class AlertTable(ulong seedIncarnation)
     /// <summary>Gets all open alerts as of the most recent change. Unlike the rows, they are not truncated.</summary>
     public OpenAlerts OpenAlerts { get; private set; } = new(null, []);
 
-    /// <summary>Returns whether time alone may have changed the warnings.</summary>
+    /// <summary>Returns whether the route schedule warnings have expired and must be recomputed.</summary>
     public bool IsOutdated(long nowMs) => _calendar is { Rules.HasSchedules: true } && !_calendar.IsValidAt(nowMs);
 
     /// <summary>Returns the row key: the alert ID, or the rule, node and instance for a pending alert that has no ID yet.</summary>

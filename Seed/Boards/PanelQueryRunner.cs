@@ -15,12 +15,12 @@ internal sealed class PanelQueryRunner(Func<PromQLRequest, Task<PromQLResult>> s
     /// <summary>Newer steps can still change, because agents send their samples in blocks of 10 s.</summary>
     private const long SettleMs = 12_000;
 
-    /// <summary>How long a result is extended without any sign of a backlog.</summary>
+    /// <summary>The maximum time for which a cached result is extended before its whole range is evaluated again.</summary>
     private const long MaxAgeMs = 300_000;
 
     /// <summary>
-    /// Applies once this seed has stored late samples, or a query selects more series than before. With a shared database, only the latter
-    /// reveals the backlog of a node that has returned to another seed.
+    /// Replaces <see cref="MaxAgeMs"/> once this seed has stored late samples or a query selects additional series. With a shared
+    /// database, additional series are the only sign that a node has reconnected to another seed and sent its backlog.
     /// </summary>
     private const long MaxAgeAfterBacklogMs = 60_000;
 
@@ -29,7 +29,7 @@ internal sealed class PanelQueryRunner(Func<PromQLRequest, Task<PromQLResult>> s
     /// <summary>The time for all queries of a request. It is less than the timeouts of the clients, which are at least 40 s.</summary>
     private const long TimeoutMs = 35_000;
 
-    /// <summary>A request has fewer queries, so results below this fraction of the memory limit need not be counted.</summary>
+    /// <summary>Exceeds the number of queries per request, so results below this fraction of the memory limit are not counted.</summary>
     private const int SmallResultDivisor = 1000;
 
     /// <summary>A live value that is computed from at least this many series is refreshed once per <see cref="SlowRefreshMs"/>.</summary>
@@ -170,7 +170,7 @@ internal sealed class PanelQueryRunner(Func<PromQLRequest, Task<PromQLResult>> s
 
     private bool TryUseBackgroundResult(Request request, bool isSlow)
     {
-        // Live viewers share a result while their range moves.
+        // The key of a live range omits its end time, so that viewers share one result as the range advances.
         var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
         var pastEndMs = nowMs - request.Range.EndMs > request.Range.StepMs + TimeoutMs ? request.Range.EndMs : 0;
         request.Result = _slowQueries.GetAndRefresh((request.Key, pastEndMs), isSlow, RunInBackgroundAsync);

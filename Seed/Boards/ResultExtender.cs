@@ -33,7 +33,7 @@ internal static class ResultExtender
             var kept = (CountBefore(old, range.StartMs) * sizeof(long))..(CountBefore(old, settledMs) * sizeof(long));
             var (oldTimes, newTimes) = (old.TimesMs.Memory[kept], added.TimesMs.Memory);
 
-            // Most series have the same times.
+            // Most series have the same timestamps, so they share one buffer.
             times = times.Length == oldTimes.Length + newTimes.Length && times.Span.StartsWith(oldTimes.Span)
                 && times.Span.EndsWith(newTimes.Span)
                 ? times

@@ -7,10 +7,10 @@ namespace ClusterMonitor.Seed.Boards;
 /// <param name="maxBytes">The memory limit for all results.</param>
 internal sealed class SlowQueryTracker(TimeProvider time, long maxBytes)
 {
-    /// <summary>A query that takes longer than this is slow.</summary>
+    /// <summary>The duration above which a query is moved to the background.</summary>
     public static readonly TimeSpan Threshold = TimeSpan.FromSeconds(2);
 
-    /// <summary>Stands for the result of a query that has not completed yet.</summary>
+    /// <summary>A sentinel for the result of a query that has not completed yet.</summary>
     public static readonly PromQLResult Pending = new();
 
     /// <summary>Exceeds the refresh interval of every open board.</summary>

@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Seed.Common;
 
-/// <summary>Tells caches of query results when this seed last stored samples of the past. Instances are thread-safe.</summary>
+/// <summary>Records when this seed last stored late samples, so that query caches expire sooner. Instances are thread-safe.</summary>
 internal sealed class LateSampleSignal
 {
     /// <summary>A block that arrives on time starts about 10 s before it is stored.</summary>

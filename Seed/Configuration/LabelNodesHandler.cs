@@ -26,7 +26,7 @@ internal sealed class LabelNodesHandler(ConfigService service, ICanTell router)
                 .Select(node => new BatchEntry(node.Second?.Name ?? node.First.Name, item => Apply(request, item))),
         ];
 
-        // A batch skips invalid entries, so the dry run keeps one error from leaving a partial change.
+        // A batch skips invalid entries, so validate with a dry run first to prevent a partial update.
         Put(isDryRun: true);
         Put(isDryRun: false);
         var others = rows.Count > MaxListedNodes ? $" and {rows.Count - MaxListedNodes} more" : "";

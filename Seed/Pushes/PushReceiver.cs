@@ -30,7 +30,7 @@ internal sealed class PushReceiver : IDisposable
     /// <summary>Exceeds the longest interval and grace period together.</summary>
     private const long ReportLifetimeMs = 800 * TimeSpan.MillisecondsPerDay;
 
-    /// <summary>A stored report that is further ahead than this has a wrong time, and is replaced.</summary>
+    /// <summary>A stored report more than this far in the future has an invalid timestamp and is replaced.</summary>
     private const long MaxReorderMs = 2_000;
 
     private static readonly TimeSpan FlushInterval = TimeSpan.FromSeconds(1);

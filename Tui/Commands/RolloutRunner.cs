@@ -30,7 +30,7 @@ internal sealed class RolloutRunner
 
     public Symbol[] Options => [_parallel, _wait, _skip, _dryRun];
 
-    /// <summary>Returns whether the text is more than the name of one node.</summary>
+    /// <summary>Returns whether the text is a list, pattern or label selector rather than a single node name.</summary>
     public static bool IsSelector(string nodes) => nodes.AsSpan().ContainsAny("*?=!, ");
 
     public bool AppliesTo(CommandInvocation run, string nodes) => IsSelector(nodes) || run.Arguments.GetValue(_dryRun)

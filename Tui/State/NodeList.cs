@@ -10,7 +10,7 @@ namespace ClusterMonitor.Tui.State;
 /// </remarks>
 internal sealed class NodeList : RowList<FleetRow>
 {
-    /// <summary>Marked nodes get live updates even off the screen, which must stay cheap if all nodes are marked.</summary>
+    /// <summary>Limits the cost of live updates, which marked nodes receive even when they are off screen.</summary>
     private const int MaxLiveMarkedNodes = 100;
 
     private readonly SortedFleetRows _sortedRows = new();

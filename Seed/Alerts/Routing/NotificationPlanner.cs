@@ -180,7 +180,7 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
                 break;
             }
 
-            // A receiver added to the first step is only notified of new alert groups, unless it may have taken over the shift.
+            // A receiver added to the first step is only notified of new alert groups, except for a possible on-call handover.
             foreach (var receiver in destination.Steps[step].Receivers.Where(r => step > 0 || destination.GroupKey == alertGroup.GroupKey
                 || alertGroup.LastNotifications.ContainsKey(r)
                 || (suppressions.Rules.HasSchedules && notifiable.Exists(alert => !state.GetNotifiedReceivers(alert.Id).Contains(r)))))

@@ -26,7 +26,7 @@ internal sealed class OnCallCalendar
         _fromMs = nowMs;
         _validUntilMs = Math.Min(nowMs + HourMs, times is [_, var next, ..] ? next : long.MaxValue);
 
-        // Schedules repeat, so few of the periods have distinct routes.
+        // Schedules repeat, so descriptions are cached by the set of active routes.
         var expected = FindUnnotified(current).ToHashSet();
         Dictionary<string, (string Receivers, string? Gap)> descriptions = [];
         List<string?> gaps = [];
@@ -86,8 +86,8 @@ internal sealed class OnCallCalendar
     }
 
     /// <summary>
-    /// Describes the alerts that nobody receives. A route that always drops all remaining alerts does not make a gap intentional, but one
-    /// with matchers or a schedule does.
+    /// Describes the alerts that have no receiver. Alerts dropped by a catch-all route count as a gap. Alerts dropped by a route with
+    /// matchers or a schedule do not, because that is intentional.
     /// </summary>
     private static IEnumerable<string> FindUnnotified(RuleSet rules) => RouteCoverageAnalyzer
         .DescribeUnroutedAlerts(rules with

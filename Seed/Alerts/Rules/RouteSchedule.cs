@@ -40,7 +40,7 @@ internal sealed record RouteSchedule(long StartsMs, long EndsMs, RecurringTimeWi
             .Select(window => (FromMs: Math.Max(window.FromMs, StartsMs), ToMs: Math.Min(window.ToMs, EndsMs)))
             .Where(window => window.FromMs < window.ToMs);
 
-    /// <summary>A time that occurs twice means its first occurrence, so that one route ends exactly when the next one starts.</summary>
+    /// <summary>An ambiguous time resolves to its first occurrence, so that one route ends exactly when the next one starts.</summary>
     /// <param name="days">The number of days to add to a date without a time, because an end date is inclusive.</param>
     private static long? ReadTimeMs(ConfigBlock match, string key, TimeZoneInfo zone, int days)
     {

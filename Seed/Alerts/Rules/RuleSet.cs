@@ -136,7 +136,7 @@ internal sealed record Route(
     /// <summary>Gets the times at which the route applies, or null if it always does.</summary>
     public RouteSchedule? Schedule { get; init; }
 
-    /// <summary>Gets whether the route takes all remaining alerts at all times.</summary>
+    /// <summary>Gets whether the route matches all remaining alerts at all times.</summary>
     public bool IsCatchAll => Rule.All.IsEmpty && Severities.IsEmpty && !Labels.Keys.Any() && Schedule is null && !Continue;
 
     /// <summary>Gets whether the route has escalation steps that never run, because it has no receivers and so drops its alerts.</summary>

@@ -10,7 +10,7 @@ namespace ClusterMonitor.Seed.Api.Queries;
 /// <summary>Executes a <see cref="PromQLRequest"/> on the calling thread.</summary>
 internal sealed class PromQLRequestExecutor(PromQLRequest request, HistoryQuerier querier, QueryContext context)
 {
-    /// <summary>A query that takes longer to evaluate times out in its batch, so that it cannot delay the others.</summary>
+    /// <summary>Limits the evaluation time of each query in a batch, so that one query cannot delay the others.</summary>
     private static readonly TimeSpan BatchedQueryTimeout = TimeSpan.FromSeconds(1);
 
     private readonly PromQLResult _result = new();

@@ -53,7 +53,7 @@ internal sealed record SecondFactor(string UserName, string UserId, string Id, s
     private const int RecoveryCodeCount = 10;
     private const int CodeLength = 6;
 
-    /// <summary>Three of a million codes are valid at any time, so the chance of guessing one is at most 0.015% in 30 days.</summary>
+    /// <summary>Three in a million codes are valid at any time, so the chance of guessing one is at most 0.015% in 30 days.</summary>
     private static readonly (int Count, TimeSpan Period)[] FailureLimits = [(5, TimeSpan.FromMinutes(15)), (50, TimeSpan.FromDays(30))];
 
     public static string GenerateKey() => RandomNumberGenerator.GetString(Base32Alphabet, KeyLength);

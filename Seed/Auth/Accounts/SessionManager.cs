@@ -113,7 +113,7 @@ internal sealed class SessionManager(AccountStore accounts, TimeProvider time)
         await FlushAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Consumes an invitation and starts a session, or starts a challenge that does so when it is completed.</summary>
+    /// <summary>Consumes an invitation and starts a session. If a code is required, starts a challenge and defers both.</summary>
     /// <param name="name">The name of the first admin. It is used only for a <see cref="SetupInvitation"/>.</param>
     /// <param name="passwordHash">
     /// The hash of the new password, or null to keep the password and create a session that expires with the invitation.

@@ -117,7 +117,7 @@ internal sealed class PushMonitor(ConfigStore store, bool? isLeader)
         return changed;
     }
 
-    /// <summary>Entries from a time when the clock was ahead would postpone deadlines and hide pushes until that time is reached.</summary>
+    /// <summary>Entries written while the clock was ahead would postpone deadlines and hide pushes until the clock catches up.</summary>
     private static IEnumerable<ConfigChange> CorrectFutureEntries(ConfigSnapshot snapshot, long nowMs)
     {
         return Correct<SeedOutage>(PushEntries.Outages, outage => outage.ToMs, outage => new(Math.Min(outage.FromMs, nowMs), nowMs))

@@ -99,7 +99,7 @@ internal sealed class GatusConverter
             var headers = endpoint.GetPairs("headers");
             if (type == "websocket" && !headers.Exists(header => header.Key.Equals("Origin", StringComparison.OrdinalIgnoreCase)))
             {
-                // The default of Gatus. Some servers reject a handshake without an origin.
+                // Gatus sends this origin by default. Some servers reject a handshake without one.
                 headers.Add(("Origin", "http://localhost/"));
             }
 

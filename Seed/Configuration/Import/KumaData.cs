@@ -12,7 +12,7 @@ internal sealed partial class KumaData
     /// <summary>Limits the memory for rows to about 80 MiB. A monitor has about 40 fields that are not empty.</summary>
     private const int MaxFields = 500_000;
 
-    /// <summary>An empty row needs as much memory as this number of fields.</summary>
+    /// <summary>The memory overhead of a row, measured in fields.</summary>
     private const int FieldsPerRow = 4;
 
     private readonly Dictionary<string, List<SourceRecord>> _tables = new(StringComparer.Ordinal);

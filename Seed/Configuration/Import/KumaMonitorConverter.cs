@@ -197,7 +197,7 @@ internal sealed partial class KumaMonitorConverter(SourceRecord monitor, Planned
         var keyword = monitor["keyword"];
         var prefix = !monitor.IsTrue("invert_keyword") ? "" : keyword.Length > 0 ? "not-" : throw Unsupported("the keyword is empty");
 
-        // If the keyword indicates a failure, any spelling that is not found would hide that failure.
+        // If the keyword indicates a failure, it must match every JSON encoding, or the failure would be missed.
         var indicatesFailure = monitor.IsTrue("invert_keyword") != monitor.IsTrue("upside_down");
         var isFragment = JsonFragmentRegex().IsMatch(keyword) || (indicatesFailure && JsonLiteralRegex().IsMatch(keyword));
         if (isFragment || (indicatesFailure && JsonEscapableRegex().IsMatch(keyword)))

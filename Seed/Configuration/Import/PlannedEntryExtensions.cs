@@ -62,7 +62,7 @@ internal static partial class PlannedEntryExtensions
         }
     }
 
-    /// <summary>Both products follow a redirect even if they accept its code. A check does so only if the code is in a range.</summary>
+    /// <summary>Gatus and Uptime Kuma follow a redirect even if its status is accepted. A check does so only for a status range.</summary>
     public static void SetStatuses(this PlannedEntry check, IEnumerable<string> statuses)
     {
         var followsRedirects = !check.Body.ContainsKey("follow-redirects");
@@ -70,7 +70,7 @@ internal static partial class PlannedEntryExtensions
             statuses.Select(code => followsRedirects && code is "301" or "302" or "303" or "307" or "308" ? $"{code}-{code}" : code));
     }
 
-    /// <summary>Both products read and parse the whole body, whereas a check also supports endless streams.</summary>
+    /// <summary>Gatus and Uptime Kuma parse the whole body, whereas a check stops early to support unbounded streams.</summary>
     public static void NoteStreaming(this PlannedEntry check) => check.NoteWeakerIf(
         check.Body.ContainsKey("json"), "a response that becomes invalid JSON or stalls after the compared values is accepted");
 

@@ -1,14 +1,14 @@
 namespace ClusterMonitor.Seed.Storage.Backup;
 
-/// <summary>Something that is backed up on a schedule.</summary>
-/// <param name="Name">Identifies the source among all seeds. Seeds that use the same name take turns.</param>
+/// <summary>The data for one scheduled backup, such as a seed's files or a PostgreSQL database.</summary>
+/// <param name="Name">Identifies the source among all seeds. If seeds share a name, only one of them creates each backup.</param>
 /// <param name="Kind">See <see cref="BackupInfo.Kind"/>.</param>
 /// <param name="GetMaxBytes">Returns an upper estimate of the size of a backup.</param>
 /// <param name="WriteAndVerify">Creates the file at the given path. Throws <see cref="UserError"/> if the file is not usable.</param>
 internal sealed record BackupSource(
     string Name, string Kind, string Extension, Func<long> GetMaxBytes, Action<string, CancellationToken> WriteAndVerify);
 
-/// <summary>Adds verified backups to a directory and deletes the oldest. It touches only the files that it has named.</summary>
+/// <summary>Adds verified backups to a directory and deletes the oldest. Files that do not match its naming scheme are ignored.</summary>
 internal sealed class BackupDirectory(BackupSchedule schedule, BackupSource source)
 {
     /// <summary>Matches every file that this class creates.</summary>
@@ -98,8 +98,8 @@ internal sealed class BackupDirectory(BackupSchedule schedule, BackupSource sour
         }
     }
 
-    /// <summary>Lists the backups, oldest first, or the remains of interrupted ones.</summary>
-    /// <remarks>A future time predates a correction of the clock. It counts as oldest, or the file would never be deleted.</remarks>
+    /// <summary>Lists either the verified backups or the temporary files of interrupted backups, oldest first.</summary>
+    /// <remarks>A file dated in the future was written while the clock was ahead. It sorts first, or it would never be deleted.</remarks>
     private IEnumerable<string> ListFiles(bool isVerified, DateTimeOffset now) =>
         from path in Directory.EnumerateFiles(schedule.Directory)
         let name = Path.GetFileName(path)

@@ -16,7 +16,7 @@ internal static class BackupFile
 
     /// <summary>Writes a backup. Can be called while the seed is running.</summary>
     /// <param name="database">The SQLite file, or null if the history is stored in PostgreSQL.</param>
-    /// <param name="context">Shows the progress, unless it is null.</param>
+    /// <param name="context">The context for the progress bar, or null to show none.</param>
     /// <returns>The included and skipped files.</returns>
     /// <exception cref="UserError">There is nothing to back up, or the backup cannot be written.</exception>
     public static BackupFileSet Write(DataFolder folder, string? database, string file, ProgramContext? context)
@@ -81,7 +81,7 @@ internal static class BackupFile
         }
     }
 
-    /// <summary>Writes a backup and applies the checks of a restore to it.</summary>
+    /// <summary>Writes a backup and verifies it with the same checks as a restore.</summary>
     /// <exception cref="UserError">The backup cannot be written, is incomplete or is corrupt.</exception>
     public static void WriteAndVerify(DataFolder folder, string? database, string file)
     {

@@ -50,7 +50,8 @@ internal sealed record BackupSchedule(string Directory, TimeSpan Interval, int K
             : isOwn && Path.GetDirectoryName(status.File) != Directory ? 0
             : IntervalMs;
 
-        // Other seeds wait a little longer, so that the backups of a shared database stay on one host. The clock can also have been reset.
+        // Other seeds wait longer, so that the backups of a shared database stay on one host.
+        // An attempt in the future means that the clock was set back.
         return isOwn && status.AttemptMs > nowMs ? nowMs : status.AttemptMs + delayMs + (isOwn ? 0 : RetryDelayMs / 2);
     }
 }

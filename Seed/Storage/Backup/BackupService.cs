@@ -103,7 +103,7 @@ internal sealed class BackupService(
             var isOwn = status.Seed == seed;
             var isDue = settings.GetDueMs(status, seed, nowMs) <= nowMs || (isStartup && isOwn && status.Error is not null);
 
-            // The interval can have changed since the last backup.
+            // The interval may have changed since the last backup.
             var updated = isOwn && status.LastGoodMs > 0 ? status with { OverdueMs = GetOverdueMs(settings, status.LastGoodMs) } : status;
             started = isDue ? updated with { Seed = seed, AttemptMs = nowMs } : null;
             return (started ?? updated) == status ? [] : [(started ?? updated).ToChange(source.Name)];
@@ -130,7 +130,7 @@ internal sealed class BackupService(
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {
-            // No failure of a backup may stop the seed. Each is logged and raises an alert.
+            // A failed backup must not stop the seed. The recorded error raises an alert.
             var error = e is DbException ? DatabaseErrors.Describe(e) : e.Message;
             logger.LogError("Scheduled backup failed: {Error}", error);
             return started with { Error = FreeTextTruncator.Truncate(error) };

@@ -33,7 +33,7 @@ internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.N
 
     public bool HasGroupsOrLabels { get; private set; }
 
-    /// <summary>Omits the labels that an import adds to every check, because they would crowd out the user's own.</summary>
+    /// <summary>Omits the labels that an import adds to every check, to leave room for user-defined labels.</summary>
     public static IEnumerable<string> GetListedLabels(ServiceInfo check) => check.Labels
         .Where(label => !check.Labels.ContainsKey(ImportLabel)
             || !(label.Key == ImportLabel || label.Key.StartsWith("notify-", StringComparison.Ordinal)))

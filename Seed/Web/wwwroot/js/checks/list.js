@@ -92,7 +92,7 @@ function renderFilterButton(key, value, ...content) {
 }
 
 /**
- * Omits the labels that an import adds to every check, because they would crowd out the user's own.
+ * Omits the labels that an import adds to every check, to leave room for user-defined labels.
  * @param {Check} check
  */
 function getListedLabels({ labels }) {

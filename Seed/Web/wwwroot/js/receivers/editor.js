@@ -128,7 +128,7 @@ function toChoiceError(form, error) {
  */
 function renderTestButton(form, sendTest) {
   const button = h('button', { type: 'button', class: 'btn', 'data-needs': 'configure' }, 'Send test');
-  // A successful test says nothing about settings that have changed since.
+  // A test result no longer applies once the settings change.
   form.addEventListener('input', () => form.querySelector('.form-notice.ok')?.remove());
   button.addEventListener('click', () => runFormAction(form, async () => {
     setText(button, 'Sending…');
