@@ -1,10 +1,10 @@
 namespace ClusterMonitor.Client.Fleet;
 
 /// <summary>Holds state transitions, rejected registrations and node actions, newest first.</summary>
-/// <param name="mergesDevices">
+/// <param name="deduplicate">
 /// Whether to deduplicate the state changes of SNMP devices. The seed records each for both the device's check and its node.
 /// </param>
-internal sealed class EventLog(int capacity = 2000, bool mergesDevices = false)
+internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
 {
     private readonly HashSet<(string Name, AvailabilityState To, string Reason, bool IsCheck, long Second)> _changeKeys = [];
     private readonly HashSet<(long TimeMs, string Node, int To)> _eventKeys = [];
@@ -32,7 +32,7 @@ internal sealed class EventLog(int capacity = 2000, bool mergesDevices = false)
             {
                 var name = change.Name.Length > 0 ? change.Name : change.NodeId;
                 var line = new EventLine(change.TimeMs, change.NodeId, name, change.From, change.To, change.Reason, false, isCheck);
-                if (!mergesDevices || !IsDuplicate(line))
+                if (!deduplicate || !IsDuplicate(line))
                 {
                     newLines.Add(line);
                 }

@@ -23,7 +23,7 @@ internal static class EventsCommand
             await using var link = SeedLink.Open(run);
             var clock = new Clock(run.Context.Time);
             var isJson = run.Arguments.GetValue(json);
-            var log = new EventLog(mergesDevices: !isJson);
+            var log = new EventLog(deduplicate: !isJson);
             var query = new EventsQuery { FromMs = from, ToMs = isFollowing ? long.MaxValue : to };
             async Task<IReadOnlyList<EventLine>> ReadEventsAsync()
             {

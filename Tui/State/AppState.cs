@@ -96,7 +96,7 @@ internal sealed class AppState
     public NodeList Nodes { get; } = new();
     public NodeViewState Node { get; }
     public TopViewState Top { get; } = new();
-    public EventLog Events { get; } = new(mergesDevices: true);
+    public EventLog Events { get; } = new(deduplicate: true);
     public AlertListState Alerts { get; } = new();
     public AlertChartData AlertChartData { get; } = new();
 

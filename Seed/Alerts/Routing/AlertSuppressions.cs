@@ -34,7 +34,7 @@ internal sealed class AlertSuppressions
         BootTimes = bootTimes;
         State = state;
         Rules = rules;
-        CurrentRules = rules.At(now.WallMs);
+        CurrentRules = rules.WithActiveRoutes(now.WallMs);
         PendingAlerts = pending;
         _actions = state.AuditLog.Select(d => d.Action).OfType<MachineAction>().ToLookup(a => a.Alert, StringComparer.Ordinal);
         var inhibitor = new Inhibitor(rules, state.OpenAlerts.Values.Concat(pending.Select(p => p.Alert)));

@@ -50,7 +50,7 @@ internal sealed record RuleSet(
     };
 
     /// <summary>Removes the routes that do not apply at a time.</summary>
-    public RuleSet At(long timeMs) =>
+    public RuleSet WithActiveRoutes(long timeMs) =>
         HasSchedules ? this with { Routes = Routes.RemoveAll(route => route.Schedule?.AppliesAt(timeMs) == false) } : this;
 
     public Rule? Find(string name) => Rules.FirstOrDefault(r => r.Name == name);

@@ -63,13 +63,14 @@ internal sealed record SecondFactor(string UserName, string UserId, string Id, s
     public static string CreateUri(string key, string account) => new OtpUri(OtpType.Totp, key, account, "ClusterMonitor").ToString();
 
     /// <summary>Inserts a separator after every four characters, for readability.</summary>
-    public static string Group(string text, char separator) => string.Join(separator, text.Chunk(4).Select(chunk => new string(chunk)));
+    public static string FormatInGroups(string text, char separator) =>
+        string.Join(separator, text.Chunk(4).Select(chunk => new string(chunk)));
 
     public static SecondFactor Create(User user, string key, out ImmutableArray<string> recoveryCodes)
     {
         List<string> codes =
             [.. Enumerable.Range(0, RecoveryCodeCount).Select(_ => RandomNumberGenerator.GetString(Base32Alphabet, RecoveryCodeLength))];
-        recoveryCodes = [.. codes.Select(code => Group(code, '-'))];
+        recoveryCodes = [.. codes.Select(code => FormatInGroups(code, '-'))];
         return new SecondFactor(user.Name, user.Id, Secrets.GenerateId(), key, [.. codes.Select(Secrets.Hash)]);
     }
 

@@ -54,7 +54,7 @@ internal sealed class SessionManager(AccountStore accounts, TimeProvider time)
             return null;
         }
 
-        accounts.Store.UpdateEventually(current.Name, StartOrChallenge(snapshot, current, client, out var session));
+        accounts.Store.UpdateEventually(current.Name, StartSessionOrChallenge(snapshot, current, client, out var session));
         return session;
     }
 
@@ -144,7 +144,7 @@ internal sealed class SessionManager(AccountStore accounts, TimeProvider time)
         List<ConfigChange> RedeemForUser(AccountSnapshot snapshot, UserInvitation invitation)
         {
             var user = snapshot.FindUser(invitation.UserName, now)!;
-            return NeedsChallenge(snapshot, user) ? Challenge(snapshot, user, invitation.Hash, passwordHash, out session)
+            return NeedsChallenge(snapshot, user) ? StartChallenge(snapshot, user, invitation.Hash, passwordHash, out session)
                 : passwordHash is null
                 ? [invitation.ToDeletion(), .. Start(snapshot, user, invitation.ExpiresAt, client, out session)]
                 :
@@ -168,7 +168,7 @@ internal sealed class SessionManager(AccountStore accounts, TimeProvider time)
             [
                 admin.ToChange(),
                 .. snapshot.Invitations.Values.OfType<SetupInvitation>().Select(invitation => invitation.ToDeletion()),
-                .. StartOrChallenge(snapshot, admin, client, out session),
+                .. StartSessionOrChallenge(snapshot, admin, client, out session),
             ];
         }
 
@@ -338,12 +338,12 @@ internal sealed class SessionManager(AccountStore accounts, TimeProvider time)
         return verification;
     }
 
-    private List<ConfigChange> StartOrChallenge(AccountSnapshot snapshot, User user, ClientInfo client, out NewSession result) =>
+    private List<ConfigChange> StartSessionOrChallenge(AccountSnapshot snapshot, User user, ClientInfo client, out NewSession result) =>
         NeedsChallenge(snapshot, user)
-            ? Challenge(snapshot, user, invitationHash: null, newPasswordHash: null, out result)
+            ? StartChallenge(snapshot, user, invitationHash: null, newPasswordHash: null, out result)
             : Start(snapshot, user, time.GetUtcNow() + SessionLifetime, client, out result);
 
-    private List<ConfigChange> Challenge(
+    private List<ConfigChange> StartChallenge(
         AccountSnapshot snapshot, User user, string? invitationHash, string? newPasswordHash, out NewSession result)
     {
         var caller = user.Rights.ToCaller(user.Name, "session");

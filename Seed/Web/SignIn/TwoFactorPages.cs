@@ -41,7 +41,7 @@ internal static class TwoFactorPages
             $"""
             <form class="stack" method="post" action="{action}">{(error.Length == 0 ? "" : CreateAlert(error))}
             <img class="qr-code" src="data:image/png;base64,{image}" alt="QR code of the setup key">
-            <p>Or enter this setup key: <a href="{Encode(uri)}"><code>{SecondFactor.Group(key, ' ')}</code></a></p>
+            <p>Or enter this setup key: <a href="{Encode(uri)}"><code>{SecondFactor.FormatInGroups(key, ' ')}</code></a></p>
             {CreateHiddenField("key", key)}{fieldsHtml}
             <label class="field">6-digit code
               <input type="text" name="code" inputmode="numeric" autocomplete="one-time-code" required></label>

@@ -63,7 +63,7 @@ internal sealed class SeedsView : IView
         }
     }
 
-    private static Style GetStyle(TableCell cell, bool isGood) => isGood ? cell.DefaultStyle : cell.GetStyle(cell.Theme.Error);
+    private static Style GetStyle(TableCell cell, bool isHealthy) => isHealthy ? cell.DefaultStyle : cell.GetStyle(cell.Theme.Error);
 
     private static Row CreateRow(SeedStatusDto seed, AppState state)
     {

@@ -5,9 +5,9 @@ public sealed class EventLogTests
     [Theory]
     [InlineData(true, 2)]
     [InlineData(false, 3)]
-    public void A_state_change_of_a_device_can_be_listed_once(bool mergesDevices, int count)
+    public void Device_state_changes_can_be_deduplicated(bool deduplicate, int count)
     {
-        var log = new EventLog(mergesDevices: mergesDevices);
+        var log = new EventLog(deduplicate: deduplicate);
         log.Append(new EventsAnswer { Services = { CreateChange("switch", 1_999), CreateChange("switch", 9_000) } });
         log.Append(new EventsAnswer { Transitions = { CreateChange("device-id", 2_004) } });
         Assert.Equal(count, log.Lines.Count);

@@ -132,7 +132,7 @@ public sealed class ProtocolProberTests
     }
 
     [Fact]
-    public async Task Grpc_check_of_an_http1_server_names_its_own_step()
+    public async Task Grpc_check_of_an_http1_server_reports_the_grpc_step()
     {
         await using var server = LoopbackServer.RespondWith(_ => "HTTP/1.1 400 Bad Request\r\n\r\n");
 

@@ -66,7 +66,7 @@ public sealed class RolloutTests
     }
 
     [Fact]
-    public async Task Continues_when_an_agent_comes_back_from_its_own_restart()
+    public async Task Continues_when_the_action_restarts_the_agent()
     {
         _faults["web-1"] = "upgrade";
 
@@ -125,7 +125,7 @@ public sealed class RolloutTests
     }
 
     [Fact]
-    public async Task Stops_after_the_current_batch_when_its_client_is_gone()
+    public async Task Stops_after_the_current_batch_when_the_client_disconnects()
     {
         var plan = await PlanAsync("web-*");
         await SendAsync(new() { Operation = RolloutOperation.Start, Id = plan.Id, BatchSize = 2 });

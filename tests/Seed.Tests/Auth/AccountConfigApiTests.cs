@@ -108,7 +108,7 @@ public sealed class AccountConfigApiTests : SeedApiTestBase
     });
 
     [Fact]
-    public Task Sessions_that_a_two_factor_requirement_ended_stay_invalid_after_it_no_longer_applies() => RunAsync(async _ =>
+    public Task Sessions_ended_by_a_two_factor_requirement_stay_invalid_after_it_is_lifted() => RunAsync(async _ =>
     {
         var accounts = TestAccounts.Open(Folder);
         var admin = accounts.CreateToken(Role.Admin);

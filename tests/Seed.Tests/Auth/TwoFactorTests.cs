@@ -68,7 +68,7 @@ public sealed class TwoFactorTests : DataFolderTestBase
     }
 
     [Fact]
-    public void Failures_add_up_across_seeds_and_restarts_but_do_not_block_recovery_codes()
+    public void Failures_accumulate_across_seeds_and_restarts_but_do_not_block_recovery_codes()
     {
         var recoveryCodes = _seed.AddSecondFactor(_ann);
         var standby = OpenStandby();
