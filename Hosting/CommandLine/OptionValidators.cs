@@ -48,6 +48,10 @@ public static class OptionValidators
             ? $"must include a unit, such as {text.Trim()}m or {text.Trim()}h"
             : null;
 
+    /// <summary>Validates a duration that must have a unit and be greater than zero.</summary>
+    public static string? ValidatePositiveDuration(string text) => ValidateDuration(text) ?? ValidateDurationUnit(text)
+        ?? (HoconUnits.TryDuration(text, out var value) && value.TotalMilliseconds < 1 ? "must be positive, such as 10m" : null);
+
     public static Func<string, string?> OneOf(params string[] choices) =>
         text => choices.Contains(text, StringComparer.Ordinal) ? null : $"must be one of {string.Join(", ", choices)}";
 

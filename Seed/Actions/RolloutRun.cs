@@ -162,6 +162,11 @@ internal sealed class RolloutRun(
         {
             result = new RolloutNode { State = Failed, Text = "the result is unknown because the seed is busy or stopping" };
         }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            // Nothing awaits the rollout, so an exception would leave it running forever.
+            result = new RolloutNode { State = Failed, Text = $"the result is unknown because of an internal error: {e.Message}" };
+        }
 
         SetState(index, result);
 
@@ -174,7 +179,7 @@ internal sealed class RolloutRun(
         void OnVerifying()
         {
             isVerifying = true;
-            SetState(index, new RolloutNode { State = Verifying, Text = "waiting until the node reports steadily" });
+            SetState(index, new RolloutNode { State = Verifying, Text = "verifying that the node stays up" });
         }
     }
 

@@ -25,8 +25,7 @@ internal sealed class RolloutRunner
     private readonly Option<bool> _skip = new("--skip-blocked") { Description = "Skip nodes that are down or do not allow the action" };
     private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Only list the nodes on which the action would run" };
 
-    public RolloutRunner() => _wait.Validators.Add(OptionValidators.CreateValidator(
-        "--wait", text => OptionValidators.ValidateDuration(text) ?? OptionValidators.ValidateDurationUnit(text)));
+    public RolloutRunner() => _wait.Validators.Add(OptionValidators.CreateValidator("--wait", OptionValidators.ValidatePositiveDuration));
 
     public Symbol[] Options => [_parallel, _wait, _skip, _dryRun];
 

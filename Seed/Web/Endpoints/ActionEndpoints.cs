@@ -87,7 +87,7 @@ internal static class ActionEndpoints
     private static long ParseWaitMs(string text)
     {
         var waitMs = ApiRequest.ParseDurationMs("wait", text);
-        var error = OptionValidators.ValidateDurationUnit(text) ?? (waitMs == 0 ? "must be positive, such as 10m" : null);
+        var error = OptionValidators.ValidatePositiveDuration(text);
         return error is null ? waitMs : throw new UserError($"\"wait\" {error}") { Data = { [ErrorMiddleware.FieldKey] = "wait" } };
     }
 

@@ -11,15 +11,15 @@ internal sealed class RolloutForm : Form
     {
         List<string> options = [.. actions.Select(a => $"{a.Verb} {a.Target}")];
         var action = new FormField("Action", options[0], "The actions that these nodes allow") { Options = options };
-        var parallel = new FormField("At a time", "", "The number of nodes per batch")
+        var parallel = new FormField("Batch size", "", "The number of nodes per batch")
         {
-            Default = "a tenth, from 1 to 10",
+            Default = "10% of the nodes (1 to 10)",
             Validate = text => ParseCount(text) is >= 1 and <= 100 ? null : "must be a number from 1 to 100",
         };
         var wait = new FormField("Wait", "", "How long a node may take to come back after the action")
         {
             Default = "5m",
-            Validate = text => OptionValidators.ValidateDuration(text) ?? OptionValidators.ValidateDurationUnit(text),
+            Validate = OptionValidators.ValidatePositiveDuration,
         };
         var reason = new FormField("Reason", "", "Recorded in the audit log") { Default = "none" };
         Title = $"Run an action on {(names is [var name] ? name : $"{names.Count} nodes")}";

@@ -46,6 +46,7 @@ public sealed class RolloutTests
     [Theory]
     [InlineData("exit", "exit code 1")]
     [InlineData("refuse", "not allowed")]
+    [InlineData("exception", "internal error: unexpected")]
     [InlineData("crash", "did not stay up")]
     [InlineData("crash-loop", "did not stay up: active (running), 2 automatic restarts")]
     [InlineData("clean-exit", "did not stay up: inactive")]
@@ -213,6 +214,7 @@ public sealed class RolloutTests
         {
             _ when _commandResult is not null => new ActionOutput { End = _commandResult },
             "refuse" => new QueryRefused { Text = "not allowed" },
+            "exception" => throw new InvalidOperationException("unexpected"),
             "upgrade" or "lost" => new ActionOutput(),
             "exit" => new ActionOutput { End = new() { ExitCode = 1, Text = "exit code 1" } },
             "earlier-crashes" => new ActionOutput { End = new() { Text = RestartedState } },

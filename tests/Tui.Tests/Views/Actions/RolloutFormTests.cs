@@ -11,7 +11,11 @@ public sealed class RolloutFormTests : ViewTestBase
         var list = Respond<RolloutRequest>(new Rollout { Actions = { new AllowedAction { Verb = "restart", Target = "nginx.service" } } });
         Assert.Equal(_state.Nodes.Rows.Take(2).Select(row => row.Name), list.Nodes);
 
-        _state.Form!.Fields[2].Text = "10m";
+        _state.Form!.Fields[2].Text = "0s";
+        _state.Form.Actions[0].Run(_state);
+        Assert.Contains("must be positive", _state.Form.Fields[2].Error);
+
+        _state.Form.Fields[2].Text = "10m";
         _state.Form.Actions[0].Run(_state);
         var planned = new Rollout { Id = 7, State = "planned", Nodes = { new RolloutNode { Name = "web-1", State = "blocked" } } };
         var plan = Respond<RolloutRequest>(planned);

@@ -10,6 +10,7 @@ import { pluralize } from '../lib/format.js';
 
 const MAX_CONSECUTIVE_FAILURES = 3;
 const MAX_PARALLEL = 100;
+const RETRY_DELAY_MS = 5000;
 
 /** @type {Record<string, string>} */
 const TONES = { blocked: 'warn', stopped: 'warn', failed: 'crit', succeeded: 'ok', running: 'info', verifying: 'info' };
@@ -35,12 +36,13 @@ async function showProgress(rollout) {
   const path = `rollouts/${rollout.id}`;
   const status = h('p', { role: 'status' });
   const nodes = h('div');
-  const showError = (/** @type {unknown} */ error) =>
-    Object.assign(status, { textContent: getErrorMessage(error), className: 'notice crit' });
-  const stop = h('button', { type: 'button', class: 'btn', onclick: () => post(`${path}/stop`, {}).catch(showError) },
-    'Stop after this batch');
+  const stopError = h('p', { role: 'alert', class: 'notice crit', hidden: true });
+  const requestStop = () => post(`${path}/stop`, {}).then(
+    () => Object.assign(stopError, { hidden: true }),
+    error => Object.assign(stopError, { hidden: false, textContent: `The rollout was not stopped: ${getErrorMessage(error)}` }));
+  const stop = h('button', { type: 'button', class: 'btn', onclick: requestStop }, 'Stop after this batch');
   const hint = h('p', { class: 'hint' }, 'Keep this dialog open. Closing it stops the rollout after the current batch.');
-  openDialog({ title: 'Rollout', content: [status, hint, nodes], wide: true, actions: () => [stop] });
+  openDialog({ title: 'Rollout', content: [status, stopError, hint, nodes], wide: true, actions: () => [stop] });
   for (let failures = 0; status.isConnected && failures < MAX_CONSECUTIVE_FAILURES;) {
     setText(status, rollout.summary);
     status.className = `notice ${TONES[rollout.state]}`;
@@ -54,8 +56,9 @@ async function showProgress(rollout) {
       rollout = await get(path);
       failures = 0;
     } catch (error) {
-      showError(error);
+      Object.assign(status, { textContent: getErrorMessage(error), className: 'notice crit' });
       failures++;
+      await new Promise(resolve => setTimeout(resolve, RETRY_DELAY_MS));
     }
   }
 }
