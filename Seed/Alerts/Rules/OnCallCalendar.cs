@@ -57,9 +57,9 @@ internal sealed class OnCallCalendar
         {
             var end = Shifts.Skip(index).FirstOrDefault(shift => !shift.IsGap);
             var period = (index == 0 && end is not null ? "" : $" from {Shifts[index].FromText}")
-                + (end is null ? " on" : $" until {end.FromText}");
-            var subject = Shifts[index].Receivers == Nobody ? ": no route with a receiver applies" : gaps[index];
-            Warnings.Add(new() { Kind = NotificationWarningKind.OnCallGap, Text = NotificationWarnings.Prefix + period + subject });
+                + (end is null ? " onward" : $" until {end.FromText}");
+            var detail = Shifts[index].Receivers == Nobody ? $"{period}: no route with a receiver applies" : gaps[index] + period;
+            Warnings.Add(new() { Kind = NotificationWarningKind.OnCallGap, Text = NotificationWarnings.Prefix + detail });
         }
     }
 

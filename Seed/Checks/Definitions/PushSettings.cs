@@ -60,7 +60,7 @@ internal sealed class PushSettings
 
         if (cron is null && zone is not null)
         {
-            throw fields.CreateError("zone", "requires cron, because every is measured from the last push");
+            throw fields.CreateError("zone", "requires cron, because \"every\" is measured from the last push");
         }
     }
 

@@ -41,7 +41,7 @@ internal static partial class BodyTemplate
     public static string? ValidateContentType(string contentType) => GetEncoder(contentType) is null
         ? "must be a JSON or XML type, application/x-www-form-urlencoded, text/html or text/plain"
         : MediaTypeHeaderValue.Parse(contentType).CharSet?.Trim('"').ToLowerInvariant() is null or "utf-8" ? null
-        : "must have the charset utf-8, or none";
+        : "must specify the charset utf-8 or omit it";
 
     /// <returns>An error fragment such as "must be ...", or null if the template is valid.</returns>
     public static string? Validate(string template, string contentType)

@@ -79,7 +79,7 @@ internal static partial class PostgresDump
         }
         catch (Win32Exception e)
         {
-            throw new UserError($"cannot run {program}; install the PostgreSQL client programs in the version of the server", e);
+            throw new UserError($"cannot run {program}; install the PostgreSQL client tools that match the server version", e);
         }
     }
 

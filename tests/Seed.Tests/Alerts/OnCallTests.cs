@@ -94,9 +94,9 @@ public sealed class OnCallTests
     [InlineData("{ match.days = weekends, receivers = ann }", "notified until Sat 9 Jan 00:00 UTC")]
     [InlineData("{ match { from = \"9:00\", to = \"24:00\" }, receivers = ann }", "from Tue 5 Jan 00:00 UTC until Tue 5 Jan 09:00 UTC")]
     [InlineData("{ match.starts = 2027-01-05, receivers = ann }", "notified until Tue 5 Jan 00:00 UTC")]
-    [InlineData("{ match.ends = 2027-01-16, receivers = ann }", "from Sun 17 Jan 00:00 UTC on")]
+    [InlineData("{ match.ends = 2027-01-16, receivers = ann }", "from Sun 17 Jan 00:00 UTC onward")]
     [InlineData("{ match.ends = 2027-01-01, receivers = ann }", "no route matches")]
-    [InlineData("{ match.severity = critical, receivers = ann }, { match.days = monday, receivers = bob }", "UTC of warning alerts")]
+    [InlineData("{ match.severity = critical, receivers = ann }, { match.days = monday, receivers = bob }", "notified of warning alerts")]
     [InlineData("{ match.ends = 2027-01-20, receivers = ann }", null)]
     [InlineData("{ match.days = monday, receivers = ann }, { match.days = \"tuesday to sunday\", receivers = [] }", null)]
     [InlineData(
