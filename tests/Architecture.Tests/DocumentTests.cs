@@ -71,12 +71,19 @@ public sealed class DocumentTests
         Assert.InRange(Repository.Files.Where(f => Path.GetDirectoryName(f) == "docs").Sum(CountWords), 1, 14_000);
 
     [Fact]
-    public void No_hand_written_reference_page_exceeds_2500_words() => Violations.AssertNone(Repository.Files
-        .Where(f => Path.GetDirectoryName(f) == "docs/reference" && CountWords(f) > 2_500)
-        .Where(f => !Repository.Read(f).Contains("<!-- Generated.", StringComparison.Ordinal)));
+    public void No_hand_written_reference_page_exceeds_2500_words() =>
+        Violations.AssertNone(GetHandWrittenReferencePages().Where(f => CountWords(f) > 2_500));
+
+    [Fact]
+    public void The_hand_written_reference_does_not_exceed_60000_words() =>
+        Assert.InRange(GetHandWrittenReferencePages().Sum(CountWords), 1, 60_000);
 
     [Fact]
     public void The_architecture_overview_does_not_exceed_2500_words() => Assert.InRange(CountWords("docs/dev/architecture.md"), 1, 2_500);
+
+    private static IEnumerable<string> GetHandWrittenReferencePages() => Repository.Files
+        .Where(f => Path.GetDirectoryName(f) == "docs/reference")
+        .Where(f => !Repository.Read(f).Contains("<!-- Generated.", StringComparison.Ordinal));
 
     /// <summary>Counts words like <c>wc -w</c>.</summary>
     private static int CountWords(string document) =>
