@@ -14,9 +14,11 @@ public sealed partial class ShardedTopologyTests
     [Fact]
     public async Task Standby_seed_receives_the_settings_and_catches_up_after_downtime()
     {
-        var a = await StartAsync("a");
-        Assert.Equal("a leader up 0 true", await ListSeedsAsync("a", a.Address));
+        // A running seed polls for external changes, so it could synchronize the other seed before it has read the entry.
+        await (await StartAsync("a")).StopAsync();
         OpenLocalStore("a").Update("ann", _ => [new("meta", "old", "")]);
+        var a = await StartAsync("a");
+        await WaitForSeedListAsync("a", a.Address, "a leader up 0 true");
         await JoinAsync("b", a);
         var b = await StartAsync("b");
         await WaitForSeedListAsync("b", b.Address, "a leader up 0 true, b follower up 0 true");
