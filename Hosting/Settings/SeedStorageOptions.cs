@@ -1,7 +1,7 @@
 namespace ClusterMonitor.Hosting.Settings;
 
 /// <summary>The database configuration of a seed.</summary>
-/// <param name="Provider">The provider name used by the journal plugin.</param>
+/// <param name="Provider">The provider name, which selects SQLite or PostgreSQL.</param>
 /// <param name="ConnectionString">The connection string, or null to use the database in the data directory.</param>
 /// <param name="IsShared">Whether all seeds that use this database operate as a single monitor.</param>
 public sealed record SeedStorageOptions(string Provider, string? ConnectionString, bool IsShared)
@@ -9,6 +9,7 @@ public sealed record SeedStorageOptions(string Provider, string? ConnectionStrin
     /// <summary>The settings key for the URL of the database shared by all seeds.</summary>
     public const string StoreKey = "monitor.seed.store";
 
+    private const string ProviderKey = "monitor.seed.storage.provider";
     private const string ConnectionStringKey = "monitor.seed.storage.connection-string";
     private const string PostgresProvider = "PostgreSQL.15";
 
@@ -23,7 +24,10 @@ public sealed record SeedStorageOptions(string Provider, string? ConnectionStrin
         var connection = settings.GetOptionalString(ConnectionStringKey);
         if (settings.GetOptionalString(StoreKey) is not { } store)
         {
-            return new SeedStorageOptions(settings.GetString("monitor.seed.storage.provider"), connection, IsShared: false);
+            var options = new SeedStorageOptions(settings.GetString(ProviderKey), connection, IsShared: false);
+            return options.IsPostgres || options.Provider.Contains("SQLite", StringComparison.OrdinalIgnoreCase)
+                ? options
+                : throw settings.CreateInvalidValueError(ProviderKey, $"SQLite.MS or {PostgresProvider}");
         }
 
         if (connection is not null)

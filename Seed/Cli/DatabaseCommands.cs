@@ -59,7 +59,7 @@ internal static class DatabaseCommands
         parent.AddCommand(
             migrateName,
             "Migrate the history, users and settings to the PostgreSQL database set in monitor.seed.store (stop the seed first)")
-            .SetHandler(run => RunMoveAsync(ApplyJoinSettings(run)));
+            .SetHandler(run => Task.FromResult(RunMove(ApplyJoinSettings(run))));
     }
 
     private static CommandInvocation ApplyJoinSettings(CommandInvocation run) =>
@@ -118,7 +118,7 @@ internal static class DatabaseCommands
         return Task.FromResult(ExitCodes.Success);
     }
 
-    private static async Task<int> RunMoveAsync(CommandInvocation run)
+    private static int RunMove(CommandInvocation run)
     {
         run.EnsureLocalSeed();
         var folder = run.GetDataFolder();
@@ -141,20 +141,13 @@ internal static class DatabaseCommands
             throw new UserError($"cannot migrate {problem}");
         }
 
-        var config = AkkaConfig.ForSeed(run.Settings, folder);
         var source = HistoryDatabase.CreateSqlite($"Data Source={folder.SeedDatabaseFile}");
-        var target = HistoryDatabase.FromConfig(config);
+        var target = HistoryDatabase.FromConfig(AkkaConfig.ForSeed(run.Settings, folder));
         try
         {
             source.ValidateAndInitialize(run.Context.WriteError);
             target.ValidateAndInitialize(run.Context.WriteError);
-            var system = ActorSystem.Create(
-                AkkaConfig.SystemName,
-                ActorSystemFactory.CreateSetup(ConfigurationFactory
-                    .ParseString("akka.stdout-loglevel = OFF\nakka.loggers = []\nakka.log-serializer-override-on-start = off")
-                    .WithFallback(ConfigurationFactory.ParseString($"akka.persistence {{ {config.GetConfig("akka.persistence")} }}"))));
-            await JournalTableInitializer.EnsureCreatedAsync(system, target, run.Context.Time).ConfigureAwait(false);
-            await system.Terminate().ConfigureAwait(false);
+            JournalSchema.EnsureCreated(target);
             var guard = new DatabaseOwnershipValidator(run.Settings, folder, run.Context.Time);
             guard.Validate(run.Settings.GetNodeName("monitor.name", Environment.MachineName));
             using var progress = new ConsoleProgressBar(run.Context, "Migrate");

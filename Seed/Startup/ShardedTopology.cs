@@ -62,7 +62,7 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
             health,
             () => trust.GetRevokedSeedCertificates().Select(c => (c.Name, c.Serial)),
             system.SelectTopLevelActor(SeedPaths.Nodes));
-        var name = await RegisterSeedAsync(system, database.Database, discoveryDependencies).ConfigureAwait(false);
+        var name = RegisterSeed(system, database.Database, discoveryDependencies);
         SeedFailureDetector.SubscribeToConnectionErrors(system);
         var memberUp = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Cluster.Get(system).RegisterOnMemberUp(() => memberUp.TrySetResult());
@@ -123,7 +123,7 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
 
     /// <summary>Registers this seed in the seed table and starts cluster discovery.</summary>
     /// <returns>The name that identifies the group of seeds to agents.</returns>
-    private async Task<string> RegisterSeedAsync(ActorSystem system, HistoryDatabase database, SeedDiscoveryDependencies dependencies)
+    private string RegisterSeed(ActorSystem system, HistoryDatabase database, SeedDiscoveryDependencies dependencies)
     {
         var table = new SeedTable(database);
         var folder = options.Folder;
@@ -133,7 +133,7 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
         try
         {
             database.ValidateAndInitialize(text => logger.LogInformation("{Text}", text));
-            await JournalTableInitializer.EnsureCreatedAsync(system, database, clock).ConfigureAwait(false);
+            JournalSchema.EnsureCreated(database);
             if (File.Exists(file) && database.IsEmpty())
             {
                 throw new UserError(

@@ -39,7 +39,7 @@ internal sealed class StandaloneTopology(SeedOptions options, IServiceProvider s
         var cluster = Cluster.Get(system);
         cluster.Join(cluster.SelfAddress);
         var history = services.GetRequiredService<SqlHistoryStore>();
-        using var schemaLock = ClaimDatabase(history.Database);
+        ClaimDatabase(history.Database);
         var identity = options.CreateIdentity(options.Name, address, services.GetRequiredService<SharedSettingsSource>());
         var monitoring = StartActors(system, identity, history);
         var pipeline = services.StartRequestPipeline(monitoring.RequestRouter);
@@ -179,17 +179,17 @@ internal sealed class StandaloneTopology(SeedOptions options, IServiceProvider s
     /// Claims the database for this seed. Files that are corrupt, are not databases, or belong to a newer version or another application
     /// are left unmodified.
     /// </summary>
-    /// <returns>The result of <see cref="HistoryDatabase.AcquireSchemaLock"/>.</returns>
-    private IDisposable? ClaimDatabase(HistoryDatabase database)
+    private void ClaimDatabase(HistoryDatabase database)
     {
         try
         {
             database.ValidateAndInitialize(text => logger.LogInformation("{Text}", text));
-            return database.IsSqlite || !new SeedTable(database).IsInUse()
-                ? database.AcquireSchemaLock()
-                : throw new UserError(
+            if (!database.IsSqlite && new SeedTable(database).IsInUse())
+            {
+                throw new UserError(
                     "this PostgreSQL database is shared by other seeds; to join them, set monitor.seed.store "
                         + "instead of monitor.seed.storage");
+            }
         }
         catch (Exception e) when (e is InvalidDataException
             or SqliteException { SqliteErrorCode: SQLitePCL.raw.SQLITE_NOTADB or SQLitePCL.raw.SQLITE_CORRUPT })
@@ -199,7 +199,6 @@ internal sealed class StandaloneTopology(SeedOptions options, IServiceProvider s
         catch (DbException)
         {
             // The membership journal is opened next and reports the same error.
-            return null;
         }
     }
 }

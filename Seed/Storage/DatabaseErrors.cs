@@ -15,6 +15,7 @@ internal static class DatabaseErrors
     {
         SqliteException sqlite => Describe(sqlite),
         DbException when IsConcurrentWriteError(e) => ConcurrentWriterMessage,
+        DbException { SqlState: "42501" } denied => $"{denied.Message}; grant the database user permission to create and modify tables",
         { InnerException: AuthenticationException tls } =>
             $"TLS handshake failed; verify that the server certificate matches the host and is signed by sslrootcert: "
                 + $"{tls.GetBaseException().Message}",
@@ -32,7 +33,7 @@ internal static class DatabaseErrors
     private static bool IsGenericMessage(DbException e) => e.Message.StartsWith("Exception while", StringComparison.Ordinal)
         || e.Message.StartsWith("The operation has timed out", StringComparison.Ordinal);
 
-    // The persistence plugin wraps driver exceptions.
+    // Akka.Persistence wraps driver exceptions.
     private static Exception FindDbException(Exception e)
     {
         for (var inner = e; inner is not null; inner = inner.InnerException)

@@ -39,11 +39,10 @@ internal sealed class HistoryDatabase
         ORDER BY n.nspname <> current_schema(), c.relname
         """;
 
-    // The columns required by the journal plugin, as defined in its journal.sql.default configuration.
     private static readonly string[] JournalColumns =
         ["ordering", "created", "deleted", "persistence_id", "sequence_number", "message", "manifest", "identifier", "writer_uuid"];
 
-    // The plugin creates each table separately, so these tables may exist without the journal if the first startup was interrupted.
+    // Earlier releases create each table separately, so these may exist without the journal if the first startup was interrupted.
     // Commands can create the tables of ControlDatabase before the first startup.
     private static readonly string[] AuxiliaryTables =
         ["snapshot", "tags", "sqlite_sequence", "config_meta", "config_commit", "config_entry", "audit_entry", "audit_source"];
@@ -80,6 +79,14 @@ internal sealed class HistoryDatabase
             : CreateSqlite(connectionString);
     }
 
+    /// <summary>Creates an instance that creates a missing SQLite file and does not share its connections with queries.</summary>
+    public static HistoryDatabase ForJournal(Config config)
+    {
+        var database = FromConfig(config);
+        var connectionString = config.GetString(JournalPluginPath + ".connection-string");
+        return database.IsSqlite ? new HistoryDatabase(database.FilePath, () => new SqliteConnection(connectionString)) : database;
+    }
+
     /// <summary>Creates an instance for a SQLite file. Opening a connection never creates the file.</summary>
     public static HistoryDatabase CreateSqlite(string connectionString)
     {
@@ -93,8 +100,7 @@ internal sealed class HistoryDatabase
 
     /// <summary>
     /// Verifies that the database is empty or belongs to this application, and initializes the SQLite file with
-    /// <see cref="SqliteFileInitializer"/>. Must be called before the first write. The journal tables are created by the persistence
-    /// plugin.
+    /// <see cref="SqliteFileInitializer"/>. Must be called before the first write.
     /// </summary>
     /// <param name="log">Receives messages about long-running or skipped steps.</param>
     /// <exception cref="InvalidDataException">
@@ -113,38 +119,6 @@ internal sealed class HistoryDatabase
         if (FilePath is not null)
         {
             SqliteFileInitializer.Initialize(FilePath, log);
-        }
-    }
-
-    /// <summary>
-    /// Serializes creation of the journal tables across seeds, because the plugin fails if two seeds create them concurrently.
-    /// </summary>
-    /// <returns>A lock that is held until disposed, or null if the tables already exist or the database is SQLite.</returns>
-    /// <exception cref="DbException">The database is unavailable.</exception>
-    public IDisposable? AcquireSchemaLock()
-    {
-        if (IsSqlite)
-        {
-            return null;
-        }
-
-        var connection = Open();
-        var isHeld = false;
-        try
-        {
-            // Use a transaction-level lock, because a session-level lock would outlive this connection behind PgBouncer. Disposing the
-            // connection ends the transaction.
-            connection.BeginTransaction();
-            Execute(connection, "SELECT pg_advisory_xact_lock(4055)");
-            isHeld = !TableExists(connection, "journal");
-            return isHeld ? connection : null;
-        }
-        finally
-        {
-            if (!isHeld)
-            {
-                connection.Dispose();
-            }
         }
     }
 
@@ -177,6 +151,22 @@ internal sealed class HistoryDatabase
         catch
         {
             connection.Dispose();
+            throw;
+        }
+    }
+
+    /// <inheritdoc cref="Open"/>
+    public async Task<DbConnection> OpenAsync(CancellationToken cancellationToken)
+    {
+        var connection = _connectionFactory();
+        try
+        {
+            await connection.OpenAsync(cancellationToken).ConfigureAwait(false);
+            return connection;
+        }
+        catch
+        {
+            await connection.DisposeAsync().ConfigureAwait(false);
             throw;
         }
     }
@@ -305,7 +295,7 @@ internal sealed class HistoryDatabase
         ? $"SELECT name FROM sqlite_master WHERE type = 'table' AND name = '{table}'"
         : $"SELECT table_name FROM information_schema.tables WHERE table_schema = current_schema() AND table_name = '{table}'").Count > 0;
 
-    private static List<string> QueryStrings(DbConnection connection, string sql)
+    public static List<string> QueryStrings(DbConnection connection, string sql)
     {
         using var command = connection.CreateCommand();
         command.CommandText = sql;

@@ -18,27 +18,22 @@ internal static class TestJournal
         command.ExecuteNonQuery();
     }
 
-    public static ActorSystemSetup CreateSetup(string provider, string connection) => ActorSystemFactory.CreateSetup(
-        ConfigurationFactory.ParseString($$"""
-        akka.loggers = []
-        akka.stdout-loglevel = OFF
-        akka.loglevel = INFO
-        {{AkkaTestKit.Timeouts}}
-        akka.persistence {
-          journal.plugin = "akka.persistence.journal.sql"
-          snapshot-store.plugin = "akka.persistence.snapshot-store.sql"
-          journal.sql {
-            class = "Akka.Persistence.Sql.Journal.SqlWriteJournal, Akka.Persistence.Sql"
-            connection-string = "{{connection}}"
-            provider-name = "{{provider}}"
-            auto-initialize = on
-          }
-          snapshot-store.sql {
-            class = "Akka.Persistence.Sql.Snapshot.SqlSnapshotStore, Akka.Persistence.Sql"
-            connection-string = "{{connection}}"
-            provider-name = "{{provider}}"
-            auto-initialize = on
-          }
-        }
-        """).WithFallback(AkkaTestKit.DefaultConfig));
+    /// <param name="overrides">HOCON that takes precedence over the seed's persistence settings.</param>
+    public static ActorSystemSetup CreateSetup(string provider, string connection, string overrides = "")
+    {
+        var storage = new Dictionary<string, string>
+        {
+            ["MONITOR_SEED_STORAGE_PROVIDER"] = provider,
+            ["MONITOR_SEED_STORAGE_CONNECTION_STRING"] = connection,
+        };
+        var seed = AkkaConfig.ForSeed(SettingsLoader.Load(storage, HoconObject.Empty), new DataFolder(Path.GetTempPath()));
+        return ActorSystemFactory.CreateSetup(ConfigurationFactory.ParseString($$"""
+            akka.loggers = []
+            akka.stdout-loglevel = OFF
+            akka.loglevel = INFO
+            {{AkkaTestKit.Timeouts}}
+            akka.persistence { {{seed.GetConfig("akka.persistence")}} }
+            {{overrides}}
+            """).WithFallback(AkkaTestKit.DefaultConfig));
+    }
 }

@@ -9,7 +9,7 @@ using Npgsql;
 
 namespace ClusterMonitor.Seed.Metrics.Archive;
 
-/// <summary>Reads node history from the default Akka.Persistence.Sql journal tables and the archive tables.</summary>
+/// <summary>Reads node history from the journal and the archive tables.</summary>
 /// <param name="logWarning">Invoked for each unreadable row. May be called from any thread.</param>
 internal sealed class SqlHistoryStore(HistoryDatabase database, Action<string> logWarning) : INodeJournal
 {

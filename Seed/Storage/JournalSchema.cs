@@ -1,0 +1,101 @@
+using System.Data.Common;
+
+namespace ClusterMonitor.Seed.Storage;
+
+/// <summary>
+/// Creates the journal and snapshot tables. The layout is the default layout of Akka.Persistence.Sql, which earlier releases use, so it
+/// includes a table and indexes that this release does not query.
+/// </summary>
+internal static class JournalSchema
+{
+    // All releases use this lock, so seeds that start together do not create the same table twice.
+    private const int PostgresLockId = 4055;
+
+    private static readonly (string Name, string Sql)[] SqliteObjects =
+    [
+        ("journal", "CREATE TABLE journal(ordering INTEGER NOT NULL PRIMARY KEY AUTOINCREMENT, created INTEGER NOT NULL, "
+            + "deleted Bit NOT NULL, persistence_id NVarChar(255) NOT NULL, sequence_number INTEGER NOT NULL, message VarBinary NOT NULL, "
+            + "manifest NVarChar(500), identifier INTEGER, writer_uuid NVarChar(128))"),
+        ("journal_uq", "CREATE UNIQUE INDEX journal_uq ON journal(persistence_id, sequence_number)"),
+        ("tags", "CREATE TABLE tags(ordering_id INTEGER NOT NULL, tag NVarChar(64) NOT NULL, sequence_nr INTEGER NOT NULL, "
+            + "persistence_id NVarChar(255) NOT NULL, CONSTRAINT PK_tags PRIMARY KEY(ordering_id, tag))"),
+        ("snapshot", "CREATE TABLE snapshot(persistence_id NVarChar(255) NOT NULL, sequence_number INTEGER NOT NULL, "
+            + "created INTEGER NOT NULL, snapshot VarBinary, manifest NVarChar(500), serializer_id INTEGER, "
+            + "CONSTRAINT PK_snapshot PRIMARY KEY(persistence_id, sequence_number))"),
+    ];
+
+    private static readonly (string Name, string Sql)[] PostgresObjects =
+    [
+        ("journal", "CREATE TABLE journal(ordering BIGINT GENERATED ALWAYS AS IDENTITY, created BIGINT NOT NULL, deleted BOOLEAN NOT NULL, "
+            + "persistence_id TEXT NOT NULL, sequence_number BIGINT NOT NULL, message BYTEA NOT NULL, manifest TEXT, identifier INTEGER, "
+            + "writer_uuid TEXT, CONSTRAINT \"PK_journal\" PRIMARY KEY(ordering))"),
+        ("journal_uq", "ALTER TABLE journal ADD CONSTRAINT journal_uq UNIQUE(persistence_id, sequence_number)"),
+        ("tags", "CREATE TABLE tags(ordering_id BIGINT NOT NULL, tag TEXT NOT NULL, sequence_nr BIGINT NOT NULL, "
+            + "persistence_id TEXT NOT NULL, CONSTRAINT \"PK_tags\" PRIMARY KEY(ordering_id, tag))"),
+        ("snapshot", "CREATE TABLE snapshot(persistence_id TEXT NOT NULL, sequence_number BIGINT NOT NULL, created BIGINT NOT NULL, "
+            + "snapshot BYTEA, manifest TEXT, serializer_id INTEGER, "
+            + "CONSTRAINT \"PK_snapshot\" PRIMARY KEY(persistence_id, sequence_number))"),
+    ];
+
+    private static readonly (string Name, string Columns)[] Indexes =
+    [
+        ("journal_created_idx", "journal(created)"),
+        ("journal_sequence_number_idx", "journal(sequence_number)"),
+        ("tags_persistence_id_sequence_nr_idx", "tags(persistence_id, sequence_nr)"),
+        ("tags_tag_idx", "tags(tag)"),
+        ("snapshot_sequence_number_idx", "snapshot(sequence_number)"),
+        ("snapshot_created_idx", "snapshot(created)"),
+    ];
+
+    /// <summary>
+    /// Creates the missing tables and indexes in one transaction. A complete schema is only read, so a full disk, a locked database or a
+    /// running pg_dump does not block the call.
+    /// </summary>
+    /// <exception cref="DbException">The database is unavailable, or the user is not allowed to create tables.</exception>
+    public static void EnsureCreated(HistoryDatabase database)
+    {
+        using var connection = database.Open();
+        if (GetMissing(database, connection).Count == 0)
+        {
+            return;
+        }
+
+        using var transaction = connection.BeginTransaction();
+        if (!database.IsSqlite)
+        {
+            // A session-level lock would outlive this connection behind PgBouncer.
+            HistoryDatabase.Execute(connection, $"SELECT pg_advisory_xact_lock({PostgresLockId})");
+        }
+
+        GetMissing(database, connection).ForEach(sql => HistoryDatabase.Execute(connection, sql));
+        transaction.Commit();
+    }
+
+    private static List<string> GetMissing(HistoryDatabase database, DbConnection connection)
+    {
+        var existing = HistoryDatabase.QueryStrings(connection, database.IsSqlite
+            ? "SELECT name FROM sqlite_master"
+            : "SELECT relname FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace "
+                + "WHERE n.nspname = current_schema()");
+        List<string> statements = [];
+        foreach (var (name, sql) in database.IsSqlite ? SqliteObjects : PostgresObjects)
+        {
+            AddIfMissing(name, sql);
+        }
+
+        foreach (var (name, columns) in Indexes)
+        {
+            AddIfMissing(name, $"CREATE INDEX {name} ON {columns}");
+        }
+
+        return statements;
+
+        void AddIfMissing(string name, string sql)
+        {
+            if (!existing.Contains(name))
+            {
+                statements.Add(sql);
+            }
+        }
+    }
+}
