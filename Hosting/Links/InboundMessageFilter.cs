@@ -14,6 +14,9 @@ public readonly record struct FilterResult(
 {
     /// <summary>Gets a value indicating whether the payload may be delivered.</summary>
     public bool IsAllowed => Reason is null;
+
+    /// <summary>Gets a value indicating whether the filter has already delivered the message.</summary>
+    internal bool IsDelivered { get; init; }
 }
 
 /// <summary>Represents an internal Akka message that is not on the allowlist. The policy denies it for all peers.</summary>
@@ -39,6 +42,9 @@ public sealed class InboundMessageFilter(
 {
     private byte[] _lastPathBytes = [];
     private ActorPath? _lastPath;
+
+    /// <summary>Gets the dispatcher for allowed application messages, or null to leave all of them to Akka.</summary>
+    internal DirectDispatcher? Dispatcher { get; init; }
 
     /// <summary>Determines whether a seed may relay a payload between two agents. Only cluster membership traffic is relayed.</summary>
     /// <param name="payload">The Akka payload.</param>
@@ -119,7 +125,7 @@ public sealed class InboundMessageFilter(
 
         return authorize(peer, ParsePath(message.LocalPath), content) is { } denial
             ? new FilterResult(denial.Reason, denial.Response, GetSender(message))
-            : default;
+            : new FilterResult(null) { IsDelivered = Dispatcher?.TryDeliver(message, content) ?? false };
     }
 
     private static string? GetSender(in AkkaMessage message) => message.Sender.IsEmpty ? null : Encoding.UTF8.GetString(message.Sender);
