@@ -13,10 +13,9 @@ internal static partial class StartupMemoryTrimmer
     /// </summary>
     public static void Release()
     {
-        GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+        MemoryTrimmer.TrimAll();
         if (OperatingSystem.IsLinux())
         {
-            TrimHeap();
             UnmapStartupPages();
         }
     }
@@ -36,21 +35,6 @@ internal static partial class StartupMemoryTrimmer
             _ = Advise(address, length, MadvDontNeed);
         }
     }
-
-    private static void TrimHeap()
-    {
-        try
-        {
-            _ = OperatingSystem.IsLinux() ? TrimHeap(0) : 0;
-        }
-        catch (EntryPointNotFoundException)
-        {
-            // malloc_trim is specific to glibc. Other C libraries do not need trimming.
-        }
-    }
-
-    [LibraryImport("libc", EntryPoint = "malloc_trim")]
-    private static partial int TrimHeap(nuint pad);
 
     [LibraryImport("libc", EntryPoint = "madvise")]
     private static partial int Advise(nuint address, nuint length, int advice);

@@ -43,7 +43,7 @@ internal sealed class PanelQueryRunner(Func<PromQLRequest, Task<PromQLResult>> s
     private const string SlowQueryWarning = "the query is slow, so its result lags behind the other panels";
 
     private static readonly TimeSpan MaxIdleTime = TimeSpan.FromMinutes(10);
-    private static readonly long MaxBytes = Math.Min(64 << 20, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 32);
+    private static readonly long MaxBytes = Math.Min(64 << 20, SeedMemory.HeapBytes / 32);
 
     /// <summary>The latest results, least recently used first.</summary>
     private readonly OrderedDictionary<Key, Entry> _entries = [];
@@ -53,7 +53,7 @@ internal sealed class PanelQueryRunner(Func<PromQLRequest, Task<PromQLResult>> s
     private ITimer? _idleTimer;
 
     /// <summary>Gets the memory limit for the results of all running requests.</summary>
-    public long MaxRunningBytes { get; init; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 16;
+    public long MaxRunningBytes { get; init; } = SeedMemory.HeapBytes / 16;
 
     /// <summary>Returns one result for each query.</summary>
     /// <param name="skipsSlowQueries">

@@ -20,6 +20,7 @@ internal static class SeedRunCommand
             return await EmbeddedDashboard.RunAsync(run).ConfigureAwait(false);
         }
 
+        SeedMemory.ApplyHeapLimit();
         var context = run.Context;
         var folder = new DataFolder(run.Settings.GetString("monitor.data"));
         var settings = JoinSeedCommand.ApplySavedSettings(folder, run.Settings);
@@ -58,6 +59,7 @@ internal static class SeedRunCommand
         await using var host = await SeedHost.StartAsync(options, log, events).ConfigureAwait(false);
         using var shutdownRegistration = ProgramShutdown.Get(host.System)
             .ShutdownStarted.Register(() => stopRequested.TrySetResult("actor system terminated"));
+        using var memoryTrimmer = new IdleMemoryTrimmer(context.Time);
         var dashboardTask = dashboard is null ? Task.CompletedTask : RunDashboardAsync(dashboard, host, log, stopRequested);
 
         var message = await stopRequested.Task.ConfigureAwait(false);

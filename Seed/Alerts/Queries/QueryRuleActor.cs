@@ -14,14 +14,13 @@ internal sealed class QueryRuleActor : ReceiveActor
     private static readonly TimeSpan EvaluationTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromMinutes(1);
 
-    private static readonly long MemoryBytes = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
-    private static readonly PromQLLimits Limits = PromQLLimits.ForMemory(MemoryBytes);
+    private static readonly PromQLLimits Limits = PromQLLimits.ForMemory(SeedMemory.HeapBytes);
 
     /// <summary>The result of a selector that is read from the history stays in memory.</summary>
     private static readonly PromQLLimits StoredInputLimits = Limits with { MaxSamples = Limits.MaxSamples / 10 };
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly QueryRuleEngine _engine = new(maxSeries: (int)Math.Min(500_000, MemoryBytes / 4096), Limits);
+    private readonly QueryRuleEngine _engine = new(maxSeries: (int)Math.Min(500_000, SeedMemory.HeapBytes / 4096), Limits);
     private readonly EvaluationQueue _pending = new();
     private readonly INodeHistory? _history;
     private bool _isReading;

@@ -12,9 +12,6 @@ internal sealed class QueryRunner(ICanTell membership, INodeHistory history, Tim
 
     private const long MaxCacheBytes = 128 << 20;
 
-    /// <summary>The memory of the host, or the limit of the seed's container or service if that is lower.</summary>
-    private static readonly long MemoryBytes = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
-
     /// <summary>Listing a large fleet costs more than reading one series, and the panels of a dashboard query together.</summary>
     private static readonly TimeSpan NodeListLifetime = TimeSpan.FromSeconds(1);
 
@@ -22,9 +19,9 @@ internal sealed class QueryRunner(ICanTell membership, INodeHistory history, Tim
 
     private NodeList? _nodes;
 
-    public PromQLLimits Limits { get; } = PromQLLimits.ForMemory(MemoryBytes);
+    public PromQLLimits Limits { get; } = PromQLLimits.ForMemory(SeedMemory.HeapBytes);
 
-    public SeriesCache Cache { get; } = new(Math.Min(MaxCacheBytes, MemoryBytes / 16), clock);
+    public SeriesCache Cache { get; } = new(Math.Min(MaxCacheBytes, SeedMemory.HeapBytes / 16), clock);
 
     /// <summary>Runs a query on its own thread, so that it cannot starve the actors. The caller must hold a query slot.</summary>
     /// <param name="scope">The nodes and checks that the caller may see, or null for all.</param>

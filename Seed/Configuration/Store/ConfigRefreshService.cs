@@ -62,7 +62,7 @@ internal sealed class ConfigRefreshService(
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         var lastError = "";
-        using var timer = new PeriodicTimer(PollInterval, time);
+        using var timer = PollTimer.Create(PollInterval, time);
         while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false))
         {
             // Database calls cannot be canceled, so shutdown stops waiting for them instead.

@@ -27,7 +27,7 @@ internal sealed class FirstAdminService(
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         var lastError = "";
-        using var timer = new PeriodicTimer(PollInterval, time);
+        using var timer = PollTimer.Create(PollInterval, time);
         while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false))
         {
             try
