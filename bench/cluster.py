@@ -1,7 +1,7 @@
 """Starts real seeds, agents and loads for the measurements in this folder.
 
-The programs are published once to artifacts/bench: agent and dashboard as machine code, as their packages have it, if there is a gcc, the rest for
-the machine's .NET. Needs python3 and the .NET SDK only; the network-namespace helpers also need root and iproute2.
+The programs are published once to artifacts/bench: agent and dashboard as machine code, as their packages have it, if there is a gcc, and the seed
+with its own .NET runtime. Needs python3 and the .NET SDK only; the network-namespace helpers also need root and iproute2.
 """
 import json
 import os
@@ -25,6 +25,9 @@ COMPILER = ["-p:NativeCompiler=/usr/bin/"] if os.path.exists("/usr/bin/gcc") els
 # Measured agents must not connect to other servers on the machine. Set the variable to "on" to include discovery in a measurement.
 os.environ.setdefault("MONITOR_AGENT_DISCOVERY", "off")
 
+# As in packaging/clustermonitor-seed.service.
+SEED_ENVIRONMENT = ("env", "MALLOC_ARENA_MAX=2")
+
 # --built Release: the programs as `dotnet build` left them, which is what a check of every change has at hand.
 BUILT = sys.argv[sys.argv.index("--built") + 1] if "--built" in sys.argv else None
 
@@ -35,7 +38,7 @@ def publish(*names):
         return
     for name in names or PROJECTS:
         subprocess.run(["dotnet", "publish", os.path.join(ROOT, PROJECTS[name]), "-c", "Release", "-r", "linux-x64",
-                        "--self-contained", *(["true", *COMPILER] if name in WHOLE else ["false"]), "-o", os.path.join(BIN, name), "-v", "q", "--nologo"], check=True, stdout=sys.stderr)
+                        "--self-contained", *(["true", *COMPILER] if name in WHOLE else [str(name == "Seed").lower()]), "-o", os.path.join(BIN, name), "-v", "q", "--nologo"], check=True, stdout=sys.stderr)
 
 
 def program(name):
@@ -61,6 +64,12 @@ def cpu_seconds(pid):
 def rss_mib(pid):
     with open("/proc/%d/status" % pid) as f:
         return next(int(l.split()[1]) for l in f if l.startswith("VmRSS:")) / 1024
+
+
+def private_mib(pid: int) -> float:
+    """Resident memory that is not backed by a file. The .NET runtime maps its code and type data as shared memory."""
+    with open("/proc/%d/status" % pid) as f:
+        return sum(int(l.split()[1]) for l in f if l.startswith(("RssAnon:", "RssShmem:"))) / 1024
 
 
 def until(what, check, timeout=30.0, every=0.05):
@@ -117,7 +126,7 @@ class Cluster:
         return p
 
     def start_seed(self, *options):
-        return self.start(program("Seed"), "--headless", "--host", self.host, "--port", str(self.port),
+        return self.start(*SEED_ENVIRONMENT, program("Seed"), "--headless", "--host", self.host, "--port", str(self.port),
                           "--data", self.data, *options, prefix=self.prefix, log="seed.log")
 
     def seed(self, *options):

@@ -2,9 +2,9 @@
 """What the programs cost while nobody looks, beside what others cost that do the like.
 
 usage: bench/idle.py [--seconds 30] [--warm 120] [--threads] [--no-publish | --built Release]
-First a seed with one agent, then a dashboard that is left open over 8 nodes: in its first half minute, and after --warm seconds. Others are
-measured when they are installed (Debian: btop, prometheus-node-exporter, collectd-core): btop on a terminal of the same size, the other two
-sampling once a second and being asked, or reporting, once a second.
+A seed with its own agent; and, on a second seed, an agent and a dashboard that is left open over 8 nodes. Others are measured in the same
+period when they are installed (Debian: btop, prometheus, prometheus-node-exporter, collectd-core): btop on a terminal of the same size, and
+the others once a second. Prometheus scrapes a node_exporter with its default collectors.
 
 All are read by the kernel's counters. A wake-up is a thread that has waited and goes on; their number hardly depends on how fast or busy the
 machine is, as the processor time does. --threads: also each thread that woke.
@@ -19,10 +19,12 @@ import threading
 import time
 import urllib.request
 
-from cluster import Cluster, cpu_seconds, free_port, program, publish, rss_mib, until
+from cluster import Cluster, cpu_seconds, free_port, private_mib, program, publish, rss_mib, until
 from screen import Screen
 
 COLUMNS, ROWS = 120, 40
+SEED = "seed with its own agent"
+PROMETHEUS = ("Prometheus", "node_exporter of Prometheus")
 
 COLLECTD = """Hostname "bench"
 Interval 1
@@ -74,22 +76,26 @@ def measure(measured, seconds):
     began = time.time()
     time.sleep(seconds)
     took = time.time() - began
+    used = {name: cpu_seconds(pid) - before[name][1] for name, (pid, _, _) in measured.items()}
     for name, (pid, path, sent) in measured.items():
-        old, cpu, wire = before[name]
+        old, _, wire = before[name]
         woke = {t: (n, count - old.get(t, (n, 0))[1]) for t, (n, count) in threads(pid).items()}
         print(json.dumps({
-            "program": name, "wakes_per_s": round(sum(n for _, n in woke.values()) / took), "cpu_ms_per_s": round((cpu_seconds(pid) - cpu) * 1000 / took, 2),
-            "rss_mib": round(rss_mib(pid)), "unpacked_mb": round(unpacked_mb(path)), "bytes_per_s": round((sent() - wire) / took),
+            "program": name, "wakes_per_s": round(sum(n for _, n in woke.values()) / took), "cpu_ms_per_s": round(used[name] * 1000 / took, 2),
+            "private_mib": round(private_mib(pid)), "rss_mib": round(rss_mib(pid)), "unpacked_mb": round(unpacked_mb(path)), "bytes_per_s": round((sent() - wire) / took),
         }), flush=True)
         if "--threads" in sys.argv:
             for thread, count in sorted(woke.values(), key=lambda w: -w[1]):
                 if count:
                     print("    %-16s %6.1f" % (thread, count / took), flush=True)
+    if PROMETHEUS[0] in used:
+        peer = sum(used[name] for name in PROMETHEUS)
+        print(json.dumps({"program": "seed compared with Prometheus and its node_exporter", "cpu_ratio": round(used[SEED] / peer, 3)}))
 
 
-def sent_to(port):
-    """Bytes that went to a port of this machine over the connections that are open, as the kernel counts them."""
-    told = subprocess.run(["ss", "-tinH", "dst", "127.0.0.1:%d" % port], capture_output=True, text=True, check=True).stdout
+def sent_from(port: str) -> int:
+    """Bytes that were sent on the open connection from a local port, as the kernel counts them."""
+    told = subprocess.run(["ss", "-tinH", "src", "127.0.0.1:" + port], capture_output=True, text=True, check=True).stdout
     return sum(int(n) for n in re.findall(r"bytes_sent:(\d+)", told))
 
 
@@ -129,6 +135,29 @@ def others(c):
         yield "collectd", (c.start(path, "-f", "-C", config, log="collectd.log").pid, path, lambda: received[0])
 
 
+def prometheus(c: Cluster) -> dict:
+    """Starts a Prometheus server that monitors this machine, if it is installed."""
+    server, exporter = "/usr/bin/prometheus", "/usr/bin/prometheus-node-exporter"
+    if not (os.path.exists(server) and os.path.exists(exporter)):
+        return {}
+    target, address, config = "127.0.0.1:%d" % free_port(), "127.0.0.1:%d" % free_port(), os.path.join(c.dir, "prometheus.yml")
+    with open(config, "w") as f:
+        json.dump({"scrape_configs": [{"job_name": "node", "scrape_interval": "1s", "static_configs": [{"targets": [target]}]}]}, f)
+    processes = (
+        c.start(server, "--config.file", config, "--storage.tsdb.path", os.path.join(c.dir, "prometheus"), "--web.listen-address", address, log="prometheus.log"),
+        c.start(exporter, "--web.listen-address", target, log="exporter.log"))
+
+    def is_scraping() -> bool:
+        try:
+            with urllib.request.urlopen("http://%s/api/v1/query?query=node_load1" % address, timeout=5) as answer:
+                return bool(json.load(answer)["data"]["result"])
+        except OSError:
+            return False
+
+    until("Prometheus to scrape node_exporter", is_scraping, 60, 1)
+    return {name: (process.pid, process.args[0], lambda: 0) for name, process in zip(PROMETHEUS, processes)}
+
+
 def left_open(*command):
     """A program on a terminal that somebody has left: all that it draws is read."""
     screen = Screen(list(command), COLUMNS, ROWS)
@@ -145,30 +174,29 @@ def main():
     seconds, warm = option("--seconds", 30), option("--warm", 120)
     os.environ["MONITOR_AGENT_DISCOVERY"] = "on"  # the product's default, which cluster.py turns off
     publish("Seed", "NodeAgent", "Tui", "Load")
-    with Cluster() as c:
-        seed, agent = c.seed("--no-agent"), c.agent("a")
+    with Cluster() as alone, Cluster() as c:
+        os.environ["MONITOR_SEED_WEB_PORT"] = "0"
+        measured = {SEED: (alone.start_seed().pid, program("Seed"), lambda: 0), **prometheus(alone)}
+        c.seed("--no-agent")
+        agent = c.agent("a")
         until("the agent to be up", lambda: c.states().get("a") == "up")
-        measured = {
-            "seed, 1 agent": (seed.pid, program("Seed"), lambda: 0),
-            "agent": (agent.pid, program("NodeAgent"), lambda: sent_to(c.port)),
-            **dict(others(c)),
-        }
-        time.sleep(warm)
-        measure(measured, seconds)
-
+        link = subprocess.run(["ss", "-tnH", "dst", "127.0.0.1:%d" % c.port], capture_output=True, text=True, check=True).stdout
+        source = re.search(r"ESTAB\s+\d+\s+\d+\s+\S+:(\d+)", link)[1]
+        measured.update({"agent": (agent.pid, program("NodeAgent"), lambda: sent_from(source)), **dict(others(c))})
         c.load("--nodes", "7", "--metrics", "120")
         until("8 nodes to be up", lambda: list(c.states().values()).count("up") == 8)
-        screen, dashboard = left_open(program("Tui"), "--seed", "%s:%d" % (c.host, c.port), "--data", c.data)
+        screen, measured["dashboard, 8 nodes"] = left_open(program("Tui"), "--seed", "%s:%d" % (c.host, c.port), "--data", c.data)
         until("the dashboard to draw", lambda: "load-" in screen.text())
-        opened = time.time()
-        measure({"dashboard, 8 nodes, first half minute": dashboard}, 30)
-        watched = {"dashboard, 8 nodes": dashboard}
+        screens = [screen]
         if os.path.exists("/usr/bin/btop"):
-            viewer, watched["btop, this machine"] = left_open("/usr/bin/btop", "--utf-force")
-        time.sleep(max(0, warm - (time.time() - opened)))
-        measure(watched, seconds)
-        for name in [screen] + ([viewer] if len(watched) > 1 else []):
-            name.send("q")
+            viewer, measured["btop, this machine"] = left_open("/usr/bin/btop", "--utf-force")
+            screens.append(viewer)
+        time.sleep(warm)
+        measure(measured, seconds)
+        if list(alone.states().values()) != ["up"]:
+            sys.exit("the seed's own agent is not up")
+        for screen in screens:
+            screen.send("q")
 
 
 if __name__ == "__main__":

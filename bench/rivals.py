@@ -1,18 +1,21 @@
 #!/usr/bin/env python3
 """Bytes at rest, processor time to take samples in, and latencies of queries: this history beside Prometheus and VictoriaMetrics, on the same samples, in one run.
 
-usage: bench/rivals.py REC.csv [--nodes 20] [--seconds 7200] [--no-publish | --built Release]
+usage: bench/rivals.py REC.csv [--nodes 20] [--seconds 7200] [--ingestion] [--no-publish | --built Release]
        bench/rivals.py REC.csv --queries [--nodes 100] compares PromQL queries on a fleet instead (see rival_queries.py).
 REC.csv: `bench/record-node.py REC.csv 7200`. The two others are those of Debian: installed ones, or else their packages are fetched and unpacked
 into a temporary folder (apt-get download; nothing is installed or started as a service).
-Prometheus has no way to be given the past but whole files, so its processor time is that of `promtool tsdb create-blocks-from openmetrics`.
-All three are queried through their HTTP APIs by the same client, with a new connection for each request.
+Every system receives the samples over the network as a backlog, and only the server's processor time counts: a seed from agents over TLS, until
+it has compacted them; Prometheus by remote write, until it has written blocks; VictoriaMetrics by each of two protocols, until it has flushed.
+The samples are sent twice, as different nodes or for an earlier period: to the freshly started server (cold), and again (warm).
+All three are queried through their HTTP APIs by the same client, with a new connection for each request, unless --ingestion is given.
 """
 import contextlib
 import dataclasses
 import glob
 import gzip
 import http.client
+import json
 import os
 import random
 import shutil
@@ -28,6 +31,7 @@ from cluster import BUILT, ROOT, Cluster, cpu_seconds, free_port, percentile, pu
 from cluster import program as built_program
 
 BENCHMARKS = os.path.join(ROOT, "tests", "Benchmarks", "bin", "Release", "net10.0", "Benchmarks")
+ROUNDS = ("cold", "warm")
 
 
 def option(name, default):
@@ -110,90 +114,97 @@ def compare_queries(servers: list[Server], names: list[str], seconds: int, nodes
                 server.name, label, percentile(times, 50), percentile(times, 95), (cpu_seconds(server.pid) - cpu[server.name]) * 1000 / rounds), flush=True)
 
 
-def cluster_monitor(cluster: Cluster, history: str, nodes: int) -> Server:
-    """Starts a seed whose nodes have the archive of the history benchmark."""
+def report(name: str, cpu: list[float], stored: int, samples: float, ours: list[float]) -> None:
+    rates = {"%s_million_per_cpu_s" % label: round(samples / used / 1e6, 2) for label, used in zip(ROUNDS, cpu)}
+    ratios = {"%s_seed_ratio" % label: round(used / seed, 2) for label, used, seed in zip(ROUNDS, cpu, ours)}
+    print(json.dumps({"system": name, "bytes_per_sample": round(stored / samples / len(ROUNDS), 3), **rates, **ratios}), flush=True)
+
+
+def cluster_monitor(cluster: Cluster, recording: str, nodes: int, seconds: int, start: int) -> tuple[Server, list[float]]:
+    """Starts a seed, has agents deliver the recording, and returns the processor time of each round until it is in the archive."""
     port = free_port()
     os.environ["MONITOR_SEED_WEB_PORT"] = str(port)
-    cluster.seed("--no-agent")
-    cluster.load("--nodes", str(nodes))
-    until("%d nodes up" % nodes, lambda: list(cluster.states().values()).count("up") == nodes, 120, 1)
-    fleet = cluster.status()["nodes"]
-    cluster.end()
-    with contextlib.closing(sqlite3.connect(os.path.join(cluster.data, "seed", "journal.db"))) as db, db:
-        db.execute("ATTACH ? AS source", (history,))
-        db.execute("INSERT OR IGNORE INTO history_schema SELECT * FROM source.history_schema")
-        for index, node in enumerate(fleet):
-            for table, columns in (("history_row", "tier, start_ms, samples, data"), ("history_node_schema", "hash, last_ms")):
-                db.execute("INSERT INTO %s SELECT ?, %s FROM source.%s WHERE node_id = ?" % (table, columns, table), (node["id"], "%08x%024d" % (index, 0)))
-        start = db.execute("SELECT MIN(start_ms) FROM source.history_row WHERE tier = 1").fetchone()[0] // 1000
+    seed, started, cpu = cluster.seed("--no-agent"), time.monotonic(), []
     token = subprocess.run([built_program("Seed"), "web", "token", "benchmark", "--data", cluster.data], check=True, capture_output=True, text=True).stdout.strip()
-    seed = cluster.seed("--no-agent")
-    until("the web server", lambda: ready(port, "/signin"))
+    with contextlib.closing(sqlite3.connect("file:%s?mode=ro" % os.path.join(cluster.data, "seed", "journal.db"), uri=True)) as db:
+        def scalar(sql: str) -> int:
+            return db.execute(sql).fetchone()[0] or 0
+
+        for number, label in enumerate(ROUNDS, 1):
+            # The compactor runs after 20 s and then every minute, and it leaves a node alone for ten minutes afterward. Each round
+            # therefore has its own nodes, and must deliver its backlog between two runs.
+            until("a pause of the compactor", lambda: 2 < (time.monotonic() - started - 20) % 60 < 32, 60)
+            before = cpu_seconds(seed.pid)
+            load = cluster.load("--nodes", str(nodes), "--prefix", label, "--random-seed", str(number), "--backlog", str(seconds),
+                                "--recording", recording, "--recording-start", str(start))
+            delivered = "SELECT COUNT(*) FROM (SELECT 1 FROM journal GROUP BY persistence_id HAVING MAX(sequence_number) > %d)" % (seconds // 10 + 2)
+            until("the backlog", lambda: scalar(delivered) >= number * nodes, 50, 1)
+            load.terminate()
+            until("the compaction", lambda: scalar("SELECT SUM(samples) FROM history_row WHERE tier = 1") == number * nodes * seconds
+                  and scalar("SELECT COUNT(*) FROM journal WHERE deleted AND persistence_id LIKE 'node-%'") == number * nodes, 300, 1)
+            cpu.append(cpu_seconds(seed.pid) - before)
 
     def format_path(node: int, metrics: list[str], begin: int, span: int, step: int) -> str:
         since, end = (time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(second)) for second in (begin, begin + span))
         query = urllib.parse.urlencode({"metric": metrics, "since": since, "until": end, "step": "%ds" % step}, doseq=True)
-        return "/api/v1/nodes/%s/history?%s" % (fleet[node]["name"], query)
+        return "/api/v1/nodes/warm-%04d/history?%s" % (node + 1, query)
 
-    return Server("ClusterMonitor", seed.pid, port, start, format_path, b'"points"', {"Authorization": "Bearer " + token})
-
-
-@contextlib.contextmanager
-def victoria(folder, recording, nodes, seconds, samples, start):
-    data, port = os.path.join(folder, "vm"), free_port()
-    server = subprocess.Popen([program(folder, "victoria-metrics", "victoria-metrics"), "-storageDataPath", data, "-retentionPeriod", "100y",
-                               "-httpListenAddr", "127.0.0.1:%d" % port, "-influxMeasurementFieldSeparator", "_", "-influxSkipMeasurement",
-                               "-search.disableCache", "-search.latencyOffset", "0s"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-    try:
-        until("VictoriaMetrics", lambda: ready(port, "/health"))
-        text = subprocess.Popen([BENCHMARKS, "series", recording, str(nodes), str(seconds), "influx"], stdout=subprocess.PIPE)
-        before = cpu_seconds(server.pid)
-        connection = http.client.HTTPConnection("127.0.0.1", port, timeout=120)
-        while lines := text.stdout.readlines(4 << 20):
-            connection.request("POST", "/write", b"".join(lines))
-            answer = connection.getresponse()
-            answer.read()
-            if answer.status != 204:
-                sys.exit("VictoriaMetrics answered %d" % answer.status)
-        get(port, "/internal/force_flush")
-        cpu = cpu_seconds(server.pid) - before
-        get(port, "/internal/force_merge")
-        last = [0, 0]
-
-        def settled():
-            last[:] = [last[1], size(data)]
-            return last[0] == last[1]
-
-        until("its parts to be merged", settled, 300, 5)
-        print("VictoriaMetrics: %.3f B a sample at rest; %.1f s of processor, %.2f M samples per second of processor" % (size(data) / samples, cpu, samples / cpu / 1e6), flush=True)
-        yield Server("VictoriaMetrics", server.pid, port, start, format_promql_path, b'"values"')
-    finally:
-        server.kill()
-        server.wait()
+    return Server("ClusterMonitor", seed.pid, port, start, format_path, b'"points"', {"Authorization": "Bearer " + token}), cpu
 
 
-@contextlib.contextmanager
-def prometheus(folder, recording, nodes, seconds, samples, start):
-    data, port, text = os.path.join(folder, "prometheus"), free_port(), os.path.join(folder, "samples.txt")
-    promtool = program(folder, "prometheus", "promtool")
-    with open(text, "w") as out:
-        subprocess.run([BENCHMARKS, "series", recording, str(nodes), str(seconds), "openmetrics"], stdout=out, check=True)
-    before = os.times()
-    subprocess.run([promtool, "tsdb", "create-blocks-from", "openmetrics", text, data], check=True, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-    after = os.times()
-    os.remove(text)
-    cpu = after.children_user + after.children_system - before.children_user - before.children_system
-    print("Prometheus: %.3f B a sample at rest; %.1f s of processor, %.2f M samples per second of processor" % (size(data) / samples, cpu, samples / cpu / 1e6), flush=True)
-    config = os.path.join(folder, "prometheus.yml")
+def post(connection: http.client.HTTPConnection, path: str, body: bytes = b"") -> None:
+    connection.request("POST", path, body)
+    answer = connection.getresponse()
+    text = answer.read()
+    if answer.status not in (200, 204):
+        sys.exit("%s answered %d: %r" % (path, answer.status, text[:300]))
+
+
+def send(server: subprocess.Popen, port: int, exports: list[list[str]], protocol: str, flush: str) -> list[float]:
+    """Returns the processor time of each round. A request has 4 MiB (Influx) or ten seconds of all nodes (remote write)."""
+    cpu = []
+    for export in exports:
+        before, connection = cpu_seconds(server.pid), http.client.HTTPConnection("127.0.0.1", port, timeout=120)
+        with subprocess.Popen([*export, protocol], stdout=subprocess.PIPE) as exporter:
+            while protocol == "influx" and (lines := exporter.stdout.readlines(4 << 20)):
+                post(connection, "/write", b"".join(lines))
+            while length := exporter.stdout.read(4):
+                post(connection, "/api/v1/write", exporter.stdout.read(int.from_bytes(length, "little")))
+        if exporter.returncode != 0:
+            sys.exit("the export failed")
+        post(connection, flush)
+        cpu.append(cpu_seconds(server.pid) - before)
+    return cpu
+
+
+def victoria(cluster: Cluster, exports: list[list[str]], protocol: str, start: int) -> tuple[Server, list[float], int]:
+    """Returns the running server, its processor time and its bytes at rest."""
+    data, port = os.path.join(cluster.dir, protocol), free_port()
+    server = cluster.start(program(cluster.dir, "victoria-metrics", "victoria-metrics"), "-storageDataPath", data, "-retentionPeriod", "100y",
+                           "-httpListenAddr", "127.0.0.1:%d" % port, "-influxMeasurementFieldSeparator", "_", "-influxSkipMeasurement",
+                           "-search.disableCache", "-search.latencyOffset", "0s")
+    until("VictoriaMetrics", lambda: ready(port, "/health"))
+    cpu = send(server, port, exports, protocol, "/internal/force_flush")
+    get(port, "/internal/force_merge")
+    last = [0, 0]
+
+    def settled():
+        last[:] = [last[1], size(data)]
+        return last[0] == last[1]
+
+    until("its parts to be merged", settled, 300, 5)
+    return Server("VictoriaMetrics", server.pid, port, start, format_promql_path, b'"values"'), cpu, size(data)
+
+
+def prometheus(cluster: Cluster, exports: list[list[str]], start: int) -> tuple[Server, list[float], int]:
+    """Returns the running server, its processor time and its bytes at rest. A snapshot turns the head into a block."""
+    data, port, config = os.path.join(cluster.dir, "prometheus"), free_port(), os.path.join(cluster.dir, "prometheus.yml")
     open(config, "w").close()
-    server = subprocess.Popen([program(folder, "prometheus", "prometheus"), "--config.file", config, "--storage.tsdb.path", data, "--storage.tsdb.retention.time", "100y",
-                               "--web.listen-address", "127.0.0.1:%d" % port], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-    try:
-        until("Prometheus", lambda: ready(port, "/-/ready"), 60)
-        yield Server("Prometheus", server.pid, port, start, format_promql_path, b'"values"')
-    finally:
-        server.kill()
-        server.wait()
+    server = cluster.start(program(cluster.dir, "prometheus", "prometheus"), "--config.file", config, "--storage.tsdb.path", data,
+                           "--web.listen-address", "127.0.0.1:%d" % port, "--web.enable-remote-write-receiver", "--web.enable-admin-api")
+    until("Prometheus", lambda: ready(port, "/-/ready"), 60)
+    cpu = send(server, port, exports, "remote-write", "/api/v1/admin/tsdb/snapshot")
+    return Server("Prometheus", server.pid, port, start, format_promql_path, b'"values"'), cpu, size(max(glob.glob(os.path.join(data, "snapshots", "*"))))
 
 
 def main():
@@ -206,14 +217,27 @@ def main():
         return
     with open(recording) as f:
         names = [n.split(":")[0] for n in f.readline().strip().split(",")[1:]]
-        start = int(f.readline().split(",")[0]) // 1000
     samples = float(nodes * seconds * len(names))
+
+    # A seed compacts an hour six minutes after its end.
+    start = int(time.time() - 360) // 3600 * 3600 - seconds
+    exports = [[BENCHMARKS, "series", recording, str(nodes), str(seconds), str(first)] for first in (start - seconds, start)]
     with Cluster() as cluster:
-        history = os.path.join(cluster.dir, "history.db")
-        subprocess.run([BENCHMARKS, "history", recording, str(nodes), str(seconds), history], check=True)
-        with victoria(cluster.dir, recording, nodes, seconds, samples, start) as first, prometheus(cluster.dir, recording, nodes, seconds, samples, start) as second:
+        seed, ours = cluster_monitor(cluster, recording, nodes, seconds, start)
+        first, *result = victoria(cluster, exports, "influx", start)
+        report("VictoriaMetrics, Influx", *result, samples, ours)
+        report("VictoriaMetrics, remote write", *victoria(cluster, exports, "remote-write", start)[1:], samples, ours)
+        second, *result = prometheus(cluster, exports, start)
+        report("Prometheus, remote write", *result, samples, ours)
+
+        # The seed returns free pages and empties its write-ahead log a minute after a compaction.
+        database = os.path.join(cluster.data, "seed", "journal.db")
+        until("the seed to reclaim space", lambda: os.path.getsize(database + "-wal") < 1 << 19, 130, 1)
+        report("ClusterMonitor", ours, sum(map(os.path.getsize, glob.glob(database + "*"))), samples, ours)
+
+        if "--ingestion" not in sys.argv:
             # A seed stores the top processes as a table, not as metrics.
-            compare_queries([cluster_monitor(cluster, history, nodes), first, second], [n for n in names if not n.startswith("top")], seconds, nodes)
+            compare_queries([seed, first, second], [n for n in names if not n.startswith("top")], seconds, nodes)
 
 
 if __name__ == "__main__":

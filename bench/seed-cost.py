@@ -9,7 +9,7 @@ import json
 import sys
 import time
 
-from cluster import Cluster, cpu_seconds, publish, rss_mib, until
+from cluster import Cluster, cpu_seconds, private_mib, publish, rss_mib, until
 from shares import shares
 
 PER_LOAD = 1500  # the actors of a process share one thread
@@ -38,6 +38,7 @@ def main():
         print(json.dumps({
             **report, "seconds": round(dt, 1),
             "seed_cores": round((cpu_seconds(seed.pid) - cpu) / dt, 3), "seed_rss_mib": round(rss_mib(seed.pid)),
+            "seed_private_mib": round(private_mib(seed.pid)),
             "load_cores": round((sum(cpu_seconds(load.pid) for load in loads) - load_cpu) / dt, 3),
             "states": {s: list(c.states().values()).count(s) for s in set(c.states().values())},
         }))

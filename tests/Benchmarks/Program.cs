@@ -5,8 +5,8 @@ using ClusterMonitor.Benchmarks;
 // Runs the alert benchmarks and reports the best of several rounds. On a busy host, CPU time per operation is more reliable than rate.
 //
 // Other commands:
-//   history REC.csv [nodes=50] [seconds=all] [COPY]  storage size, cost and latency (bench/history.sh); COPY receives the database
-//   series REC.csv nodes seconds influx|openmetrics  exports the same samples as text (bench/rivals.py)
+//   history REC.csv [nodes=50] [seconds=all]         storage size, cost and latency (bench/history.sh)
+//   series REC.csv nodes seconds start influx|remote-write  exports the same samples for other databases (bench/rivals.py)
 //   query-fleet REC.csv JOURNAL.DB END_MS URL URL ID=NAME...  loads a seed and two other databases (bench/rivals.py --queries)
 //   past JOURNAL.DB [days=30] [last-hour [journal]]  generates history for a stopped seed (bench/past.py, fleet-at.py, boards.py)
 //   ask JOURNAL.DB                                   cost of a last-hour query on generated history
@@ -52,12 +52,11 @@ switch (args)
         new OutboxBenchmark(args.Length > 1 ? int.Parse(args[1], invariant) : 120)
             .Run(args.Length > 2 ? int.Parse(args[2], invariant) : 24);
         return;
-    case ["series", var recorded, var count, var length, var format]:
-        using (var output = new StreamWriter(Console.OpenStandardOutput(), bufferSize: 1 << 20))
-        {
-            SeriesExporter.Write(SeriesSource.Load(recorded), int.Parse(count, invariant), int.Parse(length, invariant), format, output);
-        }
-
+    case ["series", var recorded, var count, var length, var start, var format]:
+        var exporter = new SeriesExporter(
+            SeriesSource.Load(recorded), int.Parse(count, invariant), int.Parse(length, invariant), long.Parse(start, invariant));
+        Action<Stream> write = format == "influx" ? exporter.WriteInflux : exporter.WriteRemoteWrite;
+        write(Console.OpenStandardOutput());
         return;
 }
 
@@ -70,10 +69,6 @@ if (args is ["history", var recording, ..])
         var nodes = args.Length > 2 ? int.Parse(args[2], invariant) : 50;
         var seconds = args.Length > 3 ? int.Parse(args[3], invariant) : series.Times.Length;
         await new HistoryBenchmark(series, folder.FullName, nodes, seconds).Run();
-        if (args.Length > 4)
-        {
-            File.Copy(Path.Combine(folder.FullName, "journal.db"), args[4]);
-        }
     }
     finally
     {

@@ -97,7 +97,7 @@ internal sealed class QueryFleetGenerator(SeriesSource source, IReadOnlyList<(st
         {
             foreach (var batch in series.Chunk(100))
             {
-                var body = WrapInSnappy(Encode(output => Array.ForEach(batch, bytes => WriteField(output, 1, bytes))));
+                var body = RemoteWriteEncoder.EncodeRequest(batch);
                 foreach (var receiver in receivers)
                 {
                     using var content = new ByteArrayContent(body);
@@ -152,52 +152,15 @@ internal sealed class QueryFleetGenerator(SeriesSource source, IReadOnlyList<(st
         return new RollupRow { Runs = { RollupCodec.Encode(new RollupSeries(layout, [.. hours.SelectMany(h => h.Times)], buckets)) } };
     }
 
-    private static byte[] Encode(Action<CodedOutputStream> write)
-    {
-        using var buffer = new MemoryStream();
-        using (var output = new CodedOutputStream(buffer, leaveOpen: true))
-        {
-            write(output);
-        }
-
-        return buffer.ToArray();
-    }
-
-    private static void WriteField(CodedOutputStream output, int number, byte[] value)
-    {
-        output.WriteTag(number, WireFormat.WireType.LengthDelimited);
-        output.WriteBytes(UnsafeByteOperations.UnsafeWrap(value));
-    }
-
-    /// <summary>Returns a Snappy block with a single literal. The tag 63 means that four bytes with the length minus one follow.</summary>
-    private static byte[] WrapInSnappy(byte[] data) =>
-        [.. Encode(output => output.WriteLength(data.Length)), 63 << 2, .. BitConverter.GetBytes(data.Length - 1), .. data];
-
-    /// <summary>Encodes one hour as a TimeSeries message of the remote write protocol.</summary>
-    private byte[] EncodeSeries(int node, int column, long hourMs, int intervalSeconds) => Encode(output =>
+    private byte[] EncodeSeries(int node, int column, long hourMs, int intervalSeconds)
     {
         var metric = Schema.Descriptors[column];
-        foreach (var (name, value) in new[] { ("__name__", metric.Name + (intervalSeconds > 1 ? "_15s" : "")), ("node", nodes[node].Name) })
-        {
-            WriteField(output, 1, Encode(label =>
-            {
-                WriteField(label, 1, System.Text.Encoding.UTF8.GetBytes(name));
-                WriteField(label, 2, System.Text.Encoding.UTF8.GetBytes(value));
-            }));
-        }
-
         var values = _days[node % TemplateCount].Metrics[column];
-        for (var second = 0; second < (hourMs == endMs ? JournalSeconds : 3600); second += intervalSeconds)
-        {
-            var timeMs = hourMs + (second * 1000L);
-            output.WriteTag(2, WireFormat.WireType.LengthDelimited);
-            output.WriteLength(2 + sizeof(double) + CodedOutputStream.ComputeInt64Size(timeMs));
-            output.WriteTag(1, WireFormat.WireType.Fixed64);
-            output.WriteDouble(metric.ToDouble(values[timeMs % DayMs / 1000]));
-            output.WriteTag(2, WireFormat.WireType.Varint);
-            output.WriteInt64(timeMs);
-        }
-    });
+        var samples = Enumerable.Range(0, (hourMs == endMs ? JournalSeconds : 3600) / intervalSeconds)
+            .Select(index => hourMs + (index * intervalSeconds * 1000L))
+            .Select(timeMs => (timeMs, metric.ToDouble(values[timeMs % DayMs / 1000])));
+        return RemoteWriteEncoder.EncodeSeries(metric.Name + (intervalSeconds > 1 ? "_15s" : ""), nodes[node].Name, samples);
+    }
 
     private SampleRun CreateRun(NodeSeries day, long hourMs) =>
         new(1, IsSealedBySeed: false, Schema, SampleColumns.Of(Schema.Count, GetSamples(day, hourMs, 3600)));

@@ -3,49 +3,43 @@ using ClusterMonitor.Messages.Metrics;
 
 namespace ClusterMonitor.Benchmarks;
 
-/// <summary>Exports the samples of a <see cref="SeriesSource"/> in the text formats that other time series databases import.</summary>
-internal static class SeriesExporter
+/// <summary>Exports the samples of a <see cref="SeriesSource"/> in the protocols that other time series databases accept.</summary>
+internal sealed class SeriesExporter(SeriesSource source, int nodes, int seconds, long startSeconds)
 {
-    /// <summary>Writes all recorded values for every node.</summary>
-    /// <param name="source">The recording to export.</param>
-    /// <param name="format">
-    /// Either <c>influx</c> (one line per node and second, in time order) or <c>openmetrics</c> (grouped by series, as promtool requires).
-    /// </param>
-    public static void Write(SeriesSource source, int nodes, int seconds, string format, TextWriter writer)
+    /// <summary>The duration of a remote write request, which matches that of an agent's block.</summary>
+    private const int SecondsPerRequest = 10;
+
+    private readonly Column[][] _series =
+        [.. Enumerable.Range(0, nodes).Select(n => GetColumns(source, source.CreateNodeSeries(n, seconds)))];
+
+    /// <summary>Writes the Influx line protocol, with one line per node and second.</summary>
+    public void WriteInflux(Stream output)
     {
-        var start = source.Times[0] / 1000;
-        var series = Enumerable.Range(0, nodes).Select(n => GetColumns(source, source.CreateNodeSeries(n, seconds))).ToArray();
-        if (format == "influx")
+        using var writer = new StreamWriter(output, bufferSize: 1 << 20);
+        for (var t = 0; t < seconds; t++)
         {
-            for (var t = 0; t < seconds; t++)
-            {
-                for (var n = 0; n < nodes; n++)
-                {
-                    writer.Write(string.Create(CultureInfo.InvariantCulture, $"m,node=n{n:000} "));
-                    writer.Write(string.Join(
-                        ',', series[n].Select(s => string.Create(CultureInfo.InvariantCulture, $"{s.Name}={FormatValue(s, t)}"))));
-                    writer.Write(string.Create(CultureInfo.InvariantCulture, $" {start + t}000000000\n"));
-                }
-            }
-
-            return;
-        }
-
-        for (var c = 0; c < series[0].Length; c++)
-        {
-            var name = series[0][c].Name;
-            writer.Write($"# TYPE {name} gauge\n");
             for (var n = 0; n < nodes; n++)
             {
-                for (var t = 0; t < seconds; t++)
-                {
-                    writer.Write(string.Create(
-                        CultureInfo.InvariantCulture, $"{name}{{node=\"n{n:000}\"}} {FormatValue(series[n][c], t)} {start + t}\n"));
-                }
+                writer.Write(string.Create(CultureInfo.InvariantCulture, $"m,node=n{n:000} "));
+                writer.Write(string.Join(',', _series[n].Select(s => $"{s.Name}={FormatValue(s, t)}")));
+                writer.Write(string.Create(CultureInfo.InvariantCulture, $" {startSeconds + t}000000000\n"));
             }
         }
+    }
 
-        writer.Write("# EOF\n");
+    /// <summary>Writes remote write requests that each cover all nodes. Each one is prefixed with its length as an int32.</summary>
+    public void WriteRemoteWrite(Stream output)
+    {
+        foreach (var range in Enumerable.Range(0, seconds).Chunk(SecondsPerRequest))
+        {
+            var request = RemoteWriteEncoder.EncodeRequest([.. _series.SelectMany((columns, n) => columns.Select(column =>
+                RemoteWriteEncoder.EncodeSeries(
+                    column.Name,
+                    string.Create(CultureInfo.InvariantCulture, $"n{n:000}"),
+                    range.Select(t => ((startSeconds + t) * 1000, MetricValue.ToDouble(column.Values[t], column.Scale))))))]);
+            output.Write(BitConverter.GetBytes(request.Length));
+            output.Write(request);
+        }
     }
 
     private static Column[] GetColumns(SeriesSource source, NodeSeries node) =>

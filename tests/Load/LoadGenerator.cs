@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
+using ClusterMonitor.Benchmarks;
 using ClusterMonitor.Hosting;
 using ClusterMonitor.Hosting.Files;
 using ClusterMonitor.Hosting.Logging;
@@ -36,6 +37,9 @@ internal sealed record LoadOptions(
 
     /// <summary>The number of seconds of unsent samples in each agent's outbox at startup.</summary>
     public int BacklogSeconds { get; init; }
+
+    /// <summary>The recording that provides the backlog and its start in Unix seconds, or null for synthetic values.</summary>
+    public (SeriesSource Source, long StartSeconds)? Recording { get; init; }
 }
 
 /// <summary>
@@ -94,7 +98,8 @@ internal sealed class LoadGenerator(LoadOptions loadOptions, TimeProvider time, 
         ISampleSource source = new SyntheticSampleSource(identityRandom.Next(), loadOptions.Metrics);
         var recordingSource = samples is null && !isProbe ? null : new RecordingSampleSource(source, samples is null ? 0 : number, samples);
         var outbox = new Outbox(new OutboxLimits());
-        await Task.Run(() => FillBacklog(outbox, source), cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.Run(() => FillBacklog(outbox, source, number), cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var state = new AgentState(profile, recordingSource ?? source, outbox);
         recordingSource?.Attach(state);
         lock (_agents)
@@ -160,8 +165,19 @@ internal sealed class LoadGenerator(LoadOptions loadOptions, TimeProvider time, 
         }
     }
 
-    private void FillBacklog(Outbox outbox, ISampleSource source)
+    private void FillBacklog(Outbox outbox, ISampleSource source, int number)
     {
+        if (loadOptions.Recording is var (recording, startSeconds))
+        {
+            var series = recording.CreateNodeSeries(number - 1, loadOptions.BacklogSeconds);
+            foreach (var sample in series.GetSamples(0, loadOptions.BacklogSeconds, startSeconds * 1000))
+            {
+                outbox.Add(recording.Schema, sample);
+            }
+
+            return;
+        }
+
         var now = time.GetUtcNow().ToUnixTimeMilliseconds() / 1000 * 1000;
         for (var second = loadOptions.BacklogSeconds; second > 0; second--)
         {

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using ClusterMonitor.Benchmarks;
 using ClusterMonitor.Hosting;
 using ClusterMonitor.Hosting.CommandLine;
 using ClusterMonitor.Hosting.Files;
@@ -28,6 +29,9 @@ var samples = new Option<string?>("--samples")
 };
 command.Add(samples);
 var backlog = command.Add("--backlog", "S", "Initial backlog of unsent samples per agent, in seconds", 0);
+var recording = new Option<string?>("--recording") { HelpName = "FILE", Description = "Take the backlog from bench/record-node.py output" };
+command.Add(recording);
+var recordingStart = command.Add("--recording-start", "S", "Unix time of the first sample of the recorded backlog", 0);
 QueryBenchmarkCommand.Add(runner);
 WatchBenchmarkCommand.Add(runner);
 runner.Root.SetHandler(async run =>
@@ -53,6 +57,9 @@ runner.Root.SetHandler(async run =>
     {
         SampleFile = run.Arguments.GetValue(samples),
         BacklogSeconds = run.Arguments.GetValue(backlog),
+        Recording = run.Arguments.GetValue(recording) is { } file
+            ? (SeriesSource.Load(file), run.Arguments.GetValue(recordingStart))
+            : null,
     };
     using var stop = new CancellationTokenSource();
     using var signals = new ProgramSignals(_ => stop.Cancel());
