@@ -25,6 +25,7 @@ from rival_queries import Server
 from screen import Screen
 
 CONCURRENT_QUERIES = 4
+HISTORY_CLIENTS = 30
 DAY = 86400
 
 # Each query takes a size, and is limited by the samples it reads or by the points it returns.
@@ -97,7 +98,7 @@ def count_compacted(cluster: Cluster) -> int:
 
 
 def run_queries(seed: Server, report: dict[str, float]) -> None:
-    """Find the largest query of each kind, and run as many of them together as the seed allows."""
+    """Run more of the largest PromQL and history queries together than the seed accepts at once."""
     end = int(time.time()) - 60
     for name, query in QUERIES.items():
         size = report[f"{name}_query_range_s"] = find_largest(lambda size, query=query: query(seed, end, size))  # type: ignore[misc]
@@ -106,6 +107,9 @@ def run_queries(seed: Server, report: dict[str, float]) -> None:
             for future in [pool.submit(query, seed, end - index, int(size * 0.98)) for index in range(2 * CONCURRENT_QUERIES)]:
                 future.result()
         report[f"{name}_queries_s"] = round(time.monotonic() - began, 1)
+    history = "/api/v1/nodes/load-0001/history?since=30m&step=1s" + "&metric=system.cpu.utilization" * 64
+    with ThreadPoolExecutor(HISTORY_CLIENTS) as pool:
+        list(pool.map(seed.get, [history] * HISTORY_CLIENTS))
 
 
 def measure(cluster: Cluster, seed: Server, nodes: int) -> dict[str, float]:

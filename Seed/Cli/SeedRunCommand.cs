@@ -41,6 +41,7 @@ internal static class SeedRunCommand
             : ProgramLog.CreateForStandardError(context, settings);
         var options = SeedOptions.Load(context, settings, folder);
         RecordLocations(context, settings, folder, log);
+        LogMemory(log);
         var stopRequested = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
 
         // Terminal hangups are handled by the dashboard process.
@@ -101,6 +102,20 @@ internal static class SeedRunCommand
             // Return a failure code after an unexpected shutdown so that Restart=on-failure restarts the seed.
             _ => signalReceived.Task.IsCompleted ? ExitCodes.Success : ExitCodes.Failure,
         };
+    }
+
+    private static void LogMemory(ProgramLog log)
+    {
+        var message = $"{SeedMemory.TotalBytes >> 20} MiB of memory is available";
+        if (SeedMemory.TotalBytes < SeedMemory.MinTotalBytes)
+        {
+            log.Warning(
+                LogSource, $"Only {message}, so the seed may stall or be killed; give it at least {SeedMemory.MinTotalBytes >> 20} MiB");
+        }
+        else if (SeedMemory.TotalBytes < 4 * SeedMemory.MinTotalBytes)
+        {
+            log.Info(LogSource, $"{message}; caches and query limits are reduced accordingly");
+        }
     }
 
     /// <summary>Saves the paths that <see cref="SeedLocator"/> uses to find this seed. The seed can run without them.</summary>

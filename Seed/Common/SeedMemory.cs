@@ -3,16 +3,21 @@ namespace ClusterMonitor.Seed.Common;
 /// <summary>Determines how much memory the managed heap may use. All cache sizes and query limits are fractions of it.</summary>
 internal static class SeedMemory
 {
-    /// <summary>The memory outside the managed heap: type data, frequently executed code, SQLite, OpenSSL and kernel structures.</summary>
-    private const long ReservedBytes = 112 << 20;
+    /// <summary>The smallest amount of memory in which the seed is known to run its largest queries. See bench/memory-cap.py.</summary>
+    public const long MinTotalBytes = 256 << 20;
 
-    /// <summary>The default of System.GC.HighMemoryPercent on hosts with less than 80 GiB.</summary>
-    private const double HighMemoryFraction = 0.9;
+    /// <summary>The memory outside the managed heap: type data, frequently executed code, SQLite, OpenSSL and kernel structures.</summary>
+    private const long ReservedBytes = 136 << 20;
 
     private static readonly GCMemoryInfo StartupInfo = GC.GetGCMemoryInfo();
+    private static readonly IReadOnlyDictionary<string, object> RuntimeSettings = GC.GetConfigurationVariables();
 
-    /// <summary>The memory of the host, or the limit of the seed's container or service if that is lower.</summary>
-    private static readonly long TotalBytes = (long)(StartupInfo.HighMemoryLoadThresholdBytes / HighMemoryFraction);
+    /// <summary>
+    /// Gets the memory of the host, or the limit of the seed's container or service if that is lower. The runtime exposes it only through
+    /// a threshold that is a percentage of it.
+    /// </summary>
+    public static long TotalBytes { get; } = (long)Math.Round(
+        StartupInfo.HighMemoryLoadThresholdBytes * 100.0 / (long)RuntimeSettings["GCHighMemPercent"] / (1 << 20)) << 20;
 
     public static long HeapBytes { get; } = GetHeapBytes(TotalBytes, StartupInfo.TotalAvailableMemoryBytes);
 
@@ -22,7 +27,7 @@ internal static class SeedMemory
     /// </summary>
     public static void ApplyHeapLimit()
     {
-        if (GC.GetConfigurationVariables().GetValueOrDefault("GCHeapHardLimit") is long limit && HeapBytes < limit)
+        if (HeapBytes < (long)RuntimeSettings["GCHeapHardLimit"])
         {
             AppContext.SetData("GCHeapHardLimit", (ulong)HeapBytes);
             GC.RefreshMemoryLimit();

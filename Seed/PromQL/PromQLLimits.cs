@@ -34,6 +34,9 @@ internal sealed record PromQLLimits
 
     public long MaxResultPoints { get; init; } = 5_000_000;
 
+    /// <summary>Gets text to append to an error about a limit, which is empty unless the limits were reduced for lack of memory.</summary>
+    public string MemoryHint { get; private init; } = "";
+
     /// <summary>Returns limits under which all running queries together use at most half of the memory.</summary>
     public static PromQLLimits ForMemory(long memoryBytes)
     {
@@ -41,6 +44,7 @@ internal sealed record PromQLLimits
         var samples = Math.Min(defaults.MaxSamples, memoryBytes / 2 / MaxConcurrentQueries / BytesPerSample);
         return new PromQLLimits
         {
+            MemoryHint = samples < defaults.MaxSamples ? " (more memory for the seed raises this limit)" : "",
             MaxSamples = samples,
             MaxResultPoints = Math.Min(defaults.MaxResultPoints, samples / 4),
             MaxSeries = (int)Math.Min(defaults.MaxSeries, samples / 100),

@@ -34,7 +34,8 @@ internal sealed class QueryContext(PromQLLimits limits, CancellationToken cancel
         {
             throw new PromQLException(
                 QueryErrorKind.Execution,
-                $"the query needs more than {limits.MaxSamples:N0} samples; select fewer series, or use a shorter range or a larger step");
+                $"the query needs more than {limits.MaxSamples:N0} samples; select fewer series, or use a shorter range or a larger step"
+                    + limits.MemoryHint);
         }
     }
 
@@ -45,7 +46,8 @@ internal sealed class QueryContext(PromQLLimits limits, CancellationToken cancel
         if (Interlocked.Add(ref _seriesCount, count) > limits.MaxSeries)
         {
             throw new PromQLException(
-                QueryErrorKind.Execution, $"the query selects more than {limits.MaxSeries:N0} series; add a metric name or label matchers");
+                QueryErrorKind.Execution,
+                $"the query selects more than {limits.MaxSeries:N0} series; add a metric name or label matchers{limits.MemoryHint}");
         }
     }
 }

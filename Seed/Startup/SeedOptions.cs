@@ -48,6 +48,12 @@ internal sealed record SeedOptions(MonitorSettings Settings, DataFolder Folder, 
         // Validate eagerly so that startup fails if seed.conf contains an invalid output or status page.
         _ = Output.LoadAll(settings, new ChannelDependencies(context.Time, context.Environment.GetValueOrDefault));
         _ = StatusPageSettings.From(settings);
+        if (SeedStorageOptions.FromSettings(settings) is { IsPostgres: true, ConnectionString: null })
+        {
+            throw settings.CreateInvalidValueError(
+                "monitor.seed.storage.provider", "SQLite.MS unless monitor.seed.storage.connection-string is set");
+        }
+
         return new SeedOptions(settings, folder, settings.GetNodeName("monitor.name", hostName), context.Time, context.Random)
         {
             GetEnvironmentVariable = context.Environment.GetValueOrDefault,

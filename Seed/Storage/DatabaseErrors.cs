@@ -21,6 +21,7 @@ internal static class DatabaseErrors
                 + $"{tls.GetBaseException().Message}",
         DbException { InnerException: TimeoutException } driver when IsGenericMessage(driver) => "the database did not respond in time",
         DbException { InnerException: IOException } driver when IsGenericMessage(driver) => "the connection to the database was lost",
+        OutOfMemoryException => "the seed is out of memory; raise its memory limit",
         var cause => cause.Message,
     };
 

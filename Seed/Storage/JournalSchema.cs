@@ -37,14 +37,15 @@ internal static class JournalSchema
             + "CONSTRAINT \"PK_snapshot\" PRIMARY KEY(persistence_id, sequence_number))"),
     ];
 
-    private static readonly (string Name, string Columns)[] Indexes =
+    // These are created only with their table, because adding one later would block writes and require ownership of the table.
+    private static readonly (string Table, string Name, string Columns)[] OptionalIndexes =
     [
-        ("journal_created_idx", "journal(created)"),
-        ("journal_sequence_number_idx", "journal(sequence_number)"),
-        ("tags_persistence_id_sequence_nr_idx", "tags(persistence_id, sequence_nr)"),
-        ("tags_tag_idx", "tags(tag)"),
-        ("snapshot_sequence_number_idx", "snapshot(sequence_number)"),
-        ("snapshot_created_idx", "snapshot(created)"),
+        ("journal", "journal_created_idx", "created"),
+        ("journal", "journal_sequence_number_idx", "sequence_number"),
+        ("tags", "tags_persistence_id_sequence_nr_idx", "persistence_id, sequence_nr"),
+        ("tags", "tags_tag_idx", "tag"),
+        ("snapshot", "snapshot_sequence_number_idx", "sequence_number"),
+        ("snapshot", "snapshot_created_idx", "created"),
     ];
 
     /// <summary>
@@ -80,22 +81,14 @@ internal static class JournalSchema
         List<string> statements = [];
         foreach (var (name, sql) in database.IsSqlite ? SqliteObjects : PostgresObjects)
         {
-            AddIfMissing(name, sql);
-        }
-
-        foreach (var (name, columns) in Indexes)
-        {
-            AddIfMissing(name, $"CREATE INDEX {name} ON {columns}");
-        }
-
-        return statements;
-
-        void AddIfMissing(string name, string sql)
-        {
             if (!existing.Contains(name))
             {
                 statements.Add(sql);
+                statements.AddRange(
+                    OptionalIndexes.Where(index => index.Table == name).Select(i => $"CREATE INDEX {i.Name} ON {name}({i.Columns})"));
             }
         }
+
+        return statements;
     }
 }

@@ -20,7 +20,8 @@ internal sealed class ExpressionEvaluator(QueryPlan plan, IReadOnlyList<SeriesSe
         {
             throw new PromQLException(
                 QueryErrorKind.Execution,
-                $"the result has more than {context.Limits.MaxResultPoints:N0} points; aggregate the series, or use a larger step");
+                $"the result has more than {context.Limits.MaxResultPoints:N0} points; aggregate the series, or use a larger step"
+                    + context.Limits.MemoryHint);
         }
 
         // The order of an instant vector is significant, as for sort and topk.

@@ -14,7 +14,11 @@ internal sealed class JournalDatabase : IExtension
     /// <summary>How long to collect more writes when several actors are writing. A commit costs far more than an additional row.</summary>
     private static readonly TimeSpan CommitDelay = TimeSpan.FromMilliseconds(10);
 
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(2);
+
     private readonly HistoryDatabase _database;
+    private readonly Lazy<JournalDatabase> _snapshots;
+    private readonly Thread _thread;
     private readonly Queue<PendingWrite> _queue = new();
     private List<PendingWrite> _batch = [];
     private bool _isStopped;
@@ -23,9 +27,16 @@ internal sealed class JournalDatabase : IExtension
     private JournalDatabase(ActorSystem system)
     {
         _database = HistoryDatabase.ForJournal(system.Settings.Config);
-        new Thread(Run) { IsBackground = true, Name = "journal" }.UnsafeStart();
+        _snapshots = new(() => _database.IsSqlite ? this : new JournalDatabase(system));
+        _thread = new Thread(Run) { IsBackground = true, Name = "journal" };
+        _thread.UnsafeStart();
         system.RegisterOnTermination(Stop);
     }
+
+    /// <summary>
+    /// Gets the instance for snapshots. On PostgreSQL it has its own thread, so that a lock on the snapshot table does not delay events.
+    /// </summary>
+    public JournalDatabase Snapshots => _snapshots.Value;
 
     public static JournalDatabase Get(ActorSystem system) => system.WithExtension<JournalDatabase, Provider>();
 
@@ -80,6 +91,12 @@ internal sealed class JournalDatabase : IExtension
         {
             _isStopped = true;
             Monitor.Pulse(_queue);
+        }
+
+        if (_database.IsSqlite)
+        {
+            // A commit in progress would make the final checkpoint fail.
+            _thread.Join(StopTimeout);
         }
     }
 

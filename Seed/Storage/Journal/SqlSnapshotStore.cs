@@ -10,7 +10,7 @@ internal sealed class SqlSnapshotStore : SnapshotStore
             + "ON CONFLICT(persistence_id, sequence_number) DO UPDATE SET created = excluded.created, snapshot = excluded.snapshot, "
             + "manifest = excluded.manifest, serializer_id = excluded.serializer_id";
 
-    private readonly JournalDatabase _database = JournalDatabase.Get(Context.System);
+    private readonly JournalDatabase _database = JournalDatabase.Get(Context.System).Snapshots;
     private readonly ActorSystem _system = Context.System;
 
     protected override async Task<SelectedSnapshot?> LoadAsync(

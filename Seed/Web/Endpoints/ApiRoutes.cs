@@ -11,7 +11,7 @@ internal sealed class ApiRoutes(WebApplication app, IActorRef router, TimeProvid
 {
     public const string RoutePrefix = "/api/v1";
 
-    public void Get<T>(
+    public IEndpointConventionBuilder Get<T>(
         Permission permission,
         string path,
         string summary,

@@ -19,14 +19,9 @@ internal sealed class PrometheusEndpoints(IActorRef router, TimeProvider time)
     /// <summary>Form encoding can triple the length of an expression.</summary>
     private const int MaxBodyBytes = 4 * PromQLLimits.MaxLength;
 
-    /// <summary>Bounds the memory of results that are waiting for slow clients.</summary>
-    private const int MaxConcurrentRequests = 16;
-
     private const int FlushBytes = 256 << 10;
 
-    private static readonly TimeSpan SendTimeout = TimeSpan.FromMinutes(1);
-
-    private readonly SemaphoreSlim _slots = new(MaxConcurrentRequests);
+    private readonly ResponseLimiter _limiter = new((int)Math.Clamp(SeedMemory.HeapBytes / (16 << 20), 4, 16), time);
 
     public static bool Handles(HttpRequest request) => request.Path.StartsWithSegments(BasePath);
 
@@ -65,7 +60,7 @@ internal sealed class PrometheusEndpoints(IActorRef router, TimeProvider time)
         MapConstant("query_exemplars", "[]");
 
         void MapQuery(string path, Func<PrometheusParameters, PromQLRequest> parse) =>
-            MapRoute(path, context => HandleAsync(context, parse));
+            MapRoute(path, context => _limiter.RunAsync(context, _ => HandleAsync(context, parse)));
 
         void MapConstant(string path, string data) => MapRoute(
             path,
@@ -126,40 +121,27 @@ internal sealed class PrometheusEndpoints(IActorRef router, TimeProvider time)
 
     private async Task HandleAsync(HttpContext context, Func<PrometheusParameters, PromQLRequest> parse)
     {
-        if (!await _slots.WaitAsync(PromQLResults.RequestTimeout, context.RequestAborted).ConfigureAwait(false))
+        var form = await ReadFormAsync(context).ConfigureAwait(false);
+        var request = parse(new PrometheusParameters(context.Request, form, time.GetUtcNow().ToUnixTimeMilliseconds()));
+        var api = new ApiRequest(context, router, time);
+        request.Owner = api.Owner;
+        request.IsLocal = true;
+        var result = await PromQLResults
+            .RequestAsync(request, message => api.AskCancelableAsync<IPromQLResponse>(message, PromQLResults.RequestTimeout))
+            .ConfigureAwait(false);
+        if (result.Error is { } error)
         {
-            throw new BadHttpRequestException("too many queries are running; try again later", StatusCodes.Status503ServiceUnavailable);
-        }
-
-        try
-        {
-            var form = await ReadFormAsync(context).ConfigureAwait(false);
-            var request = parse(new PrometheusParameters(context.Request, form, time.GetUtcNow().ToUnixTimeMilliseconds()));
-            var api = new ApiRequest(context, router, time);
-            request.Owner = api.Owner;
-            request.IsLocal = true;
-            var result = await PromQLResults
-                .RequestAsync(request, message => api.AskCancelableAsync<IPromQLResponse>(message, PromQLResults.RequestTimeout))
-                .ConfigureAwait(false);
-            if (result.Error is { } error)
+            var statusCode = error.Type switch
             {
-                var statusCode = error.Type switch
-                {
-                    PromQLResults.BadData => StatusCodes.Status400BadRequest,
-                    PromQLResults.Timeout or PromQLResults.Unavailable => StatusCodes.Status503ServiceUnavailable,
-                    _ => StatusCodes.Status422UnprocessableEntity,
-                };
-                await WriteErrorAsync(context, statusCode, FormatError(request, error), error.Type).ConfigureAwait(false);
-                return;
-            }
+                PromQLResults.BadData => StatusCodes.Status400BadRequest,
+                PromQLResults.Timeout or PromQLResults.Unavailable => StatusCodes.Status503ServiceUnavailable,
+                _ => StatusCodes.Status422UnprocessableEntity,
+            };
+            await WriteErrorAsync(context, statusCode, FormatError(request, error), error.Type).ConfigureAwait(false);
+            return;
+        }
 
-            using var timeout = time.CreateTimer(_ => context.Abort(), null, SendTimeout, Timeout.InfiniteTimeSpan);
-            await SendAsync(context, request, result, context.RequestAborted).ConfigureAwait(false);
-        }
-        finally
-        {
-            _slots.Release();
-        }
+        await SendAsync(context, request, result, context.RequestAborted).ConfigureAwait(false);
     }
 
     /// <summary>Prefixes a syntax error with its line and column, as Prometheus does.</summary>

@@ -42,7 +42,7 @@ internal sealed class WebApi(IActorRef router, AccountEndpoints accounts, TimePr
             "Get the state, outages, top processes and latest metric values of a node",
             HistoryEndpoints.GetNodeAsync,
             at);
-        routes.Get(
+        var history = routes.Get(
             Permission.ReadMetrics,
             "/nodes/{name}/history",
             "Get a time series with min, mean and max values for each metric",
@@ -51,6 +51,14 @@ internal sealed class WebApi(IActorRef router, AccountEndpoints accounts, TimePr
             since,
             until,
             ("step", "Interval between points, for example 10s or 1m"));
+
+        // The largest response takes about 12 MiB, so these requests use less than half of the heap.
+        var historyLimiter = new ResponseLimiter((int)Math.Clamp(SeedMemory.HeapBytes / (32 << 20), 2, 64), time);
+        history.Add(endpoint =>
+        {
+            var handler = endpoint.RequestDelegate!;
+            endpoint.RequestDelegate = context => historyLimiter.RunAsync(context, handler);
+        });
         routes.Get(
             Permission.Read,
             "/nodes/{name}/changes",

@@ -19,7 +19,8 @@ public sealed class SqlJournalTests : IDisposable
 
     [Fact]
     public Task Both_journals_write_the_same_data_to_SQLite() => CompareAsync(CreateSqlite("a"), CreateSqlite("b"), """
-        SELECT m.name || ' ' || c.name || ' ' || c.type || ' ' || c."notnull" || ' ' || c.pk FROM sqlite_master m, pragma_table_info(m.name) c
+        SELECT m.name || ' ' || c.name || ' ' || c.type || ' ' || c."notnull" || ' ' || c.pk
+        FROM sqlite_master m, pragma_table_info(m.name) c
         UNION ALL SELECT i.name || ' ' || i."unique" || ' ' || c.seqno || ' ' || c.name
         FROM sqlite_master m, pragma_index_list(m.name) i, pragma_index_info(i.name) c ORDER BY 1
         """);
@@ -66,6 +67,27 @@ public sealed class SqlJournalTests : IDisposable
 
         Task Write(string id, long sequenceNr) =>
             journal.WriteAsync(id, [new("INSERT INTO snapshot VALUES ($1, $2, 0)", id, sequenceNr)], default);
+    }
+
+    [FactRequires(PostgresSchema.EnvironmentVariableName)]
+    public async Task Locked_snapshot_table_and_missing_optional_index_do_not_block_events()
+    {
+        using var server = new PostgresSchema();
+        var database = new Database("PostgreSQL.15", server.ConnectionString);
+        await RunAsync(database, useLibrary: false);
+        server.Execute("DROP INDEX snapshot_created_idx");
+        using var other = HistoryDatabase.CreatePostgres(server.ConnectionString + ";Pooling=false").Open();
+        HistoryDatabase.Execute(other, "BEGIN; LOCK snapshot IN EXCLUSIVE MODE");
+        using var system = Start(database, useLibrary: false);
+        var actor = system.ActorOf(Props.Create(() => new RecordingActor()));
+
+        var snapshot = actor.Ask<string>(new Snapshot(), Timeout);
+        Assert.Equal("persisted", await actor.Ask<string>(Event(1), Timeout));
+        Assert.Equal("persisted", await actor.Ask<string>(Event(2), Timeout));
+        HistoryDatabase.Execute(other, "COMMIT");
+
+        Assert.Equal(nameof(SaveSnapshotSuccess), await snapshot);
+        await system.Terminate().WaitAsync(Timeout);
     }
 
     [Fact]

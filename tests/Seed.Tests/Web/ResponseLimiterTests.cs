@@ -1,0 +1,28 @@
+using ClusterMonitor.Seed.Web.Endpoints;
+using Microsoft.AspNetCore.Http;
+
+namespace ClusterMonitor.Seed.Tests.Web;
+
+public sealed class ResponseLimiterTests
+{
+    [Fact]
+    public async Task Request_waits_until_an_earlier_response_has_ended()
+    {
+        var limiter = new ResponseLimiter(1, TimeProvider.System);
+        var response = new TaskCompletionSource();
+        var hasRun = false;
+        var first = limiter.RunAsync(new DefaultHttpContext(), _ => response.Task);
+        var second = limiter.RunAsync(new DefaultHttpContext(), _ =>
+        {
+            hasRun = true;
+            return Task.CompletedTask;
+        });
+        Assert.False(hasRun);
+
+        response.SetException(new IOException());
+
+        await Assert.ThrowsAsync<IOException>(() => first);
+        await second;
+        Assert.True(hasRun);
+    }
+}
