@@ -256,8 +256,10 @@ def main():
             print("%-18s all is stored after %.0f s" % (case.__name__, time.time() - started), flush=True)
         # While no seed runs, nobody knows the state of a node.
         changes = [e for e in store.events() if e["time"] >= iso(began) and e["to"] not in ("unknown", "up")]
-        if changes or store.box.got:
-            play.violations.append("%d messages, and nodes that were well changed their states: %s" % (len(store.box.got), changes[:3]))
+        # A database that stays unwritable must be reported. Nothing else may be.
+        rules = {alert["rule"] for message in store.box.got for alert in message["alerts"]}
+        if changes or rules - {"seed-database"} or (read_only in cases and not rules):
+            play.violations.append("rules that notified: %s; nodes that were well changed their states: %s" % (sorted(rules), changes[:3]))
         return 0 if play.end("database", "%d cases" % len(cases)) else 1
 
 
