@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """What the programs cost while nobody looks, beside what others cost that do the like.
 
-usage: bench/idle.py [--seconds 30] [--warm 120] [--threads] [--no-publish | --built Release]
+usage: bench/idle.py [--seconds 60] [--warm 780] [--threads] [--no-publish | --built Release]
 A seed with its own agent; and, on a second seed, an agent and a dashboard that is left open over 8 nodes. Others are measured in the same
 period when they are installed (Debian: btop, prometheus, prometheus-node-exporter, collectd-core): btop on a terminal of the same size, and
 the others once a second. Prometheus scrapes a node_exporter with its default collectors.
@@ -171,7 +171,7 @@ def left_open(*command):
 
 
 def main():
-    seconds, warm = option("--seconds", 30), option("--warm", 120)
+    seconds, warm = option("--seconds", 60), option("--warm", 780)
     os.environ["MONITOR_AGENT_DISCOVERY"] = "on"  # the product's default, which cluster.py turns off
     publish("Seed", "NodeAgent", "Tui", "Load")
     with Cluster() as alone, Cluster() as c:

@@ -7,7 +7,7 @@ REC.csv: `bench/record-node.py REC.csv 7200`. The two others are those of Debian
 into a temporary folder (apt-get download; nothing is installed or started as a service).
 Every system receives the samples over the network as a backlog, and only the server's processor time counts: a seed from agents over TLS, until
 it has compacted them; Prometheus by remote write, until it has written blocks; VictoriaMetrics by each of two protocols, until it has flushed.
-The samples are sent twice, as different nodes or for an earlier period: to the freshly started server (cold), and again (warm).
+The samples are sent twice, as different nodes: to the freshly started server (cold), and again (warm).
 All three are queried through their HTTP APIs by the same client, with a new connection for each request, unless --ingestion is given.
 """
 import contextlib
@@ -221,7 +221,7 @@ def main():
 
     # A seed compacts an hour six minutes after its end.
     start = int(time.time() - 360) // 3600 * 3600 - seconds
-    exports = [[BENCHMARKS, "series", recording, str(nodes), str(seconds), str(first)] for first in (start - seconds, start)]
+    exports = [[BENCHMARKS, "series", recording, str(nodes), str(seconds), str(first), prefix] for first, prefix in ((start - seconds, "c"), (start, "n"))]
     with Cluster() as cluster:
         seed, ours = cluster_monitor(cluster, recording, nodes, seconds, start)
         first, *result = victoria(cluster, exports, "influx", start)

@@ -6,7 +6,7 @@ using ClusterMonitor.Benchmarks;
 //
 // Other commands:
 //   history REC.csv [nodes=50] [seconds=all]         storage size, cost and latency (bench/history.sh)
-//   series REC.csv nodes seconds start influx|remote-write  exports the same samples for other databases (bench/rivals.py)
+//   series REC.csv nodes seconds start prefix influx|remote-write  exports the samples for other databases (bench/rivals.py)
 //   query-fleet REC.csv JOURNAL.DB END_MS URL URL ID=NAME...  loads a seed and two other databases (bench/rivals.py --queries)
 //   past JOURNAL.DB [days=30] [last-hour [journal]]  generates history for a stopped seed (bench/past.py, fleet-at.py, boards.py)
 //   ask JOURNAL.DB                                   cost of a last-hour query on generated history
@@ -52,9 +52,13 @@ switch (args)
         new OutboxBenchmark(args.Length > 1 ? int.Parse(args[1], invariant) : 120)
             .Run(args.Length > 2 ? int.Parse(args[2], invariant) : 24);
         return;
-    case ["series", var recorded, var count, var length, var start, var format]:
+    case ["series", var recorded, var count, var length, var start, var prefix, var format]:
         var exporter = new SeriesExporter(
-            SeriesSource.Load(recorded), int.Parse(count, invariant), int.Parse(length, invariant), long.Parse(start, invariant));
+            SeriesSource.Load(recorded),
+            int.Parse(count, invariant),
+            int.Parse(length, invariant),
+            long.Parse(start, invariant),
+            prefix);
         Action<Stream> write = format == "influx" ? exporter.WriteInflux : exporter.WriteRemoteWrite;
         write(Console.OpenStandardOutput());
         return;

@@ -4,7 +4,7 @@ using ClusterMonitor.Messages.Metrics;
 namespace ClusterMonitor.Benchmarks;
 
 /// <summary>Exports the samples of a <see cref="SeriesSource"/> in the protocols that other time series databases accept.</summary>
-internal sealed class SeriesExporter(SeriesSource source, int nodes, int seconds, long startSeconds)
+internal sealed class SeriesExporter(SeriesSource source, int nodes, int seconds, long startSeconds, string nodePrefix)
 {
     /// <summary>The duration of a remote write request, which matches that of an agent's block.</summary>
     private const int SecondsPerRequest = 10;
@@ -20,7 +20,7 @@ internal sealed class SeriesExporter(SeriesSource source, int nodes, int seconds
         {
             for (var n = 0; n < nodes; n++)
             {
-                writer.Write(string.Create(CultureInfo.InvariantCulture, $"m,node=n{n:000} "));
+                writer.Write(string.Create(CultureInfo.InvariantCulture, $"m,node={nodePrefix}{n:000} "));
                 writer.Write(string.Join(',', _series[n].Select(s => $"{s.Name}={FormatValue(s, t)}")));
                 writer.Write(string.Create(CultureInfo.InvariantCulture, $" {startSeconds + t}000000000\n"));
             }
@@ -35,7 +35,7 @@ internal sealed class SeriesExporter(SeriesSource source, int nodes, int seconds
             var request = RemoteWriteEncoder.EncodeRequest([.. _series.SelectMany((columns, n) => columns.Select(column =>
                 RemoteWriteEncoder.EncodeSeries(
                     column.Name,
-                    string.Create(CultureInfo.InvariantCulture, $"n{n:000}"),
+                    string.Create(CultureInfo.InvariantCulture, $"{nodePrefix}{n:000}"),
                     range.Select(t => ((startSeconds + t) * 1000, MetricValue.ToDouble(column.Values[t], column.Scale))))))]);
             output.Write(BitConverter.GetBytes(request.Length));
             output.Write(request);
