@@ -21,6 +21,7 @@ internal static class SeedRunCommand
         }
 
         SeedMemory.ApplyHeapLimit();
+        HistoryDatabase.LimitSqliteMemory(SeedMemory.HeapBytes / 16);
         var context = run.Context;
         var folder = new DataFolder(run.Settings.GetString("monitor.data"));
         var settings = JoinSeedCommand.ApplySavedSettings(folder, run.Settings);

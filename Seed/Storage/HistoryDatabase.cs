@@ -216,6 +216,14 @@ internal sealed class HistoryDatabase
                     + "or restore a backup (no changes were made)");
     }
 
+    /// <summary>Limits the total memory of SQLite in this process. Otherwise, every pooled connection keeps a page cache of 2 MB.</summary>
+    public static void LimitSqliteMemory(long bytes)
+    {
+        using var connection = new SqliteConnection("Data Source=:memory:");
+        connection.Open();
+        Execute(connection, $"PRAGMA soft_heap_limit = {bytes}");
+    }
+
     public static void Execute(DbConnection connection, string sql)
     {
         using var command = connection.CreateCommand();

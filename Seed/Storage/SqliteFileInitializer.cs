@@ -17,9 +17,6 @@ internal static class SqliteFileInitializer
         using var connection = new SqliteConnection(
             new SqliteConnectionStringBuilder { DataSource = path, Pooling = false, DefaultTimeout = 5 }.ToString());
         connection.Open();
-
-        // This limit applies to the whole process. Without it, every pooled connection keeps a page cache of 2 MB.
-        HistoryDatabase.Execute(connection, $"PRAGMA soft_heap_limit = {SeedMemory.HeapBytes / 16}");
         var autoVacuumMode = HistoryDatabase.QueryInt64(connection, "PRAGMA auto_vacuum");
         if (HistoryDatabase.QueryInt64(connection, "PRAGMA page_count") == 0)
         {
