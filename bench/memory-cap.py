@@ -137,6 +137,7 @@ def measure(cluster: Cluster, seed: Server, nodes: int) -> dict[str, float]:
             backups = set(glob.glob(f"{cluster.dir}/backups/*.backup"))
             run_queries(seed, report)
             while count_compacted(cluster) < nodes or set(glob.glob(f"{cluster.dir}/backups/*.backup")) <= backups:
+                time.sleep(15)  # Compaction has a low priority and barely advances while queries saturate the CPU.
                 run_queries(seed, report)
         finally:
             is_done.set()
