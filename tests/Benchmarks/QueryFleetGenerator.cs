@@ -48,7 +48,12 @@ internal sealed class QueryFleetGenerator(SeriesSource source, IReadOnlyList<(st
 
         for (var startMs = endMs - (2 * HourMs); startMs < endMs; startMs += HourMs)
         {
-            InsertRows(ArchiveTier.RawDetail, startMs, _days.Select(day => RawHourCodec.Encode([CreateRun(day, startMs)]).Detail));
+            InsertRows(ArchiveTier.RawDetail, startMs, _days.Select(day =>
+            {
+                var detailRow = new RawHour();
+                RawHourCodec.Append(new RawHour(), detailRow, [CreateRun(day, startMs)]);
+                return detailRow;
+            }));
         }
 
         for (var block = 0; block < JournalSeconds / 10; block++)

@@ -46,9 +46,13 @@ internal sealed class NodeCompactor(IHistorySession session, CompactionJob job, 
 
     private readonly Dictionary<ulong, RollupLayout> _layouts = [];
     private readonly Dictionary<(ArchiveTier, long), RollupRow> _rollups = [];
-    private readonly Dictionary<ulong, PreviousSample> _lastSamples = [];
+    private Dictionary<ulong, PreviousSample> _lastSamples = [];
     private long _lastHourMs = long.MinValue;
     private bool _hasMore;
+    private SampleBlockReader? _blockReader;
+
+    /// <summary>The number of values to decode at once. At about 26 bytes each, merging them takes a fifth of the heap.</summary>
+    public int MaxDecodedValues { get; init; } = (int)Math.Min(SampleBlock.MaxValues, SeedMemory.HeapBytes / 128);
 
     /// <summary>Whether there are more blocks to compact after this batch.</summary>
     public bool HasMore => _hasMore;
@@ -70,7 +74,9 @@ internal sealed class NodeCompactor(IHistorySession session, CompactionJob job, 
             CompactedFromSequenceNr = from,
         };
         var rawCutoffMs = retention.GetRawCutoffMs(nowMs);
-        var hours = blocks.SelectMany(SplitByHour).ToLookup(h => h.HourMs, h => h.Run);
+        var hours = blocks
+            .SelectMany(block => CountByHour(block.Times).Select(hour => (HourMs: hour.Key, Count: hour.Value, block.Run)))
+            .ToLookup(h => h.HourMs);
         if (hours.Count > 0)
         {
             // Blocks buffered during a long seed outage are rolled up even if they are older than the raw retention period. Their samples
@@ -85,18 +91,17 @@ internal sealed class NodeCompactor(IHistorySession session, CompactionJob job, 
             if (hour.Key < rawCutoffMs && HasOnlyRollups(hour.Key))
             {
                 logWarning(
-                    $"Dropping {Quantity.FormatCount(hour.Sum(run => run.Count), "late sample")} from node {job.NodeId} "
+                    $"Dropping {Quantity.FormatCount(hour.Sum(h => h.Count), "late sample")} from node {job.NodeId} "
                         + "because raw data has expired for the hour starting at "
                         + $"{DateTimeOffset.FromUnixTimeMilliseconds(hour.Key):yyyy-MM-dd HH}:00 UTC");
                 continue;
             }
 
-            var haveLastSamplesChanged = CompactHour(change, hour.Key, [.. hour]);
-            if (haveLastSamplesChanged && !hours.Contains(hour.Key + ArchiveIntervals.HourMs)
-                && ReadArchivedHour(hour.Key + ArchiveIntervals.HourMs, out var isComplete) is { Count: > 0 } next && isComplete)
+            var haveLastSamplesChanged = CompactHour(change, hour.Key, [.. hour.Select(h => h.Run)]);
+            if (haveLastSamplesChanged && !hours.Contains(hour.Key + ArchiveIntervals.HourMs))
             {
                 // The first rates of the next hour depend on the last samples of this hour.
-                RollUp(hour.Key + ArchiveIntervals.HourMs, next);
+                RecomputeRollups(hour.Key + ArchiveIntervals.HourMs);
             }
         }
 
@@ -145,10 +150,9 @@ internal sealed class NodeCompactor(IHistorySession session, CompactionJob job, 
     /// Reads the next batch of blocks, up to the block and value limits. The batch ends at the first block of the current hour. Blocks with
     /// timestamps far in the future do not end the batch.
     /// </summary>
-    private (List<SampleRun> Blocks, long To) ReadBlocks(long from, long boundaryMs, long nowMs)
+    private (List<(long[] Times, EncodedRun Run)> Blocks, long To) ReadBlocks(long from, long boundaryMs, long nowMs)
     {
-        var blocks = new List<SampleRun>();
-        SampleBlockReader? reader = null;
+        var blocks = new List<(long[] Times, EncodedRun Run)>();
         var valueCount = 0L;
         foreach (var (sequenceNr, stored) in session.ReadBlocks(job.NodeId, [new SequenceRange(from + 1, job.ToSequenceNr)]))
         {
@@ -161,68 +165,125 @@ internal sealed class NodeCompactor(IHistorySession session, CompactionJob job, 
 
             try
             {
-                var schema = job.Schemas.GetValueOrDefault(stored.SchemaHash) ?? session.FindSchema(stored.SchemaHash)
-                    ?? throw new InvalidDataException($"schema {stored.SchemaHash:x16} not found");
-                blocks.Add(SampleRun.Decode(stored, schema, null, withProcesses: true, ref reader));
-                valueCount += (long)blocks[^1].Count * schema.Count;
+                var schema = FindSchema(stored.SchemaHash) ?? throw new InvalidDataException($"schema {stored.SchemaHash:x16} not found");
+
+                // The session reuses its buffer for the next row.
+                var copy = stored with { Block = stored.Block.ToArray() };
+                _blockReader = SampleBlock.Open(copy.Block, _blockReader);
+                var times = _blockReader.Times.ToArray();
+                blocks.Add((times, new EncodedRun(times[0], times[^1], schema.Count, () => DecodeBlock(copy, schema))));
+                valueCount += (long)times.Length * schema.Count;
             }
             catch (InvalidDataException e)
             {
-                logWarning($"Skipping unreadable block {stored.Sequence} from node {job.NodeId}: {e.Message}");
+                LogUnreadableBlock(stored, e);
             }
         }
 
         return (blocks, job.ToSequenceNr);
     }
 
-    /// <summary>Splits a run at hour boundaries.</summary>
-    internal static IEnumerable<(long HourMs, SampleRun Run)> SplitByHour(SampleRun run)
+    private SampleRun? DecodeBlock(StoredBlock stored, MetricSchema schema)
     {
-        // Iterate over samples rather than hours, because the gap between two samples can be arbitrarily large.
-        for (var index = 0; index < run.Count;)
+        try
         {
-            var hour = ArchiveIntervals.Floor(run.Samples.Times[index], ArchiveIntervals.HourMs);
-            var part = run.Slice(hour, hour + ArchiveIntervals.HourMs)!;
-            yield return (hour, part);
-            index += part.Count;
+            return SampleRun.Decode(stored, schema, null, withProcesses: true, ref _blockReader);
+        }
+        catch (InvalidDataException e)
+        {
+            LogUnreadableBlock(stored, e);
+            return null;
         }
     }
+
+    private void LogUnreadableBlock(StoredBlock stored, InvalidDataException error) =>
+        logWarning($"Skipping unreadable block {stored.Sequence} from node {job.NodeId}: {error.Message}");
+
+    /// <summary>Counts samples by the start of their hour. The gap between two samples can be arbitrarily large.</summary>
+    internal static IEnumerable<KeyValuePair<long, int>> CountByHour(long[] times) =>
+        times.CountBy(time => ArchiveIntervals.Floor(time, ArchiveIntervals.HourMs));
 
     /// <summary>Merges blocks into an archived hour. Returns true if the last samples of the hour changed.</summary>
-    private bool CompactHour(ArchiveChange change, long hourMs, IReadOnlyList<SampleRun> blocks)
+    private bool CompactHour(ArchiveChange change, long hourMs, IReadOnlyList<EncodedRun> blocks)
     {
-        var archivedRuns = ReadArchivedHour(hourMs, out var isComplete);
-        var runs = SampleRun.Merge(archivedRuns, blocks);
-        var (summaryRow, detailRow) = RawHourCodec.Encode(runs);
-        var samples = runs.Sum(r => (long)r.Count);
-        change.Rows.Add((ArchiveTier.RawDetail, hourMs, samples, detailRow));
-        if (summaryRow is not null)
+        try
         {
-            change.Rows.Add((ArchiveTier.RawSummary, hourMs, samples, summaryRow));
+            var (archivedRow, archived) = ReadArchivedHour(hourMs);
+            var builder = CreateRollupBuilder(hourMs);
+            var minutes = new List<RollupSeries>();
+            var row = WriteHour(change, hourMs, archived, blocks, runs => minutes.AddRange(builder.BuildMinuteRollups(runs)));
+            ReplaceRollups(hourMs, minutes);
+            return !(archivedRow?.Runs ?? []).Select(r => (r.Incarnation, r.LastMs)).ToHashSet()
+                .SetEquals(row.Runs.Select(r => (r.Incarnation, r.LastMs)));
         }
-
-        foreach (var run in runs)
+        catch (InvalidDataException e)
         {
-            change.Schemas[run.Schema] = Math.Max(change.Schemas.GetValueOrDefault(run.Schema), run.LastTimestampMs);
+            // The existing rollups are kept, because they cover more than the remaining samples.
+            LogUnreadableHour(hourMs, e);
+            WriteHour(change, hourMs, [], blocks, _ => { });
+            return true;
         }
-
-        if (isComplete)
-        {
-            RollUp(hourMs, runs);
-        }
-
-        _lastSamples.Clear();
-        _lastHourMs = hourMs;
-        foreach (var run in runs)
-        {
-            _lastSamples[run.Incarnation] = PreviousSample.FromLastSample(run);
-        }
-
-        return !archivedRuns.Select(r => (r.Incarnation, r.LastTimestampMs)).ToHashSet()
-            .SetEquals(runs.Select(r => (r.Incarnation, r.LastTimestampMs)));
     }
 
-    private void RollUp(long hourMs, List<SampleRun> runs)
+    /// <summary>Adds the raw rows of an hour to the change, and returns the detail row.</summary>
+    /// <exception cref="InvalidDataException">An archived run is malformed. The change is not modified.</exception>
+    private RawHour WriteHour(
+        ArchiveChange change,
+        long hourMs,
+        IReadOnlyList<EncodedRun> archived,
+        IReadOnlyList<EncodedRun> blocks,
+        Action<List<SampleRun>> onWindow)
+    {
+        var summaryRow = new RawHour();
+        var detailRow = new RawHour();
+        var lastSamples = new Dictionary<ulong, PreviousSample>();
+        foreach (var runs in EncodedRun.MergeHour(hourMs, archived, blocks, MaxDecodedValues))
+        {
+            RawHourCodec.Append(summaryRow, detailRow, runs);
+            onWindow(runs);
+            runs.ForEach(run => lastSamples[run.Incarnation] = PreviousSample.FromLastSample(run));
+        }
+
+        var samples = detailRow.Runs.Sum(r => (long)r.Samples);
+        foreach (var (tier, row) in new[] { (ArchiveTier.RawDetail, detailRow), (ArchiveTier.RawSummary, summaryRow) })
+        {
+            if (row.Runs.Count > 0)
+            {
+                change.Rows.Add((tier, hourMs, samples, row));
+            }
+        }
+
+        foreach (var run in detailRow.Runs)
+        {
+            var schema = FindSchema(run.SchemaHash)!;
+            change.Schemas[schema] = Math.Max(change.Schemas.GetValueOrDefault(schema), run.LastMs);
+        }
+
+        _lastHourMs = hourMs;
+        _lastSamples = lastSamples;
+        return detailRow;
+    }
+
+    private void RecomputeRollups(long hourMs)
+    {
+        try
+        {
+            if (ReadArchivedHour(hourMs).Runs is { Count: > 0 } archived)
+            {
+                var windows = EncodedRun.MergeHour(hourMs, archived, [], MaxDecodedValues);
+                ReplaceRollups(hourMs, [.. windows.SelectMany(CreateRollupBuilder(hourMs).BuildMinuteRollups)]);
+            }
+        }
+        catch (InvalidDataException e)
+        {
+            LogUnreadableHour(hourMs, e);
+        }
+    }
+
+    private void LogUnreadableHour(long hourMs, InvalidDataException error) =>
+        logWarning($"Discarding unreadable archived samples for node {job.NodeId} at timestamp {hourMs}: {error.Message}");
+
+    private RollupBuilder CreateRollupBuilder(long hourMs)
     {
         var builder = new RollupBuilder(schema => _layouts.TryGetValue(schema.Hash, out var layout)
             ? layout
@@ -232,9 +293,19 @@ internal sealed class NodeCompactor(IHistorySession session, CompactionJob job, 
             builder.SetPreviousSample(incarnation, sample);
         }
 
-        var minutes = builder.BuildMinuteRollups(runs);
-        ReplaceRollups(ArchiveTier.Minutes, hourMs, minutes);
-        ReplaceRollups(ArchiveTier.Hours, hourMs, [.. RollupMerger.AggregateToHour(hourMs, minutes)]);
+        return builder;
+    }
+
+    /// <param name="parts">The minute rollups of each window. The list is cleared to release their memory.</param>
+    private void ReplaceRollups(long hourMs, List<RollupSeries> parts)
+    {
+        // If all blocks are unreadable, the existing rollups still apply.
+        if (RollupMerger.Concatenate(parts).ToList() is { Count: > 0 } minutes)
+        {
+            parts.Clear();
+            ReplaceRollups(ArchiveTier.Minutes, hourMs, minutes);
+            ReplaceRollups(ArchiveTier.Hours, hourMs, [.. RollupMerger.AggregateToHour(hourMs, minutes)]);
+        }
     }
 
     private void ReplaceRollups(ArchiveTier tier, long hourMs, IReadOnlyCollection<RollupSeries> buckets)
@@ -243,35 +314,24 @@ internal sealed class NodeCompactor(IHistorySession session, CompactionJob job, 
         try
         {
             _rollups[key] = RollupMerger.Replace(
-                _rollups.GetValueOrDefault(key) ?? ReadRow(tier, key.Item2, RollupRow.Parser), hourMs, buckets, FindSchema);
+                _rollups.GetValueOrDefault(key) ?? ReadRow(tier, key.Item2, RollupRow.Parser),
+                hourMs,
+                buckets,
+                FindSchema,
+                MaxDecodedValues);
         }
         catch (InvalidDataException e)
         {
             logWarning($"Discarding unreadable rollups for node {job.NodeId}: {e.Message}");
-            _rollups[key] = RollupMerger.Replace(null, hourMs, buckets, FindSchema);
+            _rollups[key] = RollupMerger.Replace(null, hourMs, buckets, FindSchema, MaxDecodedValues);
         }
     }
 
-    /// <summary>Reads the archived samples of an hour.</summary>
-    /// <param name="isComplete">
-    /// False if the data is unreadable, in which case the existing rollups cover more than the returned samples.
-    /// </param>
-    private List<SampleRun> ReadArchivedHour(long hourMs, out bool isComplete)
-    {
-        isComplete = true;
-        try
-        {
-            return ReadRow(ArchiveTier.RawDetail, hourMs, RawHour.Parser) is { } detailRow
-                ? RawHourCodec.Decode(ReadRow(ArchiveTier.RawSummary, hourMs, RawHour.Parser), detailRow, FindSchema)
-                : [];
-        }
-        catch (InvalidDataException e)
-        {
-            logWarning($"Discarding unreadable archived samples for node {job.NodeId} at timestamp {hourMs}: {e.Message}");
-            isComplete = false;
-            return [];
-        }
-    }
+    /// <exception cref="InvalidDataException">A row is malformed.</exception>
+    private (RawHour? DetailRow, List<EncodedRun> Runs) ReadArchivedHour(long hourMs) =>
+        ReadRow(ArchiveTier.RawDetail, hourMs, RawHour.Parser) is { } detailRow
+            ? (detailRow, RawHourCodec.Open(ReadRow(ArchiveTier.RawSummary, hourMs, RawHour.Parser), detailRow, FindSchema))
+            : (null, []);
 
     /// <summary>Returns the last sample of each incarnation in the previous hour.</summary>
     private IEnumerable<KeyValuePair<ulong, PreviousSample>> GetPreviousSamples(long hourMs)

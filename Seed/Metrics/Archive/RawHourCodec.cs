@@ -8,14 +8,9 @@ internal static class RawHourCodec
     /// <summary>With one-minute chunks, a point-in-time query for the preceding minute decodes at most two chunks.</summary>
     private const long SummaryChunkMs = 60_000;
 
-    /// <summary>
-    /// Encodes the runs as a summary row and a detail row that contains all other columns. The summary row is null if there are no summary
-    /// columns.
-    /// </summary>
-    public static (RawHour? Summary, RawHour Detail) Encode(IReadOnlyList<SampleRun> runs)
+    /// <summary>Appends the summary columns of the runs to one row, and all other columns to the detail row.</summary>
+    public static void Append(RawHour summaryRow, RawHour detailRow, IReadOnlyList<SampleRun> runs)
     {
-        var summaryRow = new RawHour();
-        var detailRow = new RawHour();
         foreach (var run in runs.SelectMany(SplitByMaxValues))
         {
             var summaryColumns = NodeSummaryReader.ForSchema(run.Schema).GetColumns();
@@ -26,30 +21,25 @@ internal static class RawHourCodec
 
             detailRow.Runs.Add(EncodeDetailRun(run, [.. Enumerable.Range(0, run.Schema.Count).Except(summaryColumns)]));
         }
-
-        return (summaryRow.Runs.Count > 0 ? summaryRow : null, detailRow);
     }
 
-    /// <summary>Decodes all runs of an hour.</summary>
+    /// <summary>Returns the runs of an hour without decoding them.</summary>
     /// <param name="summaryRow">The row with the summary columns, or null if there is none.</param>
     /// <param name="detailRow">The row with all other columns.</param>
-    /// <exception cref="InvalidDataException">A row is malformed or the rows do not match.</exception>
-    public static List<SampleRun> Decode(RawHour? summaryRow, RawHour detailRow, Func<ulong, MetricSchema?> findSchema)
-    {
-        var runs = new List<SampleRun>();
-        foreach (var run in detailRow.Runs)
+    /// <exception cref="InvalidDataException">A schema is unknown. Other errors are thrown when a run is decoded.</exception>
+    public static List<EncodedRun> Open(RawHour? summaryRow, RawHour detailRow, Func<ulong, MetricSchema?> findSchema) =>
+        [.. detailRow.Runs.Select(run =>
         {
             var schema = findSchema(run.SchemaHash)
                 ?? throw new InvalidDataException($"archived hour references unknown schema {run.SchemaHash:x16}");
-            runs.Add(Decode(run, summaryRow, schema, null, withProcesses: true));
-            if (runs[^1].Count != run.Samples)
+            return new EncodedRun(run.FirstMs, run.LastMs, schema.Count, () =>
             {
-                throw new InvalidDataException($"archived run has {runs[^1].Count} samples; expected {run.Samples}");
-            }
-        }
-
-        return runs;
-    }
+                var decoded = Decode(run, summaryRow, schema, null, withProcesses: true);
+                return decoded.Count == run.Samples
+                    ? decoded
+                    : throw new InvalidDataException($"archived run has {decoded.Count} samples; expected {run.Samples}");
+            });
+        })];
 
     /// <summary>Decodes a single run.</summary>
     /// <param name="otherRow">

@@ -18,8 +18,8 @@ internal sealed class RollupBuilder(Func<MetricSchema, RollupLayout> getLayout)
     /// </summary>
     public void SetPreviousSample(ulong incarnation, PreviousSample sample) => _previousSamples[incarnation] = sample;
 
-    /// <summary>Returns the minute rollups for the hour, grouped by schema.</summary>
-    /// <param name="runs">The sample runs in chronological order.</param>
+    /// <summary>Returns the minute rollups of the runs, grouped by schema.</summary>
+    /// <param name="runs">The sample runs in chronological order. They must follow the minutes of the previous call.</param>
     public List<RollupSeries> BuildMinuteRollups(IReadOnlyList<SampleRun> runs)
     {
         var parts = new List<(SampleRun Run, PreviousSample Previous)>();

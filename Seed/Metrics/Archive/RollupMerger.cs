@@ -8,38 +8,43 @@ internal static class RollupMerger
     /// </summary>
     private const int MaxRunsPerRow = 4;
 
+    /// <summary>The size of a decoded bucket, relative to a raw value.</summary>
+    private const int ValuesPerBucket = 8;
+
     /// <summary>Returns a copy of the row with the buckets of one hour replaced.</summary>
     /// <param name="row">The existing row, or null if there is none.</param>
     /// <param name="buckets">The new buckets, grouped by schema.</param>
+    /// <param name="maxValues">The memory limit, as a number of raw values. Runs stay separate if merging them would exceed it.</param>
     /// <exception cref="InvalidDataException">The row is malformed.</exception>
     public static RollupRow Replace(
-        RollupRow? row, long hourMs, IReadOnlyCollection<RollupSeries> buckets, Func<ulong, MetricSchema?> findSchema)
+        RollupRow? row, long hourMs, IReadOnlyCollection<RollupSeries> buckets, Func<ulong, MetricSchema?> findSchema, int maxValues)
     {
-        var existingRuns = (row?.Runs ?? [])
-            .Select(run => new RollupRunReader(
+        var endMs = hourMs + ArchiveIntervals.HourMs;
+        var existing = (row?.Runs ?? [])
+            .Select(run => (Run: run, Reader: new RollupRunReader(
                 run,
                 findSchema(run.SchemaHash)
-                    ?? throw new InvalidDataException($"rollup references unknown schema {run.SchemaHash:x16}")))
+                    ?? throw new InvalidDataException($"rollup references unknown schema {run.SchemaHash:x16}"))))
             .ToList();
-        var merged = new RollupRow();
-        if (existingRuns.Count + buckets.Count < MaxRunsPerRow && existingRuns.TrueForAll(k => k.Times[^1] < hourMs))
-        {
-            merged.Runs.Add(row?.Runs ?? []);
-            merged.Runs.Add(buckets.Where(b => b.Times.Length > 0).Select(RollupCodec.Encode));
-            return merged;
-        }
-
-        var parts = existingRuns
-            .Select(k => k.ReadAll())
-            .SelectMany(k => new[] { Slice(k, long.MinValue, hourMs), Slice(k, hourMs + ArchiveIntervals.HourMs, long.MaxValue) })
+        var bucketCount = existing.Sum(e => (long)e.Reader.Times.Length * e.Reader.Layout.Count)
+            + buckets.Sum(b => (long)b.Times.Length * b.Layout.Count);
+        var mergeAll = bucketCount * ValuesPerBucket <= maxValues
+            && (existing.Count + buckets.Count >= MaxRunsPerRow || existing.Exists(e => e.Reader.Times[^1] >= hourMs));
+        var byRewrite = existing.ToLookup(e => mergeAll || (e.Reader.Times[0] < endMs && e.Reader.Times[^1] >= hourMs));
+        var parts = byRewrite[true]
+            .Select(e => e.Reader.ReadAll())
+            .SelectMany(series => new[] { Slice(series, long.MinValue, hourMs), Slice(series, endMs, long.MaxValue) })
             .Concat(buckets);
-        foreach (var layoutGroup in parts.Where(p => p.Times.Length > 0).GroupBy(p => p.Layout, LayoutComparer.Instance))
-        {
-            merged.Runs.Add(RollupCodec.Encode(Concatenate(layoutGroup.Key, [.. layoutGroup.OrderBy(p => p.Times[0])])));
-        }
-
-        return merged;
+        var runs = byRewrite[false].Select(e => (FirstMs: e.Reader.Times[0], e.Run))
+            .Concat(Concatenate(parts).Select(series => (FirstMs: series.Times[0], Run: RollupCodec.Encode(series))));
+        return new RollupRow { Runs = { runs.OrderBy(r => r.FirstMs).Select(r => r.Run) } };
     }
+
+    /// <summary>Joins parts that cover different times into one series per layout.</summary>
+    public static IEnumerable<RollupSeries> Concatenate(IEnumerable<RollupSeries> parts) =>
+        parts.Where(p => p.Times.Length > 0)
+            .GroupBy(p => p.Layout, LayoutComparer.Instance)
+            .Select(layoutGroup => Concatenate(layoutGroup.Key, [.. layoutGroup.OrderBy(p => p.Times[0])]));
 
     /// <summary>Aggregates the minute buckets of an hour into one bucket per schema.</summary>
     public static IEnumerable<RollupSeries> AggregateToHour(long hourMs, IEnumerable<RollupSeries> minutes)
@@ -71,10 +76,12 @@ internal static class RollupMerger
     }
 
     private static RollupSeries Concatenate(RollupLayout layout, RollupSeries[] parts) =>
-        new(
-            layout,
-            [.. parts.SelectMany(p => p.Times)],
-            [.. Enumerable.Range(0, layout.Count).Select(s => parts.SelectMany(p => p.Buckets[s]).ToArray())]);
+        parts is [var onlyPart]
+            ? onlyPart
+            : new(
+                layout,
+                [.. parts.SelectMany(p => p.Times)],
+                [.. Enumerable.Range(0, layout.Count).Select(s => parts.SelectMany(p => p.Buckets[s]).ToArray())]);
 
     private static int FindLowerBound(long[] times, long timeMs)
     {

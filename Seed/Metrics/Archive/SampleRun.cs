@@ -52,13 +52,14 @@ internal sealed record SampleRun(ulong Incarnation, bool IsSealedBySeed, MetricS
     }
 
     /// <summary>
-    /// Deduplicates the samples and merges them into one run per incarnation and schema. Additional runs are only created if the clock was
-    /// set back.
+    /// Deduplicates the samples of a time range and merges them into one run per incarnation and schema. Additional runs are only created
+    /// if the clock was set back.
     /// </summary>
-    public static List<SampleRun> Merge(IReadOnlyList<SampleRun> existingRuns, IReadOnlyList<SampleRun> blocks)
+    public static List<SampleRun> Merge(IReadOnlyList<SampleRun> existingRuns, IReadOnlyList<SampleRun> blocks, long fromMs, long toMs)
     {
         var runs = new List<SampleRun>();
-        foreach (var runGroup in Deduplicate(existingRuns, blocks).GroupBy(r => (r.Incarnation, r.IsSealedBySeed, r.Schema.Hash)))
+        var slices = Deduplicate(existingRuns, blocks).Select(r => r.Slice(fromMs, toMs)).OfType<SampleRun>();
+        foreach (var runGroup in slices.GroupBy(r => (r.Incarnation, r.IsSealedBySeed, r.Schema.Hash)))
         {
             var sources = runGroup.Select(p => p.Samples).ToList();
             var pendingRows = GetSortedRows(sources);

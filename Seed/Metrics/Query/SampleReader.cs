@@ -30,10 +30,10 @@ internal sealed class SampleReader(
             var to = Math.Min(toMs, ArchiveIntervals.Floor(from, ArchiveIntervals.HourMs) + ArchiveIntervals.HourMs);
             if (MayContainSamples(archivedRange, from, to))
             {
-                foreach (var run in SampleRun.Deduplicate(ReadArchived(from, to), ReadUnarchived(from, to, cancellationToken))
+                var runs = SampleRun.Deduplicate(ReadArchived(from, to), ReadUnarchived(from, to, cancellationToken))
                     .Select(r => r.Slice(from, to))
-                    .OfType<SampleRun>()
-                    .OrderBy(r => r.FirstTimestampMs))
+                    .OfType<SampleRun>();
+                foreach (var run in SampleRun.SplitAroundBackfills(runs.OrderBy(r => r.FirstTimestampMs)))
                 {
                     yield return run;
                 }

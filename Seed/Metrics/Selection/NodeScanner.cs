@@ -201,7 +201,7 @@ internal sealed class NodeScanner(NodeHistoryReader node, SeriesTarget target, S
             _session, _context, SkipUnreadable, schema => [.. collectors.SelectMany(c => c.GetColumns(schema)).Distinct().Order()]);
         SampleRun? previous = null;
         var lookbackMs = Array.Exists(collectors, collector => collector.NeedsPreviousSample) ? CounterRate.MaxGapMs : 0;
-        foreach (var run in SampleRun.SplitAroundBackfills(reader.Read(fromMs - lookbackMs, toMs, query.CancellationToken)))
+        foreach (var run in reader.Read(fromMs - lookbackMs, toMs, query.CancellationToken))
         {
             for (var i = 0; i < collectors.Length; i++)
             {

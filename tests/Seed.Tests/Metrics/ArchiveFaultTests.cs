@@ -51,8 +51,7 @@ public sealed class ArchiveFaultTests : ArchiveTestBase
     {
         // Older seed versions accepted blocks with such a time range.
         var end = new DateTimeOffset(9999, 12, 31, 0, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds();
-        Assert.Equal(
-            [T0, end], NodeCompactor.SplitByHour(CreateZeroRun(NodeTestData.Schema, [T0, end])).Select(h => h.Run.FirstTimestampMs));
+        Assert.Equal([T0, end], NodeCompactor.CountByHour([T0, end]).Select(hour => hour.Key));
     }
 
     [Theory]
@@ -145,9 +144,11 @@ public sealed class ArchiveFaultTests : ArchiveTestBase
             [.. Enumerable.Range(0, 9_000)
                 .Select(i => MetricDescriptor.Of("system.disk.io", "By", MetricKind.Counter, 0, ("device", $"sd{i}")))]);
         var times = Enumerable.Range(0, 2_000).Select(i => T0 + (i * 1000L)).ToArray();
-        var (lead, rest) = RawHourCodec.Encode([CreateZeroRun(schema, times)]);
-        Assert.Equal(2, rest.Runs.Count);
-        Assert.Equal(times, RawHourCodec.Decode(lead, rest, _ => schema).SelectMany(r => r.Samples.Times));
+        var (summaryRow, detailRow) = (new RawHour(), new RawHour());
+        RawHourCodec.Append(summaryRow, detailRow, [CreateZeroRun(schema, times)]);
+        Assert.Equal(2, detailRow.Runs.Count);
+        var windows = EncodedRun.MergeHour(T0, RawHourCodec.Open(summaryRow, detailRow, _ => schema), [], 1 << 20);
+        Assert.Equal(times, windows.SelectMany(runs => runs).SelectMany(r => r.Samples.Times));
     }
 
     private static SampleRun CreateZeroRun(MetricSchema schema, long[] times)

@@ -17,6 +17,8 @@ public abstract class ArchiveTestBase : IDisposable
 
     protected List<string> Warnings { get; } = [];
 
+    protected int MaxDecodedValues { get; set; } = SampleBlock.MaxValues;
+
     private protected SqlHistoryStore History => _history ??= Harness.OpenHistory(Warnings.Add);
 
     public void Dispose()
@@ -49,7 +51,8 @@ public abstract class ArchiveTestBase : IDisposable
         using var session = History.Open();
         var job = new CompactionJob(
             "n1", toSequenceNr, new Dictionary<ulong, MetricSchema> { [NodeTestData.Schema.Hash] = NodeTestData.Schema });
-        return new NodeCompactor(session, job, Retention, Warnings.Add).CreateChange(boundaryMs, nowMs);
+        return new NodeCompactor(session, job, Retention, Warnings.Add) { MaxDecodedValues = MaxDecodedValues }
+            .CreateChange(boundaryMs, nowMs);
     }
 
     /// <summary>Runs the same steps as the compactor and returns the sequence number of the last compacted block.</summary>

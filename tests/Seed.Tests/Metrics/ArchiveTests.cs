@@ -26,6 +26,38 @@ public sealed class ArchiveTests : ArchiveTestBase
         Assert.Empty(Warnings);
     }
 
+    [Theory]
+    [InlineData(1, 1)]
+    [InlineData(7, 7)]
+    [InlineData(60, 7)]
+    [InlineData(7, 60)]
+    public async Task Compaction_in_windows_preserves_query_results(int windowMinutes, int laterWindowMinutes)
+    {
+        // The blocks span the window boundaries, and a late block fills a gap in an archived hour.
+        var aggregate = Harness.ConnectAgent();
+        Harness.Ingest(aggregate, last: 41, offsetSeconds: 5);
+        Harness.Ingest(aggregate, last: 500, first: 42, offsetSeconds: 15);
+        await AssertCompactsAsync(windowMinutes, 5_000);
+
+        Harness.SendBlock(aggregate, 501, 415);
+        Harness.WaitForAck(501);
+        await AssertCompactsAsync(laterWindowMinutes, 5_010);
+
+        async Task AssertCompactsAsync(int minutes, int sampleCount)
+        {
+            var before = await Harness.QueryAllTiersAsync();
+            MaxDecodedValues = minutes * 60 * NodeTestData.Schema.Count;
+            Compact(NextDayMs);
+
+            Assert.Equal(before, await Harness.QueryAllTiersAsync());
+            Assert.Equal(sampleCount, CountMinuteRollupSamples());
+            using var session = History.Open();
+            var row = RawHour.Parser.ParseFrom(session.ReadRows("n1", ArchiveTier.RawDetail, T0, T0 + 1).First().Data.Span);
+            Assert.Equal(Math.Ceiling(60.0 / minutes), row.Runs.Count);
+            Assert.Empty(Warnings);
+        }
+    }
+
     [Fact]
     public async Task Merges_a_late_block_into_a_compacted_hour_without_duplicates()
     {

@@ -9,11 +9,11 @@ public sealed class RollupMergerTests
     private static readonly RollupLayout Layout = new(NodeTestData.Schema);
 
     [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    [InlineData(3)]
-    [InlineData(4)]
-    public void Replacing_hours_in_any_order_keeps_each_bucket_once(int seed)
+    [InlineData(1, int.MaxValue)]
+    [InlineData(2, int.MaxValue)]
+    [InlineData(3, 30_000)]
+    [InlineData(4, 0)]
+    public void Replacing_hours_in_any_order_keeps_each_bucket_once(int seed, int maxValues)
     {
         var random = new Random(seed);
         var expected = new SortedDictionary<long, long>();
@@ -29,22 +29,26 @@ public sealed class RollupMergerTests
             }
 
             Array.ForEach(minutes, m => expected[m] = round);
-            row = RollupMerger.Replace(RoundTrip(row), hour, [CreateSeries(minutes, round)], _ => NodeTestData.Schema);
+            row = RollupMerger.Replace(RoundTrip(row), hour, [CreateSeries(minutes, round)], _ => NodeTestData.Schema, maxValues);
             Assert.Equal(expected, ReadFirstSeries(row));
         }
     }
 
-    [Fact]
-    public void Merges_consecutive_hours_into_at_most_three_runs()
+    [Theory]
+    [InlineData(int.MaxValue, 3)]
+    [InlineData(0, 24)]
+    public void Merges_consecutive_hours_if_the_memory_limit_allows(int maxValues, int expectedRuns)
     {
         RollupRow? row = null;
         for (var hour = 0; hour < 24; hour++)
         {
-            row = RollupMerger.Replace(RoundTrip(row), hour * HourMs, [CreateSeries([hour * HourMs], hour)], _ => NodeTestData.Schema);
-            Assert.InRange(row.Runs.Count, 1, 3);
+            row = RollupMerger.Replace(
+                RoundTrip(row), hour * HourMs, [CreateSeries([hour * HourMs], hour)], _ => NodeTestData.Schema, maxValues);
+            Assert.InRange(row.Runs.Count, 1, expectedRuns);
         }
 
-        Assert.Equal(Enumerable.Range(0, 24).Select(h => (long)h), ReadFirstSeries(row!).Values);
+        Assert.Equal(expectedRuns, row!.Runs.Count);
+        Assert.Equal(Enumerable.Range(0, 24).Select(h => (long)h), ReadFirstSeries(row).Values);
     }
 
     private static RollupRow? RoundTrip(RollupRow? row) => row is null ? null : RollupRow.Parser.ParseFrom(row.ToByteArray());
