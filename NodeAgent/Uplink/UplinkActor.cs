@@ -18,6 +18,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
     private readonly UplinkSettings _settings;
     private readonly CheckResultSender _checkResultSender;
     private readonly DeltaEncoder _encoder;
+    private readonly SeedClock _seedClock;
     private readonly TimeProvider _time;
     private readonly Random _random;
     private readonly Action<UplinkReport> _onReport;
@@ -45,6 +46,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         _settings = settings;
         _checkResultSender = new CheckResultSender(state, settings);
         _encoder = new DeltaEncoder(state);
+        _seedClock = new SeedClock(time);
         _time = time;
         _random = random;
         _onReport = onReport;
@@ -162,12 +164,13 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
             return;
         }
 
+        _seedClock.Update(accepted.ClockMs);
         if (_seed is not null && accepted.SeedIncarnation == _seedIncarnation)
         {
             // The seed resends its acceptance to update the send window or to request a full sample.
             if (_encoder.Reset(accepted.SupportsDeltas) is { } lastSent)
             {
-                _seed.Tell(_encoder.Encode(lastSent, GetNowMs()), Self);
+                _seed.Tell(EncodeLiveSample(lastSent), Self);
             }
 
             BeginSession(accepted);
@@ -296,7 +299,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         }
 
         AnnounceSchema(sample.Schema);
-        _seed.Tell(_encoder.Encode(sample, GetNowMs()), Self);
+        _seed.Tell(EncodeLiveSample(sample), Self);
         foreach (var checkResults in _checkResultSender.GetNextBatches())
         {
             _seed.Tell(checkResults, Self);
@@ -310,6 +313,8 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
             Disconnect("timed out waiting for an acknowledgment");
         }
     }
+
+    private LiveSample EncodeLiveSample(CollectedSample sample) => _seedClock.AddSkewBound(_encoder.Encode(sample, GetNowMs()));
 
     private void AnnounceSchema(Messages.Metrics.MetricSchema schema)
     {
@@ -389,6 +394,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
             return;
         }
 
+        _seedClock.Update(acked.ClockMs);
         var previousSequence = _outboxCursor.AckedSequence;
         _outboxCursor.Acknowledge(acked.Sequence);
         if (_outboxCursor.AckedSequence > previousSequence)

@@ -27,6 +27,9 @@ internal sealed record NodeSampleReceived(string NodeId, ulong Incarnation, Metr
     /// <summary>The offset of the agent's clock from the seed's clock. Positive if the agent is ahead.</summary>
     public long ClockSkewMs { get; init; }
 
+    /// <summary>The message delay from the seed to the agent and back, including all queues, or null if unknown.</summary>
+    public long? RoundTripMs { get; init; }
+
     public IReadOnlyList<string> FailedCollectors { get; init; } = [];
 
     /// <summary>The number of live samples dropped by rate limiting since the aggregate started.</summary>

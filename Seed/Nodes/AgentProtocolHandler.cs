@@ -292,7 +292,8 @@ internal sealed class AgentProtocolHandler(
         var sampled = new NodeSampleReceived(nodeId, sample.Incarnation, schema, _sampleBuffer.LatestSample!, vitals)
         {
             ReceivedAtMs = now,
-            ClockSkewMs = sample.SentMs == 0 ? 0 : sample.SentMs - now,
+            ClockSkewMs = GetClockSkewMs(sample, now),
+            RoundTripMs = sample.HasMaxSkewMs ? Math.Max(0, sample.MaxSkewMs - (sample.SentMs - now)) : null,
             FailedCollectors = sample.FailedCollectors,
             DroppedSamples = DroppedCount,
         };
@@ -300,6 +301,16 @@ internal sealed class AgentProtocolHandler(
         {
             subscriber.Tell(sampled, sender);
         }
+    }
+
+    /// <summary>
+    /// Returns the smallest skew that is certain. A delayed sample looks like a clock that is behind, which only the agent's upper bound
+    /// can rule out.
+    /// </summary>
+    private static long GetClockSkewMs(LiveSample sample, long nowMs)
+    {
+        var minSkewMs = sample.SentMs == 0 ? 0 : sample.SentMs - nowMs;
+        return sample.HasMaxSkewMs ? Math.Max(minSkewMs, Math.Min(0, sample.MaxSkewMs)) : minSkewMs;
     }
 
     // Block references count toward the sample rate limit, because each one requires encoding a full block.
@@ -319,8 +330,8 @@ internal sealed class AgentProtocolHandler(
     {
         if (_admission is { } admission && admission.Hello.Incarnation == incarnation)
         {
-            admission.Agent.Tell(
-                new BlockAcked { Incarnation = incarnation, Sequence = store.Watermarks.GetAckedSequence(incarnation) }, context.Self);
+            var sequence = store.Watermarks.GetAckedSequence(incarnation);
+            admission.Agent.Tell(new BlockAcked { Incarnation = incarnation, Sequence = sequence, ClockMs = NowMs }, context.Self);
         }
     }
 

@@ -36,6 +36,11 @@ internal sealed class SampleStreamWriter(ulong streamId)
             FailedCollectors = { sampled.FailedCollectors },
             Values = _deltaEncoder.Write(sampled.Sample.Values, previous is null ? [] : previous.Values),
         };
+        if (sampled.RoundTripMs is { } roundTripMs)
+        {
+            step.RoundTripMs = roundTripMs;
+        }
+
         if (previous is null)
         {
             step.Start = new SampleStart
@@ -104,6 +109,7 @@ internal sealed class SampleStreamReader(SchemaPool schemas)
         {
             ReceivedAtMs = sample.TimeMs + step.LateMs,
             ClockSkewMs = step.SkewMs,
+            RoundTripMs = step.HasRoundTripMs ? step.RoundTripMs : null,
             FailedCollectors = step.FailedCollectors,
             DroppedSamples = step.Shed,
         };

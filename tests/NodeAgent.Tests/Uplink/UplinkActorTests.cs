@@ -53,6 +53,28 @@ public sealed class UplinkActorTests : AkkaTestKit
     }
 
     [Fact]
+    public void Reports_an_upper_bound_on_clock_skew_while_the_time_of_the_seed_is_recent()
+    {
+        var uplink = StartAcceptedUplink(Samples.CreateAgentState());
+        uplink.Tell(new CollectedSample(Samples.CreateSchema(1), Samples.CreateSample(1, 1)));
+        Assert.False(ExpectFirstLiveSample().HasMaxSkewMs);
+
+        uplink.Tell(new BlockAcked { Incarnation = 7, ClockMs = _clock.GetUtcNow().ToUnixTimeMilliseconds() - 3 }, _aggregate.Ref);
+        Assert.Equal(3, SendSample(2).MaxSkewMs);
+        _clock.Advance(TimeSpan.FromSeconds(60));
+        _clock.AdjustWallClock(TimeSpan.FromSeconds(-5));
+        Assert.Equal(-4_997, SendSample(3).MaxSkewMs);
+        _clock.Advance(TimeSpan.FromSeconds(1));
+        Assert.False(SendSample(4).HasMaxSkewMs);
+
+        LiveSample SendSample(int second)
+        {
+            uplink.Tell(new CollectedSample(Samples.CreateSchema(1), Samples.CreateSample(second, 1)));
+            return _aggregate.ExpectMsg<LiveSample>();
+        }
+    }
+
+    [Fact]
     public void Joins_the_cluster_once_after_acceptance_and_the_assigned_delay()
     {
         var joinCount = 0;

@@ -54,6 +54,8 @@ internal sealed class AlertScenario
 
     public IReadOnlyList<ConfigProblem>? CheckProblems { get; set; } = [];
 
+    public Dictionary<string, long?> RoundTripsMs { get; } = [];
+
     public ClockReading Now => new(WallMs, MonotonicMs);
 
     public AlertsState EngineState => _engine.State;
@@ -289,7 +291,8 @@ internal sealed class AlertScenario
                     ? (SchemaWithoutVarMount, new[] { values[0], values[2] })
                     : (_customSchemas.GetValueOrDefault(name, Schema), [.. values]);
                 var failing = _failingCollectorsByNode.GetValueOrDefault(name, _failingCollectors);
-                _engine.Apply(NodeSampledFactory.Create(name, schema, new Sample(WallMs, sampleValues, []), failing, WallMs), Now);
+                var sampled = NodeSampledFactory.Create(name, schema, new Sample(WallMs, sampleValues, []), failing, WallMs);
+                _engine.Apply(sampled with { RoundTripMs = RoundTripsMs.GetValueOrDefault(name) }, Now);
             }
         }
     }

@@ -35,6 +35,7 @@ public sealed class SampleStreamTests
                 {
                     ReceivedAtMs = sample.TimeMs + vitals.TakenToSeedMs,
                     ClockSkewMs = random.Next(-9, 9),
+                    RoundTripMs = random.Next(3) == 0 ? null : random.Next(3),
                     DroppedSamples = random.Next(3),
                     FailedCollectors = random.Next(5) == 0 ? ["disk"] : [],
                 });
@@ -68,5 +69,5 @@ public sealed class SampleStreamTests
         string.Join(',', s.Sample.Values),
         s.SummaryMetrics,
         s.ReceivedAtMs,
-        s.ClockSkewMs, s.DroppedSamples, string.Join(',', s.FailedCollectors));
+        s.ClockSkewMs, s.RoundTripMs, s.DroppedSamples, string.Join(',', s.FailedCollectors));
 }

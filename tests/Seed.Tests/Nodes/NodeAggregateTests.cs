@@ -76,6 +76,25 @@ public sealed class NodeAggregateTests : IDisposable
             ("n1", 7ul, NodeTestData.T0 + 10_050, 300L), (sampled.NodeId, sampled.Incarnation, sampled.ReceivedAtMs, sampled.ClockSkewMs));
     }
 
+    [Theory]
+    [InlineData(0, 30_000, 2L, 0, 30_002L)]
+    [InlineData(-5_000, 2, -4_998L, -4_998, 4L)]
+    [InlineData(-5_000, 30_000, -4_998L, -4_998, 30_002L)]
+    [InlineData(5_000, 2, 5_002L, 4_998, 4L)]
+    [InlineData(-5_000, 2, null, -5_002, null)]
+    public void Distinguishes_clock_skew_from_a_delayed_sample(
+        long skewMs, long delayMs, long? maxSkewMs, long expectedSkewMs, long? expectedRoundTripMs)
+    {
+        var aggregate = _harness.ConnectAgent();
+        _harness.Clock.Advance(TimeSpan.FromMilliseconds(delayMs));
+        _harness.SendLiveSamples(aggregate, 0, sentMs: NodeTestData.T0 + skewMs, maxSkewMs: maxSkewMs);
+
+        var sampled = _harness.Membership.FishForMessage<NodeSampleReceived>(_ => true, WaitTimeout);
+        Assert.Equal((expectedSkewMs, expectedRoundTripMs), (sampled.ClockSkewMs, sampled.RoundTripMs));
+        _harness.SendBlock(aggregate, 1, 0);
+        Assert.Equal(NodeTestData.T0 + delayMs, _harness.Agent.FishForMessage<BlockAcked>(_ => true, WaitTimeout).ClockMs);
+    }
+
     [Fact]
     public void Requests_a_hello_once_for_samples_from_an_unknown_incarnation()
     {

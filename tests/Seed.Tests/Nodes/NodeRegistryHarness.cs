@@ -107,13 +107,19 @@ internal sealed class NodeRegistryHarness : IDisposable
     public HelloAccepted LastHelloResponse { get; private set; } = new();
 
     /// <summary>Sends one live sample per second, starting at second <paramref name="first"/>.</summary>
-    public void SendLiveSamples(IActorRef aggregate, long first, int count = 1, ulong incarnation = 7, long sentMs = 0)
+    public void SendLiveSamples(
+        IActorRef aggregate, long first, int count = 1, ulong incarnation = 7, long sentMs = 0, long? maxSkewMs = null)
     {
         foreach (var sample in NodeTestData.CreateSamples(first, count))
         {
             var live = new LiveSample { NodeId = "n1", Incarnation = incarnation, SchemaHash = NodeTestData.Schema.Hash };
             live.TimeMs = sample.TimeMs;
             live.SentMs = sentMs;
+            if (maxSkewMs is not null)
+            {
+                live.MaxSkewMs = maxSkewMs.Value;
+            }
+
             live.Values.Add(sample.Values);
             aggregate.Tell(live, Agent.Ref);
         }
