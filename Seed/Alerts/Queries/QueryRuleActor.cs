@@ -62,9 +62,9 @@ internal sealed class QueryRuleActor : ReceiveActor
         });
         Receive<InputResponse>(response =>
         {
-            if (response.Error is not null)
+            foreach (var rule in response.Error is null ? [] : _engine.GetRuleNames(response.Request.Input))
             {
-                _log.Warning("Failed to read the history for a query rule: {Error}", response.Error);
+                _log.Warning("Failed to read the history for query rule {Rule}: {Error}", rule, response.Error);
             }
 
             _isReading = false;

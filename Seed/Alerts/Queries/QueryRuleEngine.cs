@@ -96,6 +96,12 @@ internal sealed class QueryRuleEngine(int maxSeries, PromQLLimits limits)
         return request with { Gaps = gaps };
     }
 
+    public IEnumerable<string> GetRuleNames(RuleInput input) => _rules
+        .Where(rule => ((QueryCondition)rule.Condition).Selectors
+            .SelectMany(selector => new[] { selector, StoredInput.GetLiveSelector(selector) })
+            .Any(selector => selector is not null && RuleInput.GetKey(selector) == RuleInput.GetKey(input.Selector)))
+        .Select(rule => rule.Name);
+
     public void Apply(InputResponse response)
     {
         _nodeList.ForEach(node => node.Windows.Flush());

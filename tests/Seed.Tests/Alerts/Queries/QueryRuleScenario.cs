@@ -45,6 +45,9 @@ internal sealed class QueryRuleScenario
 
     public bool IsHistoryAvailable { get; set; } = true;
 
+    /// <summary>Gets the names of the rules whose history could not be read.</summary>
+    public HashSet<string> UnreadRules { get; } = [];
+
     public IEnumerable<AlertInfo> Alerts => Engine.State.OpenAlerts.Values;
 
     public int FiredCount => _journal.OfType<AlertFired>().Count();
@@ -136,6 +139,7 @@ internal sealed class QueryRuleScenario
         while (_queries.GetRequest() is { } request)
         {
             var data = IsHistoryAvailable ? new SeriesSet([.. request.Nodes.SelectMany(n => ReadHistory(request.Selector, n))]) : null;
+            UnreadRules.UnionWith(data is null ? _queries.GetRuleNames(request.Input) : []);
             _queries.Apply(new InputResponse(request, data, new HashSet<string>(), data is null ? "the database is down" : null));
         }
 

@@ -133,6 +133,7 @@ public sealed class QueryRuleTests
 
         var expected = isHistoryAvailable ? "" : "rules.x.query: cannot be evaluated: the database is down";
         Assert.Equal(expected, scenario.Run(30).GetStatus("x").Warning);
+        Assert.Equal(isHistoryAvailable ? [] : ["x"], scenario.UnreadRules);
         Assert.Equal(("ok", 0), (scenario.Run(700).GetStatus("x").State, scenario.FiredCount));
     }
 
