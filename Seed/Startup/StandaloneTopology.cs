@@ -64,7 +64,8 @@ internal sealed class StandaloneTopology(SeedOptions options, IServiceProvider s
     {
         await ProgramShutdown.Get(system).RunAsync(CoordinatedShutdown.ClrExitReason.Instance).ConfigureAwait(false);
         using var database = _databaseRecovery;
-        if (database is { IsDeletedOrMoved: false } && database.Checkpoint() is { } error)
+        if (database is { IsDeletedOrMoved: false }
+            && await database.CheckpointAsync(TimeSpan.FromSeconds(5)).ConfigureAwait(false) is { } error)
         {
             logger.LogWarning(
                 "Failed to checkpoint the database; copy {File}-wal together with the database to include the latest data: {Error}",

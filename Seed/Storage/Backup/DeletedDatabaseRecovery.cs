@@ -12,6 +12,8 @@ internal sealed partial class DeletedDatabaseRecovery : IDisposable
     // SQLITE_FCNTL_HAS_MOVED. See https://www.sqlite.org/c3ref/c_fcntl_begin_atomic_write.html.
     private const int FileControlHasMovedOpcode = 20;
 
+    private static readonly TimeSpan CheckpointRetryDelay = TimeSpan.FromMilliseconds(50);
+
     private readonly DataFolder _folder;
     private readonly TimeProvider _timeProvider;
     private readonly SqliteConnection _connection;
@@ -74,16 +76,25 @@ internal sealed partial class DeletedDatabaseRecovery : IDisposable
 
     /// <summary>Checkpoints the write-ahead log so that the database file can be copied on its own.</summary>
     /// <returns>An error message, or null on success.</returns>
-    public string? Checkpoint()
+    public async Task<string?> CheckpointAsync(TimeSpan timeout)
     {
+        var start = _timeProvider.GetTimestamp();
         try
         {
-            // The first column is 1 if another connection blocked the checkpoint. See
-            // https://www.sqlite.org/pragma.html#pragma_wal_checkpoint.
-            _ = BackupFile.QueryScalar(_connection, "PRAGMA busy_timeout = 5000");
-            return BackupFile.QueryScalar(_connection, "PRAGMA wal_checkpoint(TRUNCATE)") == "0"
-                ? null
-                : "the database is in use by another process";
+            // The first column is 1 if another connection blocked the checkpoint. SQLite ignores the busy timeout if that connection runs
+            // a checkpoint itself, as any commit may. See https://www.sqlite.org/c3ref/wal_checkpoint_v2.html.
+            _ = BackupFile.QueryScalar(_connection, $"PRAGMA busy_timeout = {(long)timeout.TotalMilliseconds}");
+            while (BackupFile.QueryScalar(_connection, "PRAGMA wal_checkpoint(TRUNCATE)") != "0")
+            {
+                if (_timeProvider.GetElapsedTime(start) >= timeout)
+                {
+                    return "the database is still in use";
+                }
+
+                await Task.Delay(CheckpointRetryDelay, _timeProvider).ConfigureAwait(false);
+            }
+
+            return null;
         }
         catch (SqliteException e)
         {

@@ -95,7 +95,7 @@ internal sealed class JournalDatabase : IExtension
 
         if (_database.IsSqlite)
         {
-            // A commit in progress would make the final checkpoint fail.
+            // The final checkpoint must follow the last commit.
             _thread.Join(StopTimeout);
         }
     }

@@ -26,6 +26,31 @@ public sealed class DeletedDatabaseRecoveryTests : AkkaTestKit
         Directory.Delete(_folder.Path, recursive: true);
     }
 
+    [Fact]
+    public async Task Final_checkpoint_waits_for_the_checkpoint_of_another_connection()
+    {
+        using var recovery = new DeletedDatabaseRecovery(_folder, _folder.SeedDatabaseFile, TimeProvider.System);
+        using var other = BackupFile.Open(_folder.SeedDatabaseFile, SqliteOpenMode.ReadWrite);
+        using var probe = BackupFile.Open(_folder.SeedDatabaseFile, SqliteOpenMode.ReadWrite);
+        BackupFile.QueryScalar(other, "PRAGMA busy_timeout = 60000");
+
+        // The open transaction blocks the other connection while it holds the checkpoint lock.
+        ExecuteSql("BEGIN IMMEDIATE; INSERT INTO journal VALUES (2)");
+        var otherCheckpoint = Task.Run(() =>
+        {
+            while (BackupFile.QueryScalar(other, "PRAGMA wal_checkpoint(FULL)") != "0")
+            {
+            }
+        });
+        AwaitCondition(() => BackupFile.QueryScalar(probe, "PRAGMA wal_checkpoint(PASSIVE)") != "0", TimeSpan.FromMinutes(1));
+        var checkpoint = recovery.CheckpointAsync(TimeSpan.FromMinutes(1));
+        ExecuteSql("COMMIT");
+
+        Assert.Null(await checkpoint);
+        Assert.Equal(0, new FileInfo(_folder.SeedDatabaseFile + "-wal").Length);
+        await otherCheckpoint;
+    }
+
     [Theory]
     [InlineData("database")]
     [InlineData("folder")]
