@@ -11,6 +11,8 @@ internal static class DatabaseErrors
     public const string DiskFullMessage = "the database disk is full; writes will resume automatically when space is available";
     public const string ConcurrentWriterMessage = "another seed is writing to the same database";
 
+    private const string TimeoutMessage = "the database did not respond in time";
+
     public static string Describe(Exception e) => FindDbException(e) switch
     {
         SqliteException sqlite => Describe(sqlite),
@@ -19,7 +21,8 @@ internal static class DatabaseErrors
         { InnerException: AuthenticationException tls } =>
             $"TLS handshake failed; verify that the server certificate matches the host and is signed by sslrootcert: "
                 + $"{tls.GetBaseException().Message}",
-        DbException { InnerException: TimeoutException } driver when IsGenericMessage(driver) => "the database did not respond in time",
+        DbException { InnerException: TimeoutException } driver when IsGenericMessage(driver) => TimeoutMessage,
+        TimeoutException => TimeoutMessage,
         DbException { InnerException: IOException } driver when IsGenericMessage(driver) => "the connection to the database was lost",
         OutOfMemoryException => "the seed is out of memory; raise its memory limit",
         var cause => cause.Message,
