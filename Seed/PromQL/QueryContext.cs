@@ -34,8 +34,7 @@ internal sealed class QueryContext(PromQLLimits limits, CancellationToken cancel
         {
             throw new PromQLException(
                 QueryErrorKind.Execution,
-                $"the query needs more than {limits.MaxSamples:N0} samples; select fewer series, or use a shorter range or a larger step"
-                    + limits.MemoryHint);
+                $"the query needs more than {limits.MaxSamples:N0} samples; select fewer series or a shorter range{limits.MemoryHint}");
         }
     }
 

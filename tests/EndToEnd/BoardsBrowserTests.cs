@@ -34,6 +34,20 @@ public sealed class BoardsBrowserTests : WebUiTestBase
     }
 
     [FactRequires("chromium")]
+    public async Task An_evaluation_error_in_the_explorer_is_visible_on_a_phone()
+    {
+        await StartAsync($"port = {MonitoredFleet.GetFreePort()}");
+        await SignInAsync("operator");
+        await Page.SetViewportAsync(new() { Width = 360, Height = 560 });
+        await NavigateAsync("explorer?query=" + Uri.EscapeDataString(
+            "vector(1) + on() (label_replace(vector(1), 'a', '1', 'c', '') or label_replace(vector(1), 'a', '2', 'c', ''))"));
+
+        await WaitForTextAsync("#problem", "duplicate series");
+        await WaitForExpressionAsync("document.querySelector('#problem').getBoundingClientRect().bottom <= innerHeight + 1");
+        AssertNoBrowserErrors();
+    }
+
+    [FactRequires("chromium")]
     public async Task An_operator_copies_a_built_in_board_and_changes_its_panels()
     {
         await StartAsync($"port = {MonitoredFleet.GetFreePort()}");

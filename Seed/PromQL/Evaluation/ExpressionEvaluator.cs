@@ -20,7 +20,7 @@ internal sealed class ExpressionEvaluator(QueryPlan plan, IReadOnlyList<SeriesSe
         {
             throw new PromQLException(
                 QueryErrorKind.Execution,
-                $"the result has more than {context.Limits.MaxResultPoints:N0} points; aggregate the series, or use a larger step"
+                $"the result has more than {context.Limits.MaxResultPoints:N0} points; select fewer series, or aggregate them"
                     + context.Limits.MemoryHint);
         }
 

@@ -143,6 +143,19 @@ function render({ panels, start_ms: start, step_ms: step }, charts, { from, to }
   }
 }
 
+/** @param {string} problem */
+function showProblem(problem) {
+  const element = find('#problem');
+  const text = problem.charAt(0).toUpperCase() + problem.slice(1);
+  if (text !== element.textContent) {
+    setText(element, text);
+    element.hidden = text === '';
+
+    // On a phone, the form fills the first screen.
+    element.scrollIntoView({ block: 'nearest' });
+  }
+}
+
 /** @param {AbortSignal} signal */
 async function load(signal) {
   const range = getRange();
@@ -155,19 +168,19 @@ async function load(signal) {
     const { board, charts } = await get('explorer', getChoices(), signal);
     refreshMs = board.refresh_ms;
     render(board, charts, range);
+    problem = (charts.length === 1 && board.panels[0].data.error) || '';
   } catch (error) {
     if (!(error instanceof ApiError && error.status === BAD_REQUEST)) {
       container.classList.toggle('stale', !signal.aborted);
       throw error;
     }
     showBuiltQuery('');
-    problem = `${error.message[0].toUpperCase()}${error.message.slice(1)}`;
+    problem = error.message;
   }
   loaded = { search: location.search, at: performance.now(), refreshMs };
   container.classList.remove('stale');
   container.hidden = problem !== '';
-  setText(find('#problem'), problem);
-  find('#problem').hidden = problem === '';
+  showProblem(problem);
 }
 
 initShell('metrics', { title: 'Explorer', pinnable: true });
