@@ -6,6 +6,9 @@ namespace ClusterMonitor.Hosting.Links;
 /// Delivers the authorized messages of one channel straight to their recipients. Akka.Remote would pass each one through two more actors,
 /// deserialize it again and parse both paths. This type is not thread-safe.
 /// </summary>
+/// <remarks>
+/// A quarantine needs no check here. Akka closes the channel, and the agent then sends only hello messages, which Akka delivers or rejects.
+/// </remarks>
 internal sealed class DirectDispatcher(IActorRefProvider provider)
 {
     // An agent sends nearly all messages from its uplink to its node actor, so only the last reference of each kind is cached.
