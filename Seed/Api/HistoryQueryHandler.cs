@@ -44,7 +44,7 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
         _clock = clock;
         _runner = new QueryRunner(membership, history, clock);
         _resultParts = new ResultPartStore(
-            FleetFramePaginator.GetMaxPageBytes(Context.System.Settings.Config), _runner.Limits.MaxSamples * sizeof(double));
+            FleetFramePaginator.GetMaxPageBytes(Context.System.Settings.Config), () => QueryRunner.Limits.MaxSamples * sizeof(double));
         Receive<FleetAtQuery>(HandleFleetAtQuery);
         Receive<TopQuery>(query => StartScan(query, query.Owner, query.FromMs, query.ToMs, GetTopNodesAsync));
         Receive<ReplayQuery>(query => StartScan(query, query.Owner, query.FromMs, query.ToMs, ReplayAsync));
@@ -197,7 +197,7 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
     }
 
     private static string FormatTimeout(TimeSpan timeout) =>
-        $"the query timed out after {timeout.TotalSeconds:0.###}s; select fewer nodes, or use a shorter range or a larger step";
+        $"the query timed out after {timeout.TotalSeconds:0.###}s; select fewer nodes or a shorter range";
 
     /// <param name="timeout">The time limit, which includes the wait for a free slot.</param>
     /// <param name="read">Returns the response, or a serialized result that must be sent in parts.</param>

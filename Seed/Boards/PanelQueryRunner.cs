@@ -43,17 +43,19 @@ internal sealed class PanelQueryRunner(Func<PromQLRequest, Task<PromQLResult>> s
     private const string SlowQueryWarning = "the query is slow, so its result lags behind the other panels";
 
     private static readonly TimeSpan MaxIdleTime = TimeSpan.FromMinutes(10);
-    private static readonly long MaxBytes = Math.Min(64 << 20, SeedMemory.HeapBytes / 32);
 
     /// <summary>The latest results, least recently used first.</summary>
     private readonly OrderedDictionary<Key, Entry> _entries = [];
-    private readonly SlowQueryTracker _slowQueries = new(time, MaxBytes);
+    private readonly SlowQueryTracker _slowQueries = new(time);
     private long _bytes;
     private long _runningBytes;
     private ITimer? _idleTimer;
 
     /// <summary>Gets the memory limit for the results of all running requests.</summary>
-    public long MaxRunningBytes { get; init; } = SeedMemory.HeapBytes / 16;
+    public long MaxRunningBytes { get => Math.Min(field, SeedMemory.HeapBytes / 16); init; } = long.MaxValue;
+
+    /// <summary>Gets the memory limit for cached results, and for the results of slow queries.</summary>
+    public static long MaxBytes => Math.Min(64 << 20, SeedMemory.HeapBytes / 32);
 
     /// <summary>Returns one result for each query.</summary>
     /// <param name="skipsSlowQueries">

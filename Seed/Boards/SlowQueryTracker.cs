@@ -4,8 +4,7 @@ namespace ClusterMonitor.Seed.Boards;
 /// Runs slow queries in the background, one at a time, and keeps their last results, so that they do not delay the other panels.
 /// Instances are thread-safe.
 /// </summary>
-/// <param name="maxBytes">The memory limit for all results.</param>
-internal sealed class SlowQueryTracker(TimeProvider time, long maxBytes)
+internal sealed class SlowQueryTracker(TimeProvider time)
 {
     /// <summary>The duration above which a query is moved to the background.</summary>
     public static readonly TimeSpan Threshold = TimeSpan.FromSeconds(2);
@@ -59,6 +58,7 @@ internal sealed class SlowQueryTracker(TimeProvider time, long maxBytes)
                 if (result is not null && (ReferenceEquals(entry?.Result, Pending) || time.GetElapsedTime(start) > Threshold / 4))
                 {
                     var bytes = result.CalculateSize();
+                    var maxBytes = PanelQueryRunner.MaxBytes;
                     _entries[key] = bytes + _entries.Values.Sum(other => other.Bytes) <= maxBytes
                         ? new Entry(result, bytes, time.GetTimestamp(), IsRunning: false)
                         : new Entry(PanelQueryRunner.CreateMemoryError(maxBytes), 0, time.GetTimestamp(), IsRunning: false);

@@ -20,8 +20,6 @@ internal static class SeedRunCommand
             return await EmbeddedDashboard.RunAsync(run).ConfigureAwait(false);
         }
 
-        SeedMemory.ApplyHeapLimit();
-        HistoryDatabase.LimitSqliteMemory(SeedMemory.HeapBytes / 16);
         var context = run.Context;
         var folder = new DataFolder(run.Settings.GetString("monitor.data"));
         var settings = JoinSeedCommand.ApplySavedSettings(folder, run.Settings);
@@ -42,7 +40,7 @@ internal static class SeedRunCommand
             : ProgramLog.CreateForStandardError(context, settings);
         var options = SeedOptions.Load(context, settings, folder);
         RecordLocations(context, settings, folder, log);
-        LogMemory(log);
+        using var memoryLimit = new MemoryLimitWatcher(log, context.Time);
         var stopRequested = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
 
         // Terminal hangups are handled by the dashboard process.
@@ -103,20 +101,6 @@ internal static class SeedRunCommand
             // Return a failure code after an unexpected shutdown so that Restart=on-failure restarts the seed.
             _ => signalReceived.Task.IsCompleted ? ExitCodes.Success : ExitCodes.Failure,
         };
-    }
-
-    private static void LogMemory(ProgramLog log)
-    {
-        var message = $"{SeedMemory.TotalBytes >> 20} MiB of memory is available";
-        if (SeedMemory.TotalBytes < SeedMemory.MinTotalBytes)
-        {
-            log.Warning(
-                LogSource, $"Only {message}, so the seed may stall or be killed; give it at least {SeedMemory.MinTotalBytes >> 20} MiB");
-        }
-        else if (SeedMemory.TotalBytes < 4 * SeedMemory.MinTotalBytes)
-        {
-            log.Info(LogSource, $"{message}; caches and query limits are reduced accordingly");
-        }
     }
 
     /// <summary>Saves the paths that <see cref="SeedLocator"/> uses to find this seed. The seed can run without them.</summary>

@@ -16,10 +16,10 @@ internal static class SeedMemory
     /// Gets the memory of the host, or the limit of the seed's container or service if that is lower. The runtime exposes it only through
     /// a threshold that is a percentage of it.
     /// </summary>
-    public static long TotalBytes { get; } = (long)Math.Round(
+    public static long TotalBytes { get; private set; } = (long)Math.Round(
         StartupInfo.HighMemoryLoadThresholdBytes * 100.0 / (long)RuntimeSettings["GCHighMemPercent"] / (1 << 20)) << 20;
 
-    public static long HeapBytes { get; } = GetHeapBytes(TotalBytes, StartupInfo.TotalAvailableMemoryBytes);
+    public static long HeapBytes { get; private set; } = GetHeapBytes(TotalBytes, StartupInfo.TotalAvailableMemoryBytes);
 
     /// <summary>
     /// Lowers the heap limit of a container or service. The runtime leaves a quarter of the limit for other memory, which is too little in
@@ -29,12 +29,27 @@ internal static class SeedMemory
     {
         if (HeapBytes < (long)RuntimeSettings["GCHeapHardLimit"])
         {
-            AppContext.SetData("GCHeapHardLimit", (ulong)HeapBytes);
-            GC.RefreshMemoryLimit();
+            SetHeapLimit();
         }
+    }
+
+    /// <summary>Adapts to a limit that was lowered after startup.</summary>
+    /// <exception cref="InvalidOperationException">The heap is still too large. Caches and queries use the new limit anyway.</exception>
+    public static void Lower(long totalBytes)
+    {
+        HeapBytes = GetHeapBytes(totalBytes, Math.Min(HeapBytes, totalBytes / 4 * 3));
+        MemoryTrimmer.TrimAll();
+        SetHeapLimit();
+        TotalBytes = totalBytes;
     }
 
     /// <param name="runtimeLimitBytes">The heap limit of the runtime, which equals the total if there is none.</param>
     internal static long GetHeapBytes(long totalBytes, long runtimeLimitBytes) =>
         Math.Min(runtimeLimitBytes, Math.Max(totalBytes - ReservedBytes, totalBytes / 3));
+
+    private static void SetHeapLimit()
+    {
+        AppContext.SetData("GCHeapHardLimit", (ulong)HeapBytes);
+        GC.RefreshMemoryLimit();
+    }
 }

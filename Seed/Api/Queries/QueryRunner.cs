@@ -19,9 +19,9 @@ internal sealed class QueryRunner(ICanTell membership, INodeHistory history, Tim
 
     private NodeList? _nodes;
 
-    public PromQLLimits Limits { get; } = PromQLLimits.ForMemory(SeedMemory.HeapBytes);
+    public static PromQLLimits Limits => PromQLLimits.ForMemory(SeedMemory.HeapBytes);
 
-    public SeriesCache Cache { get; } = new(Math.Min(MaxCacheBytes, SeedMemory.HeapBytes / 16), clock);
+    public SeriesCache Cache { get; } = new(() => Math.Min(MaxCacheBytes, SeedMemory.HeapBytes / 16), clock);
 
     /// <summary>Runs a query on its own thread, so that it cannot starve the actors. The caller must hold a query slot.</summary>
     /// <param name="scope">The nodes and checks that the caller may see, or null for all.</param>

@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 namespace ClusterMonitor.Seed.Api.Queries;
 
 /// <summary>Holds the unsent parts of results that exceed the message size limit. When full, it drops the oldest result.</summary>
-internal sealed class ResultPartStore(int maxPartBytes, long maxTotalBytes)
+internal sealed class ResultPartStore(int maxPartBytes, Func<long> getMaxTotalBytes)
 {
     private const long MaxIdleMs = 30_000;
 
@@ -13,7 +13,7 @@ internal sealed class ResultPartStore(int maxPartBytes, long maxTotalBytes)
 
     public PromQLResultPart Add(byte[] result, long nowMs)
     {
-        while (_results.Count > 0 && _results.Values.Sum(r => r.TotalBytes) + result.Length > maxTotalBytes)
+        while (_results.Count > 0 && _results.Values.Sum(r => r.TotalBytes) + result.Length > getMaxTotalBytes())
         {
             _results.RemoveAt(0);
         }

@@ -38,7 +38,7 @@ internal sealed record CachedScan(long FromMs, long ValidToMs, long? ScanToMs, l
 }
 
 /// <summary>Keeps recently used scans, so that a repeated query reads only the newest blocks. Instances are thread-safe.</summary>
-internal sealed class SeriesCache(long maxBytes, TimeProvider time)
+internal sealed class SeriesCache(Func<long> getMaxBytes, TimeProvider time)
 {
     public static readonly TimeSpan MaxIdleTime = TimeSpan.FromMinutes(6);
 
@@ -86,13 +86,13 @@ internal sealed class SeriesCache(long maxBytes, TimeProvider time)
             }
 
             // One large scan must not evict all others.
-            if (bytes <= maxBytes / 8)
+            if (bytes <= getMaxBytes() / 8)
             {
                 _entries[key] = _order.AddLast(new Entry(key, scan, bytes, time.GetTimestamp()));
                 _bytes += bytes;
             }
 
-            while (_bytes > maxBytes)
+            while (_bytes > getMaxBytes())
             {
                 Remove(_order.First!);
             }

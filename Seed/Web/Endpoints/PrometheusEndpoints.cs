@@ -21,7 +21,7 @@ internal sealed class PrometheusEndpoints(IActorRef router, TimeProvider time)
 
     private const int FlushBytes = 256 << 10;
 
-    private readonly ResponseLimiter _limiter = new((int)Math.Clamp(SeedMemory.HeapBytes / (16 << 20), 4, 16), time);
+    private readonly ResponseLimiter _limiter = new(() => (int)Math.Clamp(SeedMemory.HeapBytes / (16 << 20), 4, 16), time);
 
     public static bool Handles(HttpRequest request) => request.Path.StartsWithSegments(BasePath);
 

@@ -53,7 +53,7 @@ internal sealed class WebApi(IActorRef router, AccountEndpoints accounts, TimePr
             ("step", "Interval between points, for example 10s or 1m"));
 
         // The largest response takes about 12 MiB, so these requests use less than half of the heap.
-        var historyLimiter = new ResponseLimiter((int)Math.Clamp(SeedMemory.HeapBytes / (32 << 20), 2, 64), time);
+        var historyLimiter = new ResponseLimiter(() => (int)Math.Clamp(SeedMemory.HeapBytes / (32 << 20), 2, 64), time);
         history.Add(endpoint =>
         {
             var handler = endpoint.RequestDelegate!;

@@ -5,10 +5,14 @@ namespace ClusterMonitor.Seed.Tests.Web;
 
 public sealed class ResponseLimiterTests
 {
-    [Fact]
-    public async Task Request_waits_until_an_earlier_response_has_ended()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task Request_waits_until_an_earlier_response_has_ended(int initialLimit)
     {
-        var limiter = new ResponseLimiter(1, TimeProvider.System);
+        var limit = initialLimit;
+        var limiter = new ResponseLimiter(() => limit, TimeProvider.System);
+        limit = 1;
         var response = new TaskCompletionSource();
         var hasRun = false;
         var first = limiter.RunAsync(new DefaultHttpContext(), _ => response.Task);

@@ -24,7 +24,7 @@ public sealed class HistoryQuerierTests : ArchiveTestBase
     private IActorRef? _aggregate;
     private int _sequence;
 
-    public HistoryQuerierTests() => _cache = new SeriesCache(64 << 20, Harness.Clock);
+    public HistoryQuerierTests() => _cache = new SeriesCache(() => 64 << 20, Harness.Clock);
 
     [Theory]
     [InlineData(MinuteMs)]
@@ -138,7 +138,7 @@ public sealed class HistoryQuerierTests : ArchiveTestBase
     [Fact]
     public async Task The_cache_evicts_entries_to_stay_within_its_limit()
     {
-        var cache = new SeriesCache(100_000, Harness.Clock);
+        var cache = new SeriesCache(() => 100_000, Harness.Clock);
         Store(0, 300);
         for (var i = 0; i < 30; i++)
         {
