@@ -219,7 +219,7 @@ internal sealed class NodeCompactor(IHistorySession session, CompactionJob job, 
         catch (InvalidDataException e)
         {
             // The existing rollups are kept, because they cover more than the remaining samples.
-            LogUnreadableHour(hourMs, e);
+            logWarning($"Discarding unreadable archived samples for node {job.NodeId} at timestamp {hourMs}: {e.Message}");
             WriteHour(change, hourMs, [], blocks, _ => { });
             return true;
         }
@@ -241,7 +241,10 @@ internal sealed class NodeCompactor(IHistorySession session, CompactionJob job, 
         {
             RawHourCodec.Append(summaryRow, detailRow, runs);
             onWindow(runs);
-            runs.ForEach(run => lastSamples[run.Incarnation] = PreviousSample.FromLastSample(run));
+            foreach (var run in runs.OrderBy(r => r.LastTimestampMs))
+            {
+                lastSamples[run.Incarnation] = PreviousSample.FromLastSample(run);
+            }
         }
 
         var samples = detailRow.Runs.Sum(r => (long)r.Samples);
@@ -276,12 +279,9 @@ internal sealed class NodeCompactor(IHistorySession session, CompactionJob job, 
         }
         catch (InvalidDataException e)
         {
-            LogUnreadableHour(hourMs, e);
+            logWarning($"Cannot update the rollups for node {job.NodeId} at timestamp {hourMs}: {e.Message}");
         }
     }
-
-    private void LogUnreadableHour(long hourMs, InvalidDataException error) =>
-        logWarning($"Discarding unreadable archived samples for node {job.NodeId} at timestamp {hourMs}: {error.Message}");
 
     private RollupBuilder CreateRollupBuilder(long hourMs)
     {

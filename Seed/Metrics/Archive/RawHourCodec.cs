@@ -21,6 +21,11 @@ internal static class RawHourCodec
 
             detailRow.Runs.Add(EncodeDetailRun(run, [.. Enumerable.Range(0, run.Schema.Count).Except(summaryColumns)]));
         }
+
+        foreach (var earlierRun in detailRow.Runs.GroupBy(r => r.Incarnation).SelectMany(g => g.OrderBy(r => r.LastMs).SkipLast(1)))
+        {
+            earlierRun.LastValues.Clear();
+        }
     }
 
     /// <summary>Returns the runs of an hour without decoding them.</summary>
@@ -34,7 +39,7 @@ internal static class RawHourCodec
                 ?? throw new InvalidDataException($"archived hour references unknown schema {run.SchemaHash:x16}");
             return new EncodedRun(run.FirstMs, run.LastMs, schema.Count, () =>
             {
-                var decoded = Decode(run, summaryRow, schema, null, withProcesses: true);
+                var decoded = Decode(run, FindSummaryRun(run, detailRow, summaryRow), schema, null, withProcesses: true);
                 return decoded.Count == run.Samples
                     ? decoded
                     : throw new InvalidDataException($"archived run has {decoded.Count} samples; expected {run.Samples}");
@@ -42,17 +47,15 @@ internal static class RawHourCodec
         })];
 
     /// <summary>Decodes a single run.</summary>
-    /// <param name="otherRow">
-    /// The other row of the same hour, which supplies the remaining columns. If null, those columns are filled with missing values.
-    /// </param>
+    /// <param name="summaryRun">The run that supplies the remaining columns. If null, they are filled with missing values.</param>
     /// <param name="columns">The column indexes to decode in ascending order, or null for all columns.</param>
     /// <exception cref="InvalidDataException">A row is malformed or the rows do not match.</exception>
-    public static SampleRun Decode(RawRun run, RawHour? otherRow, MetricSchema schema, int[]? columns, bool withProcesses)
+    public static SampleRun Decode(RawRun run, RawRun? summaryRun, MetricSchema schema, int[]? columns, bool withProcesses)
     {
         var values = new long[columns?.Length ?? schema.Count][];
         var samples = DecodeColumns(run, schema, columns, withProcesses, values);
-        if (otherRow?.Runs.FirstOrDefault(r => IsSameRun(r, run)) is { } matchingRun
-            && !DecodeColumns(matchingRun, schema, columns, withProcesses: false, values).Times.AsSpan().SequenceEqual(samples.Times))
+        if (summaryRun is not null
+            && !DecodeColumns(summaryRun, schema, columns, withProcesses: false, values).Times.AsSpan().SequenceEqual(samples.Times))
         {
             throw new InvalidDataException("archive rows for the same hour have mismatched timestamps");
         }
@@ -70,9 +73,14 @@ internal static class RawHourCodec
     }
 
     /// <summary>
-    /// Returns true if two runs cover the same samples. The start time alone is not unique after the clock has been set back.
+    /// Returns the summary run with the same samples as a detail run. If the clock was set back, several runs can have the same header, and
+    /// are matched by their order.
     /// </summary>
-    public static bool IsSameRun(RawRun a, RawRun b) =>
+    public static RawRun? FindSummaryRun(RawRun run, RawHour detailRow, RawHour? summaryRow) => summaryRow?.Runs
+        .Where(r => HaveSameHeader(r, run))
+        .ElementAtOrDefault(detailRow.Runs.TakeWhile(r => !ReferenceEquals(r, run)).Count(r => HaveSameHeader(r, run)));
+
+    private static bool HaveSameHeader(RawRun a, RawRun b) =>
         a.Incarnation == b.Incarnation && a.SchemaHash == b.SchemaHash && a.SealedBySeed == b.SealedBySeed && a.FirstMs == b.FirstMs
             && a.LastMs == b.LastMs && a.Samples == b.Samples;
 

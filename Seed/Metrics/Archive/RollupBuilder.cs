@@ -29,6 +29,12 @@ internal sealed class RollupBuilder(Func<MetricSchema, RollupLayout> getLayout)
             _previousSamples[run.Incarnation] = PreviousSample.FromLastSample(run);
         }
 
+        // The next call continues from the run that ends last, which need not be the one that starts last.
+        foreach (var run in runs.OrderBy(r => r.LastTimestampMs))
+        {
+            _previousSamples[run.Incarnation] = PreviousSample.FromLastSample(run);
+        }
+
         return [.. parts.GroupBy(p => p.Run.Schema.Hash)
             .Select(schemaGroup => RollUp(getLayout(schemaGroup.First().Run.Schema), [.. schemaGroup]))];
     }

@@ -113,7 +113,8 @@ internal sealed class SampleReader(
             {
                 if (FindSchema(run.SchemaHash) is { } schema)
                 {
-                    runs.Add(RawHourCodec.Decode(run, summaryRow, schema, GetColumns(schema), withProcesses));
+                    var summaryRun = RawHourCodec.FindSummaryRun(run, row!, summaryRow);
+                    runs.Add(RawHourCodec.Decode(run, summaryRun, schema, GetColumns(schema), withProcesses));
                 }
                 else
                 {

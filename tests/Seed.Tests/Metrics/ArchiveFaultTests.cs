@@ -151,6 +151,20 @@ public sealed class ArchiveFaultTests : ArchiveTestBase
         Assert.Equal(times, windows.SelectMany(runs => runs).SelectMany(r => r.Samples.Times));
     }
 
+    [Fact]
+    public void Keeps_the_values_of_runs_that_repeat_the_same_times()
+    {
+        var schema = NodeTestData.Schema;
+        var first = CreateZeroRun(schema, [T0, T0 + 1000]);
+        var repeated = first with { Samples = first.Samples with { Values = [.. Enumerable.Repeat(new[] { 1L, 1L }, schema.Count)] } };
+        var (summaryRow, detailRow) = (new RawHour(), new RawHour());
+        RawHourCodec.Append(summaryRow, detailRow, [first, repeated]);
+
+        var runs = EncodedRun.MergeHour(T0, RawHourCodec.Open(summaryRow, detailRow, _ => schema), [], int.MaxValue).Single();
+
+        Assert.Equal([[0L], [1L]], runs.Select(run => run.Samples.Values.SelectMany(column => column).Distinct().ToArray()));
+    }
+
     private static SampleRun CreateZeroRun(MetricSchema schema, long[] times)
     {
         var values = Enumerable.Repeat(new long[times.Length], schema.Count);
