@@ -22,13 +22,10 @@ internal sealed class AlertEngine
     private readonly SortedDictionary<string, ReceiverTrouble> _receiverErrors = new(StringComparer.Ordinal);
     private readonly Dictionary<string, long> _staleSinceMsByAlertId = new(StringComparer.Ordinal);
     private readonly Dictionary<string, long> _bootTimes = new(StringComparer.Ordinal);
+    private readonly LagTracker _lag = new();
     private readonly string _localNodeName;
     private NotificationPlanner _planner = null!;
     private bool _hasChanges;
-    private long _maxEvaluationLagMs;
-
-    /// <summary>A slow network delays some agents, but a backlog in the seed's sockets or mailboxes delays all of them.</summary>
-    private long? _minRoundTripMs;
     private long _nextLogCountUpdateMs;
 
     /// <param name="localNodeName">The name of the node on the seed's host, or empty if there is none.</param>
@@ -101,8 +98,7 @@ internal sealed class AlertEngine
 
     public void Apply(NodeSampleReceived sampled, ClockReading now)
     {
-        _maxEvaluationLagMs = Math.Max(_maxEvaluationLagMs, now.WallMs - sampled.ReceivedAtMs);
-        _minRoundTripMs = sampled.RoundTripMs < (_minRoundTripMs ?? long.MaxValue) ? sampled.RoundTripMs : _minRoundTripMs;
+        _lag.Add(sampled, now.WallMs);
         Evaluator.EvaluateSample(sampled, now);
     }
 
@@ -160,12 +156,10 @@ internal sealed class AlertEngine
     {
         problems ??= new ConfigProblemReport([], [], []);
         Evaluator.EvaluateSeedSample(
-            SeedMetrics.CreateSeedSample(now.WallMs, diskUsed, _maxEvaluationLagMs + (_minRoundTripMs ?? 0), isDatabaseUp, problems),
+            SeedMetrics.CreateSeedSample(now.WallMs, diskUsed, _lag.TakeLagMs(), isDatabaseUp, problems),
             problems,
             State.OpenAlerts.Values,
             now);
-        _maxEvaluationLagMs = 0;
-        _minRoundTripMs = null;
         _hasChanges |= Evaluator.HasActiveMaintenance; // A maintenance window may have expired.
     }
 

@@ -30,6 +30,9 @@ internal sealed record NodeSampleReceived(string NodeId, ulong Incarnation, Metr
     /// <summary>The message delay from the seed to the agent and back, including all queues, or null if unknown.</summary>
     public long? RoundTripMs { get; init; }
 
+    /// <summary>Identifies the seed that hosts the node if several seeds share a database; otherwise, 0.</summary>
+    public ulong StreamId { get; init; }
+
     public IReadOnlyList<string> FailedCollectors { get; init; } = [];
 
     /// <summary>The number of live samples dropped by rate limiting since the aggregate started.</summary>

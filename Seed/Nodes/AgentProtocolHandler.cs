@@ -293,7 +293,7 @@ internal sealed class AgentProtocolHandler(
         {
             ReceivedAtMs = now,
             ClockSkewMs = GetClockSkewMs(sample, now),
-            RoundTripMs = sample.HasMaxSkewMs ? Math.Max(0, sample.MaxSkewMs - (sample.SentMs - now)) : null,
+            RoundTripMs = GetRoundTripMs(sample, now),
             FailedCollectors = sample.FailedCollectors,
             DroppedSamples = DroppedCount,
         };
@@ -311,6 +311,14 @@ internal sealed class AgentProtocolHandler(
     {
         var minSkewMs = sample.SentMs == 0 ? 0 : sample.SentMs - nowMs;
         return sample.HasMaxSkewMs ? Math.Max(minSkewMs, Math.Min(0, sample.MaxSkewMs)) : minSkewMs;
+    }
+
+    /// <summary>Without the upper bound, which earlier agents do not send, only a sample that is on time reveals its delay.</summary>
+    private static long? GetRoundTripMs(LiveSample sample, long nowMs)
+    {
+        const long OnTimeMs = 1000;
+        var minSkewMs = sample.SentMs - nowMs;
+        return sample.HasMaxSkewMs ? Math.Max(0, sample.MaxSkewMs - minSkewMs) : minSkewMs is > -OnTimeMs and < OnTimeMs ? 0 : null;
     }
 
     // Block references count toward the sample rate limit, because each one requires encoding a full block.

@@ -27,7 +27,6 @@ internal static class SeedMetrics
         new(timeMs, [Math.Abs(skewMs), failedCollectors], []);
 
     /// <param name="diskUsage">The used fraction of the disk, from 0 to 1, or NaN if unknown.</param>
-    /// <param name="lagMs">The maximum delay between receiving a sample and evaluating it, in milliseconds.</param>
     public static Sample CreateSeedSample(
         long timeMs, double diskUsage, long lagMs, bool isDatabaseUp, ConfigProblemReport problems) => new(
         timeMs,

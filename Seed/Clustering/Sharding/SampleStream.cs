@@ -110,6 +110,7 @@ internal sealed class SampleStreamReader(SchemaPool schemas)
             ReceivedAtMs = sample.TimeMs + step.LateMs,
             ClockSkewMs = step.SkewMs,
             RoundTripMs = step.HasRoundTripMs ? step.RoundTripMs : null,
+            StreamId = _streamId,
             FailedCollectors = step.FailedCollectors,
             DroppedSamples = step.Shed,
         };

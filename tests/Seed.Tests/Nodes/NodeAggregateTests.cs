@@ -82,6 +82,7 @@ public sealed class NodeAggregateTests : IDisposable
     [InlineData(-5_000, 30_000, -4_998L, -4_998, 30_002L)]
     [InlineData(5_000, 2, 5_002L, 4_998, 4L)]
     [InlineData(-5_000, 2, null, -5_002, null)]
+    [InlineData(0, 2, null, -2, 0L)]
     public void Distinguishes_clock_skew_from_a_delayed_sample(
         long skewMs, long delayMs, long? maxSkewMs, long expectedSkewMs, long? expectedRoundTripMs)
     {
