@@ -12,14 +12,16 @@ internal static class SeedMemory
     private static readonly GCMemoryInfo StartupInfo = GC.GetGCMemoryInfo();
     private static readonly IReadOnlyDictionary<string, object> RuntimeSettings = GC.GetConfigurationVariables();
 
-    /// <summary>
-    /// Gets the memory of the host, or the limit of the seed's container or service if that is lower. The runtime exposes it only through
-    /// a threshold that is a percentage of it.
-    /// </summary>
-    public static long TotalBytes { get; private set; } = (long)Math.Round(
+    // The runtime exposes the total only through a threshold that is a percentage of it.
+    private static readonly long StartupTotalBytes = (long)Math.Round(
         StartupInfo.HighMemoryLoadThresholdBytes * 100.0 / (long)RuntimeSettings["GCHighMemPercent"] / (1 << 20)) << 20;
 
-    public static long HeapBytes { get; private set; } = GetHeapBytes(TotalBytes, StartupInfo.TotalAvailableMemoryBytes);
+    private static readonly long StartupHeapBytes = GetHeapBytes(StartupTotalBytes, StartupInfo.TotalAvailableMemoryBytes);
+
+    /// <summary>Gets the memory of the host, or the limit of the seed's container or service if that is lower.</summary>
+    public static long TotalBytes { get; private set; } = StartupTotalBytes;
+
+    public static long HeapBytes { get; private set; } = StartupHeapBytes;
 
     /// <summary>
     /// Lowers the heap limit of a container or service. The runtime leaves a quarter of the limit for other memory, which is too little in
@@ -33,14 +35,25 @@ internal static class SeedMemory
         }
     }
 
-    /// <summary>Adapts to a limit that was lowered after startup.</summary>
-    /// <exception cref="InvalidOperationException">The heap is still too large. Caches and queries use the new limit anyway.</exception>
-    public static void Lower(long totalBytes)
+    /// <summary>
+    /// Adapts to the current limit, and returns true if it has changed. The heap cannot outgrow the address range reserved at startup.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">The heap is too large. Caches and queries shrink, so a retry may succeed.</exception>
+    public static bool Update(long limitBytes)
     {
-        HeapBytes = GetHeapBytes(totalBytes, Math.Min(HeapBytes, totalBytes / 4 * 3));
+        // The total at startup is rounded to a whole MiB.
+        var isLower = limitBytes < StartupTotalBytes - (1 << 20);
+        var totalBytes = isLower ? limitBytes : StartupTotalBytes;
+        HeapBytes = isLower ? GetHeapBytes(totalBytes, Math.Min(StartupHeapBytes, totalBytes / 4 * 3)) : StartupHeapBytes;
+        if (totalBytes == TotalBytes)
+        {
+            return false;
+        }
+
         MemoryTrimmer.TrimAll();
         SetHeapLimit();
         TotalBytes = totalBytes;
+        return true;
     }
 
     /// <param name="runtimeLimitBytes">The heap limit of the runtime, which equals the total if there is none.</param>

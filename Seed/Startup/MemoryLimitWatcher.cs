@@ -3,7 +3,7 @@ using ClusterMonitor.Seed.Storage;
 namespace ClusterMonitor.Seed.Startup;
 
 /// <summary>
-/// Applies the memory limit at startup and whenever it is lowered, as by <c>systemctl set-property</c> or <c>docker update</c>. The runtime
+/// Applies the memory limit at startup and whenever it changes, as with <c>systemctl set-property</c> or <c>docker update</c>. The runtime
 /// reads the limit only once.
 /// </summary>
 internal sealed class MemoryLimitWatcher : IDisposable
@@ -55,11 +55,8 @@ internal sealed class MemoryLimitWatcher : IDisposable
         using var scope = _lock.EnterScope();
         try
         {
-            // The total at startup is rounded to a whole MiB.
-            if (File.Exists(GroupsFile) && ReadLimit(File.ReadAllLines(GroupsFile), "/sys/fs/cgroup") is { } limit
-                && limit < SeedMemory.TotalBytes - (1 << 20))
+            if (File.Exists(GroupsFile) && SeedMemory.Update(ReadLimit(File.ReadAllLines(GroupsFile), "/sys/fs/cgroup") ?? long.MaxValue))
             {
-                SeedMemory.Lower(limit);
                 OnLimitApplied();
             }
 

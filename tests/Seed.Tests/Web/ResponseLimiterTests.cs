@@ -12,6 +12,7 @@ public sealed class ResponseLimiterTests
     {
         var limit = initialLimit;
         var limiter = new ResponseLimiter(() => limit, TimeProvider.System);
+        await limiter.RunAsync(new DefaultHttpContext(), _ => Task.CompletedTask);
         limit = 1;
         var response = new TaskCompletionSource();
         var hasRun = false;
