@@ -146,7 +146,7 @@ def tls(store, play):
     for name in "server", "other":
         subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=localhost", "-addext", "subjectAltName=DNS:localhost",
                         "-keyout", name + ".key", "-out", name + ".crt"], cwd=folder + "/data", check=True, capture_output=True)
-    shutil.chown(folder + "/data/server.key", "postgres")
+        shutil.chown(folder + "/data/%s.key" % name, "postgres")
     store.postgres.stop()
     store.postgres.start("-c ssl=on -c listen_addresses=127.0.0.1 -c port=%d" % port)
     address = "postgres://monitor@%%s:%d/postgres?sslmode=%%s&sslrootcert=%s/data/%%s.crt" % (port, folder)
