@@ -162,7 +162,8 @@ async function load(signal) {
   if (location.search === loaded.search && performance.now() - loaded.at < (range.isLive ? loaded.refreshMs : 60 * SECOND)) {
     return;
   }
-  let problem = '';
+  /** @type {string} */
+  let problem;
   let refreshMs = 5 * SECOND;
   try {
     const { board, charts } = await get('explorer', getChoices(), signal);
