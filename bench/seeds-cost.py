@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """What one, two and three seeds with one PostgreSQL database carry. All are measured in the same minute, as the machine's speed varies.
 
-usage: bench/seeds-cost.py [--each 400] [--counts 1,2,3] [--cores 0.25] [--warm 200] [--seconds 90] [--kill] [--no-publish]
+usage: bench/seeds-cost.py [--each 200] [--counts 1,2,3] [--cores 0.25] [--warm 200] [--seconds 90] [--kill] [--no-publish]
 
 --each   agents of 120 metrics for each seed
 --cores  the limit of each seed while it is measured, by a control group; needs root. 0: none
@@ -24,7 +24,7 @@ from play import option  # noqa: E402
 from seeds import Store  # noqa: E402
 from truth import fields, iso  # noqa: E402
 
-EACH, CORES = option("--each", 400), option("--cores", 0.25)
+EACH, CORES = option("--each", 200), option("--cores", 0.25)
 UNIX_EPOCH = 62135596800  # seconds since the year 1, from which the journal counts
 
 
