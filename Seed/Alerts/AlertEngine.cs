@@ -43,11 +43,13 @@ internal sealed class AlertEngine
     public IReadOnlyCollection<ReceiverTrouble> ReceiverErrors => _receiverErrors.Values;
 
     /// <summary>The reason why no notification can be delivered, or null if at least one receiver is healthy.</summary>
-    public string? NotificationBlockedReason =>
-        Evaluator.Rules is { Receivers.IsEmpty: true, PausedReceivers.IsEmpty: false } ? "all receivers are paused"
-        : Evaluator.Rules.Receivers.IsEmpty ? "no receivers are configured"
-        : Evaluator.Rules.Receivers.Keys.All(_receiverErrors.ContainsKey) ? "all receivers are unreachable"
-        : null;
+    public string? NotificationBlockedReason => Evaluator.Rules switch
+    {
+        { Receivers.IsEmpty: true, PausedReceivers.IsEmpty: false } => "all receivers are paused",
+        { Receivers.IsEmpty: true } => "no receivers are configured",
+        var rules when rules.Receivers.Keys.All(_receiverErrors.ContainsKey) => "all receivers are unreachable",
+        _ => null,
+    };
 
     private bool HasRemediations => Evaluator.Rules.Rules.Any(r => r.Remediation is not null);
 

@@ -52,7 +52,11 @@ internal sealed class AlertTable(ulong seedIncarnation)
             Warnings = { warnings },
         };
         var hasChanged = Update(alerts, summary) || OpenAlerts.Alerts is null;
-        OpenAlerts = hasChanged ? new OpenAlerts(open, warnings) : OpenAlerts;
+        if (hasChanged)
+        {
+            OpenAlerts = new OpenAlerts(open, warnings);
+        }
+
         return hasChanged;
     }
 
@@ -114,7 +118,11 @@ internal sealed class AlertTable(ulong seedIncarnation)
 
         _rows = rows;
         _summary = summary;
-        Version = changed ? nextVersion : Version;
+        if (changed)
+        {
+            Version = nextVersion;
+        }
+
         return changed;
     }
 

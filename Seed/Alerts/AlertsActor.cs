@@ -11,17 +11,19 @@ namespace ClusterMonitor.Seed.Alerts;
 /// Drives the <see cref="AlertEngine"/>, persists and replicates its events, and passes its notifications to the sender. With multiple
 /// seeds, only the leader evaluates alerts. Followers persist the same events, so a new leader can resume from its local copy.
 /// </summary>
-internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
+internal sealed class AlertsActor : WriteBehindActor<AlertsState>
 {
     private const long MaxThrottleMs = 3_000;
-    private static readonly TimeSpan ForwardTimeout = TimeSpan.FromSeconds(5);
 
     private readonly AlertSettings _settings;
     private readonly AlertDependencies _dependencies;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly AlertEngine _engine;
-    private readonly AlertTable _table;
-    private readonly LongPollSubscribers<AlertsFrame> _subscribers;
+    private readonly AlertPublisher _publisher;
+    private readonly AlertPeers _peers;
+    private readonly NotificationDispatcher _notifications;
+    private readonly ActionRecorder _actions;
+    private readonly SeedMonitor _seedMonitor;
     private readonly RulesReloader _rulesReloader;
     private readonly UnmatchedNameMonitor _unmatchedNameMonitor;
     private readonly TrendBackfill _backfill;
@@ -29,8 +31,6 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
     private readonly QueryRuleFeed _queryRules;
     private readonly PostCommitQueue _postCommitQueue;
     private readonly IActorRef _deadMansSwitch;
-    private LeaderElected? _leader;
-    private bool _hadPersistenceError;
     private long _throttledUntilMs;
 
     /// <param name="pendingEvents">
@@ -42,9 +42,11 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
         _settings = settings;
         _dependencies = dependencies;
         _engine = new AlertEngine(State, settings.LocalNodeName, Now);
-        _table = new AlertTable(settings.SeedIncarnation);
-        _subscribers = new LongPollSubscribers<AlertsFrame>(
-            settings.SeedIncarnation, known => _table.GetFrameSince(known, Now.WallMs), this);
+        _publisher = new AlertPublisher(_engine, settings.SeedIncarnation, dependencies, this);
+        _peers = new AlertPeers(Context, dependencies.Peers, settings.RequiresLeaderElection);
+        _notifications = new NotificationDispatcher(_engine, settings, dependencies, Self);
+        _actions = new ActionRecorder(_engine, dependencies.Actions, Self, PersistAction);
+        _seedMonitor = new SeedMonitor(_engine, dependencies, _log);
         _rulesReloader = new RulesReloader(dependencies.RulesFile, _log);
         _unmatchedNameMonitor = new UnmatchedNameMonitor(
             _log, text => dependencies.Fleet.Tell(new WarningRaised(SeedPaths.Alerts + "-names", text), Self));
@@ -52,8 +54,9 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
         _averageBackfill = new AverageBackfill(dependencies.History, _log);
         _queryRules = new QueryRuleFeed(Context, dependencies.History, settings.QueryInterval);
         _postCommitQueue = new PostCommitQueue((long)settings.CommitTimeout.TotalMilliseconds);
-        _deadMansSwitch = StartDeadMansSwitch(dependencies);
-        _leader = settings.RequiresLeaderElection ? new LeaderElected("", null) : null;
+        var self = Self;
+        _deadMansSwitch = Context.ActorOf(
+            Props.Create(() => new DeadMansSwitch(self, dependencies.Membership, dependencies.Fleet)), "heartbeat");
         AwaitRecovery(HandleWhileLoading);
     }
 
@@ -63,9 +66,6 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
         Refresh,
         MigrationTimeout,
     }
-
-    /// <summary>Whether another seed is the leader or the election is still undecided.</summary>
-    private bool IsFollower => _leader is { Address: not null } or { Name.Length: 0 };
 
     protected override void PreStart()
     {
@@ -87,20 +87,7 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
         });
     }
 
-    protected override void OnJournalStatusChanged(string? error)
-    {
-        if (error is not null)
-        {
-            _log.Error("Failed to persist alerts: {Error}", error);
-        }
-        else if (_hadPersistenceError)
-        {
-            _log.Info("Alert persistence recovered");
-        }
-
-        _hadPersistenceError = error is not null;
-        _dependencies.Fleet.Tell(new WarningRaised(SeedPaths.Alerts, error is null ? "" : "failed to persist alerts: " + error), Self);
-    }
+    protected override void OnJournalStatusChanged(string? error) => _seedMonitor.ReportJournalStatus(error);
 
     /// <summary>Rejects or stashes messages until the alert state has been recovered.</summary>
     private void HandleWhileLoading(object message)
@@ -116,7 +103,7 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
         }
         else if (message is LeaderElected elected)
         {
-            _leader = elected;
+            _peers.Leader = elected;
         }
         else if (message is not NodeSampleReceived)
         {
@@ -153,11 +140,11 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
         _engine.Resume(State, Now);
         _unmatchedNameMonitor.Reset(Now);
         _queryRules.Reset(Now);
-        Become(IsFollower ? FollowerBehavior : LeaderBehavior);
+        Become(_peers.IsFollower ? FollowerBehavior : LeaderBehavior);
         UpdateDeadMansSwitch();
         ReloadRules();
         Timers.StartPeriodicTimer(TimerKind.Refresh, TimerKind.Refresh, _settings.RefreshInterval);
-        if (IsFollower)
+        if (_peers.IsFollower)
         {
             Timers.Cancel(TimerKind.Tick);
             RefreshView();
@@ -170,21 +157,18 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
         Timers.StartPeriodicTimer(TimerKind.Tick, TimerKind.Tick, _settings.TickInterval);
         _dependencies.Membership.Tell(new RepublishState(), Self);
         _dependencies.Checks.Tell(new RepublishState(), Self);
-        _dependencies.NotificationSender.Tell(new UpdateReceivers(_engine.Evaluator.Rules.Channels), Self);
-        SendNotifications(State.PendingNotifications.Values.OrderBy(p => p.TimeMs));
+        _notifications.UpdateReceivers();
+        _notifications.Send(State.PendingNotifications.Values.OrderBy(p => p.TimeMs));
     }
 
     private void RegisterCommonHandlers()
     {
         RegisterJournalHandlers();
-        Receive<PeerConnected>(peer => SendSnapshot(peer.Name), _ => !IsFollower);
+        Receive<PeerConnected>(peer => _peers.SendSnapshot(State, peer.Name, Now), _ => !_peers.IsFollower);
         Receive<LeaderElected>(HandleLeaderElected);
-        Receive<CheckConfigProblems>(checks => _checkConfigProblems = checks.Problems);
-        Receive<AlertsPull>(
-            pull => pull.Scope is not null, pull => Sender.Tell(_table.CreateScopedFrame(_engine.Suppressions, pull.Scope, Now.WallMs)));
-        Receive<AlertsPull>(
-            pull => _subscribers.HandlePoll(Sender, pull.SeedIncarnation, pull.KnownVersion, pull.MaxWaitMs, _table.Version));
-        Receive<LongPollExpired>(expired => _subscribers.Respond(expired.Subscriber));
+        Receive<CheckConfigProblems>(checks => _seedMonitor.CheckProblems = checks.Problems);
+        Receive<AlertsPull>(pull => _publisher.HandlePoll(pull, Sender));
+        Receive<LongPollExpired>(_publisher.HandleExpiredPoll);
         Receive<MaintenanceQuery>(_ =>
         {
             ApplyStoredChanges(); // The caller may have added a schedule since the last tick.
@@ -197,21 +181,21 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
 
     private void HandleLeaderElected(LeaderElected elected)
     {
-        var wasFollower = IsFollower;
-        _leader = elected;
-        if (wasFollower == IsFollower)
+        var wasFollower = _peers.IsFollower;
+        _peers.Leader = elected;
+        if (wasFollower == _peers.IsFollower)
         {
             DeferToLeader();
             return;
         }
 
-        _log.Info(IsFollower
+        _log.Info(_peers.IsFollower
             ? "Seed {Seed} is the notification leader; this seed is a follower"
             : "This seed ({Seed}) is now the notification leader", elected.Name);
         SwitchToCurrentRole();
-        if (!IsFollower)
+        if (!_peers.IsFollower)
         {
-            SendSnapshot(seedName: null);
+            _peers.SendSnapshot(State, seedName: null, Now);
         }
     }
 
@@ -225,7 +209,7 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
 
     private void ReloadRules()
     {
-        _dependencies.Fleet.Tell(_table.OpenAlerts, Self); // Lets the fleet actor recover from a restart.
+        _publisher.SendToFleet(); // Lets the fleet actor recover from a restart.
         var hasReloaded = _rulesReloader.TryReload(ApplyRules);
         if (hasReloaded)
         {
@@ -234,7 +218,7 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
             _throttledUntilMs = 0; // Bypass the throttle, because a user is waiting for the change.
         }
 
-        if (IsFollower && (hasReloaded || _table.IsOutdated(Now.WallMs)))
+        if (_peers.IsFollower && (hasReloaded || _publisher.IsOutdated))
         {
             RefreshView();
         }
@@ -246,20 +230,71 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
         _dependencies.Reports.Tell(new QuotasUpdated(rules.Quotas), Self);
         UpdateDeadMansSwitch();
         _dependencies.Nodes.Tell(new ProcessWatchListChanged(rules.GetWatchList), Self);
-        if (!IsFollower)
+        if (!_peers.IsFollower)
         {
-            _dependencies.NotificationSender.Tell(new UpdateReceivers(rules.Channels), Self);
+            _notifications.UpdateReceivers();
             _engine.ResolveOrphanedAlerts(Now);
         }
     }
 
-    private void UpdateView(ClockReading now)
+    private void UpdateDeadMansSwitch() =>
+        _deadMansSwitch.Tell(new ConfigureDeadMansSwitch(_peers.IsFollower ? null : _engine.Evaluator.Rules.Heartbeat));
+
+    private void RefreshView()
     {
-        if (_table.Update(_engine.Suppressions, _engine.ReceiverErrors, _rulesReloader.Error, now.WallMs))
+        var now = Now;
+        _engine.RefreshSuppressions(now);
+        _publisher.Update(_rulesReloader.Error, now);
+    }
+
+    private void FollowerBehavior()
+    {
+        RegisterCommonHandlers();
+        Receive<IMessage>(
+            _peers.ForwardToLeader, request => request is AckAlert or SetSilence or EndSilence or MachineAction or RuleStatusQuery);
+        Receive<PeerMessage>(ApplyReplicatedState);
+        Receive<TimerKind>(_ => ReloadRules(), timer => timer == TimerKind.Refresh);
+        ReceiveAny(_ => { });
+    }
+
+    /// <summary>Stops sending queued notifications once another seed is confirmed as the leader.</summary>
+    private void DeferToLeader()
+    {
+        if (_peers.HasRemoteLeader)
         {
-            _subscribers.RespondToAll();
-            _dependencies.Fleet.Tell(_table.OpenAlerts, Self);
+            _notifications.Stop();
         }
+    }
+
+    private void ApplyReplicatedState(PeerMessage message)
+    {
+        if (message.Message is not AlertsSaid alerts || message.Name != _peers.Leader?.Name)
+        {
+            return;
+        }
+
+        if (alerts.All is { } snapshot)
+        {
+            var state = new AlertsState();
+            state.Load(snapshot, Now);
+            ReplaceState(state);
+            _engine.Resume(state, Now);
+        }
+
+        ApplyEvents(AlertReplicationMapper.GetEvents(alerts));
+        RefreshView();
+    }
+
+    /// <summary>Applies and persists events that originated outside the local engine.</summary>
+    private void ApplyEvents(IReadOnlyList<IMessage> events, Action? onCommitted = null)
+    {
+        var now = Now;
+        foreach (var e in events)
+        {
+            State.Apply(e, now);
+        }
+
+        Commit(events, onCommitted);
     }
 
     private void LeaderBehavior()
@@ -278,7 +313,7 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
         Receive<AckAlert>(ack => ReplyAfterCommit(_engine.ExecuteCommand(ack, Now)));
         Receive<SetSilence>(set => ReplyAfterCommit(_engine.ExecuteCommand(set, Now)));
         Receive<EndSilence>(end => ReplyAfterCommit(_engine.ExecuteCommand(end, Now)));
-        Receive<MachineAction>(HandleAction);
+        Receive<MachineAction>(action => _actions.Record(action, Sender, canWrite: JournalError is null));
         Receive<RuleStatusQuery>(query =>
         {
             ApplyStoredChanges(); // The caller may have added a rule since the last tick.
@@ -290,25 +325,31 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
             _engine.Apply(completed, Now);
             PersistEvents();
         });
-        Receive<SendNotification>(generated => _dependencies.NotificationSender.Tell(generated, Self), generated =>
-            State.PendingNotifications.ContainsKey(generated.Notification.Key));
+        Receive<SendNotification>(_notifications.SendReport);
         Receive<ReceiverFailed>(
             failure => _engine.MarkReceiverFailed(failure.Receiver, failure.Error, failure.Since.ToUnixTimeMilliseconds(), Now));
         Receive<ReceiverRecovered>(recovery => _engine.MarkReceiverRecovered(recovery.Receiver, Now));
         Receive<TrendHistory>(history => _backfill.Apply(history, _engine.Evaluator));
         Receive<TimerKind>(_ => Tick(), timer => timer == TimerKind.Tick);
-        Receive<TimerKind>(
-            _ =>
-            {
-                ReloadRules();
-                RecordSeedMetrics();
-                RunScheduledTasks(Now);
-                PollRunningActions();
-                _engine.Sweep(Now);
-                _unmatchedNameMonitor.Check(_engine.Evaluator, Now);
-            },
-            timer => timer == TimerKind.Refresh);
+        Receive<TimerKind>(_ => Refresh(), timer => timer == TimerKind.Refresh);
         ReceiveAny(_ => { }); // Ignore updates that are relevant only to the fleet actor.
+    }
+
+    private void Refresh()
+    {
+        ReloadRules();
+        var now = Now;
+        _seedMonitor.Sample(now);
+        _engine.PlanReports(now);
+        foreach (var maintenance in _engine.Evaluator.Rules.GetDueMaintenance(now.WallMs))
+        {
+            _dependencies.Membership.Tell(maintenance, Self);
+            _dependencies.Checks.Tell(maintenance, Self);
+        }
+
+        _actions.PollRunningActions();
+        _engine.Sweep(now);
+        _unmatchedNameMonitor.Check(_engine.Evaluator, now);
     }
 
     /// <summary>Converts the evaluation results since the last tick into events and notifications in one batch.</summary>
@@ -321,9 +362,13 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
         _queryRules.Tick(_engine.Evaluator, now);
         if (_engine.Tick(now) && now.MonotonicMs >= _throttledUntilMs)
         {
-            StartRemediations(now);
+            if (JournalError is null)
+            {
+                _actions.StartRemediations(now);
+            }
+
             _engine.PlanNotifications(now);
-            UpdateView(now);
+            _publisher.Update(_rulesReloader.Error, now);
 
             // Planning notifications is expensive with 10,000 alerts, so limit it to about 10% of wall-clock time. The delay is capped so
             // that suspending the host during planning does not cause an additional long delay.
@@ -355,19 +400,27 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
             return;
         }
 
-        _dependencies.Peers?.Tell(new SendToPeers(AlertReplicationMapper.ToMessage(events)), Self);
+        _peers.Replicate(events);
         _dependencies.Changes?.Prefetch(events.OfType<AlertFired>().Select(fired => fired.Alert));
         var sequence = _postCommitQueue.Add(Dispatch, Now.MonotonicMs);
         Commit(events, () => _postCommitQueue.OnCommitted(sequence));
 
         void Dispatch()
         {
-            SendNotifications(events.OfType<PagePlanned>());
+            _notifications.Send(events.OfType<PagePlanned>());
             onCommitted?.Invoke();
         }
     }
 
-    /// <summary>Sends a snapshot of the alert state to the given seed, or to all seeds if the name is null.</summary>
-    private void SendSnapshot(string? seedName) =>
-        _dependencies.Peers?.Tell(new SendToPeers(new AlertsSaid { All = (AlertsSnapshot)State.ToSnapshot(Now) }, seedName), Self);
+    /// <summary>Unlike <see cref="PersistEvents"/>, invokes the callback only if the write succeeds.</summary>
+    private void PersistAction(MachineAction action, Action onCommitted)
+    {
+        _log.Info("Action by {Who}: {Action}", action.Word.Who, ActionWords.Say(action));
+        PersistEvents();
+        _engine.Lifecycle.Emit(action, Now);
+        _engine.MarkChanged();
+        var events = _engine.DrainEvents();
+        _peers.Replicate(events);
+        Commit(events, onCommitted);
+    }
 }

@@ -48,7 +48,10 @@ internal sealed class UnmatchedNameMonitor(ILoggingAdapter log, Action<string> p
         {
             _nextMetricCheckMs = now.MonotonicMs + MetricIntervalMs;
             _validatesMetrics = true;
-            _revision = evaluator.Rules.Rules.Any(RuleCoverage.NeedsValidation) ? -1 : _revision;
+            if (evaluator.Rules.Rules.Any(RuleCoverage.NeedsValidation))
+            {
+                _revision = -1;
+            }
         }
 
         if (evaluator.Revision != _revision && now.MonotonicMs >= _nextCheckMs)

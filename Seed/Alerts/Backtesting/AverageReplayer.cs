@@ -11,24 +11,23 @@ namespace ClusterMonitor.Seed.Alerts.Backtesting;
 /// </summary>
 internal sealed class AverageReplayer(ThresholdCondition condition, HistoryRangeReader read)
 {
-    private const long SecondMs = 1_000;
-    private const long MinuteMs = ArchiveIntervals.MinuteMs;
-    private const long HourMs = ArchiveIntervals.HourMs;
-
     /// <summary>Returns the time from which the history is needed to fill a window at <paramref name="fromMs"/>.</summary>
-    public static long GetWarmUpStartMs(long fromMs, long windowMs) => Math.Max(0, ArchiveIntervals.Floor(fromMs - windowMs, MinuteMs));
+    public static long GetWarmUpStartMs(long fromMs, long windowMs) =>
+        Math.Max(0, ArchiveIntervals.Floor(fromMs - windowMs, TimeSpan.MillisecondsPerMinute));
 
     /// <summary>Returns the average after each sample or minute in a range. NaN means that it is unavailable.</summary>
     /// <param name="everySecond">True to use raw samples regardless of the thresholds.</param>
     public IEnumerable<(long TimeMs, long SpanMs, double Value)> Replay(long fromMs, long toMs, bool everySecond)
     {
         var average = new MovingAverage(condition.AverageMs);
-        var minutes = read(GetWarmUpStartMs(fromMs, condition.AverageMs), ArchiveIntervals.Floor(toMs - 1, HourMs) + HourMs, MinuteMs);
+        var endMs = ArchiveIntervals.Floor(toMs - 1, TimeSpan.MillisecondsPerHour) + TimeSpan.MillisecondsPerHour;
+        var minutes = read(GetWarmUpStartMs(fromMs, condition.AverageMs), endMs, TimeSpan.MillisecondsPerMinute);
         var detailedHours = everySecond ? null : FindDetailedHours(minutes, fromMs);
-        foreach (var hour in minutes.GroupBy(minute => ArchiveIntervals.Floor(minute.TimeMs, HourMs)))
+        foreach (var hour in minutes.GroupBy(minute => ArchiveIntervals.Floor(minute.TimeMs, TimeSpan.MillisecondsPerHour)))
         {
-            var seconds = detailedHours?.Contains(hour.Key) ?? true ? read(hour.Key, hour.Key + HourMs, SecondMs) : [];
-            var spanMs = seconds.Count > 0 ? 0 : MinuteMs - SecondMs;
+            var isDetailed = detailedHours?.Contains(hour.Key) ?? true;
+            var seconds = isDetailed ? read(hour.Key, hour.Key + TimeSpan.MillisecondsPerHour, TimeSpan.MillisecondsPerSecond) : [];
+            var spanMs = seconds.Count > 0 ? 0 : TimeSpan.MillisecondsPerMinute - TimeSpan.MillisecondsPerSecond;
             foreach (var point in seconds.Count > 0 ? seconds : hour.AsEnumerable())
             {
                 var timeMs = Math.Min(point.TimeMs + spanMs, toMs);
@@ -49,14 +48,14 @@ internal sealed class AverageReplayer(ThresholdCondition condition, HistoryRange
         int? lastActive = null;
 
         // The buckets of longer windows span several minutes, so raw samples would add little precision.
-        for (var i = minutes.Count(minute => minute.TimeMs < fromMs); i < minutes.Count && windowMs <= HourMs; i++)
+        for (var i = minutes.Count(minute => minute.TimeMs < fromMs); i < minutes.Count && windowMs <= TimeSpan.MillisecondsPerHour; i++)
         {
             var min = double.PositiveInfinity;
             var max = double.NegativeInfinity;
             var sum = 0.0;
             var count = 0L;
             var first = i;
-            for (var j = i; j >= 0 && minutes[j].TimeMs + MinuteMs > minutes[i].TimeMs - windowMs; j--)
+            for (var j = i; j >= 0 && minutes[j].TimeMs + TimeSpan.MillisecondsPerMinute > minutes[i].TimeMs - windowMs; j--)
             {
                 min = Math.Min(min, minutes[j].Min);
                 max = Math.Max(max, minutes[j].Max);
@@ -66,19 +65,23 @@ internal sealed class AverageReplayer(ThresholdCondition condition, HistoryRange
             }
 
             // A window that ends in this minute omits at most two minutes and one bucket of these samples.
-            var error = (max - min) * Math.Min(1, ((2.0 * MinuteMs) + (windowMs / 30.0)) / (count * SecondMs));
+            var sampledMs = count * TimeSpan.MillisecondsPerSecond;
+            var error = (max - min) * Math.Min(1, ((2.0 * TimeSpan.MillisecondsPerMinute) + (windowMs / 30.0)) / sampledMs);
             var low = Math.Max(min, (sum / count) - error);
             var high = Math.Min(max, (sum / count) + error);
             var isClear = condition.Evaluate(low, wasTrue: true) is false && condition.Evaluate(high, wasTrue: true) is false;
             var isTrue = condition.Evaluate(low, wasTrue: false) is true && condition.Evaluate(high, wasTrue: false) is true;
-            var isComplete = count * SecondMs >= minutes[i].TimeMs + MinuteMs - minutes[first].TimeMs && first > 0;
-            lastActive = isClear ? lastActive : i;
+            var isComplete = sampledMs >= minutes[i].TimeMs + TimeSpan.MillisecondsPerMinute - minutes[first].TimeMs && first > 0;
+            if (!isClear)
+            {
+                lastActive = i;
+            }
 
             // After a gap, an open alert resolves as soon as the window is available again.
             if (isClear ? first <= lastActive + 1 : !(isTrue && isComplete))
             {
-                hours.Add(ArchiveIntervals.Floor(minutes[first].TimeMs, HourMs));
-                hours.Add(ArchiveIntervals.Floor(minutes[i].TimeMs, HourMs));
+                hours.Add(ArchiveIntervals.Floor(minutes[first].TimeMs, TimeSpan.MillisecondsPerHour));
+                hours.Add(ArchiveIntervals.Floor(minutes[i].TimeMs, TimeSpan.MillisecondsPerHour));
             }
         }
 

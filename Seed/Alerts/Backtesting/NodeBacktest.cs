@@ -56,7 +56,12 @@ internal sealed class NodeBacktest
             result.StepMs = stepMs;
             result.Values = new HistorySeries();
             var index = _targets.FindIndex(c => c.Target.Instance == result.Instance);
-            foreach (var point in index < 0 ? [] : ReadChartPoints(index, stepMs))
+            if (index < 0)
+            {
+                continue;
+            }
+
+            foreach (var point in ReadChartPoints(index, stepMs))
             {
                 result.Values.Add(point.TimeMs, point.Min, point.Mean, point.Max);
             }

@@ -23,7 +23,7 @@ internal static class QueryBacktester
         var targets = nodes.ConvertAll(node => new SeriesTarget(node.NodeId, node.Identity.Name, node.Identity.Labels));
         var querier = new HistoryQuerier(history, targets, query.Scope, cache: null);
         var range = GetRange(query.FromMs, query.ToMs);
-        var context = new QueryContext(PromQLLimits.ForMemory(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes), cancellationToken);
+        var context = new QueryContext(PromQLLimits.ForMemory(SeedMemory.HeapBytes), cancellationToken);
         var results = await ExecuteAsync((QueryCondition)rule.Condition, range, querier, context).ConfigureAwait(false);
 
         var fleet = new FleetNode { NodeId = AlertKey.SeedNode, Identity = new NodeIdentity { Name = QuerySubject.FleetName } };

@@ -16,13 +16,22 @@ internal sealed class RuleBacktester(INodeHistory history)
             var block = HoconReader.Read(query.Rule, query.Name);
             var rule = (query.IsConfigEntry ? ReadConfigEntry(query.Name, block) : RuleReader.Read(query.Name, block))
                 ?? throw CreateRejection($"rule {query.Name} is disabled");
-            return rule.Metric.StartsWith("monitor.", StringComparison.Ordinal)
-                ? throw CreateRejection($"cannot replay {rule.Metric}: the metric is not stored in the history")
-                : rule.Condition is ServiceWarningCondition
-                    ? throw CreateRejection("cannot replay check warnings because they are not stored in the history")
-                : query.Scope is not null && ScopeMatcher.GetReferenceAttribute(rule.Metric) is not null
-                    ? throw CreateRejection($"cannot replay {rule.Metric} with a scope: the metric refers to other nodes and checks")
-                : rule;
+            if (rule.Metric.StartsWith("monitor.", StringComparison.Ordinal))
+            {
+                throw CreateRejection($"cannot replay {rule.Metric}: the metric is not stored in the history");
+            }
+
+            if (rule.Condition is ServiceWarningCondition)
+            {
+                throw CreateRejection("cannot replay check warnings because they are not stored in the history");
+            }
+
+            if (query.Scope is not null && ScopeMatcher.GetReferenceAttribute(rule.Metric) is not null)
+            {
+                throw CreateRejection($"cannot replay {rule.Metric} with a scope: the metric refers to other nodes and checks");
+            }
+
+            return rule;
         }
         catch (HoconException e)
         {

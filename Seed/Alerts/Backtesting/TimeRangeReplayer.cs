@@ -19,8 +19,6 @@ internal sealed class TimeRangeReplayer(Rule rule, HistoryRangeReader read)
     /// <summary>A data gap longer than this resets a pending condition.</summary>
     private const long MaxGapMs = 15_000;
 
-    private const long SecondMs = 1_000;
-
     private long _lastDataEndMs = long.MinValue;
 
     public RuleReplayer Replayer { get; } = new(rule);
@@ -52,12 +50,13 @@ internal sealed class TimeRangeReplayer(Rule rule, HistoryRangeReader read)
         var averages = new AverageReplayer((ThresholdCondition)rule.Condition, read);
         foreach (var (timeMs, spanMs, value) in averages.Replay(fromMs, toMs, everySecond))
         {
-            TrackDataGap(timeMs - spanMs, spanMs + SecondMs);
+            TrackDataGap(timeMs - spanMs, spanMs + TimeSpan.MillisecondsPerSecond);
             Replayer.Add(timeMs, value);
         }
     }
 
-    public void ReplaySeconds(long fromMs, long toMs) => AddPoints(read(fromMs, toMs, SecondMs), SecondMs);
+    public void ReplaySeconds(long fromMs, long toMs) =>
+        AddPoints(read(fromMs, toMs, TimeSpan.MillisecondsPerSecond), TimeSpan.MillisecondsPerSecond);
 
     private void ReplayAdaptively(IReadOnlyList<HistoryPoint> minutes, long hourMs)
     {
@@ -67,10 +66,11 @@ internal sealed class TimeRangeReplayer(Rule rule, HistoryRangeReader read)
         {
             if (!TryReplayAggregate(minutes, i, ArchiveIntervals.MinuteMs))
             {
-                seconds ??= read(hourMs, hourEndMs, SecondMs);
+                seconds ??= read(hourMs, hourEndMs, TimeSpan.MillisecondsPerSecond);
                 var first = FindLowerBound(seconds, minutes[i].TimeMs);
                 AddPoints(
-                    seconds.Skip(first).Take(FindLowerBound(seconds, minutes[i].TimeMs + ArchiveIntervals.MinuteMs) - first), SecondMs);
+                    seconds.Skip(first).Take(FindLowerBound(seconds, minutes[i].TimeMs + ArchiveIntervals.MinuteMs) - first),
+                    TimeSpan.MillisecondsPerSecond);
             }
         }
     }
@@ -103,7 +103,7 @@ internal sealed class TimeRangeReplayer(Rule rule, HistoryRangeReader read)
         var span = spans[index];
         var resultAtMin = Replayer.Evaluate(span.Min);
         var resultAtMax = Replayer.Evaluate(span.Max);
-        var isComplete = span.Count >= spanMs / SecondMs;
+        var isComplete = span.Count >= spanMs / TimeSpan.MillisecondsPerSecond;
         if (resultAtMin == resultAtMax && rule.Condition is SeriesCondition && (isComplete || (resultAtMin is false && Replayer.IsClear)))
         {
             TrackDataGap(span.TimeMs, spanMs);
@@ -177,7 +177,7 @@ internal sealed class TimeRangeReplayer(Rule rule, HistoryRangeReader read)
 
         // Add one to allow for rounding errors.
         var maxTrueCount = Math.Min(span.Count, (span.Count * (mean - min) / (clearThreshold - min)) + 1);
-        return Math.Clamp(spanMs - ((long)(span.Count - maxTrueCount) * SecondMs), 0, spanMs);
+        return Math.Clamp(spanMs - ((long)(span.Count - maxTrueCount) * TimeSpan.MillisecondsPerSecond), 0, spanMs);
     }
 
     /// <summary>Records that a span contains data, and reports a gap if the previous data ended too long before the span.</summary>

@@ -17,9 +17,12 @@ internal sealed record AbsenceCondition(string Metric, KeyedPatterns Attributes)
     public static AbsenceCondition Read(ConfigBlock fields)
     {
         var (metric, attributes, _) = ReadSeriesSelector(fields);
-        return fields.GetBoolean("absent", defaultValue: false)
-            ? new AbsenceCondition(metric, attributes)
-            : throw fields.CreateError("absent", "must be \"on\" or omitted");
+        if (!fields.GetBoolean("absent", defaultValue: false))
+        {
+            throw fields.CreateError("absent", "must be \"on\" or omitted");
+        }
+
+        return new AbsenceCondition(metric, attributes);
     }
 
     public override bool? Evaluate(in SeriesReading reading) => !reading.IsPresent;

@@ -52,7 +52,12 @@ internal sealed record LogCondition(LogWatch Watch, int Count)
             ["container", var name] => IsName(name),
             _ => IsName(source),
         };
-        return isValid ? source : throw fields.CreateInvalidValueError("in", Expected);
+        if (!isValid)
+        {
+            throw fields.CreateInvalidValueError("in", Expected);
+        }
+
+        return source;
 
         static bool IsName(string text) => text is [not '-', ..]
             && text.All(c => char.IsAsciiLetterOrDigit(c) || c is ':' or '_' or '.' or '\\' or '@' or '-' or '*' or '?');

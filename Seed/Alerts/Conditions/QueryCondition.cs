@@ -36,10 +36,13 @@ internal sealed record QueryCondition(PromQLQuery Query, ThresholdCondition? Thr
         var query = Parse(fields, text);
         if (thresholdKey is null)
         {
-            return query.Root.Type == QueryResultType.Scalar || query.Root is BinaryExpression { ReturnsBool: true }
-                ? throw fields.CreateError(
-                    Key, "always returns a value, so the rule would always fire; compare a vector without bool, as in errors > 0")
-                : new QueryCondition(query, null, "");
+            if (query.Root.Type == QueryResultType.Scalar || query.Root is BinaryExpression { ReturnsBool: true })
+            {
+                throw fields.CreateError(
+                    Key, "always returns a value, so the rule would always fire; compare a vector without bool, as in errors > 0");
+            }
+
+            return new QueryCondition(query, null, "");
         }
 
         // A count of nothing is an empty result instead of zero, which would hide a complete outage from a lower bound.
@@ -67,12 +70,20 @@ internal sealed record QueryCondition(PromQLQuery Query, ThresholdCondition? Thr
 
     private static PromQLQuery Parse(ConfigBlock fields, string text)
     {
+        if (text.Length > MaxLength)
+        {
+            throw fields.CreateError(Key, $"must not be longer than {MaxLength:N0} characters");
+        }
+
         try
         {
-            var query = text.Length <= MaxLength
-                ? PromQLQuery.Parse(text)
-                : throw fields.CreateError(Key, $"must not be longer than {MaxLength:N0} characters");
-            return GetUnsupportedReason(query.Root) is { } reason ? throw fields.CreateError(Key, reason) : query;
+            var query = PromQLQuery.Parse(text);
+            if (GetUnsupportedReason(query.Root) is { } reason)
+            {
+                throw fields.CreateError(Key, reason);
+            }
+
+            return query;
         }
         catch (PromQLException e)
         {

@@ -43,11 +43,14 @@ internal record ThresholdCondition(string Metric, KeyedPatterns Attributes, bool
     public static double ReadClearThreshold(ConfigBlock fields, bool above, double threshold)
     {
         var clear = fields.ReadQuantity("clear") ?? threshold;
-        return above == (clear <= threshold) || clear == threshold
-            ? clear
-            : throw fields.CreateError(
-                "clear", $"must be {(above ? "at or below" : "at or above")} the threshold; "
-                    + $"otherwise the same value would both fire and resolve the alert");
+        if (above ? clear > threshold : clear < threshold)
+        {
+            var side = above ? "at or below" : "at or above";
+            throw fields.CreateError(
+                "clear", $"must be {side} the threshold; otherwise the same value would both fire and resolve the alert");
+        }
+
+        return clear;
     }
 
     public override Condition WithThreshold(double threshold, double? clear) =>

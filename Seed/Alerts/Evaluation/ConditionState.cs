@@ -137,17 +137,14 @@ internal sealed class ConditionState(Rule rule, AlertKey key)
                 return ConditionTransition.Dropped;
             case ConditionPhase.Firing when !result:
                 EnterPhase(ConditionPhase.Clearing, nowMs);
-                return Advance(nowMs) is ConditionTransition.Cleared ? ConditionTransition.Cleared
-                    : wasUnknown ? ConditionTransition.Confirmed
-                    : ConditionTransition.None;
+                break;
             case ConditionPhase.Clearing when result:
                 EnterPhase(ConditionPhase.Firing, nowMs);
-                return wasUnknown ? ConditionTransition.Confirmed : ConditionTransition.None;
-            default:
-                return Advance(nowMs) is var step and not ConditionTransition.None ? step
-                    : wasUnknown && Phase != ConditionPhase.Clear ? ConditionTransition.Confirmed
-                    : ConditionTransition.None;
+                break;
         }
+
+        var step = Advance(nowMs);
+        return step == ConditionTransition.None && wasUnknown && Phase != ConditionPhase.Clear ? ConditionTransition.Confirmed : step;
     }
 
     /// <summary>Applies the timed phase change if its deadline has passed.</summary>
@@ -210,7 +207,11 @@ internal sealed class ConditionState(Rule rule, AlertKey key)
         IsOccurring = isOccurring;
         if (Phase != ConditionPhase.Clear || !hasStarted || isExpected)
         {
-            _occurrencesMs = IsFiring ? null : _occurrencesMs;
+            if (IsFiring)
+            {
+                _occurrencesMs = null;
+            }
+
             return isOccurring && Phase != ConditionPhase.Clear;
         }
 

@@ -28,7 +28,10 @@ internal sealed class LagTracker
         var roundTripMs = _streams.Count == 0 ? 0 : _streams.Values.Min(stream => stream.MinRoundTripMs);
         foreach (var (minMs, count) in _streams.Values)
         {
-            roundTripMs = count >= MinSamplesPerSeed ? Math.Max(roundTripMs, minMs) : roundTripMs;
+            if (count >= MinSamplesPerSeed)
+            {
+                roundTripMs = Math.Max(roundTripMs, minMs);
+            }
         }
 
         var lagMs = _maxEvaluationDelayMs + roundTripMs;

@@ -62,7 +62,11 @@ internal sealed class MovingAverage(long windowMs)
         _lastMs = timeMs;
         if (!double.IsNaN(value))
         {
-            StartMs = StartMs > 0 ? StartMs : timeMs - spanMs;
+            if (StartMs <= 0)
+            {
+                StartMs = timeMs - spanMs;
+            }
+
             AddToBucket(_current, value, count);
         }
         else if (_closedCount + _counts[_current] == 0)
@@ -130,7 +134,11 @@ internal sealed class MovingAverage(long windowMs)
         {
             if (bucket != _current && _counts[bucket] is > 0 and var count)
             {
-                reference = _closedCount == 0 ? _means[bucket] : reference;
+                if (_closedCount == 0)
+                {
+                    reference = _means[bucket];
+                }
+
                 deviations += (_means[bucket] - reference) * count;
                 _closedCount += count;
             }

@@ -93,7 +93,11 @@ internal sealed class QueryResultEvaluator(IReadOnlyDictionary<string, NodeEvalu
 
         // After a restart, it is not known when the condition was last true or when an input was lost.
         var sinceMs = entry.LastTrueMs - rangeMs - ContributionMarginMs ?? 0;
-        sinceMs = node == Fleet ? Math.Max(sinceMs, now.WallMs - MaxFleetGapMs) : sinceMs;
+        if (node == Fleet)
+        {
+            sinceMs = Math.Max(sinceMs, now.WallMs - MaxFleetGapMs);
+        }
+
         return !node.IsReporting || gaps.Any(gap => gap.LastValueMs >= sinceMs
             && entry.Instance.Target.Attributes.All(a => gap.Labels[a.Key] is var value && (value.Length == 0 || value == a.Value)));
     }

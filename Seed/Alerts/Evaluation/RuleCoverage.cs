@@ -23,13 +23,20 @@ internal sealed class RuleCoverage(IReadOnlyCollection<NodeEvaluationState> node
         foreach (var node in nodes)
         {
             var hasState = node is { StateSinceMs: not null, State: not AvailabilityState.AvailabilityUnknown };
-            foreach (var condition in hasState ? node.StateConditions : [])
+            if (hasState)
             {
-                statuses[condition.Key.Rule].Series++;
+                foreach (var condition in node.StateConditions)
+                {
+                    statuses[condition.Key.Rule].Series++;
+                }
             }
 
-            var instances = node.AgentMetricsEvaluator.ActiveInstances.Concat(node.DerivedMetricsEvaluator.ActiveInstances);
-            foreach (var instance in node.IsReporting ? instances : [])
+            if (!node.IsReporting)
+            {
+                continue;
+            }
+
+            foreach (var instance in node.AgentMetricsEvaluator.ActiveInstances.Concat(node.DerivedMetricsEvaluator.ActiveInstances))
             {
                 if (instance.Average is { IsReady: false, StartMs: > 0 })
                 {

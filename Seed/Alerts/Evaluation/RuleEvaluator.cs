@@ -53,11 +53,18 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
             return null;
         }
 
-        return node.StateConditions.Any(w => w.Key == key) || node.AgentMetricsEvaluator.Contains(key)
-            || node.DerivedMetricsEvaluator.Contains(key) ? true
-            : node.AgentMetricsEvaluator.CompiledSchema is null && node.DerivedMetricsEvaluator.CompiledSchema is null ? null
-            : node.IsDeviceMetricUnavailable(Rules.Find(key.Rule)?.Metric) ? null
-            : false;
+        if (node.StateConditions.Any(w => w.Key == key) || node.AgentMetricsEvaluator.Contains(key)
+            || node.DerivedMetricsEvaluator.Contains(key))
+        {
+            return true;
+        }
+
+        if (node.AgentMetricsEvaluator.CompiledSchema is null && node.DerivedMetricsEvaluator.CompiledSchema is null)
+        {
+            return null;
+        }
+
+        return node.IsDeviceMetricUnavailable(Rules.Find(key.Rule)?.Metric) ? null : false;
     }
 
     /// <summary>Returns whether an alert's rule applies to its node, using the node's current labels if available.</summary>
@@ -138,7 +145,11 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
             // The identity and state of a device arrive as a node status.
             var device = GetOrAddNode(DeviceNode.GetId(change.Name));
             device.Check = change;
-            device.Reason = change.IsUnassigned ? change.Status.Reason : device.Reason;
+            if (change.IsUnassigned)
+            {
+                device.Reason = change.Status.Reason;
+            }
+
             EvaluateStateRules(device, now);
             return false;
         }
@@ -205,7 +216,12 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
         var hasNewText = (node.ConfigProblems ??= new ConfigProblemSeries()).Update(problems, openAlerts);
         var (schema, extended) = node.ConfigProblems.Extend(QueryRules.SeedSchema, QueryRules.AddHealth(sample));
         EvaluateSource(node, node.DerivedMetricsEvaluator, schema, extended, now);
-        foreach (var instance in hasNewText ? node.DerivedMetricsEvaluator.ActiveInstances : [])
+        if (!hasNewText)
+        {
+            return;
+        }
+
+        foreach (var instance in node.DerivedMetricsEvaluator.ActiveInstances)
         {
             if (instance.State is { Phase: ConditionPhase.Firing, Value: > 0 }
                 and { Rule.Metric: ConfigProblemSeries.Metric or SeedMetrics.BackupMetric })

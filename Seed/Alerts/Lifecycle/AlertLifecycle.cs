@@ -123,13 +123,17 @@ internal sealed class AlertLifecycle(AlertsState state)
     public IMessage Acknowledge(AckAlert ack, ClockReading now)
     {
         var alertGroup = state.Groups.GetValueOrDefault(ack.Id);
-        List<AlertInfo> alerts = alertGroup is null
-            ? state.OpenAlerts.TryGetValue(ack.Id, out var openAlert) ? [openAlert] : []
-            : [.. alertGroup.AlertIds.Select(id => state.OpenAlerts.GetValueOrDefault(id)).OfType<AlertInfo>()];
+        IEnumerable<string> ids = alertGroup is null ? [ack.Id] : alertGroup.AlertIds;
+        var alerts = ids.Select(id => state.OpenAlerts.GetValueOrDefault(id)).OfType<AlertInfo>().ToList();
+        if (alerts.Count == 0 && alertGroup is not null)
+        {
+            return Reject($"all alerts in {ack.Id} are already resolved");
+        }
+
         if (alerts.Count == 0)
         {
-            return alertGroup is not null ? Reject($"all alerts in {ack.Id} are already resolved")
-                : state.Find(ack.Id) is { } resolved ? Reject($"{ack.Id} is already resolved: {resolved.Ended}")
+            return state.Find(ack.Id) is { } resolved
+                ? Reject($"{ack.Id} is already resolved: {resolved.Ended}")
                 : Reject($"alert \"{ack.Id}\" not found", hint: "run `clustermonitor alert list` to list alerts");
         }
 

@@ -158,8 +158,16 @@ internal sealed class AlertsState : IEventSourcedState
         }
 
         _auditLog.AddRange(snapshot.Deeds);
-        snapshot.Stops.ToList().ForEach(EvictedStopActions.Apply);
-        snapshot.Held.ToList().ForEach(DeferAlerts);
+        foreach (var stop in snapshot.Stops)
+        {
+            EvictedStopActions.Apply(stop);
+        }
+
+        foreach (var deferred in snapshot.Held)
+        {
+            DeferAlerts(deferred);
+        }
+
         foreach (var (receiver, timeMs) in snapshot.LastDeliveryMs)
         {
             _lastDeliveryMs[receiver] = timeMs;

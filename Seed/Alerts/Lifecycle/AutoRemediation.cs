@@ -9,8 +9,6 @@ namespace ClusterMonitor.Seed.Alerts.Lifecycle;
 /// </summary>
 internal static class AutoRemediation
 {
-    private const long HourMs = 3_600_000;
-
     /// <summary>The maximum time after an alert fires during which a remediation can start.</summary>
     private const long MaxAlertAgeMs = 60_000;
 
@@ -132,7 +130,8 @@ internal static class AutoRemediation
     private static bool IsRecentlyFired(AlertInfo alert, ClockReading now) => GetRemainingMs(alert.FiredMs, MaxAlertAgeMs, now) > 0;
 
     private static bool IsRateLimited(AlertInfo alert, RemediationConfig config, AlertsState state, ClockReading now) =>
-        state.CountRemediationsSince(alert.Rule, GetHostNodeId(alert), now.WallMs - HourMs) >= config.MaxAttemptsPerHour;
+        state.CountRemediationsSince(alert.Rule, GetHostNodeId(alert), now.WallMs - TimeSpan.MillisecondsPerHour)
+        >= config.MaxAttemptsPerHour;
 
     /// <summary>
     /// Returns the operator's stop action that blocks remediation until the target is started again, or null if there is none.

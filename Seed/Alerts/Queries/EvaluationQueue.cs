@@ -16,20 +16,35 @@ internal sealed class EvaluationQueue
     /// <summary>Starts a round. It is skipped if the fast rules of the previous round have not finished.</summary>
     public void Enqueue(IReadOnlyList<Rule> rules)
     {
+        if (_fast.Count > 0)
+        {
+            return;
+        }
+
         _slowNames.IntersectWith(rules.Select(rule => rule.Name));
         var waiting = _slow.Select(rule => rule.Name).ToHashSet(StringComparer.Ordinal);
-        foreach (var rule in _fast.Count == 0 ? rules.Where(rule => !waiting.Contains(rule.Name)) : [])
+        foreach (var rule in rules.Where(rule => !waiting.Contains(rule.Name)))
         {
-            (_slowNames.Contains(rule.Name) ? _slow : _fast).Enqueue(rule);
+            var queue = _slowNames.Contains(rule.Name) ? _slow : _fast;
+            queue.Enqueue(rule);
         }
     }
 
     /// <param name="evaluate">Evaluates a rule and returns how long that took.</param>
     public void RunNext(Func<Rule, TimeSpan> evaluate)
     {
-        if (_fast.TryDequeue(out var rule) || _slow.TryDequeue(out rule))
+        if (!_fast.TryDequeue(out var rule) && !_slow.TryDequeue(out rule))
         {
-            _ = evaluate(rule) >= SlowDuration ? _slowNames.Add(rule.Name) : _slowNames.Remove(rule.Name);
+            return;
+        }
+
+        if (evaluate(rule) >= SlowDuration)
+        {
+            _slowNames.Add(rule.Name);
+        }
+        else
+        {
+            _slowNames.Remove(rule.Name);
         }
     }
 }

@@ -10,7 +10,6 @@ namespace ClusterMonitor.Seed.Alerts.Routing;
 internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle lifecycle)
 {
     private const long QuietHoursRecheckMs = 15_000;
-    private const long MinuteMs = 60_000;
 
     private readonly Dictionary<string, long> _groupWaitStartMs = new(StringComparer.Ordinal);
 
@@ -23,7 +22,7 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
         if (suppressions.Rules.HasSchedules)
         {
             // A handover can occur at the start of any minute.
-            ScheduleRunAt(now.MonotonicMs + MinuteMs - (now.WallMs % MinuteMs));
+            ScheduleRunAt(now.MonotonicMs + TimeSpan.MillisecondsPerMinute - (now.WallMs % TimeSpan.MillisecondsPerMinute));
         }
 
         GroupAlerts(suppressions, now);

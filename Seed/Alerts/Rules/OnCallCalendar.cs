@@ -3,8 +3,7 @@ namespace ClusterMonitor.Seed.Alerts.Rules;
 /// <summary>Determines who is notified during the next two weeks, and when the schedules of the routes leave a gap.</summary>
 internal sealed class OnCallCalendar
 {
-    private const long HourMs = 3_600_000;
-    private const long HorizonMs = 14 * 24 * HourMs;
+    private const long HorizonMs = 14 * TimeSpan.MillisecondsPerDay;
     private const string Nobody = "nobody";
 
     private static readonly Severity[] Severities = [Severity.Critical, Severity.Warning, Severity.Info];
@@ -24,7 +23,7 @@ internal sealed class OnCallCalendar
         var boundaries = windows.SelectMany(route => route ?? []).SelectMany(window => new[] { window.FromMs, window.ToMs });
         List<long> times = [nowMs, .. boundaries.Where(timeMs => timeMs > nowMs && timeMs < nowMs + HorizonMs).Distinct().Order()];
         _fromMs = nowMs;
-        _validUntilMs = Math.Min(nowMs + HourMs, times is [_, var next, ..] ? next : long.MaxValue);
+        _validUntilMs = Math.Min(nowMs + TimeSpan.MillisecondsPerHour, times is [_, var next, ..] ? next : long.MaxValue);
 
         // Schedules repeat, so descriptions are cached by the set of active routes.
         var expected = FindUnnotified(current).ToHashSet();

@@ -16,12 +16,17 @@ internal sealed record RemediationConfig(string ActionName, string Target, long 
     {
         var waitMs = fields.ReadDurationMs("remediate-wait", 60_000);
         var maxAttempts = fields.GetInt32("remediate-limit", 3, min: 1, max: 60);
-        return fields.GetOptionalString("remediate") is not { } text ? null
-            : text.Split(' ', StringSplitOptions.RemoveEmptyEntries) is [var actionName, var target]
-                && SupportedActions.Contains(actionName)
-                ? new RemediationConfig(actionName, target, waitMs, maxAttempts)
-                : throw fields.CreateInvalidValueError(
-                    "remediate",
-                    $"an action ({string.Join(", ", SupportedActions)}) followed by a target, such as \"restart nginx.service\"");
+        if (fields.GetOptionalString("remediate") is not { } text)
+        {
+            return null;
+        }
+
+        if (text.Split(' ', StringSplitOptions.RemoveEmptyEntries) is not [var action, var target] || !SupportedActions.Contains(action))
+        {
+            throw fields.CreateInvalidValueError(
+                "remediate", $"an action ({string.Join(", ", SupportedActions)}) followed by a target, such as \"restart nginx.service\"");
+        }
+
+        return new RemediationConfig(action, target, waitMs, maxAttempts);
     }
 }

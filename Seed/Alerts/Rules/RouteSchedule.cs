@@ -21,14 +21,20 @@ internal sealed record RouteSchedule(long StartsMs, long EndsMs, RecurringTimeWi
         var hours = HourKeys.Count(match.Contains) > 0 ? RuleSetReader.ReadHours(match, zone) : null;
         if (startsMs is null && endsMs is null && hours is null)
         {
-            return match.Contains("zone")
-                ? throw match.CreateError("zone", "has no effect; set \"starts\", \"ends\", \"days\" or \"from\" and \"to\", or remove it")
-                : null;
+            if (match.Contains("zone"))
+            {
+                throw match.CreateError("zone", "has no effect; set \"starts\", \"ends\", \"days\" or \"from\" and \"to\", or remove it");
+            }
+
+            return null;
         }
 
-        return endsMs <= startsMs
-            ? throw match.CreateError("ends", "must be later than \"starts\"")
-            : new RouteSchedule(startsMs ?? long.MinValue, endsMs ?? long.MaxValue, hours, zone);
+        if (endsMs <= startsMs)
+        {
+            throw match.CreateError("ends", "must be later than \"starts\"");
+        }
+
+        return new RouteSchedule(startsMs ?? long.MinValue, endsMs ?? long.MaxValue, hours, zone);
     }
 
     public bool AppliesAt(long timeMs) =>
@@ -50,9 +56,12 @@ internal sealed record RouteSchedule(long StartsMs, long EndsMs, RecurringTimeWi
         }
 
         var isDate = text.Length == DateFormat.Length;
-        return DateTime.TryParseExact(text, isDate ? [DateFormat] : TimeFormats, CultureInfo.InvariantCulture, default, out var local)
-            && local.Year is >= 2000 and < 3000
-            ? TimeParser.GetFirstOccurrence(local.AddDays(isDate ? days : 0), zone).ToUnixTimeMilliseconds()
-            : throw match.CreateError(key, $"has invalid value \"{text}\"; expected a date such as 2027-01-04 or \"2027-01-04 09:00\"");
+        if (!DateTime.TryParseExact(text, isDate ? [DateFormat] : TimeFormats, CultureInfo.InvariantCulture, default, out var local)
+            || local.Year is < 2000 or >= 3000)
+        {
+            throw match.CreateError(key, $"has invalid value \"{text}\"; expected a date such as 2027-01-04 or \"2027-01-04 09:00\"");
+        }
+
+        return TimeParser.GetFirstOccurrence(local.AddDays(isDate ? days : 0), zone).ToUnixTimeMilliseconds();
     }
 }

@@ -39,14 +39,20 @@ internal sealed record RuleOverride(string Key, NodeSelector Nodes)
 
         RuleOverride ReadOverride(string key)
         {
-            var block = overrides.IsBlock(key)
-                ? overrides.GetSection(key)!
-                : throw overrides.CreateInvalidValueError(
+            if (!overrides.IsBlock(key))
+            {
+                throw overrides.CreateInvalidValueError(
                     key, $"a block of settings for a node or label, such as db-1 {{ {GetExampleSetting(condition)} }}");
-            return block.Keys.FirstOrDefault(block.IsBlock) is { } nested
-                ? throw block.CreateError(
-                    nested, $"must not be a block; quote names that contain dots: overrides.\"{JoinNestedKeys(key, block)}\"")
-                : overrides.ReadBlock(key, fields => Read(key, fields, condition));
+            }
+
+            var block = overrides.GetSection(key)!;
+            if (block.Keys.FirstOrDefault(block.IsBlock) is { } nested)
+            {
+                throw block.CreateError(
+                    nested, $"must not be a block; quote names that contain dots: overrides.\"{JoinNestedKeys(key, block)}\"");
+            }
+
+            return overrides.ReadBlock(key, fields => Read(key, fields, condition));
         }
     }
 
@@ -72,10 +78,7 @@ internal sealed record RuleOverride(string Key, NodeSelector Nodes)
     private static RuleOverride Read(string key, ConfigBlock fields, Condition condition)
     {
         var thresholdKey = GetThresholdKey(condition);
-        var threshold = thresholdKey is null || !fields.Contains(thresholdKey) ? null
-            : condition is ProcessCondition process ? fields.GetInt32(thresholdKey, 1, process.Above ? 0 : 1)
-            : condition is LogCondition ? fields.GetInt32(thresholdKey, 0, 0)
-            : fields.ReadQuantity(thresholdKey);
+        var threshold = thresholdKey is not null && fields.Contains(thresholdKey) ? ReadThreshold(fields, thresholdKey, condition) : null;
         return new RuleOverride(key, NodeSelector.Parse([key]))
         {
             Enabled = fields.Contains("enabled") ? fields.GetBoolean("enabled", defaultValue: true) : null,
@@ -90,8 +93,25 @@ internal sealed record RuleOverride(string Key, NodeSelector Nodes)
         };
     }
 
-    private static double? ReadClearThreshold(ConfigBlock fields, string thresholdKey, double? threshold) =>
-        !fields.Contains("clear") ? null
-        : threshold is { } value ? ThresholdCondition.ReadClearThreshold(fields, thresholdKey == "above", value)
-        : throw fields.CreateError("clear", $"requires {thresholdKey} in the same override");
+    private static double? ReadThreshold(ConfigBlock fields, string key, Condition condition) => condition switch
+    {
+        ProcessCondition process => fields.GetInt32(key, 1, process.Above ? 0 : 1),
+        LogCondition => fields.GetInt32(key, 0, 0),
+        _ => fields.ReadQuantity(key),
+    };
+
+    private static double? ReadClearThreshold(ConfigBlock fields, string thresholdKey, double? threshold)
+    {
+        if (!fields.Contains("clear"))
+        {
+            return null;
+        }
+
+        if (threshold is null)
+        {
+            throw fields.CreateError("clear", $"requires {thresholdKey} in the same override");
+        }
+
+        return ThresholdCondition.ReadClearThreshold(fields, thresholdKey == "above", threshold.Value);
+    }
 }

@@ -74,7 +74,12 @@ internal static class RuleReader
     private static TextTemplate ReadText(ConfigBlock fields, string key, string fallback)
     {
         var text = TextTemplate.Parse(fields.GetOptionalString(key) ?? fallback, out var error);
-        return error is null ? text : throw fields.CreateError(key, error);
+        if (error is not null)
+        {
+            throw fields.CreateError(key, error);
+        }
+
+        return text;
     }
 
     private static ImmutableArray<Inhibition> ReadInhibitions(ConfigBlock fields) =>

@@ -236,9 +236,12 @@ internal static class RuleSetReader
         {
             var length = fields.GetDuration("for", default, TimeSpan.FromMinutes(1), MaintenanceDraft.MaxDuration);
             var from = fields.Contains("from") ? ReadTimeOfDay(fields, "from") : TimeOnly.MinValue;
-            return fields.Contains("to")
-                ? throw fields.CreateError("for", "cannot be combined with \"to\"; remove one of them")
-                : new RecurringTimeWindow(days, from, from.Add(length), ReadZone(fields, zone)) { Length = length };
+            if (fields.Contains("to"))
+            {
+                throw fields.CreateError("for", "cannot be combined with \"to\"; remove one of them");
+            }
+
+            return new RecurringTimeWindow(days, from, from.Add(length), ReadZone(fields, zone)) { Length = length };
         }
 
         // If only days are specified, the window covers the entire day.
@@ -250,14 +253,28 @@ internal static class RuleSetReader
             ReadZone(fields, zone));
     }
 
-    public static TimeZoneInfo ReadZone(ConfigBlock fields, TimeZoneInfo defaultZone) =>
-        fields.GetOptionalString("zone") is not { } name ? defaultZone
-        : TimeZoneLookup.TryFind(name, out var zone) ? zone
-        : throw fields.CreateError("zone", $"has invalid value \"{name}\"; expected a time zone such as Europe/Berlin");
+    public static TimeZoneInfo ReadZone(ConfigBlock fields, TimeZoneInfo defaultZone)
+    {
+        if (fields.GetOptionalString("zone") is not { } name)
+        {
+            return defaultZone;
+        }
 
-    private static TimeOnly ReadTimeOfDay(ConfigBlock fields, string key) =>
-        TimeOnly.TryParseExact(
-            fields.GetOptionalString(key) ?? "", "H:mm", CultureInfo.InvariantCulture, DateTimeStyles.None, out var time)
-            ? time
-            : throw fields.CreateError(key, "must be a time of day in the form \"HH:MM\", such as \"22:00\"");
+        if (!TimeZoneLookup.TryFind(name, out var zone))
+        {
+            throw fields.CreateError("zone", $"has invalid value \"{name}\"; expected a time zone such as Europe/Berlin");
+        }
+
+        return zone;
+    }
+
+    private static TimeOnly ReadTimeOfDay(ConfigBlock fields, string key)
+    {
+        if (!TimeOnly.TryParseExact(fields.GetOptionalString(key), "H:mm", CultureInfo.InvariantCulture, DateTimeStyles.None, out var time))
+        {
+            throw fields.CreateError(key, "must be a time of day in the form \"HH:MM\", such as \"22:00\"");
+        }
+
+        return time;
+    }
 }

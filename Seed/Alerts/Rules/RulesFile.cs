@@ -114,7 +114,10 @@ internal sealed class RulesFile(string path, Func<string, string?> environment, 
         var document = RulesDocument.Default;
         try
         {
-            document = File.Exists(path) ? RulesDocument.Read(path, environment) : document;
+            if (File.Exists(path))
+            {
+                document = RulesDocument.Read(path, environment);
+            }
         }
         catch (HoconException) when (stored.ContainsKey(name))
         {

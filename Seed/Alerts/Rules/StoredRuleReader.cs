@@ -54,10 +54,18 @@ internal static class StoredRuleReader
     {
         var (route, unknown) =
             RuleSetReader.ReadRouteWithKnownReceivers(new ConfigBlock(stored.Block, GetRoutePath(name)), grouping, receiverNames);
+        if (unknown.Count == 0)
+        {
+            return (route, null);
+        }
+
         var problem = $"unknown receivers: {string.Join(", ", unknown)}";
-        return unknown.Count == 0 ? (route, null)
-            : route.Steps.Any(step => !step.Receivers.IsEmpty) ? (route, $"ignores {problem}")
-            : throw new HoconException(stored.Block.Origin, problem);
+        if (route.Steps.All(step => step.Receivers.IsEmpty))
+        {
+            throw new HoconException(stored.Block.Origin, problem);
+        }
+
+        return (route, $"ignores {problem}");
     }
 
     private static string GetRoutePath(string name) => HoconPath.Render([RulesDocument.RoutesKey, name]);
