@@ -39,9 +39,6 @@ internal readonly ref struct AkkaMessage
     /// </summary>
     public ReadOnlySpan<byte> LocalPath { get; }
 
-    /// <summary>Gets a value indicating whether the message was sent through an <see cref="ActorSelection"/>.</summary>
-    public bool IsSelection { get; private init; }
-
     /// <summary>Gets the full sender path, or an empty span if there is no sender.</summary>
     public ReadOnlySpan<byte> Sender { get; }
 
@@ -98,14 +95,13 @@ internal readonly ref struct AkkaMessage
         }
 
         var localPath = WireAddressMatcher.StartsWithAddress(recipient, localAddress, out var rest) ? TrimUid(rest) : default;
-        var isSelection = payload.SerializerId == SelectionSerializerId;
-        if (isSelection)
+        if (payload.SerializerId == SelectionSerializerId)
         {
             localPath = ResolveSelection(payload.Bytes, localPath, path);
             payload = new Payload(StrictProtobufReader.ReadFirstField(payload.Bytes));
         }
 
-        return new AkkaMessage(recipient, IsCanonical(localPath) ? localPath : default, sender, payload) { IsSelection = isSelection };
+        return new AkkaMessage(recipient, IsCanonical(localPath) ? localPath : default, sender, payload);
     }
 
     /// <summary>

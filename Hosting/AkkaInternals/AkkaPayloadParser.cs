@@ -1,5 +1,3 @@
-using Google.Protobuf;
-
 namespace ClusterMonitor.Hosting.AkkaInternals;
 
 /// <summary>
@@ -52,30 +50,6 @@ internal static class AkkaPayloadParser
         }
 
         return envelope;
-    }
-
-    /// <summary>Returns a payload with only the system message acknowledgment of an actor message, or null if it has none.</summary>
-    /// <param name="payload">A payload for which <see cref="ExtractEnvelope"/> returns an envelope.</param>
-    public static ByteString? ExtractAcknowledgment(ReadOnlySpan<byte> payload)
-    {
-        for (var fields = new StrictProtobufReader(StrictProtobufReader.ReadFirstField(payload)); fields.MoveNext();)
-        {
-            if (fields.FieldNumber == 1)
-            {
-                return WrapInFirstField(WrapInFirstField(ByteString.CopyFrom(fields.Bytes)));
-            }
-        }
-
-        return null;
-    }
-
-    private static ByteString WrapInFirstField(ByteString content)
-    {
-        var bytes = new byte[1 + CodedOutputStream.ComputeBytesSize(content)];
-        using var output = new CodedOutputStream(bytes);
-        output.WriteTag(1, WireFormat.WireType.LengthDelimited);
-        output.WriteBytes(content);
-        return UnsafeByteOperations.UnsafeWrap(bytes);
     }
 
     private static void ValidateControlMessage(ReadOnlySpan<byte> controlMessage, Address remoteAddress)

@@ -14,9 +14,6 @@ public readonly record struct FilterResult(
 {
     /// <summary>Gets a value indicating whether the payload may be delivered.</summary>
     public bool IsAllowed => Reason is null;
-
-    /// <summary>Gets a value indicating whether the filter has already delivered the message.</summary>
-    internal bool IsDelivered { get; init; }
 }
 
 /// <summary>Represents an internal Akka message that is not on the allowlist. The policy denies it for all peers.</summary>
@@ -42,9 +39,6 @@ public sealed class InboundMessageFilter(
 {
     private byte[] _lastPathBytes = [];
     private ActorPath? _lastPath;
-
-    /// <summary>Gets the dispatcher for allowed application messages, or null to leave all of them to Akka.</summary>
-    internal DirectDispatcher? Dispatcher { get; init; }
 
     /// <summary>Determines whether a seed may relay a payload between two agents. Only cluster membership traffic is relayed.</summary>
     /// <param name="payload">The Akka payload.</param>
@@ -125,7 +119,7 @@ public sealed class InboundMessageFilter(
 
         return authorize(peer, ParsePath(message.LocalPath), content) is { } denial
             ? new FilterResult(denial.Reason, denial.Response, GetSender(message))
-            : new FilterResult(null) { IsDelivered = Dispatcher?.TryDeliver(message, content) ?? false };
+            : default;
     }
 
     private static string? GetSender(in AkkaMessage message) => message.Sender.IsEmpty ? null : Encoding.UTF8.GetString(message.Sender);

@@ -4,9 +4,9 @@ using Google.Protobuf;
 namespace ClusterMonitor.Hosting.Links;
 
 /// <summary>An Akka.Remote association carried over one channel of a link.</summary>
-/// <param name="filter">Receives each inbound payload, and returns the payload to pass to Akka or null for none.</param>
-internal sealed class LinkChannel(Link link, Address local, Address remote, Func<ReadOnlyMemory<byte>, ByteString?> filter)
-    : AssociationHandle(local, remote), IChannelEndpoint
+/// <param name="filter">Inspects each inbound payload before Akka does. Returning false drops the payload.</param>
+internal sealed class LinkChannel(
+    Link link, Address local, Address remote, Func<ReadOnlyMemory<byte>, bool>? filter) : AssociationHandle(local, remote), IChannelEndpoint
 {
     private readonly TaskCompletionSource<string?> _openResult = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _lock = new();
@@ -42,8 +42,8 @@ internal sealed class LinkChannel(Link link, Address local, Address remote, Func
             case FrameKind.Reject:
                 _openResult.TrySetResult(LinkFrame.ReadStrings(content, 1)[0]);
                 break;
-            case FrameKind.Data when filter(content) is { } payload:
-                Notify(new InboundPayload(payload));
+            case FrameKind.Data when filter?.Invoke(content) != false:
+                Notify(new InboundPayload(ByteString.CopyFrom(content.Span)));
                 break;
             case FrameKind.Close:
                 OnClosed();

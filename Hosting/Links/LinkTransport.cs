@@ -1,7 +1,5 @@
 using System.Collections.Concurrent;
 using Akka.Remote.Transport;
-using ClusterMonitor.Hosting.AkkaInternals;
-using Google.Protobuf;
 
 namespace ClusterMonitor.Hosting.Links;
 
@@ -137,31 +135,20 @@ public sealed class LinkTransport : Transport
         }
     }
 
-    /// <summary>Creates the payload filter for a peer. Seeds are trusted, so their payloads are passed on unchanged.</summary>
-    private Func<ReadOnlyMemory<byte>, ByteString?> CreateInboundFilter(Link link, LinkAddress from)
+    /// <summary>Creates the payload filter for a non-seed peer. Returns null for seeds, which are trusted.</summary>
+    private Func<ReadOnlyMemory<byte>, bool>? CreateInboundFilter(Link link, LinkAddress from)
     {
         if (link.Peer.Role == PeerRoles.Seed)
         {
-            return payload => ByteString.CopyFrom(payload.Span);
+            return null;
         }
 
         var filter = new InboundMessageFilter(
-            link.Peer, from.ToAddress(), _localAddress.ToAddress(), _system.Serialization, Links.AuthorizeMessage)
-        {
-            Dispatcher = link.Peer.Role == PeerRoles.Agent ? new DirectDispatcher(_system.Provider) : null,
-        };
+            link.Peer, from.ToAddress(), _localAddress.ToAddress(), _system.Serialization, Links.AuthorizeMessage);
         return payload =>
         {
             var result = filter.Inspect(payload);
-            if (!result.IsAllowed)
-            {
-                HandleRejection(link, result);
-                return null;
-            }
-
-            return result.IsDelivered ? AkkaPayloadParser.ExtractAcknowledgment(payload.Span)
-                : result.IsJoinRequest && TryForwardJoinRequest(result.Sender) ? null
-                : ByteString.CopyFrom(payload.Span);
+            return result.IsAllowed ? !result.IsJoinRequest || !TryForwardJoinRequest(result.Sender) : HandleRejection(link, result);
         };
     }
 
@@ -180,7 +167,8 @@ public sealed class LinkTransport : Transport
     }
 
     /// <summary>Logs a rejected payload and either replies to the sender or closes the link.</summary>
-    private void HandleRejection(Link link, FilterResult result)
+    /// <returns>Always false, so that the payload is dropped.</returns>
+    private bool HandleRejection(Link link, FilterResult result)
     {
         Links.RejectionLog.Add($"Message from {link.Peer.Name} ({link.Peer.Description}) rejected: {result.Reason}");
         if (result.ShouldCloseLink)
@@ -192,5 +180,7 @@ public sealed class LinkTransport : Transport
         {
             _system.Provider.ResolveActorRef(sender).Tell(response);
         }
+
+        return false;
     }
 }
