@@ -85,7 +85,11 @@ public sealed class LogResultBuilder(int maxLines, int maxBytes, string overflow
     {
         lock (_lock)
         {
-            _newestDropped = timeUs > _newestDropped.TimeUs ? (timeUs, long.MinValue) : _newestDropped;
+            if (timeUs > _newestDropped.TimeUs)
+            {
+                _newestDropped = (timeUs, long.MinValue);
+            }
+
             while (_lines.TryPeek(out var oldest, out _) && oldest.TimeUs < timeUs)
             {
                 _bytes -= _lines.Dequeue().CalculateSize();

@@ -17,7 +17,10 @@ public static class MemoryTrimmer
     {
         try
         {
-            _ = OperatingSystem.IsLinux() ? Trim(0) : 0;
+            if (OperatingSystem.IsLinux())
+            {
+                _ = Trim(0);
+            }
         }
         catch (EntryPointNotFoundException)
         {

@@ -41,7 +41,10 @@ public sealed class ProgramSignals : IDisposable
     public void Dispose()
     {
         _disposed.Set();
-        _registrations.ForEach(r => r.Dispose());
+        foreach (var registration in _registrations)
+        {
+            registration.Dispose();
+        }
     }
 
     /// <summary>Handles a signal. This method is internal so that tests can simulate signals.</summary>

@@ -9,8 +9,6 @@ namespace ClusterMonitor.Messages;
 /// </summary>
 public sealed partial class RawHour
 {
-    private const long MinuteMs = 60_000;
-
     /// <summary>Serializes a row that has one chunk per minute, with the index before the data.</summary>
     public byte[] ToIndexedRow()
     {
@@ -69,5 +67,6 @@ public sealed partial class RawHour
     /// <summary>Returns the minute index relative to the run's first sample.</summary>
     private static long GetMinuteIndex(RawRun run, long timeMs) => FloorToMinutes(timeMs) - FloorToMinutes(run.FirstMs);
 
-    private static long FloorToMinutes(long timeMs) => (timeMs / MinuteMs) - (timeMs % MinuteMs < 0 ? 1 : 0);
+    private static long FloorToMinutes(long timeMs) =>
+        (timeMs / TimeSpan.MillisecondsPerMinute) - (timeMs % TimeSpan.MillisecondsPerMinute < 0 ? 1 : 0);
 }

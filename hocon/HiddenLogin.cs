@@ -10,7 +10,11 @@ public static partial class HiddenLogin
 {
     public static string In(string text)
     {
-        text = text.Contains("password=", StringComparison.OrdinalIgnoreCase) ? PasswordParameterRegex().Replace(text, "***") : text;
+        if (text.Contains("password=", StringComparison.OrdinalIgnoreCase))
+        {
+            text = PasswordParameterRegex().Replace(text, "***");
+        }
+
         return text.Contains('@', StringComparison.Ordinal)
             ? UpToLastAtSignRegex().Replace(text, word => UserInfoRegex().Replace(word.Value, "***@"))
             : text;

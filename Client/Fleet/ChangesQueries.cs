@@ -27,8 +27,18 @@ internal static class ChangesQueries
 
     /// <summary>Returns the window in milliseconds, or 0 for the default.</summary>
     /// <exception cref="UsageError">The text is not a duration within the limits.</exception>
-    public static long ParseWindowMs(string? text) => string.IsNullOrEmpty(text) ? 0
-        : Hocon.HoconUnits.TryDuration(text, out var window) && window.TotalMilliseconds is >= MinWindowMs and <= MaxWindowMs
-            ? (long)window.TotalMilliseconds
-        : throw new UsageError(WindowError);
+    public static long ParseWindowMs(string? text)
+    {
+        if (string.IsNullOrEmpty(text))
+        {
+            return 0;
+        }
+
+        if (Hocon.HoconUnits.TryDuration(text, out var window) && window.TotalMilliseconds is >= MinWindowMs and <= MaxWindowMs)
+        {
+            return (long)window.TotalMilliseconds;
+        }
+
+        throw new UsageError(WindowError);
+    }
 }

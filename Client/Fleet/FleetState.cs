@@ -186,10 +186,13 @@ internal sealed class FleetState
     /// <summary>Removes the rows missing from a full frame. The remaining rows are reused so that their CPU history is preserved.</summary>
     private void RemoveStaleRows()
     {
-        foreach (var id in _receivedIds is null ? [] : _rows.Keys.Except(_receivedIds).ToArray())
+        if (_receivedIds is not null)
         {
-            _rows.Remove(id);
-            StructureVersion++;
+            foreach (var id in _rows.Keys.Except(_receivedIds).ToArray())
+            {
+                _rows.Remove(id);
+                StructureVersion++;
+            }
         }
 
         _receivedIds = null;

@@ -63,7 +63,11 @@ internal sealed class NodeFilter
         }
 
         var isNumber = double.TryParse(text.TrimEnd('%'), NumberStyles.Float, CultureInfo.InvariantCulture, out threshold);
-        threshold = unit == "1" ? threshold / 100 : threshold;
+        if (unit == "1")
+        {
+            threshold /= 100;
+        }
+
         return isNumber;
     }
 

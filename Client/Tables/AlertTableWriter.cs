@@ -23,9 +23,12 @@ internal static class AlertTableWriter
             ReportTableWriter.Write(context, ["ID", "SEVERITY", "STATE", "SINCE", "NODE", "RULE", "SUMMARY"], rows);
         }
 
-        foreach (var line in currentFrame is null ? [] : GetFooterLines(currentFrame, clock))
+        if (currentFrame is not null)
         {
-            context.Out.WriteLine(ControlCharEscaper.Escape(line));
+            foreach (var line in GetFooterLines(currentFrame, clock))
+            {
+                context.Out.WriteLine(ControlCharEscaper.Escape(line));
+            }
         }
 
         if (alerts.Count == 0)

@@ -41,9 +41,12 @@ internal static class ReportTableWriter
         Write(context, headers, rows, firstNumericColumn: 3, lastNumericColumn: 3 + columns.Count);
         var timeSuffix = clock.SelectedTimeMs is { } at ? $" at {clock.FormatTimestamp(at, buffer)}" : "";
         context.Out.WriteLine(FormatSummary(fleet, timeSuffix));
-        foreach (var line in fleet is { Status: { } status, Count: > 0 } ? FormatStatus(status, clock) : [])
+        if (fleet is { Status: { } status, Count: > 0 })
         {
-            context.Out.WriteLine(ControlCharEscaper.Escape(line));
+            foreach (var line in FormatStatus(status, clock))
+            {
+                context.Out.WriteLine(ControlCharEscaper.Escape(line));
+            }
         }
 
         foreach (var member in members.Values)

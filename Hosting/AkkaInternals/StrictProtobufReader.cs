@@ -54,7 +54,10 @@ internal ref struct StrictProtobufReader(ReadOnlySpan<byte> message, int repeate
         ReadOnlySpan<byte> first = default;
         for (var fields = new StrictProtobufReader(message, repeatedField: 2); fields.MoveNext();)
         {
-            first = fields.FieldNumber == 1 ? fields.Bytes : first;
+            if (fields.FieldNumber == 1)
+            {
+                first = fields.Bytes;
+            }
         }
 
         return first;

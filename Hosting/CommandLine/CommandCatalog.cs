@@ -67,7 +67,10 @@ internal static class CommandCatalog
         var names = Entries.Select(entry => entry.Name).ToList();
         var commands = root.Subcommands.OrderBy(command => names.IndexOf(command.Name)).ToList();
         root.Subcommands.Clear();
-        commands.ForEach(root.Add);
+        foreach (var command in commands)
+        {
+            root.Add(command);
+        }
     }
 
     public static CatalogEntry Get(string name) => Entries.FirstOrDefault(entry => entry.Name == name)

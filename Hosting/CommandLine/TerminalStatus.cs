@@ -22,9 +22,14 @@ public sealed record TerminalStatus(bool IsInputTerminal, bool IsOutputTerminal,
         var text = new StringBuilder();
         while (Console.ReadKey(intercept: true) is { Key: not ConsoleKey.Enter } key)
         {
-            _ = key.Key == ConsoleKey.Backspace && text.Length > 0 ? text.Remove(text.Length - 1, 1)
-                : char.IsControl(key.KeyChar) ? text
-                : text.Append(key.KeyChar);
+            if (key.Key == ConsoleKey.Backspace && text.Length > 0)
+            {
+                text.Length--;
+            }
+            else if (!char.IsControl(key.KeyChar))
+            {
+                text.Append(key.KeyChar);
+            }
         }
 
         Console.Error.WriteLine();

@@ -56,7 +56,11 @@ public static class TrustedPathValidator
                 return $"cannot resolve symbolic link {entry}";
             }
 
-            current = target.StartsWith('/') ? "/" : current;
+            if (target.StartsWith('/'))
+            {
+                current = "/";
+            }
+
             foreach (var part in target.Split('/').Reverse())
             {
                 pending.Push(part);

@@ -101,7 +101,10 @@ public sealed record SeedRoster(ImmutableArray<KnownSeed> Seeds, ImmutableArray<
         foreach (var seed in next.Seeds.Where(s => removed.Contains(s.Name)))
         {
             // Never remove the last seed, because the list could not be updated afterward.
-            next = next.Seeds.Length > 1 ? new SeedRoster(next.Seeds.Remove(seed), next.Removed.Add(seed)) : next;
+            if (next.Seeds.Length > 1)
+            {
+                next = new SeedRoster(next.Seeds.Remove(seed), next.Removed.Add(seed));
+            }
         }
 
         return next;
@@ -121,7 +124,10 @@ public sealed record SeedRoster(ImmutableArray<KnownSeed> Seeds, ImmutableArray<
         var removed = next.Removed.RemoveAll(s => running.Any(r => s.Addresses.Contains(r.Address)));
         foreach (var (name, address) in ParseAddresses(known.Revoked).Where(r => NodeName.IsValid(r.Name)))
         {
-            removed = removed.Any(s => s.Addresses.Contains(address)) ? removed : removed.Add(new KnownSeed(name, [address]));
+            if (!removed.Any(s => s.Addresses.Contains(address)))
+            {
+                removed = removed.Add(new KnownSeed(name, [address]));
+            }
         }
 
         return removed.SequenceEqual(next.Removed) ? next : next with { Removed = removed };
@@ -183,7 +189,11 @@ public sealed record SeedRoster(ImmutableArray<KnownSeed> Seeds, ImmutableArray<
         var known = Seeds.FirstOrDefault(s => s.Name == name)
             ?? Seeds.FirstOrDefault(s => s.Name.Length == 0 && s.Addresses.Intersect(addresses).Any());
         var updated = known is null ? new KnownSeed(name, addresses) : known.WithAddresses(addresses);
-        updated = updated.Name == name ? updated : updated with { Name = name };
+        if (updated.Name != name)
+        {
+            updated = updated with { Name = name };
+        }
+
         var removed = Removed.RemoveAll(s => s.Name == name);
         return known is null ? new SeedRoster(Seeds.Add(updated), removed)
             : ReferenceEquals(known, updated) && removed.Length == Removed.Length ? this

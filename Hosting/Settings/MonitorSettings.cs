@@ -100,9 +100,20 @@ public sealed class MonitorSettings
         Read(key, (block, name) => block.GetEndpoints(name, defaultPort));
 
     /// <summary>Returns a node name, derived from the host name if the setting is empty.</summary>
-    public string GetNodeName(string key, string hostName) => GetOptionalString(key) is not { } name
-        ? NodeName.FromHostName(hostName)
-        : NodeName.IsValid(name) ? name : throw CreateInvalidValueError(key, NodeName.ExpectedFormat);
+    public string GetNodeName(string key, string hostName)
+    {
+        if (GetOptionalString(key) is not { } name)
+        {
+            return NodeName.FromHostName(hostName);
+        }
+
+        if (NodeName.IsValid(name))
+        {
+            return name;
+        }
+
+        throw CreateInvalidValueError(key, NodeName.ExpectedFormat);
+    }
 
     /// <summary>Returns the source of the effective value: a file location, an environment variable or an option.</summary>
     public HoconOrigin GetOrigin(string key) => Find(key).Origin;

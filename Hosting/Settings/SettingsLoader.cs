@@ -228,16 +228,20 @@ public static class SettingsLoader
             }
         }
 
-        foreach (var (key, value) in path.Length == 0 ? [] : user.Fields.Where(f => !reference.TryGet(f.Key, out _)))
+        if (path.Length > 0)
         {
-            string[] keyPath = [.. path, key];
-            var name = HoconPath.Render(keyPath);
-            if (!ObsoleteKeys.Contains(name))
+            foreach (var (key, value) in user.Fields.Where(f => !reference.TryGet(f.Key, out _)))
             {
-                // If no key is similar, suggest a known block at the same depth.
-                var blocks = GetKeys().Select(known => string.Join('.', known.Split('.').Take(keyPath.Length))).Distinct();
-                var hint = SpellingSuggester.FormatHint(name, SpellingSuggester.FindClosest(name, GetKeys()) is null ? blocks : GetKeys());
-                throw new HoconException(value.Origin, $"unknown setting \"{value.Origin.OriginalPath ?? name}\"{hint}");
+                string[] keyPath = [.. path, key];
+                var name = HoconPath.Render(keyPath);
+                if (!ObsoleteKeys.Contains(name))
+                {
+                    // If no key is similar, suggest a known block at the same depth.
+                    var blocks = GetKeys().Select(known => string.Join('.', known.Split('.').Take(keyPath.Length))).Distinct();
+                    var candidates = SpellingSuggester.FindClosest(name, GetKeys()) is null ? blocks : GetKeys();
+                    var hint = SpellingSuggester.FormatHint(name, candidates);
+                    throw new HoconException(value.Origin, $"unknown setting \"{value.Origin.OriginalPath ?? name}\"{hint}");
+                }
             }
         }
     }

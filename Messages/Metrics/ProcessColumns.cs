@@ -50,9 +50,17 @@ internal sealed record ProcessColumns(long[] Counts, byte[][] Names)
         for (var i = 0; i < entries.Length; i++)
         {
             ref var name = ref CollectionsMarshal.GetValueRefOrAddDefault(names, entries[i].Name, out var exists);
-            name = exists ? name : names.Count - 1;
+            if (!exists)
+            {
+                name = names.Count - 1;
+            }
+
             ref var process = ref CollectionsMarshal.GetValueRefOrAddDefault(processes, (entries[i].Pid, name), out exists);
-            process = exists ? process : processes.Count - 1;
+            if (!exists)
+            {
+                process = processes.Count - 1;
+            }
+
             processIndexes[i] = process;
         }
 

@@ -64,10 +64,21 @@ internal sealed class DnsProber(ProbeDialer dialer, EgressPolicy egressPolicy) :
         };
     }
 
-    private static QueryType[] ParseQueryTypes(string type) => type.Length == 0 ? [QueryType.A, QueryType.AAAA]
-        : Enum.TryParse<QueryType>(type, ignoreCase: true, out var queryType) && Enum.IsDefined(queryType) ? [queryType]
-        : throw CheckException.Skipped(
+    private static QueryType[] ParseQueryTypes(string type)
+    {
+        if (type.Length == 0)
+        {
+            return [QueryType.A, QueryType.AAAA];
+        }
+
+        if (Enum.TryParse<QueryType>(type, ignoreCase: true, out var queryType) && Enum.IsDefined(queryType))
+        {
+            return [queryType];
+        }
+
+        throw CheckException.Skipped(
             $"unknown DNS record type {CheckReasonFormatter.Quote(type)}; expected a type such as A, AAAA, CNAME, MX or TXT");
+    }
 
     private async ValueTask<LookupClient> GetClientAsync(string server, ProbeContext context)
     {

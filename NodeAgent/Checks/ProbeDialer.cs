@@ -58,7 +58,10 @@ internal sealed class ProbeDialer(
                 }
                 catch (SocketException e)
                 {
-                    failure = failure is null || GetErrorPriority(e) > GetErrorPriority(failure) ? e : failure;
+                    if (failure is null || GetErrorPriority(e) > GetErrorPriority(failure))
+                    {
+                        failure = e;
+                    }
                 }
             }
 
@@ -67,7 +70,10 @@ internal sealed class ProbeDialer(
         finally
         {
             await attemptsSource.CancelAsync().ConfigureAwait(false);
-            attempts.ForEach(DisposeWhenCompleted);
+            foreach (var attempt in attempts)
+            {
+                DisposeWhenCompleted(attempt);
+            }
         }
     }
 

@@ -38,7 +38,11 @@ internal sealed class RdapClient(ProbeDialer dialer, string bootstrapUrl)
     /// <exception cref="CheckException">The lookup failed, and there is no recent response.</exception>
     public async Task<DomainRegistration> GetDomainAsync(string domain, string baseUrl, ProbeContext context)
     {
-        baseUrl = baseUrl.Length > 0 ? baseUrl : await FindServiceAsync(domain, context).ConfigureAwait(false);
+        if (baseUrl.Length == 0)
+        {
+            baseUrl = await FindServiceAsync(domain, context).ConfigureAwait(false);
+        }
+
         if (!HostNames.TryParseUrl($"{baseUrl.TrimEnd('/')}/domain/{Uri.EscapeDataString(domain)}", out var url))
         {
             throw CheckException.Failed($"invalid RDAP service URL {CheckReasonFormatter.Quote(baseUrl)}");

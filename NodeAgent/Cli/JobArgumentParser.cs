@@ -58,7 +58,11 @@ internal static class JobArgumentParser
             return args;
         }
 
-        warnings.ForEach(warn);
+        foreach (var warning in warnings)
+        {
+            warn(warning);
+        }
+
         string[] separator = index < args.Length && !IsOption(args[index]) ? ["--"] : [];
         var optionArgs = options.SelectMany(o => new[] { o.Key, o.Value });
         return [.. path, .. optionArgs, .. jobArgs.Skip(path.Length), .. separator, .. args[index..]];

@@ -58,11 +58,22 @@ internal sealed class JobCommand(ProgramContext context)
             var configPath = arguments.GetValue<string>("--config");
             var firstArgument = arguments.GetRequiredValue(name);
             var remainingArguments = arguments.GetValue(command) ?? [];
-            return arguments.GetValue(forget) ? job.ForgetAsync(firstArgument, configPath)
-                : IsNameMissing(arguments, firstArgument, remainingArguments, root.Context)
-                    ? job.RunAsync("", [firstArgument, .. remainingArguments], configPath)
-                : remainingArguments.Length > 0 ? job.RunAsync(firstArgument, remainingArguments, configPath)
-                : throw new UsageError(UsageMessage);
+            if (arguments.GetValue(forget))
+            {
+                return job.ForgetAsync(firstArgument, configPath);
+            }
+
+            if (IsNameMissing(arguments, firstArgument, remainingArguments, root.Context))
+            {
+                return job.RunAsync("", [firstArgument, .. remainingArguments], configPath);
+            }
+
+            if (remainingArguments.Length > 0)
+            {
+                return job.RunAsync(firstArgument, remainingArguments, configPath);
+            }
+
+            throw new UsageError(UsageMessage);
         });
     }
 

@@ -55,7 +55,11 @@ internal sealed class ProcessCommandLine
     /// </summary>
     public bool Matches(string pattern)
     {
-        pattern = _isWindows ? NormalizeWindowsText(pattern) : pattern;
+        if (_isWindows)
+        {
+            pattern = NormalizeWindowsText(pattern);
+        }
+
         return _nameOffsets.Exists(start => MatchesPrefix(pattern, _text.AsSpan(start)));
     }
 

@@ -77,7 +77,11 @@ internal sealed class TrustedRootStore(params string[] bundlePaths)
         {
             var cachedRoots = _policy!.CustomTrustStore;
             var usedRoots = roots.Where(a => !cachedRoots.Contains(a) && chain.ChainElements.Any(e => e.Certificate.Equals(a)));
-            _policy = roots == _roots ? CreatePolicy([.. cachedRoots, .. usedRoots]) : _policy;
+            if (roots == _roots)
+            {
+                _policy = CreatePolicy([.. cachedRoots, .. usedRoots]);
+            }
+
             return true;
         }
     }

@@ -158,7 +158,10 @@ internal sealed unsafe partial class ChildProcess : IDisposable
         finally
         {
             _ = posix_spawn_file_actions_destroy(actions);
-            childHandles.ForEach(handle => handle.Dispose());
+            foreach (var handle in childHandles)
+            {
+                handle.Dispose();
+            }
         }
     }
 
@@ -228,7 +231,10 @@ internal sealed unsafe partial class ChildProcess : IDisposable
                 return id;
             }
 
-            lastError = lastError == AccessDeniedErrno ? lastError : error;
+            if (lastError != AccessDeniedErrno)
+            {
+                lastError = error;
+            }
         }
 
         throw new Win32Exception(lastError);

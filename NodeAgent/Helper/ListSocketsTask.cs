@@ -10,9 +10,12 @@ internal static class ListSocketsTask
         foreach (var directory in request.Arguments.Select(pid => $"{request.Root}/proc/{ParsePid(pid)}"))
         {
             var inodes = ListeningSockets.ReadOpenInodes(directory);
-            foreach (var socket in inodes.Count == 0 ? [] : ListeningSockets.ReadNamespace(directory).Where(s => inodes.Contains(s.Inode)))
+            if (inodes.Count > 0)
             {
-                await request.WriteLineAsync(socket.Inode.ToString(CultureInfo.InvariantCulture)).ConfigureAwait(false);
+                foreach (var socket in ListeningSockets.ReadNamespace(directory).Where(s => inodes.Contains(s.Inode)))
+                {
+                    await request.WriteLineAsync(socket.Inode.ToString(CultureInfo.InvariantCulture)).ConfigureAwait(false);
+                }
             }
         }
     }

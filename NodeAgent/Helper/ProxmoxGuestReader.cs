@@ -14,11 +14,14 @@ internal static class ProxmoxGuestReader
     {
         var directory = $"{root}/etc/pve/lxc";
         var names = new Dictionary<string, string>(StringComparer.Ordinal);
-        foreach (var file in Directory.Exists(directory) ? Directory.GetFiles(directory, "*.conf", new EnumerationOptions()) : [])
+        if (Directory.Exists(directory))
         {
-            if (ReadHostname(file) is { Length: > 0 } name)
+            foreach (var file in Directory.GetFiles(directory, "*.conf", new EnumerationOptions()))
             {
-                names[Path.GetFileNameWithoutExtension(file)] = name;
+                if (ReadHostname(file) is { Length: > 0 } name)
+                {
+                    names[Path.GetFileNameWithoutExtension(file)] = name;
+                }
             }
         }
 

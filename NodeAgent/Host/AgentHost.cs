@@ -60,7 +60,11 @@ internal sealed class AgentHost(AgentOptions options, AgentState state, AgentEnv
         }
 
         // Register all cursors before any session starts, so that blocks are retained until every seed has acknowledged them.
-        seeds.ForEach(seed => state.Outbox.GetOrCreateCursor(seed));
+        foreach (var seed in seeds)
+        {
+            state.Outbox.GetOrCreateCursor(seed);
+        }
+
         state.Outbox.RetainCursors(seeds);
         foreach (var seed in seeds.Where(s => !_sessions.ContainsKey(s)))
         {

@@ -47,7 +47,11 @@ internal sealed record AgentOptions(
 
         var joined = SavedJoinSettings.Read(data, name);
         var seeds = settings.GetEndpoints("monitor.agent.seeds", DefaultSeedPort);
-        seeds = seeds.Count > 0 ? seeds : joined?.Seeds ?? [];
+        if (seeds.Count == 0)
+        {
+            seeds = joined?.Seeds ?? [];
+        }
+
         if (seeds.Count == 0)
         {
             throw new UsageError(

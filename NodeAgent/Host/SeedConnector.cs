@@ -76,7 +76,10 @@ internal sealed class SeedConnector(Func<IReadOnlyList<HostPort>> getSeedAddress
                 catch (LinkException e)
                 {
                     error = e.Message;
-                    _failedRedirect = address == preferredAddress ? (address, environment.Time.GetTimestamp()) : _failedRedirect;
+                    if (address == preferredAddress)
+                    {
+                        _failedRedirect = (address, environment.Time.GetTimestamp());
+                    }
                 }
             }
 

@@ -33,8 +33,16 @@ internal sealed class CommunitySecurityModel(SnmpVersion version, string communi
         // The community is not compared, because some devices respond with a different one.
         fields.ReadOctetString();
         var pdu = SnmpPdu.Read(ref fields);
-        return pdu.RequestId != requestId ? null
-            : pdu.Type == SnmpPduType.Response ? pdu
-            : throw new InvalidDataException("the PDU is not a response");
+        if (pdu.RequestId != requestId)
+        {
+            return null;
+        }
+
+        if (pdu.Type == SnmpPduType.Response)
+        {
+            return pdu;
+        }
+
+        throw new InvalidDataException("the PDU is not a response");
     }
 }

@@ -70,7 +70,10 @@ internal static class HostResourcesMib
 
         var filesystems = JoinFsTable(table, rows).Where(IsFilesystem).DistinctBy(row => row.Name).ToList();
         SnmpWarnings.ApplyLimit(filesystems, MaxFilesystems, "file systems", row => row.Name, warnings);
-        filesystems.ForEach(row => AddFilesystem(readings, row.Name, row.Type == FixedDiskType ? "disk" : "flash", row.Used, row.Size));
+        foreach (var row in filesystems)
+        {
+            AddFilesystem(readings, row.Name, row.Type == FixedDiskType ? "disk" : "flash", row.Used, row.Size);
+        }
     }
 
     /// <param name="busy">The utilization in units of 1/10000.</param>

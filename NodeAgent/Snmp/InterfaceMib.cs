@@ -123,7 +123,10 @@ internal sealed class InterfaceMib(TimeProvider timeProvider, SnmpVersion versio
         if (!wasReset && (index.CompareTo(port.Index) != 0 || discontinuityTime != (port.DiscontinuityTime ?? discontinuityTime)))
         {
             // Readings of different interfaces, or from both sides of a discontinuity (RFC 2863, section 3.1.5), are not comparable.
-            Array.ForEach(port.Counters, counter => counter.DiscardBaseline());
+            foreach (var counter in port.Counters)
+            {
+                counter.DiscardBaseline();
+            }
         }
 
         port.Index = index;

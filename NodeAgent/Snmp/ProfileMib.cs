@@ -76,7 +76,11 @@ internal sealed class ProfileMib(IReadOnlyList<OidMapping> mappings)
                     var names = new SnmpNameSet();
                     var namedRows = rows.ConvertAll(row => (Row: row, Name: names.AddUnique(row.GetName())));
                     SnmpWarnings.ApplyLimit(namedRows, MaxRows, $"rows for {mapping.Name}", row => row.Name, warnings);
-                    namedRows.ForEach(row => AddRow(row.Row, row.Name, readings, states));
+                    foreach (var row in namedRows)
+                    {
+                        AddRow(row.Row, row.Name, readings, states);
+                    }
+
                     break;
             }
         }
@@ -197,7 +201,11 @@ internal sealed class ProfileMib(IReadOnlyList<OidMapping> mappings)
             }
 
             var rest = text.AsSpan(text.IndexOf(Mapping.After, StringComparison.Ordinal) + Mapping.After.Length).TrimStart();
-            rest = rest.IndexOfAnyExcept(NumberChars) is >= 0 and var end ? rest[..end] : rest;
+            if (rest.IndexOfAnyExcept(NumberChars) is >= 0 and var end)
+            {
+                rest = rest[..end];
+            }
+
             return double.TryParse(rest, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) ? number : null;
         }
 

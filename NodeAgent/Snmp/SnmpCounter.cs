@@ -18,7 +18,11 @@ internal sealed class SnmpCounter
         if (reading.Type != SnmpType.Counter64 && reading.Number is null)
         {
             // The next reading would otherwise be compared with one from before the reset.
-            _previous = wasReset ? default : _previous;
+            if (wasReset)
+            {
+                _previous = default;
+            }
+
             return MetricValue.Missing;
         }
 

@@ -45,9 +45,17 @@ internal static class SnmpProfileReader
             SnmpOid.TryParse(text, out var oid) ? oid : throw block.CreateInvalidValueError("sys-object-id", OidFormat));
         var profile = new SnmpProfile(name, [.. prefixes], ReadOid(block, "probe-oid"), ReadMappings(block));
         block.RejectUnknownKeys();
-        return profile.SysObjectIds.Count == 0 ? throw block.CreateMissingKeyError("sys-object-id", OidFormat)
-            : profile.Mappings.Count == 0 ? throw block.CreateMissingKeyError("oids", "a block with at least one entry")
-            : profile;
+        if (profile.SysObjectIds.Count == 0)
+        {
+            throw block.CreateMissingKeyError("sys-object-id", OidFormat);
+        }
+
+        if (profile.Mappings.Count == 0)
+        {
+            throw block.CreateMissingKeyError("oids", "a block with at least one entry");
+        }
+
+        return profile;
     }
 
     private static List<OidMapping> ReadMappings(ConfigBlock parent)
@@ -64,10 +72,17 @@ internal static class SnmpProfileReader
     private static OidMapping ReadMapping(ConfigBlock oids, string name)
     {
         var mapping = oids.IsBlock(name) ? ReadBlock(name, oids.GetSection(name)!) : new OidMapping(name, null, RequireOid(oids, name));
-        return !IsValidName(name) ? throw oids.CreateError(name, $"must have a name of up to {MaxNameLength} letters, digits, '_' and '-'")
-            : mapping.Metric is null && (name.Contains('-', StringComparison.Ordinal) || char.IsAsciiDigit(name[0]))
-                ? throw oids.CreateError(name, "is not a valid metric name; use letters, digits and '_', starting with a letter")
-            : mapping;
+        if (!IsValidName(name))
+        {
+            throw oids.CreateError(name, $"must have a name of up to {MaxNameLength} letters, digits, '_' and '-'");
+        }
+
+        if (mapping.Metric is null && (name.Contains('-', StringComparison.Ordinal) || char.IsAsciiDigit(name[0])))
+        {
+            throw oids.CreateError(name, "is not a valid metric name; use letters, digits and '_', starting with a letter");
+        }
+
+        return mapping;
     }
 
     private static OidMapping ReadBlock(string name, ConfigBlock block)
@@ -138,10 +153,20 @@ internal static class SnmpProfileReader
     private static ValuePatterns? ReadPatterns(ConfigBlock block, string key) =>
         block.GetStrings(key) is { IsEmpty: false } patterns ? new ValuePatterns(patterns) : null;
 
-    private static string? ReadLabel(ConfigBlock block, string key) =>
-        block.GetOptionalString(key) is not { } text ? null
-        : text.Length is > 0 and <= MaxNameLength && text.All(c => c is > ' ' and <= '~') ? text
-        : throw block.CreateInvalidValueError(key, $"1 to {MaxNameLength} ASCII characters without spaces");
+    private static string? ReadLabel(ConfigBlock block, string key)
+    {
+        if (block.GetOptionalString(key) is not { } text)
+        {
+            return null;
+        }
+
+        if (text.Length is > 0 and <= MaxNameLength && text.All(c => c is > ' ' and <= '~'))
+        {
+            return text;
+        }
+
+        throw block.CreateInvalidValueError(key, $"1 to {MaxNameLength} ASCII characters without spaces");
+    }
 
     private static SnmpOid? ReadOid(ConfigBlock block, string key) => block.GetValue<SnmpOid>(key, SnmpOid.TryParse, OidFormat);
 

@@ -37,7 +37,11 @@ internal readonly record struct SnmpValue(SnmpType Type, ulong Bits = 0, byte[]?
 
         // Windows and many printers include a NUL terminator. Older devices use Latin-1.
         var bytes = Bytes.AsSpan();
-        bytes = bytes.IndexOf((byte)0) is >= 0 and var end ? bytes[..end] : bytes;
+        if (bytes.IndexOf((byte)0) is >= 0 and var end)
+        {
+            bytes = bytes[..end];
+        }
+
         var text = (System.Text.Unicode.Utf8.IsValid(bytes) ? Encoding.UTF8 : Encoding.Latin1).GetString(bytes);
         return NameSanitizer.Sanitize(text.ReplaceLineEndings(" ").Replace('\t', ' ').Trim(), maxChars);
     }

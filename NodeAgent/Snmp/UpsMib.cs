@@ -48,7 +48,10 @@ internal static class UpsMib
         // After the network card loses contact with the UPS, it keeps reporting the last values.
         var alarms = table.GetColumn(AlarmDescr).Select(alarm => alarm.Value.Oid.GetChildId(WellKnownAlarms)).OfType<uint>().ToList();
         var isStale = alarms.Contains(CommunicationsLostAlarm);
-        table = isStale ? new SnmpTable(Columns) : table;
+        if (isStale)
+        {
+            table = new SnmpTable(Columns);
+        }
 
         var battery = table.GetScalar(BatteryStatus).Number;
         var source = table.GetScalar(OutputSource).Number;

@@ -120,9 +120,17 @@ internal sealed class UserSecurityModel(SnmpTarget target, TimeProvider timeProv
             throw new InvalidDataException("the message failed authentication");
         }
 
-        return !message.Flags.HasFlag(UsmFlags.Encrypted) ? message.Payload
-            : message.Salt.Length != UsmKeys.SaltBytes ? throw new InvalidDataException("the privacy parameters are invalid")
-            : keys.Decrypt(message.Payload, message.EngineBoots, message.EngineTime, message.Salt);
+        if (!message.Flags.HasFlag(UsmFlags.Encrypted))
+        {
+            return message.Payload;
+        }
+
+        if (message.Salt.Length != UsmKeys.SaltBytes)
+        {
+            throw new InvalidDataException("the privacy parameters are invalid");
+        }
+
+        return keys.Decrypt(message.Payload, message.EngineBoots, message.EngineTime, message.Salt);
     }
 
     private void ThrowIfRejected(SnmpPdu report)

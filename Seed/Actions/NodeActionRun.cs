@@ -64,7 +64,10 @@ internal sealed partial class NodeActionRun(DoAction command, TimeSpan wait, Rol
             }
 
             hasRestarted = GetProcess(node) != process;
-            result = hasRestarted ? null : result;
+            if (hasRestarted)
+            {
+                result = null;
+            }
         }
 
         if (!hasRestarted && result is not { ExitCode: 0 })

@@ -44,7 +44,11 @@ internal sealed class RolloutRun(
                     ? $"nothing was run, because {blocked[0].Name} is blocked ({blocked[0].Text}); exclude or skip the blocked nodes"
                 : null;
             _state = error is null ? Running : throw new UserError(error);
-            _batchSize = request.BatchSize > 0 ? request.BatchSize : _batchSize;
+            if (request.BatchSize > 0)
+            {
+                _batchSize = request.BatchSize;
+            }
+
             IdleTimestamp = null;
         }
 
@@ -56,7 +60,10 @@ internal sealed class RolloutRun(
         lock (_lock)
         {
             _stopReason ??= reason;
-            _state = _state == Planned ? Stopped : _state;
+            if (_state == Planned)
+            {
+                _state = Stopped;
+            }
         }
 
         OnPolled();

@@ -41,7 +41,11 @@ internal sealed class TopNodesReader(INodeHistory history)
                         response.NodesWithout++;
                         break;
                     case null:
-                        entries.ForEach(e => e.Node = node.Identity?.Name ?? node.NodeId);
+                        foreach (var e in entries)
+                        {
+                            e.Node = node.Identity?.Name ?? node.NodeId;
+                        }
+
                         allEntries.AddRange(entries);
                         response.Unit = unit;
                         break;
@@ -115,7 +119,10 @@ internal sealed class TopNodesReader(INodeHistory history)
         {
             var (refinedEntries, _, _) = await ReadAsync(refinedQuery, [refinedQuery.Selector], entry.NodeId, MinStepMs, cancellationToken)
                 .ConfigureAwait(false);
-            entry.MaxMs = refinedEntries is [var refinedEntry] ? refinedEntry.MaxMs : entry.MaxMs;
+            if (refinedEntries is [var refinedEntry])
+            {
+                entry.MaxMs = refinedEntry.MaxMs;
+            }
         }
     }
 

@@ -12,8 +12,6 @@ internal sealed partial class ApplicationBoardService(Func<PromQLRequest, Task<P
     /// <summary>Each distinct endpoint name takes up to five queries.</summary>
     private const int MaxEndpointNames = 30;
 
-    private const long HourMs = 3_600_000;
-
     private static readonly TimeSpan MetadataLifetime = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan FiguresLifetime = TimeSpan.FromSeconds(10);
 
@@ -63,7 +61,10 @@ internal sealed partial class ApplicationBoardService(Func<PromQLRequest, Task<P
             try
             {
                 var figures = await read.WaitAsync(FiguresTimeout, time).ConfigureAwait(false);
-                group.ToList().ForEach(line => line.Figures.Add(figures[(line.Node, line.Name)].Take(MaxFigures)));
+                foreach (var line in group)
+                {
+                    line.Figures.Add(figures[(line.Node, line.Name)].Take(MaxFigures));
+                }
             }
             catch (Exception e) when (e is TimeoutException or UserError)
             {
@@ -92,7 +93,7 @@ internal sealed partial class ApplicationBoardService(Func<PromQLRequest, Task<P
         {
             Operation = PromQLOperation.Metadata,
             Selectors = { selector },
-            StartMs = sinceMs / HourMs * HourMs,
+            StartMs = sinceMs / TimeSpan.MillisecondsPerHour * TimeSpan.MillisecondsPerHour,
             Scope = scope,
         };
         return _metadata.GetAsync(request, MetadataLifetime, async () => await send(request).ConfigureAwait(false) is var result
@@ -107,7 +108,7 @@ internal sealed partial class ApplicationBoardService(Func<PromQLRequest, Task<P
         var builtIn = BuiltInBoards.FindForApplication(sample.Application.Type);
         var board = builtIn
             ?? EndpointBoard.Create(await GetMetadataAsync(FormatSelector(sample.Node, sample.Name), nowMs, scope).ConfigureAwait(false));
-        var template = new QueryTemplate(HourMs, stepMs: 0);
+        var template = new QueryTemplate(TimeSpan.MillisecondsPerHour, stepMs: 0);
         template.Add(board.Variables[0], node.Length > 0 ? [node] : []);
         template.Add(board.Variables[1], builtIn is null ? [sample.Name] : []);
         List<((string, string) Key, KeyFigure Figure)> figures = [];

@@ -78,10 +78,17 @@ internal sealed record Board(
             All = fields.GetChoice("all", "any", "any", "nonempty", "listed"),
         };
         fields.RejectUnknownKeys();
-        return !LabelSet.IsLegacyName(name) || name.StartsWith("__", StringComparison.Ordinal)
-            ? throw fields.CreateError("the name must consist of letters, digits and underscores, and must not start with a digit or __")
-            : variable.Label.Length > 0 == variable.Values.IsEmpty ? variable
-            : throw fields.CreateError("set either \"label\", such as label = node, or a list of \"values\"");
+        if (!LabelSet.IsLegacyName(name) || name.StartsWith("__", StringComparison.Ordinal))
+        {
+            throw fields.CreateError("the name must consist of letters, digits and underscores, and must not start with a digit or __");
+        }
+
+        if (variable.Label.Length > 0 == variable.Values.IsEmpty)
+        {
+            return variable;
+        }
+
+        throw fields.CreateError("set either \"label\", such as label = node, or a list of \"values\"");
     }
 
     private static PanelDefinition ReadPanel(ConfigBlock fields, QueryTemplate? samples)
@@ -120,7 +127,11 @@ internal sealed record Board(
             Critical = fields.ReadQuantity("critical"),
         };
         panel = panel with { IsLowerWorse = fields.GetBoolean("below", defaultValue: panel.Critical < panel.Warning) };
-        blocks.Append(fields).ToList().ForEach(block => block.RejectUnknownKeys());
+        foreach (var block in blocks.Append(fields))
+        {
+            block.RejectUnknownKeys();
+        }
+
         return panel;
 
         PanelQuery ReadQuery(ConfigBlock block)

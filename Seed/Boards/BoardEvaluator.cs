@@ -33,7 +33,11 @@ internal sealed class BoardEvaluator(Func<PromQLRequest, Task<PromQLResult>> sen
                 ? variable.Values
                 : await ListValuesAsync(variable.Label, ExpandSelector(variable), range.StartMs, query.Scope).ConfigureAwait(false);
             List<string> selected = [.. query.Variables.LastOrDefault(v => v.Name == variable.Name)?.Selected ?? [.. variable.Default]];
-            selected = variable.IsMultiple ? selected : [.. selected.Concat(options).Take(1)];
+            if (!variable.IsMultiple)
+            {
+                selected = [.. selected.Concat(options).Take(1)];
+            }
+
             template.Add(variable.WithOptions(options), selected);
             if (variable.All == "listed" && selected.Count == 0 && options.Length == MaxOptions)
             {
@@ -61,7 +65,11 @@ internal sealed class BoardEvaluator(Func<PromQLRequest, Task<PromQLResult>> sen
                 continue;
             }
 
-            data = board.Panels[index].Type == BoardFormat.Line ? colors.Apply(data) : data;
+            if (board.Panels[index].Type == BoardFormat.Line)
+            {
+                data = colors.Apply(data);
+            }
+
             frame.Panels[index].Data = warnings.Count == 0 ? data : new PanelData(data) { Warnings = { warnings } };
         }
 
@@ -84,13 +92,12 @@ internal sealed class BoardEvaluator(Func<PromQLRequest, Task<PromQLResult>> sen
     /// <exception cref="UserError">The values cannot be read.</exception>
     public Task<ImmutableArray<string>> ListValuesAsync(string label, string selector, long sinceMs, ResolvedScope? scope)
     {
-        const long HourMs = 3_600_000;
         var request = new PromQLRequest
         {
             Operation = PromQLOperation.LabelValues,
             Label = label,
             Selectors = { selector.Length > 0 ? [selector] : Array.Empty<string>() },
-            StartMs = sinceMs / HourMs * HourMs,
+            StartMs = sinceMs / TimeSpan.MillisecondsPerHour * TimeSpan.MillisecondsPerHour,
             Limit = label == LabelSet.NameLabel ? 0 : MaxOptions,
             Scope = scope,
         };

@@ -145,7 +145,11 @@ internal static partial class PanelBuilder
 
     private static void AddRows(PanelData data, PanelDefinition panel, List<Item> items)
     {
-        items.ForEach(item => item.Labels.Remove(LabelSet.NameLabel));
+        foreach (var item in items)
+        {
+            item.Labels.Remove(LabelSet.NameLabel);
+        }
+
         var keys = FindKeys(items.GroupBy(item => item.QueryIndex).MaxBy(query => query.Count())?.ToList() ?? []);
         var samples = items.Select(item => new TableSample(item.QueryIndex, item.Labels, item.Values[0]));
         TableBuilder.AddRows(data, panel, samples, keys, Shorten);

@@ -68,7 +68,11 @@ internal sealed class PanelQueryRunner(Func<PromQLRequest, Task<PromQLResult>> s
         var requests = queries.Distinct().Select(query => new Request(query.Expression, query.Range, scope)).ToList();
         var run = new Run(time.GetTimestamp(), skipsSlowQueries);
         var evaluated = requests.FindAll(request => !run.SkipsSlowQueries || !TryUseBackgroundResult(request, isSlow: false));
-        evaluated.ForEach(request => Prepare(request, nowMs));
+        foreach (var request in evaluated)
+        {
+            Prepare(request, nowMs);
+        }
+
         await CompleteAllAsync(evaluated, scope, run, nowMs).ConfigureAwait(false);
         return [.. queries.Select(query => requests.Find(request => (request.Expression, request.Range) == query)!.Result!)];
     }
@@ -110,7 +114,10 @@ internal sealed class PanelQueryRunner(Func<PromQLRequest, Task<PromQLResult>> s
             Interlocked.Add(ref _runningBytes, -run.Bytes);
         }
 
-        requests.FindAll(request => !request.IsSlow).ForEach(request => Store(request, nowMs));
+        foreach (var request in requests.FindAll(request => !request.IsSlow))
+        {
+            Store(request, nowMs);
+        }
     }
 
     /// <summary>Queries that the batch does not answer are sent individually, so that each gets its own error or warning.</summary>
@@ -122,7 +129,11 @@ internal sealed class PanelQueryRunner(Func<PromQLRequest, Task<PromQLResult>> s
                 .ConfigureAwait(false)
             : new PromQLResult();
         var answered = batched.Zip(batch.Batch).Where(pair => pair.Second.Error is null || IsSlow(pair.Second, run)).ToList();
-        answered.ForEach(pair => Complete(pair.First, pair.Second, run));
+        foreach (var pair in answered)
+        {
+            Complete(pair.First, pair.Second, run);
+        }
+
         await Parallel.ForEachAsync(
             requests.Where(request => !answered.Exists(pair => ReferenceEquals(pair.First, request))),
             new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentQueries },
@@ -155,14 +166,21 @@ internal sealed class PanelQueryRunner(Func<PromQLRequest, Task<PromQLResult>> s
         var result = request.Previous is { } old && response.Error is null
             ? ResultExtender.Extend(old.Result, old.SettledMs, response, request.Range)
             : response;
-        request.Previous = result is null ? null : request.Previous;
+        if (result is null)
+        {
+            request.Previous = null;
+        }
 
         // A panel has a value for each step, even if the series has gaps.
         var (startMs, endMs, stepMs) = request.Range;
         var bytes = (result?.Series.Count ?? 0) * (OverheadBytes + (sizeof(double) * (stepMs == 0 ? 1 : (endMs - startMs) / stepMs)));
         lock (_entries)
         {
-            bytes = bytes > MaxRunningBytes / SmallResultDivisor ? bytes : 0;
+            if (bytes <= MaxRunningBytes / SmallResultDivisor)
+            {
+                bytes = 0;
+            }
+
             var fits = Interlocked.Read(ref _runningBytes) + bytes <= MaxRunningBytes;
             run.Bytes += fits ? bytes : 0;
             Interlocked.Add(ref _runningBytes, fits ? bytes : 0);

@@ -34,10 +34,12 @@ internal static class ResultExtender
             var (oldTimes, newTimes) = (old.TimesMs.Memory[kept], added.TimesMs.Memory);
 
             // Most series have the same timestamps, so they share one buffer.
-            times = times.Length == oldTimes.Length + newTimes.Length && times.Span.StartsWith(oldTimes.Span)
-                && times.Span.EndsWith(newTimes.Span)
-                ? times
-                : Concat(oldTimes.Span, newTimes.Span);
+            if (times.Length != oldTimes.Length + newTimes.Length
+                || !times.Span.StartsWith(oldTimes.Span) || !times.Span.EndsWith(newTimes.Span))
+            {
+                times = Concat(oldTimes.Span, newTimes.Span);
+            }
+
             if (!times.IsEmpty)
             {
                 result.Series.Add(

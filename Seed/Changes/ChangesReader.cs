@@ -89,7 +89,11 @@ internal sealed class ChangesReader(
                 reports.SelectMany(r => r.Events).Where(e => !forNotification || e.Kind != ChangeEventKind.State));
 
             // The window is shortened only to make room for a baseline.
-            changes.FromMs = analysis.Window.CanCompare ? changes.FromMs : fromMs;
+            if (!analysis.Window.CanCompare)
+            {
+                changes.FromMs = fromMs;
+            }
+
             changes.Notes.Add(reports.SelectMany(r => r.Notes));
             return changes;
         }

@@ -231,7 +231,10 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
 
         try
         {
-            _pushes?.Tick(Now).ForEach(service => _engine.Refresh(service, Now));
+            foreach (var service in _pushes?.Tick(Now) ?? [])
+            {
+                _engine.Refresh(service, Now);
+            }
         }
         catch (UserError e)
         {

@@ -96,7 +96,11 @@ internal static class DatabaseCommands
                 : "history stored in PostgreSQL (back it up with pg_dump)");
         }
 
-        skipped.ForEach(item => run.Context.Error.WriteLine($"Skipped: {item}"));
+        foreach (var item in skipped)
+        {
+            run.Context.Error.WriteLine($"Skipped: {item}");
+        }
+
         if (!files.IsComplete)
         {
             throw new UserError(

@@ -11,7 +11,6 @@ internal sealed class BoardRequestHandler
 {
     private const int MaxParsedBoards = 64;
     private const int MaxWarnings = 5;
-    private const long DayMs = 86_400_000;
 
     private static readonly TimeSpan MetricsTimeout = TimeSpan.FromSeconds(2);
 
@@ -92,7 +91,8 @@ internal sealed class BoardRequestHandler
     /// <exception cref="UserError">The names cannot be read.</exception>
     public async Task<HashSet<string>> ListMetricsAsync(ResolvedScope? scope) =>
     [
-        .. await _evaluator.ListValuesAsync(LabelSet.NameLabel, "", _time.GetUtcNow().ToUnixTimeMilliseconds() - (DayMs / 2), scope)
+        .. await _evaluator
+            .ListValuesAsync(LabelSet.NameLabel, "", _time.GetUtcNow().AddHours(-12).ToUnixTimeMilliseconds(), scope)
             .ConfigureAwait(false),
     ];
 

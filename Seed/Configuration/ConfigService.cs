@@ -177,10 +177,18 @@ internal sealed partial class ConfigService(IEnumerable<IConfigKind> kinds, Conf
             }
 
             CheckPrecondition(kind, name, request.Precondition, current);
-            return isStored ? Prepare(kind, name, null, snapshot, caller)
-                : current is null ? throw CreateNotFoundError(kind, name, snapshot)
-                : throw new ConfigError(
-                    QueryRefusal.Conflict, $"{kind.Name}/{name} is built in and has no stored changes to delete; override it instead");
+            if (isStored)
+            {
+                return Prepare(kind, name, null, snapshot, caller);
+            }
+
+            if (current is null)
+            {
+                throw CreateNotFoundError(kind, name, snapshot);
+            }
+
+            throw new ConfigError(
+                QueryRefusal.Conflict, $"{kind.Name}/{name} is built in and has no stored changes to delete; override it instead");
         });
     }
 

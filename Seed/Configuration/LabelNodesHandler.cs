@@ -71,7 +71,11 @@ internal sealed class LabelNodesHandler(ConfigService service, ICanTell router)
     private static HoconObject Apply(LabelNodes request, ConfigItem? item)
     {
         var labels = ReadLabels(item);
-        request.Unset.ToList().ForEach(key => labels.Remove(key));
+        foreach (var key in request.Unset)
+        {
+            labels.Remove(key);
+        }
+
         foreach (var (key, value) in request.Labels)
         {
             labels[key] = new HoconScalar(value, quoted: true, default);

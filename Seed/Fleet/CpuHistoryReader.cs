@@ -5,13 +5,11 @@ namespace ClusterMonitor.Seed.Fleet;
 /// <summary>Loads the last minute of CPU usage for multiple nodes when the seed starts.</summary>
 internal sealed class CpuHistoryReader(INodeHistory history)
 {
-    private const long SecondMs = 1000;
-
     /// <summary>Returns the CPU trails for the last minute, keyed by node ID. Nodes without samples in that minute are omitted.</summary>
     public Task<IReadOnlyDictionary<string, CpuTrail>> ReadAsync(IReadOnlyCollection<string> nodeIds, long nowMs)
     {
-        var to = (nowMs / SecondMs * SecondMs) + SecondMs;
-        var from = to - (CpuTrail.Minute * SecondMs);
+        var to = (nowMs / TimeSpan.MillisecondsPerSecond * TimeSpan.MillisecondsPerSecond) + TimeSpan.MillisecondsPerSecond;
+        var from = to - (CpuTrail.Minute * TimeSpan.MillisecondsPerSecond);
         return history.ReadManyAsync(nodeIds, from, to, reader => ReadCpuHistory(reader, from, to));
     }
 
@@ -24,7 +22,7 @@ internal sealed class CpuHistoryReader(INodeHistory history)
 
         var selection = new SeriesSelection(SummaryColumn.Cpu.ColumnsOf, metric);
         var trail = new CpuTrail();
-        foreach (var point in reader.Read([selection], fromMs, toMs, SecondMs, CancellationToken.None)[0])
+        foreach (var point in reader.Read([selection], fromMs, toMs, TimeSpan.MillisecondsPerSecond, CancellationToken.None)[0])
         {
             trail.Add(point.TimeMs, point.Mean);
         }

@@ -98,7 +98,11 @@ internal static partial class ProblemGrouper
         }
         else if (targets.Count == 1)
         {
-            text = text.StartsWith($"{first.Name}: ", StringComparison.Ordinal) ? text[(first.Name.Length + 2)..] : text;
+            if (text.StartsWith($"{first.Name}: ", StringComparison.Ordinal))
+            {
+                text = text[(first.Name.Length + 2)..];
+            }
+
             text += failures.Count > 1 ? $" (+{failures.Count - 1} more)" : "";
         }
 

@@ -41,9 +41,20 @@ internal sealed class ReceiverConfigReader(string name, HoconObject block, strin
     }
 
     /// <summary>Reads a string or a non-empty list of strings.</summary>
-    public ImmutableArray<string> GetRequiredStrings(string key) => !Contains(key) ? throw CreateMissingKeyError(key)
-        : GetStrings(key) is { IsEmpty: false } texts ? texts
-        : throw CreateInvalidValueError(key, "a non-empty list");
+    public ImmutableArray<string> GetRequiredStrings(string key)
+    {
+        if (!Contains(key))
+        {
+            throw CreateMissingKeyError(key);
+        }
+
+        if (GetStrings(key) is { IsEmpty: false } texts)
+        {
+            return texts;
+        }
+
+        throw CreateInvalidValueError(key, "a non-empty list");
+    }
 
     public Secret GetSecret(string key) =>
         GetOptionalSecret(key) ?? throw CreateMissingKeyError(key, IsStored ? "set" : Secret.FormatHint);
@@ -96,17 +107,40 @@ internal sealed class ReceiverConfigReader(string name, HoconObject block, strin
                 : new EndpointUrl(null, Secret.FromValue(url.GetLeftPart(UriPartial.Authority), text));
         }
 
-        return ParseSecretReference(text) is { } secret ? new EndpointUrl(null, secret)
-            : EndpointUrl.TryParse(text) is { } uri ? new EndpointUrl(uri, null)
-            : throw CreateError(
-                key, $"has invalid value \"{RedactPath(text)}\": must be {EndpointUrl.FormatHint}; "
-                    + $"use env:NAME or file:/PATH if the URL contains a secret");
+        if (ParseSecretReference(text) is { } secret)
+        {
+            return new EndpointUrl(null, secret);
+        }
+
+        if (EndpointUrl.TryParse(text) is { } uri)
+        {
+            return new EndpointUrl(uri, null);
+        }
+
+        throw CreateError(
+            key, $"has invalid value \"{RedactPath(text)}\": must be {EndpointUrl.FormatHint}; "
+                + $"use env:NAME or file:/PATH if the URL contains a secret");
     }
 
-    public string? GetOptionalPath(string key) => GetOptionalString(key) is not { } path ? null
-        : IsStored ? throw CreateError(key, "refers to a file on the seed host and is only allowed in configuration files")
-        : Path.IsPathFullyQualified(path) ? path
-        : throw CreateInvalidValueError(key, "an absolute path");
+    public string? GetOptionalPath(string key)
+    {
+        if (GetOptionalString(key) is not { } path)
+        {
+            return null;
+        }
+
+        if (IsStored)
+        {
+            throw CreateError(key, "refers to a file on the seed host and is only allowed in configuration files");
+        }
+
+        if (Path.IsPathFullyQualified(path))
+        {
+            return path;
+        }
+
+        throw CreateInvalidValueError(key, "an absolute path");
+    }
 
     public TlsTrustOptions ReadTlsTrust() => new(GetOptionalPath("tls-ca"));
 

@@ -110,7 +110,11 @@ internal sealed class OutputRunner
     /// <param name="error">The current error, or an empty string if the output is healthy.</param>
     public void UpdateStatus(string error, SecretRedactor redactor)
     {
-        _failureCount = error.Length == 0 ? 0 : _failureCount;
+        if (error.Length == 0)
+        {
+            _failureCount = 0;
+        }
+
         var text = TextSanitizer.ToSingleLine(redactor.Scrub(error), MaxErrorLength);
         if (text == _error)
         {

@@ -139,7 +139,11 @@ internal sealed partial class Re2Compiler(string pattern)
         }
 
         result.AddRange(branch);
-        jumps.ForEach(index => result[index] = result[index] with { X = result.Count - index });
+        foreach (var index in jumps)
+        {
+            result[index] = result[index] with { X = result.Count - index };
+        }
+
         return result;
     }
 
@@ -207,14 +211,42 @@ internal sealed partial class Re2Compiler(string pattern)
             return [Emit(Re2OpCode.Assert, pattern[_position - 1])];
         }
 
-        return TryReadRepeat() is not null ? throw CreateError("a repetition operator must follow a character or group")
-            : TryRead("(") ? ReadGroup(depth + 1)
-            : TryRead("[") ? ReadClass()
-            : TryRead(".") ? [Emit(Re2OpCode.Character, 1, test: HasFlag('s') ? static _ => true : static c => c != '\n')]
-            : TryRead("^") ? [Emit(Re2OpCode.Assert, HasFlag('m') ? '^' : 'A')]
-            : TryRead("$") ? [Emit(Re2OpCode.Assert, HasFlag('m') ? '$' : 'z')]
-            : TryReadNamedClass() is { } test ? [Emit(Re2OpCode.Character, 1, test: test)]
-            : CreateLiteral(ReadCharacter());
+        if (TryReadRepeat() is not null)
+        {
+            throw CreateError("a repetition operator must follow a character or group");
+        }
+
+        if (TryRead("("))
+        {
+            return ReadGroup(depth + 1);
+        }
+
+        if (TryRead("["))
+        {
+            return ReadClass();
+        }
+
+        if (TryRead("."))
+        {
+            return [Emit(Re2OpCode.Character, 1, test: HasFlag('s') ? static _ => true : static c => c != '\n')];
+        }
+
+        if (TryRead("^"))
+        {
+            return [Emit(Re2OpCode.Assert, HasFlag('m') ? '^' : 'A')];
+        }
+
+        if (TryRead("$"))
+        {
+            return [Emit(Re2OpCode.Assert, HasFlag('m') ? '$' : 'z')];
+        }
+
+        if (TryReadNamedClass() is { } test)
+        {
+            return [Emit(Re2OpCode.Character, 1, test: test)];
+        }
+
+        return CreateLiteral(ReadCharacter());
     }
 
     private List<Re2Instruction> ReadGroup(int depth)

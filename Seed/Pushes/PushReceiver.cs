@@ -59,11 +59,12 @@ internal sealed class PushReceiver : IDisposable
     {
         lock (_lock)
         {
-            var outcome = !TryCount(client, MaxPerAddressAndSecond) ? PushOutcome.RateLimited
-                : !_store.IsSynchronized || _hasWriteFailed || _isStopped ? PushOutcome.Unavailable
-                : PushEntries.FindChecks(_store.Current, token) is var names && !names.Any() ? PushOutcome.UnknownToken
-                : !TryCount(token, MaxPerCheckAndSecond) ? PushOutcome.RateLimited
-                : Record(names, signal, message, durationMs);
+            var outcome = Admit(client, token, out var names);
+            if (outcome == PushOutcome.Accepted)
+            {
+                Record(names, signal, message, durationMs);
+            }
+
             if (!_isTimerRunning)
             {
                 Flush();
@@ -90,9 +91,31 @@ internal sealed class PushReceiver : IDisposable
         _timer.Dispose();
     }
 
+    private PushOutcome Admit(IPAddress client, string token, out string[] checkNames)
+    {
+        checkNames = [];
+        if (!TryCount(client, MaxPerAddressAndSecond))
+        {
+            return PushOutcome.RateLimited;
+        }
+
+        if (!_store.IsSynchronized || _hasWriteFailed || _isStopped)
+        {
+            return PushOutcome.Unavailable;
+        }
+
+        checkNames = [.. PushEntries.FindChecks(_store.Current, token)];
+        if (checkNames.Length == 0)
+        {
+            return PushOutcome.UnknownToken;
+        }
+
+        return TryCount(token, MaxPerCheckAndSecond) ? PushOutcome.Accepted : PushOutcome.RateLimited;
+    }
+
     private bool TryCount(object key, int limit) => (_counts[key] = _counts.GetValueOrDefault(key) + 1) <= limit;
 
-    private PushOutcome Record(IEnumerable<string> names, PushSignal signal, string message, long durationMs)
+    private void Record(string[] names, PushSignal signal, string message, long durationMs)
     {
         var nowMs = _time.GetUtcNow().ToUnixTimeMilliseconds();
         foreach (var name in names)
@@ -119,8 +142,6 @@ internal sealed class PushReceiver : IDisposable
                 };
             }
         }
-
-        return PushOutcome.Accepted;
     }
 
     private PushReport? Find(string kind, string name) =>

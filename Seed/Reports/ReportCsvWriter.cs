@@ -14,8 +14,6 @@ internal sealed class ReportCsvWriter(ReportAnswer report, TimeZoneInfo zone, bo
     public const string OutagesTableName = "outages";
     public const string DisksTableName = "disks";
 
-    private const long MillisecondsPerMinute = 60_000;
-
     public static IReadOnlyList<string> TableNames { get; } = [NodesTableName, OutagesTableName, DisksTableName];
 
     public string Write(string name) => FormatRows(name switch
@@ -85,7 +83,7 @@ internal sealed class ReportCsvWriter(ReportAnswer report, TimeZoneInfo zone, bo
         }
     }
 
-    private static double ToMinutes(long ms) => Math.Round((double)ms / MillisecondsPerMinute, 1);
+    private static double ToMinutes(long ms) => Math.Round((double)ms / TimeSpan.MillisecondsPerMinute, 1);
 
     private static object ToGigabytes(double bytes) => Round(bytes / 1e9, 3);
 

@@ -67,10 +67,18 @@ internal sealed class ReportRequest
             throw new UsageError($"invalid value \"{request.Zone}\" for --zone; expected a time zone such as Europe/Berlin");
         }
 
-        return !request.HasPeriod ? ReportPeriod.FromTimestamp(kind, zone, time.GetUtcNow().ToUnixTimeMilliseconds()).Previous
-            : ReportPeriod.TryParse(request.Period, zone, out var period) && period.Kind == kind ? period
-            : throw new UsageError(kind == ReportPeriodKind.Week
-                ? $"invalid value \"{request.Period}\" for --week; expected a week such as 2026-W47"
-                : $"invalid value \"{request.Period}\" for --month; expected a month such as 2026-11");
+        if (!request.HasPeriod)
+        {
+            return ReportPeriod.FromTimestamp(kind, zone, time.GetUtcNow().ToUnixTimeMilliseconds()).Previous;
+        }
+
+        if (ReportPeriod.TryParse(request.Period, zone, out var period) && period.Kind == kind)
+        {
+            return period;
+        }
+
+        throw new UsageError(kind == ReportPeriodKind.Week
+            ? $"invalid value \"{request.Period}\" for --week; expected a week such as 2026-W47"
+            : $"invalid value \"{request.Period}\" for --month; expected a month such as 2026-11");
     }
 }

@@ -83,8 +83,9 @@ internal sealed class UptimeCalculator
 
     private void AddToDailyTotals(long[] totals, in StateInterval interval)
     {
-        var day = Array.BinarySearch(_dayBoundariesMs, interval.FromMs);
-        for (day = day < 0 ? Math.Max(0, ~day - 1) : day; day < totals.Length && _dayBoundariesMs[day] < interval.ToMs; day++)
+        var index = Array.BinarySearch(_dayBoundariesMs, interval.FromMs);
+        var firstDay = index < 0 ? Math.Max(0, ~index - 1) : index;
+        for (var day = firstDay; day < totals.Length && _dayBoundariesMs[day] < interval.ToMs; day++)
         {
             totals[day] += Math.Max(
                 0, Math.Min(interval.ToMs, _dayBoundariesMs[day + 1]) - Math.Max(interval.FromMs, _dayBoundariesMs[day]));

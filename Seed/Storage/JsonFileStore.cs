@@ -112,11 +112,22 @@ internal sealed class JsonFileStore<T>(string path, JsonTypeInfo<T> typeInfo, T 
     {
         try
         {
-            return !File.Exists(path) ? empty
-                : JsonSerializer.Deserialize(File.ReadAllBytes(path), typeInfo) is not { } document
-                    ? throw new UserError($"{path} is corrupt (empty document); {recoveryHint}")
-                : document.Version == empty.Version ? document
-                : throw new UserError($"{path} has unsupported version {document.Version} (expected {empty.Version}); {recoveryHint}");
+            if (!File.Exists(path))
+            {
+                return empty;
+            }
+
+            if (JsonSerializer.Deserialize(File.ReadAllBytes(path), typeInfo) is not { } document)
+            {
+                throw new UserError($"{path} is corrupt (empty document); {recoveryHint}");
+            }
+
+            if (document.Version == empty.Version)
+            {
+                return document;
+            }
+
+            throw new UserError($"{path} has unsupported version {document.Version} (expected {empty.Version}); {recoveryHint}");
         }
         catch (JsonException e)
         {

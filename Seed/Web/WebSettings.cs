@@ -95,10 +95,17 @@ internal sealed record WebSettings(
         var block = settings.GetObject(OidcSettings.Path);
         try
         {
-            return !block.Fields.Any() ? null
-                : ReadPublicUrl(settings) is null
-                    ? throw new HoconException(block.Origin, $"{OidcSettings.Path} requires monitor.seed.web.address")
-                : OidcSettings.ReadFile(block);
+            if (!block.Fields.Any())
+            {
+                return null;
+            }
+
+            if (ReadPublicUrl(settings) is null)
+            {
+                throw new HoconException(block.Origin, $"{OidcSettings.Path} requires monitor.seed.web.address");
+            }
+
+            return OidcSettings.ReadFile(block);
         }
         catch (HoconException e)
         {
@@ -106,8 +113,18 @@ internal sealed record WebSettings(
         }
     }
 
-    private static Uri? ReadPublicUrl(MonitorSettings settings) =>
-        settings.GetOptionalString("monitor.seed.web.address") is not { } address ? null
-            : Uri.TryCreate(address, UriKind.Absolute, out var uri) && uri.Scheme is "http" or "https" ? uri
-            : throw settings.CreateInvalidValueError("monitor.seed.web.address", "a URL such as https://monitor.example/");
+    private static Uri? ReadPublicUrl(MonitorSettings settings)
+    {
+        if (settings.GetOptionalString("monitor.seed.web.address") is not { } address)
+        {
+            return null;
+        }
+
+        if (Uri.TryCreate(address, UriKind.Absolute, out var uri) && uri.Scheme is "http" or "https")
+        {
+            return uri;
+        }
+
+        throw settings.CreateInvalidValueError("monitor.seed.web.address", "a URL such as https://monitor.example/");
+    }
 }

@@ -61,7 +61,11 @@ internal static class BoardCommands
     {
         await using var link = SeedLink.Open(run);
         var frame = await link.AskAsync<BoardFrame>(query, RequestTimeout).ConfigureAwait(false);
-        frame.Panels.ToList().ForEach(panel => panel.Folded &= !unfold);
+        foreach (var panel in frame.Panels)
+        {
+            panel.Folded &= !unfold;
+        }
+
         var shown = BoardLayout.Arrange(frame.Panels, BoardFormat.GridColumns, index => frame.Panels[index].Folded);
         foreach (var indexes in shown.Select(slot => slot.Index).Chunk(BoardFormat.MaxPanelsPerRequest))
         {
@@ -72,7 +76,10 @@ internal static class BoardCommands
                 throw new UserError($"the board {query.Name} was changed while it was being read; try again");
             }
 
-            Array.ForEach(indexes, index => frame.Panels[index].Data = part.Panels[index].Data);
+            foreach (var index in indexes)
+            {
+                frame.Panels[index].Data = part.Panels[index].Data;
+            }
         }
 
         return frame;

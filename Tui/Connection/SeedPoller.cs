@@ -148,9 +148,17 @@ internal sealed class SeedPoller : ReceiveActor, IWithTimers
             entry.RequiredHandledResponseCount = _postedResponseCount;
             if (seedRequest.Interval is { } interval)
             {
-                interval = response is RequestFailed or QueryRefused && interval < RetryDelay ? RetryDelay : interval;
+                if (response is RequestFailed or QueryRefused && interval < RetryDelay)
+                {
+                    interval = RetryDelay;
+                }
+
                 var throttledInterval = (Now - sentAt) * ThrottleFactor;
-                interval = seedRequest.IsThrottled && throttledInterval > interval ? throttledInterval : interval;
+                if (seedRequest.IsThrottled && throttledInterval > interval)
+                {
+                    interval = throttledInterval;
+                }
+
                 entry.DueAt = Now + interval - (interval < FrameInterval ? TimeSpan.Zero : JitterTolerance);
                 if (interval < FrameInterval)
                 {
@@ -196,7 +204,11 @@ internal sealed class SeedPoller : ReceiveActor, IWithTimers
         _isConnectionLost = true;
         _isLive = false;
         var reason = response is QueryRefused refused ? refused.Text : ((RequestFailed)response).Reason;
-        reason = response is RequestFailed && _linkError.Length > 0 ? _linkError : reason;
+        if (response is RequestFailed && _linkError.Length > 0)
+        {
+            reason = _linkError;
+        }
+
         _postStateUpdate(state => state.OnDisconnected(reason));
         _options.Failover?.SwitchToNextSeed();
         Timers.StartSingleTimer(nameof(SendHello), (Action)SendHello, ReconnectDelay);

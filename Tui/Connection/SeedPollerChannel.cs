@@ -29,7 +29,11 @@ internal sealed class SeedPollerChannel
         lock (_lock)
         {
             _poller = poller;
-            _pendingMessages.ForEach(Tell);
+            foreach (var message in _pendingMessages)
+            {
+                Tell(message);
+            }
+
             _pendingMessages.Clear();
         }
     }

@@ -60,7 +60,11 @@ internal sealed class CheckSelectionForm : Form
         {
             var summary = $"{change.Verb} {index - _errors.Count} of {Quantity.FormatCount(_names.Count, "check")}";
             state.Notice = (summary, _errors.Count == 0);
-            state.Form = state.Form != this ? state.Form : _errors.Count > 0 ? new MessageForm(summary, FormatList(_errors, "\n")) : null;
+            if (state.Form == this)
+            {
+                state.Form = _errors.Count > 0 ? new MessageForm(summary, FormatList(_errors, "\n")) : null;
+            }
+
             _onApplied();
             return;
         }

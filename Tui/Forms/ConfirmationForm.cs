@@ -16,8 +16,15 @@ internal sealed class ConfirmationForm : Form
             new FormAction(verb, state => run(state, (text, succeeded) =>
             {
                 Message = new FormMessage(text, succeeded);
-                state.Form = succeeded && state.Form == this ? null : state.Form;
-                state.Notice = state.Form == this ? state.Notice : (text, succeeded);
+                if (succeeded && state.Form == this)
+                {
+                    state.Form = null;
+                }
+
+                if (state.Form != this)
+                {
+                    state.Notice = (text, succeeded);
+                }
             }))
             {
                 ShortcutKeys = "yY",

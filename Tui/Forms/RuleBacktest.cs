@@ -5,7 +5,6 @@ namespace ClusterMonitor.Tui.Forms;
 /// <summary>Describes how often a rule would have fired in the last 24 hours.</summary>
 internal static partial class RuleBacktest
 {
-    private const long DayMs = 86_400_000;
     private const int NoisyFiringCount = 20;
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
@@ -13,7 +12,15 @@ internal static partial class RuleBacktest
     /// <param name="isConfigEntry">Whether the rule inherits from the built-in rule with the same name.</param>
     public static SeedRequest CreateRequest(string name, string rule, bool isConfigEntry, long nowMs, Action<object> onResponse) => new(
         $"replay {rule}",
-        new ReplayQuery { Name = name, Rule = rule, IsConfigEntry = isConfigEntry, FromMs = nowMs - DayMs, ToMs = nowMs, MaxSeries = 1 },
+        new ReplayQuery
+        {
+            Name = name,
+            Rule = rule,
+            IsConfigEntry = isConfigEntry,
+            FromMs = nowMs - TimeSpan.MillisecondsPerDay,
+            ToMs = nowMs,
+            MaxSeries = 1,
+        },
         onResponse)
     { Timeout = Timeout, QueueName = "replay" };
 

@@ -107,7 +107,10 @@ internal sealed class RuleForm : EntryForm
             if (CreateDraft() == rule)
             {
                 _replay = response as ReplayAnswer;
-                Message = Fields.Any(field => field.Error.Length > 0) ? Message : RuleBacktest.Describe(response, SubjectNoun);
+                if (!Fields.Any(field => field.Error.Length > 0))
+                {
+                    Message = RuleBacktest.Describe(response, SubjectNoun);
+                }
             }
         }))
         : base.GetRequests(state);

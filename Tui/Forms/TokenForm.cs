@@ -60,7 +60,10 @@ internal sealed class TokenForm : Form
 
                     // A stored entry replaces the default one, which is disabled, instead of inheriting from it.
                     _isLocalOnly &= !ConfigValueText.ParseBody(item.Body).IsEnabled();
-                    Message = Message.IsSuccess is null ? CreateInitialMessage(state) : Message;
+                    if (Message.IsSuccess is null)
+                    {
+                        Message = CreateInitialMessage(state);
+                    }
                 }
             })
             { Interval = TimeSpan.FromSeconds(5) };

@@ -5,7 +5,6 @@ namespace ClusterMonitor.Tui.State;
 internal sealed class AlertChartData
 {
     private const int TargetPointCount = 240;
-    private const long MinuteMs = 60_000;
     private static readonly TimeSpan MinPadding = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan MaxPadding = TimeSpan.FromHours(6);
 
@@ -38,7 +37,7 @@ internal sealed class AlertChartData
             Node = alert.NodeId,
             FromMs = fromMs,
             ToMs = toMs,
-            StepMs = stepMs > MinuteMs ? stepMs / MinuteMs * MinuteMs : stepMs,
+            StepMs = stepMs > TimeSpan.MillisecondsPerMinute ? stepMs - (stepMs % TimeSpan.MillisecondsPerMinute) : stepMs,
         };
         var selector = new MetricSelector { Metric = alert.Metric };
         selector.Attributes.Add(alert.Attributes);

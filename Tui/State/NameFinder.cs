@@ -93,19 +93,23 @@ internal sealed class NameFinder
     private void LoadRules(ConfigList? list)
     {
         _areRulesLoaded = true;
-        _rules = list is null ? _rules :
-        [
-            .. list.Items.Select(item => CreateSuggestion("rules", item.Name, "alert rule") with { Alias = GetRuleAlias(item.Name) }),
-        ];
+        if (list is not null)
+        {
+            _rules = [
+                .. list.Items.Select(item => CreateSuggestion("rules", item.Name, "alert rule") with { Alias = GetRuleAlias(item.Name) }),
+            ];
+        }
     }
 
     private void LoadApplications(WorkloadList? list, DateTimeOffset now)
     {
         _applicationsLoadedAt = now;
-        _applications = list is null ? _applications :
-        [
-            .. list.Workloads.GroupBy(w => w.Name, w => w.Node).Select(nodes => CreateSuggestion(
-                "applications", nodes.Key, $"application on {(nodes.Count() == 1 ? nodes.First() : $"{nodes.Count()} nodes")}")),
-        ];
+        if (list is not null)
+        {
+            _applications = [
+                .. list.Workloads.GroupBy(w => w.Name, w => w.Node).Select(nodes => CreateSuggestion(
+                    "applications", nodes.Key, $"application on {(nodes.Count() == 1 ? nodes.First() : $"{nodes.Count()} nodes")}")),
+            ];
+        }
     }
 }

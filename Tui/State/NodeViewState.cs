@@ -142,7 +142,11 @@ internal sealed class NodeViewState
             return;
         }
 
-        _tableMetrics = _tableMetrics.Count > 0 ? _tableMetrics : NodeHistoryQueries.SelectMetrics(detail.Metrics);
+        if (_tableMetrics.Count == 0)
+        {
+            _tableMetrics = NodeHistoryQueries.SelectMetrics(detail.Metrics);
+        }
+
         Detail = detail;
         _metrics = new NodeDetailMetrics(detail);
         Error = "";
@@ -196,9 +200,11 @@ internal sealed class NodeViewState
             return;
         }
 
-        _historicalResponses = _historicalResponses.AtMs == atMs && _historicalResponses.Parts.Length == chunkCount
-            ? _historicalResponses
-            : (atMs, new object?[chunkCount]);
+        if (_historicalResponses.AtMs != atMs || _historicalResponses.Parts.Length != chunkCount)
+        {
+            _historicalResponses = (atMs, new object?[chunkCount]);
+        }
+
         _historicalResponses.Parts[chunkIndex] = response;
         if (_historicalResponses.Parts.All(p => p is not null))
         {

@@ -155,7 +155,11 @@ internal sealed class TerminalLoop(TerminalDevice port, AnsiWriter writer, Dashb
     /// </summary>
     private void ExitOrSuspend()
     {
-        _exitStartTimestamp = _exitStartTimestamp == 0 ? _time.GetTimestamp() : _exitStartTimestamp;
+        if (_exitStartTimestamp == 0)
+        {
+            _exitStartTimestamp = _time.GetTimestamp();
+        }
+
         if (!IsDisconnected && _frameSender.IsAwaitingResponse && _time.GetElapsedTime(_exitStartTimestamp) < ResponseDrainTimeout)
         {
             return;

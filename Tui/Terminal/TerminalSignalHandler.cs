@@ -58,7 +58,10 @@ internal sealed class TerminalSignalHandler : IDisposable
     public void Dispose()
     {
         _stopRegistration?.Dispose();
-        _registrations.ForEach(r => r.Dispose());
+        foreach (var registration in _registrations)
+        {
+            registration.Dispose();
+        }
     }
 
     private void RegisterStopHandler()

@@ -6,10 +6,6 @@ namespace ClusterMonitor.Tui.TimeTravel;
 /// </summary>
 internal static class TimeNavigationKeyHandler
 {
-    private const long SecondMs = 1000;
-    private const long MinuteMs = 60 * SecondMs;
-    private const long HourMs = 60 * MinuteMs;
-
     /// <summary>
     /// The key hints for the history bar, most useful first. The arrow keys are omitted because their step depends on the view.
     /// </summary>
@@ -17,7 +13,12 @@ internal static class TimeNavigationKeyHandler
         [("n", "now"), ("[ ]", "10 s"), ("{ }", "1 min"), ("( )", "10 min"), ("< >", "1 h"), ("t", "go to")];
 
     private static readonly (char Back, char Forward, long Step)[] BracketKeySteps =
-        [('[', ']', 10 * SecondMs), ('{', '}', MinuteMs), ('(', ')', 10 * MinuteMs), ('<', '>', HourMs)];
+    [
+        ('[', ']', 10 * TimeSpan.MillisecondsPerSecond),
+        ('{', '}', TimeSpan.MillisecondsPerMinute),
+        ('(', ')', 10 * TimeSpan.MillisecondsPerMinute),
+        ('<', '>', TimeSpan.MillisecondsPerHour),
+    ];
 
     /// <summary>Returns true if the key was handled as a history navigation key.</summary>
     public static bool TryHandle(AppState state, Key key)
@@ -61,10 +62,10 @@ internal static class TimeNavigationKeyHandler
     private static long GetArrowStepMs(Key key, long baseStepMs) => (key.IsShift, key.IsCtrl, key.IsAlt) switch
     {
         (false, false, false) => baseStepMs,
-        (true, false, false) => Math.Max(baseStepMs, 10 * SecondMs),
-        (false, true, false) => Math.Max(baseStepMs, MinuteMs),
-        (false, false, true) => Math.Max(baseStepMs, 10 * MinuteMs),
-        _ => Math.Max(baseStepMs, HourMs),
+        (true, false, false) => Math.Max(baseStepMs, 10 * TimeSpan.MillisecondsPerSecond),
+        (false, true, false) => Math.Max(baseStepMs, TimeSpan.MillisecondsPerMinute),
+        (false, false, true) => Math.Max(baseStepMs, 10 * TimeSpan.MillisecondsPerMinute),
+        _ => Math.Max(baseStepMs, TimeSpan.MillisecondsPerHour),
     };
 
     private static string? GoToTime(AppState state, string text)

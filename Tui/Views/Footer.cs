@@ -32,10 +32,13 @@ internal static class Footer
         }
 
         // A form captures all keys and lists its own in its title.
-        foreach (var (key, x) in state.Form is null ? ArrangeKeys(screen.Width, state, theme) : [])
+        if (state.Form is null)
         {
-            var end = screen.DrawText(x, y, theme.FormatKeyName(key.Name), new Style(theme.Accent).Bold);
-            screen.DrawText(end + 1, y, key.Label, new Style(theme.Muted));
+            foreach (var (key, x) in ArrangeKeys(screen.Width, state, theme))
+            {
+                var end = screen.DrawText(x, y, theme.FormatKeyName(key.Name), new Style(theme.Accent).Bold);
+                screen.DrawText(end + 1, y, key.Label, new Style(theme.Muted));
+            }
         }
     }
 
@@ -49,7 +52,8 @@ internal static class Footer
     {
         var left = GetKeyHintsStart(state, width);
         var right = width - 1;
-        foreach (var key in width >= MinWidthForAllGlobalKeys ? GlobalKeysFromRight : NarrowGlobalKeys)
+        var globalKeys = width >= MinWidthForAllGlobalKeys ? GlobalKeysFromRight : NarrowGlobalKeys;
+        foreach (var key in globalKeys)
         {
             var x = right - MeasureWidth(key, theme);
             if (x < left)

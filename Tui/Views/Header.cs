@@ -103,7 +103,10 @@ internal static class Header
                 screen.Put(x + Gap, y, theme.GetStateGlyph(availability), style);
                 count.TryFormat(buffer, out var length, default, CultureInfo.InvariantCulture);
                 x = screen.DrawText(x + Gap + 2, y, buffer[..length], style);
-                x = showLabels ? screen.DrawText(x + 1, y, availability.Word(), style) : x;
+                if (showLabels)
+                {
+                    x = screen.DrawText(x + 1, y, availability.Word(), style);
+                }
             }
         }
     }

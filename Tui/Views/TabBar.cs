@@ -63,7 +63,11 @@ internal static class TabBar
         excess = 1 - width;
         for (var i = 0; i < tabs.Length; i++)
         {
-            sizes[i] = sizes[i] == TabSize.Padded ? TabSize.Compact : sizes[i];
+            if (sizes[i] == TabSize.Padded)
+            {
+                sizes[i] = TabSize.Compact;
+            }
+
             excess += Measure(tabs[i], sizes[i], state);
         }
 

@@ -106,7 +106,10 @@ internal static class AreaChart
         var peak = 0.0;
         foreach (var value in values)
         {
-            peak = value > peak ? value : peak;
+            if (value > peak)
+            {
+                peak = value;
+            }
         }
 
         return peak;

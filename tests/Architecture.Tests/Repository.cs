@@ -34,11 +34,12 @@ internal static class Repository
         {
             if (entry is DirectoryInfo subdirectory)
             {
-                foreach (var file in ExcludedDirectories.Contains(subdirectory.Name) || subdirectory.LinkTarget is not null
-                    ? []
-                    : EnumerateFiles(subdirectory))
+                if (!ExcludedDirectories.Contains(subdirectory.Name) && subdirectory.LinkTarget is null)
                 {
-                    yield return file;
+                    foreach (var file in EnumerateFiles(subdirectory))
+                    {
+                        yield return file;
+                    }
                 }
             }
             else

@@ -56,10 +56,16 @@ internal sealed class HistoryBenchmark(SeriesSource source, string folder, int n
             await Send(seed, second, Math.Min(BatchSeconds, seconds - second));
             if ((second + BatchSeconds) % 3600 == 0 || second + BatchSeconds >= seconds)
             {
-                _uncompactedBytes = _uncompactedBytes == 0 ? GetDatabaseSize() - emptySize : _uncompactedBytes;
-                _uncompactedSamples = _uncompactedSamples == 0
-                    ? (double)nodes * Math.Min(seconds, second + BatchSeconds) * source.ValuesPerSecond
-                    : _uncompactedSamples;
+                if (_uncompactedBytes == 0)
+                {
+                    _uncompactedBytes = GetDatabaseSize() - emptySize;
+                }
+
+                if (_uncompactedSamples == 0)
+                {
+                    _uncompactedSamples = (double)nodes * Math.Min(seconds, second + BatchSeconds) * source.ValuesPerSecond;
+                }
+
                 if (second + BatchSeconds >= seconds)
                 {
                     await MeasureQuery(seed, "last hour at 1 s, before compaction", HourMs, 1000, useLatestRange: true);
@@ -213,7 +219,11 @@ internal sealed class HistoryBenchmark(SeriesSource source, string folder, int n
         // The first half of the iterations warms up the JIT.
         for (var round = -iterations; round < iterations; round++)
         {
-            cpu = round == 0 ? Environment.CpuUsage.TotalTime : cpu;
+            if (round == 0)
+            {
+                cpu = Environment.CpuUsage.TotalTime;
+            }
+
             var startTimestamp = Stopwatch.GetTimestamp();
             await operation();
             if (round >= 0)

@@ -114,7 +114,12 @@ internal sealed class HistoryGenerator(string database)
                 lastUpMs.GetValueOrDefault(transition.NodeId), transition.To == AvailabilityState.AvailabilityUp ? transition.TimeMs : 0));
         UpdateTransitions(transition => transition.TimeMs -= transition.TimeMs <= lastUpMs[transition.NodeId] ? offsetMs : 0);
         UpdateMessages("snapshot", "snapshot", MembershipSnapshot.Parser, snapshot =>
-            snapshot.Nodes.ToList().ForEach(node => node.FirstSeenMs -= offsetMs));
+        {
+            foreach (var node in snapshot.Nodes)
+            {
+                node.FirstSeenMs -= offsetMs;
+            }
+        });
     }
 
     private void UpdateTransitions(Action<StateChanged> update)
@@ -123,7 +128,13 @@ internal sealed class HistoryGenerator(string database)
             "snapshot",
             "snapshot",
             MembershipSnapshot.Parser,
-            snapshot => snapshot.Nodes.SelectMany(node => node.Transitions).ToList().ForEach(update));
+            snapshot =>
+            {
+                foreach (var transition in snapshot.Nodes.SelectMany(node => node.Transitions))
+                {
+                    update(transition);
+                }
+            });
         UpdateMessages("journal", "message", StateChanged.Parser, update);
     }
 

@@ -27,13 +27,16 @@ internal sealed partial class PromQLScript(string name, TextWriter log) : ISerie
     public static async Task<int> RunFolderAsync(string folder, TextWriter output)
     {
         var scripts = new List<PromQLScript>();
-        foreach (var path in Directory.Exists(folder) ? Directory.GetFiles(folder, "*.test").Order(StringComparer.Ordinal).ToArray() : [])
+        if (Directory.Exists(folder))
         {
-            var script = new PromQLScript(Path.GetFileNameWithoutExtension(path), output);
-            await script.RunAsync(await File.ReadAllLinesAsync(path));
-            await output.WriteLineAsync(
-                $"{Path.GetFileName(path)}: passed {script.Passed}, failed {script.Failed}, skipped {script.Skipped}");
-            scripts.Add(script);
+            foreach (var path in Directory.GetFiles(folder, "*.test").Order(StringComparer.Ordinal).ToArray())
+            {
+                var script = new PromQLScript(Path.GetFileNameWithoutExtension(path), output);
+                await script.RunAsync(await File.ReadAllLinesAsync(path));
+                await output.WriteLineAsync(
+                    $"{Path.GetFileName(path)}: passed {script.Passed}, failed {script.Failed}, skipped {script.Skipped}");
+                scripts.Add(script);
+            }
         }
 
         var failed = scripts.Sum(script => script.Failed);
@@ -109,7 +112,10 @@ internal sealed partial class PromQLScript(string name, TextWriter log) : ISerie
             for (var i = 0; i <= Math.Max(0, repeats); i++, timeMs += stepMs)
             {
                 yield return (timeMs, value);
-                value = match.Groups["increment"].Success ? value + ParseValue(match.Groups["increment"].Value) : value;
+                if (match.Groups["increment"].Success)
+                {
+                    value = value + ParseValue(match.Groups["increment"].Value);
+                }
             }
         }
     }
@@ -169,7 +175,10 @@ internal sealed partial class PromQLScript(string name, TextWriter log) : ISerie
         }
         else if (command.Split(' ', StringSplitOptions.RemoveEmptyEntries) is ["load" or "load_with_nhcb", var interval])
         {
-            Array.ForEach(body, line => Load(line, ParseTime(interval), command.Contains("nhcb", StringComparison.Ordinal)));
+            foreach (var line in body)
+            {
+                Load(line, ParseTime(interval), command.Contains("nhcb", StringComparison.Ordinal));
+            }
         }
         else
         {

@@ -31,7 +31,13 @@ internal static class RemoteWriteEncoder
     /// <summary>Returns a Snappy block with a single literal. The tag 63 means that four bytes with the length minus one follow.</summary>
     public static byte[] EncodeRequest(byte[][] series)
     {
-        var data = Encode(output => Array.ForEach(series, bytes => WriteField(output, 1, bytes)));
+        var data = Encode(output =>
+        {
+            foreach (var bytes in series)
+            {
+                WriteField(output, 1, bytes);
+            }
+        });
         return [.. Encode(output => output.WriteLength(data.Length)), 63 << 2, .. BitConverter.GetBytes(data.Length - 1), .. data];
     }
 

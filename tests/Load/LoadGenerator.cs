@@ -75,7 +75,11 @@ internal sealed class LoadGenerator(LoadOptions loadOptions, TimeProvider time, 
         await Task.Delay(Timeout.InfiniteTimeSpan, time, runCts.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await Task.WhenAll(agentTasks).ConfigureAwait(false);
         var report = FormatReport(time.GetElapsedTime(startTimestamp));
-        _agents.ForEach(a => a.Dispose());
+        foreach (var a in _agents)
+        {
+            a.Dispose();
+        }
+
         return report;
     }
 

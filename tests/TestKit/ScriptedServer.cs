@@ -80,9 +80,12 @@ public sealed class ScriptedServer : IAsyncDisposable
             var (text, buffer) = (new StringBuilder(), new char[1]);
             while (length > 0)
             {
-                _ = await _reader.ReadAsync(buffer, cancellationToken) == 1
-                    ? text.Append(buffer)
-                    : throw new IOException("The client closed the connection.");
+                if (await _reader.ReadAsync(buffer, cancellationToken) != 1)
+                {
+                    throw new IOException("The client closed the connection.");
+                }
+
+                text.Append(buffer);
                 length -= buffer[0] < 0x80 ? 1 : buffer[0] < 0x800 || char.IsSurrogate(buffer[0]) ? 2 : 3;
             }
 

@@ -60,7 +60,11 @@ public static class DenseBlock
         }
 
         writer.Begin(samples.Count, neighbours);
-        Array.ForEach(samples.Values, column => writer.Write(output, column));
+        foreach (var column in samples.Values)
+        {
+            writer.Write(output, column);
+        }
+
         writer.End();
         if (hasProcesses)
         {

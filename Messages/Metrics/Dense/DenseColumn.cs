@@ -144,7 +144,10 @@ internal sealed class DenseColumnWriter
         if (encoding.Terms.Length > 0)
         {
             VarInt.WriteUnsigned(output, (ulong)encoding.Terms.Length);
-            Array.ForEach(encoding.Terms, t => VarInt.WriteSigned(output, t.Slope * t.Distance));
+            foreach (var term in encoding.Terms)
+            {
+                VarInt.WriteSigned(output, term.Slope * term.Distance);
+            }
         }
 
         WriteBytes(output, _symbols.WrittenSpan);

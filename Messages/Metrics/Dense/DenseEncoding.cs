@@ -68,7 +68,10 @@ internal sealed record DenseEncoding(int Model, int CompanionDistance, DenseTerm
             {
                 delta = model == DeltaOfDelta ? delta + value : value;
                 value = baseline + delta;
-                baseline = model == Level ? baseline : value;
+                if (model != Level)
+                {
+                    baseline = value;
+                }
             }
         }
     }

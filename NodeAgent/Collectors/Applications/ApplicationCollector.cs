@@ -91,7 +91,11 @@ internal sealed class ApplicationCollector(ApplicationSettings settings, Applica
 
     public void Dispose()
     {
-        _applications.ForEach(application => application.Dispose());
+        foreach (var application in _applications)
+        {
+            application.Dispose();
+        }
+
         Task.WaitAny([Task.WhenAll(_applications.Select(a => a.Closed))], CloseTimeout);
     }
 
@@ -169,6 +173,9 @@ internal sealed class ApplicationCollector(ApplicationSettings settings, Applica
                 .Select(a => $"{a.Target.Name} (login refused: {a.Status.Message})"),
             .. _discoveryError is null ? [] : new[] { $"application discovery ({_discoveryError})" },
         ];
-        Errors = errors.SequenceEqual(Errors) ? Errors : errors;
+        if (!errors.SequenceEqual(Errors))
+        {
+            Errors = errors;
+        }
     }
 }

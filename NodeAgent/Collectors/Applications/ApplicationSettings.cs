@@ -146,8 +146,16 @@ internal sealed record ApplicationSettings(bool IsEnabled, ImmutableArray<Applic
 
         var hasOptions = tls != new ApplicationTls();
         var isEnabled = address.Url is { } url ? url.Scheme == Uri.UriSchemeHttps : block.GetBoolean("tls", hasOptions);
-        return isEnabled ? tls
-            : hasOptions ? throw block.CreateError($"the tls-* keys require {(address.Url is null ? "tls = on" : "an https URL")}")
-            : null;
+        if (isEnabled)
+        {
+            return tls;
+        }
+
+        if (hasOptions)
+        {
+            throw block.CreateError($"the tls-* keys require {(address.Url is null ? "tls = on" : "an https URL")}");
+        }
+
+        return null;
     }
 }

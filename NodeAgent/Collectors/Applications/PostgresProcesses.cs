@@ -85,7 +85,10 @@ internal sealed partial class PostgresProcesses(string root, DiscoveredProcess s
             {
                 var path = Path.Combine(directory, value);
                 var files = name == "include_dir" ? ListConfigFiles(path) : [path];
-                files.ForEach(ReadFile);
+                foreach (var file in files)
+                {
+                    ReadFile(file);
+                }
             }
         }
     }

@@ -92,7 +92,11 @@ internal sealed class CustomMetricsCollector(MetricFolderSet folders, string? so
             errors = [.. errors.Take(MaxErrors), string.Create(CultureInfo.InvariantCulture, $"{Name} (errors omitted: {omittedCount})")];
         }
 
-        Errors = errors.SequenceEqual(Errors) ? Errors : errors;
+        if (!errors.SequenceEqual(Errors))
+        {
+            Errors = errors;
+        }
+
         _hasSourcesOrSeries = sources.Count > 0 || !Descriptors.IsEmpty;
     }
 

@@ -77,7 +77,11 @@ internal sealed class MetricSocket : IDisposable
         {
             var sender = GetOrAddSender(uid);
             sender.RecordDropped(parsed.DroppedCount, now);
-            sender.Error = parsed.Error is { } error ? (error, now) : sender.Error;
+            if (parsed.Error is { } error)
+            {
+                sender.Error = (error, now);
+            }
+
             var previousMs = parsed.Values.Max(v => _series.TryGetValue(v.Metric, out var s) ? s.Value.ReadAt.TimestampMs : (long?)null);
             foreach (var value in parsed.Values)
             {
@@ -108,7 +112,11 @@ internal sealed class MetricSocket : IDisposable
     private Sender GetOrAddSender(uint? uid)
     {
         var name = uid is null ? SourceName : string.Create(CultureInfo.InvariantCulture, $"{SourceName}, uid {uid}");
-        name = _senders.Count < MaxSenders || _senders.ContainsKey(name) ? name : $"{SourceName}, other users";
+        if (_senders.Count >= MaxSenders && !_senders.ContainsKey(name))
+        {
+            name = $"{SourceName}, other users";
+        }
+
         return _senders.GetValueOrDefault(name) ?? (_senders[name] = new Sender(name));
     }
 
@@ -195,14 +203,22 @@ internal sealed class MetricSocket : IDisposable
             {
                 _droppedCount = Math.Min(_droppedCount + count, int.MaxValue / 2);
                 _lastDropTimestamp = now;
-                ReportedDroppedCount = ReportedDroppedCount == 0 ? _droppedCount : ReportedDroppedCount;
+                if (ReportedDroppedCount == 0)
+                {
+                    ReportedDroppedCount = _droppedCount;
+                }
             }
         }
 
         public void Sweep(TimeProvider time)
         {
             Error = Error is { } error && time.GetElapsedTime(error.At) <= ErrorRetention ? error : null;
-            ReportedDroppedCount = _droppedCount = time.GetElapsedTime(_lastDropTimestamp) <= ErrorRetention ? _droppedCount : 0;
+            if (time.GetElapsedTime(_lastDropTimestamp) > ErrorRetention)
+            {
+                _droppedCount = 0;
+            }
+
+            ReportedDroppedCount = _droppedCount;
         }
     }
 }

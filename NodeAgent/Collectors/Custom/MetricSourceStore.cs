@@ -32,7 +32,11 @@ internal sealed class MetricSourceStore
             var staleKeys = _entries.Keys.Where(key => key.Folder == folder && !names.Contains(key.Name)).ToList();
             if (staleKeys.Count > 0)
             {
-                staleKeys.ForEach(key => _entries.Remove(key));
+                foreach (var key in staleKeys)
+                {
+                    _entries.Remove(key);
+                }
+
                 Rebalance();
             }
         }

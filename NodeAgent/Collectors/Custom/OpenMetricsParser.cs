@@ -72,14 +72,21 @@ internal static partial class OpenMetricsParser
             var lineError = parseError is null
                 ? AddValue(value)
                 : includeTextInErrors ? parseError : "invalid sample; expected name{label=\"value\"} 1";
-            lineError = !Utf8.IsValid(raw) ? "invalid UTF-8; convert the input to UTF-8"
-                : lineError is not null && raw.Contains((byte)0) ? "unexpected null bytes; UTF-16 input requires a byte order mark"
-                : lineError;
+            if (!Utf8.IsValid(raw))
+            {
+                lineError = "invalid UTF-8; convert the input to UTF-8";
+            }
+            else if (lineError is not null && raw.Contains((byte)0))
+            {
+                lineError = "unexpected null bytes; UTF-16 input requires a byte order mark";
+            }
+
             if (lineError is not null)
             {
-                firstError = errorCount++ == 0
-                    ? string.Create(CultureInfo.InvariantCulture, $"line {lineNumber}: {lineError}")
-                    : firstError;
+                if (errorCount++ == 0)
+                {
+                    firstError = string.Create(CultureInfo.InvariantCulture, $"line {lineNumber}: {lineError}");
+                }
             }
         }
 
@@ -118,7 +125,11 @@ internal static partial class OpenMetricsParser
     private static ReadOnlySpan<byte> ToUtf8(ReadOnlySpan<byte> text)
     {
         var encoding = TextFile.EncodingOf(text);
-        text = encoding is UTF8Encoding ? text : Encoding.UTF8.GetBytes(encoding.GetString(text));
+        if (encoding is not UTF8Encoding)
+        {
+            text = Encoding.UTF8.GetBytes(encoding.GetString(text));
+        }
+
         return text.StartsWith(Encoding.UTF8.Preamble) ? text[Encoding.UTF8.Preamble.Length..] : text;
     }
 
@@ -286,7 +297,11 @@ internal static partial class OpenMetricsParser
     {
         var next = remaining.TrimStart(Whitespace);
         var found = next.StartsWith(expected);
-        remaining = found ? next[1..] : remaining;
+        if (found)
+        {
+            remaining = next[1..];
+        }
+
         return found;
     }
 
@@ -317,7 +332,11 @@ internal static partial class OpenMetricsParser
     /// <summary>Determines whether the text is positive infinity.</summary>
     public static bool IsInfinity(ReadOnlySpan<char> text)
     {
-        text = text is ['+', .. var rest] ? rest : text;
+        if (text is ['+', .. var rest])
+        {
+            text = rest;
+        }
+
         return text.Equals("Inf", StringComparison.OrdinalIgnoreCase) || text.Equals("Infinity", StringComparison.OrdinalIgnoreCase);
     }
 

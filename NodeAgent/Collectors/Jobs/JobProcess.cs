@@ -98,7 +98,10 @@ internal sealed unsafe partial class JobProcess : IDisposable
         lock (_lock)
         {
             _child = child;
-            _pendingSignals.ForEach(child.SendSignal);
+            foreach (var signal in _pendingSignals)
+            {
+                child.SendSignal(signal);
+            }
         }
 
         if (!CopyStandardError(child, stderr))
@@ -109,7 +112,13 @@ internal sealed unsafe partial class JobProcess : IDisposable
         return child.Exited.GetAwaiter().GetResult();
     }
 
-    public void Dispose() => Array.ForEach(_registrations, registration => registration.Dispose());
+    public void Dispose()
+    {
+        foreach (var registration in _registrations)
+        {
+            registration.Dispose();
+        }
+    }
 
     private static List<byte[]> GetRawArguments(IReadOnlyList<byte[]> decoded)
     {
@@ -199,11 +208,14 @@ internal sealed unsafe partial class JobProcess : IDisposable
     private static void StartRelay(SafeHandle pipe)
     {
         // The relay must not hold inherited descriptors, such as a flock(1) lock.
-        foreach (var path in Directory.Exists("/proc/self/fd") ? Directory.GetFileSystemEntries("/proc/self/fd") : [])
+        if (Directory.Exists("/proc/self/fd"))
         {
-            if (int.Parse(Path.GetFileName(path), CultureInfo.InvariantCulture) is > StandardErrorFd and var descriptor)
+            foreach (var path in Directory.GetFileSystemEntries("/proc/self/fd"))
             {
-                _ = fcntl(descriptor, FcntlSetFd, CloseOnExec);
+                if (int.Parse(Path.GetFileName(path), CultureInfo.InvariantCulture) is > StandardErrorFd and var descriptor)
+                {
+                    _ = fcntl(descriptor, FcntlSetFd, CloseOnExec);
+                }
             }
         }
 

@@ -31,9 +31,12 @@ internal sealed class DiskHealthCollector(string root, HelperClient helper, Hard
         if (_disks is null)
         {
             // Report the series before the first response so that an agent restart does not resolve a firing alert.
-            foreach (var part in _isAvailable ? inventory.GetExpectedParts(PartType) : [])
+            if (_isAvailable)
             {
-                readings.AddHealth(PartType, part.Name, null, GetSerialAttribute(GetSerial(part)));
+                foreach (var part in inventory.GetExpectedParts(PartType))
+                {
+                    readings.AddHealth(PartType, part.Name, null, GetSerialAttribute(GetSerial(part)));
+                }
             }
 
             return;
@@ -102,7 +105,11 @@ internal sealed class DiskHealthCollector(string root, HelperClient helper, Hard
 
         _healthQuery = null;
         // Clear the device list so that the query is retried after the helper is installed.
-        _lastDeviceList = helper.IsAvailable ? _lastDeviceList : null;
+        if (!helper.IsAvailable)
+        {
+            _lastDeviceList = null;
+        }
+
         _needsRetry = error is not null || (disks?.Any(d => d.IsUnresponsive) ?? false);
         SetError(error);
         if (error is null)

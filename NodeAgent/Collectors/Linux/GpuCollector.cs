@@ -57,7 +57,11 @@ internal sealed class GpuCollector(string sysPath, HardwareInventory inventory) 
             gpus.Add(gpu with { PciAddress = address, State = HardwareState.Good });
         }
 
-        gpus.ForEach(gpu => gpu.AddTo(readings));
+        foreach (var gpu in gpus)
+        {
+            gpu.AddTo(readings);
+        }
+
         _presenceTracker.AddMissingGpus(readings, gpus, tick);
     }
 

@@ -113,7 +113,11 @@ internal sealed class HardwareInventory(string? path = null)
     public IReadOnlyList<(string Type, string Id, string? Name)> RemoveByNameOrId(string nameOrId)
     {
         var matches = GetAll().Where(p => p.Id == nameOrId || p.Name == nameOrId).ToList();
-        matches.ForEach(p => _parts.Remove((p.Type, p.Id)));
+        foreach (var part in matches)
+        {
+            _parts.Remove((part.Type, part.Id));
+        }
+
         if (matches.Count > 0)
         {
             Save();

@@ -170,7 +170,8 @@ internal ref struct KernelTextReader(ReadOnlySpan<byte> text)
         var remainingDecimals = decimals;
         var isFraction = false;
         long value = 0;
-        foreach (var c in isNegative ? token[1..] : token)
+        var digits = isNegative ? token[1..] : token;
+        foreach (var c in digits)
         {
             if (c == '.')
             {
@@ -200,7 +201,11 @@ internal ref struct KernelTextReader(ReadOnlySpan<byte> text)
     {
         var index = _remaining.IndexOf(separator);
         segment = index < 0 ? default : _remaining[..index];
-        _remaining = index < 0 ? _remaining : _remaining[(index + 1)..];
+        if (index >= 0)
+        {
+            _remaining = _remaining[(index + 1)..];
+        }
+
         return index >= 0;
     }
 

@@ -111,8 +111,15 @@ internal sealed class LiveProcessTable(string procPath, string passwdPath) : ILi
         while (text.TryReadLine(out var line))
         {
             var key = line.ReadToken();
-            read = key.SequenceEqual("read_bytes:"u8) ? line.ReadInt64() : read;
-            written = key.SequenceEqual("write_bytes:"u8) ? line.ReadInt64() : written;
+            if (key.SequenceEqual("read_bytes:"u8))
+            {
+                read = line.ReadInt64();
+            }
+
+            if (key.SequenceEqual("write_bytes:"u8))
+            {
+                written = line.ReadInt64();
+            }
         }
 
         return (read, written);

@@ -53,7 +53,13 @@ internal sealed partial class MessageSocket : IDisposable
         try
         {
             socket.Connect(new UnixDomainSocketEndPoint(path));
-            _ = message.Length > 0 ? socket.Send(message) : 0; // An empty message only checks for a listener.
+
+            // An empty message only checks for a listener.
+            if (message.Length > 0)
+            {
+                socket.Send(message);
+            }
+
             return true;
         }
         catch (SocketException)

@@ -273,7 +273,11 @@ internal sealed class ProcessScanner(string procPath, int maxOpenFiles = 2048) :
 
     private void EnsureProcDirectoryOpen()
     {
-        _procFd = _procFd >= 0 ? _procFd : NativeMethods.Open(_procPathBytes);
+        if (_procFd < 0)
+        {
+            _procFd = NativeMethods.Open(_procPathBytes);
+        }
+
         if (_procFd < 0)
         {
             throw new IOException($"cannot open {procPath}");

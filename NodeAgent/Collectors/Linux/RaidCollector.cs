@@ -69,6 +69,9 @@ internal sealed class RaidCollector(string sysPath, HardwareInventory inventory)
             readings.AddHealth("raid", array.Name, state);
         }
 
-        arrays.ForEach(array => readings.AddHealth("raid", array.Name, array.State));
+        foreach (var array in arrays)
+        {
+            readings.AddHealth("raid", array.Name, array.State);
+        }
     }
 }

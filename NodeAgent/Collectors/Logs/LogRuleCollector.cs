@@ -101,7 +101,11 @@ internal sealed class LogRuleCollector(HelperClient helper, string directory, Ti
             removed.Dispose();
         }
 
-        Descriptors = _applied.SequenceEqual(watches) ? Descriptors : [.. watches.Select(LogRuleMetrics.Describe)];
+        if (!_applied.SequenceEqual(watches))
+        {
+            Descriptors = [.. watches.Select(LogRuleMetrics.Describe)];
+        }
+
         _applied = watches;
         _counts = new long[watches.Length];
         _errors = new string?[watches.Length];

@@ -107,10 +107,17 @@ internal sealed class LogRuleWatcher : IDisposable
             lock (_lock)
             {
                 _isCounting = false;
-                _error = wasStable ? _error : error;
+                if (!wasStable)
+                {
+                    _error = error;
+                }
             }
 
-            retryDelay = wasStable ? MinRetryDelay : retryDelay;
+            if (wasStable)
+            {
+                retryDelay = MinRetryDelay;
+            }
+
             await Task.Delay(retryDelay, _time, cancellationToken).ConfigureAwait(false);
             retryDelay = retryDelay * 2 < MaxRetryDelay ? retryDelay * 2 : MaxRetryDelay;
         }

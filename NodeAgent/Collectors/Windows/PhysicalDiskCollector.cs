@@ -48,7 +48,8 @@ internal sealed class PhysicalDiskCollector(IWindowsApi windows) : ICollector
         var foundDisks = new List<int>();
         Span<long> row = stackalloc long[SystemMetrics.DiskSeriesCount];
         _disks.BeginRead();
-        foreach (var diskNumber in isDiscoveryDue ? Enumerable.Range(0, MaxDiskCount) : _diskNumbers)
+        var candidates = isDiscoveryDue ? Enumerable.Range(0, MaxDiskCount) : _diskNumbers;
+        foreach (var diskNumber in candidates)
         {
             try
             {
@@ -75,7 +76,11 @@ internal sealed class PhysicalDiskCollector(IWindowsApi windows) : ICollector
         }
 
         _diskNumbers = foundDisks;
-        Errors = errors.SequenceEqual(Errors) ? Errors : errors;
+        if (!errors.SequenceEqual(Errors))
+        {
+            Errors = errors;
+        }
+
         if (_disks.EndRead())
         {
             Descriptors = _disks.CreateDescriptors(SystemMetrics.DescribeDisk);

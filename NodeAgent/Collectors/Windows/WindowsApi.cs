@@ -22,7 +22,11 @@ internal sealed unsafe partial class WindowsApi : IWindowsApi
 
     public WindowsInfoBuffer Query(WindowsInfoClass infoClass, ref byte[] buffer)
     {
-        buffer = buffer.Length == 0 ? AllocateBuffer(InitialBufferSize) : buffer;
+        if (buffer.Length == 0)
+        {
+            buffer = AllocateBuffer(InitialBufferSize);
+        }
+
         return infoClass switch
         {
             WindowsInfoClass.Memory => QueryMemory(buffer),
@@ -35,7 +39,10 @@ internal sealed unsafe partial class WindowsApi : IWindowsApi
 
     public WindowsInfoBuffer QueryDiskPerformance(int diskNumber, ref byte[] buffer)
     {
-        buffer = buffer.Length == 0 ? AllocateBuffer(InitialBufferSize) : buffer;
+        if (buffer.Length == 0)
+        {
+            buffer = AllocateBuffer(InitialBufferSize);
+        }
 
         // No access rights are needed for this query. The handle is closed immediately because an open disk cannot be ejected.
         using var disk = new SafeFileHandle(
@@ -173,7 +180,11 @@ internal sealed unsafe partial class WindowsApi : IWindowsApi
         const int InfoClass = (int)WindowsInfoClass.Processors;
         var groups = GetActiveProcessorGroupCount();
         var capacity = groups * 64 * ProcessorEntrySize;
-        buffer = buffer.Length < capacity ? AllocateBuffer(capacity) : buffer;
+        if (buffer.Length < capacity)
+        {
+            buffer = AllocateBuffer(capacity);
+        }
+
         var totalLength = 0;
         fixed (byte* b = buffer)
         {
@@ -212,7 +223,11 @@ internal sealed unsafe partial class WindowsApi : IWindowsApi
         try
         {
             var length = TableHeaderSize + (*(int*)table * InterfaceRowSize);
-            buffer = buffer.Length < length ? AllocateBuffer(2 * length) : buffer;
+            if (buffer.Length < length)
+            {
+                buffer = AllocateBuffer(2 * length);
+            }
+
             new ReadOnlySpan<byte>(table, length).CopyTo(buffer);
             return new WindowsInfoBuffer(buffer.AsSpan(0, length), (long)table);
         }

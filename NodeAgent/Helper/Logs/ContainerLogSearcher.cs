@@ -73,7 +73,10 @@ internal sealed class ContainerLogSearcher(LogQuery query, HelperRequest request
         if (query.Sources.Where(s => s.Kind == LogSourceKind.Container).Except(containers.Select(GetSource)).Any())
         {
             errors.AddRange(await StoppedEngineDetector.GetErrorsAsync(request.Root, cancellationToken).ConfigureAwait(false));
-            errors.ForEach(error => WarnOnce(results, $"container logs were skipped: {error}"));
+            foreach (var error in errors)
+            {
+                WarnOnce(results, $"container logs were skipped: {error}");
+            }
         }
 
         return containers.FindAll(container => query.Includes(GetSource(container)));

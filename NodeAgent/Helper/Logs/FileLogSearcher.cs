@@ -309,9 +309,12 @@ internal sealed class FileLogSearcher(LogQuery query, HelperRequest request) : I
         // Lines before the first timestamp were written at an unknown time up to latestUs.
         void AddUndated(long latestUs)
         {
-            foreach (var match in latestUs >= query.FromUs ? undated : [])
+            if (latestUs >= query.FromUs)
             {
-                results.Add(new LogLine(match) { TimeUs = Math.Min(latestUs, query.ToUs), TimeEstimated = true });
+                foreach (var match in undated)
+                {
+                    results.Add(new LogLine(match) { TimeUs = Math.Min(latestUs, query.ToUs), TimeEstimated = true });
+                }
             }
 
             undated.Clear();

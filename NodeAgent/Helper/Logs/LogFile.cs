@@ -214,10 +214,20 @@ internal sealed partial class LogFile : IDisposable
     private static string ResolvePath(SafeFileHandle handle) =>
         new FileInfo(GetDescriptorPath(handle)).LinkTarget ?? throw new IOException("reading log files requires /proc");
 
-    private static SafeFileHandle OpenHandle(string path, int flags, string displayPath) =>
-        open(path, flags | CloseOnExec) is >= 0 and var descriptor ? new SafeFileHandle(descriptor, ownsHandle: true)
-        : Marshal.GetLastPInvokeError() == NotFoundErrno ? throw new FileNotFoundException($"{displayPath} not found on this node")
-        : throw new IOException($"cannot open {displayPath}: {Marshal.GetLastPInvokeErrorMessage()}");
+    private static SafeFileHandle OpenHandle(string path, int flags, string displayPath)
+    {
+        if (open(path, flags | CloseOnExec) is >= 0 and var descriptor)
+        {
+            return new SafeFileHandle(descriptor, ownsHandle: true);
+        }
+
+        if (Marshal.GetLastPInvokeError() == NotFoundErrno)
+        {
+            throw new FileNotFoundException($"{displayPath} not found on this node");
+        }
+
+        throw new IOException($"cannot open {displayPath}: {Marshal.GetLastPInvokeErrorMessage()}");
+    }
 
     [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int open(string path, int flags);

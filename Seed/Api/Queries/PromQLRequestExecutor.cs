@@ -140,7 +140,12 @@ internal sealed class PromQLRequestExecutor(PromQLRequest request, HistoryQuerie
             // Most series have the same times.
             var timeBytes = MemoryMarshal.AsBytes(points.TimesMs.Span);
             var series = CreateSeries(points.Labels);
-            series.TimesMs = times = timeBytes.SequenceEqual(times.Span) ? times : ByteString.CopyFrom(timeBytes);
+            if (!timeBytes.SequenceEqual(times.Span))
+            {
+                times = ByteString.CopyFrom(timeBytes);
+            }
+
+            series.TimesMs = times;
             series.Values = ByteString.CopyFrom(MemoryMarshal.AsBytes(points.Values.Span));
             _result.Series.Add(series);
         }

@@ -94,12 +94,23 @@ internal sealed class UserKind(AccountStore accounts, TimeProvider time) : Accou
         block.RejectUnknownKeys();
 
         var user = (existing ?? User.Create(name, rights)) with { Rights = rights, ExpiresAt = expiresAt };
-        return password is null ? user
-            : user.External is { } external ? throw block.CreateError(PasswordKey, $"cannot be set for users of {external.Issuer}")
-            : Passwords.Validate(password) is { } error ? throw block.CreateError(PasswordKey, error)
+        if (password is null)
+        {
+            return user;
+        }
 
-            // Keep the hash if the password is unchanged, so that repeating the request does not sign the user out.
-            : user.PasswordHash is not null && Passwords.Verify(user.PasswordHash, password) ? user
-            : user with { PasswordHash = Passwords.Hash(password) };
+        if (user.External is { } external)
+        {
+            throw block.CreateError(PasswordKey, $"cannot be set for users of {external.Issuer}");
+        }
+
+        if (Passwords.Validate(password) is { } error)
+        {
+            throw block.CreateError(PasswordKey, error);
+        }
+
+        // Keep the hash if the password is unchanged, so that repeating the request does not sign the user out.
+        var isUnchanged = user.PasswordHash is not null && Passwords.Verify(user.PasswordHash, password);
+        return isUnchanged ? user : user with { PasswordHash = Passwords.Hash(password) };
     }
 }

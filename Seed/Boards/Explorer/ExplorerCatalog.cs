@@ -27,7 +27,6 @@ internal sealed class ExplorerCatalog(Func<PromQLRequest, Task<PromQLResult>> se
 {
     public const string NodeLabel = "node";
 
-    private const long HourMs = 3_600_000;
     private const int MaxLabelValues = 10_000;
 
     private static readonly TimeSpan ListLifetime = TimeSpan.FromSeconds(5);
@@ -118,7 +117,7 @@ internal sealed class ExplorerCatalog(Func<PromQLRequest, Task<PromQLResult>> se
     /// <exception cref="UserError">The list cannot be read.</exception>
     private Task<T> ListAsync<T>(PromQLRequest request, TimeSpan lifetime, Func<PromQLResult, T> convert)
     {
-        request.StartMs = sinceMs / HourMs * HourMs;
+        request.StartMs = sinceMs / TimeSpan.MillisecondsPerHour * TimeSpan.MillisecondsPerHour;
         request.Scope = scope;
         return cache.GetAsync((request, lifetime), lifetime, async () => await send(request).ConfigureAwait(false) is var result
             && result.Error is { } error

@@ -20,7 +20,15 @@ internal sealed record Combination(string Function, ImmutableArray<string> By)
         // Keywords ignore case, as in PromQL, but label names do not.
         var labelsStart = Array.FindIndex(words, word => word.Equals("by", StringComparison.OrdinalIgnoreCase)) + 1;
         words = [.. words.Select((word, i) => i == 0 || i < labelsStart ? word.ToLowerInvariant() : word)];
-        words = words is ["by", ..] ? ["sum", .. words] : words is ["avg", .. var rest] ? ["average", .. rest] : words;
+        if (words is ["by", ..])
+        {
+            words = ["sum", .. words];
+        }
+        else if (words is ["avg", .. var rest])
+        {
+            words = ["average", .. rest];
+        }
+
         return words switch
         {
             [] or [Each] => new(Each, []),

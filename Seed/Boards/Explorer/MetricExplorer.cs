@@ -11,12 +11,10 @@ internal sealed partial class MetricExplorer(BoardEvaluator evaluator, Func<Prom
     public const string Overview = "overview";
 
     private const int MaxUnmatchedTerms = 3;
-    private const long MinuteMs = 60_000;
-    private const long DayMs = 86_400_000;
-    private const long MaxOffsetMs = 3650 * DayMs;
+    private const long MaxOffsetMs = 3650 * TimeSpan.MillisecondsPerDay;
 
     /// <summary>Longer ranges have steps of at least 15 s.</summary>
-    private const long MaxUnaveragedRangeMs = 25 * MinuteMs;
+    private const long MaxUnaveragedRangeMs = 25 * TimeSpan.MillisecondsPerMinute;
 
     private static readonly string[] OverviewMetrics = ["cpu", "mem", "rx", "tx", "read", "write"];
     private static readonly TimeSpan PanelLifetime = TimeSpan.FromMinutes(10);
@@ -28,7 +26,8 @@ internal sealed partial class MetricExplorer(BoardEvaluator evaluator, Func<Prom
     {
         var choices = query.Explorer;
         var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
-        var catalog = new ExplorerCatalog(send, _cache, Math.Clamp(query.FromMs, 0, nowMs - (DayMs / 2)), query.Scope);
+        var catalogFromMs = Math.Clamp(query.FromMs, 0, nowMs - (12 * TimeSpan.MillisecondsPerHour));
+        var catalog = new ExplorerCatalog(send, _cache, catalogFromMs, query.Scope);
         if (choices.Complete.Length > 0)
         {
             return new BoardFrame { Explorer = await new ExplorerCompleter(catalog).CompleteAsync(choices).ConfigureAwait(false) };
@@ -43,7 +42,11 @@ internal sealed partial class MetricExplorer(BoardEvaluator evaluator, Func<Prom
             ? [await CreateChartAsync(catalog, choices.Expression).ConfigureAwait(false)]
             : await CreateChartsAsync(catalog, choices, query.ToMs - query.FromMs > MaxUnaveragedRangeMs).ConfigureAwait(false);
         var request = new BoardQuery(query) { Explorer = null, ToMs = Math.Min(query.ToMs, nowMs) };
-        request.FromMs = request.FromMs < request.ToMs ? Math.Max(0, request.ToMs - (query.ToMs - query.FromMs)) : request.FromMs;
+        if (request.FromMs < request.ToMs)
+        {
+            request.FromMs = Math.Max(0, request.ToMs - (query.ToMs - query.FromMs));
+        }
+
         var frame = await EvaluateAsync(charts, request, allLines: choices.HasCsvZone).ConfigureAwait(false);
         var earlierName = choices.OffsetMs > 0 ? $"{FormatOffset(choices.OffsetMs)} earlier" : null;
         if (earlierName is not null)
@@ -56,7 +59,10 @@ internal sealed partial class MetricExplorer(BoardEvaluator evaluator, Func<Prom
             foreach (var series in data.Series)
             {
                 series.Id = "";
-                series.Name = series.Name.Length > 0 ? series.Name : chart.LineName;
+                if (series.Name.Length == 0)
+                {
+                    series.Name = chart.LineName;
+                }
             }
 
             data.Warnings.Add(chart.Warnings.Concat(data is { Series.Count: 0, Error: "" } ? [chart.EmptyText] : []));
@@ -79,8 +85,8 @@ internal sealed partial class MetricExplorer(BoardEvaluator evaluator, Func<Prom
     }
 
     private static string FormatOffset(long offsetMs) =>
-        offsetMs % (7 * DayMs) == 0 ? Quantity.FormatCount(offsetMs / 7 / DayMs, "week")
-        : offsetMs % DayMs == 0 ? Quantity.FormatCount(offsetMs / DayMs, "day")
+        offsetMs % (7 * TimeSpan.MillisecondsPerDay) == 0 ? Quantity.FormatCount(offsetMs / 7 / TimeSpan.MillisecondsPerDay, "week")
+        : offsetMs % TimeSpan.MillisecondsPerDay == 0 ? Quantity.FormatCount(offsetMs / TimeSpan.MillisecondsPerDay, "day")
         : Durations.Say(offsetMs);
 
     private static ExplorerChart Describe(Chart chart, PanelData data, long rangeMs) => new()
@@ -89,7 +95,8 @@ internal sealed partial class MetricExplorer(BoardEvaluator evaluator, Func<Prom
         Description = chart.Description,
         Query = chart.Query,
         Unit = PanelUnits.GetName(chart.Unit),
-        RuleQuery = new QueryTemplate(rangeMs, MinuteMs).Expand(chart.Query.Replace(Window, "5m", StringComparison.Ordinal)),
+        RuleQuery = new QueryTemplate(rangeMs, TimeSpan.MillisecondsPerMinute)
+            .Expand(chart.Query.Replace(Window, "5m", StringComparison.Ordinal)),
         Threshold = SuggestThreshold(data.Series.SelectMany(s => s.Values.Concat(s.Max)).Aggregate(0.0, double.MaxNumber), chart.Unit),
         FileName = $"{NonAlphanumeric().Replace(chart.Title, "-").Trim('-')}.csv",
     };
@@ -139,7 +146,8 @@ internal sealed partial class MetricExplorer(BoardEvaluator evaluator, Func<Prom
         }
 
         List<Chart> charts = [];
-        foreach (var text in choices.Metric.Trim() is { Length: > 0 } chosen and not Overview ? [chosen] : OverviewMetrics)
+        var metrics = choices.Metric.Trim() is { Length: > 0 } chosen and not Overview ? [chosen] : OverviewMetrics;
+        foreach (var text in metrics)
         {
             var (metric, attributes) = await ResolveAsync(catalog, text, combination).ConfigureAwait(false);
             var subject = choices.Metric.Trim() == text ? text : SummaryColumn.Find(text)!.Title;
@@ -233,9 +241,9 @@ internal sealed partial class MetricExplorer(BoardEvaluator evaluator, Func<Prom
     {
         // Raw samples expire after a day, so the earlier period is read from minute rollups.
         var rangeMs = request.ToMs - request.FromMs;
-        var paddingMs = Math.Max(MinuteMs, frame.StepMs);
+        var paddingMs = Math.Max(TimeSpan.MillisecondsPerMinute, frame.StepMs);
         var toMs = request.ToMs - offsetMs + Math.Min(offsetMs, paddingMs);
-        var spanMs = Math.Max(rangeMs + (2 * paddingMs), 10 * MinuteMs);
+        var spanMs = Math.Max(rangeMs + (2 * paddingMs), 10 * TimeSpan.MillisecondsPerMinute);
         var shifted = new BoardQuery(request) { FromMs = toMs - spanMs, ToMs = toMs, Points = (int)((spanMs + paddingMs - 1) / paddingMs) };
         var earlier = await EvaluateAsync(charts, shifted, allLines: true).ConfigureAwait(false);
         foreach (var (data, old) in frame.Panels.Zip(earlier.Panels, (a, b) => (a.Data, b.Data)))

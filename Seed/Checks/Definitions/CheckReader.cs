@@ -133,10 +133,20 @@ internal static class CheckReader
         return ApplyRevisionAndDefaults(check, task.Tls is not null && fields.Contains("min-days-valid"));
     }
 
-    private static string ReadText(ConfigBlock fields, string key, int maxLength, bool isMultiline = false) =>
-        (fields.GetOptionalString(key) ?? "").Trim() is var text && text.Length > maxLength
-            ? throw fields.CreateError(key, $"is too long: {text.Length} characters (max {maxLength})")
-            : !isMultiline && text.Any(char.IsControl) ? throw fields.CreateError(key, "must be a single line of text") : text;
+    private static string ReadText(ConfigBlock fields, string key, int maxLength, bool isMultiline = false)
+    {
+        if ((fields.GetOptionalString(key) ?? "").Trim() is var text && text.Length > maxLength)
+        {
+            throw fields.CreateError(key, $"is too long: {text.Length} characters (max {maxLength})");
+        }
+
+        if (!isMultiline && text.Any(char.IsControl))
+        {
+            throw fields.CreateError(key, "must be a single line of text");
+        }
+
+        return text;
+    }
 
     private static CheckTask CreateTask(string name, CheckTarget target) => new()
     {
@@ -194,7 +204,11 @@ internal static class CheckReader
                 : (new NodeSelector(fields.ReadHostPatterns("from"), KeyedPatterns.Any), Math.Max(locationCount, names.Length));
         }
 
-        locationCount = type.IsPerNode ? int.MaxValue : locationCount;
+        if (type.IsPerNode)
+        {
+            locationCount = int.MaxValue;
+        }
+
         return fields.GetOptionalString("locations") switch
         {
             null => (from, locationCount),

@@ -73,10 +73,20 @@ internal static partial class ExpectationReader
     }
 
     /// <summary>Returns a string, or an empty string if the key is not set. Errors omit the value, which can be a secret.</summary>
-    public static string ReadText(ConfigBlock fields, string key, int maxLength = MaxTextLength) =>
-        fields.GetOptionalString(key) is not { } text ? ""
-        : text.Length <= maxLength ? text
-        : throw fields.CreateError(key, $"is too long: {text.Length} characters (max {maxLength})");
+    public static string ReadText(ConfigBlock fields, string key, int maxLength = MaxTextLength)
+    {
+        if (fields.GetOptionalString(key) is not { } text)
+        {
+            return "";
+        }
+
+        if (text.Length <= maxLength)
+        {
+            return text;
+        }
+
+        throw fields.CreateError(key, $"is too long: {text.Length} characters (max {maxLength})");
+    }
 
     /// <summary>Returns one of the allowed values, or an empty string if the key is not set.</summary>
     private static string ReadOption(ConfigBlock fields, string key, params string[] allowed) =>

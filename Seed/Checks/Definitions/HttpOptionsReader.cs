@@ -118,10 +118,20 @@ internal static partial class HttpOptionsReader
             : headers;
     }
 
-    private static long ReadSize(ConfigBlock fields, string key) =>
-        fields.ReadQuantity(key) is not { } bytes ? 0
-            : bytes is >= 0 and <= long.MaxValue / 2 ? (long)bytes
-            : throw fields.CreateError(key, "must be a size such as 10KiB");
+    private static long ReadSize(ConfigBlock fields, string key)
+    {
+        if (fields.ReadQuantity(key) is not { } bytes)
+        {
+            return 0;
+        }
+
+        if (bytes is >= 0 and <= long.MaxValue / 2)
+        {
+            return (long)bytes;
+        }
+
+        throw fields.CreateError(key, "must be a size such as 10KiB");
+    }
 
     [GeneratedRegex(@"\A0*(?<code>[1-5][0-9]{2})( *(-|to) *(?<code>[1-5][0-9]{2}))?\z")]
     private static partial Regex StatusRegex();

@@ -29,9 +29,12 @@ internal sealed class PushSettings
         else
         {
             _cron = ParseCron(cron, fields);
-            _zone = zone is null ? _zone
-                : TimeZoneLookup.TryFind(zone, out var found) ? found
+            if (zone is not null)
+            {
+                _zone = TimeZoneLookup.TryFind(zone, out var found) ? found
                 : throw fields.CreateInvalidValueError("zone", "a time zone such as Europe/Berlin");
+            }
+
             Description = $"{cron} ({zone ?? "UTC"})";
 
             // A fixed date gives all seeds the same default.

@@ -67,9 +67,17 @@ internal static class SnmpOptionsReader
     {
         var (protocolKey, passwordKey) = (prefix + "-protocol", prefix + "-password");
         var protocol = ReadChoice(fields, protocolKey, defaultProtocol, protocols);
-        return ReadSecret(fields, passwordKey, MinPasswordLength) is { } password ? (protocol, password)
-            : fields.Contains(protocolKey) ? throw fields.CreateError(protocolKey, $"requires \"{passwordKey}\"")
-            : ("", "");
+        if (ReadSecret(fields, passwordKey, MinPasswordLength) is { } password)
+        {
+            return (protocol, password);
+        }
+
+        if (fields.Contains(protocolKey))
+        {
+            throw fields.CreateError(protocolKey, $"requires \"{passwordKey}\"");
+        }
+
+        return ("", "");
     }
 
     /// <summary>Also accepts the Net-SNMP spellings, such as SHA, SHA-256, AES and v2c, in any letter case.</summary>
@@ -88,8 +96,18 @@ internal static class SnmpOptionsReader
         return allowed.Contains(choice) ? choice : throw fields.CreateError(key, $"must be one of {string.Join(", ", allowed!)}");
     }
 
-    private static string? ReadSecret(ConfigBlock fields, string key, int minLength) =>
-        fields.GetOptionalString(key) is not { } secret ? null
-        : secret.Length >= minLength && secret.Length <= MaxSecretLength ? secret
-        : throw fields.CreateError(key, $"must be {minLength} to {MaxSecretLength} characters long");
+    private static string? ReadSecret(ConfigBlock fields, string key, int minLength)
+    {
+        if (fields.GetOptionalString(key) is not { } secret)
+        {
+            return null;
+        }
+
+        if (secret.Length >= minLength && secret.Length <= MaxSecretLength)
+        {
+            return secret;
+        }
+
+        throw fields.CreateError(key, $"must be {minLength} to {MaxSecretLength} characters long");
+    }
 }

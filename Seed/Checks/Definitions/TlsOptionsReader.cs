@@ -41,10 +41,17 @@ internal static class TlsOptionsReader
     private static string ReadCertificates(ConfigBlock fields, string key)
     {
         var pem = ReadText(fields, key, MaxDocumentLength);
-        return pem.Contains("PRIVATE KEY", StringComparison.Ordinal)
-            ? throw fields.CreateError(key, "must not contain a private key because it is visible to all users; use \"tls-key\"")
-            : pem.Length == 0 || ContainsCertificate(pem) ? pem
-            : throw fields.CreateError(key, "must be the text of a PEM certificate (-----BEGIN CERTIFICATE-----), not a file name");
+        if (pem.Contains("PRIVATE KEY", StringComparison.Ordinal))
+        {
+            throw fields.CreateError(key, "must not contain a private key because it is visible to all users; use \"tls-key\"");
+        }
+
+        if (pem.Length == 0 || ContainsCertificate(pem))
+        {
+            return pem;
+        }
+
+        throw fields.CreateError(key, "must be the text of a PEM certificate (-----BEGIN CERTIFICATE-----), not a file name");
     }
 
     private static bool ContainsCertificate(string pem)

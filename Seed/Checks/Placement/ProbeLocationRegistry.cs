@@ -49,7 +49,11 @@ internal sealed class ProbeLocationRegistry(string localNodeName)
             };
         }
 
-        location = changed.Status is { } status ? location with { Status = status } : location;
+        if (changed.Status is { } status)
+        {
+            location = location with { Status = status };
+        }
+
         _locations[changed.NodeId] = location;
         var hasChanged = existing is null || changed.Identity is not null || existing.Status.State != location.Status.State
             || existing.Status.MaintenanceUntilMs != location.Status.MaintenanceUntilMs;

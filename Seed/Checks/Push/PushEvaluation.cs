@@ -19,7 +19,11 @@ internal sealed record PushEvaluation(AvailabilityState State, string Reason, Pu
         Check check, long sinceMs, PushReport? start, PushReport? result, IReadOnlyList<SeedOutage> outages, long nowMs)
     {
         var push = check.Push!;
-        result = result?.TimeMs >= sinceMs ? result : null;
+        if (result?.TimeMs < sinceMs)
+        {
+            result = null;
+        }
+
         var lastMs = result?.TimeMs ?? sinceMs;
         var failures = result is { Failures: > 0 } ? CountFailedRuns(check, sinceMs, result, outages) : 0;
         var retries = Math.Max(0, check.Retries - failures);
@@ -33,7 +37,11 @@ internal sealed record PushEvaluation(AvailabilityState State, string Reason, Pu
         if (isRunning && start!.TimeMs + push.GraceMs is var limitMs
             && !outages.Any(outage => outage.ToMs > start.TimeMs && outage.FromMs < limitMs))
         {
-            deadlineMs = retries == 0 ? Math.Min(deadlineMs, limitMs) : deadlineMs;
+            if (retries == 0)
+            {
+                deadlineMs = Math.Min(deadlineMs, limitMs);
+            }
+
             reason = $"the job started but did not finish within its grace period of {Durations.Say(push.GraceMs)}";
         }
 
@@ -46,7 +54,11 @@ internal sealed record PushEvaluation(AvailabilityState State, string Reason, Pu
             { Failures: > 0 } => (AvailabilityUp, $"failure {failures} of {check.Retries + 1}{suffix}"),
             _ => (AvailabilityUp, $"the last push reported success{suffix}"),
         };
-        state = !check.IsInverted ? state : state == AvailabilityUp && result!.Failures == 0 ? AvailabilityDown : AvailabilityUp;
+        if (check.IsInverted)
+        {
+            state = state == AvailabilityUp && result!.Failures == 0 ? AvailabilityDown : AvailabilityUp;
+        }
+
         var status = new PushStatus { LastMs = result?.TimeMs ?? 0, DeadlineMs = deadlineMs, DurationMs = result?.DurationMs ?? 0 };
         return new PushEvaluation(state, check.IsInverted ? $"inverted check; {reason}" : reason, status);
     }

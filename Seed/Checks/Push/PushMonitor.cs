@@ -9,12 +9,11 @@ namespace ClusterMonitor.Seed.Checks.Push;
 internal sealed class PushMonitor(ConfigStore store, bool? isLeader)
 {
     private const string Author = "system";
-    private const long DayMs = TimeSpan.MillisecondsPerDay;
 
     /// <summary>A check that is added again within this time gets its previous URL, for example after a mistake in a file.</summary>
-    private const long RemovedLifetimeMs = 30 * DayMs;
+    private const long RemovedLifetimeMs = 30 * TimeSpan.MillisecondsPerDay;
 
-    private const long OutageLifetimeMs = 400 * DayMs;
+    private const long OutageLifetimeMs = 400 * TimeSpan.MillisecondsPerDay;
 
     /// <summary>A longer gap between two ticks means that the seed was suspended or that its clock has jumped.</summary>
     private const long MaxTickGapMs = 30_000;
@@ -68,9 +67,15 @@ internal sealed class PushMonitor(ConfigStore store, bool? isLeader)
     /// <exception cref="UserError">Too many changes are waiting for the database.</exception>
     public List<MonitoredService> Tick(ClockReading now)
     {
-        _unrecordedOutage = isLeader is false ? null
-            : now.WallMs - _lastTickMs > MaxTickGapMs ? new SeedOutage(_lastTickMs, now.WallMs)
-            : _unrecordedOutage;
+        if (isLeader is false)
+        {
+            _unrecordedOutage = null;
+        }
+        else if (now.WallMs - _lastTickMs > MaxTickGapMs)
+        {
+            _unrecordedOutage = new SeedOutage(_lastTickMs, now.WallMs);
+        }
+
         _mayHaveFutureEntries |= _lastTickMs - now.WallMs > MaxTickGapMs;
         _lastTickMs = now.WallMs;
         if (isLeader is null || !_isConfigured || !store.IsSynchronized
@@ -106,7 +111,11 @@ internal sealed class PushMonitor(ConfigStore store, bool? isLeader)
             var result = snapshot.Find<PushReport>(PushEntries.Results, name);
             var evaluation = PushEvaluation.Create(service.Check, active.SinceMs, start, result, outages, now.WallMs);
             var deadlineMs = evaluation.Status.DeadlineMs;
-            _nextDeadlineMs = deadlineMs >= now.WallMs ? Math.Min(_nextDeadlineMs, deadlineMs) : _nextDeadlineMs;
+            if (deadlineMs >= now.WallMs)
+            {
+                _nextDeadlineMs = Math.Min(_nextDeadlineMs, deadlineMs);
+            }
+
             if (evaluation != service.Push)
             {
                 service.Push = evaluation;
@@ -157,7 +166,10 @@ internal sealed class PushMonitor(ConfigStore store, bool? isLeader)
         }
 
         _registrations = registrations;
-        _unrecordedOutage = _services.Count > 0 ? null : _unrecordedOutage;
+        if (_services.Count > 0)
+        {
+            _unrecordedOutage = null;
+        }
     }
 
     private IEnumerable<ConfigChange> GetRegistrationChanges(ConfigSnapshot snapshot, long nowMs)

@@ -75,10 +75,18 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
             _failedPollerIds.Add(PollerId!);
         }
 
-        PollerId = !Check.IsDevice ? null
-            : NeedsPollerFailover ? LocationStates.Find(v => v.Status == PlaceSays.Good)!.Location.NodeId
-            : haveLocationsChanged ? (LocationStates.Find(v => !v.IsFailing) ?? LocationStates.FirstOrDefault())?.Location.NodeId
-            : PollerId;
+        if (!Check.IsDevice)
+        {
+            PollerId = null;
+        }
+        else if (NeedsPollerFailover)
+        {
+            PollerId = LocationStates.Find(v => v.Status == PlaceSays.Good)!.Location.NodeId;
+        }
+        else if (haveLocationsChanged)
+        {
+            PollerId = (LocationStates.Find(v => !v.IsFailing) ?? LocationStates.FirstOrDefault())?.Location.NodeId;
+        }
     }
 
     /// <summary>

@@ -39,7 +39,11 @@ internal sealed class GatusConverter
         for (var size = 0L; pending.TryPop(out var value);)
         {
             List<YamlValue> children = value.Items ?? [.. value.Fields?.Values ?? Enumerable.Empty<YamlValue>()];
-            children.ForEach(pending.Push);
+            foreach (var child in children)
+            {
+                pending.Push(child);
+            }
+
             size += (value.Text?.Length ?? 0) + (16 * children.Count) + (value.Fields?.Keys.Sum(key => key.Length) ?? 0);
             if (size > MaxExpandedSize)
             {
@@ -57,9 +61,20 @@ internal sealed class GatusConverter
         return converter._plan;
     }
 
-    private static double GetSeconds(SourceRecord record, string key, double defaultValue) => !record.Has(key) ? defaultValue
-        : GatusConditions.ParseDuration(record[key]) is { } seconds ? (seconds > 0 ? seconds : defaultValue)
-        : throw Unsupported($"{key} must be a duration such as 30s");
+    private static double GetSeconds(SourceRecord record, string key, double defaultValue)
+    {
+        if (!record.Has(key))
+        {
+            return defaultValue;
+        }
+
+        if (GatusConditions.ParseDuration(record[key]) is { } seconds)
+        {
+            return seconds > 0 ? seconds : defaultValue;
+        }
+
+        throw Unsupported($"{key} must be a duration such as 30s");
+    }
 
     private static SourceRecord Merge(params IEnumerable<YamlValue?> layers) => new(
         new YamlValue(0) { Fields = layers.Reverse().SelectMany(layer => layer?.Fields ?? []).DistinctBy(f => f.Key).ToDictionary() },
@@ -135,7 +150,11 @@ internal sealed class GatusConverter
             return;
         }
 
-        check.Body.Select(field => field.Key).Except(["labels", "title", "group"]).ToList().ForEach(key => check.Body.Remove(key));
+        foreach (var key in check.Body.Select(field => field.Key).Except(["labels", "title", "group"]).ToList())
+        {
+            check.Body.Remove(key);
+        }
+
         check.Report.Notes.Clear();
         check.Body["domain"] = url.Host;
         check.Body["min-days-valid"] = days;
@@ -239,7 +258,11 @@ internal sealed class GatusConverter
                 check.SetTitle(endpoint["name"], endpoint["group"]);
                 convert(endpoint, check);
                 AddAlerts(endpoint, check);
-                endpoint.GetPairs("extra-labels").ForEach(label => check.AddLabel(Clean(label.Key, 100), label.Value));
+                foreach (var label in endpoint.GetPairs("extra-labels"))
+                {
+                    check.AddLabel(Clean(label.Key, 100), label.Value);
+                }
+
                 foreach (var (number, window) in endpoint.GetRecords("maintenance-windows").Index())
                 {
                     AddMaintenance(check.Name, $"{number + 1}", window, [check]);

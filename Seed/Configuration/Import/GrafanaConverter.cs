@@ -111,7 +111,11 @@ internal sealed partial class GrafanaConverter
         var title = dashboard.At("title").Text() is { Length: > 0 } text ? text : Path.GetFileNameWithoutExtension(source);
         var slug = NameSeparator().Replace(title.ToLowerInvariant(), "-").Trim('-');
         slug = slug.Length > 0 ? slug[..Math.Min(slug.Length, MaxNameLength)].TrimEnd('-') : "grafana";
-        name = name.Length > 0 ? name : new BoardsKind().DefaultEntries.ContainsKey(slug) ? $"{slug}-grafana" : slug;
+        if (name.Length == 0)
+        {
+            name = new BoardsKind().DefaultEntries.ContainsKey(slug) ? $"{slug}-grafana" : slug;
+        }
+
         var variables = new JsonObject();
         ReadExportedResources(dashboard);
         var sources = GetPanels(dashboard).ConvertAll(panel => (Panel: ResolveLibraryPanel(panel), Position: panel));
@@ -218,7 +222,11 @@ internal sealed partial class GrafanaConverter
             var from = GroupAlternatives(match.Groups["from"].Value.Trim());
 
             // A selector needs a matcher that excludes empty values, which a variable with all values does not.
-            from = from is ['{', .. var matchers] ? $"{{__name__=~\".+\",{matchers}" : from;
+            if (from is ['{', .. var matchers])
+            {
+                from = $"{{__name__=~\".+\",{matchers}";
+            }
+
             var isValid = from.Length == 0 || TryParse(() => AddMetrics(PromQLQuery.ParseSelector(_samples.Expand(from)))) is null;
             isValid &= !_samples.FindUnknownNames(from).Any();
             RecordDroppedFormats(from, name);

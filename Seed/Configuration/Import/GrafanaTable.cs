@@ -38,9 +38,12 @@ internal sealed partial class GrafanaTable
         }
 
         // Grafana 7 replaced the styles with overrides, but many files still have both.
-        foreach (var style in panel.At("fieldConfig", "overrides").Items().Count == 0 ? panel.At("styles").Items() : [])
+        if (panel.At("fieldConfig", "overrides").Items().Count == 0)
         {
-            ApplyStyle(style);
+            foreach (var style in panel.At("styles").Items())
+            {
+                ApplyStyle(style);
+            }
         }
     }
 
@@ -159,7 +162,10 @@ internal sealed partial class GrafanaTable
             }
             else
             {
-                columns.ForEach(apply);
+                foreach (var column in columns)
+                {
+                    apply(column);
+                }
             }
         }
     }
@@ -174,7 +180,10 @@ internal sealed partial class GrafanaTable
         {
             column.UnitId = style.At("unit").Text();
             column.IsHidden |= style.At("type").Text() == "hidden";
-            column.Name = style.At("alias").Text() is { Length: > 0 } alias && !pattern.StartsWith('/') ? alias : column.Name;
+            if (style.At("alias").Text() is { Length: > 0 } alias && !pattern.StartsWith('/'))
+            {
+                column.Name = alias;
+            }
         }
 
         if (columns is null || style.At("link").IsTrue() || style.At("thresholds").Items().Count > 0)

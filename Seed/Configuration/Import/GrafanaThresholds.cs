@@ -37,7 +37,11 @@ internal static partial class GrafanaThresholds
         foreach (var index in Enumerable.Range(1, steps.Count - 1).Where(index => levels[index] != levels[index - 1]))
         {
             var value = steps[index].At("value").Number();
-            value = isRelative ? min + ((max - min) * value / 100) : value;
+            if (isRelative)
+            {
+                value = min + ((max - min) * value / 100);
+            }
+
             Set(
                 Math.Max(levels[index], levels[index - 1]) == 2 ? "critical" : "warning",
                 isLowerWorse ? value - (1e-9 * Math.Max(divisor, Math.Abs(value ?? 0))) : value);

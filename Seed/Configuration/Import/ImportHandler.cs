@@ -61,7 +61,11 @@ internal sealed class ImportHandler(ConfigService service, RuleRequestHandler ru
                 : ImportStatus.Working;
         }
 
-        warnings = statuses is QueryRefused refused ? [.. warnings, $"cannot verify which metrics exist: {refused.Text}"] : warnings;
+        if (statuses is QueryRefused refused)
+        {
+            warnings = [.. warnings, $"cannot verify which metrics exist: {refused.Text}"];
+        }
+
         return new ImportReport { Entries = { converted.Select(item => item.Entry) }, Warnings = { warnings } };
     }
 

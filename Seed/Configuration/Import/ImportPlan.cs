@@ -66,9 +66,18 @@ internal sealed partial class ImportPlan(ImportConfig request, string prefix)
     {
         var list = receivers.Distinct().Take(MaxReceiversPerCheck + 1).ToList();
         Require(list.Count <= MaxReceiversPerCheck, $"more than {MaxReceiversPerCheck} notifications");
-        list.ForEach(receiver => check.GetBlock("labels")[GetLabel(receiver)] = "yes");
-        check.Complete = () => list.ForEach(
-            receiver => check.NoteIf(receiver.IsSkipped, $"its receiver {receiver.Name} was not imported"));
+        foreach (var receiver in list)
+        {
+            check.GetBlock("labels")[GetLabel(receiver)] = "yes";
+        }
+
+        check.Complete = () =>
+        {
+            foreach (var receiver in list)
+            {
+                check.NoteIf(receiver.IsSkipped, $"its receiver {receiver.Name} was not imported");
+            }
+        };
     }
 
     /// <param name="checks">The affected checks, or null for all checks of this product.</param>

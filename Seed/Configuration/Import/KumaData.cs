@@ -41,7 +41,11 @@ internal sealed partial class KumaData
             if (ParseColumns(root.At("tables", "monitor", "sql").Text()).Exists(column => column.Name == "accepted_statuscodes_json"))
             {
                 data.IsWalMissing = root.At("wal_missing").IsTrue();
-                root.At("tables").Properties().ForEach(table => data.ReadTable(table.Name, table.Value));
+                foreach (var table in root.At("tables").Properties())
+                {
+                    data.ReadTable(table.Name, table.Value);
+                }
+
                 return data;
             }
         }

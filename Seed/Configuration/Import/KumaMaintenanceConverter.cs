@@ -47,9 +47,20 @@ internal static class KumaMaintenanceConverter
         }
     }
 
-    private static DateTime? GetDate(SourceRecord row, string column) => !row.Has(column) ? null
-        : DateTime.TryParse(row[column], CultureInfo.InvariantCulture, DateTimeStyles.AdjustToUniversal, out var date) ? date
-        : throw Unsupported($"{column} is not a date");
+    private static DateTime? GetDate(SourceRecord row, string column)
+    {
+        if (!row.Has(column))
+        {
+            return null;
+        }
+
+        if (DateTime.TryParse(row[column], CultureInfo.InvariantCulture, DateTimeStyles.AdjustToUniversal, out var date))
+        {
+            return date;
+        }
+
+        throw Unsupported($"{column} is not a date");
+    }
 
     private static TimeOnly ParseTime(string text) =>
         TimeOnly.TryParse(text, CultureInfo.InvariantCulture, out var time) ? time : throw Unsupported("it has no single time of day");

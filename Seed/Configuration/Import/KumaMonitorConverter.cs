@@ -32,11 +32,19 @@ internal sealed partial class KumaMonitorConverter(SourceRecord monitor, Planned
                 break;
             case "port":
                 ConvertPort();
-                timeout = check.Body.ContainsKey("tcp") ? Math.Min(TcpTimeoutSeconds, interval) : timeout;
+                if (check.Body.ContainsKey("tcp"))
+                {
+                    timeout = Math.Min(TcpTimeoutSeconds, interval);
+                }
+
                 break;
             case "ping":
                 check.SetTarget("ping", monitor["hostname"]);
-                timeout = monitor.Has("ping_count") ? timeout : Math.Min(PingTimeoutSeconds, interval);
+                if (!monitor.Has("ping_count"))
+                {
+                    timeout = Math.Min(PingTimeoutSeconds, interval);
+                }
+
                 var size = monitor.GetNumber("packet_size", PingPayloadBytes);
                 check.NoteWeakerIf(size > PingPayloadBytes, $"sends {PingPayloadBytes} bytes instead of {size}");
                 check.NoteIf(size < PingPayloadBytes, $"sends {PingPayloadBytes} bytes instead of {size}");

@@ -140,7 +140,10 @@ internal static partial class PlannedEntryExtensions
     public static void SetReceiver(this PlannedEntry receiver, string type, params (string Key, string? Value)[] settings)
     {
         receiver.Set("type", type);
-        Array.ForEach(settings, setting => receiver.Set(setting.Key, setting.Value?.Trim()));
+        foreach (var setting in settings)
+        {
+            receiver.Set(setting.Key, setting.Value?.Trim());
+        }
     }
 
     public static void SetEmail(

@@ -48,7 +48,10 @@ internal sealed partial class PrometheusRuleConverter
 
             foreach (var group in documents.SelectMany(root => GetList(file, root, "groups")))
             {
-                GetList(file, group, "rules").ForEach(rule => converter.Add(file, group, rule));
+                foreach (var rule in GetList(file, group, "rules"))
+                {
+                    converter.Add(file, group, rule);
+                }
             }
         }
 
@@ -65,7 +68,11 @@ internal sealed partial class PrometheusRuleConverter
         {
             var action = i + 1 < parts.Length ? parts[i + 1] : "";
             var literal = i > 0 && parts[i - 1].EndsWith('-') ? parts[i].TrimStart() : parts[i];
-            literal = action.StartsWith('-') ? literal.TrimEnd() : literal;
+            if (action.StartsWith('-'))
+            {
+                literal = literal.TrimEnd();
+            }
+
             action = action.Trim('-').Trim();
 
             // A block is omitted with its content, because it is not known which branch applies.
@@ -74,7 +81,14 @@ internal sealed partial class PrometheusRuleConverter
                 text.Append(new StringBuilder(literal).Replace("{", "{{").Replace("}", "}}")).Append(ConvertAction(action, notes));
             }
 
-            depth = BlockRegex().IsMatch(action) ? depth + 1 : action == "end" ? Math.Max(depth - 1, 0) : depth;
+            if (BlockRegex().IsMatch(action))
+            {
+                depth++;
+            }
+            else if (action == "end")
+            {
+                depth = Math.Max(depth - 1, 0);
+            }
         }
 
         return string.Join(' ', text.ToString().Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));
@@ -109,12 +123,26 @@ internal sealed partial class PrometheusRuleConverter
             : "{labels}";
     }
 
-    private static List<YamlValue> GetList(ImportFile file, YamlValue parent, string key) =>
-        parent.Fields is null ? throw new UserError($"{file.Name}:{parent.Line}: expected a mapping with a \"{key}\" list")
-        : parent[key] is { } value ? value.Items ?? throw new UserError($"{file.Name}:{value.Line}: \"{key}\" must be a list")
-        : parent.Fields.ContainsKey(key) || parent.Fields.Keys.All(other => other is "name" or "labels" || IgnoredGroupKeys.Contains(other))
-            ? []
-        : throw new UserError($"{file.Name}:{parent.Line}: missing \"{key}\" list");
+    private static List<YamlValue> GetList(ImportFile file, YamlValue parent, string key)
+    {
+        if (parent.Fields is null)
+        {
+            throw new UserError($"{file.Name}:{parent.Line}: expected a mapping with a \"{key}\" list");
+        }
+
+        if (parent[key] is { } value)
+        {
+            return value.Items ?? throw new UserError($"{file.Name}:{value.Line}: \"{key}\" must be a list");
+        }
+
+        if (parent.Fields.ContainsKey(key)
+            || parent.Fields.Keys.All(other => other is "name" or "labels" || IgnoredGroupKeys.Contains(other)))
+        {
+            return [];
+        }
+
+        throw new UserError($"{file.Name}:{parent.Line}: missing \"{key}\" list");
+    }
 
     private static string? FindError(YamlValue rule) =>
         rule["record"] is not null ? "recording rules are not supported; use the expression in the alerting rules instead"

@@ -65,9 +65,20 @@ internal sealed partial class SourceRecord
     public bool IsTrue(string key, bool defaultValue = false) =>
         GetRaw(key).ToLowerInvariant() is { Length: > 0 } text ? text is "1" or "true" or "yes" or "on" : defaultValue;
 
-    public double GetNumber(string key, double defaultValue = 0) => !Has(key) ? defaultValue
-        : double.TryParse(this[key], CultureInfo.InvariantCulture, out var number) && number is >= 0 and <= int.MaxValue ? number
-        : throw Unsupported($"{key} must be a non-negative number");
+    public double GetNumber(string key, double defaultValue = 0)
+    {
+        if (!Has(key))
+        {
+            return defaultValue;
+        }
+
+        if (double.TryParse(this[key], CultureInfo.InvariantCulture, out var number) && number is >= 0 and <= int.MaxValue)
+        {
+            return number;
+        }
+
+        throw Unsupported($"{key} must be a non-negative number");
+    }
 
     public SourceRecord GetSection(string key)
     {
@@ -102,8 +113,22 @@ internal sealed partial class SourceRecord
         try
         {
             var value = Find(key);
-            value = value is { Text: not null } ? FromJson(JsonElement.Parse(GetText(key, value))) : value;
-            return value is null or { Text: "" } ? null : isExpected(value) ? value : throw Unsupported($"{key} must be {expected}");
+            if (value is { Text: not null })
+            {
+                value = FromJson(JsonElement.Parse(GetText(key, value)));
+            }
+
+            if (value is null or { Text: "" })
+            {
+                return null;
+            }
+
+            if (isExpected(value))
+            {
+                return value;
+            }
+
+            throw Unsupported($"{key} must be {expected}");
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
@@ -112,11 +137,22 @@ internal sealed partial class SourceRecord
     }
 
     /// <summary>Variables are never expanded, because a file must not be able to read the environment of the seed.</summary>
-    private string GetText(string key, YamlValue value) => value.Text is not { } text ? throw Unsupported($"{key} must be a single value")
-        : !_hasVariables ? text
-        : VariableRegex().Replace(text, match => match.Value == "$$"
+    private string GetText(string key, YamlValue value)
+    {
+        if (value.Text is not { } text)
+        {
+            throw Unsupported($"{key} must be a single value");
+        }
+
+        if (!_hasVariables)
+        {
+            return text;
+        }
+
+        return VariableRegex().Replace(text, match => match.Value == "$$"
             ? "$"
             : throw Unsupported($"{key} refers to an environment variable; replace it with its value, for example with envsubst"));
+    }
 
     [GeneratedRegex(@"\$[$A-Za-z_{]")]
     private static partial Regex VariableRegex();

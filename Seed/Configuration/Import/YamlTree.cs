@@ -111,16 +111,19 @@ internal sealed class YamlTree
         }
 
         fields.Remove("<<", out var merge);
-        foreach (var source in merge is null ? [] : merge.Items ?? [merge])
+        if (merge is not null)
         {
-            if ((_mergedKeyCount += 1 + (source.Fields?.Count ?? 0)) > MaxMergedKeys)
+            foreach (var source in merge.Items ?? [merge])
             {
-                throw CreateError(start, "too many merged keys");
-            }
+                if ((_mergedKeyCount += 1 + (source.Fields?.Count ?? 0)) > MaxMergedKeys)
+                {
+                    throw CreateError(start, "too many merged keys");
+                }
 
-            foreach (var (key, value) in source.Fields ?? [])
-            {
-                fields.TryAdd(key, value);
+                foreach (var (key, value) in source.Fields ?? [])
+                {
+                    fields.TryAdd(key, value);
+                }
             }
         }
 

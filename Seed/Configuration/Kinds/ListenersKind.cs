@@ -58,11 +58,22 @@ internal sealed class ListenersKind(MonitorSettings settings) : IConfigKind
         var isEnabled = block.GetBoolean("enabled", defaultValue: true);
         HostPort? address = block.Contains("address") ? block.GetEndpoint("address", defaultPort) : null;
         block.RejectUnknownKeys();
-        return !isEnabled ? null
-            : address is not { Host: var host } ? throw block.CreateMissingKeyError("address")
-            : JoinAddressResolver.IsLoopback(host) || LocalAddressResolver.IsWildcard(host)
-                ? throw block.CreateInvalidValueError("address", "a host name or IP address that other hosts can reach")
-            : address;
+        if (!isEnabled)
+        {
+            return null;
+        }
+
+        if (address is not { Host: var host })
+        {
+            throw block.CreateMissingKeyError("address");
+        }
+
+        if (JoinAddressResolver.IsLoopback(host) || LocalAddressResolver.IsWildcard(host))
+        {
+            throw block.CreateInvalidValueError("address", "a host name or IP address that other hosts can reach");
+        }
+
+        return address;
     }
 
     private Dictionary<string, HoconObject> CreateEntries(bool isEnabled)

@@ -105,7 +105,11 @@ internal sealed class FileMirror(
         if (state.Path is { } previousPath && previousPath != FullPath)
         {
             var isUnchanged = FileBundle.Read(file.Path, environment, out _, previousPath)?.Hash == syncedLocalHash;
-            syncedLocalHash = isUnchanged ? local?.Hash : syncedLocalHash;
+            if (isUnchanged)
+            {
+                syncedLocalHash = local?.Hash;
+            }
+
             SaveState(synced, syncedLocalHash);
         }
 

@@ -46,7 +46,18 @@ internal sealed record SettingDefinition(string Path, Func<ConfigBlock, string, 
         path,
         (block, key) => block.GetDuration(key, min, min, TimeSpan.MaxValue) is var value && value < MaxDuration ? value : MaxDuration);
 
-    private static string ReadUrl(ConfigBlock block, string key) => block.GetOptionalString(key) is not { Length: > 0 } text ? ""
-        : Uri.TryCreate(text, UriKind.Absolute, out var uri) && uri.Scheme is "http" or "https" ? text.TrimEnd('/') + "/"
-        : throw block.CreateInvalidValueError(key, "a URL such as https://monitor.example/");
+    private static string ReadUrl(ConfigBlock block, string key)
+    {
+        if (block.GetOptionalString(key) is not { Length: > 0 } text)
+        {
+            return "";
+        }
+
+        if (Uri.TryCreate(text, UriKind.Absolute, out var uri) && uri.Scheme is "http" or "https")
+        {
+            return text.TrimEnd('/') + "/";
+        }
+
+        throw block.CreateInvalidValueError(key, "a URL such as https://monitor.example/");
+    }
 }

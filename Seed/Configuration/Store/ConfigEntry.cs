@@ -33,8 +33,16 @@ internal sealed record ConfigEntry(string Kind, string Name, long Revision, stri
 
         var order = (Revision, Body is null, UpdatedMs, ExpiresMs)
             .CompareTo((other.Revision, other.Body is null, other.UpdatedMs, other.ExpiresMs));
-        order = order != 0 ? order : string.CompareOrdinal(Author, other.Author);
-        order = order != 0 ? order : string.CompareOrdinal(Body, other.Body);
+        if (order == 0)
+        {
+            order = string.CompareOrdinal(Author, other.Author);
+        }
+
+        if (order == 0)
+        {
+            order = string.CompareOrdinal(Body, other.Body);
+        }
+
         return order > 0;
     }
 }

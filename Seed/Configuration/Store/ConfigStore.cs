@@ -274,7 +274,7 @@ internal sealed class ConfigStore(ControlDatabase database, TimeProvider time) :
 
             lock (_stateLock)
             {
-                rejected.ForEach(RemovePendingUpTo);
+                RemovePendingUpTo(rejected);
                 _unstorableCount += rejected.Count;
             }
 
@@ -293,7 +293,7 @@ internal sealed class ConfigStore(ControlDatabase database, TimeProvider time) :
         {
             _isSynchronizedPending &= !marksSynchronized;
             _hasExpiredRows &= purgeTimeMs is null;
-            written.ForEach(RemovePendingUpTo);
+            RemovePendingUpTo(written);
             Publish(written.Aggregate(_current, (snapshot, entry) => snapshot.Merge(entry)));
             Notify(created, isPersisted: true);
         }
@@ -316,7 +316,11 @@ internal sealed class ConfigStore(ControlDatabase database, TimeProvider time) :
                 ConfigTables.MarkSynchronized(connection);
             }
 
-            head = written.Count > 0 || marksSynchronized ? ConfigTables.Append(connection, head, written) : head;
+            if (written.Count > 0 || marksSynchronized)
+            {
+                head = ConfigTables.Append(connection, head, written);
+            }
+
             if (purgeTimeMs is { } timeMs)
             {
                 ConfigTables.DeleteExpired(connection, timeMs);
@@ -357,7 +361,7 @@ internal sealed class ConfigStore(ControlDatabase database, TimeProvider time) :
                 }
             }
 
-            rows.Entries.ForEach(RemovePendingUpTo);
+            RemovePendingUpTo(rows.Entries);
             Publish(rows.IsComplete ? ReplaceWith(rows.Entries) : rows.Entries.Aggregate(previous, (s, entry) => s.Merge(entry)));
             _isSynchronized |= rows.IsSynchronized || !RequiresInitialSync;
             Notify(
@@ -394,11 +398,14 @@ internal sealed class ConfigStore(ControlDatabase database, TimeProvider time) :
         Publish(snapshot);
     }
 
-    private void RemovePendingUpTo(ConfigEntry stored)
+    private void RemovePendingUpTo(List<ConfigEntry> entries)
     {
-        if (_pending.TryGetValue((stored.Kind, stored.Name), out var pending) && !pending.Supersedes(stored))
+        foreach (var stored in entries)
         {
-            _pending.Remove((stored.Kind, stored.Name));
+            if (_pending.TryGetValue((stored.Kind, stored.Name), out var pending) && !pending.Supersedes(stored))
+            {
+                _pending.Remove((stored.Kind, stored.Name));
+            }
         }
     }
 
@@ -410,7 +417,7 @@ internal sealed class ConfigStore(ControlDatabase database, TimeProvider time) :
         }
 
         var nowMs = NowMs;
-        _pending.Values.Where(entry => entry.IsExpired(nowMs)).ToList().ForEach(RemovePendingUpTo);
+        RemovePendingUpTo(_pending.Values.Where(entry => entry.IsExpired(nowMs)).ToList());
         if (_pending.Count >= MaxPendingEntries)
         {
             throw new DatabaseUnavailableError(
@@ -435,7 +442,10 @@ internal sealed class ConfigStore(ControlDatabase database, TimeProvider time) :
     {
         if (entries.Count > 0)
         {
-            _subscriptions.ForEach(subscription => subscription.Handler(new ConfigStoreChanged(entries, isPersisted)));
+            foreach (var subscription in _subscriptions)
+            {
+                subscription.Handler(new ConfigStoreChanged(entries, isPersisted));
+            }
         }
     }
 

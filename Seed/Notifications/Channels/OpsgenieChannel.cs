@@ -37,12 +37,15 @@ internal sealed record OpsgenieChannel(EndpointUrl Server, Secret Key, TlsTrustO
 
         var alert = CreateAlertPayload(notification);
         var delivery = await RequestAsync(HttpMethod.Post, "v2/alerts", alert).ConfigureAwait(false);
-        foreach (var field in notification.PreviousSeverities.IsEmpty ? [] : UpdatedFields)
+        if (!notification.PreviousSeverities.IsEmpty)
         {
-            if (delivery.Outcome == DeliveryOutcome.Delivered)
+            foreach (var field in UpdatedFields)
             {
-                var update = new JsonObject { [field] = alert[field]!.DeepClone() };
-                delivery = await RequestAsync(HttpMethod.Put, GetActionPath(field), update).ConfigureAwait(false);
+                if (delivery.Outcome == DeliveryOutcome.Delivered)
+                {
+                    var update = new JsonObject { [field] = alert[field]!.DeepClone() };
+                    delivery = await RequestAsync(HttpMethod.Put, GetActionPath(field), update).ConfigureAwait(false);
+                }
             }
         }
 

@@ -194,9 +194,17 @@ internal sealed partial class SmtpSession : SmtpClient
         redactor.Register(ToBase64(user));
         redactor.Register(ToBase64(password));
         redactor.Register(ToBase64($"\0{user}\0{password}"));
-        return AuthenticationMechanisms.Contains("PLAIN") ? new SaslMechanismPlain(user, password)
-            : AuthenticationMechanisms.Contains("LOGIN") ? new SaslMechanismLogin(user, password)
-            : throw new AuthenticationException("server supports neither PLAIN nor LOGIN authentication");
+        if (AuthenticationMechanisms.Contains("PLAIN"))
+        {
+            return new SaslMechanismPlain(user, password);
+        }
+
+        if (AuthenticationMechanisms.Contains("LOGIN"))
+        {
+            return new SaslMechanismLogin(user, password);
+        }
+
+        throw new AuthenticationException("server supports neither PLAIN nor LOGIN authentication");
     }
 
     private static string ToBase64(string text) => Convert.ToBase64String(System.Text.Encoding.UTF8.GetBytes(text));

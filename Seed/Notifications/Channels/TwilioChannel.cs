@@ -70,11 +70,19 @@ internal sealed partial record TwilioChannel(
             request.Headers.TryAddWithoutValidation("Authorization", authorization);
             var result = await HttpNotificationSender.SendAsync(request, Service, Tls, Dependencies, redactor, cancellationToken)
                 .ConfigureAwait(false);
-            result = result.Outcome == DeliveryOutcome.Delivered ? result : result with { Reason = $"{number}: {result.Reason}" };
+            if (result.Outcome != DeliveryOutcome.Delivered)
+            {
+                result = result with { Reason = $"{number}: {result.Reason}" };
+            }
+
             if (result.Outcome != DeliveryOutcome.Retry)
             {
                 To.MarkCompleted(notification, [number]);
-                delivery = result.Outcome == DeliveryOutcome.Rejected ? result : delivery;
+                if (result.Outcome == DeliveryOutcome.Rejected)
+                {
+                    delivery = result;
+                }
+
                 continue;
             }
 

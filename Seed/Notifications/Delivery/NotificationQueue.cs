@@ -83,7 +83,11 @@ internal sealed class NotificationQueue(RetryPolicy retryPolicy)
     {
         _isSendingEnabled = false;
         var dropped = _receiverQueues.Values.SelectMany(queue => queue.Clear()).ToList();
-        dropped.ForEach(notification => _pendingKeys.Remove(notification.Key));
+        foreach (var notification in dropped)
+        {
+            _pendingKeys.Remove(notification.Key);
+        }
+
         return dropped.Count;
     }
 
@@ -93,23 +97,26 @@ internal sealed class NotificationQueue(RetryPolicy retryPolicy)
     public IReadOnlyList<DeliveryAttempt> StartDueAttempts(TimeSpan now)
     {
         var attempts = new List<DeliveryAttempt>();
-        foreach (var (name, queue) in _isSendingEnabled ? _receiverQueues.ToList() : [])
+        if (_isSendingEnabled)
         {
-            if (!_receivers.ByName.TryGetValue(name, out var receiver))
+            foreach (var (name, queue) in _receiverQueues.ToList())
             {
-                foreach (var notification in queue.Clear())
+                if (!_receivers.ByName.TryGetValue(name, out var receiver))
                 {
-                    Complete(new NotificationCompleted(notification.Key, name, false, $"receiver {name} not found"));
+                    foreach (var notification in queue.Clear())
+                    {
+                        Complete(new NotificationCompleted(notification.Key, name, false, $"receiver {name} not found"));
+                    }
                 }
-            }
-            else if (queue.StartNextAttempt(now) is { } notification)
-            {
-                attempts.Add(new DeliveryAttempt(receiver, WithReplyTarget(notification)));
-            }
+                else if (queue.StartNextAttempt(now) is { } notification)
+                {
+                    attempts.Add(new DeliveryAttempt(receiver, WithReplyTarget(notification)));
+                }
 
-            if (queue.IsEmpty && queue.Failure is null)
-            {
-                _receiverQueues.Remove(name);
+                if (queue.IsEmpty && queue.Failure is null)
+                {
+                    _receiverQueues.Remove(name);
+                }
             }
         }
 

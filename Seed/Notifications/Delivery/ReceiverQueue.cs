@@ -74,7 +74,11 @@ internal sealed class ReceiverQueue(RetryPolicy retryPolicy)
             return new AttemptResult(pending.Notification, true, delivery.Reason, MarkRecovered(pending.Notification.Receiver));
         }
 
-        _failingSince = _consecutiveFailures == 0 ? utcNow : _failingSince;
+        if (_consecutiveFailures == 0)
+        {
+            _failingSince = utcNow;
+        }
+
         _consecutiveFailures++;
         pending.FailureCount++;
         var isExpired = now - pending.EnqueuedAt >= retryPolicy.MaxRetryDuration;

@@ -23,7 +23,11 @@ internal static class MarkdownEscaper
             var next = i + 1 < text.Length ? text[i + 1] : ' ';
             var shouldEscape = EscapableChars.Contains(text[i], StringComparison.Ordinal)
                 && !(text[i] == '\\' && char.IsAsciiLetterOrDigit(next));
-            _ = shouldEscape ? builder.Append('\\') : builder;
+            if (shouldEscape)
+            {
+                builder.Append('\\');
+            }
+
             builder.Append(text[i]);
             if (PrefixChars.Contains(text[i], StringComparison.Ordinal) && next != ' ')
             {

@@ -95,7 +95,11 @@ internal sealed class Scanner
             }
 
             var length = quote == '`' ? _text.AsSpan(i).IndexOf(quote) : _text.AsSpan(i).IndexOfAny(quote, '\\', '\n');
-            length = length < 0 ? _text.Length - i : length;
+            if (length < 0)
+            {
+                length = _text.Length - i;
+            }
+
             bytes.AddRange(Encoding.UTF8.GetBytes(_text, i, length));
             i += length > 0 ? length : ReadEscape(i, quote, bytes);
         }

@@ -57,7 +57,13 @@ internal sealed class BackupDirectory(BackupSchedule schedule, BackupSource sour
 
     private static string FormatTime(DateTimeOffset time) => time.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture);
 
-    private static void Delete(IEnumerable<string> files) => files.ToList().ForEach(File.Delete);
+    private static void Delete(IEnumerable<string> files)
+    {
+        foreach (var file in files.ToList())
+        {
+            File.Delete(file);
+        }
+    }
 
     private void Prepare(DateTimeOffset now)
     {
@@ -72,9 +78,15 @@ internal sealed class BackupDirectory(BackupSchedule schedule, BackupSource sour
             throw new UserError($"{schedule.Directory} is not a directory; remove it, or change monitor.seed.backup.directory");
         }
 
-        _ = OperatingSystem.IsWindows()
-            ? Directory.CreateDirectory(schedule.Directory)
-            : Directory.CreateDirectory(schedule.Directory, FileModes.OwnerFile | UnixFileMode.UserExecute);
+        if (OperatingSystem.IsWindows())
+        {
+            Directory.CreateDirectory(schedule.Directory);
+        }
+        else
+        {
+            Directory.CreateDirectory(schedule.Directory, FileModes.OwnerFile | UnixFileMode.UserExecute);
+        }
+
         Delete(ListFiles(isVerified: false, now));
 
         // Overwriting an existing probe would follow a symbolic link.

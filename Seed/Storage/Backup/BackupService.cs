@@ -91,7 +91,14 @@ internal sealed class BackupService(
         if (changes.Length > 0)
         {
             // Only a transaction keeps two seeds from starting the same backup. A seed's own backup must also work on a full disk.
-            _ = source.Name == seed ? store.UpdateEventually(seed, changes) : store.Update(seed, GetChanges);
+            if (source.Name == seed)
+            {
+                store.UpdateEventually(seed, changes);
+            }
+            else
+            {
+                store.Update(seed, GetChanges);
+            }
         }
 
         return started;

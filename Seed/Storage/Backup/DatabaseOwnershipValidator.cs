@@ -175,7 +175,11 @@ internal sealed class DatabaseOwnershipValidator(MonitorSettings settings, DataF
         var file = SeedTrustManager.IsJoinedSeed(folder)
             ? folder.SeedCertificate.CaCertificate
             : Path.Combine(folder.CaDirectory, "ca.crt");
-        file = folder.HasCaKey && !File.Exists(file) ? folder.SeedCertificate.CaCertificate : file;
+        if (folder.HasCaKey && !File.Exists(file))
+        {
+            file = folder.SeedCertificate.CaCertificate;
+        }
+
         if (!File.Exists(file))
         {
             return null;

@@ -56,10 +56,21 @@ internal sealed class AccountEndpoints(WebSettings settings, AccountService acco
     }
 
     /// <summary>Rejects an empty list, which would otherwise grant access to everything.</summary>
-    private static ImmutableArray<string> ParseTerms(string field, IReadOnlyList<string?>? terms) => terms is null ? []
-        : terms.DefaultIfEmpty().Select(t => AccountValidators.ValidateScopeTerm(t ?? "")).FirstOrDefault(e => e is not null) is { } error
-            ? throw new UserError($"\"{field}\" must be omitted or have at least one item, and each item {error}")
-        : [.. terms.OfType<string>()];
+    private static ImmutableArray<string> ParseTerms(string field, IReadOnlyList<string?>? terms)
+    {
+        if (terms is null)
+        {
+            return [];
+        }
+
+        var errors = terms.DefaultIfEmpty().Select(term => AccountValidators.ValidateScopeTerm(term ?? ""));
+        if (errors.FirstOrDefault(e => e is not null) is { } error)
+        {
+            throw new UserError($"\"{field}\" must be omitted or have at least one item, and each item {error}");
+        }
+
+        return [.. terms.OfType<string>()];
+    }
 
     private IEnumerable<SessionDto> GetSessions(ApiRequest request)
     {

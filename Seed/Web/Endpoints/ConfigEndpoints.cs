@@ -96,9 +96,20 @@ internal sealed class ConfigEndpoints(IActorRef router, TimeProvider time)
     };
 
     // Accept weak ETags because reverse proxies convert strong ETags to weak ones when they compress a response.
-    private static IEnumerable<string> ParseRevisions(string header, StringValues values) => values.Count == 0 ? []
-        : EntityTagHeaderValue.TryParseStrictList(values, out var tags) ? tags.Select(ParseRevision)
-        : throw new BadHttpRequestException($"{header} must be * or an ETag including its quotes, such as \"1766822400000\"");
+    private static IEnumerable<string> ParseRevisions(string header, StringValues values)
+    {
+        if (values.Count == 0)
+        {
+            return [];
+        }
+
+        if (EntityTagHeaderValue.TryParseStrictList(values, out var tags))
+        {
+            return tags.Select(ParseRevision);
+        }
+
+        throw new BadHttpRequestException($"{header} must be * or an ETag including its quotes, such as \"1766822400000\"");
+    }
 
     // Strip the suffix, such as "-gzip", that Apache appends when it compresses a response. A quoted "*" is not a wildcard.
     private static string ParseRevision(EntityTagHeaderValue tag) =>

@@ -91,12 +91,33 @@ internal sealed partial class PrometheusParameters(HttpRequest request, IFormCol
             ?? throw CreateError(name, "expected Unix seconds or an RFC 3339 time such as 2026-01-31T12:00:00Z"),
     };
 
-    private long? GetDurationMs(string name) => Get(name) is not { } text ? null
-        : (ParseSeconds(text) ?? (PromQLDuration.TryParse(text, out var ms) ? ms : 0)) is > 0 and var durationMs ? durationMs
-        : throw CreateError(name, "expected a positive number of seconds or a duration such as 15s");
+    private long? GetDurationMs(string name)
+    {
+        if (Get(name) is not { } text)
+        {
+            return null;
+        }
 
-    private int GetLimit(bool allowNegative) => Get("limit") is not { } text ? 0
-        : long.TryParse(text, CultureInfo.InvariantCulture, out var limit) && (limit >= 0 || allowNegative)
-            ? (int)Math.Clamp(limit, 0, int.MaxValue)
-        : throw CreateError("limit", "expected a non-negative integer");
+        if ((ParseSeconds(text) ?? (PromQLDuration.TryParse(text, out var ms) ? ms : 0)) is > 0 and var durationMs)
+        {
+            return durationMs;
+        }
+
+        throw CreateError(name, "expected a positive number of seconds or a duration such as 15s");
+    }
+
+    private int GetLimit(bool allowNegative)
+    {
+        if (Get("limit") is not { } text)
+        {
+            return 0;
+        }
+
+        if (long.TryParse(text, CultureInfo.InvariantCulture, out var limit) && (limit >= 0 || allowNegative))
+        {
+            return (int)Math.Clamp(limit, 0, int.MaxValue);
+        }
+
+        throw CreateError("limit", "expected a non-negative integer");
+    }
 }

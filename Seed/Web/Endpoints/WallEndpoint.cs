@@ -27,7 +27,11 @@ internal sealed class WallEndpoint(RequestAuthenticator authenticator, IActorRef
         var isFolded = false;
         foreach (var (index, panel) in frame.Panels.Index())
         {
-            isFolded = panel.Type == BoardFormat.Heading ? panel.Folded : isFolded;
+            if (panel.Type == BoardFormat.Heading)
+            {
+                isFolded = panel.Folded;
+            }
+
             if (!isFolded)
             {
                 indexes.Add(index);

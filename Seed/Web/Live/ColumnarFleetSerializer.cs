@@ -40,7 +40,11 @@ internal sealed class ColumnarFleetSerializer
         FrameNumber++;
         _alerts = alerts;
         _alertsByNodeId = NodeAlertSummary.GetByNodeId(alerts);
-        _status = ReferenceEquals(_status.Value, fleet.Status) ? _status : (fleet.Status, FrameNumber);
+        if (!ReferenceEquals(_status.Value, fleet.Status))
+        {
+            _status = (fleet.Status, FrameNumber);
+        }
+
         if (_fleet != fleet || _structureVersion != fleet.StructureVersion)
         {
             _fleet = fleet;
@@ -72,7 +76,8 @@ internal sealed class ColumnarFleetSerializer
         }
 
         writer.WriteString("warning", _fleet.Seed.Warning);
-        foreach (var column in includeExtraColumns ? _columns.Concat(_extraColumns) : _columns)
+        var columns = includeExtraColumns ? _columns.Concat(_extraColumns) : _columns;
+        foreach (var column in columns)
         {
             // A change to the node list invalidates all row indexes.
             column.Write(writer, sinceFrame < _rowsChangedFrame || sinceFrame > FrameNumber ? 0 : sinceFrame);
@@ -84,7 +89,11 @@ internal sealed class ColumnarFleetSerializer
         if (sinceFrame == 0)
         {
             writer.WriteStartArray("trail");
-            _rows.ForEach(r => writer.WriteBase64StringValue(r.CpuHistory.ToArray().AsSpan(^CpuTrail.Minute..)));
+            foreach (var row in _rows)
+            {
+                writer.WriteBase64StringValue(row.CpuHistory.ToArray().AsSpan(^CpuTrail.Minute..));
+            }
+
             writer.WriteEndArray();
         }
 

@@ -60,7 +60,11 @@ internal sealed class OidcBackchannelHandler(HttpMessageHandler inner, string cl
             var response = await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
             if (!await IsClientRejectedAsync(response, cancellationToken).ConfigureAwait(false))
             {
-                _acceptedMethod = response.IsSuccessStatusCode ? method : _acceptedMethod;
+                if (response.IsSuccessStatusCode)
+                {
+                    _acceptedMethod = method;
+                }
+
                 return response;
             }
 

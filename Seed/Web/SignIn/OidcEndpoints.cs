@@ -92,7 +92,10 @@ internal sealed class OidcEndpoints(
     private Task ChallengeAsync(HttpContext context) => InvokeAsync(context, async client =>
     {
         var returnUrl = context.Request.Query["next"].ToString();
-        returnUrl = returnUrl.Length <= MaxReturnUrlLength ? returnUrl : "";
+        if (returnUrl.Length > MaxReturnUrlLength)
+        {
+            returnUrl = "";
+        }
 
         // Redirect to the public host first so that the cookies are set for the callback host. The query parameter prevents a redirect loop
         // behind a proxy that rewrites the Host header.

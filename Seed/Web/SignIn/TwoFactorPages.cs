@@ -30,7 +30,10 @@ internal static class TwoFactorPages
     public static MessagePage CreateEnrollmentPage(
         HttpRequest request, string action, string userName, string key, string fieldsHtml, string error)
     {
-        key = SecondFactor.IsValidKey(key) ? key : SecondFactor.GenerateKey();
+        if (!SecondFactor.IsValidKey(key))
+        {
+            key = SecondFactor.GenerateKey();
+        }
 
         // Include the host, because some apps replace an existing account that has the same label.
         var uri = SecondFactor.CreateUri(key, $"{userName}@{request.Host.Host}");

@@ -154,9 +154,16 @@ internal sealed record IncidentsDocument(int Last, ImmutableArray<Incident> Inci
     private static string Normalize(string text, string name, int maxLength)
     {
         var normalized = text.Replace('\t', ' ');
-        return normalized.Trim().Length == 0 || normalized.Length > maxLength
-            ? throw new UserError($"the {name} must be 1 to {maxLength} characters long")
-            : normalized.Any(c => char.IsControl(c) && c != '\n') ? throw new UserError($"the {name} must not contain control characters")
-            : normalized;
+        if (normalized.Trim().Length == 0 || normalized.Length > maxLength)
+        {
+            throw new UserError($"the {name} must be 1 to {maxLength} characters long");
+        }
+
+        if (normalized.Any(c => char.IsControl(c) && c != '\n'))
+        {
+            throw new UserError($"the {name} must not contain control characters");
+        }
+
+        return normalized;
     }
 }

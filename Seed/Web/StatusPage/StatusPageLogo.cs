@@ -21,10 +21,17 @@ internal static partial class StatusPageLogo
             return null;
         }
 
-        return DataUrlRegex().Match(url) is not { Success: true } match || !Base64.IsValid(match.Groups["data"].ValueSpan, out var size)
-            ? throw block.CreateError(key, "must be a PNG, JPEG, GIF, WebP or SVG image as a data URL, such as data:image/png;base64,…")
-            : size > MaxBytes ? throw block.CreateError(key, $"must be at most {MaxBytes >> 10} KiB, got {size} bytes")
-            : url;
+        if (DataUrlRegex().Match(url) is not { Success: true } match || !Base64.IsValid(match.Groups["data"].ValueSpan, out var size))
+        {
+            throw block.CreateError(key, "must be a PNG, JPEG, GIF, WebP or SVG image as a data URL, such as data:image/png;base64,…");
+        }
+
+        if (size > MaxBytes)
+        {
+            throw block.CreateError(key, $"must be at most {MaxBytes >> 10} KiB, got {size} bytes");
+        }
+
+        return url;
     }
 
     [GeneratedRegex(@"^data:image/(?:png|jpeg|gif|webp|svg\+xml);base64,(?<data>[A-Za-z0-9+/=]+)\z")]

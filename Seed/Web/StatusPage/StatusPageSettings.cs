@@ -105,11 +105,19 @@ internal sealed record StatusPageSettings(string Title, IReadOnlyList<ComponentG
             block.RejectUnknownKeys();
         }
 
-        return page.Components.GroupBy(s => s.Name, StringComparer.Ordinal).FirstOrDefault(s => s.Count() > 1) is { } duplicate
-            ? throw new HoconException(
+        if (page.Components.GroupBy(s => s.Name, StringComparer.Ordinal).FirstOrDefault(s => s.Count() > 1) is { } duplicate)
+        {
+            throw new HoconException(
                 groups.Origin,
-                $"duplicate component \"{duplicate.Key}\" in {groups.Origin.OriginalPath ?? groupsPath}; component names must be unique")
-            : isEnabled || includePaused ? page : null;
+                $"duplicate component \"{duplicate.Key}\" in {groups.Origin.OriginalPath ?? groupsPath}; component names must be unique");
+        }
+
+        if (isEnabled || includePaused)
+        {
+            return page;
+        }
+
+        return null;
     }
 
     /// <param name="onUnknownKey">Receives an error for each component that has an unknown key.</param>
@@ -120,7 +128,11 @@ internal sealed record StatusPageSettings(string Title, IReadOnlyList<ComponentG
         foreach (var (name, fields) in components.Fields.Where(f => f.Value is HoconObject))
         {
             var block = new ConfigBlock((HoconObject)fields, $"{path}.{group}.{name}");
-            Array.ForEach(["nodes", "node", "check", "min-up"], key => block.Contains(key));
+            foreach (var key in new[] { "nodes", "node", "check", "min-up" })
+            {
+                block.Contains(key);
+            }
+
             try
             {
                 block.RejectUnknownKeys();

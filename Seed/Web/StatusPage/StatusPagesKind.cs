@@ -23,9 +23,12 @@ internal sealed partial class StatusPagesKind(SharedSettingsSource settings) : I
         if (body is not null)
         {
             // Disallow dots because they would be ambiguous in /status/NAME.json.
-            _ = NameRegex().IsMatch(name)
-                ? StatusPageSettings.Parse(new SharedEntry(name, body, [], IsLocal: false))
-                : throw new HoconException(body.Origin, $"invalid status page name \"{name}\": must be 1 to 64 letters, digits, - or _");
+            if (!NameRegex().IsMatch(name))
+            {
+                throw new HoconException(body.Origin, $"invalid status page name \"{name}\": must be 1 to 64 letters, digits, - or _");
+            }
+
+            StatusPageSettings.Parse(new SharedEntry(name, body, [], IsLocal: false));
         }
 
         return new PreparedChange([new ConfigChange(Name, name, body?.ToHocon())]);

@@ -85,7 +85,8 @@ internal static class EnrollmentCommands
         }
 
         await run.PrintAsync(UnifiedCli.ConvertJoinCommand(string.Join(' ', words))).ConfigureAwait(false);
-        foreach (var note in isLoopback ? lines[1..^1] : lines[1..])
+        var notes = isLoopback ? lines[1..^1] : lines[1..];
+        foreach (var note in notes)
         {
             PrintNote(run, note);
         }

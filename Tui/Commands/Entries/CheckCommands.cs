@@ -93,7 +93,10 @@ internal static class CheckCommands
         }
 
         var hasSnmpScheme = type is null or "snmp" && address.StartsWith(SnmpScheme, StringComparison.OrdinalIgnoreCase);
-        address = hasSnmpScheme ? address[SnmpScheme.Length..].TrimEnd('/') : address;
+        if (hasSnmpScheme)
+        {
+            address = address[SnmpScheme.Length..].TrimEnd('/');
+        }
 
         // A misspelled key also selects SNMP, so that the error suggests the correct key.
         var hasSnmpKey = changes.Exists(change => change.Path is [var key] && SpellingSuggester.FindClosest(key, SnmpKeys) is not null);

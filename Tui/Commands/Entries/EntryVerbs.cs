@@ -84,7 +84,10 @@ internal sealed class EntryVerbs(ProgramCommand root, EntryKind kind)
             warnings = [$"{warnings.Count} rules have no data; run `{UnifiedCli.Name} rule show NAME` to see why"];
         }
 
-        warnings.ForEach(warning => session.Run.Context.WriteError($"warning: {warning}"));
+        foreach (var warning in warnings)
+        {
+            session.Run.Context.WriteError($"warning: {warning}");
+        }
 
         return ExitCodes.Success;
     });

@@ -147,7 +147,11 @@ internal sealed class SqliteFileReader
             uncommitted.Add((ReadUInt32(frame, 0), offset + FrameHeaderSize));
             if (ReadUInt32(frame, 4) != 0)
             {
-                uncommitted.ForEach(entry => _walOffsets[entry.Page] = entry.Offset);
+                foreach (var entry in uncommitted)
+                {
+                    _walOffsets[entry.Page] = entry.Offset;
+                }
+
                 uncommitted.Clear();
             }
         }

@@ -22,7 +22,11 @@ internal sealed class NewBoardForm : SettingsForm
         : base(Kind, entry: null)
     {
         var body = ConfigValueText.ParseBody(original?.Body ?? "panels = []").WithValue(["requires"], null);
-        body = panel is null ? body : body.WithValue(["panels"], new HoconArray([panel], default));
+        if (panel is not null)
+        {
+            body = body.WithValue(["panels"], new HoconArray([panel], default));
+        }
+
         Title = original is null ? "New board" : $"Copy board {original.Name}";
         _name.Text = name;
         Fields = [_name, _title];

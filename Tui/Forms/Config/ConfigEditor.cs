@@ -65,7 +65,11 @@ internal static class ConfigEditor
 
     private static bool EnsureSupported(AppState state)
     {
-        state.Notice = state.LiveFleet.Seed.SupportsConfig ? state.Notice : (UnsupportedMessage, false);
+        if (!state.LiveFleet.Seed.SupportsConfig)
+        {
+            state.Notice = (UnsupportedMessage, false);
+        }
+
         return state.LiveFleet.Seed.SupportsConfig;
     }
 }

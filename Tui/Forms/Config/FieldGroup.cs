@@ -159,7 +159,11 @@ internal sealed class FieldGroup
     {
         var info = entry.Info;
         var inherited = Find(_inherited, info);
-        text = text.Length > 0 ? entry.Normalize(text) : text;
+        if (text.Length > 0)
+        {
+            text = entry.Normalize(text);
+        }
+
         if (text.Length == 0)
         {
             // An omitted key would be inherited from the built-in entry.

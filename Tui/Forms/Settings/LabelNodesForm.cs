@@ -35,8 +35,15 @@ internal sealed class LabelNodesForm : Form
             state.SendCommand(request, (text, succeeded) =>
             {
                 Message = new FormMessage(text, succeeded);
-                state.Notice = succeeded ? (text, true) : state.Notice;
-                state.Form = succeeded && state.Form == this ? null : state.Form;
+                if (succeeded)
+                {
+                    state.Notice = (text, true);
+                }
+
+                if (succeeded && state.Form == this)
+                {
+                    state.Form = null;
+                }
             });
         }
     }

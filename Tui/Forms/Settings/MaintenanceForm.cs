@@ -28,8 +28,16 @@ internal sealed class MaintenanceForm : SettingsForm
     public MaintenanceForm(AppState state, LoadedEntry? entry = null, string nodes = "", string reason = "")
         : base(SettingsKinds.Maintenance, entry)
     {
-        _when.Text = entry is null ? _when.Text : Recurring;
-        nodes = entry is null ? nodes : SettingText.FormatSelector(entry.Settings.Find(["nodes"])) is [_, ..] selector ? selector : "*";
+        if (entry is not null)
+        {
+            _when.Text = Recurring;
+        }
+
+        if (entry is not null)
+        {
+            nodes = SettingText.FormatSelector(entry.Settings.Find(["nodes"])) is [_, ..] selector ? selector : "*";
+        }
+
         _nodes = new FormField("Nodes or checks", nodes, "Names, patterns or labels: db-1, web-*, role=db; * selects all")
         {
             IsRequired = true,
@@ -140,7 +148,11 @@ internal sealed class MaintenanceForm : SettingsForm
         MaintenanceSubjects.SetMaintenance(state, matches, durationMs, Unquote(_reason), error =>
         {
             Message = new FormMessage(error ?? $"Started maintenance for {MaintenanceSubjects.FormatNames(matches)}", error is null);
-            state.Form = error is null && state.Form == this ? null : state.Form;
+            if (error is null && state.Form == this)
+            {
+                state.Form = null;
+            }
+
             state.Notice = (Message.Text, error is null);
             if (error is null)
             {

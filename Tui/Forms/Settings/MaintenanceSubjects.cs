@@ -46,7 +46,11 @@ internal sealed class MaintenanceSubjects(string owner)
             _page = frame?.Next ?? "";
             if (_page.Length == 0)
             {
-                _checks = frame is null ? _checks : [.. _loading];
+                if (frame is not null)
+                {
+                    _checks = [.. _loading];
+                }
+
                 _loading.Clear();
                 onLoaded?.Invoke();
             }

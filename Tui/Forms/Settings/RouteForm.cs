@@ -33,7 +33,15 @@ internal sealed class RouteForm : SettingsForm
         var body = entry?.Settings ?? HoconObject.Empty;
         var choices = string.Join(", ", _receiverNames);
         var receivers = AddList("Send to", [ReceiversKey], "", $"{choices}; nobody drops the alerts", ValidateReceivers, "nobody");
-        receivers.Text = entry is null ? (_receiverNames is [var only] ? only : "") : receivers.Text is "" ? "nobody" : receivers.Text;
+        if (entry is null)
+        {
+            receivers.Text = _receiverNames is [var only] ? only : "";
+        }
+        else if (receivers.Text is "")
+        {
+            receivers.Text = "nobody";
+        }
+
         AddList("Severities", ["match", "severity"], "any", string.Join(", ", Severities), text => ValidateChoices(text, Severities));
         AddList("Rules", ["match", "rule"], "any", "Names or patterns: filesystem-*, !cpu-sustained");
         AddList("Nodes or checks", ["match", "node"], "any", "Names or patterns: db-*, !db-test");
@@ -128,7 +136,10 @@ internal sealed class RouteForm : SettingsForm
             AddText("Daily to", "to", "all day", "For example, 09:00, which can be on the next day"),
         ];
         var zone = AddText("Time zone", "zone", "UTC", "For example, Europe/Berlin", () => times.Any(time => time.Text.Trim().Length > 0));
-        zone.Text = zone.IsApplicable() ? zone.Text : localZone;
+        if (!zone.IsApplicable())
+        {
+            zone.Text = localZone;
+        }
 
         FormField AddText(string label, string key, string defaultText, string hint, Func<bool>? isApplicable = null)
         {

@@ -106,7 +106,11 @@ internal sealed class UserForm : SettingsForm
             .WithValue(["nodes"], SettingText.ToList(FieldText.SplitTerms(_nodes.Text)))
             .WithValue(["checks"], SettingText.ToList(FieldText.SplitTerms(_checks.Text)));
         var expires = (state.Clock.Now + Lifetime)?.ToString("O", CultureInfo.InvariantCulture) ?? "";
-        body = _lifetime.Text.Trim().Length > 0 ? body.WithValue(["expires"], SettingText.ToScalar(expires)) : body;
+        if (_lifetime.Text.Trim().Length > 0)
+        {
+            body = body.WithValue(["expires"], SettingText.ToScalar(expires));
+        }
+
         Put(state, Entry.Name, ConfigJson.Serialize(body));
     }
 }

@@ -52,9 +52,16 @@ internal sealed class RolloutForm : Form
     {
         var waiting = state.Form = new MessageForm("Run an action", "Asking the nodes which actions they allow");
         var plan = new RolloutRequest(request) { Operation = RolloutOperation.Plan, Nodes = { names } };
-        state.PendingCommands.Enqueue(new SeedRequest("rollout plan", plan, response => state.Form = state.Form != waiting ? state.Form
-            : response is Rollout rollout ? createForm(rollout)
-            : new MessageForm("Run an action", EntryActions.GetError(response)))
-        { Timeout = ActionSession.RequestTimeout });
+        state.PendingCommands.Enqueue(new SeedRequest("rollout plan", plan, OnResponse) { Timeout = ActionSession.RequestTimeout });
+
+        void OnResponse(object response)
+        {
+            if (state.Form == waiting)
+            {
+                state.Form = response is Rollout rollout
+                    ? createForm(rollout)
+                    : new MessageForm("Run an action", EntryActions.GetError(response));
+            }
+        }
     }
 }

@@ -21,7 +21,11 @@ internal static class BoardLayout
         foreach (var (index, panel) in panels.Index())
         {
             var isHeading = panel.Type == BoardFormat.Heading;
-            isHidden = isHeading ? isFolded(index) : isHidden;
+            if (isHeading)
+            {
+                isHidden = isFolded(index);
+            }
+
             if (isHidden && !isHeading)
             {
                 continue;

@@ -209,7 +209,11 @@ internal sealed class BoardView : IView
             return;
         }
 
-        _cursor.TimeMs = _isEnlarged ? _cursor.TimeMs : null;
+        if (!_isEnlarged)
+        {
+            _cursor.TimeMs = null;
+        }
+
         var status = _error.Length > 0 ? $"not updated: {_error}"
             : CursorData is not null ? FormatCursor(state.Clock, theme)
             : $"last {ChartRange.All[_rangeIndex].Name}   {FormatVariables(frame)}";
@@ -263,9 +267,12 @@ internal sealed class BoardView : IView
     {
         var variable = _frame?.Variables.FirstOrDefault(v => v.Name == BoardFormat.NodeVariable);
         List<string> nodes = SelectedPanel?.Data is { } data ? _cursor.RankNodes(_frame!, data) : [];
-        nodes = nodes.Count > 0 ? nodes
-            : variable is null ? [.. state.LiveFleet.Rows.Select(row => row.Name)]
+        if (nodes.Count == 0)
+        {
+            nodes = variable is null ? [.. state.LiveFleet.Rows.Select(row => row.Name)]
             : [.. variable.Selected.Count > 0 ? variable.Selected : variable.Options];
+        }
+
         if (nodes.Count > 1)
         {
             _picker = new OptionPicker("node", nodes, isMultiple: false, OpenNode);
@@ -423,7 +430,11 @@ internal sealed class BoardView : IView
             state.Send(state.WithUser(PanelForm.Swap(board, _selected, target)), response =>
             {
                 var isMoved = response is ConfigResult;
-                _selected = isMoved && _name == board.Name ? target : _selected;
+                if (isMoved && _name == board.Name)
+                {
+                    _selected = target;
+                }
+
                 state.Notice = (isMoved ? "Moved the panel" : EntryActions.GetError(response), isMoved);
             });
         }

@@ -33,7 +33,13 @@ internal sealed class CheckLatencyChart
         yield return new SeedRequest(
             $"outages of {check.Name}",
             new ChecksPull { Check = check.Name },
-            response => _checkHistory = response is ChecksFrame { Services: [var history] } ? history : _checkHistory)
+            response =>
+            {
+                if (response is ChecksFrame { Services: [var history] })
+                {
+                    _checkHistory = history;
+                }
+            })
         { Interval = OutagePollInterval };
         foreach (var location in GetChartedLocations(check))
         {
@@ -95,14 +101,17 @@ internal sealed class CheckLatencyChart
         var (spanMs, endMs, columns) = ((long)state.Node.Range.Span.TotalMilliseconds, state.Clock.ViewTimeMs,
             AreaChart.GetColumnCount(area.Width)
                 / 2);
-        foreach (var outage in _checkHistory.Name == check.Name ? _checkHistory.Outages : [])
+        if (_checkHistory.Name == check.Name)
         {
-            var from = Math.Max(0, columns - 1 - ((endMs - outage.FromMs) * columns / spanMs));
-            var to = Math.Min(columns - 1, columns - 1 - ((endMs - outage.ToMs) * columns / spanMs));
-            for (var column = from; column <= to; column++)
+            foreach (var outage in _checkHistory.Outages)
             {
-                screen.Put(
-                    area.Right - 1 - columns + (int)column, area.Bottom - 1, theme.GetStateGlyph(AvailabilityDown), new Style(theme.Error));
+                var from = Math.Max(0, columns - 1 - ((endMs - outage.FromMs) * columns / spanMs));
+                var to = Math.Min(columns - 1, columns - 1 - ((endMs - outage.ToMs) * columns / spanMs));
+                for (var column = from; column <= to; column++)
+                {
+                    var x = area.Right - 1 - columns + (int)column;
+                    screen.Put(x, area.Bottom - 1, theme.GetStateGlyph(AvailabilityDown), new Style(theme.Error));
+                }
             }
         }
     }

@@ -71,7 +71,11 @@ internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.N
         _incarnation = frame.SeedIncarnation;
         _version = frame.Version;
         _nextPage = frame.Next;
-        ConfigError = _nextPage.Length == 0 ? frame.Problem : ConfigError;
+        if (_nextPage.Length == 0)
+        {
+            ConfigError = frame.Problem;
+        }
+
         ConfigMismatchWarning = frame.Differing.Count > 0 ? CheckTableWriter.FormatConfigMismatch(frame.Differing) : "";
         IsLoaded = true;
         UpdateRows();

@@ -103,9 +103,12 @@ internal sealed class ChecksView : IView
             { Interval = PausedPollInterval };
         }
 
-        foreach (var request in ActiveCheck is { } check ? _chart.GetRequests(check, state) : [])
+        if (ActiveCheck is { } check)
         {
-            yield return request;
+            foreach (var request in _chart.GetRequests(check, state))
+            {
+                yield return request;
+            }
         }
     }
 
@@ -271,7 +274,11 @@ internal sealed class ChecksView : IView
     private bool TryChangeMarked(AppState state, string verb, CheckChange? change)
     {
         var names = _list.Marked.ConvertAll(check => check.Name);
-        state.Form = names.Count > 0 ? new CheckSelectionForm(names, verb, change, _list.MarkedNames.Clear) : state.Form;
+        if (names.Count > 0)
+        {
+            state.Form = new CheckSelectionForm(names, verb, change, _list.MarkedNames.Clear);
+        }
+
         return names.Count > 0;
     }
 

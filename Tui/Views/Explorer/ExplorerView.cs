@@ -9,7 +9,6 @@ namespace ClusterMonitor.Tui.Views.Explorer;
 /// <summary>Charts any metric across nodes. The seed builds the query from the choices and evaluates it.</summary>
 internal sealed class ExplorerView : IView
 {
-    private const long DayMs = 86_400_000;
     private const int MinChartHeight = 8;
     private const int MaxQueryLines = 3;
     private const string NewBoard = "(new board)";
@@ -187,7 +186,7 @@ internal sealed class ExplorerView : IView
             ('m', "metric", isEdited ? "-" : MetricName),
             ('/', "nodes", isEdited ? "-" : _choices.Nodes.Length > 0 ? _choices.Nodes : "all"),
             ('a', "combine", isEdited ? "-" : _choices.Combine.Length > 0 ? _choices.Combine : "each"),
-            ('o', "earlier", _choices.OffsetMs switch { 0 => "off", DayMs => "1 day", _ => "1 week" }),
+            ('o', "earlier", _choices.OffsetMs switch { 0 => "off", TimeSpan.MillisecondsPerDay => "1 day", _ => "1 week" }),
         ];
         var perLine = fields.Sum(f => f.Label.Length + DisplayWidth.GetTextWidth(f.Value) + 6) - 3 <= width ? fields.Length : 2;
         var fieldLines = fields.Length / perLine;
@@ -295,7 +294,12 @@ internal sealed class ExplorerView : IView
         Change(choices => choices.Metric = all[(Math.Max(0, all.IndexOf(choices.Metric)) + offset + all.Count) % all.Count]);
     }
 
-    private void CycleOffset() => _choices.OffsetMs = _choices.OffsetMs switch { 0 => DayMs, DayMs => 7 * DayMs, _ => 0 };
+    private void CycleOffset() => _choices.OffsetMs = _choices.OffsetMs switch
+    {
+        0 => TimeSpan.MillisecondsPerDay,
+        TimeSpan.MillisecondsPerDay => 7 * TimeSpan.MillisecondsPerDay,
+        _ => 0,
+    };
 
     private void EditMetric(AppState state) =>
         Edit(state, "metric", "type to search; add { for attributes", "", (choices, text) => choices.Metric = text);
@@ -318,7 +322,11 @@ internal sealed class ExplorerView : IView
 
     private ExplorerChart? RequireChart(AppState state)
     {
-        state.Notice = Chart is null ? ("there is no chart yet", false) : state.Notice;
+        if (Chart is null)
+        {
+            state.Notice = ("there is no chart yet", false);
+        }
+
         return Chart;
     }
 

@@ -24,7 +24,11 @@ internal sealed class HelpView : IView
     public void Draw(Screen screen, Rect area, AppState state, Theme theme)
     {
         var subject = state.BackStack.Count > 0 ? state.BackStack[^1] : state.Views[0];
-        _scrollOffset = subject == _subject ? _scrollOffset : 0;
+        if (subject != _subject)
+        {
+            _scrollOffset = 0;
+        }
+
         _subject = subject;
         var (left, right) = area.Inner.SplitLeft(area.Width >= MinWidthForTwoColumns ? area.Inner.Width / 2 : area.Width);
         var keys = CreateSection($"keys in {subject.Name}", subject.Keys, state, theme);

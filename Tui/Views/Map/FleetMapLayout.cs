@@ -37,7 +37,11 @@ internal sealed class FleetMapLayout
         _tiles.Sort((a, b) =>
         {
             var order = NaturalOrder.Compare(GetGroupValue(a), GetGroupValue(b));
-            order = order != 0 ? order : NaturalOrder.Compare(a.Name, b.Name);
+            if (order == 0)
+            {
+                order = NaturalOrder.Compare(a.Name, b.Name);
+            }
+
             return order != 0 ? order : string.CompareOrdinal(a.Id, b.Id);
         });
         _groups.Clear();

@@ -156,19 +156,22 @@ internal sealed class MapView : IView, IMetricView
     private void DrawGroups(Screen screen, Theme theme)
     {
         Span<char> buffer = stackalloc char[Quantity.BufferSize];
-        foreach (var group in _layout.Indent > 0 ? _layout.Groups : [])
+        if (_layout.Indent > 0)
         {
-            var y = _area.Y + _layout.GetPosition(group.StartIndex).Line - _scrollOffset;
-            if (y >= _area.Y && y < _area.Bottom)
+            foreach (var group in _layout.Groups)
             {
-                buffer.TryWrite($"{group.Count}", out var length);
-                screen.DrawField(
-                    _area.X,
-                    y,
-                    group.Value.Length > 0 ? group.Value : $"no {_groupLabel}",
-                    _layout.Indent - length - 2,
-                    new Style(theme.Accent).Bold);
-                screen.DrawTextRight(_area.X + _layout.Indent - 1, y, buffer[..length], new Style(theme.Muted));
+                var y = _area.Y + _layout.GetPosition(group.StartIndex).Line - _scrollOffset;
+                if (y >= _area.Y && y < _area.Bottom)
+                {
+                    buffer.TryWrite($"{group.Count}", out var length);
+                    screen.DrawField(
+                        _area.X,
+                        y,
+                        group.Value.Length > 0 ? group.Value : $"no {_groupLabel}",
+                        _layout.Indent - length - 2,
+                        new Style(theme.Accent).Bold);
+                    screen.DrawTextRight(_area.X + _layout.Indent - 1, y, buffer[..length], new Style(theme.Muted));
+                }
             }
         }
     }
@@ -194,11 +197,17 @@ internal sealed class MapView : IView, IMetricView
         var style = theme.IsMonochrome
             ? new Style(0, 0, heat >= 0.9 ? TextStyle.Bold : TextStyle.None)
             : new Style(theme.Text, state.IsStale || !row.HasCurrentMetrics ? Rgb.Default : theme.GetTileColor(heat));
-        style = !row.HasCurrentMetrics ? style with { Foreground = theme.GetStateColor(row.State) } : style;
-        style = isSelected
-            ? new Style(
-                theme.IsMonochrome ? 0 : theme.Panel, theme.IsMonochrome ? 0 : theme.Text, theme.SelectionAttributes | TextStyle.Bold)
-            : style;
+        if (!row.HasCurrentMetrics)
+        {
+            style = style with { Foreground = theme.GetStateColor(row.State) };
+        }
+
+        if (isSelected)
+        {
+            style = new Style(
+                theme.IsMonochrome ? 0 : theme.Panel, theme.IsMonochrome ? 0 : theme.Text, theme.SelectionAttributes | TextStyle.Bold);
+        }
+
         screen.Fill(bounds, style.Background, style.Attributes);
 
         // The marker has its own cell in wide tiles and replaces the value in the others.
@@ -231,7 +240,11 @@ internal sealed class MapView : IView, IMetricView
         }
 
         // Drop the percent sign on narrow tiles.
-        text = bounds.Width < 5 && text[^1] == '%' ? text[..^1] : text;
+        if (bounds.Width < 5 && text[^1] == '%')
+        {
+            text = text[..^1];
+        }
+
         if (bounds.Width >= MinWidthForValue && text.Length <= bounds.Width)
         {
             screen.DrawTextRight(text.Length < bounds.Width ? bounds.Right - 1 : bounds.Right, bounds.Y, text, style);

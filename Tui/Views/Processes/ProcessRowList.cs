@@ -87,7 +87,11 @@ internal sealed class ProcessRowList : RowList<ProcessRow>
             ProcessOrder.User => string.CompareOrdinal(a.User, b.User),
             _ => a.Pid.CompareTo(b.Pid),
         };
-        order = IsReversed ? -order : order;
+        if (IsReversed)
+        {
+            order = -order;
+        }
+
         return order != 0 ? order
             : b.ResidentBytes != a.ResidentBytes ? b.ResidentBytes.CompareTo(a.ResidentBytes)
             : a.Pid.CompareTo(b.Pid);

@@ -80,7 +80,11 @@ internal abstract class EntryListView<TRow>(ConfigKind kind) : IView
         Poll(state, kind.Name, new ListConfig { Kind = kind.Name }, response =>
         {
             List = response as ConfigList ?? List;
-            _entries = response is ConfigList list ? [.. list.Items.Select(CreateRow)] : _entries;
+            if (response is ConfigList list)
+            {
+                _entries = [.. list.Items.Select(CreateRow)];
+            }
+
             _error = response is ConfigList ? "" : (response as QueryRefused)?.Text ?? "no response from the seed";
         }),
         .. GetOtherRequests(state),

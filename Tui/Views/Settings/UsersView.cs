@@ -61,7 +61,12 @@ internal sealed class UsersView : EntryListView<UsersView.Row>
     protected override IEnumerable<SeedRequest> GetOtherRequests(AppState state) =>
     [
         Poll(state, TwoFactorPolicy.Name, new ListConfig { Kind = TwoFactorPolicy.Kind }, response =>
-            _twoFactorRole = response is ConfigList settings ? TwoFactorPolicy.Read(settings) : _twoFactorRole),
+        {
+            if (response is ConfigList settings)
+            {
+                _twoFactorRole = TwoFactorPolicy.Read(settings);
+            }
+        }),
     ];
 
     private static string FormatExpiration(Row row, AppState state) => row.Account.Expires is { } expires

@@ -88,7 +88,11 @@ internal sealed class WorkloadRowList : RowList<WorkloadLine>
             WorkloadOrder.Node => NaturalOrder.Comparer.Compare(a.Node, b.Node),
             _ => string.CompareOrdinal(FormatState(a), FormatState(b)),
         };
-        order = IsReversed ? -order : order;
+        if (IsReversed)
+        {
+            order = -order;
+        }
+
         return order != 0 ? order
             : a.InTrouble != b.InTrouble ? b.InTrouble.CompareTo(a.InTrouble)
             : a.Name != b.Name ? NaturalOrder.Comparer.Compare(a.Name, b.Name)

@@ -26,7 +26,11 @@ public abstract class LinkTrustTests(LinkCryptoProvider clientSecurity) : IDispo
 
     public void Dispose()
     {
-        _listeners.ForEach(l => l.Dispose());
+        foreach (var l in _listeners)
+        {
+            l.Dispose();
+        }
+
         _clusterCa.Dispose();
         _foreignCa.Dispose();
     }
@@ -120,7 +124,11 @@ public abstract class LinkTrustTests(LinkCryptoProvider clientSecurity) : IDispo
     public async Task Connection_refused_error_includes_the_address()
     {
         var closedEndpoint = Listen(_clusterCa.CreateFiles("north", PeerRoles.Seed));
-        _listeners.ForEach(l => l.Dispose());
+        foreach (var l in _listeners)
+        {
+            l.Dispose();
+        }
+
         Assert.Equal(
             $"cannot connect to {closedEndpoint}: connection refused",
             await GetConnectErrorAsync(closedEndpoint, _clusterCa.CreateFiles("web-1", PeerRoles.Agent)));

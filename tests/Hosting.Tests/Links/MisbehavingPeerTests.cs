@@ -160,7 +160,10 @@ public sealed class MisbehavingPeerTests : IAsyncLifetime
         {
             while (reader.TryReadFrame(out var frame))
             {
-                reason = frame.Kind == FrameKind.Goodbye ? LinkFrame.ReadStrings(frame.Body[1..], 1)[0] : reason;
+                if (frame.Kind == FrameKind.Goodbye)
+                {
+                    reason = LinkFrame.ReadStrings(frame.Body[1..], 1)[0];
+                }
             }
         }
         while (await reader.FillAsync().AsTask().WaitAsync(Timeout));

@@ -160,7 +160,11 @@ public sealed class DnsProberTests
             };
             var response = new List<byte>(query[..questionEnd]);
             (response[2], response[3]) = (0x81, (byte)(type == FailingRecordType ? 0x82 : isKnown ? 0x80 : 0x83));
-            records = type == FailingRecordType ? [] : records;
+            if (type == FailingRecordType)
+            {
+                records = [];
+            }
+
             (response[7], response[9], response[11]) = ((byte)records.Length, 0, 0);
             foreach (var data in records)
             {

@@ -193,6 +193,9 @@ public sealed class DiskHealthTests : IDisposable
     {
         var devices = disks.Select(d => $$"""{"name":"/dev/{{d.Name}}"}""");
         _tree.WithFile("answers/--scan", $$"""{"devices":[{{string.Join(',', devices)}}]}""");
-        Array.ForEach(disks, d => _tree.WithFile($"answers/{d.Name}", d.Response));
+        foreach (var d in disks)
+        {
+            _tree.WithFile($"answers/{d.Name}", d.Response);
+        }
     }
 }

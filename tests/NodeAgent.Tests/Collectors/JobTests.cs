@@ -43,7 +43,10 @@ public sealed class JobTests : IDisposable
         {
             var now = (100 * HourMs) + (minute * 60_000);
             Assert.True(job.GetOverdueMs(now) is null or 0, $"The job is overdue at minute {minute}.");
-            job = minute % 5 == 0 && minute / 60 % 24 is >= 6 and < 23 ? job.With(new JobRun(now, now + 1, 0)) : job;
+            if (minute % 5 == 0 && minute / 60 % 24 is >= 6 and < 23)
+            {
+                job = job.With(new JobRun(now, now + 1, 0));
+            }
         }
 
         Assert.Equal(0, job.GetOverdueMs((100 + (7 * 24)) * HourMs));

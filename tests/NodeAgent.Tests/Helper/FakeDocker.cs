@@ -40,7 +40,11 @@ internal sealed class FakeDocker : IDisposable
 
     public void Start(DockerContainer container)
     {
-        container.RestartCount = container.State == "restarting" ? container.RestartCount : 0;
+        if (container.State != "restarting")
+        {
+            container.RestartCount = 0;
+        }
+
         (container.State, container.StateChangedAt) = ("running", NowSeconds);
         RecordEvent(container, "start");
     }

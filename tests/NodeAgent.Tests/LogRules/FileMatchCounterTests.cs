@@ -288,7 +288,11 @@ public sealed class FileMatchCounterTests : LogRuleTestBase
         string[] modes = ["create", "nocreate", "copytruncate", "compress\ndelaycompress", "create\nextension .log"];
         foreach (var (seed, mode) in modes.Index())
         {
-            Array.ForEach(Directory.GetFiles($"{Root}/var/log"), File.Delete);
+            foreach (var file in Directory.GetFiles($"{Root}/var/log"))
+            {
+                File.Delete(file);
+            }
+
             _report = null;
             AppendMatches(1);
             var random = new Random(seed);

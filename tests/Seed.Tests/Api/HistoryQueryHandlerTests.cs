@@ -46,7 +46,11 @@ public sealed class HistoryQueryHandlerTests : AkkaTestKit
     public void Splits_a_large_fleet_into_parts_and_reads_history_only_for_the_nodes_in_each_part()
     {
         var fleet = Enumerable.Range(0, 100).Select(i => CreateNode($"n{i:00}")).ToList();
-        fleet.ForEach(n => n.Identity.Labels["purpose"] = new string('x', 100_000));
+        foreach (var n in fleet)
+        {
+            n.Identity.Labels["purpose"] = new string('x', 100_000);
+        }
+
         var query = new FleetAtQuery { TimeMs = BaseTimeMs, Parts = true };
         var names = new List<string>();
         do

@@ -124,7 +124,10 @@ public sealed class UnauthenticatedPeerTests : TrustTestBase
         }
         finally
         {
-            stalledConnections.ForEach(s => s.Dispose());
+            foreach (var s in stalledConnections)
+            {
+                s.Dispose();
+            }
         }
     }
 

@@ -40,7 +40,11 @@ public sealed class AgentMeshTests
     public void Assigns_peers_to_a_new_agent_immediately_in_a_small_fleet_and_later_in_a_large_one(int agents, int seconds)
     {
         var engine = new ChecksEngine(new ChecksState(), "seed", "", _mesh);
-        Enumerable.Range(0, agents).ToList().ForEach(Join);
+        foreach (var index in Enumerable.Range(0, agents))
+        {
+            Join(index);
+        }
+
         Assert.True(engine.Tick(_now));
 
         Join(agents);

@@ -210,7 +210,10 @@ public sealed class PushMonitorTests : DataFolderTestBase
             _time.Advance(TimeSpan.FromSeconds(Math.Min(second, 1)));
             _checks.Advance(Math.Min(second, 1) * 1000);
             _timer.Fire();
-            _monitor.Tick(_checks.Now).ForEach(service => _checks.Engine.Refresh(service, _checks.Now));
+            foreach (var service in _monitor.Tick(_checks.Now))
+            {
+                _checks.Engine.Refresh(service, _checks.Now);
+            }
         }
     }
 

@@ -23,7 +23,11 @@ public sealed class UsedPortTests
     public void Used_ports_are_recovered_from_events_and_snapshots()
     {
         var (replayed, loaded) = (new ChecksState(), new ChecksState());
-        _scenario.Events.ForEach(e => replayed.Apply(e, _scenario.Now));
+        foreach (var e in _scenario.Events)
+        {
+            replayed.Apply(e, _scenario.Now);
+        }
+
         loaded.Load(replayed.ToSnapshot(_scenario.Now), _scenario.Now);
         Assert.Equal("uplink", Assert.Single(loaded.GetUsedPorts("shop")));
     }

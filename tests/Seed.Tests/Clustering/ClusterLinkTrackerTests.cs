@@ -129,7 +129,11 @@ public sealed class ClusterLinkTrackerTests : IDisposable
     {
         var (other, ports) = (new RemoteActorRefStub(), Enumerable.Range(50_000, 15).ToList());
         _evidence.RecordLink("web", AgentAddress, other.Path.Address);
-        ports.ForEach(port => _evidence.RecordLink($"n{port}", AgentAddress.WithPort(port), other.Path.Address));
+        foreach (var port in ports)
+        {
+            _evidence.RecordLink($"n{port}", AgentAddress.WithPort(port), other.Path.Address);
+        }
+
         _evidence.RecordReport(other, CreateReport());
         foreach (var port in ports)
         {

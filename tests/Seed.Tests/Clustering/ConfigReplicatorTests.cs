@@ -15,7 +15,13 @@ public sealed class ConfigReplicatorTests : IDisposable
 
     public static TheoryData<int> RandomSeeds => [.. Enumerable.Range(1, 20)];
 
-    public void Dispose() => _seeds.ForEach(seed => seed.Database.Dispose());
+    public void Dispose()
+    {
+        foreach (var seed in _seeds)
+        {
+            seed.Database.Dispose();
+        }
+    }
 
     [Theory]
     [MemberData(nameof(RandomSeeds))]
@@ -234,7 +240,10 @@ public sealed class ConfigReplicatorTests : IDisposable
     {
         foreach (var seed in _seeds)
         {
-            _seeds.FindAll(other => other != seed).ForEach(other => other.Replicator.OnHeartbeat(seed.Name, seed.Replicator.GetState()));
+            foreach (var other in _seeds.FindAll(other => other != seed))
+            {
+                other.Replicator.OnHeartbeat(seed.Name, seed.Replicator.GetState());
+            }
         }
     }
 
@@ -245,7 +254,10 @@ public sealed class ConfigReplicatorTests : IDisposable
         {
             ExchangeHeartbeats();
             DeliverAll();
-            _seeds.ForEach(seed => seed.Database.Time.Advance(ConfigReplicator.ResponseTimeout));
+            foreach (var seed in _seeds)
+            {
+                seed.Database.Time.Advance(ConfigReplicator.ResponseTimeout);
+            }
         }
     }
 

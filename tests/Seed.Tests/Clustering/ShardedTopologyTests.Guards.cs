@@ -32,7 +32,11 @@ public sealed partial class ShardedTopologyTests
 
         // Simulate the first seed replacing a compromised CA.
         Directory.Delete(GetDataFolder("a").CaDirectory, recursive: true);
-        Directory.GetFiles(GetDataFolder("a").SeedDirectory, "*.pfx").ToList().ForEach(File.Delete);
+        foreach (var file in Directory.GetFiles(GetDataFolder("a").SeedDirectory, "*.pfx"))
+        {
+            File.Delete(file);
+        }
+
         await (await StartAsync("a", (StoreVariable, server.Address))).StopAsync();
     }
 

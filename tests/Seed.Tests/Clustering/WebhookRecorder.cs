@@ -14,7 +14,10 @@ internal sealed class WebhookRecorder : IAsyncDisposable
         var length = 0;
         while (await connection.ReceiveAsync() is { Length: > 0 } header)
         {
-            length = header.Split(':') is ["Content-Length", var value] ? int.Parse(value, CultureInfo.InvariantCulture) : length;
+            if (header.Split(':') is ["Content-Length", var value])
+            {
+                length = int.Parse(value, CultureInfo.InvariantCulture);
+            }
         }
 
         _kinds.Enqueue((string)JsonNode.Parse(await connection.ReceiveAsync(length))!["kind"]!);

@@ -113,7 +113,11 @@ public sealed class ConfigApiTests : DataFolderTestBase
             using var request = new HttpRequestMessage(
                 new HttpMethod(method), path)
             { Content = body is null ? null : new StringContent(body) };
-            Array.ForEach(headers, header => request.Headers.Add(header.Name, header.Value));
+            foreach (var header in headers)
+            {
+                request.Headers.Add(header.Name, header.Value);
+            }
+
             using var response = await http.SendAsync(request);
             return ((int)response.StatusCode, await response.Content.ReadAsStringAsync(), response.Headers.ETag?.Tag);
         }

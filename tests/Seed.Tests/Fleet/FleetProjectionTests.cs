@@ -89,7 +89,11 @@ public sealed class FleetProjectionTests : AkkaTestKit
     [Fact]
     public void Batches_a_burst_of_samples_into_one_frame_for_a_large_fleet()
     {
-        Enumerable.Range(0, 1_500).ToList().ForEach(n => _fleet.Tell(CreateStatusChange($"n{n}"), TestActor));
+        foreach (var n in Enumerable.Range(0, 1_500).ToList())
+        {
+            _fleet.Tell(CreateStatusChange($"n{n}"), TestActor);
+        }
+
         var pull = new FleetPull
         {
             SeedIncarnation = Incarnation,

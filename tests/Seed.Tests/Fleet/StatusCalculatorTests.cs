@@ -36,7 +36,11 @@ public sealed class StatusCalculatorTests
     [InlineData(AvailabilityExpectedOff, 2, "2 of 4 nodes are up")]
     public void Describes_nodes_that_are_not_up(AvailabilityState state, int count, string expected)
     {
-        _nodes.Take(count).ToList().ForEach(node => node.Status.State = state);
+        foreach (var node in _nodes.Take(count).ToList())
+        {
+            node.Status.State = state;
+        }
+
         Assert.Equal(expected, Current.Text);
     }
 
@@ -131,10 +135,18 @@ public sealed class StatusCalculatorTests
         _nodes[0].Status.State = AvailabilityDown;
         AddAlert("n0", "node-down", Severity.Critical);
         AddCheck("shop", "HTTP 502");
-        _alerts.ForEach(alert => alert.FiredMs = 5);
+        foreach (var alert in _alerts)
+        {
+            alert.FiredMs = 5;
+        }
+
         Assert.Equal([5, 5], Current.Problems.Select(problem => problem.SinceMs));
 
-        _alerts.ForEach(alert => alert.Flapping = true);
+        foreach (var alert in _alerts)
+        {
+            alert.Flapping = true;
+        }
+
         Assert.Equal([SinceMs, SinceMs], Current.Problems.Select(problem => problem.SinceMs));
     }
 

@@ -28,7 +28,11 @@ public sealed class RollupMergerTests
                 expected.Remove(replaced);
             }
 
-            Array.ForEach(minutes, m => expected[m] = round);
+            foreach (var m in minutes)
+            {
+                expected[m] = round;
+            }
+
             row = RollupMerger.Replace(RoundTrip(row), hour, [CreateSeries(minutes, round)], _ => NodeTestData.Schema, maxValues);
             Assert.Equal(expected, ReadFirstSeries(row));
         }

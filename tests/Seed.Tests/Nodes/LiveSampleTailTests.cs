@@ -6,9 +6,13 @@ public sealed class LiveSampleTailTests
 {
     private readonly LiveSampleTail _tail = new();
 
-    private void Add(long first, int count = 1, ulong incarnation = 7, MetricSchema? schema = null) =>
-        NodeTestData.CreateSamples(first, count)
-            .ForEach(s => _tail.Add(new LiveSampleEntry(incarnation, schema ?? NodeTestData.Schema, s)));
+    private void Add(long first, int count = 1, ulong incarnation = 7, MetricSchema? schema = null)
+    {
+        foreach (var s in NodeTestData.CreateSamples(first, count))
+        {
+            _tail.Add(new LiveSampleEntry(incarnation, schema ?? NodeTestData.Schema, s));
+        }
+    }
 
     [Fact]
     public void Removes_samples_that_are_covered_by_a_stored_block()

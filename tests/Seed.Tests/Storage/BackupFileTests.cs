@@ -252,8 +252,13 @@ public sealed class BackupFileTests : DataFolderTestBase
         Assert.Equal("2", BackupFile.QueryScalar(copy, "PRAGMA auto_vacuum"));
     }
 
-    private static void WriteInstalledFiles(DataFolder folder, string content) =>
-        Array.ForEach(InstalledFiles, file => WriteFile(folder, file, content));
+    private static void WriteInstalledFiles(DataFolder folder, string content)
+    {
+        foreach (var file in InstalledFiles)
+        {
+            WriteFile(folder, file, content);
+        }
+    }
 
     private static string ReadFile(DataFolder folder, string file) => File.ReadAllText(Path.Combine(folder.Path, file));
 

@@ -82,7 +82,11 @@ public sealed class NodeSelectionApiTests : SeedApiTestBase
     private Task RunWithNodesAsync(Func<Task> test) => RunAsync(async seed =>
     {
         _admin = TestAccounts.CreateToken(Folder, Role.Admin);
-        Array.ForEach(Nodes, name => Register(seed, name));
+        foreach (var name in Nodes)
+        {
+            Register(seed, name);
+        }
+
         await WaitUntilAsync(async () => (await seed.RequestRouter.Ask<FleetFrame>(new FleetPull())).Nodes.Count == Nodes.Length);
         await test();
     });

@@ -269,7 +269,10 @@ public sealed class WebServerTests : WebTestKit
         }
         finally
         {
-            sockets.ForEach(p => p.Dispose());
+            foreach (var p in sockets)
+            {
+                p.Dispose();
+            }
         }
     }
 
@@ -352,7 +355,10 @@ public sealed class WebServerTests : WebTestKit
         }
         finally
         {
-            idleClients.ForEach(s => s.Dispose());
+            foreach (var s in idleClients)
+            {
+                s.Dispose();
+            }
         }
 
         static async Task<int> ReadAsync(TcpClient client)

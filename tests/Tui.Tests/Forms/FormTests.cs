@@ -154,7 +154,11 @@ public sealed class FormTests : WindowTestBase
         Assert.DoesNotContain("! required", ScreenText);
         Assert.Contains("Correct these fields: Interval, Labels", ScreenText);
 
-        _state.Form.Fields.Where(field => field.Error.Length > 0).ToList().ForEach(field => field.Edit(""));
+        foreach (var field in _state.Form.Fields.Where(field => field.Error.Length > 0).ToList())
+        {
+            field.Edit("");
+        }
+
         _window.Post(_ => { });
         Assert.DoesNotContain("Correct these", ScreenText);
     }

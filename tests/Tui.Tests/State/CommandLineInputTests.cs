@@ -213,15 +213,25 @@ public sealed class CommandLineInputTests : ViewTestBase
 
     private List<SeedRequest> GetNameRequests() => [.. _state.GetRequests().Where(r => r.Key.Contains(" names", StringComparison.Ordinal))];
 
-    private void LoadNames() => GetNameRequests().ForEach(request => request.OnResponse(request.Request switch
+    private void LoadNames()
     {
-        ChecksPull => new ChecksFrame
+        foreach (var request in GetNameRequests())
         {
-            Services = { new ServiceInfo { Name = "shop.example", Standing = new() }, new ServiceInfo { Name = "map", Standing = new() } },
-        },
-        ListConfig => new ConfigList { Items = { new ConfigItem { Name = "cpu-busy" } } },
-        _ => (object)new WorkloadList { Workloads = { new WorkloadLine { Name = "redis", Node = "db-1" } } },
-    }));
+            request.OnResponse(request.Request switch
+            {
+                ChecksPull => new ChecksFrame
+                {
+                    Services =
+                    {
+                        new ServiceInfo { Name = "shop.example", Standing = new() },
+                        new ServiceInfo { Name = "map", Standing = new() },
+                    },
+                },
+                ListConfig => new ConfigList { Items = { new ConfigItem { Name = "cpu-busy" } } },
+                _ => (object)new WorkloadList { Workloads = { new WorkloadLine { Name = "redis", Node = "db-1" } } },
+            });
+        }
+    }
 
     private void RunCommand(string command)
     {

@@ -371,8 +371,13 @@ public sealed class SettingsTests : ViewTestBase
         SampleSettings.Load(_state);
     }
 
-    private void Set(params (string Label, string Text)[] values) =>
-        Array.ForEach(values, value => _state.Form!.Fields.Single(f => f.Label == value.Label).Edit(value.Text));
+    private void Set(params (string Label, string Text)[] values)
+    {
+        foreach (var value in values)
+        {
+            _state.Form!.Fields.Single(f => f.Label == value.Label).Edit(value.Text);
+        }
+    }
 
     private T Save<T>(object? response = null)
     {

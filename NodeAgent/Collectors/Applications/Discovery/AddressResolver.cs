@@ -117,9 +117,12 @@ internal sealed class AddressResolver(string root, HelperClient helper, Func<str
         }
 
         // The socket paths of a container refer to its own file system.
-        foreach (var path in process.Process.Container is null ? sockets.Select(s => s.Path).OfType<string>() : [])
+        if (process.Process.Container is null)
         {
-            yield return ApplicationAddress.FromSocketPath(root + path);
+            foreach (var path in sockets.Select(s => s.Path).OfType<string>())
+            {
+                yield return ApplicationAddress.FromSocketPath(root + path);
+            }
         }
     }
 

@@ -179,7 +179,11 @@ internal sealed class ApplicationDiscovery(ProcessFinder finder, AddressResolver
         public void MarkRunning(Instance current)
         {
             Instance = current;
-            LastKnownAddresses = current.Addresses.IsEmpty ? LastKnownAddresses : current.Addresses;
+            if (!current.Addresses.IsEmpty)
+            {
+                LastKnownAddresses = current.Addresses;
+            }
+
             State = ProcessState.Running;
             ExitTimestamp = null;
         }

@@ -76,7 +76,11 @@ internal sealed class ExpositionReader
     private void ReadLines(ReadOnlySpan<byte> bytes, char[] buffer)
     {
         ReadOnlySpan<char> text = buffer.AsSpan(0, Encoding.UTF8.GetChars(bytes, buffer));
-        text = _lineNumber == 0 ? text.TrimStart('\uFEFF') : text;
+        if (_lineNumber == 0)
+        {
+            text = text.TrimStart('\uFEFF');
+        }
+
         while (!text.IsEmpty)
         {
             var length = text.IndexOf('\n') is >= 0 and var end ? end + 1 : text.Length;

@@ -20,7 +20,11 @@ internal sealed class LabelFilter(ImmutableArray<string> keep)
             return key;
         }
 
-        _buffer = _buffer.Length < key.Length ? new char[2 * key.Length] : _buffer;
+        if (_buffer.Length < key.Length)
+        {
+            _buffer = new char[2 * key.Length];
+        }
+
         var length = 0;
         while (key.IndexOf('"') is >= 0 and var quote)
         {

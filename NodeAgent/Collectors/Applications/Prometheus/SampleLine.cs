@@ -79,7 +79,11 @@ internal readonly ref struct SampleLine
                 return false;
             }
 
-            upperBound = labelName is "le" ? remaining[..length] : upperBound;
+            if (labelName is "le")
+            {
+                upperBound = remaining[..length];
+            }
+
             remaining = remaining[(length + 1)..];
         }
 

@@ -132,7 +132,11 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
 
     public void Dispose()
     {
-        _containers.ForEach(c => c.Dispose());
+        foreach (var container in _containers)
+        {
+            container.Dispose();
+        }
+
         _vmstatFile.Dispose();
     }
 

@@ -120,7 +120,11 @@ internal sealed class EnginePoller(
         {
             var report = await queryEngines(new EventWindow(since, until)).ConfigureAwait(false);
             _lastEventWindowEnd = until;
-            _tracker.Update(report, until).ForEach(_restarts.Enqueue);
+            foreach (var restart in _tracker.Update(report, until))
+            {
+                _restarts.Enqueue(restart);
+            }
+
             var trackedIds = _tracker.GetTrackedIds();
             var crashed = _crashTracker.Update(report, _tracker.GetFailedIds(), until);
             _isActive = report.Events.Count > 0 || crashed.Count > 0 || report.Containers.Any(c => c.IsLive && trackedIds.Contains(c.Id));

@@ -54,7 +54,11 @@ internal sealed class LiveCgroupTable(string root, ContainerNameResolver names, 
             MergeEngineState(rows);
         }
 
-        rows.ForEach(l => l.InTrouble = l is { Health: "unhealthy", State: "running" } || l.State is "failed" or "restarting" or "dead");
+        foreach (var row in rows)
+        {
+            row.InTrouble = row is { Health: "unhealthy", State: "running" } || row.State is "failed" or "restarting" or "dead";
+        }
+
         _previousCountersByPath = countersByPath;
         _lastRefreshTimestamp = now;
         return WorkloadLimiter.Apply(rows, nowMs);

@@ -88,7 +88,10 @@ internal sealed class TrackedContainer(CgroupTree tree, Cgroup cgroup, long firs
     {
         IsCrashed = isCrashed;
         HasCrashed |= isCrashed;
-        _lastUnhealthyAt = isCrashed ? now : _lastUnhealthyAt;
+        if (isCrashed)
+        {
+            _lastUnhealthyAt = now;
+        }
     }
 
     public void UpdateHealth(EngineSnapshot snapshot, long now)
@@ -100,7 +103,10 @@ internal sealed class TrackedContainer(CgroupTree tree, Cgroup cgroup, long firs
         UnhealthyGaugeValue = info is { State: "running", Health: "unhealthy" } or { State: "dead" } ? 1
             : info is not null || (snapshot.Error is null && ExitedAt is not null) ? 0
             : MetricValue.Missing;
-        _lastUnhealthyAt = UnhealthyGaugeValue == 1 ? now : _lastUnhealthyAt;
+        if (UnhealthyGaugeValue == 1)
+        {
+            _lastUnhealthyAt = now;
+        }
     }
 
     /// <summary>Reads the CPU time and detects exits and starts. Returns true if the container exited since the last call.</summary>

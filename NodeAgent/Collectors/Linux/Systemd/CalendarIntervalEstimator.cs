@@ -6,11 +6,6 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux.Systemd;
 /// </summary>
 internal static class CalendarIntervalEstimator
 {
-    private const long MillisecondsPerSecond = 1000;
-    private const long MillisecondsPerMinute = 60 * MillisecondsPerSecond;
-    private const long MillisecondsPerHour = 60 * MillisecondsPerMinute;
-    private const long MillisecondsPerDay = 24 * MillisecondsPerHour;
-
     private static readonly string[] Weekdays = ["Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun"];
 
     /// <summary>
@@ -33,15 +28,17 @@ internal static class CalendarIntervalEstimator
 
         // Not every month has a 31st day, and schedules such as "first Sunday of the month" can be five weeks apart.
         var monthlyIntervalMs = weekdays != "*"
-            ? 35 * MillisecondsPerDay
-            : days is "29" or "30" or "31" ? 62 * MillisecondsPerDay : 31 * MillisecondsPerDay;
-        return months != "*" ? GetMaxGap(months, 1, 12) * 31 * MillisecondsPerDay
+            ? 35 * TimeSpan.MillisecondsPerDay
+            : days is "29" or "30" or "31" ? 62 * TimeSpan.MillisecondsPerDay : 31 * TimeSpan.MillisecondsPerDay;
+        return months != "*" ? GetMaxGap(months, 1, 12) * 31 * TimeSpan.MillisecondsPerDay
             : days != "*"
-                ? (weekdays == "*" && days.AsSpan().ContainsAny(",/.") ? GetMaxGap(days, 1, 31) * MillisecondsPerDay : monthlyIntervalMs)
-            : weekdays != "*" ? GetMaxGap(weekdays, 0, 7) * MillisecondsPerDay
-            : hours != "*" ? GetMaxGap(hours, 0, 24) * MillisecondsPerHour
-            : minutes != "*" ? GetMaxGap(minutes, 0, 60) * MillisecondsPerMinute
-            : GetMaxGap(seconds, 0, 60) * MillisecondsPerSecond;
+                ? (weekdays == "*" && days.AsSpan().ContainsAny(",/.")
+                    ? GetMaxGap(days, 1, 31) * TimeSpan.MillisecondsPerDay
+                    : monthlyIntervalMs)
+            : weekdays != "*" ? GetMaxGap(weekdays, 0, 7) * TimeSpan.MillisecondsPerDay
+            : hours != "*" ? GetMaxGap(hours, 0, 24) * TimeSpan.MillisecondsPerHour
+            : minutes != "*" ? GetMaxGap(minutes, 0, 60) * TimeSpan.MillisecondsPerMinute
+            : GetMaxGap(seconds, 0, 60) * TimeSpan.MillisecondsPerSecond;
     }
 
     /// <summary>Returns the largest cyclic gap between the values in a list such as <c>01,05..08,10/15</c>.</summary>

@@ -71,7 +71,11 @@ internal sealed class TimerReader(ISystemdClient systemd, JobRegistry jobs, Time
 
         // Disabling a timer resolves its alert, so the last failure must not reappear as a failed unit.
         TriggeredUnits = [.. statuses.Keys, .. TriggeredUnits.Where(name => byName.GetValueOrDefault(name)?.ActiveState == "failed")];
-        Errors = errors.SequenceEqual(Errors) ? Errors : errors;
+        if (!errors.SequenceEqual(Errors))
+        {
+            Errors = errors;
+        }
+
         _relatedUnits = [.. units.Where(IsTimerOrTriggeredUnit)];
         _stoppedSinceMsByTimer = stoppedSince;
         _lastReadTimestamp = time.GetTimestamp();
@@ -112,7 +116,10 @@ internal sealed class TimerReader(ISystemdClient systemd, JobRegistry jobs, Time
 
             // A timer that was enabled but never started has no timestamps.
             stoppedSince[unit.Name] = _stoppedSinceMsByTimer.GetValueOrDefault(unit.Name, now.MonotonicMs);
-            timer = timer.StateChangedAtMonotonicMs > 0 ? timer : timer with { StateChangedAtMonotonicMs = stoppedSince[unit.Name] };
+            if (timer.StateChangedAtMonotonicMs is not > 0)
+            {
+                timer = timer with { StateChangedAtMonotonicMs = stoppedSince[unit.Name] };
+            }
         }
 
         var name = timer.Unit.Length > 0 ? timer.Unit : Path.ChangeExtension(unit.Name, ".service");

@@ -63,7 +63,10 @@ internal sealed class ContainerMatchCounter(HelperRequest request, string patter
             }
 
             await Task.Delay(interval, request.Time, request.CancellationToken).ConfigureAwait(false);
-            interval = interval < MaxPollInterval ? interval * 2 : interval;
+            if (interval < MaxPollInterval)
+            {
+                interval *= 2;
+            }
         }
     }
 
@@ -104,7 +107,11 @@ internal sealed class ContainerMatchCounter(HelperRequest request, string patter
             }
 
             // A line that is written slowly, such as a progress bar, has an old timestamp but does not indicate a backlog.
-            startTime = now - lastReadTime > MaxLag ? now : startTime;
+            if (now - lastReadTime > MaxLag)
+            {
+                startTime = now;
+            }
+
             lastReadTime = now;
             if (now - (_cursor.LineTime > startTime ? _cursor.LineTime : startTime) > MaxLag)
             {

@@ -173,7 +173,11 @@ internal sealed class FileMatchCounter : IFileMatchCounter
             SetPreviousFile(oldFile, _cursor);
         }
 
-        _cursor = isSameLog ? _cursor : default;
+        if (!isSameLog)
+        {
+            _cursor = default;
+        }
+
         if (_file is not null)
         {
             Read(_file, ref _cursor);
@@ -242,7 +246,11 @@ internal sealed class FileMatchCounter : IFileMatchCounter
                     Read(file, ref cursor, isCompressed);
                 }
 
-                _cursor = isCurrent ? cursor : _cursor;
+                if (isCurrent)
+                {
+                    _cursor = cursor;
+                }
+
                 isFound |= isCurrent;
                 if (isCurrent || !isPrevious || _previousFile is null)
                 {

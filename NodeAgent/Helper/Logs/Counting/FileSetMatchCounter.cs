@@ -28,7 +28,11 @@ internal sealed class FileSetMatchCounter : IFileMatchCounter
         _pattern = pattern;
         _buffer = buffer;
         var parts = position.Split(';');
-        _skippedTicks = long.TryParse(parts[0], CultureInfo.InvariantCulture, out var ticks) ? ticks : _skippedTicks;
+        if (long.TryParse(parts[0], CultureInfo.InvariantCulture, out var ticks))
+        {
+            _skippedTicks = ticks;
+        }
+
         foreach (var part in parts.Skip(1))
         {
             // The position comes from the unprivileged agent, so it must not select other files.
@@ -71,7 +75,13 @@ internal sealed class FileSetMatchCounter : IFileMatchCounter
         _buffer.SetStatus(counters.Count == 0 ? $"no file matches {_source.Name} on this node" : "");
     }
 
-    public void Dispose() => _counters.Keys.ToList().ForEach(Stop);
+    public void Dispose()
+    {
+        foreach (var logPath in _counters.Keys.ToList())
+        {
+            Stop(logPath);
+        }
+    }
 
     private static string FormatPosition(List<FileMatchCounter> counters)
     {
@@ -114,14 +124,22 @@ internal sealed class FileSetMatchCounter : IFileMatchCounter
             });
         }
 
-        renamed.ForEach(Stop);
+        foreach (var logPath in renamed)
+        {
+            Stop(logPath);
+        }
+
         if (_position.Length == 0)
         {
             // On resuming, a missing file is reported as lost lines, unless it was old enough to have been cleaned up.
-            _counters.Values
+            var stalePaths = _counters.Values
                 .Where(c => c.ModifiedTicks < _buffer.WindowStart.UtcTicks && !File.Exists(_request.Root + c.LogPath)
                     && RotatedLogFile.Find(_request, c.LogPath).Count == 0)
-                .Select(c => c.LogPath).ToList().ForEach(Stop);
+                .Select(c => c.LogPath).ToList();
+            foreach (var logPath in stalePaths)
+            {
+                Stop(logPath);
+            }
         }
 
         // An existing counter handles the rotation of its own file.

@@ -52,7 +52,11 @@ public abstract class DatabaseReaderTestBase(string type) : IDisposable
 
     private protected void CloseClients()
     {
-        _clients.ForEach(client => client.Dispose());
+        foreach (var client in _clients)
+        {
+            client.Dispose();
+        }
+
         _clients.Clear();
     }
 

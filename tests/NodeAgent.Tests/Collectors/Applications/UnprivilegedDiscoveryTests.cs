@@ -20,10 +20,17 @@ public sealed class UnprivilegedDiscoveryTests : IDisposable
 
     public void Dispose()
     {
-        _servers.ForEach(server => server.Dispose());
+        foreach (var server in _servers)
+        {
+            server.Dispose();
+        }
+
         _host.Dispose();
         _folder.Dispose();
-        _cgroups.ToList().ForEach(Directory.Delete);
+        foreach (var cgroup in _cgroups.ToList())
+        {
+            Directory.Delete(cgroup);
+        }
     }
 
     [FactRequires(Tools)]
