@@ -209,6 +209,8 @@ internal sealed record KnownMetric(string Name, string Unit, params string[] Att
         new("monitor.seed.database.up", "{database}"),
         new("monitor.seed.config.failing", "{seed}", "source"),
         new("monitor.seed.backup.failing", "{backup}"),
+        new("monitor.seed.storage.failing", "{node}"),
+        new("monitor.seed.history.failing", "{node}"),
     ]).ToFrozenDictionary(m => m.Name, StringComparer.Ordinal);
 
     /// <summary>Returns the unit to pass to <see cref="Quantity"/>. Flags and ratios are both reported with the unit 1.</summary>

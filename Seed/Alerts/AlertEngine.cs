@@ -27,6 +27,7 @@ internal sealed class AlertEngine
     private NotificationPlanner _planner = null!;
     private bool _hasChanges;
     private long _nextLogCountUpdateMs;
+    private long _nextTimerCheckpointMs;
 
     /// <param name="localNodeName">The name of the node on the seed's host, or empty if there is none.</param>
     public AlertEngine(AlertsState state, string localNodeName, ClockReading now)
@@ -61,6 +62,7 @@ internal sealed class AlertEngine
         Lifecycle = new AlertLifecycle(state);
         _planner = new NotificationPlanner(state, Lifecycle);
         Evaluator = new RuleEvaluator(key => state.Find(key) is { } open ? open.State != AlertState.Unknown : null, _localNodeName);
+        Evaluator.RestoredTimers.Load(state.PendingTimers.GetElapsedMs(now.WallMs), now);
         Evaluator.SetRules(rules, now);
         RefreshSuppressions(now);
         _hasChanges = true;
@@ -257,6 +259,11 @@ internal sealed class AlertEngine
             UpdateLogCounts(now);
         }
 
+        if (now.MonotonicMs >= _nextTimerCheckpointMs)
+        {
+            SavePendingTimers(now);
+        }
+
         _hasChanges |= Lifecycle.Tick(now);
         return _hasChanges || now.MonotonicMs >= _planner.NextRunMs;
     }
@@ -315,6 +322,15 @@ internal sealed class AlertEngine
         {
             Lifecycle.ApplyResult(result, Evaluator.Rules.Flapping, now);
             _hasChanges = true;
+        }
+    }
+
+    private void SavePendingTimers(ClockReading now)
+    {
+        _nextTimerCheckpointMs = now.MonotonicMs + PendingTimerTable.CheckpointIntervalMs;
+        if (State.PendingTimers.CreateCheckpoint(Evaluator.GetPendingTimers(now), now.WallMs) is { } checkpoint)
+        {
+            Lifecycle.Emit(new AlertChanged { PendingTimers = checkpoint }, now);
         }
     }
 

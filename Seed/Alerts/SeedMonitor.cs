@@ -5,6 +5,10 @@ namespace ClusterMonitor.Seed.Alerts;
 /// <summary>Samples the health of the seed for the rules that monitor it, and raises the matching dashboard warnings.</summary>
 internal sealed class SeedMonitor(AlertEngine engine, AlertDependencies dependencies, ILoggingAdapter log)
 {
+    /// <summary>The time that nodes have to reopen their journals after a database outage, which has its own alert.</summary>
+    private const long RecoveryGraceMs = 60_000;
+
+    private long _outageEndMs = long.MinValue;
     private string _configWarning = "";
     private bool _hadJournalError;
 
@@ -17,6 +21,21 @@ internal sealed class SeedMonitor(AlertEngine engine, AlertDependencies dependen
         {
             Backups = dependencies.GetBackupProblems(),
         };
+        if (dependencies.Journal.IsFailing)
+        {
+            _outageEndMs = now.MonotonicMs + RecoveryGraceMs;
+        }
+
+        var nodes = dependencies.Journal.Nodes;
+        if (now.MonotonicMs < _outageEndMs)
+        {
+            nodes.ClearReadFailures();
+        }
+        else
+        {
+            problems = problems with { WriteFailures = nodes.WriteFailures, ReadFailures = nodes.GetReadFailures(now) };
+        }
+
         engine.RecordSeedMetrics(dependencies.GetDiskUsage(), now, isDatabaseUp: !dependencies.Journal.IsFailing, problems);
 
         // The problems with rules and checks have their own dashboard warnings.

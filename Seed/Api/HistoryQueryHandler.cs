@@ -106,7 +106,7 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
         }
 
         GetFleetSnapshotAsync(query, FleetFramePaginator.GetMaxPageBytes(Context.System.Settings.Config)).PipeTo(
-            Sender, Self, failure: e => CreateRejection(QueryRefusal.Unspecified, $"failed to read the fleet history: {e.Message}"));
+            Sender, Self, failure: e => ReadFailure.ToRefusal("failed to read the fleet history", e));
     }
 
     /// <param name="maxPageBytes">
@@ -214,7 +214,7 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
                 QueryRefusedException refused => refused.Refusal,
                 _ when running.Cancellation.IsCancellationRequested => timedOut,
                 AskTimeoutException => CreateRejection(QueryRefusal.Unavailable, "the seed is busy; try again later"),
-                _ => CreateRejection(QueryRefusal.Unspecified, $"query failed: {e.Message}"),
+                _ => ReadFailure.ToRefusal("query failed", e),
             }));
     }
 
@@ -311,7 +311,7 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
             Self,
             part => new PartReadCompleted(stream, replyTo, part),
             e => new PartReadCompleted(
-                stream, replyTo, CreateRejection(QueryRefusal.Unspecified, $"failed to read the history: {e.Message}")));
+                stream, replyTo, ReadFailure.ToRefusal("failed to read the history", e)));
     }
 
     private void HandlePartReadCompleted(PartReadCompleted result)

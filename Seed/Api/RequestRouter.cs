@@ -151,7 +151,7 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
             Sender,
             Self,
             response => RequestLimits.EnforceFrameSize(response, maxFrameBytes),
-            e => new QueryRefused { Text = $"failed to read alerts: {e.Message}" });
+            e => ReadFailure.ToRefusal("failed to read alerts", e));
     }
 
     private void HandleHello(DashboardHello hello)
@@ -172,7 +172,7 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
     {
         RecordViewerActivity();
         QueryAllEventsAsync(query, _dependencies.Membership, _dependencies.Checks).PipeTo(
-            Sender, Self, failure: e => new QueryRefused { Text = $"failed to read events: {e.Message}" });
+            Sender, Self, failure: e => ReadFailure.ToRefusal("failed to read events", e));
 
         static async Task<object> QueryAllEventsAsync(EventsQuery query, ICanTell membership, ICanTell checks)
         {
@@ -206,7 +206,7 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
     {
         RecordViewerActivity();
         GetNodeDetailAsync(query.Node, _dependencies).PipeTo(
-            Sender, Self, failure: e => new QueryRefused { Text = $"failed to read data for node {query.Node}: {e.Message}" });
+            Sender, Self, failure: e => ReadFailure.ToRefusal($"failed to read data for node {query.Node}", e));
     }
 
     private static async Task<object> GetNodeDetailAsync(string node, RequestRouterDependencies dependencies)

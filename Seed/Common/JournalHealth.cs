@@ -14,6 +14,9 @@ internal sealed class JournalHealth
 
     public bool IsFailing => _isFailing;
 
+    /// <summary>The failures of individual nodes, which can occur while the database is writable.</summary>
+    public NodeStorageHealth Nodes { get; } = new();
+
     /// <summary>Completes when the journal has been opened for the first time. The result is the error, or null on success.</summary>
     public Task<string?> FirstReport => _firstReport.Task;
 

@@ -1,6 +1,7 @@
 using ClusterMonitor.Seed.Metrics;
 using ClusterMonitor.Seed.Metrics.Archive;
 using ClusterMonitor.Seed.Metrics.Query;
+using ClusterMonitor.Seed.Storage;
 
 namespace ClusterMonitor.Seed.Nodes;
 
@@ -15,6 +16,7 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
     private readonly NodeAggregateDependencies _dependencies;
     private readonly HistoryReader _historyReader;
     private readonly NodeStore _store;
+    private readonly StorageWatchdog _watchdog;
     private readonly PendingAgentRequests _pendingRequests = new();
     private readonly AgentProtocolHandler _protocolHandler;
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -27,6 +29,7 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
         _nodeId = nodeId;
         _dependencies = dependencies;
         _historyReader = history;
+        _watchdog = new StorageWatchdog(dependencies.Clock);
         _store = new NodeStore(nodeId, settings, dependencies, schemas, Context, this) { Name = nodeId };
         _protocolHandler = new AgentProtocolHandler(nodeId, settings, dependencies, _store, Context, this);
         RegisterProtocolHandlers();
@@ -46,19 +49,38 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(e =>
     {
         _log.Error(e, "Journal failed for node {Node}: {Error}", _store.Name, e.Message);
-        _store.OnJournalFailed(new BlockJournalFailed(IsWriteFailure: false, e.Message));
+        _store.OnJournalFailed(new BlockJournalFailed(IsWriteFailure: false, DatabaseErrors.Describe(e)));
         return Directive.Stop;
     });
 
     /// <inheritdoc/>
     protected override void PreStart() => _store.Open();
 
+    /// <inheritdoc/>
+    protected override void PreRestart(Exception reason, object message)
+    {
+        // A restart resets the watchdog. Without an agent, no write would ever clear a write failure.
+        Context.Parent.Tell(new NodeStorageFailed(_nodeId, _protocolHandler.Agent is not null, DatabaseErrors.Describe(reason)), Self);
+        base.PreRestart(reason, message);
+    }
+
+    private void HandleLiveSample(LiveSample sample)
+    {
+        _protocolHandler.HandleLiveSample(sample);
+
+        // A failed store has already reported a more specific reason.
+        if (_watchdog.OnSample() && _store.State != NodeStoreState.Failed)
+        {
+            Context.Parent.Tell(new NodeStorageFailed(_nodeId, IsWriteFailure: true, StorageWatchdog.Reason), Self);
+        }
+    }
+
     private void RegisterProtocolHandlers()
     {
         Receive<AgentAdmitted>(_protocolHandler.Admit);
         Receive<AgentProtocolHandler.HandshakeTimerElapsed>(_ => _protocolHandler.SendHelloAccepted());
         Receive<SchemaAnnounced>(_store.AddSchema);
-        Receive<LiveSample>(_protocolHandler.HandleLiveSample);
+        Receive<LiveSample>(HandleLiveSample);
         Receive<AgentProtocolHandler.DelayedSampleDue>(_ => _protocolHandler.PublishDelayedSample());
         Receive<BlockOffered>(_protocolHandler.HandleBlock);
         Receive<BlocksAbandoned>(_protocolHandler.HandleAbandonedBlocks);
@@ -99,6 +121,10 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
             {
                 _store.OnEventWritten(written);
                 _protocolHandler.OnEventWritten(written.Event);
+                if (written.Event is BlockStored && _watchdog.OnBlockStored())
+                {
+                    Context.Parent.Tell(new NodeStorageReady(_nodeId, HasWritten: true), Self);
+                }
             },
             _ => _store.IsCurrentJournal(Sender));
         Receive<BlockJournalFailed>(_store.OnJournalFailed, _ => _store.IsCurrentJournal(Sender));
@@ -118,6 +144,7 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
             terminated => _store.IsCurrentJournal(terminated.ActorRef));
         Receive<NodeStore.ReopenTimerElapsed>(_ => _store.Open());
         Receive<JournalWritabilityChanged>(writable => _store.SetStorageWritable(writable.IsWritable));
+        Receive<NodeHistoryFailed>(failed => Context.Parent.Tell(failed, Self));
         Receive<NodeRemoved>(_ => _store.Remove());
         Receive<GetCompactionLimit>(request => _store.RequestCompaction(request.BoundaryMs, Sender));
         Receive<CompactionCompleted>(_store.OnCompacted);
@@ -171,6 +198,7 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
             Sender.Tell(
                 new QueryRefused
                 {
+                    Reason = QueryRefusal.Unavailable,
                     Text = $"cannot read the journal for node {_store.Name}; try again later or see the seed log for details",
                 },
                 Self);
@@ -180,8 +208,8 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
     private void HandleHistoryQuery(HistoryQuery query)
     {
         var name = _store.Name;
-        _historyReader.QueryAsync(query, CreateHistoryContext(query.FromMs, query.ToMs))
-            .PipeTo(Sender, Self, null, e => new QueryRefused { Text = $"cannot read history for {name}: {e.Message}" });
+        _historyReader.QueryAsync(query, CreateHistoryContext(query.FromMs, query.ToMs), Context.Parent)
+            .PipeTo(Sender, Self, null, e => ReadFailure.ToRefusal($"cannot read history for {name}", e));
     }
 
     /// <summary>Captures the node state that is required to read the specified time range.</summary>

@@ -37,6 +37,7 @@ internal sealed class NodeRegistry : ReceiveActor
         _handshakes = new PendingHandshakes(dependencies.Clock);
         var log = _log;
         _historyReader = new HistoryReader(dependencies.Journal, text => log.Warning("{Text}", text));
+        dependencies.Health.WriteFailures = NodeFailureSummary.None; // The failures of a previous instance would never be cleared.
         RegisterHandshakeHandlers();
         RegisterRequestHandlers();
         RegisterLifecycleHandlers();
@@ -215,6 +216,13 @@ internal sealed class NodeRegistry : ReceiveActor
                 UpdateWarning();
             }
         });
+        Receive<NodeHistoryFailed>(failure =>
+        {
+            if (_nodes.TryGetValue(failure.NodeId, out var node))
+            {
+                _dependencies.Health.AddReadFailure(node.Name, failure.Reason, ClockReading.From(_dependencies.Clock));
+            }
+        });
         Receive<Terminated>(terminated =>
         {
             // If the node was removed and has already re-registered, its actor name is available again.
@@ -346,6 +354,9 @@ internal sealed class NodeRegistry : ReceiveActor
     /// <summary>Publishes a single warning that summarizes the storage failures of all nodes.</summary>
     private void UpdateWarning()
     {
+        _dependencies.Health.WriteFailures = _failedNodes.FirstOrDefault() is { } failed
+            ? NodeFailureSummary.Create(_failedNodes.Count, failed.Name, failed.StorageError!)
+            : NodeFailureSummary.None;
         var text = _failedNodes.FirstOrDefault() is not { } first ? ""
             : _failedNodes.Count == 1 ? $"storage failed for {first.Name}: {first.StorageError}"
             : $"storage failed for {_failedNodes.Count} nodes: {first.StorageError}";

@@ -51,6 +51,8 @@ internal sealed record NodeRegistryDependencies(ICanTell Membership, ICanTell Fl
     /// <summary>The actor that evaluates check results reported by agents.</summary>
     public required ICanTell Checks { get; init; }
 
+    public required NodeStorageHealth Health { get; init; }
+
     /// <summary>Creates a proxy for an aggregate that may run on another seed. Null if all aggregates run locally.</summary>
     public required Func<string, Props>? ProxyFactory { get; init; }
 }

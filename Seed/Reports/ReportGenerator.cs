@@ -39,7 +39,7 @@ internal sealed class ReportGenerator : ReceiveActor, IWithTimers
             }
         });
         Receive<ServicesQuery>(query => _reader.ReadAsync(query).PipeTo(
-            Sender, Self, failure: e => ToErrorResponse(e, "failed to read component history")));
+            Sender, Self, failure: e => ReadFailure.ToRefusal("failed to read component history", e)));
         Receive<GenerateReport>(request =>
         {
             if (!_queue.Any(j => j.EmailRequest?.Notification.Key == request.Notification.Key))
@@ -81,15 +81,12 @@ internal sealed class ReportGenerator : ReceiveActor, IWithTimers
                 Self,
                 Self,
                 report => new JobResult(job, report),
-                e => new JobResult(job, ToErrorResponse(e, "failed to generate the report")));
+                e => new JobResult(job, ReadFailure.ToRefusal("failed to generate the report", e)));
         }
 
         void Reject(Job rejectedJob, string text) =>
             Self.Tell(new JobResult(rejectedJob, new QueryRefused { Reason = QueryRefusal.BadRange, Text = text }));
     }
-
-    private static QueryRefused ToErrorResponse(Exception e, string text) =>
-        (e as QueryRefusedException)?.Refusal ?? new QueryRefused { Text = $"{text}: {e.Message}" };
 
     private void OnJobCompleted(JobResult result)
     {

@@ -142,6 +142,7 @@ internal static class MonitoringServiceCollectionExtensions
                 Archive = context.Archive,
                 Alerts = consumers.Alerts,
                 Checks = consumers.Checks,
+                Health = provider.GetRequiredService<JournalHealth>().Nodes,
                 ProxyFactory = context.CreateNodeProxyFactory?.Invoke(consumers),
             };
             var settings = provider.GetRequiredService<NodeRegistrySettings>();

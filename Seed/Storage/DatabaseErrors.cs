@@ -9,11 +9,12 @@ namespace ClusterMonitor.Seed.Storage;
 internal static class DatabaseErrors
 {
     public const string DiskFullMessage = "the database disk is full; writes will resume automatically when space is available";
+    public const string OutOfMemoryMessage = "the seed is out of memory; raise its memory limit";
     public const string ConcurrentWriterMessage = "another seed is writing to the same database";
 
     private const string TimeoutMessage = "the database did not respond in time";
 
-    public static string Describe(Exception e) => FindDbException(e) switch
+    public static string Describe(Exception e) => FindCause(e) switch
     {
         SqliteException sqlite => Describe(sqlite),
         DbException when IsConcurrentWriteError(e) => ConcurrentWriterMessage,
@@ -24,25 +25,25 @@ internal static class DatabaseErrors
         DbException { InnerException: TimeoutException } driver when IsGenericMessage(driver) => TimeoutMessage,
         TimeoutException => TimeoutMessage,
         DbException { InnerException: IOException } driver when IsGenericMessage(driver) => "the connection to the database was lost",
-        OutOfMemoryException => "the seed is out of memory; raise its memory limit",
+        OutOfMemoryException => OutOfMemoryMessage,
         var cause => cause.Message,
     };
 
     /// <summary>
     /// Returns true for a PostgreSQL unique violation, which indicates that another process is writing to the same journal.
     /// </summary>
-    public static bool IsConcurrentWriteError(Exception e) => FindDbException(e) is DbException { SqlState: "23505" };
+    public static bool IsConcurrentWriteError(Exception e) => FindCause(e) is DbException { SqlState: "23505" };
 
     // Npgsql's other messages name the server or the setting to change.
     private static bool IsGenericMessage(DbException e) => e.Message.StartsWith("Exception while", StringComparison.Ordinal)
         || e.Message.StartsWith("The operation has timed out", StringComparison.Ordinal);
 
     // Akka.Persistence wraps driver exceptions.
-    private static Exception FindDbException(Exception e)
+    private static Exception FindCause(Exception e)
     {
         for (var inner = e; inner is not null; inner = inner.InnerException)
         {
-            if (inner is DbException)
+            if (inner is DbException or OutOfMemoryException)
             {
                 return inner;
             }

@@ -49,6 +49,7 @@ internal sealed class ErrorMiddleware(ILogger logger)
             {
                 BadHttpRequestException badRequest => (badRequest.StatusCode, badRequest.Message),
                 AskTimeoutException => (StatusCodes.Status503ServiceUnavailable, "the seed is busy; try again later"),
+                OutOfMemoryException => (StatusCodes.Status503ServiceUnavailable, Storage.DatabaseErrors.OutOfMemoryMessage),
                 _ => (StatusCodes.Status500InternalServerError, "internal server error; see the seed log"),
             };
             if (statusCode == StatusCodes.Status500InternalServerError)

@@ -37,6 +37,7 @@ internal sealed class InProcessSeed
             Archive = system.ActorSelection("/user/" + SeedPaths.Archive),
             Alerts = ActorRefs.Nobody,
             Checks = ActorRefs.Nobody,
+            Health = new(),
             ProxyFactory = null,
         };
         var settings = new NodeRegistrySettings("bench", 1) { MaxArchiveLag = TimeSpan.FromHours(6) };

@@ -34,7 +34,9 @@ internal static class AlertTemplateValues
         "reason" when instance?.Target is { Rule.Metric: "application.up", Attributes: var attributes } =>
             ApplicationErrorMetric.Format(node.AgentMetricsEvaluator.GetLatestValue(ApplicationErrorMetric.Name, attributes)),
         "reason" when instance?.Target is { Rule.Metric: ConfigProblemSeries.Metric } target => node.ConfigProblems?.GetReason(target),
-        "reason" when instance?.Target is { Rule.Metric: SeedMetrics.BackupMetric } => node.ConfigProblems?.BackupReason,
+        "reason" when instance?.Target is { Rule.Metric: SeedMetrics.BackupMetric } => node.ConfigProblems?.Texts.Backup,
+        "reason" when instance?.Target is { Rule.Metric: SeedMetrics.StorageMetric } => node.ConfigProblems?.Texts.Storage,
+        "reason" when instance?.Target is { Rule.Metric: SeedMetrics.HistoryMetric } => node.ConfigProblems?.Texts.History,
         "reason" => node.Reason,
         "source" when instance?.Target is { Rule.Metric: ConfigProblemSeries.Metric } target => ConfigProblemSeries.GetSource(target),
         "warning" when node.Check is { IsUnassigned: true } => node.Reason,

@@ -41,7 +41,8 @@ internal enum ConditionTransition : byte
 }
 
 /// <summary>The state machine for one condition on one instance. All times are monotonic milliseconds supplied by the caller.</summary>
-internal sealed class ConditionState(Rule rule, AlertKey key)
+/// <param name="restoredTimers">The timers from before a restart, or null in a backtest.</param>
+internal sealed class ConditionState(Rule rule, AlertKey key, RestoredTimers? restoredTimers = null)
 {
     private bool? _lastResult;
     private bool _hasNewThreshold;
@@ -82,7 +83,10 @@ internal sealed class ConditionState(Rule rule, AlertKey key)
     /// Whether the condition counts as true for hysteresis. Hysteresis is reset when the threshold changes, so raising the threshold above
     /// the current value resolves the alert.
     /// </summary>
-    public bool IsTrue => (Phase != ConditionPhase.Clear || IsOccurring) && !_hasNewThreshold;
+    public bool IsTrue => (Phase != ConditionPhase.Clear || IsOccurring || HasRestoredTimer) && !_hasNewThreshold;
+
+    /// <summary>Whether the condition was pending before a restart. Its timer continues if the next known result is true.</summary>
+    public bool HasRestoredTimer => restoredTimers is not null && restoredTimers.Contains(Key);
 
     /// <summary>Whether the condition of a rule with <c>times</c> is currently true, even if it has not occurred often enough.</summary>
     public bool IsOccurring { get; private set; }
@@ -124,13 +128,14 @@ internal sealed class ConditionState(Rule rule, AlertKey key)
             return ConditionTransition.None;
         }
 
+        var elapsedMs = restoredTimers?.Take(Key) ?? 0;
         var wasUnknown = IsUnknown;
         IsUnknown = false;
         _hasNewThreshold &= !result;
         switch (Phase)
         {
             case ConditionPhase.Clear when result:
-                EnterPhase(ConditionPhase.Pending, Math.Min(nowMs, trueSinceMs ?? nowMs));
+                EnterPhase(ConditionPhase.Pending, Math.Min(nowMs - Math.Min(elapsedMs, Rule.ForMs), trueSinceMs ?? nowMs));
                 return Advance(nowMs) is ConditionTransition.Fired ? ConditionTransition.Fired : ConditionTransition.BecamePending;
             case ConditionPhase.Pending when !result:
                 EnterPhase(ConditionPhase.Clear, nowMs);

@@ -19,8 +19,8 @@ internal sealed class ConfigProblemSeries
     private bool _isComplete;
     private (MetricSchema Base, MetricSchema Extended)? _schemas;
 
-    /// <summary>Gets the text of all problems with scheduled backups.</summary>
-    public string BackupReason { get; private set; } = "";
+    /// <summary>Gets the descriptions of the problems that have a single series each.</summary>
+    public (string? Backup, string? Storage, string? History) Texts { get; private set; }
 
     /// <param name="openAlerts">The open alerts. A source keeps its series until its alert has resolved.</param>
     /// <returns>True if the text of any problem has changed.</returns>
@@ -45,9 +45,9 @@ internal sealed class ConfigProblemSeries
             _reasons[SeedsSource] = string.Join("; ", report.Seeds);
         }
 
-        var previousBackupReason = BackupReason;
-        BackupReason = string.Join("; ", report.Backups);
-        return _reasons.Except(previous).Any() || BackupReason != previousBackupReason;
+        var previousTexts = Texts;
+        Texts = (string.Join("; ", report.Backups), report.WriteFailures?.Text, report.ReadFailures?.Text);
+        return _reasons.Except(previous).Any() || Texts != previousTexts;
     }
 
     public static string GetSource(RuleTarget target) => target.Attributes is [{ Value: var source }] ? source : SeedsSource;

@@ -52,6 +52,7 @@ internal sealed class NodeEvaluationState(string nodeId)
     /// <summary>The invalid config files and entries. Set only for the seed itself.</summary>
     public ConfigProblemSeries? ConfigProblems { get; set; }
 
+    public NodeSampleReceived? LatestSample { get; set; }
     public IReadOnlyList<string> FailedCollectors { get; set; } = [];
     public NodeSampleEvaluator AgentMetricsEvaluator { get; } = new(isDerived: false);
 

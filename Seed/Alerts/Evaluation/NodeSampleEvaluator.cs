@@ -159,7 +159,7 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
             state.Value = value;
             var isTrue = instance.Target.Condition.Evaluate(
                 new SeriesReading(value, isPresent, instance.Trend, hasTrendChanged, state.IsTrue));
-            var staysClear = isTrue is not true && state is { Phase: ConditionPhase.Clear, IsOccurring: false };
+            var staysClear = isTrue is not true && state is { Phase: ConditionPhase.Clear, IsOccurring: false, HasRestoredTimer: false };
             _idleInputs[i] = staysClear && instance is { Trend: null, Average: null } ? instance.Target.Inputs : null;
             if (staysClear && isPresent && isTrue is false && instance is { Trend: null, Average: not null })
             {
@@ -218,7 +218,7 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
         var state = instance.State;
         var noValueMs = now.MonotonicMs - instance.NoValueSinceMs;
         if (state.Phase != ConditionPhase.Clear && noValueMs >= RuleEvaluator.StaleTimeoutMs && !instance.Target.Condition.DetectsAbsence
-            && IsWorkloadStopped(state.Rule.Metric, node.FailedCollectors))
+            && HasEnded(instance.Target, node))
         {
             instance.Average?.Clear();
             return state.Remove(now.MonotonicMs);
@@ -229,18 +229,8 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
             : state.Observe(isTrue, now.MonotonicMs, isExpected: node.IsInMaintenance(now));
     }
 
-    /// <summary>
-    /// Returns whether a resource metric has no value because its container or unit has stopped. Agents keep these series in the schema
-    /// for an hour. If the collector is failing, the state of the workload is unknown.
-    /// </summary>
-    public static bool IsWorkloadStopped(string metric, IReadOnlyList<string> failedCollectors)
-    {
-        var collector = metric.StartsWith("container.", StringComparison.Ordinal) ? "containers ("
-            : metric.StartsWith("systemd.unit.", StringComparison.Ordinal) ? "units ("
-            : null;
-        return collector is not null && KnownMetric.All.GetValueOrDefault(metric) is { IsFlag: false }
-            && !failedCollectors.Any(error => error.StartsWith(collector, StringComparison.Ordinal));
-    }
+    private bool HasEnded(RuleTarget target, NodeEvaluationState node) => node.LatestSample is { } latest && target.Columns.All(column =>
+        MissingSeries.GetReason(CompiledSchema!.Schema.Descriptors[column], latest) is MissingReason.NotScraped or MissingReason.Stopped);
 
     private double ReadValue(RuleTarget target, Sample sample, Sample? previous)
     {

@@ -69,6 +69,11 @@ internal sealed class QueryResultEvaluator(IReadOnlyDictionary<string, NodeEvalu
         }
 
         RemoveWhere(key => _entries[key].Instance.State.Phase == ConditionPhase.Clear);
+        if (result.Series is not null)
+        {
+            transitions.RestoredTimers.RemoveWhere(key => key.Rule == rule.Name
+                && !(key.NodeId == AlertKey.SeedNode ? result.Gaps.Any(gap => gap.IsLoading) : gapsByNode.Value.Contains(key.NodeId)));
+        }
     }
 
     public void RemoveWhere(Func<AlertKey, bool> predicate)
@@ -107,9 +112,10 @@ internal sealed class QueryResultEvaluator(IReadOnlyDictionary<string, NodeEvalu
         Rule rule, QueryRuleResult result, Func<string, NodeEvaluationState?> findNodeByName)
     {
         var values = new Dictionary<AlertKey, double>();
-        var nodesWithState = _entries.Keys.Select(key => key.NodeId).ToHashSet(StringComparer.Ordinal);
+        var restored = transitions.RestoredTimers.ElapsedMs.Keys.Where(key => key.Rule == rule.Name);
+        var nodesWithState = _entries.Keys.Concat(restored).Select(key => key.NodeId).ToHashSet(StringComparer.Ordinal);
         var loadingNodes = result.Gaps.Where(gap => gap.IsLoading).Select(gap => gap.NodeId).ToHashSet(StringComparer.Ordinal);
-        var commonCondition = _entries.Count == 0 && rule.Overrides is [] ? (QueryCondition)rule.Condition : null;
+        var commonCondition = nodesWithState.Count == 0 && rule.Overrides is [] ? (QueryCondition)rule.Condition : null;
         foreach (var series in result.Series ?? [])
         {
             // Looking up the node of each result is the largest cost of a rule that does not fire.
@@ -141,7 +147,7 @@ internal sealed class QueryResultEvaluator(IReadOnlyDictionary<string, NodeEvalu
 
             // Without the series that are being loaded, a sum is too low and absent_over_time is true.
             var isComplete = node == Fleet ? loadingNodes.Count == 0 : !loadingNodes.Contains(node.Subject.Id);
-            if (isTrue && isComplete && !_entries.ContainsKey(key))
+            if ((isTrue || transitions.RestoredTimers.Contains(key)) && isComplete && !_entries.ContainsKey(key))
             {
                 Add(resolved, key, attributes);
             }
@@ -156,7 +162,7 @@ internal sealed class QueryResultEvaluator(IReadOnlyDictionary<string, NodeEvalu
     private Entry Add(Rule rule, AlertKey key, ImmutableArray<KeyValuePair<string, string>> attributes)
     {
         var target = new RuleTarget(rule, [], key.Instance, attributes, "") { Inputs = null };
-        return _entries[key] = new Entry(new RuleInstance(target, new ConditionState(rule, key)));
+        return _entries[key] = new Entry(new RuleInstance(target, new ConditionState(rule, key, transitions.RestoredTimers)));
     }
 
     private sealed record Entry(RuleInstance Instance)

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using ClusterMonitor.Seed.Alerts.Conditions;
 using ClusterMonitor.Seed.Alerts.Rules;
 using ClusterMonitor.Seed.Configuration.Store;
@@ -24,10 +25,8 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
     /// </summary>
     public const long ReconnectGraceMs = 60_000;
 
-    private const int MaxCompiledSchemas = 512;
-
     private readonly Dictionary<string, NodeEvaluationState> _nodes = new(StringComparer.Ordinal);
-    private readonly Dictionary<(ulong Hash, bool IsDerived), CompiledSchema> _schemaCache = [];
+    private readonly ConditionalWeakTable<MetricSchema, CompiledSchema> _schemaCache = [];
     private readonly TransitionLog _transitions = new();
     private readonly SeedIsolationDetector _isolation = new();
     private readonly BackfillQueue _backfillQueue = new();
@@ -42,6 +41,10 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
     public IEnumerable<ConditionResult> PendingResults => _transitions.PendingResults;
 
     public IReadOnlyCollection<NodeEvaluationState> Nodes => _nodes.Values;
+
+    public RestoredTimers RestoredTimers => _transitions.RestoredTimers;
+
+    public IEnumerable<KeyValuePair<AlertKey, long>> GetPendingTimers(ClockReading now) => _transitions.GetPendingTimers(now);
 
     /// <summary>
     /// Returns whether an alert's condition is still evaluated, or null if there is no data to determine that.
@@ -200,6 +203,7 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
             return;
         }
 
+        node.LatestSample = sampled;
         node.FailedCollectors = LogRuleHealth.ExcludeLogRuleErrors(sampled.FailedCollectors);
         EvaluateSource(node, node.AgentMetricsEvaluator, sampled.Schema, sampled.Sample, now);
         var derivedSample = SeedMetrics.CreateNodeSample(sampled.Sample.TimeMs, sampled.ClockSkewMs, node.FailedCollectors.Count);
@@ -224,7 +228,8 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
         foreach (var instance in node.DerivedMetricsEvaluator.ActiveInstances)
         {
             if (instance.State is { Phase: ConditionPhase.Firing, Value: > 0 }
-                and { Rule.Metric: ConfigProblemSeries.Metric or SeedMetrics.BackupMetric })
+                and { Rule.Metric: ConfigProblemSeries.Metric or SeedMetrics.BackupMetric
+                    or SeedMetrics.StorageMetric or SeedMetrics.HistoryMetric })
             {
                 _transitions.Record(node, instance, instance.State, ConditionTransition.Confirmed);
             }
@@ -374,17 +379,8 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
 
     private void Compile(NodeEvaluationState node, NodeSampleEvaluator source, MetricSchema schema, ClockReading now)
     {
-        if (!_schemaCache.TryGetValue((schema.Hash, source.IsDerived), out var compiled))
-        {
-            if (_schemaCache.Count >= MaxCompiledSchemas)
-            {
-                _schemaCache.Clear();
-            }
-
-            _schemaCache.Add((schema.Hash,
-                source.IsDerived), compiled = CompiledSchema.Compile(schema, Rules.Rules, includeAbsenceRules: !source.IsDerived));
-        }
-
+        // Nodes share schema instances. The cache is weak, because the schema of a node can change with every sample.
+        var compiled = _schemaCache.GetValue(schema, s => CompiledSchema.Compile(s, Rules.Rules, includeAbsenceRules: !source.IsDerived));
         source.SetSchema(
             compiled.ForSubject(node.Subject),
             (rule, instance) => CreateConditionState(node, rule, instance, now),
@@ -405,7 +401,7 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
 
     private ConditionState CreateConditionState(NodeEvaluationState node, Rule rule, string instance, ClockReading now)
     {
-        var conditionState = new ConditionState(rule, new AlertKey(rule.Name, node.Subject.Id, instance));
+        var conditionState = new ConditionState(rule, new AlertKey(rule.Name, node.Subject.Id, instance), RestoredTimers);
         if (getOpenAlertState(conditionState.Key) is { } isKnown)
         {
             conditionState.RestoreFiring(isUnknown: !isKnown, now.MonotonicMs);

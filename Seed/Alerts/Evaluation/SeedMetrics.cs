@@ -5,6 +5,8 @@ namespace ClusterMonitor.Seed.Alerts.Evaluation;
 internal static class SeedMetrics
 {
     public const string BackupMetric = "monitor.seed.backup.failing";
+    public const string StorageMetric = "monitor.seed.storage.failing";
+    public const string HistoryMetric = "monitor.seed.history.failing";
 
     /// <summary>The per-node metrics computed by the seed: clock skew and the number of failed collectors.</summary>
     public static MetricSchema NodeSchema { get; } = new(
@@ -13,7 +15,7 @@ internal static class SeedMetrics
         MetricDescriptor.Of("monitor.collectors.failed", "{collector}", MetricKind.Gauge, 0),
     ]);
 
-    /// <summary>The seed's own metrics: disk utilization, processing lag, database availability, config errors and backups.</summary>
+    /// <summary>The seed's own metrics.</summary>
     public static MetricSchema SeedSchema { get; } = new(
     [
         MetricDescriptor.Of("monitor.seed.disk.utilization", "1", MetricKind.Gauge, -4),
@@ -21,6 +23,8 @@ internal static class SeedMetrics
         MetricDescriptor.Of("monitor.seed.database.up", "{database}", MetricKind.Gauge, 0),
         MetricDescriptor.Of(ConfigProblemSeries.Metric, "{seed}", MetricKind.Gauge, 0),
         MetricDescriptor.Of(BackupMetric, "{backup}", MetricKind.Gauge, 0),
+        MetricDescriptor.Of(StorageMetric, "{node}", MetricKind.Gauge, 0),
+        MetricDescriptor.Of(HistoryMetric, "{node}", MetricKind.Gauge, 0),
     ]);
 
     public static Sample CreateNodeSample(long timeMs, long skewMs, int failedCollectors) =>
@@ -36,6 +40,8 @@ internal static class SeedMetrics
             isDatabaseUp ? 1 : 0,
             problems.Seeds.Count,
             problems.Backups.Count,
+            problems.WriteFailures?.Count ?? MetricValue.Missing,
+            problems.ReadFailures?.Count ?? MetricValue.Missing,
         ],
         []);
 }

@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Alerts.Conditions;
 using ClusterMonitor.Seed.Alerts.Rules;
 
 namespace ClusterMonitor.Seed.Alerts.Evaluation;
@@ -12,6 +13,14 @@ internal sealed class TransitionLog
         .Where(w => w.State.Phase == ConditionPhase.Pending)
         .Select(w => CreateResult(w.Node, w.Instance, w.State, ConditionTransition.BecamePending, ""));
 
+    public RestoredTimers RestoredTimers { get; } = new();
+
+    /// <summary>Returns how long each condition has been pending. Availability is omitted, because its start time is persisted.</summary>
+    public IEnumerable<KeyValuePair<AlertKey, long>> GetPendingTimers(ClockReading now) => _scheduled.Values
+        .Where(w => w.State is { Phase: ConditionPhase.Pending, Rule.Condition: ServiceWarningCondition or not StateCondition })
+        .Select(w => KeyValuePair.Create(w.State.Key, now.MonotonicMs - w.State.PhaseStartMs))
+        .Concat(RestoredTimers.ElapsedMs);
+
     public IReadOnlyList<ConditionResult> DrainResults()
     {
         var results = _results;
@@ -21,6 +30,7 @@ internal sealed class TransitionLog
 
     public void Tick(ClockReading now)
     {
+        RestoredTimers.RemoveExpired(now);
         if (_scheduled.Count == 0)
         {
             return;

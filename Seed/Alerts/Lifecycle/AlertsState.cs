@@ -56,6 +56,8 @@ internal sealed class AlertsState : IEventSourcedState
 
     public StopActionTracker EvictedStopActions { get; } = new();
 
+    public PendingTimerTable PendingTimers { get; } = new();
+
     public long LastAlertNumber { get; private set; }
     public long LastSilenceNumber { get; private set; }
     public long LastGroupNumber { get; private set; }
@@ -88,6 +90,9 @@ internal sealed class AlertsState : IEventSourcedState
         {
             case AlertFired fired:
                 Add(fired.Alert);
+                break;
+            case AlertChanged { PendingTimers: { } checkpoint }:
+                PendingTimers.Apply(checkpoint);
                 break;
             case AlertChanged changed:
                 ApplyChange(changed);
@@ -157,6 +162,7 @@ internal sealed class AlertsState : IEventSourcedState
             _pendingNotifications[notification.Key] = notification;
         }
 
+        PendingTimers.Apply(snapshot.PendingTimers ?? new PendingTimers());
         _auditLog.AddRange(snapshot.Deeds);
         foreach (var stop in snapshot.Stops)
         {
@@ -193,6 +199,7 @@ internal sealed class AlertsState : IEventSourcedState
             _deferredAlerts.Where(h => h.Value.Count > 0).Select(h => new PageHeld { Receiver = h.Key, Alerts = { h.Value } }));
         snapshot.Reports.Add(_reportedUntilMs.Select(r => new ReportsTold { Receiver = r.Key, UntilMs = r.Value }));
         snapshot.LastDeliveryMs.Add(_lastDeliveryMs);
+        snapshot.PendingTimers = PendingTimers.ToSnapshot();
         return snapshot;
     }
 

@@ -62,7 +62,8 @@ internal sealed class LiveNode(QueryNode info)
     /// <summary>Returns whether a series has no value because its object is gone, rather than because it cannot be read.</summary>
     public bool HasEnded(LiveSeries series, long nowMs) => nowMs - series.LastValueMs >= RuleEvaluator.StaleTimeoutMs && IsCurrent(nowMs)
         && (series.Source is null
-            || (series.Source.Source is { } metric && NodeSampleEvaluator.IsWorkloadStopped(metric.Name, _latest!.FailedCollectors)));
+            || (series.Source.Source is { } metric && MissingSeries.GetReason(metric, _latest!)
+                is MissingReason.NotScraped or MissingReason.Stopped));
 
     /// <summary>Returns the labels of a series. The inputs that select the same series share one instance.</summary>
     public LabelSet GetLabels(MappedSeries series) =>

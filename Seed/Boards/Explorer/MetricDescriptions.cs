@@ -230,6 +230,8 @@ internal static class MetricDescriptions
         ["monitor.seed.database.up"] = "1 if the seed reaches its database",
         ["monitor.seed.config.failing"] = "Seeds whose configuration cannot be loaded",
         ["monitor.seed.backup.failing"] = "Scheduled backups that have failed or are overdue",
+        ["monitor.seed.storage.failing"] = "Nodes whose samples are not being stored",
+        ["monitor.seed.history.failing"] = "Nodes whose history could not be read recently",
     };
 
     public static string? Find(string name) => Descriptions.GetValueOrDefault(name);

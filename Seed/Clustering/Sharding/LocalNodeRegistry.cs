@@ -36,9 +36,10 @@ internal sealed class LocalNodeRegistry : ReceiveActor
         Receive<GetNodeIds>(_ => Sender.Tell(new NodeIdsResponse([.. _nodes.Keys]), Self));
         Receive<GetCompactionLimit>(request => ForwardToNode(request.NodeId, request, new NodeMoved(request.NodeId)));
         Receive<CompactionCompleted>(compacted => _nodes.GetValueOrDefault(compacted.NodeId)?.Forward(compacted));
+        Receive<NodeHistoryFailed>(failed => _nodes.GetValueOrDefault(failed.NodeId)?.Forward(failed));
         Receive<GetHistoryContext>(request => ForwardToNode(request.NodeId, request, NodeMovedResponse));
         Receive<InstantWanted>(request => history.ReadAtAsync([.. request.NodeIds.Where(_nodes.ContainsKey)], request.TimeMs).PipeTo(
-            Sender, Self, ToResponse, e => new QueryRefused { Text = e.Message }));
+            Sender, Self, ToResponse, e => ReadFailure.ToRefusal("cannot read fleet history", e)));
     }
 
     /// <summary>

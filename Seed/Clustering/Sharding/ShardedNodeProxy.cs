@@ -113,6 +113,9 @@ internal sealed class ShardedNodeProxy : ReceiveActor, IWithTimers
             case NodeNews.NewsOneofCase.Trouble:
                 Context.Parent.Tell(new NodeStorageFailed(_nodeId, nodeEvent.Trouble.Writing, nodeEvent.Trouble.Why));
                 break;
+            case NodeNews.NewsOneofCase.HistoryError:
+                Context.Parent.Tell(new NodeHistoryFailed(_nodeId, nodeEvent.HistoryError));
+                break;
             case NodeNews.NewsOneofCase.Greeted:
                 Context.Parent.Tell(
                     new AgentHandshakeCompleted(((ExtendedActorSystem)Context.System).Provider.ResolveActorRef(nodeEvent.Greeted)));

@@ -7,6 +7,12 @@ internal sealed record ConfigProblemReport(
 {
     /// <summary>Gets the scheduled backups that have failed or are overdue.</summary>
     public IReadOnlyList<string> Backups { get; init; } = [];
+
+    /// <summary>Gets the nodes whose samples are not being stored, or null during an outage of the whole database.</summary>
+    public NodeFailureSummary? WriteFailures { get; init; }
+
+    /// <summary>Gets the nodes whose history could not be read recently, or null during an outage of the whole database.</summary>
+    public NodeFailureSummary? ReadFailures { get; init; }
 }
 
 /// <summary>Stores each seed's config file problems so that the leader can raise an alert.</summary>

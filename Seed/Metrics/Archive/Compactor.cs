@@ -226,6 +226,7 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
 
             _lastError = error;
             _fleet.Tell(new WarningRaised(SeedPaths.Archive, $"history compaction failed: {error}"), Self);
+            _nodeRegistry.Tell(new NodeHistoryFailed(result.NodeId, $"compaction failed: {error}"), Self);
             if (exception is not (DbException or InvalidDataException))
             {
                 _log.Error(exception, "Unexpected error during history compaction: {Error}", exception.Message);

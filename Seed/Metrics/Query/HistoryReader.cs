@@ -1,4 +1,3 @@
-using System.Data.Common;
 using System.Runtime.CompilerServices;
 using ClusterMonitor.Seed.Metrics.Archive;
 
@@ -18,11 +17,13 @@ internal sealed class HistoryReader(INodeJournal journal, Action<string> logWarn
     private readonly SemaphoreSlim _semaphore = new(MaxConcurrency);
 
     /// <summary>Returns the complete result as a <see cref="HistoryAnswer"/>, or <see cref="QueryRefused"/> on failure.</summary>
-    public async Task<IMessage> QueryAsync(HistoryQuery query, HistoryContext context, CancellationToken cancellationToken = default)
+    /// <param name="registry">The actor that is told if the history cannot be read.</param>
+    public async Task<IMessage> QueryAsync(
+        HistoryQuery query, HistoryContext context, ICanTell? registry = null, CancellationToken cancellationToken = default)
     {
         try
         {
-            return await RunThrottledAsync(context, Read, cancellationToken).ConfigureAwait(false);
+            return await RunThrottledAsync(context, registry, Read, cancellationToken).ConfigureAwait(false);
         }
         catch (QueryRefusedException e)
         {
@@ -30,57 +31,67 @@ internal sealed class HistoryReader(INodeJournal journal, Action<string> logWarn
         }
 
         // Read the whole range at once to avoid decoding the same archived hour for each chunk.
-        HistoryAnswer Read()
+        HistoryAnswer Read(IHistorySession session, Action<string> warn)
         {
-            using var session = journal.Open();
-            return ReadChunk(session, query, context, CreatePlan(session, query, context, HistoryRange.MaxPoints), cancellationToken);
+            var plan = CreatePlan(session, query, context, HistoryRange.MaxPoints);
+            return ReadChunk(session, query, context, plan, warn, cancellationToken);
         }
     }
 
     /// <summary>Streams the result as one or more chunks in chronological order.</summary>
     /// <exception cref="QueryRefusedException">The query is invalid or the history cannot be read.</exception>
     public async IAsyncEnumerable<HistoryAnswer> StreamAsync(
-        HistoryQuery query, HistoryContext context, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+        HistoryQuery query,
+        HistoryContext context,
+        ICanTell? registry = null,
+        [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         QueryPlan? plan = null;
         HistoryAnswer? chunk = null;
         do
         {
-            chunk = await RunThrottledAsync(context, () => ReadNextChunk(chunk?.ToMs), cancellationToken).ConfigureAwait(false);
+            chunk = await RunThrottledAsync(context, registry, ReadNextChunk, cancellationToken).ConfigureAwait(false);
             yield return chunk;
         }
         while (chunk.ToMs < plan!.Range.ToMs);
 
-        HistoryAnswer ReadNextChunk(long? fromMs)
+        HistoryAnswer ReadNextChunk(IHistorySession session, Action<string> warn)
         {
-            using var session = journal.Open();
             plan ??= CreatePlan(session, query, context, maxPoints: long.MaxValue);
-            var range = plan.Range with { FromMs = fromMs ?? plan.Range.FromMs };
+            var range = plan.Range with { FromMs = chunk?.ToMs ?? plan.Range.FromMs };
             var steps = Math.Min(Math.Max(1, MaxPointsPerChunk / query.Selectors.Count), (range.ToMs - range.FromMs) / range.StepMs);
             return ReadChunk(
                 session,
                 query,
                 context,
                 plan with { Range = range with { ToMs = range.FromMs + (steps * range.StepMs) } },
+                warn,
                 cancellationToken);
         }
     }
 
-    private async Task<T> RunThrottledAsync<T>(HistoryContext context, Func<T> read, CancellationToken cancellationToken)
+    private async Task<T> RunThrottledAsync<T>(
+        HistoryContext context, ICanTell? registry, Func<IHistorySession, Action<string>, T> read, CancellationToken cancellationToken)
     {
         // The semaphore is released between chunks so that a slow consumer does not block other queries.
         await _semaphore.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            return await Task.Run(read, cancellationToken).ConfigureAwait(false);
+            return await Task.Run(Read, cancellationToken).ConfigureAwait(false);
         }
-        catch (Exception e) when (e is DbException or InvalidProtocolBufferException or InvalidDataException)
+        catch (Exception e) when (ReadFailure.IsStorageError(e))
         {
-            throw new QueryRefusedException(new QueryRefused { Text = $"cannot read history for {context.Name}: {e.Message}" });
+            throw new QueryRefusedException(ReadFailure.ToRefusal($"cannot read history for {context.Name}", e));
         }
         finally
         {
             _semaphore.Release();
+        }
+
+        T Read()
+        {
+            using var session = journal.Open();
+            return ReadFailure.Track(registry, context.NodeId, session, logWarning, warn => read(session, warn));
         }
     }
 
@@ -109,8 +120,13 @@ internal sealed class HistoryReader(INodeJournal journal, Action<string> logWarn
         return new QueryPlan(choice.Tier, range, metrics);
     }
 
-    private HistoryAnswer ReadChunk(
-        IHistorySession session, HistoryQuery query, HistoryContext context, QueryPlan plan, CancellationToken cancellationToken)
+    private static HistoryAnswer ReadChunk(
+        IHistorySession session,
+        HistoryQuery query,
+        HistoryContext context,
+        QueryPlan plan,
+        Action<string> warn,
+        CancellationToken cancellationToken)
     {
         var range = plan.Range;
         var series = query.Selectors.Zip(plan.Metrics, (s, m) => new SeriesBuilder(s, m, range)).ToList();
@@ -120,7 +136,7 @@ internal sealed class HistoryReader(INodeJournal journal, Action<string> logWarn
             series.ForEach(s => s.GetColumns(latestSchema));
         }
 
-        new SeriesReader(session, context, logWarning).Read(plan.Tier, series, range.FromMs, range.ToMs, cancellationToken);
+        new SeriesReader(session, context, warn).Read(plan.Tier, series, range.FromMs, range.ToMs, cancellationToken);
         var response = new HistoryAnswer { Node = context.Name, FromMs = range.FromMs, ToMs = range.ToMs, StepMs = range.StepMs };
         response.Series.Add(series.Select(s => s.Build()));
         series.ForEach(s => s.Dispose());

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Data.Common;
 using System.Runtime.CompilerServices;
 
 namespace ClusterMonitor.Seed.Metrics.Query;
@@ -24,7 +23,7 @@ internal sealed class NodeHistory(ICanTell nodes, INodeJournal journal, Action<s
     private readonly PointInTimeReader _pointInTimeReader = new(logWarning);
 
     /// <summary>Creates a function that reads any of the specified nodes from the session.</summary>
-    private delegate Func<HistoryContext, T?> NodeReaderFactory<T>(IHistorySession session, HistoryContext[] nodes);
+    private delegate Func<HistoryContext, Action<string>, T?> NodeReaderFactory<T>(IHistorySession session, HistoryContext[] nodes);
 
     /// <inheritdoc/>
     public async IAsyncEnumerable<HistoryAnswer> ReadAsync(
@@ -32,7 +31,7 @@ internal sealed class NodeHistory(ICanTell nodes, INodeJournal journal, Action<s
     {
         var context = await GetContextAsync(new GetHistoryContext(query.Node, query.FromMs, query.ToMs), cancellationToken)
             .ConfigureAwait(false);
-        await foreach (var chunk in _reader.StreamAsync(query, context, cancellationToken).ConfigureAwait(false))
+        await foreach (var chunk in _reader.StreamAsync(query, context, nodes, cancellationToken).ConfigureAwait(false))
         {
             yield return chunk;
         }
@@ -46,10 +45,10 @@ internal sealed class NodeHistory(ICanTell nodes, INodeJournal journal, Action<s
         var toMs = timeMs + 1;
         return ReadManyAsync(nodeIds, fromMs, toMs, CreateReader, cancellationToken);
 
-        Func<HistoryContext, HistoricalNodeSummary?> CreateReader(IHistorySession session, HistoryContext[] nodes)
+        Func<HistoryContext, Action<string>, HistoricalNodeSummary?> CreateReader(IHistorySession session, HistoryContext[] nodes)
         {
             var prefetched = session.Prefetch(nodes, fromMs, toMs);
-            return node => _pointInTimeReader.Read(prefetched, node, timeMs, cancellationToken);
+            return (node, _) => _pointInTimeReader.Read(prefetched, node, timeMs, cancellationToken);
         }
     }
 
@@ -61,7 +60,7 @@ internal sealed class NodeHistory(ICanTell nodes, INodeJournal journal, Action<s
         Func<NodeHistoryReader, T?> read,
         CancellationToken cancellationToken = default)
         where T : class => ReadManyAsync<T>(
-            nodeIds, fromMs, toMs, (session, _) => node => read(new NodeHistoryReader(session, node, logWarning)), cancellationToken);
+            nodeIds, fromMs, toMs, (session, _) => (node, warn) => read(new NodeHistoryReader(session, node, warn)), cancellationToken);
 
     private async Task<IReadOnlyDictionary<string, T>> ReadManyAsync<T>(
         IReadOnlyCollection<string> nodeIds, long fromMs, long toMs, NodeReaderFactory<T> read, CancellationToken cancellationToken)
@@ -119,15 +118,15 @@ internal sealed class NodeHistory(ICanTell nodes, INodeJournal journal, Action<s
             foreach (var context in contexts)
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                if (read(context) is { } result)
+                if (ReadFailure.Track(nodes, context.NodeId, session, logWarning, warn => read(context, warn)) is { } result)
                 {
                     results[context.NodeId] = result;
                 }
             }
         }
-        catch (Exception e) when (e is DbException or InvalidProtocolBufferException or InvalidDataException)
+        catch (Exception e) when (ReadFailure.IsStorageError(e))
         {
-            throw new QueryRefusedException(new QueryRefused { Text = $"cannot read fleet history: {e.Message}" });
+            throw new QueryRefusedException(ReadFailure.ToRefusal("cannot read fleet history", e));
         }
     }
 

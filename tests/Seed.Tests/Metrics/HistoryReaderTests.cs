@@ -216,7 +216,7 @@ public sealed class HistoryReaderTests
         await cts.CancelAsync();
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => new HistoryReader(_journal, _warnings.Add).QueryAsync(
-            query, CreateContext(), cts.Token));
+            query, CreateContext(), registry: null, cts.Token));
     }
 
     [Theory]

@@ -34,6 +34,7 @@ internal sealed class NodeRegistryHarness : IDisposable
     /// <summary>The seed's clock, which advances only when a test moves it.</summary>
     public ManualTimeProvider Clock { get; } = new(DateTimeOffset.FromUnixTimeMilliseconds(NodeTestData.T0), uptime: TimeSpan.FromHours(1));
 
+    public NodeStorageHealth Health { get; } = new();
     public AkkaTestKit Kit => _kit!;
     public IActorRef Registry { get; private set; } = ActorRefs.Nobody;
     public TestProbe Membership { get; private set; } = null!;
@@ -52,6 +53,7 @@ internal sealed class NodeRegistryHarness : IDisposable
             Archive = null,
             Alerts = ActorRefs.Nobody,
             Checks = ActorRefs.Nobody,
+            Health = Health,
             ProxyFactory = null,
         };
         var settings = Settings;

@@ -16,6 +16,7 @@ internal sealed class QueryRuleScenario
         MetricDescriptor.Of("errors_total", "", MetricKind.Counter, 0, ("application", "shop")),
         MetricDescriptor.Of("requests_total", "", MetricKind.Counter, 0, ("application", "shop")),
         MetricDescriptor.Of("queue_length", "", MetricKind.Gauge, 0, ("queue", "mail")),
+        MetricDescriptor.Of("application.up", "1", MetricKind.Gauge, 0, ("application", "shop"), ("type", "prometheus")),
     ]);
 
     private readonly Dictionary<string, Node> _nodes = [];
@@ -183,10 +184,14 @@ internal sealed class QueryRuleScenario
         {
             _errors += ErrorsPerSecond;
             _requests += 100;
-            var values = Schema.Descriptors.Select(d => d.Name == "queue_length" ? QueueLength
-                : IsApplicationDown ? MetricValue.Missing
-                : d.Name == "errors_total" ? _errors
-                : _requests);
+            var values = Schema.Descriptors.Select(d => d.Name switch
+            {
+                "queue_length" => QueueLength,
+                "application.up" => IsApplicationDown ? 0 : 1,
+                _ when IsApplicationDown => MetricValue.Missing,
+                "errors_total" => _errors,
+                _ => _requests,
+            });
             History.Add(new Sample(timeMs, GetValues?.Invoke() ?? [.. values], []));
             return History[^1];
         }

@@ -24,7 +24,7 @@ public sealed class QueryRuleTests
 
     [Theory]
     [InlineData("sum(up{role='web', job='clustermonitor'})", "below = 3")]
-    [InlineData("count(up{role='web'} == 1)", "below = 3")]
+    [InlineData("count(up{role='web', job!='shop'} == 1)", "below = 3")]
     [InlineData("sum(clustermonitor_node_up)", "below = 3, nodes = \"role=web\"")]
     public void A_count_of_nodes_fires_for_the_fleet_even_if_no_node_is_left(string query, string settings)
     {

@@ -1,0 +1,89 @@
+using System.Runtime.CompilerServices;
+
+namespace ClusterMonitor.Seed.Alerts.Evaluation;
+
+/// <summary>The reason why a series has no value, although its node is reporting.</summary>
+internal enum MissingReason
+{
+    /// <summary>The value may be unreadable. The series has ended only if the agent removes it from the schema.</summary>
+    Unknown,
+
+    /// <summary>The application or collector that provides the series is failing.</summary>
+    SourceFailed,
+
+    /// <summary>A successful scrape did not contain the series.</summary>
+    NotScraped,
+
+    /// <summary>The container, unit or custom metric is gone, but it may be restarting.</summary>
+    Stopped,
+}
+
+/// <summary>Distinguishes a series that has ended, whose alert resolves, from one that cannot be read, whose alert is unknown.</summary>
+internal static class MissingSeries
+{
+    private static readonly ConditionalWeakTable<MetricSchema, Dictionary<string, int>> UpColumns = [];
+
+    /// <param name="latest">The latest sample of the node. Its schema does not have to contain the series.</param>
+    public static MissingReason GetReason(MetricDescriptor metric, NodeSampleReceived latest)
+    {
+        if (GetAttribute(metric, "application") is { } application
+            && UpColumns.GetValue(latest.Schema, FindUpColumns).TryGetValue(application, out var up))
+        {
+            if (latest.Sample.Values[up] is 0 or MetricValue.Missing || IsFailing(application, latest))
+            {
+                return MissingReason.SourceFailed;
+            }
+
+            // Other types run several queries per poll, and remain up if only some of them fail.
+            return GetAttribute(latest.Schema.Descriptors[up], "type") == "prometheus" ? MissingReason.NotScraped : MissingReason.Unknown;
+        }
+
+        // The errors of custom metrics name a file or program, which the series does not identify.
+        if (!metric.Name.Contains('.', StringComparison.Ordinal) && !DeviceNode.IsDeviceId(latest.NodeId))
+        {
+            return LogRuleHealth.ExcludeLogRuleErrors(latest.FailedCollectors).Count == 0 ? MissingReason.Stopped : MissingReason.Unknown;
+        }
+
+        if (GetCollector(metric.Name) is not { } collector)
+        {
+            return MissingReason.Unknown;
+        }
+
+        return IsFailing(collector, latest) ? MissingReason.SourceFailed : MissingReason.Stopped;
+    }
+
+    /// <summary>Returns the collector of a metric that has a value for as long as its object exists, or null for other metrics.</summary>
+    private static string? GetCollector(string metric)
+    {
+        if (KnownMetric.All.GetValueOrDefault(metric) is not { IsFlag: false })
+        {
+            return null;
+        }
+
+        if (metric.StartsWith("container.", StringComparison.Ordinal))
+        {
+            return "containers";
+        }
+
+        return metric.StartsWith("systemd.unit.", StringComparison.Ordinal) ? "units" : null;
+    }
+
+    private static bool IsFailing(string source, NodeSampleReceived latest) =>
+        latest.FailedCollectors.Any(error => error.StartsWith(source + " (", StringComparison.Ordinal));
+
+    private static string? GetAttribute(MetricDescriptor metric, string key) => metric.Attributes.FirstOrDefault(a => a.Key == key).Value;
+
+    private static Dictionary<string, int> FindUpColumns(MetricSchema schema)
+    {
+        var columns = new Dictionary<string, int>(StringComparer.Ordinal);
+        foreach (var (column, metric) in schema.Descriptors.Index())
+        {
+            if (metric.Name == "application.up" && GetAttribute(metric, "application") is { } application)
+            {
+                columns[application] = column;
+            }
+        }
+
+        return columns;
+    }
+}
