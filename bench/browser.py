@@ -59,18 +59,6 @@ class Page:
         until(f"{url} to load", lambda: self.evaluate(ready), 30, 0.01)
         return time.time() - start
 
-    def measure_load(self, url: str, ready: str = OVERVIEW_READY) -> float:
-        """Returns the seconds from the start of navigation until the first paint at which `ready` is true, measured in the page."""
-        self.send("Page.enable")
-        script = self.send("Page.addScriptToEvaluateOnNewDocument", source=LOAD_TIMER % ready)
-        self.load("about:blank", "document.readyState === 'complete'")
-        # Agents sample at the start of each second, so the result depends on when in the second the navigation starts.
-        time.sleep(1 + random.random())
-        self.send("Page.navigate", url=url)
-        milliseconds = until(f"{url} to load", lambda: self.evaluate("window.loadTime"), 30, 0.5)
-        self.send("Page.removeScriptToEvaluateOnNewDocument", identifier=script["identifier"])
-        return float(milliseconds) / 1000
-
     def sign_in(self, invitation_url: str, ready: str = OVERVIEW_READY) -> None:
         self.load(invitation_url, "!!document.querySelector('button')")
         self.evaluate("document.querySelector('button').click()")

@@ -1,21 +1,16 @@
-using System.Diagnostics;
 using ClusterMonitor.Benchmarks;
 
-// Usage: dotnet run -c Release --project tests/Benchmarks [FILTER]
-// Runs the alert benchmarks and reports the best of several rounds. On a busy host, CPU time per operation is more reliable than rate.
+// Usage: dotnet run -c Release --project tests/Benchmarks COMMAND
 //
-// Other commands:
 //   history REC.csv [nodes=50] [seconds=all]         storage size, cost and latency (bench/history.sh)
 //   series REC.csv nodes seconds start prefix influx|remote-write  exports the samples for other databases (bench/rivals.py)
 //   query-fleet REC.csv JOURNAL.DB END_MS URL URL ID=NAME...  loads a seed and two other databases (bench/rivals.py --queries)
-//   past JOURNAL.DB [days=30] [last-hour [journal]]  generates history for a stopped seed (bench/past.py, fleet-at.py, boards.py)
-//   ask JOURNAL.DB                                   cost of a last-hour query on generated history
+//   past JOURNAL.DB [days=30] [last-hour [journal]]  generates history for a stopped seed (bench/past.py, boards.py)
 //   changes NEW.DB, change-scores                    latency and scores of "what changed" (bench/changes.py)
 //   promql-suite DIR                                 runs PromQL test scripts (bench/promql-suite.sh)
 //   outbox [metrics=120] [hours=24]                  outbox retention during a seed outage
 //   collectors [root]                                CPU time per collector
 //   fleet DATA PORT NODES                            runs a seed with synthetic nodes (bench/dashboard.py)
-const int Rounds = 5;
 var invariant = System.Globalization.CultureInfo.InvariantCulture;
 switch (args)
 {
@@ -29,9 +24,6 @@ switch (args)
             SeriesSource.Load(samples), [.. nodes.Select(node => (node.Split('=')[0], node.Split('=')[1]))], long.Parse(endMs, invariant));
         generator.WriteDatabase(database);
         await generator.RemoteWriteAsync(new Uri(first), new Uri(second));
-        return;
-    case ["ask", var database]:
-        await new HistoryQueryBenchmark(database).Run();
         return;
     case ["changes", var database]:
         await ChangesBenchmark.MeasureLatencyAsync(database);
@@ -82,21 +74,5 @@ if (args is ["history", var recording, ..])
     return;
 }
 
-var nameFilter = args.FirstOrDefault() ?? "";
-foreach (var (name, operations, run) in AlertBenchmarks.All.Where(b => b.Name.Contains(nameFilter, StringComparison.OrdinalIgnoreCase)))
-{
-    var (bestRate, bestCost) = (0.0, double.MaxValue);
-    for (var round = 0; round < Rounds; round++)
-    {
-        GC.Collect();
-        var cpu = Process.GetCurrentProcess().TotalProcessorTime;
-        var start = Stopwatch.GetTimestamp();
-        await run(operations);
-        var elapsed = Stopwatch.GetElapsedTime(start);
-        cpu = Process.GetCurrentProcess().TotalProcessorTime - cpu;
-        bestRate = Math.Max(bestRate, operations / elapsed.TotalSeconds);
-        bestCost = Math.Min(bestCost, cpu.TotalNanoseconds / operations);
-    }
-
-    Console.WriteLine(FormattableString.Invariant($"{name,-40} {bestRate / 1e6,8:F2} M/s {bestCost,8:F0} ns CPU/op"));
-}
+Console.Error.WriteLine("Unknown command. The commands are listed in tests/Benchmarks/Program.cs.");
+Environment.ExitCode = 2;
