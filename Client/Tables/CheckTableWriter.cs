@@ -104,7 +104,7 @@ internal static class CheckTableWriter
         return $"{last}; deadline {clock.FormatTimestamp(push.DeadlineMs, buffer)}";
     }
 
-    /// <summary>Returns the display name of a location's result. The names must match <c>resultLabels</c> in services.js.</summary>
+    /// <summary>Returns the display name of a location's result. The web UI uses the same words in checks/model.js.</summary>
     public static string FormatResult(PlaceSays result) => result switch
     {
         PlaceSays.Good => "OK",

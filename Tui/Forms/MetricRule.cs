@@ -28,15 +28,30 @@ internal static class MetricRule
         return fields;
     }
 
-    /// <summary>Suggests a round threshold slightly above the current value.</summary>
-    public static string SuggestThreshold(double value, string unit) => unit switch
+    /// <summary>Suggests about twice the current value, like <c>suggestThreshold</c> in the web UI.</summary>
+    /// <param name="value">The current value, or NaN if it is unknown.</param>
+    public static string SuggestThreshold(double value, string unit)
     {
-        "1" => value < 0.85 ? "90%" : "95%",
-        "By/s" => FormatBytes(AreaChart.RoundUpAxisMax(double.MaxNumber(value, 1_000_000) * 1.2)),
-        _ => double.IsNaN(value) ? "" : AreaChart.RoundUpAxisMax(Math.Max(value, 1) * 1.2).ToString("0.##", CultureInfo.InvariantCulture),
-    };
+        if (unit == "1")
+        {
+            return value < 0.85 ? "90%" : "95%";
+        }
 
-    private static string FormatBytes(double value) => value >= 1e9 ? $"{value / 1e9:0}GB" : $"{value / 1e6:0}MB";
+        var threshold = 2 * double.MaxNumber(value, 0);
+        if (unit.StartsWith("By", StringComparison.Ordinal))
+        {
+            var (suffix, factor) = threshold < 1 << 30 ? ("MiB", 1 << 20) : ("GiB", 1 << 30);
+            return FormatTwoDigits(Math.Max(1, threshold / factor)) + suffix;
+        }
+
+        return double.IsNaN(value) ? "" : FormatTwoDigits(threshold) + (unit == "s" ? "s" : "");
+    }
+
+    private static string FormatTwoDigits(double value)
+    {
+        var rounded = double.Parse(value.ToString("0.0e0", CultureInfo.InvariantCulture), CultureInfo.InvariantCulture);
+        return rounded.ToString("0.############", CultureInfo.InvariantCulture);
+    }
 
     /// <summary>Selects the same series as the summary column so that the rule evaluates the value shown on screen.</summary>
     private static (List<KeyValuePair<string, HoconValue>> Attributes, bool IsSum) GetSeriesFilter(MetricSelection metric) =>

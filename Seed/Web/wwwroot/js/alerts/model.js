@@ -115,7 +115,7 @@ export function getCommonMatchers(alerts) {
 }
 
 /**
- * Tests whether a silence would match an alert, for the preview. Keep in sync with Silence.Matches on the seed.
+ * Tests whether a silence would match an alert, for the preview. BrowserParityTests compares it with the seed.
  * @param {Matchers} matchers
  * @param {Alert} alert
  */

@@ -71,15 +71,20 @@ export function getAttributeValues({ metrics }, name) {
 }
 
 /**
- * Suggests twice the current value, so that the backtest has something to show.
- * @param {Metric[]} series
+ * Suggests about twice the current value, like MetricRule.SuggestThreshold in the dashboard.
+ * @param {number} value
  * @param {string} unit
  */
-function suggestThreshold(series, unit) {
-  const value = 2 * Math.max(0, ...series.map(metric => metric.value ?? 0));
-  const [suffix, factor] = !unit.startsWith('By') ? [unit === 's' ? 's' : '', 1] : value < 2 ** 30 ? ['MiB', 2 ** 20] : ['GiB', 2 ** 30];
-  const rounded = Number((value / factor).toPrecision(2));
-  return unit === '1' ? '90%' : formatQuantity((factor > 1 ? Math.max(1, Math.round(rounded)) : rounded) * factor, suffix);
+export function suggestThreshold(value, unit) {
+  if (unit === '1') {
+    return value < 0.85 ? '90%' : '95%';
+  }
+  const threshold = 2 * Math.max(0, value);
+  if (unit.startsWith('By')) {
+    const [suffix, factor] = threshold < 2 ** 30 ? ['MiB', 2 ** 20] : ['GiB', 2 ** 30];
+    return `${Number(Math.max(1, threshold / factor).toPrecision(2))}${suffix}`;
+  }
+  return formatQuantity(Number(threshold.toPrecision(2)), unit === 's' ? 's' : '');
 }
 
 /**
@@ -94,9 +99,10 @@ export function createRuleForMetric(catalog, selector, node) {
   const rule = { metric: name, attributes, nodes: node || undefined };
   const series = catalog.metrics.filter(metric => metric.name === name && ('state' in attributes || !metric.requires_state)
     && Object.entries(attributes).every(([key, value]) => (metric.attributes[key] ?? '') === value));
+  const highest = Math.max(0, ...series.map(metric => metric.value ?? 0));
   return FLAG_METRICS.has(name)
     ? { ...rule, above: '0', for: '5m' }
-    : { ...rule, above: suggestThreshold(series, getMetricUnit(catalog, name)), average: '5m' };
+    : { ...rule, above: suggestThreshold(highest, getMetricUnit(catalog, name)), average: '5m' };
 }
 
 /**
