@@ -2,12 +2,16 @@ namespace ClusterMonitor.Client.Dtos;
 
 internal static class AuditActions
 {
-    /// <summary>The valid resource names: the action prefixes (before the dot) and the singular names of the config kinds.</summary>
+    /// <summary>
+    /// The action prefixes and the singular names of the config kinds. Filters are validated without a seed, so the tests compare this
+    /// list with the seed's catalogs.
+    /// </summary>
     private static readonly string[] Resources =
     [
         "access", "action", "alert", "audit", "board", "certificate", "check", "config", "event", "history", "incident", "invitation",
-        "job", "join-token", "log", "maintenance", "node", "output", "password", "receiver", "report", "request", "rollout", "route",
-        "rule", "second-factor", "seed", "session", "setting", "silence", "status-page", "token", "user", "wall", "workload",
+        "job", "join-token", "listener", "log", "maintenance", "node", "node-label", "output", "password", "receiver", "report", "request",
+        "rollout", "route", "rule", "second-factor", "seed", "seed-setting", "session", "setting", "silence", "status-page", "token",
+        "user", "wall", "workload",
     ];
 
     /// <summary>Validates an action filter. The filter must be empty or have the form <c>RESOURCE</c> or <c>RESOURCE.VERB</c>.</summary>

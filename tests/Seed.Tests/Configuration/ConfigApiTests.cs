@@ -12,6 +12,22 @@ public sealed class ConfigApiTests : DataFolderTestBase
     private const string Check = """{"http":"https://shop.example/","headers":{"Authorization":"s3cr3t-value"}}""";
 
     [Fact]
+    public async Task Every_kind_is_a_valid_audit_filter()
+    {
+        Folder.CreateSubdirectory(Folder.SeedDirectory);
+        using var seedLock = SeedLock.TryAcquire(Folder, out _);
+        await using var seed = await StartSeedAsync();
+        using var http = await CreateClientAsync("admin");
+
+        var kinds = JsonElement.Parse(await http.GetStringAsync("../config")).EnumerateArray();
+        await seed.StopAsync();
+
+        var resources = kinds.Select(kind => kind.GetProperty("name").GetString()!.TrimEnd('s')).ToList();
+        Assert.Contains("user", resources);
+        Assert.Equal(resources, resources.Select(Client.Dtos.AuditActions.ParseFilter));
+    }
+
+    [Fact]
     public async Task Viewer_sees_the_checks_in_effect_without_secrets_while_the_file_is_invalid()
     {
         Folder.CreateSubdirectory(Folder.SeedDirectory);
