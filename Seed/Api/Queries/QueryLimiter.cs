@@ -1,3 +1,4 @@
+using System.Threading.RateLimiting;
 using ClusterMonitor.Seed.Metrics.Query;
 using ClusterMonitor.Seed.PromQL;
 
@@ -9,37 +10,22 @@ internal sealed class QueryLimiter
     public const int MaxRunning = PromQLLimits.MaxConcurrentQueries;
     public const int MaxWaiting = 200;
 
-    private readonly SemaphoreSlim _slots = new(MaxRunning);
-    private int _count;
+    private readonly ConcurrencyLimiter _limiter = new(new() { PermitLimit = MaxRunning, QueueLimit = MaxWaiting });
 
     /// <summary>Waits for a free slot and runs the query.</summary>
     /// <exception cref="QueryRefusedException">Too many queries are waiting.</exception>
     public async Task<T> RunAsync<T>(Func<CancellationToken, Task<T>> query, CancellationToken cancellationToken)
     {
-        try
+        using var lease = await _limiter.AcquireAsync(1, cancellationToken).ConfigureAwait(false);
+        if (!lease.IsAcquired)
         {
-            if (Interlocked.Increment(ref _count) > MaxRunning + MaxWaiting)
+            throw new QueryRefusedException(new QueryRefused
             {
-                throw new QueryRefusedException(new QueryRefused
-                {
-                    Reason = QueryRefusal.Unavailable,
-                    Text = $"too many queries are waiting (max {MaxWaiting}); try again later",
-                });
-            }
+                Reason = QueryRefusal.Unavailable,
+                Text = $"too many queries are waiting (max {MaxWaiting}); try again later",
+            });
+        }
 
-            await _slots.WaitAsync(cancellationToken).ConfigureAwait(false);
-            try
-            {
-                return await query(cancellationToken).ConfigureAwait(false);
-            }
-            finally
-            {
-                _slots.Release();
-            }
-        }
-        finally
-        {
-            Interlocked.Decrement(ref _count);
-        }
+        return await query(cancellationToken).ConfigureAwait(false);
     }
 }
