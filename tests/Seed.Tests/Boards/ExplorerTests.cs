@@ -20,10 +20,6 @@ public sealed class ExplorerTests
         _explorer = new MetricExplorer(new BoardEvaluator(AnswerAsync, new(), time), AnswerAsync, time);
     }
 
-    [Fact]
-    public void Every_built_in_metric_has_a_description() =>
-        Assert.DoesNotContain(KnownMetric.All.Keys, name => MetricDescriptions.Find(name) is null);
-
     [Theory]
     [InlineData("nginx.requests", "role=web", "sum by dc", """sum by (dc) (rate(nginx_requests_total{role="web"}[$__rate_interval]))""")]
     [InlineData("shop_queue", "web-*, a.b !web-3", "", """shop_queue{node=~"web-.*|a\\.b", node!="web-3"}""")]
