@@ -1,7 +1,6 @@
 """Controls a headless Chromium through the DevTools protocol."""
 import json
 import os
-import random
 import time
 import urllib.request
 from typing import Any
@@ -10,13 +9,6 @@ from cluster import Cluster, free_port, until
 from websocket import WebSocket
 
 OVERVIEW_READY = "/%/.test(document.querySelector('#table td.gauge')?.textContent)"
-
-LOAD_TIMER = """new MutationObserver((_, observer) => {
-  if (%s) {
-    observer.disconnect();
-    requestAnimationFrame(() => setTimeout(() => window.loadTime = performance.now()));
-  }
-}).observe(document, { childList: true, subtree: true });"""
 
 
 class Page:
