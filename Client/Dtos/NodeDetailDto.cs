@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using ClusterMonitor.Client.Fleet;
+using ClusterMonitor.Client.Formatting;
 using ClusterMonitor.Messages.Metrics;
 
 namespace ClusterMonitor.Client.Dtos;
@@ -28,6 +29,7 @@ internal readonly struct NodeDetailDto(NodeDetail detail, int? firingCount = nul
     public string State => _row.State.Word();
     public DateTimeOffset? Since => Json.ToTimestamp(_row.Status.SinceMs);
     public string Reason => _row.Status.Reason;
+    public string? MemberStatus => detail.Evidence is { } evidence ? ReasonFormatter.FormatMemberStatus(evidence.MemberStatus) : null;
     public DateTimeOffset? FirstSeen => Json.ToTimestamp(detail.FirstSeenMs);
     public DateTimeOffset? MaintenanceUntil => Json.ToTimestamp(_row.Status.MaintenanceUntilMs);
     [JsonPropertyName("availability_24h")] public double? Availability24H => Json.FiniteOrNull(_row.Status.Availability24H);

@@ -20,7 +20,12 @@ internal static partial class ReasonFormatter
     public static string ShortenAddresses(string text) => ActorSystemPrefixRegex().Replace(text, "");
 
     /// <summary>Formats a member status. Akka reports a healthy member as "weaklyup" while any other member is unreachable.</summary>
-    public static string FormatMemberStatus(string status) => status.Equals("weaklyup", StringComparison.OrdinalIgnoreCase) ? "up" : status;
+    public static string FormatMemberStatus(string status) => status.ToLowerInvariant() switch
+    {
+        "" => "not a member",
+        "weaklyup" => "up",
+        var other => other,
+    };
 
     [GeneratedRegex(@"(?<=no heartbeat|agent disconnected) for \d[\d.]* ?(?:ms|[smhd])\b(?: \d+[smh]\b)?")]
     private static partial Regex OutageDurationRegex();

@@ -108,9 +108,6 @@ internal sealed class Link
     /// <summary>Gets the last measured round-trip time in microseconds, or 0 if it is unknown. Inbound links are not measured.</summary>
     public long RoundTripUs => Volatile.Read(ref _roundTripUs);
 
-    /// <summary>Gets the number of times reading was paused because the peer exceeded the rate limit.</summary>
-    public long ThrottleCount => _rateLimiter?.ThrottleCount ?? 0;
-
     public LinkTraffic Traffic => new(1, FramesIn, _writer.FramesSent, BytesIn, _writer.BytesSent);
 
     private long FramesIn { get; set; }
@@ -407,8 +404,6 @@ internal sealed class FrameRateLimiter(long nowMs)
     private double _tokens = BurstSize;
     private long _lastRefillMs = nowMs;
 
-    public long ThrottleCount { get; private set; }
-
     /// <returns>The delay before more data may be read.</returns>
     public TimeSpan Consume(int frames, long now)
     {
@@ -419,7 +414,6 @@ internal sealed class FrameRateLimiter(long nowMs)
             return TimeSpan.Zero;
         }
 
-        ThrottleCount++;
         return TimeSpan.FromMilliseconds(Math.Max(1, -_tokens * 1000 / FramesPerSecond));
     }
 }

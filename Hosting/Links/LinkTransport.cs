@@ -38,6 +38,7 @@ public sealed class LinkTransport : Transport
         try
         {
             _localAddress = Links.RegisterSystem(OnChannelOpened);
+            LinkFailureDetector.Register(_system, Links);
             return Task.FromResult((_localAddress.ToAddress(Scheme), _listener));
         }
         catch (Exception e)

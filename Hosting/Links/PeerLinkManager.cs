@@ -160,9 +160,6 @@ public sealed partial class PeerLinkManager : Setup, IExtension, ILinkOwner
     /// </summary>
     public long? GetIdleMs(Address address) => Find(address) is { } link ? Math.Max(0, NowMs - link.LastReceivedMs) : null;
 
-    /// <summary>Returns the number of times reading from a peer was paused by the rate limit.</summary>
-    public long GetThrottleCount(Address address) => Find(address)?.ThrottleCount ?? 0;
-
     /// <summary>Registers an actor system with these links.</summary>
     /// <param name="onChannelOpened">Handles channels that peers open. See <see cref="ILinkOwner.OnChannelOpened"/>.</param>
     /// <returns>The address assigned to the actor system.</returns>

@@ -86,6 +86,7 @@ public sealed class ProgramLog : IDisposable
             || entry.LogSource.StartsWith("remoting", StringComparison.Ordinal);
         var isInternal = entry.LogClass == typeof(CoordinatedShutdown)
             || (level < LogLevel.ErrorLevel && IsSeedClusterNamespace(entry.LogClass.Namespace ?? ""))
+            || IsUnreachableMemberWarning(entry)
             || (isRemoting && (level < LogLevel.ErrorLevel || entry.Cause?.GetType().Namespace == "Akka.Remote"));
         return isInternal ? LogLevel.DebugLevel : level;
     }
@@ -97,6 +98,10 @@ public sealed class ProgramLog : IDisposable
     private static bool IsSeedClusterNamespace(string namespaceName) =>
         namespaceName is "Akka.Cluster.SBR" || namespaceName.StartsWith("Akka.Cluster.Sharding", StringComparison.Ordinal)
         || namespaceName.StartsWith("Akka.Cluster.Tools", StringComparison.Ordinal);
+
+    /// <summary>Akka logs this warning whenever a link closes, even after a clean shutdown. Outages are recorded as node events.</summary>
+    private static bool IsUnreachableMemberWarning(LogEvent entry) =>
+        entry is Warning { Message: LogMessage message } && message.Format.Contains("as UNREACHABLE", StringComparison.Ordinal);
 
     private bool IsRepeated(string text, DateTime now)
     {

@@ -76,7 +76,11 @@ internal sealed class AgentClusterManager : IExtension
     public bool TryMarkDown(Address member)
     {
         var clusters = All.Where(c => c.State.Members.Any(m => m.Address.Equals(member))).ToList();
-        clusters.ForEach(c => c.Down(member));
+        foreach (var cluster in clusters)
+        {
+            cluster.Down(member);
+        }
+
         return clusters.Count > 0;
     }
 

@@ -24,7 +24,9 @@ internal static class AvailabilityEvaluator
         var isAlive = node.IsAlive(now.MonotonicMs, timing);
         if (isAlive && node.HasReceivedSample)
         {
-            return (AvailabilityUp, GetUpReason(node, now));
+            return IsAwaitingRecovery(node, now, timing)
+                ? (AvailabilityUnreachable, node.EvaluatedReason)
+                : (AvailabilityUp, GetUpReason(node, now));
         }
 
         if (node.ObservingSeed is { } seed)
@@ -32,7 +34,7 @@ internal static class AvailabilityEvaluator
             return (AvailabilityUp, $"reporting to seed {seed}");
         }
 
-        if (node.HasLeftPeerSeed)
+        if (node.IsReportedLeft)
         {
             return (AvailabilityLeft, ShutdownReason);
         }
@@ -43,15 +45,9 @@ internal static class AvailabilityEvaluator
                 : (AvailabilityJoining, node.HasRestarted ? "agent restarted" : "agent connected");
         }
 
-        if (node.IsAwaitingContact && now.MonotonicMs - node.MonitoredSinceMonotonicMs is var elapsedMs)
+        if (node.IsAwaitingContact)
         {
-            return node.EvaluatedState != AvailabilityUnknown
-                ? elapsedMs < FailureDetectionTimeouts.FailoverGraceMs
-                    ? (node.EvaluatedState, node.EvaluatedReason)
-                    : EvaluateUnavailable(node, now, timing)
-                : elapsedMs < timing.ReturnGraceMs
-                    ? (AvailabilityUnknown, node.EvaluatedReason)
-                    : (AvailabilityDown, "not seen since the seed started");
+            return EvaluateAwaitingContact(node, now, timing);
         }
 
         // The link can close again after the handshake, because an agent restarts its actor system when its seed restarts.
@@ -90,6 +86,31 @@ internal static class AvailabilityEvaluator
             ? $"no heartbeat for {Durations.Say(now.MonotonicMs - node.LastContactMonotonicMs)}"
             : node.EvaluatedReason;
 
+    /// <summary>
+    /// Returns true if heartbeats have resumed, but neither a sample nor the cluster has confirmed the recovery. If the member event is
+    /// lost, the link decides when the node would otherwise be marked down.
+    /// </summary>
+    private static bool IsAwaitingRecovery(NodeObservations node, ClockReading now, FailureDetectionTimeouts timing) =>
+        node is { EvaluatedState: AvailabilityUnreachable, Member: MemberState.Unreachable, ObservingSeed: null }
+        && node.LastSampleMonotonicMs < node.EvaluatedSinceMonotonicMs
+        && now.MonotonicMs - node.EvaluatedSinceMonotonicMs < timing.DownAfterMs;
+
+    private static (AvailabilityState State, string Reason) EvaluateAwaitingContact(
+        NodeObservations node, ClockReading now, FailureDetectionTimeouts timing)
+    {
+        var elapsedMs = now.MonotonicMs - node.MonitoredSinceMonotonicMs;
+        if (node.EvaluatedState == AvailabilityUnknown)
+        {
+            return elapsedMs < timing.ReturnGraceMs
+                ? (AvailabilityUnknown, node.EvaluatedReason)
+                : (AvailabilityDown, "not seen since the seed started");
+        }
+
+        return elapsedMs < FailureDetectionTimeouts.FailoverGraceMs
+            ? (node.EvaluatedState, node.EvaluatedReason)
+            : EvaluateUnavailable(node, now, timing);
+    }
+
     private static (AvailabilityState State, string Reason) EvaluateUnavailable(
         NodeObservations node, ClockReading now, FailureDetectionTimeouts timing)
     {
@@ -101,14 +122,18 @@ internal static class AvailabilityEvaluator
 
         if (node.EvaluatedState == AvailabilityUnreachable)
         {
-            return now.MonotonicMs - node.EvaluatedSinceMonotonicMs >= timing.DownAfterMs
+            var deadlineMs = timing.DownAfterMs + (node.Member == MemberState.None ? 0 : FailureDetectionTimeouts.MemberEventTimeoutMs);
+            return node.Member == MemberState.Removed || now.MonotonicMs - node.EvaluatedSinceMonotonicMs >= deadlineMs
                 ? (AvailabilityDown, $"no heartbeat for {Durations.Say(inactiveMs)}")
                 : (AvailabilityUnreachable, node.EvaluatedReason);
         }
 
-        var isUnreachable = inactiveMs >= timing.UnreachableAfterMs
+        // A member becomes unreachable when the cluster reports it, or at the deadline if the cluster has stalled. The link timeouts are a
+        // lower bound, so that a stale event cannot turn a short pause or a reconnect into an outage.
+        var waitMs = node.Member == MemberState.Reachable ? FailureDetectionTimeouts.MemberEventTimeoutMs : 0;
+        var isUnreachable = inactiveMs >= timing.UnreachableAfterMs + waitMs
             || (node.DisconnectedMonotonicMs != NodeObservations.UnsetTimestamp
-                && now.MonotonicMs - node.DisconnectedMonotonicMs >= timing.ReconnectTimeoutMs);
+                && now.MonotonicMs - node.DisconnectedMonotonicMs >= timing.ReconnectTimeoutMs + waitMs);
 
         // A node always passes through the suspect state before it becomes unreachable.
         return isUnreachable && node.EvaluatedState == AvailabilitySuspect

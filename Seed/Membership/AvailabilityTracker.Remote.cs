@@ -16,7 +16,10 @@ internal sealed partial class AvailabilityTracker
         {
             var droppedNodeIds = observations?.Keys.Except(report.Nodes.Select(n => n.Hello.NodeId)).ToList() ?? [];
             _peerObservations[seed] = observations = new(StringComparer.Ordinal);
-            droppedNodeIds.ForEach(id => UpdateFromPeers(id, 0, now, effects));
+            foreach (var id in droppedNodeIds)
+            {
+                UpdateFromPeers(id, 0, now, effects);
+            }
         }
 
         foreach (var node in report.Nodes.Where(n => n.Hello is { NodeId.Length: > 0 }))

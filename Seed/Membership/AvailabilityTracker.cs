@@ -1,8 +1,8 @@
 namespace ClusterMonitor.Seed.Membership;
 
 /// <summary>
-/// Routes agent and link events to the state machine of each node and collects the resulting effects. The owning actor provides the clock,
-/// the journal and cluster access.
+/// Routes member, link and agent events to the state machine of each node and collects the resulting effects. The owning actor provides the
+/// clock, the journal and cluster access.
 /// </summary>
 /// <param name="state">The nodes and their availability history.</param>
 /// <param name="stateMachine">Computes a node's state from its observations.</param>
@@ -14,9 +14,6 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
     /// <summary>A stall longer than this is recorded as a seed outage.</summary>
     private const long SeedOutageThresholdMs = 10_000;
 
-    /// <summary>The minimum interval between records of the same rejection.</summary>
-    private const long RejectionLogIntervalMs = 600_000;
-
     /// <summary>
     /// The maximum gap that is treated as a failover. A longer gap is recorded as a seed outage, because node outages could have gone
     /// undetected.
@@ -25,7 +22,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
 
     private readonly MemberTable _members = new();
     private readonly RecentDepartures _departures = new();
-    private readonly Dictionary<(string Id, string Name, string Reason), long> _lastRejectionMonotonicMs = [];
+    private readonly RecentRejections _rejections = new();
     private AssignedLabels? _assignedLabels;
     private ClockReading _lastActivity;
     private long _lastReconnectMonotonicMs = NodeObservations.UnsetTimestamp;
@@ -108,7 +105,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
 
         var hasLeft = _departures.Contains(address, now.MonotonicMs);
         _members.Bind(address, hello.NodeId);
-        ApplyInput(node, new NodeInput.HandshakeAccepted(hello.Incarnation, hasLeft), now, effects);
+        ApplyInput(node, new NodeInput.HandshakeAccepted(hello.Incarnation, hasLeft, _members.GetState(address)), now, effects);
         return effects;
     }
 
@@ -127,8 +124,23 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
         return effects;
     }
 
-    /// <summary>Gets the members of all clusters led by this seed.</summary>
-    public MemberTable Members => _members;
+    public MembershipEffects HandleMemberStatus(MemberStatusChanged change, ClockReading now)
+    {
+        var previous = _members.GetState(change.Address);
+        _members.SetStatus(change.Address, change.Status, change.IsSeed);
+        var isRemoved = change.Status == MemberStatus.Removed && previous != MemberState.None;
+        return ApplyMemberChange(change.Address, previous, isRemoved ? MemberState.Removed : _members.GetState(change.Address), now);
+    }
+
+    public MembershipEffects HandleReachability(ReachabilityChanged change, ClockReading now)
+    {
+        var previous = _members.GetState(change.Address);
+        _members.SetReachability(change.Address, change.IsReachable ? null : now.MonotonicMs);
+        return ApplyMemberChange(change.Address, previous, _members.GetState(change.Address), now);
+    }
+
+    private MembershipEffects ApplyMemberChange(Address address, MemberState previous, MemberState current, ClockReading now) =>
+        current == previous ? new MembershipEffects() : ApplyInputByAddress(address, new NodeInput.MemberChanged(current), now);
 
     public MembershipEffects HandleLinkOpened(Address address, ClockReading now)
     {
@@ -136,8 +148,8 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
         return ApplyInputByAddress(address, new NodeInput.LinkOpened(), now);
     }
 
-    public MembershipEffects HandleLinkClosed(Address address, string detail, ClockReading now) =>
-        ApplyInputByAddress(address, new NodeInput.LinkClosed(detail), now);
+    public MembershipEffects HandleLinkClosed(Address address, string detail, ClockReading now, bool willReconnect = false) =>
+        ApplyInputByAddress(address, new NodeInput.LinkClosed(detail, willReconnect), now);
 
     /// <summary>Handles the graceful shutdown of the agent at the given address.</summary>
     public MembershipEffects HandleGracefulShutdown(Address address, ClockReading now)
@@ -384,21 +396,10 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
 
     private void RecordRejection((string Id, string Name, string Text) key, string requester, ClockReading now, MembershipEffects effects)
     {
-        if (now.MonotonicMs - _lastRejectionMonotonicMs.GetValueOrDefault(key, NodeObservations.UnsetTimestamp) < RejectionLogIntervalMs)
+        if (_rejections.TryAdd(key, now.MonotonicMs))
         {
-            return;
+            RaiseEvent(new ClaimRefused { TimeMs = now.WallMs, Name = key.Name, ClaimedBy = requester, Reason = key.Text }, effects);
         }
-
-        // Any peer with a certificate can trigger a rejection, so bound the size of this cache.
-        if (_lastRejectionMonotonicMs.Count >= MembershipState.MaxRejectedAdmissions)
-        {
-            _lastRejectionMonotonicMs.Clear();
-        }
-
-        _lastRejectionMonotonicMs[key] = now.MonotonicMs;
-        RaiseEvent(
-            new ClaimRefused { TimeMs = now.WallMs, Name = key.Name, ClaimedBy = requester, Reason = key.Text },
-            effects);
     }
 
     // Agents take precedence over devices in name conflicts.

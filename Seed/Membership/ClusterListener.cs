@@ -9,12 +9,9 @@ internal sealed class ClusterListener : ReceiveActor
 {
     private readonly AgentClusterManager _clusters = AgentClusterManager.Get(Context.System);
     private readonly List<IActorRef> _pendingAgents = [];
-    private readonly string _seedRole;
 
-    /// <param name="seedRole">The cluster role that identifies seeds.</param>
-    public ClusterListener(string seedRole)
+    public ClusterListener()
     {
-        _seedRole = seedRole;
         Receive<JoinRequested>(_ => AssignCluster(Sender));
         Receive<Cluster>(OnClusterCreated);
         Receive<Status.Failure>(failure =>
@@ -23,18 +20,8 @@ internal sealed class ClusterListener : ReceiveActor
             _pendingAgents.Clear();
             Context.GetLogger().Error(failure.Cause, "Failed to create an additional agent cluster: {Error}", failure.Cause.Message);
         });
-        Receive<ClusterEvent.MemberRemoved>(e =>
-        {
-            if (e.PreviousStatus == MemberStatus.Down)
-            {
-                AkkaClusterInternals.Quarantine(Context.System, e.Member.UniqueAddress);
-            }
-
-            Observe(e.Member);
-        });
-        Receive<ClusterEvent.IMemberEvent>(e => Observe(e.Member));
-        Receive<ClusterEvent.UnreachableMember>(e => NotifyParent(new ReachabilityChanged(e.Member.Address, IsReachable: false)));
-        Receive<ClusterEvent.ReachableMember>(e => NotifyParent(new ReachabilityChanged(e.Member.Address, IsReachable: true)));
+        Receive<MemberStatusChanged>(NotifyParent);
+        Receive<ReachabilityChanged>(NotifyParent);
         Receive<LinkEstablished>(e => NotifyParent(new LinkStateChanged(e.Address, IsOpen: true, "")));
         Receive<LinkTerminated>(e => NotifyParent(
             new LinkStateChanged(e.Address, IsOpen: false, e.End.Reason, IsGraceful: e is { End.HasLeft: true, Peer.Role: PeerRoles.Agent })
@@ -65,7 +52,6 @@ internal sealed class ClusterListener : ReceiveActor
     {
         foreach (var cluster in _clusters.All)
         {
-            cluster.Unsubscribe(Self);
             cluster.System.EventStream.Unsubscribe(Self);
         }
 
@@ -74,18 +60,12 @@ internal sealed class ClusterListener : ReceiveActor
 
     private void Observe(Cluster cluster)
     {
-        cluster.Subscribe(
-            Self,
-            ClusterEvent.SubscriptionInitialStateMode.InitialStateAsEvents,
-            typeof(ClusterEvent.IMemberEvent),
-            typeof(ClusterEvent.ReachabilityEvent));
+        Context.ActorOf(Props.Create(() => new MemberListener(cluster)));
         if (cluster.System != Context.System)
         {
             cluster.System.EventStream.Subscribe(Self, typeof(LogEvent));
         }
     }
-
-    private void Observe(Member member) => NotifyParent(new MemberStatusChanged(member.Address, member.Status, member.HasRole(_seedRole)));
 
     private void AssignCluster(IActorRef agent)
     {
@@ -108,7 +88,10 @@ internal sealed class ClusterListener : ReceiveActor
         Observe(cluster);
         var pendingAgents = _pendingAgents.ToList();
         _pendingAgents.Clear();
-        pendingAgents.ForEach(AssignCluster);
+        foreach (var agent in pendingAgents)
+        {
+            AssignCluster(agent);
+        }
     }
 
     private static void NotifyParent(object message) => Context.Parent.Tell(message);

@@ -5,11 +5,10 @@ namespace ClusterMonitor.Seed.Membership;
 /// The time without a frame after which a node is suspect. Frames are expected every 500 ms, and a pause of 2 seconds is tolerated.
 /// </param>
 /// <param name="UnreachableAfterMs">
-/// The time without a frame after which a suspect node is unreachable. This is only slightly longer than <paramref name="SuspectAfterMs"/>
-/// because no other signal is available.
+/// The minimum time without a frame after which a suspect node is unreachable.
 /// </param>
 /// <param name="ReconnectTimeoutMs">
-/// The time after a link failure at which a suspect node is unreachable. A running agent reconnects immediately.
+/// The minimum time after a link failure at which a suspect node is unreachable. A running agent reconnects immediately.
 /// </param>
 /// <param name="DownAfterMs">The time after which an unreachable node is marked down and removed from the cluster.</param>
 /// <param name="ReturnGraceMs">The time a node has to reconnect after a seed outage before it is marked down.</param>
@@ -25,6 +24,9 @@ internal sealed record FailureDetectionTimeouts(
     /// <summary>The time an agent has to reconnect after a seed failure or leader change when multiple seeds share a database.</summary>
     public const long FailoverGraceMs = 10_000;
 
+    /// <summary>The time to wait for the cluster to report a member as unreachable or down, after which the link decides.</summary>
+    public const long MemberEventTimeoutMs = 400;
+
     /// <summary>
     /// Determines whether to extend the grace period because agents are still reconnecting, which takes longer in large fleets.
     /// </summary>
@@ -37,7 +39,7 @@ internal sealed record FailureDetectionTimeouts(
     /// </summary>
     /// <param name="downAfterMs">The value of <c>monitor.cluster.down-after</c>.</param>
     public static FailureDetectionTimeouts CreateDefault(long downAfterMs) =>
-        Create(suspectAfterMs: 2_700, downAfterMs, acceptablePauseMs: 1_700);
+        Create(LinkFailureDetector.MaxIdleMs, downAfterMs, acceptablePauseMs: 1_700);
 
     /// <summary>Derives the timeouts that must stay consistent with each other.</summary>
     /// <param name="acceptablePauseMs">The pause that is tolerated in addition to the normal frame interval.</param>

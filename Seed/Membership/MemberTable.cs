@@ -2,7 +2,7 @@ namespace ClusterMonitor.Seed.Membership;
 
 /// <summary>
 /// Tracks cluster members by address and the node bound to each address. Detects dead members, which must be removed because a cluster does
-/// not admit new members while one is unreachable. This table does not affect node states.
+/// not converge while one is unreachable.
 /// </summary>
 internal sealed class MemberTable
 {
@@ -19,14 +19,32 @@ internal sealed class MemberTable
         MemberStatus Status,
         bool IsSeed,
         long? UnreachableSinceMonotonicMs = null,
-        long RemovalRequestedMonotonicMs = NodeObservations.UnsetTimestamp);
+        long RemovalRequestedMonotonicMs = NodeObservations.UnsetTimestamp)
+    {
+        public MemberState State => Status switch
+        {
+            MemberStatus.Down => MemberState.Removed,
+            MemberStatus.Leaving or MemberStatus.Exiting => MemberState.Leaving,
+            _ => UnreachableSinceMonotonicMs is null ? MemberState.Reachable : MemberState.Unreachable,
+        };
+    }
 
     /// <summary>Returns the ID of the node bound to the address, or null if there is none.</summary>
     public string? GetNodeId(Address address) => _nodeIdByAddress.GetValueOrDefault(address);
 
     /// <summary>Returns the member status as display text, or an empty string if the address is not a member.</summary>
-    public string GetStatus(Address? address) =>
-        address is not null && _members.TryGetValue(address, out var member) ? member.Status.ToString() : "";
+    public string GetStatus(Address? address)
+    {
+        if (address is null || !_members.TryGetValue(address, out var member))
+        {
+            return "";
+        }
+
+        return member.State == MemberState.Unreachable ? nameof(MemberState.Unreachable) : member.Status.ToString();
+    }
+
+    public MemberState GetState(Address address) =>
+        _members.TryGetValue(address, out var member) && !member.IsSeed ? member.State : MemberState.None;
 
     public bool IsAgent(Address address) => _members.TryGetValue(address, out var member) && !member.IsSeed;
 
@@ -88,6 +106,9 @@ internal sealed class MemberTable
 
         var isDead = node?.EvaluatedState switch
         {
+            AvailabilityState.AvailabilitySuspect => false,
+            AvailabilityState.AvailabilityUnreachable =>
+                monotonicMs - node.EvaluatedSinceMonotonicMs >= timing.DownAfterMs && !node.IsAlive(monotonicMs, timing),
             AvailabilityState.AvailabilityDown => !node.IsReconnecting(monotonicMs, timing),
 
             // The agent closed its link after a graceful shutdown, so there is no need to wait for the failure detector.

@@ -172,8 +172,8 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
         });
         Receive<ReadinessQuery>(HandleReadyQuery);
         Receive<PeerRejected>(r => ApplyEffects(_tracker.HandlePeerRejected(r, Now)));
-        Receive<MemberStatusChanged>(n => _tracker.Members.SetStatus(n.Address, n.Status, n.IsSeed));
-        Receive<ReachabilityChanged>(n => _tracker.Members.SetReachability(n.Address, n.IsReachable ? null : Now.MonotonicMs));
+        Receive<MemberStatusChanged>(change => ApplyEffects(_tracker.HandleMemberStatus(change, Now)));
+        Receive<ReachabilityChanged>(change => ApplyEffects(_tracker.HandleReachability(change, Now)));
         Receive<LinkStateChanged>(OnLinkStateChanged);
         Receive<TimerKey>(timerKey =>
         {
@@ -199,8 +199,9 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
             ApplyEffects(_tracker.HandleGracefulShutdown(change.Address, Now));
         }
 
-        ApplyEffects(
-            change.IsOpen ? _tracker.HandleLinkOpened(change.Address, Now) : _tracker.HandleLinkClosed(change.Address, change.Detail, Now));
+        ApplyEffects(change.IsOpen
+            ? _tracker.HandleLinkOpened(change.Address, Now)
+            : _tracker.HandleLinkClosed(change.Address, change.Detail, Now, change.WillReconnect));
     }
 
     private void RegisterOperatorHandlers()

@@ -1,8 +1,7 @@
 namespace ClusterMonitor.Seed.Membership;
 
-
 /// <summary>
-/// Sent by <see cref="ClusterListener"/> when the status of a cluster member changes, including when the member is removed.
+/// Sent by <see cref="MemberListener"/> when the status of a cluster member changes, including when the member is removed.
 /// </summary>
 internal sealed record MemberStatusChanged(Address Address, MemberStatus Status, bool IsSeed);
 

@@ -9,7 +9,8 @@ internal abstract record NodeInput
 
     /// <summary>Indicates that the agent's handshake was accepted.</summary>
     /// <param name="HasLeft">Whether the agent's goodbye overtook the handshake.</param>
-    internal sealed record HandshakeAccepted(ulong Incarnation, bool HasLeft = false) : NodeInput;
+    /// <param name="Member">The state of the member at the agent's address.</param>
+    internal sealed record HandshakeAccepted(ulong Incarnation, bool HasLeft = false, MemberState Member = MemberState.None) : NodeInput;
 
     /// <summary>Indicates that this seed received a live sample from the agent.</summary>
     internal sealed record SampleReceived(ulong Incarnation) : NodeInput;
@@ -20,7 +21,10 @@ internal abstract record NodeInput
     internal sealed record LinkOpened : NodeInput;
 
     /// <summary>Indicates that the link to the node closed. <paramref name="Detail"/> contains a human-readable reason.</summary>
-    internal sealed record LinkClosed(string Detail) : NodeInput;
+    internal sealed record LinkClosed(string Detail, bool WillReconnect = false) : NodeInput;
+
+    /// <summary>Indicates that the cluster reported a change in the status or reachability of the node's member.</summary>
+    internal sealed record MemberChanged(MemberState State) : NodeInput;
 
     /// <summary>Indicates that the agent is shutting down gracefully.</summary>
     internal sealed record ShutdownAnnounced : NodeInput;

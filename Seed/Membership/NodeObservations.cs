@@ -42,10 +42,16 @@ internal sealed record NodeObservations
     public bool HasLeft { get; init; }
 
     /// <summary>
-    /// Whether the agent left a peer seed while the agent was not connected to this seed. Any direct contact resets the flag, because the
-    /// agent may have left only that peer.
+    /// Whether a peer seed or the cluster reported that the agent left while it was not connected to this seed. Any direct contact resets
+    /// the flag, because the agent may have left only that peer or cluster.
     /// </summary>
-    public bool HasLeftPeerSeed { get; init; }
+    public bool IsReportedLeft { get; init; }
+
+    /// <summary>The last reported state of the node's cluster member.</summary>
+    public MemberState Member { get; init; }
+
+    /// <summary>Whether the agent announced that it would reconnect when its link last closed.</summary>
+    public bool WillReconnect { get; init; }
 
     /// <summary>The last known state of the link to the node.</summary>
     public LinkState Link { get; init; }

@@ -38,6 +38,17 @@ internal sealed class NodeStateMachine(string seedName, FailureDetectionTimeouts
             return new NodeTransition(updated, null);
         }
 
+        // After a seed outage or failover, the member may belong to another process, so its events must not end the grace period.
+        if (input is NodeInput.MemberChanged && updated.IsAwaitingContact)
+        {
+            return new NodeTransition(updated, null);
+        }
+
+        if (HasLeftCluster(updated))
+        {
+            updated = updated with { IsReportedLeft = true };
+        }
+
         var (evaluatedState, reason) = AvailabilityEvaluator.Evaluate(updated, now, Timing);
         if (evaluatedState != updated.EvaluatedState)
         {
@@ -95,10 +106,25 @@ internal sealed class NodeStateMachine(string seedName, FailureDetectionTimeouts
         return monotonicMs - observations.InactiveSinceMonotonicMs > Timing.SuspectAfterMs ? LinkState.LinkSilent : LinkState.LinkAlive;
     }
 
+    /// <summary>
+    /// Detects a shutdown whose goodbye was lost. The link must have closed too, because gossip must neither hide nor end an outage.
+    /// </summary>
+    private static bool HasLeftCluster(NodeObservations node) => node is
+    {
+        Member: MemberState.Leaving,
+        Link: LinkState.LinkBroken,
+        WillReconnect: false,
+        ObservingSeed: null,
+        EvaluatedState: AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilityJoining or AvailabilityState.AvailabilitySuspect,
+    };
+
     private static NodeObservations ClearObsoleteFlags(NodeObservations current) => current.EvaluatedState switch
     {
         AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilityJoining when current.HasRestarted =>
             current with { HasRestarted = false },
+
+        // The node has outlived its member, so the removal says nothing about a later outage.
+        AvailabilityState.AvailabilityUp when current.Member == MemberState.Removed => current with { Member = MemberState.None },
         AvailabilityState.AvailabilityDown or AvailabilityState.AvailabilityLeft when current.HasReceivedSample =>
             current with { HasReceivedSample = false },
         _ => current,
@@ -190,10 +216,16 @@ internal sealed class NodeStateMachine(string seedName, FailureDetectionTimeouts
             DisconnectedMonotonicMs = now.MonotonicMs,
             Link = LinkState.LinkBroken,
         },
-        NodeInput.HandshakeAccepted h => ApplyHandshake(current, h.Incarnation, now, Timing),
+        NodeInput.HandshakeAccepted h => ApplyHandshake(current, h.Incarnation, now, Timing) with { Member = h.Member },
+        NodeInput.MemberChanged m => current with { Member = m.State },
         NodeInput.LinkOpened => current with { Link = LinkState.LinkAlive },
-        NodeInput.LinkClosed c =>
-            current with { DisconnectedMonotonicMs = now.MonotonicMs, LinkCloseReason = c.Detail, Link = LinkState.LinkBroken },
+        NodeInput.LinkClosed c => current with
+        {
+            DisconnectedMonotonicMs = now.MonotonicMs,
+            LinkCloseReason = c.Detail,
+            Link = LinkState.LinkBroken,
+            WillReconnect = c.WillReconnect,
+        },
         NodeInput.ShutdownAnnounced => current with { HasLeft = true, ReconnectedMonotonicMs = NodeObservations.UnsetTimestamp },
         NodeInput.MaintenanceScheduled m =>
             current with { MaintenanceFromMs = m.FromMs, MaintenanceToMs = m.ToMs, MaintenanceReason = m.Reason },
@@ -227,12 +259,12 @@ internal sealed class NodeStateMachine(string seedName, FailureDetectionTimeouts
         Incarnation = current.Incarnation == 0 ? e.Incarnation : current.Incarnation,
         IsAwaitingContact = current.IsAwaitingContact && e.SeedName is null && !e.HasLeft,
         HasLeft = e.SeedName is null && current.HasLeft,
-        HasLeftPeerSeed = e.SeedName is null && (current.HasLeftPeerSeed || (e.HasLeft && !current.IsAlive(now.MonotonicMs, Timing))),
+        IsReportedLeft = e.SeedName is null && (current.IsReportedLeft || (e.HasLeft && !current.IsAlive(now.MonotonicMs, Timing))),
     };
 
     private static NodeObservations RecordContact(NodeObservations current, long monotonicMs, ClockReading now) => current with
     {
-        HasLeftPeerSeed = false,
+        IsReportedLeft = false,
         LastContactMonotonicMs = monotonicMs,
         LastContactMs = now.ToWallMs(monotonicMs),
         IsAwaitingContact = false,
@@ -255,6 +287,9 @@ internal sealed class NodeStateMachine(string seedName, FailureDetectionTimeouts
             LastSampleMs = now.WallMs,
             HasReceivedSample = true,
             ReconnectedMonotonicMs = NodeObservations.UnsetTimestamp,
+
+            // The agent is still running, so a later crash must not be mistaken for a shutdown.
+            Member = current.Member == MemberState.Leaving ? MemberState.None : current.Member,
         };
     }
 

@@ -150,7 +150,7 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
             History = new ShardedHistory(history, system),
             PeerActivity = singleton.LinkTracker,
             DownAgent = singleton.MarkAgentDown,
-            ClusterListenerProps = null,
+            ClusterListenerProps = Props.Create(() => new MemberListener(Cluster.Get(system))),
             GetClusterMembers = () => ClusterMemberMapper.From(Cluster.Get(system).State, singleton.LinkTracker.Members),
             CreateNodeProxyFactory = singleton.CreateNodeProxyFactory,
             Archive = null,

@@ -13,6 +13,7 @@ public sealed class CheckerTests
     [InlineData(Sabotage.DiskForgets, 5, nameof(SampleDurabilityChecker))]
     [InlineData(Sabotage.DiskForgets, 5, nameof(TransitionContinuityChecker))]
     [InlineData(Sabotage.Hasty, 1, nameof(FalseOutageChecker))]
+    [InlineData(Sabotage.SlowDetection, 50, nameof(MissedOutageChecker))]
     [InlineData(Sabotage.LiveNeedsDisk, 10, nameof(LiveSampleGapChecker))]
     [InlineData(Sabotage.PagesGetLost, 10, nameof(NotificationDeliveryChecker))]
     [InlineData(Sabotage.NeverHeals, 1, nameof(ReportingNodeIsUpChecker))]

@@ -21,6 +21,9 @@ internal enum Sabotage
     /// <summary>The failure detector treats a brief pause as an outage.</summary>
     Hasty,
 
+    /// <summary>A silent node is reported 2 s late.</summary>
+    SlowDetection,
+
     /// <summary>Live samples are dropped while the seed's disk is failing.</summary>
     LiveNeedsDisk,
 

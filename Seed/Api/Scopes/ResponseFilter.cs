@@ -39,6 +39,7 @@ internal sealed class ResponseFilter(ScopeMatcher scope)
             Totals = { SelectVisible(detail.Totals) },
             Processes = { detail.Processes },
             Transitions = { detail.Transitions.Select(Filter) },
+            Evidence = new Evidence { MemberStatus = detail.Evidence?.MemberStatus ?? "" },
             Counters = detail.Counters,
             CollectorErrors = { detail.CollectorErrors },
             CollectorWarnings = { detail.CollectorWarnings },

@@ -82,9 +82,7 @@ internal static class NodeDiagnosticsPanel
         lines.Add(("last heartbeat", FormatTimestampWithAge(evidence.LastHeartbeatMs, state)));
         lines.Add(("last sample", FormatTimestampWithAge(evidence.LastSampleMs, state)));
         lines.Add(("phi", evidence.Phi > 0 ? evidence.Phi.ToString("0.00", CultureInfo.InvariantCulture) : "-"));
-        lines.Add(
-            ("member status",
-                evidence.MemberStatus.Length > 0 ? ReasonFormatter.FormatMemberStatus(evidence.MemberStatus) : "not a member"));
+        lines.Add(("member status", ReasonFormatter.FormatMemberStatus(evidence.MemberStatus)));
         if (evidence.Detail.Length > 0)
         {
             lines.Add(("details", ReasonFormatter.ShortenAddresses(evidence.Detail)));

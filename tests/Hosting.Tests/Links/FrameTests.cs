@@ -105,7 +105,6 @@ public sealed class FrameTests
         Assert.Equal(TimeSpan.Zero, limit.Consume(FrameRateLimiter.BurstSize, 0));
         Assert.Equal(TimeSpan.FromSeconds(1), limit.Consume(FrameRateLimiter.FramesPerSecond, 0));
         Assert.Equal(TimeSpan.Zero, limit.Consume(FrameRateLimiter.FramesPerSecond / 2, 1_500));
-        Assert.Equal(1, limit.ThrottleCount);
     }
 
     private static byte[] CreateRandomBytes(Random random, int count)

@@ -20,10 +20,14 @@ public sealed partial class ShardedTopologyTests : MultiSeedTestBase
         await WaitUntilAsync(
             "both seeds show the node's samples", async () => await IsSampledAsync(a, "a") && await IsSampledAsync(b, "b"));
         var events = await QueryAsync(b, "b", "events", "--json");
+        await PersistencePlugins.AssertLibraryIsUsedAsync(a.System);
 
         await a.StopAsync();
         await WaitUntilAsync("the second seed receives samples", () => IsSampledAsync(b, "b"));
         Assert.Equal(events, await QueryAsync(b, "b", "events", "--json"));
+        await WaitUntilAsync("the node is a member of the second seed's cluster", async () =>
+            await b.RequestRouter.Ask<object>(new NodeQuery { Node = "web" }, Timeout)
+                is NodeDetail { Evidence.MemberStatus: "Joining" or "WeaklyUp" or "Up" });
 
         await stop.CancelAsync();
         await agent;

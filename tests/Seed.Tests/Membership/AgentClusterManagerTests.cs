@@ -7,12 +7,36 @@ namespace ClusterMonitor.Seed.Tests.Membership;
 public sealed class AgentClusterManagerTests
 {
     [Fact]
+    public async Task Failure_detector_of_every_cluster_follows_the_link()
+    {
+        await using var seed = await TlsTestSeed.StartAsync();
+        var clusters = AgentClusterManager.Get(seed.System);
+        clusters.MaxAgentsPerCluster = 1;
+        seed.System.ActorOf(Props.Create(() => new ClusterListener()));
+        for (var i = 0; i < 2; i++)
+        {
+            var agent = seed.StartPeer(seed.Folder.LocalAgentCertificate, PeerRoles.Agent);
+            var address = Cluster.Get(agent).SelfAddress;
+            Cluster.Get(agent).JoinSeedNodes([Cluster.Get(seed.System).SelfAddress]);
+            await TlsTestSeed.WaitAsync(
+                () => clusters.All.Where(c => c.FailureDetector.IsMonitoring(address) && c.FailureDetector.IsAvailable(address)));
+            var cluster = clusters.All.ElementAt(i);
+
+            await agent.Terminate();
+            await TlsTestSeed.WaitAsync(() => new[] { address }.Where(a => PeerLinkManager.Get(seed.System).GetPeer(a) is null));
+
+            Assert.False(cluster.FailureDetector.IsAvailable(address));
+            await TlsTestSeed.WaitAsync(() => cluster.State.Unreachable.Where(m => m.Address == address));
+        }
+    }
+
+    [Fact]
     public async Task Limits_agents_per_cluster_and_notifies_a_removed_agent_of_its_quarantine()
     {
         await using var seed = await TlsTestSeed.StartAsync();
         var (address, clusters) = (Cluster.Get(seed.System).SelfAddress, AgentClusterManager.Get(seed.System));
         clusters.MaxAgentsPerCluster = 2;
-        seed.System.ActorOf(Props.Create(() => new ClusterListener(AkkaConfig.SeedRole)));
+        seed.System.ActorOf(Props.Create(() => new ClusterListener()));
         var agents = Enumerable.Range(0, 5).Select(_ => seed.StartPeer(seed.Folder.LocalAgentCertificate, PeerRoles.Agent)).ToList();
         agents.ForEach(a => Cluster.Get(a).JoinSeedNodes([address]));
         await TlsTestSeed.WaitAsync(() => new[] { CountAgentsPerCluster() }.Where(a => a.Sum() == agents.Count));

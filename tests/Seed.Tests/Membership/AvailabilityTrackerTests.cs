@@ -157,13 +157,13 @@ public sealed class AvailabilityTrackerTests
     }
 
     [Fact]
-    public void Records_cluster_member_status_as_evidence_without_affecting_node_state()
+    public void Never_downs_an_unreachable_member_that_delivers_samples()
     {
-        _tracker.Members.SetStatus(AddressB, MemberStatus.Up, isSeed: false);
+        _tracker.HandleMemberStatus(new(AddressB, MemberStatus.Up, IsSeed: false), _now);
         Admit(CreateHello("id-b", "b"), AddressB);
         Assert.Equal(AvailabilityJoining, GetState("id-b"));
         SendSample("id-b");
-        _tracker.Members.SetReachability(AddressB, _now.MonotonicMs);
+        _tracker.HandleReachability(new(AddressB, IsReachable: false), _now);
         Advance(60_000, () => SendSample("id-b"));
         Assert.Equal(AvailabilityUp, GetState("id-b"));
         Assert.Equal("Up", _changes[^1].Evidence.MemberStatus);
@@ -234,7 +234,7 @@ public sealed class AvailabilityTrackerTests
     public void New_incarnation_at_another_address_ends_the_old_one_and_downs_its_member()
     {
         Admit(CreateHello("id-b", "b"), AddressB);
-        _tracker.Members.SetStatus(AddressB, MemberStatus.Up, isSeed: false);
+        _tracker.HandleMemberStatus(new(AddressB, MemberStatus.Up, IsSeed: false), _now);
         RecordEffects(_tracker.HandleLinkClosed(AddressB, "connection closed", _now));
         var effects = RecordEffects(
             _tracker.HandleHello(CreateHello("id-b", "b", incarnation: 2, startedMs: 2_000), AddressC, _now, out var refusal));
@@ -249,7 +249,7 @@ public sealed class AvailabilityTrackerTests
         Admit(CreateHello("id-b", "b"), AddressB);
         RecordEffects(_tracker.HandleLinkClosed(AddressB, "connection closed", _now));
         Admit(CreateHello("id-c", "c"), AddressB);
-        _tracker.Members.SetStatus(AddressB, MemberStatus.Up, isSeed: false);
+        _tracker.HandleMemberStatus(new(AddressB, MemberStatus.Up, IsSeed: false), _now);
         Advance(60_000, () => SendSample("id-c"));
         Assert.Equal((AvailabilityDown, AvailabilityUp), (GetState("id-b"), GetState("id-c")));
         Assert.Null(Admit(CreateHello("id-b", "b", incarnation: 2, startedMs: 2_000), AddressC));
@@ -285,19 +285,20 @@ public sealed class AvailabilityTrackerTests
     public void Downs_the_member_of_a_failed_node_after_the_timeout()
     {
         Admit(CreateHello("id-b", "b"), AddressB);
-        _tracker.Members.SetStatus(AddressB, MemberStatus.Up, isSeed: false);
+        _tracker.HandleMemberStatus(new(AddressB, MemberStatus.Up, IsSeed: false), _now);
         SendSample("id-b");
         RecordEffects(_tracker.HandleLinkClosed(AddressB, "connection closed", _now));
+        RecordEffects(_tracker.HandleReachability(new(AddressB, IsReachable: false), _now));
         Advance(20_800);
         Assert.Empty(_downedAddresses);
         Advance(400);
         Assert.Equal([AddressB], _downedAddresses);
-        Assert.Equal(AvailabilityDown, GetState("id-b"));
 
         // The down request is repeated until the cluster removes the member.
         Advance(5_200);
+        Assert.Equal(AvailabilityDown, GetState("id-b"));
         Assert.Equal([AddressB, AddressB], _downedAddresses);
-        _tracker.Members.SetStatus(AddressB, MemberStatus.Removed, isSeed: false);
+        _tracker.HandleMemberStatus(new(AddressB, MemberStatus.Removed, IsSeed: false), _now);
         Advance(60_000);
         Assert.Equal(2, _downedAddresses.Count);
     }
@@ -306,7 +307,7 @@ public sealed class AvailabilityTrackerTests
     public void Downs_a_member_that_left_only_after_its_link_closes()
     {
         Admit(CreateHello("id-b", "b"), AddressB);
-        _tracker.Members.SetStatus(AddressB, MemberStatus.Up, isSeed: false);
+        _tracker.HandleMemberStatus(new(AddressB, MemberStatus.Up, IsSeed: false), _now);
         RecordEffects(_tracker.HandleGracefulShutdown(AddressB, _now));
         Advance(5_000);
         Assert.Empty(_downedAddresses);
@@ -342,7 +343,7 @@ public sealed class AvailabilityTrackerTests
         SendSample("id-b");
         Advance(30_000);
         Admit(CreateHello("id-b", "b", incarnation: 2, startedMs: 2_000), AddressB);
-        _tracker.Members.SetStatus(AddressB, MemberStatus.Joining, isSeed: false);
+        _tracker.HandleMemberStatus(new(AddressB, MemberStatus.Joining, IsSeed: false), _now);
         Advance(1_000);
         Assert.Empty(_downedAddresses);
     }
@@ -350,8 +351,8 @@ public sealed class AvailabilityTrackerTests
     [Fact]
     public void Downs_an_unreachable_member_that_never_registered()
     {
-        _tracker.Members.SetStatus(AddressB, MemberStatus.Joining, isSeed: false);
-        _tracker.Members.SetReachability(AddressB, _now.MonotonicMs);
+        _tracker.HandleMemberStatus(new(AddressB, MemberStatus.Joining, IsSeed: false), _now);
+        _tracker.HandleReachability(new(AddressB, IsReachable: false), _now);
         Advance(20_200);
         Assert.Equal([AddressB], _downedAddresses);
     }
@@ -360,8 +361,8 @@ public sealed class AvailabilityTrackerTests
     public void Never_downs_a_seed()
     {
         Admit(CreateHello("id-s", "s"), AddressB);
-        _tracker.Members.SetStatus(AddressB, MemberStatus.Up, isSeed: true);
-        _tracker.Members.SetReachability(AddressB, _now.MonotonicMs);
+        _tracker.HandleMemberStatus(new(AddressB, MemberStatus.Up, IsSeed: true), _now);
+        _tracker.HandleReachability(new(AddressB, IsReachable: false), _now);
         Advance(60_000);
         Assert.Empty(_downedAddresses);
     }

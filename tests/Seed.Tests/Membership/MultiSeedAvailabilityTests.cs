@@ -116,15 +116,15 @@ public sealed class MultiSeedAvailabilityTests
     {
         Connect(_seedA);
         Connect(_seedB);
-        _seedB.Members.SetStatus(AgentAddress, MemberStatus.Up, isSeed: false);
+        _seedB.HandleMemberStatus(new(AgentAddress, MemberStatus.Up, IsSeed: false), _now);
         Advance(1_000, _seedA, _seedB);
         _seedB.HandleLinkClosed(AgentAddress, "connection lost", _now);
-        _seedB.Members.SetReachability(AgentAddress, _now.MonotonicMs);
+        _seedB.HandleReachability(new(AgentAddress, IsReachable: false), _now);
         Advance(15_000, _seedA);
         Assert.Empty(_downedAddresses);
         Advance(10_000, _seedA);
         Assert.Contains(AgentAddress, _downedAddresses);
-        _seedB.Members.SetStatus(AgentAddress, MemberStatus.Removed, isSeed: false);
+        _seedB.HandleMemberStatus(new(AgentAddress, MemberStatus.Removed, IsSeed: false), _now);
         Advance(1_000, _seedA);
         Assert.Equal(AvailabilityUp, GetState(_seedB));
     }

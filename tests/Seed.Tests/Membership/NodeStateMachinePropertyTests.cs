@@ -6,13 +6,14 @@ namespace ClusterMonitor.Seed.Tests.Membership;
 
 public sealed class NodeStateMachinePropertyTests
 {
-    /// <summary>Generates arbitrary transport and operator events, each followed by a delay.</summary>
+    /// <summary>Generates arbitrary transport, member and operator events, each followed by a delay.</summary>
     private static readonly Gen<(NodeInput Input, int WaitMs)> EventGenerator =
         from input in Gen.OneOf(
             Gen.Constant<NodeInput>(new NodeInput.LinkOpened()),
             Gen.Constant<NodeInput>(new NodeInput.LinkClosed("connection closed")),
             Gen.Elements<ulong>(1, 2, 3).Select(i => (NodeInput)new NodeInput.HandshakeAccepted(i)),
             Gen.Elements<ulong>(1, 2, 3).Select(i => (NodeInput)new NodeInput.SampleReceived(i)),
+            Gen.Elements(Enum.GetValues<MemberState>()).Select(state => (NodeInput)new NodeInput.MemberChanged(state)),
             Gen.Constant<NodeInput>(new NodeInput.ShutdownAnnounced()),
             Gen.Constant<NodeInput>(new NodeInput.MonitoringResumed(2_000)),
             Gen.Choose(-20_000, 40_000)

@@ -35,6 +35,14 @@ public sealed class SeedHostTests : DataFolderTestBase
     }
 
     [Fact]
+    public async Task Running_seed_persists_through_Akka_Persistence_Sql()
+    {
+        var seed = await StartAsync();
+        await PersistencePlugins.AssertLibraryIsUsedAsync(seed.System);
+        await seed.StopAsync();
+    }
+
+    [Fact]
     public async Task Startup_has_no_timeout_and_logs_progress()
     {
         var logMessages = new List<string>();

@@ -14,7 +14,7 @@ internal static class CheckerCatalog
     public static IReadOnlyList<IChecker> All { get; } =
         [
             new SampleDurabilityChecker(), new TransitionContinuityChecker(), new FalseOutageChecker(), new ReportingNodeIsUpChecker(),
-            new LiveSampleGapChecker(), new NotificationDeliveryChecker(), new CheckAvailabilityChecker(),
+            new LiveSampleGapChecker(), new NotificationDeliveryChecker(), new CheckAvailabilityChecker(), new MissedOutageChecker(),
         ];
 }
 

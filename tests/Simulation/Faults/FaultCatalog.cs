@@ -11,6 +11,7 @@ internal static class FaultCatalog
         NetworkFaults.ResetConnection, NetworkFaults.AddLatency, NetworkFaults.PartitionOneWay, NetworkFaults.PartitionBothWays,
         ProcessFaults.Kill, ProcessFaults.Pause, ProcessFaults.StepClock, ProcessFaults.KillDuringCommit,
         DiskFaults.SlowCommits, DiskFaults.FillDisk, DiskFaults.LockDatabase, DiskFaults.FailIO,
+        MemberEventFaults.Delay, MemberEventFaults.Drop, MemberEventFaults.ContradictLink,
     ];
 
     public static string PickAgent(this Fleet fleet) => fleet.AgentHosts[fleet.Rng.Next(fleet.AgentHosts.Count)];

@@ -17,7 +17,7 @@ internal static class ProcessFaults
         fleet.Trace.Log(host, "paused");
         process.Pause();
         var duration = fleet.PickDuration(30);
-        fleet.RecordFault(host, duration);
+        fleet.RecordFault(host, duration, isStopped: true);
         fleet.ScheduleFaultEnd(duration, () =>
         {
             if (!process.IsDead)
@@ -60,7 +60,7 @@ internal static class ProcessFaults
 
         fleet.Trace.Log(host, message);
         fleet.Kill(host);
-        fleet.RecordFault(host, duration);
+        fleet.RecordFault(host, duration, isStopped: true);
         fleet.ScheduleFaultEnd(duration, () => fleet.Start(host));
     }
 }

@@ -23,7 +23,7 @@ internal sealed class FlakyNotificationChannel(Fleet fleet, Random random) : ICh
         _lastAttemptFailed = outcome is AttemptOutcome.Refused or AttemptOutcome.Unanswered;
         fleet.Time.After(TimeSpan.FromMilliseconds(random.Next(20, 2000)), () =>
         {
-            if (outcome != AttemptOutcome.Refused && !(fleet.Options.Sabotage == Sabotage.PagesGetLost && random.Next(4) == 0))
+            if (outcome != AttemptOutcome.Refused && !IsLost(notification))
             {
                 var alert = notification.Alerts.Single();
                 fleet.Trace.Add(new NotificationDelivered(
@@ -41,6 +41,15 @@ internal sealed class FlakyNotificationChannel(Fleet fleet, Random random) : ICh
         });
         return completion.Task;
     }
+
+    private bool IsLost(Notification notification) => fleet.Options.Sabotage switch
+    {
+        Sabotage.PagesGetLost => random.Next(4) == 0,
+
+        // The disk can forget an alert but keep its notification.
+        Sabotage.DiskForgets => !notification.Alerts.Any(),
+        _ => false,
+    };
 
     /// <summary>Values outside the defined range also count as a successful delivery.</summary>
     private enum AttemptOutcome

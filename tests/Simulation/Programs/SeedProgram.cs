@@ -38,7 +38,7 @@ internal sealed class SeedProgram : ILinkEndpoint
     {
         (_fleet, Generation, _prefix) = (fleet, generation, $"{Fleet.SeedHost}.{generation}.");
         Process = new SimulatedProcess(fleet.Time, fleet.GetWallClock(Host));
-        Cluster = new SimulatedCluster(fleet, this);
+        Cluster = new SimulatedCluster(this);
         var random = new Random(fleet.Options.RandomSeed ^ StableHash.Compute(_prefix));
         var incarnation = (ulong)random.NextInt64(1, long.MaxValue);
         var identity = new SeedIdentity(Host, Address.ToString(), "simulated", Process.GetUtcNow().ToUnixTimeMilliseconds(), incarnation);
@@ -48,7 +48,7 @@ internal sealed class SeedProgram : ILinkEndpoint
         _membership = actors.Membership;
         var projection = actors.Fleet;
         StartActor(Props.Create(() => new DashboardObserver(fleet, generation, projection)), "onlooker");
-        fleet.Time.Every(TimeSpan.FromSeconds(1), () =>
+        fleet.Time.Every(TimeSpan.FromMilliseconds(500), () =>
         {
             Process.Run(() => Cluster.Tick());
             return !Process.IsDead;
@@ -94,6 +94,10 @@ internal sealed class SeedProgram : ILinkEndpoint
             Web = null,
         };
         var timing = FailureDetectionTimeouts.Create(_fleet.Options.Sabotage == Sabotage.Hasty ? 200 : OverdueMs, DownAfterMs, PauseMs);
+        if (_fleet.Options.Sabotage == Sabotage.SlowDetection)
+        {
+            timing = timing with { UnreachableAfterMs = timing.UnreachableAfterMs + 2_000 };
+        }
 
         // The snapshot intervals are short so that every run exercises snapshots.
         return new ServiceCollection()

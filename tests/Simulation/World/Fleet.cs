@@ -103,8 +103,8 @@ internal sealed class Fleet
     /// Records that the host may appear unhealthy for the specified duration. Disk faults are recorded separately from seed faults because
     /// they must not affect node states.
     /// </summary>
-    public void RecordFault(string host, TimeSpan duration) =>
-        FaultWindows.Add(new FaultWindow(host, Time.Elapsed, Time.Elapsed + duration));
+    public void RecordFault(string host, TimeSpan duration, bool isStopped = false) =>
+        FaultWindows.Add(new FaultWindow(host, Time.Elapsed, Time.Elapsed + duration, isStopped));
 
     /// <summary>Returns false if the injected defect drops the message.</summary>
     public bool ShouldDeliver(object message) =>
@@ -121,7 +121,8 @@ internal sealed class Fleet
 }
 
 /// <summary>An interval during which a host is affected by a fault. The cause is recorded in the trace.</summary>
-internal readonly record struct FaultWindow(string Host, TimeSpan From, TimeSpan To)
+/// <param name="IsStopped">Whether the host's process is killed or paused.</param>
+internal readonly record struct FaultWindow(string Host, TimeSpan From, TimeSpan To, bool IsStopped = false)
 {
     /// <summary>The host name used for faults of the seed's disk.</summary>
     public const string Disk = "disk";

@@ -1,20 +1,33 @@
 using ClusterMonitor.Seed.Membership;
 using ClusterMonitor.Simulation.Programs;
+using LinkFailureDetector = ClusterMonitor.Hosting.Links.LinkFailureDetector;
 
 namespace ClusterMonitor.Simulation.World;
 
 /// <summary>
 /// Simulates the leader's view of cluster membership. Publishes the same events as the real cluster listener with the configured production
-/// delays. Unreachable members are reported after a long timeout and are never downed automatically.
+/// delays. A member is unreachable while its link is closed or silent, and is never downed automatically.
 /// </summary>
-internal sealed class SimulatedCluster(Fleet fleet, SeedProgram seed)
+internal sealed class SimulatedCluster(SeedProgram seed)
 {
     private static readonly TimeSpan LeaderActionDelay = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan UnreachableTimeout = TimeSpan.FromSeconds(12);
 
     private readonly Dictionary<Address, Member> _members = [];
     private readonly HashSet<AgentSystem> _removed = [];
     private Action<object>? _subscriber;
+
+    /// <summary>The delay of new events. Events that are published after the delay is reduced overtake earlier ones.</summary>
+    public TimeSpan EventDelay { get; set; }
+
+    public bool DropsEvents { get; set; }
+
+    public void Publish(object memberEvent)
+    {
+        if (!DropsEvents)
+        {
+            seed.Process.After(EventDelay, () => _subscriber?.Invoke(memberEvent));
+        }
+    }
 
     /// <summary>Registers the subscriber and sends it the current status of every member.</summary>
     public void Subscribe(Action<object> subscriber)
@@ -43,7 +56,7 @@ internal sealed class SimulatedCluster(Fleet fleet, SeedProgram seed)
 
         if (!_removed.Contains(system))
         {
-            _members.Add(system.Address, member = new Member(system) { LastHeartbeat = fleet.Time.Elapsed });
+            _members.Add(system.Address, member = new Member(system));
             SetStatus(member, MemberStatus.Joining);
             seed.Process.After(LeaderActionDelay, () => SetStatus(member, MemberStatus.Up));
         }
@@ -61,23 +74,22 @@ internal sealed class SimulatedCluster(Fleet fleet, SeedProgram seed)
             seed.Process.After(LeaderActionDelay, () =>
             {
                 _members.Remove(address);
-                _subscriber?.Invoke(new MemberStatusChanged(address, MemberStatus.Removed, IsSeed: false));
+                Publish(new MemberStatusChanged(address, MemberStatus.Removed, IsSeed: false));
             });
         }
     }
 
-    /// <summary>Updates member reachability and notifies removed members that can be reached. Called once per second.</summary>
+    /// <summary>Updates member reachability and notifies removed members that can be reached. Called twice per second.</summary>
     public bool Tick()
     {
         foreach (var (address, member) in _members)
         {
-            var isSilent = !member.System.Link.IsOpen || member.System.Link.IdleTime > TimeSpan.FromSeconds(2);
-            member.LastHeartbeat = isSilent ? member.LastHeartbeat : fleet.Time.Elapsed;
-            var isUnreachable = fleet.Time.Elapsed - member.LastHeartbeat > UnreachableTimeout;
+            var link = member.System.Link;
+            var isUnreachable = !link.IsOpen || link.IdleTime.TotalMilliseconds > LinkFailureDetector.MaxIdleMs;
             if (isUnreachable != member.IsUnreachable)
             {
                 member.IsUnreachable = isUnreachable;
-                _subscriber?.Invoke(new ReachabilityChanged(address, IsReachable: !isUnreachable));
+                Publish(new ReachabilityChanged(address, IsReachable: !isUnreachable));
             }
         }
 
@@ -95,7 +107,7 @@ internal sealed class SimulatedCluster(Fleet fleet, SeedProgram seed)
         if (member.Status != MemberStatus.Down)
         {
             member.Status = status;
-            _subscriber?.Invoke(new MemberStatusChanged(member.System.Address, status, IsSeed: false));
+            Publish(new MemberStatusChanged(member.System.Address, status, IsSeed: false));
         }
     }
 
@@ -104,7 +116,6 @@ internal sealed class SimulatedCluster(Fleet fleet, SeedProgram seed)
         public AgentSystem System => system;
 
         public MemberStatus Status { get; set; }
-        public TimeSpan LastHeartbeat { get; set; }
         public bool IsUnreachable { get; set; }
     }
 }

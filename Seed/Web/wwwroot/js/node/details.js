@@ -82,6 +82,7 @@ export function renderHeader(node) {
 function renderFacts(node) {
   const facts = {
     Status: `${(STATES[node.state] ?? STATES.unknown).label} since ${formatDateTime(node.since)}`,
+    'Member status': node.member_status,
     Address: node.address,
     OS: node.os,
     Kernel: node.kernel,

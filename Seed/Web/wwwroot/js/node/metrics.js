@@ -31,6 +31,7 @@ export const CPU = 'system.cpu.utilization';
  * @property {string} state
  * @property {string} since
  * @property {string} reason
+ * @property {string | null} member_status
  * @property {string | null} first_seen
  * @property {string | null} maintenance_until
  * @property {number | null} availability_24h

@@ -1,0 +1,102 @@
+#!/usr/bin/env python3
+"""Suspends a tenth of the agents at once, starts new agents during the outage, and then resumes the suspended ones.
+
+usage: bench/faults/hang.py [--nodes 1000] [--topology single|standby|shared] [--no-publish | --built Release]
+
+The exit code is 1 unless every suspended agent is reported on time, the cluster marks its member unreachable and then down, the new agents
+join, and no other node has an outage. The shared topology needs PostgreSQL's programs.
+"""
+import json
+import os
+import signal
+import subprocess
+import sys
+import time
+from datetime import datetime
+from typing import Any
+
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+from cluster import Cluster, free_port, program, publish, until
+from play import option
+from seeds import Store
+
+NODES: int = option("--nodes", 1000)
+TOPOLOGY: str = option("--topology", "single")
+HUNG = NODES // 10
+NEW = 10
+
+# With a standby, the timeout restarts when the other seed stops receiving samples.
+MAX_DETECTION_SECONDS = 6.5 if TOPOLOGY == "standby" else 3.5
+
+
+def start_standby(cluster: Cluster) -> None:
+    words = subprocess.check_output(
+        [program("Seed"), "token", "create", "--role", "seed", "--data", cluster.data, "--port", str(cluster.port)], text=True).split()
+    options = ["--name", "standby", "--data", os.path.join(cluster.dir, "standby"), "--host", cluster.host, "--port", str(free_port())]
+    token = words[words.index("--token") + 1]
+    subprocess.check_output([program("Seed"), "join", f"{cluster.host}:{cluster.port}", "--token", token, *options, "--no-run"])
+    cluster.start(program("Seed"), "--headless", "--no-agent", *options, log="standby.log")
+
+
+def get_members(cluster: Cluster, prefix: str, state: str) -> list[dict[str, Any]]:
+    """Returns the cluster members of the nodes that have the name prefix and the state."""
+    status = cluster.status() or {"nodes": []}
+    addresses = {node["address"] for node in status["nodes"] if node["name"].startswith(prefix) and node["state"] == state}
+    return [member for member in status.get("members", []) if member["address"] in addresses]
+
+
+def wait_until_joined(cluster: Cluster, prefix: str, count: int) -> None:
+    def have_joined() -> bool:
+        members = get_members(cluster, prefix, "up")
+        return sum(member["reachable"] and member["status"] != "down" for member in members) == count
+
+    until(f"{count} agents named {prefix}* to join", have_joined, 400, 2)
+
+
+def run(cluster: Cluster) -> bool:
+    cluster.load("--nodes", str(NODES - HUNG), "--prefix", "steady", "--random-seed", "1")
+    hung = cluster.load("--nodes", str(HUNG), "--prefix", "hung", "--random-seed", "2")
+    wait_until_joined(cluster, "", NODES)
+
+    suspended = time.time()
+    hung.send_signal(signal.SIGSTOP)
+    cluster.load("--nodes", str(NEW), "--prefix", "new", "--random-seed", "3")
+    until("unreachable members", lambda: sum(not m["reachable"] for m in get_members(cluster, "hung", "unreachable")) == HUNG, 15, 2)
+    wait_until_joined(cluster, "new", NEW)
+    joined_seconds = time.time() - suspended
+    until("nodes to go down", lambda: list(cluster.states().values()).count("down") == HUNG, 40, 2)
+    until("downed members", lambda: all(m["status"] == "down" for m in get_members(cluster, "hung", "down")), 15, 2)
+    hung.send_signal(signal.SIGCONT)
+    wait_until_joined(cluster, "", NODES + NEW)
+
+    outages = [event for event in cluster.events() if event["to"] == "unreachable"]
+    detected: dict[str, float] = {}
+    for event in outages:
+        seconds = datetime.fromisoformat(event["time"]).timestamp() - suspended
+        if event["node"].startswith("hung") and seconds > 0:
+            detected.setdefault(event["node"], round(seconds, 2))
+
+    false_outages = len(outages) - len(detected)
+    print(json.dumps({
+        "topology": TOPOLOGY, "nodes": NODES, "reported": len(detected), "first_s": min(detected.values()),
+        "last_s": max(detected.values()), "new_agents_joined_s": round(joined_seconds, 1), "false_outages": false_outages,
+    }))
+    return len(detected) == HUNG and max(detected.values()) <= MAX_DETECTION_SECONDS and false_outages == 0
+
+
+def main() -> int:
+    if TOPOLOGY not in ("single", "standby", "shared"):
+        sys.exit(f"unknown topology {TOPOLOGY}; use single, standby or shared")
+
+    publish("Seed", "Tui", "Load")
+    os.environ["MONITOR_SEED_WEB_ENABLED"] = "off"
+    with Store(seeds=2) if TOPOLOGY == "shared" else Cluster() as cluster:
+        if TOPOLOGY != "shared":
+            cluster.seed("--no-agent")
+        if TOPOLOGY == "standby":
+            start_standby(cluster)
+        return 0 if run(cluster) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())
