@@ -46,7 +46,10 @@ internal static class AkkaPayloadParser
         ReadOnlySpan<byte> envelope = default;
         for (var fields = new StrictProtobufReader(container); fields.MoveNext();)
         {
-            envelope = fields.FieldNumber == 2 ? fields.Bytes : envelope;
+            if (fields.FieldNumber == 2)
+            {
+                envelope = fields.Bytes;
+            }
         }
 
         return envelope;

@@ -69,7 +69,11 @@ internal sealed class LinkChannel(
     {
         lock (_lock)
         {
-            _bufferedEvents!.ForEach(listener.Notify);
+            foreach (var bufferedEvent in _bufferedEvents!)
+            {
+                listener.Notify(bufferedEvent);
+            }
+
             _bufferedEvents = null;
             _listener = listener;
         }

@@ -72,7 +72,11 @@ internal sealed class LinkListener : IDisposable
         Func<LinkStream, PeerIdentity, LinkHello, FrameReader, Task> onAccepted)
     {
         var remoteAddress = (socket.RemoteEndPoint as IPEndPoint)?.Address ?? IPAddress.None;
-        remoteAddress = remoteAddress.IsIPv4MappedToIPv6 ? remoteAddress.MapToIPv4() : remoteAddress;
+        if (remoteAddress.IsIPv4MappedToIPv6)
+        {
+            remoteAddress = remoteAddress.MapToIPv4();
+        }
+
         if (!_limiter.TryAcquire(remoteAddress))
         {
             socket.Dispose();

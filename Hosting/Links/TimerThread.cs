@@ -116,7 +116,11 @@ internal sealed class TimerThread(TimeProvider time)
                         return (_timers.Dequeue(), priority.Due);
                     }
 
-                    sleep = remaining < sleep ? remaining : sleep;
+                    if (remaining < sleep)
+                    {
+                        sleep = remaining;
+                    }
+
                 }
 
                 _wakeTime = Now + sleep;

@@ -116,6 +116,13 @@ internal sealed class Fleet
     private SeedProgram CreateSeed()
     {
         Trace.Log(SeedHost, $"started (generation {++_seedGeneration})");
+
+        // A seed cannot monitor before it has read its journal.
+        foreach (var fault in FaultWindows.Where(f => f.Host == FaultWindow.Disk && f.To > Time.Elapsed).ToList())
+        {
+            RecordFault(SeedHost, fault.To - Time.Elapsed);
+        }
+
         return new SeedProgram(this, _seedGeneration);
     }
 }
