@@ -55,6 +55,9 @@ step() { printf '%4d s  %s\n' "$SECONDS" "$*" >&2; }
 export SOURCE_DATE_EPOCH TZ=UTC LC_ALL=C
 SOURCE_DATE_EPOCH=$(git -C "$here" log -1 --format=%ct)
 commit=$(git -C "$here" rev-parse --short=10 HEAD)
+if [[ -n $(git -C "$here" status --porcelain) ]]; then
+    echo "build.sh: warning: the packages include uncommitted changes, so they can differ from other builds of $commit" >&2
+fi
 release=$(sed -n 's|.*<Version>\(.*\)</Version>.*|\1|p' "$here/Directory.Build.props")
 # Newer commits are newer packages.
 version=$release+$(date -d "@$SOURCE_DATE_EPOCH" +%Y%m%d.%H%M%S)
@@ -80,13 +83,16 @@ program_of() { case $1 in seed) echo Seed ;; agent) echo NodeAgent ;; tui) echo 
 
 # compiler ARCH: what the names of a C compiler and its tools begin with. It brings the C library of 2012, so that programs run on old systems too.
 compiler() {
-    local to=$here/artifacts/compiler/$1 target=x86_64-conda-linux-gnu package=linux-64 conda
+    # The versions are pinned so that a cached compiler and a new one link the same bytes.
+    local gcc=15.2.0 binutils=2.45.1
+    local to=$here/artifacts/compiler/$1-gcc$gcc-binutils$binutils target=x86_64-conda-linux-gnu package=linux-64 conda
     if [[ $1 == arm64 ]]; then target=aarch64-conda-linux-gnu package=linux-aarch64; fi
     if [[ ! -x $to/bin/$target-gcc ]]; then
         step "get a compiler for $1"
         rm -rf -- "$to"
         if ! conda=$(command -v micromamba || command -v conda) ||
-            ! "$conda" create --yes --quiet --prefix "$to" --override-channels --channel conda-forge "gcc_$package" "sysroot_$package=2.17" >&2; then
+            ! "$conda" create --yes --quiet --prefix "$to" --override-channels --channel conda-forge \
+                "gcc_$package=$gcc" "binutils_$package=$binutils" "sysroot_$package=2.17" >&2; then
             echo "build.sh: no compiler for $1: agent and dashboard will have .NET in them. To get it, install micromamba, which must reach conda-forge" >&2
             return 0
         fi
@@ -101,6 +107,8 @@ compiler() {
 publish() {
     local runtime=linux-x64 build=$here/artifacts/build/$1 part program to compiler='' machine_code
     if [[ $1 == arm64 ]]; then runtime=linux-arm64; fi
+    # An incremental build can keep files of another commit, compiler or set of options.
+    rm -rf -- "$build"
     if [[ "${parts[*]}" != seed && "${options[*]}" != *-p:PublishReadyToRun=false* ]]; then compiler=$(compiler "$1"); fi
     for part in "${parts[@]}"; do
         program=$(program_of "$part") to=$programs/$1/$(program_of "$part")
@@ -215,6 +223,7 @@ package() {
 if $windows; then
     if [[ ! -e $programs/windows/NodeAgent.exe ]]; then
         step "compile NodeAgent for Windows"
+        rm -rf -- "$here/artifacts/build/windows"
         # Wine can't load a single file that is compiled ahead, and only what runs there is tested.
         dotnet publish "$here/NodeAgent" -c Release -r win-x64 --self-contained true --artifacts-path "$here/artifacts/build/windows" -p:ContinuousIntegrationBuild=true \
             -p:PublishSingleFile=true -p:PublishReadyToRun=false -o "$programs/windows" -v q --nologo "${options[@]}"

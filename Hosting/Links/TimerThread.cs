@@ -120,7 +120,6 @@ internal sealed class TimerThread(TimeProvider time)
                     {
                         sleep = remaining;
                     }
-
                 }
 
                 _wakeTime = Now + sleep;
