@@ -48,7 +48,7 @@ def get_members(cluster: Cluster, prefix: str, state: str) -> list[dict[str, Any
 def wait_until_joined(cluster: Cluster, prefix: str, count: int) -> None:
     def have_joined() -> bool:
         members = get_members(cluster, prefix, "up")
-        return sum(member["reachable"] and member["status"] != "down" for member in members) == count
+        return len([member for member in members if member["reachable"] and member["status"] != "down"]) == count
 
     until(f"{count} agents named {prefix}* to join", have_joined, 400, 2)
 
