@@ -58,6 +58,12 @@ public sealed class MetricSchema
     /// <summary>Gets the mapping from slow counters to their rate columns.</summary>
     public RateColumns Rates => field ??= new RateColumns(this);
 
+    /// <summary>Gets the mapping from polled series to their read clocks.</summary>
+    public ReadClocks Clocks => field ??= new ReadClocks(this);
+
+    /// <summary>Determines whether a column is a rate column or a read clock. Neither is listed as a metric.</summary>
+    public bool IsHidden(int column) => Rates.IsRate(column) || ReadClocks.IsClock(Descriptors[column]);
+
     /// <summary>Returns the column index of the descriptor, or -1 if it is not found.</summary>
     public int IndexOf(MetricDescriptor descriptor) => _index.GetValueOrDefault(descriptor, -1);
 

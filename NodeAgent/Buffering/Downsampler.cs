@@ -5,7 +5,7 @@ internal static class Downsampler
 {
     /// <summary>
     /// Merges each run of <paramref name="factor"/> samples into one sample with the last timestamp of the run. Gauges are averaged.
-    /// Counters and processes use the last value, so that rates remain correct.
+    /// Counters, polled series and processes use the last value, so that rates and readings remain correct.
     /// </summary>
     public static List<Sample> Downsample(MetricSchema schema, IReadOnlyList<Sample> samples, int factor)
     {
@@ -17,7 +17,9 @@ internal static class Downsampler
             var values = new long[schema.Count];
             for (var c = 0; c < values.Length; c++)
             {
-                values[c] = schema.Descriptors[c].Kind == MetricKind.Counter ? last.Values[c] : ComputeMean(samples, start, count, c);
+                values[c] = IsAveraged(schema, c)
+                    ? ComputeMean(samples, start, count, c)
+                    : GetLastValue(schema, samples, start, start + count - 1, c);
             }
 
             result.Add(new Sample(last.TimeMs, values, last.Processes, last.Flags | SampleFlags.Thinned));
@@ -40,12 +42,15 @@ internal static class Downsampler
         for (var start = 0; start < aggregates.Count; start += GroupSize)
         {
             var count = Math.Min(GroupSize, aggregates.Count - start);
-            for (var i = Math.Max(start, start + count - 2); i < start + count; i++)
+            var firstRetained = Math.Max(start, start + count - 2);
+            for (var i = firstRetained; i < start + count; i++)
             {
                 var values = aggregates[i].Values.ToArray();
                 for (var c = 0; c < values.Length; c++)
                 {
-                    values[c] = schema.Descriptors[c].Kind == MetricKind.Counter ? values[c] : ComputeMean(aggregates, start, count, c);
+                    values[c] = IsAveraged(schema, c)
+                        ? ComputeMean(aggregates, start, count, c)
+                        : GetLastValue(schema, aggregates, i == firstRetained ? start : i, i, c);
                 }
 
                 retained.Add(aggregates[i] with { Values = values });
@@ -77,6 +82,20 @@ internal static class Downsampler
 
         var columns = schema.Descriptors.Select(sourceSchema.IndexOf).ToArray();
         return samples.Select(s => s with { Values = [.. columns.Select(c => c < 0 ? MetricValue.Missing : s.Values[c])] });
+    }
+
+    private static bool IsAveraged(MetricSchema schema, int column) =>
+        schema.Descriptors[column].Kind == MetricKind.Gauge && (schema.Rates.IsRate(column) || schema.Clocks.Of(column) < 0);
+
+    /// <summary>A read clock has a value only once per poll, so it is taken from the last sample that has one.</summary>
+    private static long GetLastValue(MetricSchema schema, IReadOnlyList<Sample> samples, int first, int last, int column)
+    {
+        while (last > first && samples[last].Values[column] == MetricValue.Missing && ReadClocks.IsClock(schema.Descriptors[column]))
+        {
+            last--;
+        }
+
+        return samples[last].Values[column];
     }
 
     private static long ComputeMean(IReadOnlyList<Sample> samples, int start, int count, int column)

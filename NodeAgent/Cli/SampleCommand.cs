@@ -97,7 +97,7 @@ internal static class SampleCommand
             : metric.ToDouble(value).ToString($"F{Math.Max(0, -metric.Scale)}", CultureInfo.InvariantCulture);
 
     private static List<int> GetMetricColumns(MetricSchema schema) =>
-        [.. Enumerable.Range(0, schema.Count).Where(c => !schema.Rates.IsRate(c))];
+        [.. Enumerable.Range(0, schema.Count).Where(c => !schema.IsHidden(c))];
 
     private static JsonNode CreateMetricJson(MetricDescriptor metric, long value) => new JsonObject
     {

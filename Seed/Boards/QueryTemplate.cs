@@ -6,8 +6,11 @@ namespace ClusterMonitor.Seed.Boards;
 /// <summary>Replaces the variables in queries and titles. Unknown names are left as they are.</summary>
 internal sealed partial class QueryTemplate
 {
-    /// <summary>Covers at least one poll of an application or scrape of an endpoint.</summary>
+    /// <summary>The query engine extends the window further for a polled series, because only it knows the poll interval.</summary>
     private const long MinRateIntervalMs = 15_000;
+
+    /// <summary>Applies to a query that also uses the length of its window. It spans four scrapes at the default interval.</summary>
+    private const long MinFixedRateIntervalMs = 60_000;
 
     /// <summary>The number of characters that variables can insert into all queries of a request.</summary>
     private const int MaxInsertedLength = 16 * PromQLLimits.MaxLength;
@@ -16,10 +19,12 @@ internal sealed partial class QueryTemplate
 
     /// <summary>The single label values as regular expressions. A value from a fixed list can be a pattern itself.</summary>
     private readonly Dictionary<string, string> _escapedValues = new(StringComparer.Ordinal);
+    private readonly long _stepMs;
     private long _insertedLength;
 
     public QueryTemplate(long rangeMs, long stepMs)
     {
+        _stepMs = stepMs;
         AddDuration("__interval", stepMs);
         AddDuration("__rate_interval", Math.Max(stepMs, MinRateIntervalMs));
         AddDuration("__range", rangeMs);
@@ -52,36 +57,51 @@ internal sealed partial class QueryTemplate
         var value = !variable.IsMultiple ? string.Concat(selected.Take(1))
             : selected.Count == 0 && variable.Values.IsEmpty ? (variable.All == "nonempty" ? ".+" : ".*")
             : string.Join('|', (selected.Count == 0 ? variable.Values : selected).Select(v => RegexSymbol().Replace(v, @"\$0")));
-        _values[variable.Name] = (Quote(value), selected.Count == 0 ? "all" : string.Join(", ", selected));
+        _values[variable.Name] = (value, selected.Count == 0 ? "all" : string.Join(", ", selected));
         if (variable is { IsMultiple: false, Label.Length: > 0 })
         {
-            _escapedValues[variable.Name] = Quote(RegexSymbol().Replace(value, @"\$0"));
+            _escapedValues[variable.Name] = RegexSymbol().Replace(value, @"\$0");
         }
-
-        static string Quote(string text) => new StringBuilder(text)
-            .Replace(@"\", @"\\").Replace("\"", @"\x22").Replace("'", @"\x27").Replace("\n", @"\n").ToString();
     }
 
     /// <exception cref="PromQLException">The values are too long for this query, or for all queries together.</exception>
     public string Expand(string query)
     {
+        query = ExpandRateInterval(query);
+        var rawStrings = StringLiteral().Matches(query).Where(match => match.ValueSpan[0] == '`').ToList();
         var patterns = PatternMatcher().Matches(query).ToList();
-        var length = Reference().Matches(query).Sum(match => (long)(FindValue(match)?.Length ?? 0));
-        if (length > PromQLLimits.MaxLength || _insertedLength + length > MaxInsertedLength)
+        var length = 0L;
+        foreach (Match match in Reference().Matches(query))
         {
-            throw new PromQLException(
-                QueryErrorKind.BadData,
-                $"the values of the variables exceed {PromQLLimits.MaxLength >> 10} KiB in one query or {MaxInsertedLength >> 20} MiB "
-                    + "in all queries; select fewer values, or set all = any");
+            length += FindValue(match)?.Length ?? 0;
+            if (length > PromQLLimits.MaxLength || _insertedLength + length > MaxInsertedLength)
+            {
+                throw new PromQLException(
+                    QueryErrorKind.BadData,
+                    $"the values of the variables exceed {PromQLLimits.MaxLength >> 10} KiB in one query or {MaxInsertedLength >> 20} MiB "
+                        + "in all queries; select fewer values, or set all = any");
+            }
         }
 
         _insertedLength += length;
         return Reference().Replace(query, match => FindValue(match) ?? match.Value);
 
-        string? FindValue(Match match) => _escapedValues.TryGetValue(match.Groups["name"].Value, out var escaped)
-            && patterns.Exists(pattern => match.Index > pattern.Index && match.Index < pattern.Index + pattern.Length)
-            ? escaped
-            : Find(match)?.Query;
+        string? FindValue(Match match)
+        {
+            var value = _escapedValues.TryGetValue(match.Groups["name"].Value, out var escaped) && IsInside(match, patterns)
+                ? escaped
+                : Find(match)?.Query;
+
+            // A raw string has no escape sequences, except for those of the regular expression that it may contain.
+            return value is null || IsInside(match, rawStrings) ? value?.Replace("`", @"\x60", StringComparison.Ordinal) : Quote(value);
+        }
+
+        static bool IsInside(Match match, List<Match> ranges) =>
+            ranges.Exists(range => match.Index > range.Index && match.Index < range.Index + range.Length);
+
+        static string Quote(string text) => text.AsSpan().ContainsAny("\\\"'\n")
+            ? new StringBuilder(text).Replace(@"\", @"\\").Replace("\"", @"\x22").Replace("'", @"\x27").Replace("\n", @"\n").ToString()
+            : text;
     }
 
     /// <summary>Truncates each value, and omits the remaining ones once the text is too long to be shown.</summary>
@@ -105,8 +125,32 @@ internal sealed partial class QueryTemplate
     [GeneratedRegex(@"[\\.+*?()|\[\]{}^$]")]
     private static partial Regex RegexSymbol();
 
-    [GeneratedRegex(@"[=!]~\s*(?:""[^""]*""|'[^']*')", RegexOptions.NonBacktracking)]
+    [GeneratedRegex(@"[=!]~\s*(?:""[^""]*""|'[^']*'|`[^`]*`)", RegexOptions.NonBacktracking)]
     private static partial Regex PatternMatcher();
+
+    [GeneratedRegex(@"""(?:[^""\\]|\\.)*""|'(?:[^'\\]|\\.)*'|`[^`]*`|#.*", RegexOptions.NonBacktracking)]
+    private static partial Regex StringLiteral();
+
+    [GeneratedRegex(@"\[\s*\$(?:__rate_interval|\{__rate_interval\})\s*\]")]
+    private static partial Regex RateWindow();
+
+    private string ExpandRateInterval(string query)
+    {
+        var expanded = RateWindow().Replace(query, $"[>={_values["__rate_interval"].Query}]");
+        if (!expanded.Contains("__rate_interval", StringComparison.Ordinal))
+        {
+            return expanded;
+        }
+
+        var seconds = Math.Max(_stepMs, MinFixedRateIntervalMs) / 1000;
+        return Reference().Replace(query, match => match.Groups["name"].Value switch
+        {
+            "__rate_interval" => $"{seconds}s",
+            "__rate_interval_s" => $"{seconds}",
+            "__rate_interval_ms" => $"{seconds * 1000}",
+            _ => match.Value,
+        });
+    }
 
     private (string Query, string Text)? Find(Match match) => _values.TryGetValue(match.Groups["name"].Value, out var value) ? value : null;
 }

@@ -160,7 +160,7 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
 
                 if (result is { Outcome: CheckOutcome.Good, Device: { } reading } && report.NodeId == service.PollerId)
                 {
-                    RecordReading(service, reading, now);
+                    RecordReading(service, reading, result.TimeMs, now);
                 }
 
                 _needsReassignment |= service.NeedsPollerFailover;
@@ -312,7 +312,7 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
     private static ulong ComputeHash(IReadOnlyList<Check> checks) =>
         StableHash.Compute(string.Join('\n', checks.Select(c => $"{c.Name} {c.Task.Revision}")));
 
-    private void RecordReading(MonitoredService service, DeviceReading reading, ClockReading now)
+    private void RecordReading(MonitoredService service, DeviceReading reading, long startMs, ClockReading now)
     {
         var name = service.Check.Name;
         if (UsedPortTracker.Update(state.GetUsedPorts(name), reading) is { } ports)
@@ -324,6 +324,10 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
         {
             Reading = UsedPortTracker.ApplyLinkStates(state.GetUsedPorts(name), reading),
             ExpiresMs = now.WallMs + service.Check.MaxResultAgeMs,
+
+            // The start of the poll is in the agent's time, which can be wrong.
+            ReadMs = Math.Clamp(startMs, now.WallMs - service.Check.Task.IntervalMs, now.WallMs),
+            IntervalMs = service.Check.Task.IntervalMs,
         };
         _needsReassignment |= service.ClearFailedPollers();
         _changedServices.Add(service);

@@ -35,7 +35,7 @@ internal static class ApplicationSeriesPaginator
         for (var i = 0; i < schema.Count; i++)
         {
             var metric = schema.Descriptors[i];
-            if (sample.Values[i] != MetricValue.Missing && !schema.Rates.IsRate(i) && metric.Attribute("application") is not null)
+            if (sample.Values[i] != MetricValue.Missing && !schema.IsHidden(i) && metric.Attribute("application") is not null)
             {
                 var value = metric.ToDouble(sample.Values[i]);
                 detail.Metrics.Add(MetricSchema.ToProto(metric));

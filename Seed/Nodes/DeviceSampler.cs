@@ -20,6 +20,7 @@ internal sealed class DeviceSampler(
     private ByteString? _compressedSchema;
     private MetricSchema? _schema;
     private long[]? _values;
+    private long _intervalMs;
     private long _expiresMs;
     private long _lastSampleMs;
 
@@ -29,24 +30,28 @@ internal sealed class DeviceSampler(
 
     public string Coverage { get; private set; } = "";
 
+    /// <summary>Gets whether the last column is a read clock. An older seed on a shared database sends no times.</summary>
+    private bool HasClock => _intervalMs > 0;
+
     private long NowMs => clock.GetUtcNow().ToUnixTimeMilliseconds();
 
     public void Update(DeviceValues update)
     {
         var reading = update.Reading;
-        if (!reading.Schema.Equals(_compressedSchema))
+        if (!reading.Schema.Equals(_compressedSchema) || update.IntervalMs != _intervalMs)
         {
+            _intervalMs = update.IntervalMs;
             _compressedSchema = reading.Schema;
             _schema = RegisterSchema(reading.Schema);
         }
 
-        if (_schema?.Count != reading.Values.Count || update.ExpiresMs <= NowMs)
+        _values = HasClock ? [.. reading.Values, update.ReadMs] : [.. reading.Values];
+        if (_schema?.Count != _values.Length || update.ExpiresMs <= NowMs)
         {
             Stop();
             return;
         }
 
-        _values = [.. reading.Values];
         Errors = DeviceNode.LimitMessages(reading.Errors);
         Warnings = DeviceNode.LimitMessages(reading.Warnings);
         Coverage = reading.Coverage.Length > 0
@@ -74,6 +79,11 @@ internal sealed class DeviceSampler(
 
         // The device may still be up when its reading expires. A final sample without values keeps pending alerts from firing.
         var values = isExpired ? [.. _values.Select(_ => MetricValue.Missing)] : _values;
+        if (HasClock && _values[^1] != MetricValue.Missing)
+        {
+            _values = [.. _values.AsSpan(..^1), MetricValue.Missing];
+        }
+
         _lastSampleMs = timeMs;
         _unsealed.Add(new LiveSampleEntry(DeviceNode.Incarnation, _schema, new Sample(timeMs, values, [])));
         var live = new LiveSample { Incarnation = DeviceNode.Incarnation, TimeMs = timeMs, FailedCollectors = { Errors } };
@@ -107,10 +117,16 @@ internal sealed class DeviceSampler(
         try
         {
             var announced = CompressedSchema.Decode(compressed);
+            if (HasClock)
+            {
+                var readClock = ReadClocks.ForDevice(TimeSpan.FromMilliseconds(_intervalMs));
+                announced = new MetricSchema(MetricSchema.FromProto(announced).Descriptors.Add(readClock)).ToProto();
+            }
+
             store.AddSchema(announced);
             return store.Schemas.Find(announced.Hash);
         }
-        catch (InvalidDataException e)
+        catch (Exception e) when (e is InvalidDataException or ArgumentException)
         {
             log.Warning("Ignoring an invalid reading of device {Node}: {Error}", store.Name, e.Message);
             return null;

@@ -109,7 +109,7 @@ internal sealed class LiveSampleBuffer
         var previous = GetPreviousSample();
         for (var i = 0; i < schema.Count; i++)
         {
-            if (schema.Rates.IsRate(i))
+            if (schema.IsHidden(i))
             {
                 continue;
             }

@@ -23,10 +23,13 @@ internal enum SampleAggregation
     /// <summary>The mean and <see cref="Series.Counts"/> are sufficient, as for the average, sum or count over time.</summary>
     Mean,
 
-    /// <summary>The series may be returned as <see cref="Series.IsRate"/>, as for <c>rate</c> and <c>increase</c>.</summary>
+    /// <summary>The last value of each bucket and <see cref="Series.FollowsGap"/> are sufficient, as for <c>delta</c>.</summary>
+    Change,
+
+    /// <summary>Like <see cref="Change"/>, but for a counter, which may also be returned as <see cref="Series.IsRate"/>.</summary>
     Rate,
 
-    /// <summary>Like <see cref="Rate"/>, but only the last rate in each window is used, as for <c>irate</c>.</summary>
+    /// <summary>Like <see cref="Rate"/>, but the result depends on the last few readings, as for <c>irate</c>.</summary>
     LastRate,
 }
 
@@ -40,6 +43,12 @@ internal enum SampleAggregation
 internal sealed record SeriesSelector(
     ImmutableArray<LabelMatcher> Matchers, long StartMs, long EndMs, long StepMs, long RangeMs, SampleAggregation Aggregation)
 {
+    /// <summary>The same factor as in Grafana's <c>$__rate_interval</c>. It leaves two readings if a poll fails or is late.</summary>
+    public const int MinPollsPerRange = 4;
+
+    /// <summary>Gets whether the window of a polled series is extended to <see cref="MinPollsPerRange"/> poll intervals.</summary>
+    public bool IsMinimumRange { get; init; }
+
     /// <summary>Gets the metric name if the selector requires exactly one, or null otherwise.</summary>
     public string? MetricName => Matchers.FirstOrDefault(m => m is { Name: LabelSet.NameLabel, Operator: MatchOperator.Equal })?.Value;
 
@@ -73,6 +82,21 @@ internal sealed record Series(LabelSet Labels, ReadOnlyMemory<long> TimesMs, Rea
 
     /// <summary>Gets whether the values are per-second rates of a counter instead of its totals.</summary>
     public bool IsRate { get; init; }
+
+    /// <summary>
+    /// Gets, for each value, whether the series was interrupted before it. If this is not empty, each value is the last reading of a
+    /// bucket at its own time, and totals are already adjusted for counter resets.
+    /// </summary>
+    public ReadOnlyMemory<bool> FollowsGap { get; init; }
+
+    /// <summary>Gets the time between two polls, or 0 if the series is not polled.</summary>
+    public long PollIntervalMs { get; init; }
+
+    /// <summary>Gets whether the series has all its readings, so that <see cref="SeriesSet.RangeMs"/> does not apply to it.</summary>
+    public bool IsExact { get; init; }
+
+    /// <summary>Gets whether the totals start at zero where the selected range does, so that only their differences are valid.</summary>
+    public bool IsRelative { get; init; }
 
     public static bool IsStale(double value) => BitConverter.DoubleToInt64Bits(value) == StaleMarkerBits;
 }

@@ -14,6 +14,9 @@ internal sealed class LabelSet : IEquatable<LabelSet>, IComparable<LabelSet>
 
     public ImmutableArray<KeyValuePair<string, string>> Pairs { get; }
 
+    /// <summary>Gets the estimated memory of the pairs and their values. Names are usually shared.</summary>
+    public int SizeBytes => Pairs.Sum(pair => (2 * IntPtr.Size) + (sizeof(char) * pair.Value.Length));
+
     /// <summary>Gets the value of a label, or an empty string if it is missing.</summary>
     public string this[string name]
     {

@@ -6,7 +6,11 @@ namespace ClusterMonitor.NodeAgent.Collectors.Applications;
 /// <param name="Values">The values, each with the time and generation of the reading.</param>
 /// <param name="Delay">The time from the start of this poll to the start of the next.</param>
 internal sealed record PollResult(
-    ApplicationStatus Status, ImmutableArray<CustomMetricValue> Values, string? Address, string? Version, TimeSpan Delay);
+    ApplicationStatus Status, ImmutableArray<CustomMetricValue> Values, string? Address, string? Version, TimeSpan Delay)
+{
+    /// <summary>Gets the regular time between polls, or null if the poll failed.</summary>
+    public TimeSpan? Interval { get; init; }
+}
 
 /// <summary>Runs one reader with a timeout, and determines when to retry. Polls must not overlap.</summary>
 internal sealed class ApplicationPoller(ApplicationTarget target, ApplicationContext context) : IDisposable
@@ -59,7 +63,8 @@ internal sealed class ApplicationPoller(ApplicationTarget target, ApplicationCon
         {
             ReadAt = (v.ReadAt == default ? pollTime : v.ReadAt) with { Generation = _generation },
         });
-        return new PollResult(reading.Status, [.. values], reading.Address, reading.Version, GetDelay(reading, TimeSpan.Zero));
+        var interval = GetDelay(reading, TimeSpan.Zero);
+        return new PollResult(reading.Status, [.. values], reading.Address, reading.Version, interval) { Interval = interval };
     }
 
     public void Dispose()

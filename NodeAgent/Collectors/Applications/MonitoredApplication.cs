@@ -20,6 +20,11 @@ internal sealed class MonitoredApplication : IDisposable
     private CancellationTokenSource _stopSource = new();
     private ApplicationPoller? _poller;
     private Task<PollResult>? _poll;
+    private MetricDescriptor _clockMetric;
+    private ImmutableArray<MetricDescriptor> _seriesDescriptors;
+    private long _tick;
+    private (long Tick, long StartMs) _lastResult;
+    private long _pollStartMs;
     private long _pollStartTick;
     private long _nextPollTick;
     private bool _hasExited;
@@ -32,6 +37,7 @@ internal sealed class MonitoredApplication : IDisposable
         _upMetric = MetricDescriptor.Of(
             "application.up", "1", MetricKind.Gauge, 0, (ApplicationReading.ApplicationAttribute, target.Name), ("type", target.Type.Name));
         _errorMetric = _upMetric with { Name = ApplicationErrorMetric.Name, Unit = "" };
+        _clockMetric = ReadClocks.ForApplication(target.Name, target.Interval);
         Target = target;
         Line = CreateLine(target.Addresses.FirstOrDefault()?.ToString() ?? "", "", context.Time.GetUtcNow().ToUnixTimeMilliseconds());
     }
@@ -50,7 +56,8 @@ internal sealed class MonitoredApplication : IDisposable
     /// <summary>Gets the entry for the application list. The instance is replaced instead of modified.</summary>
     public WorkloadLine Line { get; private set; }
 
-    public ImmutableArray<MetricDescriptor> Descriptors => _series.Descriptors;
+    /// <summary>Gets the series followed by their read clock, or nothing before the first poll.</summary>
+    public ImmutableArray<MetricDescriptor> Descriptors { get; private set; } = [];
 
     /// <summary>Gets the poll in progress, or a completed task if there is none.</summary>
     public Task PendingPoll => _poll ?? Task.CompletedTask;
@@ -62,6 +69,7 @@ internal sealed class MonitoredApplication : IDisposable
     /// <returns>True if the status or the values were updated.</returns>
     public bool Update(long tick)
     {
+        _tick = tick;
         var result = _poll is { IsCompleted: true } ? _poll.GetAwaiter().GetResult() : null;
         if (result is not null)
         {
@@ -75,6 +83,7 @@ internal sealed class MonitoredApplication : IDisposable
             var poller = _poller ??= new ApplicationPoller(Target, _context);
             var token = _stopSource.Token;
             _pollStartTick = tick;
+            _pollStartMs = _context.Time.GetUtcNow().ToUnixTimeMilliseconds();
             _poll = Task.Run(() => poller.PollAsync(token), CancellationToken.None);
         }
 
@@ -101,11 +110,19 @@ internal sealed class MonitoredApplication : IDisposable
     {
         Dispose();
         _hasExited = true;
+        _pollStartMs = _context.Time.GetUtcNow().ToUnixTimeMilliseconds();
         var status = ApplicationStatus.Exited(Target.Process!.Pid);
         Apply(new PollResult(status, [], null, null, TimeSpan.Zero), tick);
     }
 
-    public void Write(Span<long> values) => _series.Write(values);
+    public void Write(Span<long> values)
+    {
+        if (!values.IsEmpty)
+        {
+            _series.Write(values);
+            values[^1] = _lastResult.Tick == _tick ? _lastResult.StartMs : MetricValue.Missing;
+        }
+    }
 
     public ReadingTime GetReadingTime(int column) => _series.GetReadingTime(column);
 
@@ -163,6 +180,7 @@ internal sealed class MonitoredApplication : IDisposable
             : Status.IsComplete ? RemovedObjectRetentionTicks
             : CustomSeriesSet.RetentionTicks;
         var errors = _series.ApplyValues(tick, [new CustomMetricSource(Target.Name, [up, errorCode, .. result.Values])]);
+        UpdateClock(result, tick);
         if (string.Join("; ", errors.Take(1).Prepend(Status.Message).Where(text => text.Length > 0)) is { Length: > 0 } message)
         {
             Status = Status with
@@ -172,6 +190,21 @@ internal sealed class MonitoredApplication : IDisposable
         }
 
         Line = CreateLine(result.Address ?? Line.Application.Address, result.Version ?? Line.Application.Version, sinceMs);
+    }
+
+    private void UpdateClock(PollResult result, long tick)
+    {
+        _lastResult = (tick, _pollStartMs);
+        if (result.Interval is { } interval)
+        {
+            _clockMetric = ReadClocks.ForApplication(Target.Name, interval);
+        }
+
+        if (Descriptors.IsEmpty || Descriptors[^1] != _clockMetric || _seriesDescriptors != _series.Descriptors)
+        {
+            _seriesDescriptors = _series.Descriptors;
+            Descriptors = _seriesDescriptors.Add(_clockMetric);
+        }
     }
 
     private WorkloadLine CreateLine(string address, string version, long sinceMs) => new()

@@ -11,6 +11,10 @@ internal readonly record struct CustomMetricValue(MetricDescriptor Metric, doubl
     public CustomMetricValue WithStartTime(long? timestampMs) => this with { ReadAt = ReadAt with { StartTimestampMs = timestampMs } };
 }
 
+/// <param name="StartMs">The Unix time at which the run started.</param>
+/// <param name="Interval">The time between two runs of the program.</param>
+internal sealed record ProgramRun(long StartMs, TimeSpan Interval);
+
 /// <summary>The metrics reported by one program, file or socket client.</summary>
 /// <param name="Error">A human-readable error message, or null if there is no error.</param>
 internal sealed record CustomMetricSource(string Name, ImmutableArray<CustomMetricValue> Values, string? Error = null)
@@ -26,6 +30,9 @@ internal sealed record CustomMetricSource(string Name, ImmutableArray<CustomMetr
 
     /// <summary>Gets the time at which the source was read, or null if it could not be read.</summary>
     public long? TimestampMs { get; init; }
+
+    /// <summary>Gets the run that produced the values, or null if the source is not a program.</summary>
+    public ProgramRun? Run { get; init; }
 
     /// <summary>Sets the start time of the counters that the previous reading of the same source did not contain.</summary>
     public CustomMetricSource WithCounterStartTimes(CustomMetricSource previous)

@@ -18,6 +18,9 @@ internal sealed class CustomMetricsCollector(MetricFolderSet folders, string? so
     private const int IdleRefreshIntervalTicks = 60;
 
     private readonly CustomSeriesSet _seriesSet = new();
+    private readonly ProgramClocks _clocks = new();
+    private (ImmutableArray<MetricDescriptor> Series, ImmutableArray<MetricDescriptor> Clocks) _layout = ([], []);
+    private long _tick;
     private MetricSocket? _socket;
     private IReadOnlyList<CustomMetricSource> _socketSources = [];
     private bool _hasSourcesOrSeries;
@@ -26,7 +29,7 @@ internal sealed class CustomMetricsCollector(MetricFolderSet folders, string? so
 
     public string Name => "own-metrics";
 
-    public ImmutableArray<MetricDescriptor> Descriptors => _seriesSet.Descriptors;
+    public ImmutableArray<MetricDescriptor> Descriptors { get; private set; } = [];
 
     public IReadOnlyList<string> Errors { get; private set; } = [];
 
@@ -37,6 +40,7 @@ internal sealed class CustomMetricsCollector(MetricFolderSet folders, string? so
 
     public void Read(in CollectorTick tick)
     {
+        _tick = tick.Number;
         var updatedSources = _socket is null && socketPath is not null && tick.Number % ListenRetryIntervalTicks == 0
             ? Listen(socketPath)
             : _socket?.GetSourcesIfChanged();
@@ -47,7 +51,11 @@ internal sealed class CustomMetricsCollector(MetricFolderSet folders, string? so
         }
     }
 
-    public void Write(Span<long> values) => _seriesSet.Write(values);
+    public void Write(Span<long> values)
+    {
+        _seriesSet.Write(values);
+        _clocks.Write(_tick, values[_layout.Series.Length..]);
+    }
 
     public ReadingTime GetReadingTime(int column) => _seriesSet.GetReadingTime(column);
 
@@ -86,6 +94,13 @@ internal sealed class CustomMetricsCollector(MetricFolderSet folders, string? so
             .. sources.Where(s => s.DroppedCount > 0).Select(s => s.FormatError(SeriesBudget.FormatOverflowError(s))),
             .. _seriesSet.ApplyValues(tick, sources),
         ];
+        _clocks.Update(tick, sources, _seriesSet.Descriptors);
+        if (_layout != (_seriesSet.Descriptors, _clocks.Descriptors))
+        {
+            _layout = (_seriesSet.Descriptors, _clocks.Descriptors);
+            Descriptors = _layout.Series.AddRange(_layout.Clocks);
+        }
+
         if (errors.Count > MaxErrors)
         {
             var omittedCount = errors.Count - MaxErrors;

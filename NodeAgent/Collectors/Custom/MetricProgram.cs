@@ -101,6 +101,7 @@ internal sealed class MetricProgram(string path, Action<CustomMetricSource> publ
 
     private async Task RunAsync(RunningProgram program, CancellationToken cancellationToken)
     {
+        var run = new ProgramRun(time.GetUtcNow().ToUnixTimeMilliseconds(), _interval);
         var runTimeout = _interval < MaxTimeout ? _interval : MaxTimeout;
         using var running = program;
         using var stopCts = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _disposeCts.Token);
@@ -127,7 +128,7 @@ internal sealed class MetricProgram(string path, Action<CustomMetricSource> publ
         program.Kill();
         if (!stopCts.IsCancellationRequested)
         {
-            publish(result);
+            publish(result with { Run = run });
         }
     }
 

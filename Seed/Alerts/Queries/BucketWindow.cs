@@ -85,7 +85,7 @@ internal sealed class BucketWindow(long rangeMs, SampleAggregation aggregation)
             }
 
             var value = _values[slot];
-            if (aggregation == SampleAggregation.Last)
+            if (aggregation is SampleAggregation.Last or SampleAggregation.Change)
             {
                 points.Add(Math.Min(((bucket + 1) * _bucketMs) - 1, Math.Min(_lastMs, nowMs)), value, 1);
                 continue;

@@ -2,6 +2,10 @@ using ClusterMonitor.Seed.PromQL;
 
 namespace ClusterMonitor.Seed.Metrics.Mapping;
 
+/// <summary>The <see cref="ReadClocks">read clock</see> of a polled series.</summary>
+/// <param name="UpColumn">The <c>application.up</c> column, which also has a value after a failed poll, or -1 if there is none.</param>
+internal sealed record SeriesClock(int Column, long IntervalMs, int UpColumn);
+
 /// <summary>A PromQL series that is computed from the columns of one schema.</summary>
 /// <param name="Labels">The name, the job and the attributes. <see cref="SeriesTarget"/> adds the labels of a node.</param>
 /// <param name="Rate">The per-second rate of a counter, or null for a gauge.</param>
@@ -11,6 +15,14 @@ internal sealed record MappedSeries(LabelSet Labels, ColumnFormula Value, Column
 
     /// <summary>Gets the stored metric, if there is one. It determines the unit and whether the series is in a caller's scope.</summary>
     public MetricDescriptor? Source { get; init; }
+
+    /// <summary>Gets the read clock, or null if each sample is a reading.</summary>
+    public SeriesClock? Clock { get; init; }
+
+    public long PollIntervalMs => Clock?.IntervalMs ?? 0;
+
+    /// <summary>Gets whether the value is stored. Otherwise, it is the integral of <see cref="Rate"/> over the queried range.</summary>
+    public bool HasTotal { get; init; } = true;
 
     /// <summary>Gets whether this is the <c>up</c> series of a node, which is 0 instead of absent while the node does not report.</summary>
     public bool IsNodeUp { get; init; }

@@ -153,9 +153,7 @@ internal static class NodeExporterAliases
         select new MappedSeries(
             SeriesNames.CreateLabels(name, [new("chip", chip), new("chip_name", chip)]), new ColumnFormula([]) { Constant = 1 });
 
-    /// <summary>
-    /// CPU time is not stored, but its rate is the utilization. The total is always 0, which still allows queries to count the cores.
-    /// </summary>
+    /// <summary>CPU time is not stored, but its rate is the utilization.</summary>
     private static IEnumerable<MappedSeries> CreateCpuSeconds(string name, MetricSchema schema) =>
         from column in FindColumns(schema, "system.cpu.utilization")
         let cpu = column.Item.Attribute("cpu")
@@ -163,7 +161,10 @@ internal static class NodeExporterAliases
         select new MappedSeries(
             SeriesNames.CreateLabels(name, [new("cpu", cpu), new("mode", column.Item.Attribute("state") ?? "")]),
             new ColumnFormula([ColumnTerm.Value(schema, column.Index, weight: 0)]),
-            new ColumnFormula([ColumnTerm.Value(schema, column.Index)]));
+            new ColumnFormula([ColumnTerm.Value(schema, column.Index)]))
+        {
+            HasTotal = false,
+        };
 
     private static IEnumerable<MappedSeries> CreateTime(string name, MetricSchema schema) =>
         from column in FindColumns(schema, "system.uptime")

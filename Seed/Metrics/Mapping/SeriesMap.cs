@@ -15,6 +15,7 @@ internal sealed class SeriesMap
     private readonly MetricSchema _schema;
     private readonly ILookup<string, int> _columnsByName;
     private readonly Dictionary<string, MappedSeries[]> _derivedSeries;
+    private readonly Dictionary<int, SeriesClock> _clocksByColumn;
 
     /// <summary>Series are created on first use, because most queries read a few of the thousands of columns.</summary>
     private readonly ConcurrentDictionary<string, MappedSeries[]> _seriesByName = new(StringComparer.Ordinal);
@@ -22,15 +23,18 @@ internal sealed class SeriesMap
     private SeriesMap(MetricSchema schema)
     {
         _schema = schema;
-        _columnsByName = Enumerable.Range(0, schema.Count).Where(column => !schema.Rates.IsRate(column))
+        _columnsByName = Enumerable.Range(0, schema.Count).Where(column => !schema.IsHidden(column))
             .ToLookup(column => GetName(schema.Descriptors[column]), StringComparer.Ordinal);
         _derivedSeries = CreateUpSeries().Concat(CreateSummarySeries()).GroupBy(series => series.Name, StringComparer.Ordinal)
             .ToDictionary(group => group.Key, group => group.ToArray(), StringComparer.Ordinal);
+        _clocksByColumn = CreateClocks().ToDictionary(clock => clock.Column);
         Names = [.. _columnsByName.Select(group => group.Key).Union(_derivedSeries.Keys, StringComparer.Ordinal)];
     }
 
     /// <summary>Gets the metric names, without the <see cref="NodeExporterAliases"/>.</summary>
     public ImmutableArray<string> Names { get; }
+
+    public bool HasClocks => _clocksByColumn.Count > 0;
 
     public static SeriesMap ForSchema(MetricSchema schema) => MapsBySchema.GetValue(schema, s => new SeriesMap(s));
 
@@ -68,8 +72,20 @@ internal sealed class SeriesMap
         .. _derivedSeries.GetValueOrDefault(name, [])
             .Concat(_columnsByName[name].Select(column => CreateSeries(name, column)))
             .Concat(NodeExporterAliases.CreateSeries(name, _schema))
-            .DistinctBy(series => series.Labels),
+            .DistinctBy(series => series.Labels)
+            .Select(BindClock),
     ];
+
+    private IEnumerable<SeriesClock> CreateClocks() =>
+        from clock in _schema.Descriptors.Index()
+        where ReadClocks.IsClock(clock.Item)
+        let upColumn = _columnsByName["application_up"].FirstOrDefault(column => _schema.Clocks.Of(column) == clock.Index, -1)
+        select new SeriesClock(clock.Index, (long)ReadClocks.GetInterval(clock.Item).TotalMilliseconds, upColumn);
+
+    private MappedSeries BindClock(MappedSeries series) => HasClocks && series is { HasTotal: true, Value.Terms: [var term, ..] }
+        && _clocksByColumn.TryGetValue(_schema.Clocks.Of(term.Column), out var clock)
+            ? series with { Clock = clock }
+            : series;
 
     private MappedSeries CreateSeries(string name, int column)
     {

@@ -195,7 +195,7 @@ internal sealed class ExtremaReader(
         }
 
         var columns = new List<(int Column, SeriesExtrema Series)>();
-        foreach (var (column, metric) in schema.Descriptors.Index().Where(c => !schema.Rates.IsRate(c.Index) && include(c.Item)))
+        foreach (var (column, metric) in schema.Descriptors.Index().Where(c => !schema.IsHidden(c.Index) && include(c.Item)))
         {
             if (!_series.TryGetValue(metric, out var series))
             {

@@ -120,7 +120,7 @@ internal static class SelectorResolver
         }
 
         var shorthandMetric = SummaryColumn.Find(selector.Metric)?.Metric;
-        var suggestions = schemas.SelectMany(s => s.Descriptors.Where((_, column) => !s.Rates.IsRate(column)))
+        var suggestions = schemas.SelectMany(s => s.Descriptors.Where((_, column) => !s.IsHidden(column)))
             .Select(d => d.Name).Distinct().Where(n => n == shorthandMetric || IsSimilar(n, selector.Metric))
             .OrderBy(n => n != shorthandMetric).ThenBy(n => n, StringComparer.Ordinal).Take(5).ToList();
         var hint = suggestions.Count > 0 ? $"; similar metrics: {string.Join(", ", suggestions)}" : "";

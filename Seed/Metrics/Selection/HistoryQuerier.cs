@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Metrics.Archive;
 using ClusterMonitor.Seed.Metrics.Mapping;
 using ClusterMonitor.Seed.Metrics.Query;
 using ClusterMonitor.Seed.PromQL;
@@ -45,6 +46,23 @@ internal sealed class HistoryQuerier(INodeHistory history, IReadOnlyList<SeriesT
         }
 
         return sets;
+    }
+
+    /// <summary>Returns the points of a scan by node ID, or null for a node on which part of the range has expired in that tier.</summary>
+    /// <exception cref="QueryRefusedException">The database is unavailable.</exception>
+    public async Task<Dictionary<string, ScannedSeries[]?>> ScanAsync(SeriesScan scan, QueryContext context)
+    {
+        var results = await ReadAsync(FindTargets([scan.Matchers]), ScanNode, context).ConfigureAwait(false);
+        return results.ToDictionary(result => result.NodeId, result => result.Series, StringComparer.Ordinal);
+
+        NodeSeries ScanNode(NodeHistoryReader node, SeriesTarget target)
+        {
+            var scanner = new NodeScanner(node, target, cache, context);
+            var matcher = new ScopeMatcher(scope);
+            var series = scanner.Scan([scan])[0]?.Where(s => s.Source.IsIn(matcher)).ToArray();
+            RecordIfIncomplete(scanner, target);
+            return new NodeSeries(target.NodeId, series);
+        }
     }
 
     /// <summary>Lists the series in the schemas of the matching nodes, whether or not they have samples in the range.</summary>
@@ -106,7 +124,34 @@ internal sealed class HistoryQuerier(INodeHistory history, IReadOnlyList<SeriesT
             context.Warn($"{Durations.Say(bucketMs)} aggregates were used because finer data has expired or is too large{window}");
         }
 
-        return selector.RangeMs == 0 ? new SeriesSet(series) { LookbackMs = windowMs } : new SeriesSet(series) { RangeMs = windowMs };
+        return SeriesScan.CreateSet(selector, bucketMs, series);
+    }
+
+    /// <summary>
+    /// Reads one more rollup if the last one cannot tell whether a series continues. That is so if it is partial, or if the finer data for
+    /// the rest of the range has expired.
+    /// </summary>
+    private static (SeriesScan, ScannedSeries[]) LookAhead(
+        NodeScanner scanner, SeriesScan scan, ScannedSeries[] scanned, QueryContext query)
+    {
+        var endMs = ArchiveIntervals.Floor(scan.ToMs, scan.BucketMs);
+        if (scan.Tier == ArchiveTier.RawDetail || !(scan.IsInstant || scan.NeedsBaseline)
+            || Array.Exists(scanned, series => series.LastSampleMs >= endMs) || !Array.Exists(scanned, IsUndecided))
+        {
+            return (scan, scanned);
+        }
+
+        var extended = scan with { ToMs = endMs + scan.BucketMs };
+        if (scanner.Scan([extended])[0] is not { } result)
+        {
+            return (scan, scanned);
+        }
+
+        query.AddSamples(-scanned.Sum(series => (long)series.Points.Length));
+        return (extended, result);
+
+        bool IsUndecided(ScannedSeries series) => series.LastSampleMs >= endMs - scan.BucketMs
+            && (series.Points.Span[^1].MissingSeconds > 0 || (scan.NeedsBaseline && scan.ToMs > endMs));
     }
 
     private List<SeriesTarget> FindTargets(IReadOnlyList<ImmutableArray<LabelMatcher>> selectors)
@@ -155,12 +200,13 @@ internal sealed class HistoryQuerier(INodeHistory history, IReadOnlyList<SeriesT
             }
 
             var scan = scans[i];
-            var series = results[i] = [.. scanned.Where(s => !s.Source.IsNodeUp && s.Source.IsIn(matcher)).Select(s => s.Points)];
+            var (extended, all) = LookAhead(scanner, scan, scanned, context);
+            var series = results[i] = [.. all.Where(s => !s.Source.IsNodeUp && s.Source.IsIn(matcher)).Select(s => s.ToSeries(extended))];
 
             // A node that is down has no schema in the range, but it still has an up series.
             foreach (var up in SeriesMap.ForSchema(MetricSchema.Empty).Select(scan.Matchers, target).Where(s => s.IsNodeUp))
             {
-                var points = Array.Find(scanned, s => s.Source.Labels.Equals(up.Labels))?.Points
+                var points = Array.Find(scanned, s => s.Source.Labels.Equals(up.Labels))?.ToSeries(scan)
                     ?? new Series(target.GetLabels(up), default, default);
                 points = UpSeries.FillGaps(points, scan, scanner.NowMs, () => scanner.HasSamplesBefore(scan.FromMs), context);
                 series.AddRange(points.Values.IsEmpty ? [] : [points]);
@@ -169,11 +215,17 @@ internal sealed class HistoryQuerier(INodeHistory history, IReadOnlyList<SeriesT
             context.AddSeries(series.Count);
         }
 
+        RecordIfIncomplete(scanner, target);
+        return results;
+    }
+
+    private void RecordIfIncomplete(NodeScanner scanner, SeriesTarget target)
+    {
         if (scanner.IsIncomplete)
         {
             ImmutableInterlocked.Update(ref _unreadNodeIds, ids => ids.Add(target.NodeId));
         }
-
-        return results;
     }
+
+    private sealed record NodeSeries(string NodeId, ScannedSeries[]? Series);
 }

@@ -46,14 +46,14 @@ internal sealed class NodeScanner(NodeHistoryReader node, SeriesTarget target, S
             MarkIncomplete();
         }
 
-        foreach (var (index, key, collector, _, toMs) in pending)
+        foreach (var (index, key, collector, _, toMs, lookaheadMs) in pending)
         {
             var (scan, series) = (collector.Scan, collector.Build());
             results[index] = series;
             if (!IsIncomplete && key is not null)
             {
                 var validToMs = LimitToUnchanged(scan, ArchiveIntervals.Floor(toMs, scan.BucketMs), _firstLiveMs);
-                var scanToMs = _firstLiveMs > scan.ToMs ? scan.ToMs : (long?)null;
+                var scanToMs = _firstLiveMs > scan.ToMs + lookaheadMs ? scan.ToMs : (long?)null;
                 cache!.Set(key, new CachedScan(scan.FromMs, validToMs, scanToMs, CachedScan.GetSequenceNr(_context), series));
             }
         }
@@ -80,33 +80,40 @@ internal sealed class NodeScanner(NodeHistoryReader node, SeriesTarget target, S
         }
 
         var key = cache is null ? null : SeriesCache.CreateKey(scan, target);
+        var cached = key is null ? null : cache!.Find(key);
+        List<MappedSeries> known = cached is { Series.Length: > 0 } ? [.. cached.Series.Select(series => series.Source)] : FindSeries(scan);
+        if (known.Count == 0)
+        {
+            return null;
+        }
+
+        // A poll is dated by its start, so it can be in the range although its sample is not.
+        var pollIntervalMs = scan.IsInstant ? 0 : GetMaxPollIntervalMs(scan, known);
+        var lookaheadMs = pollIntervalMs > 0 && scan.Tier == ArchiveTier.RawDetail ? ScanPoint.MaxDelayMs : 0;
+        scan = scan.ExtendForPolls(pollIntervalMs);
         var fromMs = scan.FromMs;
         ScannedSeries[] prefixes = [];
-        if (key is not null && cache!.Find(key) is { } cached && cached.FromMs <= fromMs)
+        if (cached is not null && cached.FromMs <= fromMs)
         {
             var changedMs = Math.Min(cached.GetFirstChangeMs(_context), _firstLiveMs);
             var validToMs = LimitToUnchanged(scan, cached.ValidToMs, changedMs);
-            if ((cached.ScanToMs == scan.ToMs && changedMs > scan.ToMs) || (scan.ToMs % scan.BucketMs == 0 && scan.ToMs <= validToMs))
+            var lastMs = scan.ToMs + lookaheadMs;
+            var isSameScan = cached.ScanToMs == scan.ToMs && changedMs > lastMs;
+            if (isSameScan || (scan.ToMs % scan.BucketMs == 0 && lastMs <= validToMs))
             {
-                result = Slice(cached, fromMs, scan.ToMs);
-                query.AddSamples(result.Sum(series => (long)series.Points.Values.Length));
-                cache.Set(key, cached with
+                result = Slice(cached, scan, isSameScan ? SeriesScan.NoEnd : lastMs);
+                query.AddSamples(result.Sum(series => (long)series.Points.Length));
+                cache!.Set(key!, cached with
                 {
                     ValidToMs = validToMs,
-                    ScanToMs = changedMs > cached.ScanToMs ? cached.ScanToMs : null,
+                    ScanToMs = changedMs > cached.ScanToMs + lookaheadMs ? cached.ScanToMs : null,
                     SequenceNr = CachedScan.GetSequenceNr(_context),
                 });
                 return null;
             }
 
             fromMs = Math.Max(fromMs, Math.Min(validToMs, ArchiveIntervals.Floor(toMs, scan.BucketMs)));
-            prefixes = Slice(cached, scan.FromMs, fromMs);
-        }
-
-        List<MappedSeries> known = prefixes.Length > 0 ? [.. prefixes.Select(series => series.Source)] : FindSeries(scan);
-        if (known.Count == 0)
-        {
-            return null;
+            prefixes = Slice(cached, scan, fromMs);
         }
 
         if (IsExpired(scan.Tier, fromMs, toMs))
@@ -117,10 +124,21 @@ internal sealed class NodeScanner(NodeHistoryReader node, SeriesTarget target, S
 
         var collector = new ScanCollector(scan, target, query)
         {
-            NeedsPreviousSample = scan.Aggregation == SampleAggregation.Rate || known.Exists(s => s.Value.Terms.Any(term => term.IsRate)),
+            NeedsPreviousSample = known.Exists(s => s.Value.Terms.Any(term => term.IsRate)),
         };
-        Array.ForEach(prefixes, collector.AddPrefix);
-        return new PendingScan(index, key, collector, fromMs, toMs);
+        foreach (var prefix in prefixes)
+        {
+            collector.AddPrefix(prefix);
+        }
+
+        return new PendingScan(index, key, collector, fromMs, toMs, lookaheadMs);
+    }
+
+    /// <summary>Includes the latest schema, because the known series can be from before a change of the configuration.</summary>
+    private long GetMaxPollIntervalMs(SeriesScan scan, List<MappedSeries> known)
+    {
+        var latest = SeriesMap.ForSchema(_context.LatestSchema ?? MetricSchema.Empty);
+        return (latest.HasClocks ? known.Concat(latest.Select(scan.Matchers, target)) : known).Max(series => series.PollIntervalMs);
     }
 
     /// <summary>Returns the matching series of the newest schema that has any. Most nodes lack most application metrics.</summary>
@@ -132,8 +150,8 @@ internal sealed class NodeScanner(NodeHistoryReader node, SeriesTarget target, S
             schemas.Select(schema => SeriesMap.ForSchema(schema).Select(scan.Matchers, target).ToList()).FirstOrDefault(s => s.Count > 0);
     }
 
-    private static ScannedSeries[] Slice(CachedScan cached, long fromMs, long toMs) =>
-        [.. cached.Series.Select(series => series.Slice(fromMs, toMs)).Where(series => !series.Points.Values.IsEmpty)];
+    private static ScannedSeries[] Slice(CachedScan cached, SeriesScan scan, long toMs) =>
+        [.. cached.Series.Select(series => series.Slice(scan, scan.FromMs, toMs)).Where(series => !series.Points.IsEmpty)];
 
     /// <summary>Hourly rollups are kept longest, so an hour that has one but precedes the first row of a tier has expired there.</summary>
     private bool IsExpired(ArchiveTier tier, long fromMs, long toMs) => tier != ArchiveTier.Hours && fromMs < _context.OldestTimestampMs
@@ -164,11 +182,12 @@ internal sealed class NodeScanner(NodeHistoryReader node, SeriesTarget target, S
         var (scan, fromMs, toMs) = (collectors[0].Scan, pass[0].FromMs, pass[0].ToMs);
         if (scan.Tier == ArchiveTier.RawDetail)
         {
-            ReadSamples(collectors, fromMs + 1, toMs + 1, [.. pass.Select(p => p.FromMs + 1)]);
+            var lastMs = Math.Min(toMs + pass.Max(p => p.LookaheadMs), NowMs);
+            ReadSamples(collectors, fromMs + 1, lastMs + 1, [.. pass.Select(p => p.FromMs + 1)]);
             return;
         }
 
-        var completeToMs = ArchiveIntervals.Floor(toMs, scan.BucketMs);
+        var completeToMs = ArchiveIntervals.Floor(toMs, scan.RollupMs);
         var unarchivedHours = new SeriesReader(_session, _context, SkipUnreadable).GetUnarchivedHours(fromMs, completeToMs);
         var ranges = SeriesReader.MergeConsecutiveHours(unarchivedHours, fromMs, completeToMs).Where(r => r.From < r.To).ToList();
         if (ranges.Sum(range => range.To - range.From) < completeToMs - fromMs)
@@ -182,14 +201,32 @@ internal sealed class NodeScanner(NodeHistoryReader node, SeriesTarget target, S
             ranges = isAdjacent ? [.. ranges[..^1], (ranges[^1].From, toMs + 1)] : [.. ranges, (completeToMs, toMs + 1)];
         }
 
-        ranges.ForEach(range => ReadSamples(collectors, range.From, range.To));
+        foreach (var range in ranges)
+        {
+            ReadSamples(collectors, range.From, range.To);
+        }
+
         if (completeToMs < toMs && scan.Tier == ArchiveTier.Hours)
         {
-            // Minutes are cached, so a repeated query does not read the whole journal again for the last, incomplete hour.
-            var minutes = Scan([.. collectors.Select(c => c.Scan with { BucketMs = ArchiveIntervals.MinuteMs, FromMs = completeToMs })]);
-            foreach (var (collector, result) in collectors.Zip(minutes))
+            ReadLastHour(collectors, completeToMs);
+        }
+    }
+
+    /// <summary>Minutes are cached, so a repeated query does not read the whole journal again for the last, incomplete hour.</summary>
+    private void ReadLastHour(ScanCollector[] collectors, long fromMs)
+    {
+        var scans = Array.ConvertAll(collectors, c => c.Scan with { BucketMs = ArchiveIntervals.MinuteMs, FromMs = fromMs });
+        foreach (var (collector, scan, result) in collectors.Zip(scans, Scan(scans)))
+        {
+            if (result is null)
             {
-                Array.ForEach(result ?? [], collector.Add);
+                query.Warn("the samples after the last full hour are missing from the result because finer data has expired");
+                continue;
+            }
+
+            foreach (var series in result)
+            {
+                collector.Add(scan, series.Slice(scan, fromMs, SeriesScan.NoEnd));
             }
         }
     }
@@ -224,12 +261,17 @@ internal sealed class NodeScanner(NodeHistoryReader node, SeriesTarget target, S
             query.CancellationToken.ThrowIfCancellationRequested();
             try
             {
+                var runs = new List<RollupFormulaReader>();
                 foreach (var run in StoredRollupRun.ParseRow(row.Data))
                 {
                     var schema = _context.Schemas.GetValueOrDefault(run.SchemaHash) ?? _session.FindSchema(run.SchemaHash)
                         ?? throw new InvalidDataException($"schema {run.SchemaHash:x16} not found");
-                    var reader = new RollupFormulaReader(run, schema, scan.BucketMs);
-                    Array.ForEach(collectors, collector => collector.Add(reader, include));
+                    runs.Add(new RollupFormulaReader(run, schema, scan.RollupMs));
+                }
+
+                foreach (var collector in collectors)
+                {
+                    collector.Add(runs, include);
                 }
             }
             catch (Exception e) when (e is InvalidDataException or InvalidProtocolBufferException)
@@ -254,7 +296,8 @@ internal sealed class NodeScanner(NodeHistoryReader node, SeriesTarget target, S
     }
 
     /// <param name="FromMs">The bucket boundary at which the cached points end.</param>
-    private sealed record PendingScan(int Index, SeriesCache.Key? Key, ScanCollector Collector, long FromMs, long ToMs)
+    /// <param name="LookaheadMs">How far to read beyond the end, for polls that were still running.</param>
+    private sealed record PendingScan(int Index, SeriesCache.Key? Key, ScanCollector Collector, long FromMs, long ToMs, long LookaheadMs)
     {
         /// <summary>Selectors with different windows start at slightly different times, but mostly read the same blocks.</summary>
         private const long MaxStartDifferenceMs = 6 * ArchiveIntervals.MinuteMs;

@@ -1,156 +1,211 @@
-using System.Buffers;
 using ClusterMonitor.Seed.Metrics.Mapping;
 using ClusterMonitor.Seed.PromQL;
 
 namespace ClusterMonitor.Seed.Metrics.Selection;
 
-/// <param name="Source">The series in one of the node's schemas.</param>
-internal sealed record ScannedSeries(MappedSeries Source, Series Points)
-{
-    /// <summary>Returns the points with a time in (<paramref name="fromMs"/>, <paramref name="toMs"/>] without copying them.</summary>
-    public ScannedSeries Slice(long fromMs, long toMs)
-    {
-        var times = Points.TimesMs.Span;
-        var range = CountUpTo(times, fromMs)..CountUpTo(times, toMs);
-        return range.End.Value - range.Start.Value == times.Length ? this : this with
-        {
-            Points = Points with
-            {
-                TimesMs = Points.TimesMs[range],
-                Values = Points.Values[range],
-                Counts = Points.Counts.IsEmpty ? default : Points.Counts[range],
-            },
-        };
-    }
-
-    private static int CountUpTo(ReadOnlySpan<long> times, long timeMs) => times.BinarySearch(timeMs) is var i && i < 0 ? ~i : i + 1;
-}
-
 /// <summary>Aggregates the samples and rollups of one series into buckets. They can be added in any order.</summary>
-/// <param name="prefix">The labels, and any cached points that precede the added ones.</param>
-internal sealed class PointBuilder(SeriesScan scan, ScannedSeries prefix, QueryContext context)
+internal sealed class PointBuilder(SeriesScan scan, MappedSeries source, LabelSet labels, QueryContext context)
 {
     private const int InitialCapacity = 64;
 
-    private readonly SampleAggregation _aggregation = scan is { Aggregation: SampleAggregation.Rate }
-        ? prefix.Points.IsRate ? SampleAggregation.Mean : SampleAggregation.Last
-        : scan.Aggregation;
-
-    private Point[] _points = [];
+    private ScanPoint[] _points = [];
     private int _count;
-    private long _nextBucketMs = long.MinValue;
     private bool _isUnordered;
 
-    /// <summary>Gets how the values of the formula are aggregated. Rates are averaged.</summary>
-    public SampleAggregation Aggregation => _aggregation;
+    public MappedSeries Source { get; set; } = source;
 
-    /// <summary>Returns the formula to evaluate. A scraped metric can change from a counter to a gauge within the range.</summary>
-    public ColumnFormula GetFormula(MappedSeries series) => !prefix.Points.IsRate ? series.Value
-        : series.Rate ?? series.Value with { Terms = [.. series.Value.Terms.Select(term => term with { IsRate = true })] };
+    public bool IsEmpty => _count == 0;
 
-    /// <param name="timeMs">The time of a sample, or any time within a rollup bucket.</param>
-    /// <param name="value">The aggregate of <paramref name="count"/> samples. NaN is ignored.</param>
-    public void Add(long timeMs, double value, int count)
+    /// <summary>Gets whether the series has a value that no end marker follows.</summary>
+    public bool IsActive => _count > 0 && _points[_count - 1].Kind != PointKind.End;
+
+    /// <summary>Starts with the points of an earlier scan.</summary>
+    public void AddPrefix(ReadOnlySpan<ScanPoint> points)
     {
-        if (double.IsNaN(value))
+        Resize(points.Length + 2);
+        points.CopyTo(_points);
+        _count = points.Length;
+    }
+
+    /// <summary>Adds consecutive samples, none of which is NaN.</summary>
+    public void Add(ReadOnlySpan<long> times, ReadOnlySpan<double> values, PointKind kind)
+    {
+        var aggregation = GetAggregation(kind);
+        for (var i = 0; i < times.Length;)
         {
-            return;
+            var first = i;
+            var nextBucketMs = scan.GetFirstSampleMs(scan.GetBucketEndMs(times[i]));
+            var point = new ScanPoint { Value = values[i], Kind = kind };
+            for (i++; i < times.Length && times[i] < nextBucketMs; i++)
+            {
+                Aggregate(ref point, new ScanPoint { Value = values[i] }, aggregation);
+            }
+
+            point.TimeMs = times[i - 1];
+            point.FirstMs = times[first];
+            point.Count = i - first;
+            Add(point);
+        }
+    }
+
+    public void Add(in ScanPoint point)
+    {
+        // A series that returns within a bucket has a value at the end of that bucket.
+        if (_count > 0 && _points[_count - 1].Kind == PointKind.End && IsLaterInBucket(_points[_count - 1], point))
+        {
+            _count--;
         }
 
-        var point = new Point(timeMs, _aggregation == SampleAggregation.Mean ? value * count : value, count);
-        if (timeMs < _nextBucketMs && timeMs >= _points[_count - 1].TimeMs)
+        if (_count > 0)
         {
-            Merge(ref _points[_count - 1], point);
-            return;
+            ref var last = ref _points[_count - 1];
+            if (point.Kind == last.Kind && point.Kind != PointKind.Reading && IsLaterInBucket(last, point))
+            {
+                Merge(ref last, point);
+                return;
+            }
+
+            _isUnordered |= point.TimeMs < last.TimeMs;
         }
 
         if (_count == _points.Length)
         {
-            Grow();
+            Grow(point.TimeMs);
         }
 
-        _isUnordered |= timeMs < _nextBucketMs;
-        _nextBucketMs = scan.BucketMs == SeriesScan.Raw ? timeMs + 1 : scan.GetFirstSampleMs(scan.GetBucketEndMs(timeMs));
         _points[_count++] = point;
     }
 
-    /// <summary>Returns all points and releases the buffer.</summary>
+    /// <summary>
+    /// Records a sample that lacks the series. After a pause in the samples, the agent may have restarted and not yet read the source
+    /// again, so the series then ends only with a poll or after the lookback period.
+    /// </summary>
+    /// <param name="isPoll">Whether the sample delivers a poll of the source of the series.</param>
+    public void AddMissing(long timeMs, bool isPoll)
+    {
+        if (IsActive && (isPoll || timeMs - _points[_count - 1].TimeMs is <= SeriesScan.SampleIntervalMs or >= SeriesScan.LookbackMs))
+        {
+            Add(new ScanPoint { TimeMs = timeMs, Kind = PointKind.End });
+        }
+    }
+
+    /// <summary>Returns the value of the last point if it is in a range of time, or NaN otherwise.</summary>
+    public double FindLastValue(long fromMs, long toMs) =>
+        _count > 0 && _points[_count - 1] is { Kind: PointKind.Values } last && last.TimeMs >= fromMs && last.TimeMs < toMs
+            ? last.Value
+            : double.NaN;
+
+    public void RemoveBefore(long timeMs)
+    {
+        Sort();
+        var expired = ScannedSeries.CountBefore(_points.AsSpan(0, _count), timeMs);
+        _points.AsSpan(expired.._count).CopyTo(_points);
+        _count -= expired;
+        if (_count == 0)
+        {
+            Resize(0);
+        }
+    }
+
+    /// <summary>Returns the points without copying them. They are valid until the builder is modified.</summary>
+    public ScannedSeries GetSeries()
+    {
+        Sort();
+        return new ScannedSeries(Source, labels, _points.AsMemory(0, _count));
+    }
+
+    /// <summary>Returns all points. The builder cannot be used afterwards.</summary>
     public ScannedSeries Build()
     {
-        if (_isUnordered)
+        Sort();
+        if (_points.Length > _count + (_count / 16) + 2)
         {
-            SortAndMerge();
+            Resize(_count);
         }
 
-        var offset = prefix.Points.Values.Length;
-        var hasCounts = scan.BucketMs != SeriesScan.Raw;
-        context.AddSamples(offset + _count - _points.Length);
-        var times = Extend(prefix.Points.TimesMs, _count);
-        var values = Extend(prefix.Points.Values, _count);
-        var counts = Extend(prefix.Points.Counts, hasCounts ? _count : 0);
-        for (var i = 0; i < _count; i++)
-        {
-            var (timeMs, value, count) = _points[i];
-            times[offset + i] = hasCounts ? Math.Min(scan.GetBucketEndMs(timeMs), scan.ToMs) : timeMs;
-            values[offset + i] = _aggregation == SampleAggregation.Mean ? value / count : value;
-            if (hasCounts)
-            {
-                counts[offset + i] = count;
-            }
-        }
-
-        ArrayPool<Point>.Shared.Return(_points);
-        _points = [];
-        return prefix with { Points = prefix.Points with { TimesMs = times, Values = values, Counts = counts } };
+        context.AddSamples(_count - _points.Length);
+        return GetSeries();
     }
 
-    private static T[] Extend<T>(ReadOnlyMemory<T> items, int count)
+    private static void Aggregate(ref ScanPoint point, in ScanPoint later, SampleAggregation aggregation)
     {
-        var array = new T[items.Length + count];
-        items.CopyTo(array);
-        return array;
+        switch (aggregation)
+        {
+            case SampleAggregation.Mean:
+                point.Value += later.Value;
+                break;
+            case SampleAggregation.Min:
+                point.Value = Math.Min(point.Value, later.Value);
+                break;
+            case SampleAggregation.Max:
+                point.Value = Math.Max(point.Value, later.Value);
+                break;
+            case SampleAggregation.Rate or SampleAggregation.LastRate:
+                point.Increase += later.GetIncreaseSince(point.Value);
+                point.Value = later.Value;
+                break;
+            default:
+                point.Increase += later.Value - point.Value;
+                point.Value = later.Value;
+                break;
+        }
     }
 
-    private void Merge(ref Point point, in Point later) => point = new Point(
-        later.TimeMs,
-        _aggregation switch
+    private SampleAggregation GetAggregation(PointKind kind) => kind == PointKind.Rates ? SampleAggregation.Mean : scan.Aggregation;
+
+    private bool IsLaterInBucket(in ScanPoint point, in ScanPoint later) =>
+        later.TimeMs >= point.TimeMs && later.TimeMs < scan.GetFirstSampleMs(scan.GetBucketEndMs(point.TimeMs));
+
+    private void Merge(ref ScanPoint point, in ScanPoint later)
+    {
+        // A bucket has one rollup per schema, in unknown order. A slightly lower total is therefore an earlier one rather than a reset.
+        var isSameRollup = later.TimeMs == point.TimeMs;
+        if (isSameRollup && scan.ReadsCounters && point.Kind == PointKind.Values
+            && later.Value < point.Value && later.Value > point.Value / 2)
         {
-            SampleAggregation.Mean => point.Value + later.Value,
-            SampleAggregation.Min => Math.Min(point.Value, later.Value),
-            SampleAggregation.Max => Math.Max(point.Value, later.Value),
-            _ => later.Value,
-        },
-        point.Count + later.Count);
+            point.Increase += later.Increase;
+        }
+        else
+        {
+            Aggregate(ref point, later, GetAggregation(point.Kind));
+        }
+
+        var firstMs = Math.Min(point.FirstMs, later.FirstMs);
+        point.MissingSeconds = isSameRollup ? point.MissingSeconds - later.Count : later.MissingSeconds;
+        point.Count += later.Count;
+        point.TimeMs = later.TimeMs;
+        point.LastMs = later.LastMs;
+        point.FirstMs = firstMs;
+    }
 
     /// <summary>Rollup runs overlap if a node changes its schema and changes it back, and samples do if its clock is set back.</summary>
-    private void SortAndMerge()
+    private void Sort()
     {
+        if (!_isUnordered)
+        {
+            return;
+        }
+
         var sorted = _points.Take(_count).OrderBy(point => point.TimeMs).ToList();
         _count = 0;
+        _isUnordered = false;
         foreach (var point in sorted)
         {
-            if (_count > 0 && scan.GetBucketEndMs(point.TimeMs) == scan.GetBucketEndMs(_points[_count - 1].TimeMs))
-            {
-                Merge(ref _points[_count - 1], point);
-            }
-            else
-            {
-                _points[_count++] = point;
-            }
+            Add(point);
         }
     }
 
-    private void Grow()
+    /// <summary>A scan without an end keeps its buffer, so it grows in small steps. Others grow quickly to their expected size.</summary>
+    private void Grow(long timeMs)
     {
-        var capacity = Math.Max(InitialCapacity, 2 * _points.Length);
-        context.AddSamples(capacity - _points.Length);
-        var points = ArrayPool<Point>.Shared.Rent(capacity);
-        _points.CopyTo(points, 0);
-        ArrayPool<Point>.Shared.Return(_points);
-        _points = points;
+        var minCapacity = _count + (_count / 8) + 2;
+        var remaining = scan.ToMs >= SeriesScan.NoEnd ? 0 : (scan.ToMs - timeMs) / Math.Max(scan.BucketMs, SeriesScan.SampleIntervalMs);
+        Resize((int)Math.Clamp(_count + remaining + 2, minCapacity, Math.Max(InitialCapacity, 4L * _count)));
     }
 
-    /// <param name="TimeMs">The time of the latest sample in the bucket.</param>
-    /// <param name="Value">The sum if the aggregation is the mean.</param>
-    private readonly record struct Point(long TimeMs, double Value, int Count);
+    private void Resize(int capacity)
+    {
+        context.AddSamples(capacity - _points.Length);
+        Array.Resize(ref _points, capacity);
+    }
 }

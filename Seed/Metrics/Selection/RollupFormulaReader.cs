@@ -4,6 +4,10 @@ using ClusterMonitor.Seed.PromQL;
 
 namespace ClusterMonitor.Seed.Metrics.Selection;
 
+/// <summary>The polls of one source in each bucket of a run. The times are only valid if the count is not 0.</summary>
+/// <param name="Seconds">For how long the source was monitored, or null if that is unknown.</param>
+internal sealed record PollRollups(int[] Counts, long[] FirstMs, long[] LastMs, int[]? Seconds);
+
 /// <summary>Evaluates formulas on a rollup run, decoding only the required fields. See <see cref="RollupCodec"/>.</summary>
 internal sealed class RollupFormulaReader(StoredRollupRun run, MetricSchema schema, long bucketMs)
 {
@@ -16,12 +20,40 @@ internal sealed class RollupFormulaReader(StoredRollupRun run, MetricSchema sche
     /// <summary>Rates are stored in thousandths.</summary>
     private const double RateScale = 1000;
 
+    private readonly long[]?[] _fields = new long[RollupCodec.ColumnsPerSeries][];
+    private int _fieldsSeries = -1;
+    private (SeriesClock Clock, PollRollups Rollups)? _lastPolls;
+
     public MetricSchema Schema => schema;
 
     /// <summary>Gets the start time of each bucket.</summary>
     public ReadOnlySpan<long> Times => Block.Times;
 
     private SampleBlockReader Block => field ??= SampleBlock.Open(run.Block);
+
+    /// <summary>Rollups count the samples of each column, but not those of the node. The uptime is in every sample.</summary>
+    private int[] SampleCounts =>
+        field ??= ReadCounts(SeriesMap.ForSchema(schema).Find("system_uptime") is [var uptime, ..] ? uptime.Value.Terms[0].Column : 0);
+
+    /// <summary>Returns the number of samples that the run has in the bucket that starts at a time.</summary>
+    /// <exception cref="InvalidDataException">The run is malformed.</exception>
+    public int GetSampleCount(long startMs) => schema.Count > 0 && Times.BinarySearch(startMs) is >= 0 and var i ? SampleCounts[i] : 0;
+
+    /// <exception cref="InvalidDataException">The run is malformed.</exception>
+    public PollRollups ReadPolls(SeriesClock clock)
+    {
+        if (_lastPolls is { } last && last.Clock == clock)
+        {
+            return last.Rollups;
+        }
+
+        var ranges = ReadField(clock.Column, RangeField);
+        var firstMs = ReadField(clock.Column, MinField);
+        long[] lastMs = [.. firstMs.Zip(ranges, (first, range) => unchecked(first + range))];
+        var polls = new PollRollups(ReadCounts(clock.Column), firstMs, lastMs, clock.UpColumn < 0 ? null : ReadCounts(clock.UpColumn));
+        _lastPolls = (clock, polls);
+        return polls;
+    }
 
     /// <summary>
     /// Returns the aggregate of each bucket, or NaN, and its number of samples. The extrema of several terms are only bounds, unless the
@@ -36,9 +68,7 @@ internal sealed class RollupFormulaReader(StoredRollupRun run, MetricSchema sche
         aggregation = formula.TimeWeight == 0 ? aggregation : SampleAggregation.Last;
         if (formula.Terms.IsEmpty && schema.Count > 0)
         {
-            // Rollups count the samples of each column, but not those of the node. The uptime is in every sample.
-            var uptime = SeriesMap.ForSchema(schema).Find("system_uptime");
-            counts = Array.ConvertAll(ReadField(uptime is [var series, ..] ? series.Value.Terms[0].Column : 0, CountField), ToCount);
+            SampleCounts.CopyTo(counts, 0);
         }
         else if (aggregation is SampleAggregation.Min or SampleAggregation.Max && FindStoredSum(formula) is >= 0 and var sum)
         {
@@ -126,7 +156,21 @@ internal sealed class RollupFormulaReader(StoredRollupRun run, MetricSchema sche
         }
     }
 
+    private int[] ReadCounts(int series) => Array.ConvertAll(ReadField(series, CountField), ToCount);
+
+    /// <summary>Keeps the fields of the last series, because several aggregates of a series share them.</summary>
     private long[] ReadField(int series, int field)
+    {
+        if (series != _fieldsSeries)
+        {
+            _fieldsSeries = series;
+            Array.Clear(_fields);
+        }
+
+        return _fields[field] ??= DecodeField(series, field);
+    }
+
+    private long[] DecodeField(int series, int field)
     {
         if (Block.Columns < (series + 1) * RollupCodec.ColumnsPerSeries || run.FormatVersion is < 0 or > RollupCodec.FormatVersion)
         {

@@ -1,4 +1,5 @@
 using System.Numerics;
+using System.Runtime.CompilerServices;
 using ClusterMonitor.Seed.Metrics.Mapping;
 using ClusterMonitor.Seed.Metrics.Query;
 using ClusterMonitor.Seed.PromQL;
@@ -42,9 +43,7 @@ internal sealed class SeriesCache(Func<long> getMaxBytes, TimeProvider time)
 {
     public static readonly TimeSpan MaxIdleTime = TimeSpan.FromMinutes(6);
 
-    private const int BytesPerPoint = sizeof(long) + sizeof(double) + sizeof(int);
-
-    /// <summary>The estimated size of the objects and labels of an entry or series.</summary>
+    /// <summary>The estimated size of the objects of an entry or series.</summary>
     private const int OverheadBytes = 400;
 
     private readonly Lock _lock = new();
@@ -62,6 +61,7 @@ internal sealed class SeriesCache(Func<long> getMaxBytes, TimeProvider time)
         target.Labels,
         string.Join(',', scan.Matchers.Where(matcher => target.Labels[matcher.Name].Length == 0)),
         scan.Aggregation,
+        scan.IsInstant,
         scan.BucketMs,
         BitOperations.Log2((ulong)(scan.ToMs - scan.FromMs)));
 
@@ -76,8 +76,7 @@ internal sealed class SeriesCache(Func<long> getMaxBytes, TimeProvider time)
     /// <summary>Adds or replaces an entry, and marks it as recently used.</summary>
     public void Set(Key key, CachedScan scan)
     {
-        var bytes = OverheadBytes + (2L * key.Matchers.Length)
-            + scan.Series.Sum(series => OverheadBytes + ((long)BytesPerPoint * series.Points.Values.Length));
+        var bytes = OverheadBytes + (2L * key.Matchers.Length) + scan.Series.Sum(GetSizeBytes);
         lock (_lock)
         {
             if (_entries.TryGetValue(key, out var existing))
@@ -115,6 +114,10 @@ internal sealed class SeriesCache(Func<long> getMaxBytes, TimeProvider time)
         }
     }
 
+    /// <summary>Labels are counted because an entry keeps them alive after their schema is released.</summary>
+    private static long GetSizeBytes(ScannedSeries series) =>
+        OverheadBytes + series.Labels.SizeBytes + ((long)Unsafe.SizeOf<ScanPoint>() * series.Points.Length);
+
     private void Remove(LinkedListNode<Entry> node)
     {
         _entries.Remove(node.Value.Key);
@@ -123,7 +126,7 @@ internal sealed class SeriesCache(Func<long> getMaxBytes, TimeProvider time)
     }
 
     internal sealed record Key(
-        string NodeId, LabelSet NodeLabels, string Matchers, SampleAggregation Aggregation, long BucketMs, int RangeLog2);
+        string NodeId, LabelSet NodeLabels, string Matchers, SampleAggregation Aggregation, bool IsInstant, long BucketMs, int RangeLog2);
 
     private sealed record Entry(Key Key, CachedScan Scan, long Bytes, long LastUsed);
 }

@@ -1,4 +1,5 @@
 using ClusterMonitor.Seed.Metrics.Archive;
+using ClusterMonitor.Seed.Metrics.Mapping;
 using ClusterMonitor.Seed.PromQL;
 
 namespace ClusterMonitor.Seed.Metrics.Selection;
@@ -14,6 +15,11 @@ internal sealed record SeriesScan(
 {
     public const long Raw = 1;
 
+    public const long SampleIntervalMs = 1000;
+
+    /// <summary>The end of a scan that keeps receiving samples.</summary>
+    public const long NoEnd = long.MaxValue / 2;
+
     /// <summary>How long a sample remains current. It must exceed the 10 s between the samples of a downsampled outbox.</summary>
     public const long LookbackMs = 15_000;
 
@@ -23,14 +29,32 @@ internal sealed record SeriesScan(
     /// <summary>A window that spans this many buckets is changed by at most 3% when it is rounded.</summary>
     private const long MinBucketsPerWindow = 30;
 
+    private const long TenSecondsMs = 10_000;
+    private const long TenMinutesMs = 10 * ArchiveIntervals.MinuteMs;
+
     private static readonly long[] BucketSizes = [Raw, 15_000, ArchiveIntervals.MinuteMs, ArchiveIntervals.HourMs];
+
+    /// <summary>Gets whether the scan is for an instant selector, which sees repeated values and the end of a series.</summary>
+    public bool IsInstant { get; init; }
+
+    /// <inheritdoc cref="SeriesSelector.IsMinimumRange"/>
+    public bool IsMinimumRange { get; init; }
 
     public ArchiveTier Tier => BucketMs switch
     {
-        ArchiveIntervals.HourMs => ArchiveTier.Hours,
-        ArchiveIntervals.MinuteMs => ArchiveTier.Minutes,
+        >= ArchiveIntervals.HourMs => ArchiveTier.Hours,
+        >= ArchiveIntervals.MinuteMs => ArchiveTier.Minutes,
         _ => ArchiveTier.RawDetail,
     };
+
+    /// <summary>Gets the length of the stored rollups, unless the tier has raw samples.</summary>
+    public long RollupMs => Tier == ArchiveTier.Hours ? ArchiveIntervals.HourMs : ArchiveIntervals.MinuteMs;
+
+    /// <summary>Gets whether a decrease is a counter reset.</summary>
+    public bool ReadsCounters => Aggregation is SampleAggregation.Rate or SampleAggregation.LastRate;
+
+    /// <summary>Gets whether the change in a window is measured from the point before that window.</summary>
+    public bool NeedsBaseline => ReadsCounters || Aggregation == SampleAggregation.Change;
 
     /// <summary>Gets the bucket size of the next tier.</summary>
     public long CoarserBucketMs => Tier == ArchiveTier.RawDetail ? ArchiveIntervals.MinuteMs : ArchiveIntervals.HourMs;
@@ -43,7 +67,22 @@ internal sealed record SeriesScan(
     {
         var fitMs = selector.RangeMs == 0 ? selector.StepMs
             : Math.Max(Math.Min(selector.StepMs, selector.RangeMs), selector.RangeMs / MinBucketsPerWindow);
-        return selector.Aggregation == SampleAggregation.None ? Raw : BucketSizes.Last(size => size <= Math.Max(fitMs, Raw));
+        if (selector.Aggregation == SampleAggregation.None)
+        {
+            return Raw;
+        }
+
+        // Two more sizes reduce the points that query rules keep. The smaller one is only used where it does not move a window.
+        var bucketMs = BucketSizes.Last(size => size <= Math.Max(fitMs, Raw));
+        if (FitsLongWindow(TenMinutesMs))
+        {
+            return TenMinutesMs;
+        }
+
+        return FitsLongWindow(TenSecondsMs) && selector.StartMs % TenSecondsMs == 0 ? TenSecondsMs : bucketMs;
+
+        bool FitsLongWindow(long sizeMs) => sizeMs > bucketMs && selector.RangeMs >= MinBucketsPerWindow * sizeMs
+            && selector.RangeMs % sizeMs == 0 && selector.StepMs % sizeMs == 0;
     }
 
     /// <summary>Returns the lookback period of an instant selector, or the window of a range selector in whole buckets.</summary>
@@ -54,16 +93,53 @@ internal sealed record SeriesScan(
     public static SeriesScan Create(SeriesSelector selector, long bucketMs)
     {
         var lastMs = selector.StepMs == 0 ? selector.EndMs : selector.EndMs - ((selector.EndMs - selector.StartMs) % selector.StepMs);
-        var fromMs = ArchiveIntervals.Floor(Math.Max(0, selector.StartMs - GetWindowMs(selector, bucketMs)), bucketMs);
         var aggregation = selector.Aggregation switch
         {
-            SampleAggregation.Rate or SampleAggregation.LastRate => SampleAggregation.Rate,
+            SampleAggregation.Rate when selector.RangeMs >= ArchiveIntervals.MinuteMs => SampleAggregation.Rate,
+            SampleAggregation.Rate or SampleAggregation.LastRate => SampleAggregation.LastRate,
             _ when bucketMs == Raw => SampleAggregation.Last,
             SampleAggregation.None => SampleAggregation.Mean,
             var other => other,
         };
-        return new SeriesScan(selector.Matchers, aggregation, bucketMs, fromMs, Math.Max(fromMs, lastMs));
+        var scan = new SeriesScan(selector.Matchers, aggregation, bucketMs, selector.StartMs, Math.Max(0, lastMs))
+        {
+            IsInstant = selector.RangeMs == 0,
+            IsMinimumRange = selector.IsMinimumRange,
+        };
+
+        // The window is not rounded for the readings of a polled series.
+        var windowMs = Math.Max(GetWindowMs(selector, bucketMs), scan.Tier == ArchiveTier.RawDetail ? selector.RangeMs : 0);
+        return scan.StartEarlier(windowMs + (scan.NeedsBaseline ? Math.Max(bucketMs, CounterRate.MaxGapMs) : 0));
     }
+
+    public static SeriesSet CreateSet(SeriesSelector selector, long bucketMs, IReadOnlyList<Series> series)
+    {
+        var windowMs = GetWindowMs(selector, bucketMs);
+        return selector.RangeMs == 0 ? new SeriesSet(series) { LookbackMs = windowMs } : new SeriesSet(series) { RangeMs = windowMs };
+    }
+
+    /// <summary>Returns the longest time between two readings that is not a gap.</summary>
+    /// <param name="pollIntervalMs">The poll interval, or 0 if the series is not polled.</param>
+    public static long GetMaxGapMs(long pollIntervalMs) => Math.Max(CounterRate.MaxGapMs, pollIntervalMs * 3 / 2);
+
+    /// <summary>Returns a scan that starts early enough for the window and baseline of a series with the given poll interval.</summary>
+    public SeriesScan ExtendForPolls(long intervalMs)
+    {
+        var extraMs = IsMinimumRange ? SeriesSelector.MinPollsPerRange * intervalMs : 0;
+        if (NeedsBaseline && Tier != ArchiveTier.RawDetail && GetMaxGapMs(intervalMs) > BucketMs)
+        {
+            extraMs += GetMaxGapMs(intervalMs);
+        }
+
+        return extraMs == 0 ? this : StartEarlier(extraMs);
+    }
+
+    /// <summary>
+    /// Returns whether the rates of a counter are read instead of its totals. A slow counter without a read clock repeats its total, so
+    /// <c>irate</c> and short windows would alternate between zero and a spike.
+    /// </summary>
+    public bool ReadsRatesOf(MappedSeries series) => !series.HasTotal
+        || (Aggregation == SampleAggregation.LastRate && series is { Clock: null, Rate.Terms: [{ IsRate: false }, ..] });
 
     public bool ReadsTooManyRows(int nodeCount) =>
         Tier != ArchiveTier.Hours && (ToMs - FromMs) / ArchiveIntervals.GetRowDurationMs(Tier) * nodeCount > MaxRows;
@@ -73,4 +149,6 @@ internal sealed record SeriesScan(
 
     /// <summary>Returns the earliest sample time of the bucket that follows a bucket boundary.</summary>
     public long GetFirstSampleMs(long boundaryMs) => boundaryMs + 1 - EndOffsetMs;
+
+    private SeriesScan StartEarlier(long byMs) => this with { FromMs = ArchiveIntervals.Floor(Math.Max(0, FromMs - byMs), BucketMs) };
 }

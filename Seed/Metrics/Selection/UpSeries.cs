@@ -6,7 +6,7 @@ namespace ClusterMonitor.Seed.Metrics.Selection;
 /// <summary>Completes the <c>up</c> series of a node, which only has stored samples while it is 1.</summary>
 internal static class UpSeries
 {
-    private const long SampleIntervalMs = 1000;
+    private const long SampleIntervalMs = SeriesScan.SampleIntervalMs;
 
     /// <summary>Adds zeros wherever the node has not reported for more than <see cref="CounterRate.MaxGapMs"/>.</summary>
     /// <param name="hasEarlierSamples">Returns whether the node reported before the scan. It is not down before it is added.</param>
@@ -42,7 +42,7 @@ internal static class UpSeries
         }
 
         var hasCounts = scan.BucketMs != SeriesScan.Raw;
-        return up with { TimesMs = times.ToArray(), Values = values.ToArray(), Counts = hasCounts ? counts.ToArray() : default };
+        return new Series(up.Labels, times.ToArray(), values.ToArray()) { Counts = hasCounts ? counts.ToArray() : default };
 
         void AddZeros(long lastMs)
         {

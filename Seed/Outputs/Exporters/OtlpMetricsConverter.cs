@@ -64,12 +64,11 @@ internal static class OtlpMetricsConverter
 
         // Omit the all-core average when per-core series exist, because it would be double counted in sums over cores.
         var hasPerCoreSeries = descriptors.Any(IsPerCoreSeries);
-        var rates = sample.Latest.Schema.Rates;
         var metrics = new Dictionary<string, Metric>(StringComparer.Ordinal);
         for (var i = 0; i < descriptors.Length; i++)
         {
             var descriptor = descriptors[i];
-            if (values[i] == MetricValue.Missing || rates.IsRate(i)
+            if (values[i] == MetricValue.Missing || sample.Latest.Schema.IsHidden(i)
                 || (hasPerCoreSeries && descriptor.Name == CpuMetricName && !IsPerCoreSeries(descriptor)))
             {
                 continue;

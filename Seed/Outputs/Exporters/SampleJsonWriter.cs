@@ -19,7 +19,7 @@ internal static class SampleJsonWriter
             writer.WriteString("node", sample.Node.Name);
             writer.WriteString("id", sample.Latest.NodeId);
             writer.WriteStartArray("metrics");
-            foreach (var (i, metric) in sample.Latest.Schema.Descriptors.Index().Where(c => !sample.Latest.Schema.Rates.IsRate(c.Index)))
+            foreach (var (i, metric) in sample.Latest.Schema.Descriptors.Index().Where(c => !sample.Latest.Schema.IsHidden(c.Index)))
             {
                 Write(writer, metric, sample.GetValue(i));
             }

@@ -39,6 +39,11 @@ internal sealed class ExpressionEvaluator(QueryPlan plan, IReadOnlyList<SeriesSe
         return [.. series.Where(s => !s.Values.IsEmpty)];
     }
 
+    /// <summary>Applies a minimum range. Readings have no baseline, so their windows overlap by one interval, as in Grafana.</summary>
+    private static long GetRangeMs(WindowExpression window, Series series) => window is SelectorExpression { IsMinimumRange: true }
+        ? Math.Max(window.RangeMs + (series.IsExact ? series.PollIntervalMs : 0), SeriesSelector.MinPollsPerRange * series.PollIntervalMs)
+        : window.RangeMs;
+
     /// <summary>Returns the samples of a range vector at the time of an instant query.</summary>
     private List<Series> ReadWindow(WindowExpression expression)
     {
@@ -53,7 +58,7 @@ internal sealed class ExpressionEvaluator(QueryPlan plan, IReadOnlyList<SeriesSe
 
         Series Slice(Series series)
         {
-            var window = new SampleWindow(series, expression.RangeMs);
+            var window = new SampleWindow(series, GetRangeMs(expression, series));
             window.MoveTo(endMs);
             return new Series(series.Labels, window.Times.ToArray(), window.Values.ToArray());
         }
@@ -86,6 +91,11 @@ internal sealed class ExpressionEvaluator(QueryPlan plan, IReadOnlyList<SeriesSe
     {
         var set = GetData(selector);
         var ends = plan.GetWindowEnds(selector, grid);
+        if (selector.Modifiers != default && set.Series.FirstOrDefault(series => series.IsRelative) is { } relative)
+        {
+            context.Warn($"{relative.Labels[LabelSet.NameLabel]} has no stored total to compare with offset or @; use increase instead");
+        }
+
         var result = new List<StepSeries>(set.Series.Count);
         foreach (var series in set.Series)
         {
@@ -166,7 +176,9 @@ internal sealed class ExpressionEvaluator(QueryPlan plan, IReadOnlyList<SeriesSe
         var result = new List<StepSeries>();
         foreach (var (series, dropsName) in input)
         {
-            var window = new SampleWindow(series, rangeMs) { Slides = slides, RequestedRangeMs = argument.RangeMs };
+            var requestedMs = GetRangeMs(argument, series);
+            var windowMs = series.IsExact || requestedMs > argument.RangeMs ? requestedMs : rangeMs;
+            var window = new SampleWindow(series, windowMs) { Slides = slides, RequestedRangeMs = requestedMs };
             double[]? values = null;
             for (var step = 0; step < grid.Count; step++)
             {
@@ -181,6 +193,11 @@ internal sealed class ExpressionEvaluator(QueryPlan plan, IReadOnlyList<SeriesSe
             if (values is not null)
             {
                 result.Add(new StepSeries(series.Labels, values, dropsName || !function.KeepsName));
+            }
+            else if (windowMs <= series.PollIntervalMs)
+            {
+                context.Warn($"{series.Labels[LabelSet.NameLabel]} is polled every {Durations.Say(series.PollIntervalMs)}, so a window of "
+                    + $"{Durations.Say(windowMs)} has too few readings; use a longer window");
             }
         }
 

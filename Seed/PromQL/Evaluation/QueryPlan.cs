@@ -80,8 +80,11 @@ internal sealed class QueryPlan
         {
             var ends = GetWindowEnds(selector, grid);
             _indexes.Add(selector, _selectors.Count);
-            _selectors.Add(new SeriesSelector(
-                selector.Matchers, ends.StartMs, ends.EndMs, ends.EndMs > ends.StartMs ? ends.StepMs : 0, selector.RangeMs, aggregation));
+            var stepMs = ends.EndMs > ends.StartMs ? ends.StepMs : 0;
+            _selectors.Add(new SeriesSelector(selector.Matchers, ends.StartMs, ends.EndMs, stepMs, selector.RangeMs, aggregation)
+            {
+                IsMinimumRange = selector.IsMinimumRange,
+            });
         }
 
         foreach (var child in expression.Children)

@@ -10,7 +10,7 @@ internal sealed record RangeFunction(SampleAggregation Aggregation, WindowFuncti
 /// <summary>The functions that take a range vector.</summary>
 internal static class RangeFunctions
 {
-    /// <summary>A series of rates that starts or ends this close to the edge of a window is extended to the edge.</summary>
+    /// <summary>A series that is not polled is extended to an edge of a window that is this close, as its samples can be late.</summary>
     private const long RateToleranceMs = 15_000;
 
     public static IReadOnlyDictionary<string, RangeFunction> All { get; } = new Dictionary<string, RangeFunction>(StringComparer.Ordinal)
@@ -31,11 +31,11 @@ internal static class RangeFunctions
         ["resets"] = new(SampleAggregation.None, static (w, _, _) => CountPairs(w.Values, static (a, b) => b < a)),
         ["rate"] = new(SampleAggregation.Rate, static (w, _, _) => GetRate(w, isCounter: true)),
         ["increase"] = new(SampleAggregation.Rate, static (w, _, _) => GetChange(w, isCounter: true)),
-        ["delta"] = new(SampleAggregation.Last, static (w, _, _) => GetChange(w, isCounter: false)),
+        ["delta"] = new(SampleAggregation.Change, static (w, _, _) => GetChange(w, isCounter: false)),
         ["irate"] = new(SampleAggregation.LastRate, static (w, _, _) => w.IsRate ? w.Values[^1] : GetLastRate(w)),
         ["idelta"] = new(SampleAggregation.None, static (w, _, _) => w.Values is [.., var a, var b] ? b - a : StepSeries.Missing),
-        ["deriv"] = new(SampleAggregation.Last, static (w, timeMs, _) => Extrapolate(w, timeMs, null)),
-        ["predict_linear"] = new(SampleAggregation.Last, static (w, timeMs, seconds) => Extrapolate(w, timeMs, seconds)),
+        ["deriv"] = new(SampleAggregation.Change, static (w, timeMs, _) => Extrapolate(w, timeMs, null)),
+        ["predict_linear"] = new(SampleAggregation.Change, static (w, timeMs, seconds) => Extrapolate(w, timeMs, seconds)),
     };
 
     private static double CountPairs(ReadOnlySpan<double> values, Func<double, double, bool> predicate)
@@ -62,7 +62,7 @@ internal static class RangeFunctions
     }
 
     private static double GetLastRate(SampleWindow window) => window.Values is [.., var previous, var last]
-        ? (last < previous ? last : last - previous) * 1000 / (window.Times[^1] - window.Times[^2])
+        ? (last < previous && !window.IsDownsampled ? last : Math.Max(0, last - previous)) * 1000 / (window.Times[^1] - window.Times[^2])
         : StepSeries.Missing;
 
     private static double GetChange(SampleWindow window, bool isCounter) =>
@@ -73,13 +73,9 @@ internal static class RangeFunctions
     {
         var times = window.Times;
         var values = window.Values;
-        double startGapMs = times[0] - (window.EndMs - window.RangeMs);
-        double endGapMs = window.EndMs - times[^1];
         if (window.IsRate)
         {
-            startGapMs -= window.FirstCount * 1000.0;
-            var uncoveredMs = (startGapMs > RateToleranceMs ? startGapMs : 0) + (endGapMs > RateToleranceMs ? endGapMs : 0);
-            return window.GetMean() * (1 - (uncoveredMs / window.RangeMs));
+            return window.GetMean() * GetCoverage(window);
         }
 
         if (values.Length < 2)
@@ -88,6 +84,12 @@ internal static class RangeFunctions
         }
 
         var change = values[^1] - values[0];
+        double sampledMs = times[^1] - times[0];
+        if (window.IsDownsampled)
+        {
+            return (isCounter ? Math.Max(0, change) : change) * 1000 / sampledMs * GetCoverage(window);
+        }
+
         for (var i = 1; isCounter && i < values.Length; i++)
         {
             change += values[i] < values[i - 1] ? values[i - 1] : 0;
@@ -95,7 +97,8 @@ internal static class RangeFunctions
 
         // As in Prometheus, the samples are extrapolated to an edge of the window that is within 1.1 sample intervals, and by half an
         // interval otherwise. A counter is never extrapolated below zero.
-        double sampledMs = times[^1] - times[0];
+        double startGapMs = times[0] - (window.EndMs - window.RangeMs);
+        double endGapMs = window.EndMs - times[^1];
         var intervalMs = sampledMs / (values.Length - 1);
         startGapMs = startGapMs >= intervalMs * 1.1 ? intervalMs / 2 : startGapMs;
         endGapMs = endGapMs >= intervalMs * 1.1 ? intervalMs / 2 : endGapMs;
@@ -105,5 +108,27 @@ internal static class RangeFunctions
         }
 
         return change * ((sampledMs + startGapMs + endGapMs) / sampledMs / (window.RangeMs / 1000.0));
+    }
+
+    /// <summary>Returns the fraction of a window between the start and the end of a downsampled series.</summary>
+    private static double GetCoverage(SampleWindow window)
+    {
+        var startGapMs = window.Times[0] - (window.EndMs - window.RangeMs) - (window.IsRate ? window.FirstCount * 1000L : 0);
+        var endGapMs = window.EndMs - window.Times[^1];
+
+        // A poll is delivered with the next sample, a second later.
+        var toleranceMs = (window.PollIntervalMs * 1.1) + 1000;
+        var uncoveredMs = 0.0;
+        if (!window.SpansStart && startGapMs > (window.IsRate ? RateToleranceMs : toleranceMs))
+        {
+            uncoveredMs += startGapMs - (window.PollIntervalMs / 2.0);
+        }
+
+        if (!window.SpansEnd && endGapMs > (window.PollIntervalMs == 0 ? RateToleranceMs : toleranceMs))
+        {
+            uncoveredMs += endGapMs - (window.PollIntervalMs / 2.0);
+        }
+
+        return 1 - (uncoveredMs / window.RangeMs);
     }
 }

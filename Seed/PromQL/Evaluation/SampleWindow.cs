@@ -30,12 +30,26 @@ internal sealed class SampleWindow(Series series, long rangeMs)
 
     public bool IsRate => _series.IsRate;
 
-    public ReadOnlySpan<long> Times => _series.TimesMs.Span[_start.._end];
+    public long PollIntervalMs => _series.PollIntervalMs;
 
-    public ReadOnlySpan<double> Values => _series.Values.Span[_start.._end];
+    /// <summary>Gets whether the series has <see cref="Series.FollowsGap"/>.</summary>
+    public bool IsDownsampled => !_series.FollowsGap.IsEmpty;
+
+    /// <summary>Gets whether a downsampled series has no gap at the start of the window.</summary>
+    public bool SpansStart => _start > 0 && _start < _series.FollowsGap.Length && !_series.FollowsGap.Span[_start];
+
+    /// <summary>Gets whether a downsampled series has no gap at the end of the window.</summary>
+    public bool SpansEnd => _end < _series.FollowsGap.Length && !_series.FollowsGap.Span[_end];
+
+    public ReadOnlySpan<long> Times => _series.TimesMs.Span[First.._end];
+
+    public ReadOnlySpan<double> Values => _series.Values.Span[First.._end];
 
     /// <summary>Gets the number of samples in the first bucket.</summary>
     public int FirstCount => _series.Counts.IsEmpty ? 1 : _series.Counts.Span[_start];
+
+    /// <summary>As in MetricsQL, the point before the window is its baseline. A window of one bucket then has two points.</summary>
+    private int First => SpansStart && !IsRate ? _start - 1 : _start;
 
     public static Series WithoutStaleMarkers(Series series)
     {

@@ -40,6 +40,9 @@ internal sealed class SelectorExpression(ImmutableArray<LabelMatcher> matchers, 
     : WindowExpression(rangeMs, modifiers)
 {
     public ImmutableArray<LabelMatcher> Matchers => matchers;
+
+    /// <inheritdoc cref="SeriesSelector.IsMinimumRange"/>
+    public bool IsMinimumRange { get; init; }
 }
 
 internal sealed class SubqueryExpression(Expression inner, long rangeMs, long stepMs, TimeModifiers modifiers)

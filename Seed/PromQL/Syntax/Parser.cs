@@ -175,8 +175,9 @@ internal sealed class Parser
 
         while (_scanner.Position is var position && _scanner.TryRead("["))
         {
+            var isMinimum = _scanner.TryRead(">=");
             var rangeMs = ParsePositiveDuration();
-            if (_scanner.TryRead(":"))
+            if (!isMinimum && _scanner.TryRead(":"))
             {
                 Require(expression.Type == QueryResultType.Vector, position, "a subquery requires an instant vector");
                 var stepMs = _scanner.IsAt("]") ? DefaultSubqueryStepMs : ParsePositiveDuration();
@@ -187,7 +188,7 @@ internal sealed class Parser
             {
                 _scanner.Read("]");
                 Require(selector is not null, position, "a range must directly follow a selector; use a subquery such as [5m:10s] instead");
-                expression = new SelectorExpression(selector!.Matchers, rangeMs, ParseModifiers());
+                expression = new SelectorExpression(selector!.Matchers, rangeMs, ParseModifiers()) { IsMinimumRange = isMinimum };
             }
 
             selector = null;
