@@ -97,11 +97,13 @@ internal sealed partial class ApplicationBoardService(Func<PromQLRequest, Task<P
             Scope = scope,
         };
         return _metadata.GetAsync(request, MetadataLifetime, async () => await send(request).ConfigureAwait(false) is var result
-            && result.Error is { } error ? throw new UserError($"cannot list the metrics: {error.Text}") : result);
+            && result.Error is { } error
+            ? throw new UserError($"cannot list the metrics: {error.Text}")
+            : (result, ResultCache.EstimateBytes(result)));
     }
 
     /// <summary>Evaluates each value panel for all instances at once, by grouping its aggregations.</summary>
-    private async Task<ILookup<(string Node, string Application), KeyFigure>> ReadFiguresAsync(
+    private async Task<(ILookup<(string Node, string Application), KeyFigure> Figures, long Bytes)> ReadFiguresAsync(
         WorkloadLine sample, string node, ResolvedScope? scope)
     {
         var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -130,6 +132,6 @@ internal sealed partial class ApplicationBoardService(Func<PromQLRequest, Task<P
                     new KeyFigure { Title = panel.Title, Text = PanelUnits.Format(value, panel.Unit), Level = panel.GetLevel(value) }));
         }
 
-        return figures.ToLookup(entry => entry.Key, entry => entry.Figure);
+        return (figures.ToLookup(entry => entry.Key, entry => entry.Figure), figures.Count * ResultCache.ItemBytes);
     }
 }

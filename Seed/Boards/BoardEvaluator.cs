@@ -104,7 +104,7 @@ internal sealed class BoardEvaluator(Func<PromQLRequest, Task<PromQLResult>> sen
         return _cache.GetAsync(request, OptionsLifetime, async () => await send(request).ConfigureAwait(false) is var result
             && result.Error is { } error
             ? throw new UserError($"cannot list the values of the label {label}: {error.Text}")
-            : result.Strings.Order(NaturalOrder.Comparer).ToImmutableArray());
+            : (result.Strings.Order(NaturalOrder.Comparer).ToImmutableArray(), ResultCache.EstimateBytes(result)));
     }
 
     private static void Validate(Board board, BoardQuery query)
@@ -186,7 +186,7 @@ internal sealed class BoardEvaluator(Func<PromQLRequest, Task<PromQLResult>> sen
 
         var lifetime = TimeSpan.FromMilliseconds(Math.Min(Math.Max(refreshMs, range.StepMs), 30_000));
         var key = (panel, string.Join('\0', expressions), range, batch.Scope, batch.SkipsSlowQueries);
-        return _cache.GetAsync(key, lifetime, async () =>
+        return _cache.GetAsync<PanelData?>(key, lifetime, async () =>
         {
             var own = batch.Queries.Count..(batch.Queries.Count + expressions.Count);
             batch.Queries.AddRange(expressions.Select(expression => (expression, range)));
@@ -194,10 +194,12 @@ internal sealed class BoardEvaluator(Func<PromQLRequest, Task<PromQLResult>> sen
             if (Array.Exists(results, result => ReferenceEquals(result, SlowQueryTracker.Pending)))
             {
                 _cache.Remove(key);
-                return null;
+                return (null, 0);
             }
 
-            return PanelBuilder.Build(panel, results, range);
+            var data = PanelBuilder.Build(panel, results, range);
+            var keyBytes = expressions.Sum(expression => (long)sizeof(char) * expression.Length);
+            return (data, keyBytes + data.CalculateSize() + (ResultCache.ItemBytes * (data.Series.Count + data.Rows.Count)));
         });
     }
 

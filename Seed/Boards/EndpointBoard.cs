@@ -137,7 +137,7 @@ internal static partial class EndpointBoard
         values = [.. values, .. process, .. own.Take(MinValues - values.Count - process.Length).Select(CreateValue)];
         return values.Select(value => new PanelDefinition(Value, value.Legend, GridColumns / values.Count, value.Unit, [value]));
 
-        static string SumRate(string metric) => $"sum(rate({metric}{{{Filter}}}[1m]))";
+        static string SumRate(string metric) => $"sum(rate({metric}{{{Filter}}}[1m, polls=4]))";
 
         static PanelQuery CreateValue(Family family) => family.Kind == Kind.Counter
             ? new(SumRate(family.Name), family.Name, family.RateUnit)

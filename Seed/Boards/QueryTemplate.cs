@@ -9,6 +9,9 @@ internal sealed partial class QueryTemplate
     /// <summary>The query engine extends the window further for a polled series, because only it knows the poll interval.</summary>
     private const long MinRateIntervalMs = 15_000;
 
+    /// <summary>The same factor as in Grafana. It leaves two readings in the window if a poll fails or is late.</summary>
+    private const int RateIntervalPolls = 4;
+
     /// <summary>Applies to a query that also uses the length of its window. It spans four scrapes at the default interval.</summary>
     private const long MinFixedRateIntervalMs = 60_000;
 
@@ -67,7 +70,7 @@ internal sealed partial class QueryTemplate
     /// <exception cref="PromQLException">The values are too long for this query, or for all queries together.</exception>
     public string Expand(string query)
     {
-        query = ExpandRateInterval(query);
+        query = ExpandRateInterval(StepWindow().Replace(query, $"[{_values["__interval"].Query}, polls=1]"));
         var rawStrings = StringLiteral().Matches(query).Where(match => match.ValueSpan[0] == '`').ToList();
         var patterns = PatternMatcher().Matches(query).ToList();
         var length = 0L;
@@ -134,9 +137,12 @@ internal sealed partial class QueryTemplate
     [GeneratedRegex(@"\[\s*\$(?:__rate_interval|\{__rate_interval\})\s*\]")]
     private static partial Regex RateWindow();
 
+    [GeneratedRegex(@"\[\s*\$(?:__interval|\{__interval\})\s*\]")]
+    private static partial Regex StepWindow();
+
     private string ExpandRateInterval(string query)
     {
-        var expanded = RateWindow().Replace(query, $"[>={_values["__rate_interval"].Query}]");
+        var expanded = RateWindow().Replace(query, $"[{_values["__rate_interval"].Query}, polls={RateIntervalPolls}]");
         if (!expanded.Contains("__rate_interval", StringComparison.Ordinal))
         {
             return expanded;

@@ -43,11 +43,8 @@ internal enum SampleAggregation
 internal sealed record SeriesSelector(
     ImmutableArray<LabelMatcher> Matchers, long StartMs, long EndMs, long StepMs, long RangeMs, SampleAggregation Aggregation)
 {
-    /// <summary>The same factor as in Grafana's <c>$__rate_interval</c>. It leaves two readings if a poll fails or is late.</summary>
-    public const int MinPollsPerRange = 4;
-
-    /// <summary>Gets whether the window of a polled series is extended to <see cref="MinPollsPerRange"/> poll intervals.</summary>
-    public bool IsMinimumRange { get; init; }
+    /// <summary>Gets the number of poll intervals to which the window of a polled series is extended, or 0.</summary>
+    public int MinPolls { get; init; }
 
     /// <summary>Gets the metric name if the selector requires exactly one, or null otherwise.</summary>
     public string? MetricName => Matchers.FirstOrDefault(m => m is { Name: LabelSet.NameLabel, Operator: MatchOperator.Equal })?.Value;

@@ -33,10 +33,15 @@ internal sealed class LabelMatcher
     /// <inheritdoc cref="Re2Compiler.Size"/>
     public int PatternSize { get; }
 
-    public bool Matches(string value) => _isMatch(value) == (Operator is MatchOperator.Equal or MatchOperator.Regex);
+    public bool Matches(string value) =>
+        (_isMatch(value) || MatchesNormalizedBound(value)) == (Operator is MatchOperator.Equal or MatchOperator.Regex);
 
     public override string ToString() =>
         (LabelSet.IsLegacyName(Name) ? Name : LabelSet.Quote(Name))
         + Operator switch { MatchOperator.Equal => "=", MatchOperator.NotEqual => "!=", MatchOperator.Regex => "=~", _ => "!~" }
         + LabelSet.Quote(Value);
+
+    /// <summary>Prometheus 3 stores the bound "1" as "1.0", so its dashboards select that form.</summary>
+    private bool MatchesNormalizedBound(string value) =>
+        Name is "le" or "quantile" && long.TryParse(value, CultureInfo.InvariantCulture, out _) && _isMatch(value + ".0");
 }

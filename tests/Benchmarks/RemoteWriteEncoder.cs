@@ -6,9 +6,14 @@ namespace ClusterMonitor.Benchmarks;
 internal static class RemoteWriteEncoder
 {
     /// <summary>Encodes a TimeSeries message.</summary>
-    public static byte[] EncodeSeries(string metric, string node, IEnumerable<(long TimeMs, double Value)> samples) => Encode(output =>
+    public static byte[] EncodeSeries(string metric, string node, IEnumerable<(long TimeMs, double Value)> samples) =>
+        EncodeSeries([("__name__", metric), ("node", node)], samples);
+
+    /// <param name="labels">The labels, sorted by name.</param>
+    public static byte[] EncodeSeries(
+        IEnumerable<(string Name, string Value)> labels, IEnumerable<(long TimeMs, double Value)> samples) => Encode(output =>
     {
-        foreach (var (name, value) in new[] { ("__name__", metric), ("node", node) })
+        foreach (var (name, value) in labels)
         {
             WriteField(output, 1, Encode(label =>
             {

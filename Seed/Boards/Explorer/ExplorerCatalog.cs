@@ -122,6 +122,6 @@ internal sealed class ExplorerCatalog(Func<PromQLRequest, Task<PromQLResult>> se
         return cache.GetAsync((request, lifetime), lifetime, async () => await send(request).ConfigureAwait(false) is var result
             && result.Error is { } error
             ? throw new UserError($"cannot list the metrics and nodes: {error.Text}")
-            : convert(result));
+            : (convert(result), ResultCache.EstimateBytes(result)));
     }
 }

@@ -216,13 +216,17 @@ internal sealed partial class MetricExplorer(BoardEvaluator evaluator, Func<Prom
         List<PanelDefinition> panels = [];
         foreach (var (title, expression, unit) in charts)
         {
+            var panel = new PanelDefinition(
+                BoardFormat.Line, title, BoardFormat.GridColumns / 2, unit, [new PanelQuery(expression, "", unit)])
+            {
+                HasAllLines = allLines,
+                HasSeriesIds = true,
+            };
+            var bytes = ResultCache.ItemBytes + (sizeof(char) * (title.Length + expression.Length));
+
             // The identity of a panel is part of the key of its cached results.
-            panels.Add(await _cache.GetAsync((title, expression, unit, allLines), PanelLifetime, () => Task.FromResult(
-                new PanelDefinition(BoardFormat.Line, title, BoardFormat.GridColumns / 2, unit, [new PanelQuery(expression, "", unit)])
-                {
-                    HasAllLines = allLines,
-                    HasSeriesIds = true,
-                })).ConfigureAwait(false));
+            panels.Add(await _cache.GetAsync((title, expression, unit, allLines), PanelLifetime, () => Task.FromResult((panel, bytes)))
+                .ConfigureAwait(false));
         }
 
         var query = new BoardQuery

@@ -17,7 +17,7 @@ internal readonly ref struct SeriesAssembler
     {
         _scan = scan;
         _series = series;
-        _maxGapMs = SeriesScan.GetMaxGapMs(scan.IsInstant ? 0 : series.Source.PollIntervalMs);
+        _maxGapMs = scan.IsInstant ? CounterRate.MaxGapMs : scan.GetMaxGapMs(series.Source.PollIntervalMs);
         _points = series.Points.Span;
         while (_points.Length > 0 && _points[^1].LastMs > scan.ToMs)
         {

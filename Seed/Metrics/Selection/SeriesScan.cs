@@ -37,8 +37,8 @@ internal sealed record SeriesScan(
     /// <summary>Gets whether the scan is for an instant selector, which sees repeated values and the end of a series.</summary>
     public bool IsInstant { get; init; }
 
-    /// <inheritdoc cref="SeriesSelector.IsMinimumRange"/>
-    public bool IsMinimumRange { get; init; }
+    /// <inheritdoc cref="SeriesSelector.MinPolls"/>
+    public int MinPolls { get; init; }
 
     public ArchiveTier Tier => BucketMs switch
     {
@@ -104,7 +104,7 @@ internal sealed record SeriesScan(
         var scan = new SeriesScan(selector.Matchers, aggregation, bucketMs, selector.StartMs, Math.Max(0, lastMs))
         {
             IsInstant = selector.RangeMs == 0,
-            IsMinimumRange = selector.IsMinimumRange,
+            MinPolls = selector.MinPolls,
         };
 
         // The window is not rounded for the readings of a polled series.
@@ -120,12 +120,13 @@ internal sealed record SeriesScan(
 
     /// <summary>Returns the longest time between two readings that is not a gap.</summary>
     /// <param name="pollIntervalMs">The poll interval, or 0 if the series is not polled.</param>
-    public static long GetMaxGapMs(long pollIntervalMs) => Math.Max(CounterRate.MaxGapMs, pollIntervalMs * 3 / 2);
+    public long GetMaxGapMs(long pollIntervalMs) =>
+        Math.Max(CounterRate.MaxGapMs, pollIntervalMs > 0 ? pollIntervalMs * 3 / 2 : Math.Min(BucketMs, ArchiveIntervals.MinuteMs));
 
     /// <summary>Returns a scan that starts early enough for the window and baseline of a series with the given poll interval.</summary>
     public SeriesScan ExtendForPolls(long intervalMs)
     {
-        var extraMs = IsMinimumRange ? SeriesSelector.MinPollsPerRange * intervalMs : 0;
+        var extraMs = MinPolls > 0 ? (MinPolls + 1) * intervalMs : 0;
         if (NeedsBaseline && Tier != ArchiveTier.RawDetail && GetMaxGapMs(intervalMs) > BucketMs)
         {
             extraMs += GetMaxGapMs(intervalMs);

@@ -39,9 +39,9 @@ internal sealed class ExpressionEvaluator(QueryPlan plan, IReadOnlyList<SeriesSe
         return [.. series.Where(s => !s.Values.IsEmpty)];
     }
 
-    /// <summary>Applies a minimum range. Readings have no baseline, so their windows overlap by one interval, as in Grafana.</summary>
-    private static long GetRangeMs(WindowExpression window, Series series) => window is SelectorExpression { IsMinimumRange: true }
-        ? Math.Max(window.RangeMs + (series.IsExact ? series.PollIntervalMs : 0), SeriesSelector.MinPollsPerRange * series.PollIntervalMs)
+    /// <summary>Applies the minimum number of polls. As in Grafana, windows of several readings overlap by one interval.</summary>
+    private static long GetRangeMs(WindowExpression window, Series series) => window is SelectorExpression { MinPolls: > 0 and var polls }
+        ? Math.Max(window.RangeMs + (series.IsExact && polls > 1 ? series.PollIntervalMs : 0), polls * series.PollIntervalMs)
         : window.RangeMs;
 
     /// <summary>Returns the samples of a range vector at the time of an instant query.</summary>
@@ -178,6 +178,13 @@ internal sealed class ExpressionEvaluator(QueryPlan plan, IReadOnlyList<SeriesSe
         {
             var requestedMs = GetRangeMs(argument, series);
             var windowMs = series.IsExact || requestedMs > argument.RangeMs ? requestedMs : rangeMs;
+            if (series.IsExact && argument is SelectorExpression { MinPolls: 1 }
+                && function.Aggregation is SampleAggregation.Change or SampleAggregation.Rate or SampleAggregation.LastRate)
+            {
+                // The change during one poll interval is measured from the previous reading.
+                windowMs += series.PollIntervalMs;
+            }
+
             var window = new SampleWindow(series, windowMs) { Slides = slides, RequestedRangeMs = requestedMs };
             double[]? values = null;
             for (var step = 0; step < grid.Count; step++)
@@ -194,7 +201,7 @@ internal sealed class ExpressionEvaluator(QueryPlan plan, IReadOnlyList<SeriesSe
             {
                 result.Add(new StepSeries(series.Labels, values, dropsName || !function.KeepsName));
             }
-            else if (windowMs <= series.PollIntervalMs)
+            else if (windowMs <= series.PollIntervalMs && argument is SelectorExpression { MinPolls: 0 })
             {
                 context.Warn($"{series.Labels[LabelSet.NameLabel]} is polled every {Durations.Say(series.PollIntervalMs)}, so a window of "
                     + $"{Durations.Say(windowMs)} has too few readings; use a longer window");

@@ -83,7 +83,7 @@ internal sealed class QueryPlan
             var stepMs = ends.EndMs > ends.StartMs ? ends.StepMs : 0;
             _selectors.Add(new SeriesSelector(selector.Matchers, ends.StartMs, ends.EndMs, stepMs, selector.RangeMs, aggregation)
             {
-                IsMinimumRange = selector.IsMinimumRange,
+                MinPolls = selector.MinPolls,
             });
         }
 

@@ -41,8 +41,8 @@ internal sealed class SelectorExpression(ImmutableArray<LabelMatcher> matchers, 
 {
     public ImmutableArray<LabelMatcher> Matchers => matchers;
 
-    /// <inheritdoc cref="SeriesSelector.IsMinimumRange"/>
-    public bool IsMinimumRange { get; init; }
+    /// <inheritdoc cref="SeriesSelector.MinPolls"/>
+    public int MinPolls { get; init; }
 }
 
 internal sealed class SubqueryExpression(Expression inner, long rangeMs, long stepMs, TimeModifiers modifiers)

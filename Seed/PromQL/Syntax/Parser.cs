@@ -175,9 +175,8 @@ internal sealed class Parser
 
         while (_scanner.Position is var position && _scanner.TryRead("["))
         {
-            var isMinimum = _scanner.TryRead(">=");
             var rangeMs = ParsePositiveDuration();
-            if (!isMinimum && _scanner.TryRead(":"))
+            if (_scanner.TryRead(":"))
             {
                 Require(expression.Type == QueryResultType.Vector, position, "a subquery requires an instant vector");
                 var stepMs = _scanner.IsAt("]") ? DefaultSubqueryStepMs : ParsePositiveDuration();
@@ -186,9 +185,10 @@ internal sealed class Parser
             }
             else
             {
+                var minPolls = _scanner.TryRead(",") ? ParseMinPolls() : 0;
                 _scanner.Read("]");
                 Require(selector is not null, position, "a range must directly follow a selector; use a subquery such as [5m:10s] instead");
-                expression = new SelectorExpression(selector!.Matchers, rangeMs, ParseModifiers()) { IsMinimumRange = isMinimum };
+                expression = new SelectorExpression(selector!.Matchers, rangeMs, ParseModifiers()) { MinPolls = minPolls };
             }
 
             selector = null;
@@ -197,6 +197,16 @@ internal sealed class Parser
         var hasModifier = _scanner.IsAtKeyword("offset") || _scanner.IsAt("@");
         Require(!hasModifier, _scanner.Position, "offset and @ must follow a selector or subquery");
         return expression;
+    }
+
+    /// <summary>Parses the option in <c>[1m, polls=4]</c>, an extension of PromQL on which board variables are built.</summary>
+    private int ParseMinPolls()
+    {
+        var position = _scanner.Position;
+        var hasOption = _scanner.TryReadKeyword("polls") && _scanner.TryRead("=");
+        var polls = hasOption ? Enumerable.Range(1, 9).FirstOrDefault(digit => _scanner.TryRead($"{digit}")) : 0;
+        Require(polls > 0 && _scanner.IsAt("]"), position, "expected a number of polls from 1 to 9, as in [1m, polls=4]");
+        return polls;
     }
 
     private TimeModifiers ParseModifiers()
