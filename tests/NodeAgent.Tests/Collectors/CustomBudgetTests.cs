@@ -84,7 +84,7 @@ public sealed class CustomBudgetTests : IDisposable
 
         using var set = await _harness.LoadAsync();
         Assert.Empty(set.Failures);
-        Assert.Equal(8, set.Schema.Count);
+        Assert.Equal(8, CountSeries(set));
     }
 
     [Fact]

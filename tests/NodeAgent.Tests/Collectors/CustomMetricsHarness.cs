@@ -25,6 +25,8 @@ internal sealed class CustomMetricsHarness : IDisposable
     public static string FormatSeries(string name, int count, int first = 0, int labelLength = 1) =>
         string.Concat(Enumerable.Range(first, count).Select(i => $"{name}{{id=\"{$"{i}".PadLeft(labelLength, '0')}\"}} 1\n"));
 
+    public static int CountSeries(CollectorSet set) => set.Schema.Descriptors.Count(metric => !ReadClocks.IsClock(metric));
+
     /// <summary>Collects at up to 50 ticks per second until the condition is met.</summary>
     public static void CollectUntil(CollectorSet set, Func<bool> condition)
     {

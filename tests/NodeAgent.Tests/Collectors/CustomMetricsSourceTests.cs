@@ -77,7 +77,7 @@ public sealed class CustomMetricsSourceTests : IDisposable
         _harness.WriteProgram("notes.sh~", "#!/bin/sh\necho 'never 1'");
         _harness.Tree.WithFile("metrics/backup.prom", "size_bytes 1.5\njobs 3\n").WithFile("metrics/README", "no program");
         using var set = _harness.CreateSet();
-        CollectUntil(set, () => set.Failures.Count >= 6 && set.Schema.Count == 3);
+        CollectUntil(set, () => set.Failures.Count >= 6 && CountSeries(set) == 3);
         Assert.Equal(["jobs", "own_metrics_age_seconds", "size_bytes"], set.Schema.Descriptors.Select(d => d.Name));
         Assert.Equal([17, 0, 1_500_000], set.Collect().Values);
         Assert.Equal(
@@ -104,7 +104,7 @@ public sealed class CustomMetricsSourceTests : IDisposable
             "hangs.5s.sh", $"#!/bin/sh\n[ -s {pidFile} ] && exec sleep 1000\n{children}\necho $orphan $! $$ > {pidFile}\nwait");
         _harness.WriteProgram("works.sh", "#!/bin/sh\necho 'works 1'");
         using var set = _harness.CreateSet();
-        CollectUntil(set, () => new FileInfo(pidFile).Length > 0 && set.Schema.Count == 1);
+        CollectUntil(set, () => new FileInfo(pidFile).Length > 0 && CountSeries(set) == 1);
         CollectUntil(set, () => set.Failures.Count > 0);
         Assert.Equal(["hangs.5s.sh (timed out after 5s)"], set.Failures);
         var processes = File.ReadAllText(pidFile).Split(' ', StringSplitOptions.TrimEntries);
@@ -120,7 +120,7 @@ public sealed class CustomMetricsSourceTests : IDisposable
     {
         _harness.WriteProgram("starts.5s.sh", "#!/bin/sh\nsleep 8 &\necho 'works 1'");
         using var set = _harness.CreateSet();
-        CollectUntil(set, () => set.Schema.Count == 1);
+        CollectUntil(set, () => CountSeries(set) == 1);
         Assert.Empty(set.Failures);
     }
 
@@ -144,9 +144,9 @@ public sealed class CustomMetricsSourceTests : IDisposable
         {
             sender.Connect(new UnixDomainSocketEndPoint(path));
             sender.Send("orders_open 17\n"u8);
-            CollectUntil(set, () => set.Schema.Count == 1);
+            CollectUntil(set, () => CountSeries(set) == 1);
             sender.Send("orders_open{shop=\"b\"} 3\nnonsense\n"u8);
-            CollectUntil(set, () => set.Schema.Count == 2);
+            CollectUntil(set, () => CountSeries(set) == 2);
         }
 
         Assert.Equal([17, 3], set.Collect().Values);

@@ -134,7 +134,7 @@ public sealed class PrometheusReaderTests
         await harness.TickAsync(2);
 
         Assert.Equal("the server closed the connection", harness.Info.Message);
-        Assert.Equal([ApplicationErrorMetric.Name, "application.up"], harness.Schema.Descriptors.Select(d => d.Name));
+        Assert.Equal([ApplicationErrorMetric.Name, "application.up", "monitor.read_time"], harness.Schema.Descriptors.Select(d => d.Name));
     }
 
     [Theory]
@@ -180,7 +180,7 @@ public sealed class PrometheusReaderTests
             "# Omitted metrics and their series counts:\n# by_user (1200)\n"
                 + $"monitor.agent.applications.shop {{\n  prometheus = \"{server.Url}/metrics\"\n  keep = [\"PREFIX_*\"]\n}}",
             harness.Info.Setup);
-        Assert.Equal((ApplicationState.ApplicationOk, 6), (harness.Info.State, harness.Schema.Count));
+        Assert.Equal((ApplicationState.ApplicationOk, 7), (harness.Info.State, harness.Schema.Count));
         Assert.Equal(1200, harness.GetValue("application.series.omitted"));
     }
 
@@ -268,8 +268,8 @@ public sealed class PrometheusReaderTests
     }
 
     [Theory]
-    [InlineData("[\"ord*\"]", 6, "")]
-    [InlineData("typo", 3, "no metrics match the keep patterns")]
+    [InlineData("[\"ord*\"]", 7, "")]
+    [InlineData("typo", 4, "no metrics match the keep patterns")]
     public async Task Keep_selects_families(string keep, int columns, string message)
     {
         await using var server = FakeHttpServer.WithResponse("200 OK", Family("orders", 3) + Family("users", 5));
@@ -307,7 +307,7 @@ public sealed class PrometheusReaderTests
 
         await harness.TickAsync(5 * Interval);
 
-        Assert.Equal((402, 7), (harness.Schema.Count, harness.GetValue("run4", "7")));
+        Assert.Equal((403, 7), (harness.Schema.Count, harness.GetValue("run4", "7")));
     }
 
     private static string Family(string name, int count) =>
