@@ -245,7 +245,7 @@ def play_cost():
             for name, text in (("off", off), ("on", off + averages)):
                 c.rules(text)
                 # It is read within 2 s, every node's columns are matched again, and the windows are filled from the history.
-                time.sleep(option("--settle", 15))
+                time.sleep(option("--settle", 30 if "--queries" in sys.argv else 15))
                 cpu, began = cpu_seconds(seed.pid), time.time()
                 time.sleep(window)
                 cores[name].append((cpu_seconds(seed.pid) - cpu) / (time.time() - began))

@@ -22,9 +22,6 @@ internal sealed record AlertSettings(ulong SeedIncarnation)
     /// <summary>The interval at which the rules file is checked for changes and the seed's own metrics are sampled.</summary>
     public TimeSpan RefreshInterval { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>The interval at which query rules are evaluated.</summary>
-    public TimeSpan QueryInterval { get; init; } = TimeSpan.FromSeconds(10);
-
     /// <summary>How long a notification or command response waits for its events to be persisted before it is sent anyway.</summary>
     public TimeSpan CommitTimeout { get; init; } = TimeSpan.FromSeconds(2);
 

@@ -52,7 +52,7 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
             _log, text => dependencies.Fleet.Tell(new WarningRaised(SeedPaths.Alerts + "-names", text), Self));
         _backfill = new TrendBackfill(dependencies.History, _log);
         _averageBackfill = new AverageBackfill(dependencies.History, _log);
-        _queryRules = new QueryRuleFeed(Context, dependencies.History, settings.QueryInterval);
+        _queryRules = new QueryRuleFeed(Context, dependencies.History);
         _postCommitQueue = new PostCommitQueue((long)settings.CommitTimeout.TotalMilliseconds);
         var self = Self;
         _deadMansSwitch = Context.ActorOf(

@@ -1,6 +1,8 @@
 using ClusterMonitor.Seed.Alerts.Conditions;
+using ClusterMonitor.Seed.Alerts.Evaluation;
 using ClusterMonitor.Seed.Alerts.Queries;
 using ClusterMonitor.Seed.Alerts.Rules;
+using ClusterMonitor.Seed.Metrics.Archive;
 using ClusterMonitor.Seed.Metrics.Mapping;
 using ClusterMonitor.Seed.Metrics.Query;
 using ClusterMonitor.Seed.Metrics.Selection;
@@ -12,8 +14,10 @@ namespace ClusterMonitor.Seed.Alerts.Backtesting;
 internal static class QueryBacktester
 {
     private const int MaxSteps = 1_500;
+    private const int NodesPerOutageQuery = 10;
 
-    private static readonly long[] StepsMs = [10_000, 15_000, 60_000, 120_000, 300_000, 600_000, 1_800_000];
+    private static readonly PromQLQuery OutageQuery = PromQLQuery.Parse("up == 0");
+    private static readonly long[] StepsMs = [QueryRound.IntervalMs, 20_000, 60_000, 120_000, 300_000, 600_000, 1_800_000];
 
     /// <param name="nodes">The nodes that the rule applies to and that the caller may see, sorted by name.</param>
     /// <exception cref="QueryRefusedException">The query exceeds a limit or cannot be evaluated.</exception>
@@ -24,7 +28,8 @@ internal static class QueryBacktester
         var querier = new HistoryQuerier(history, targets, query.Scope, cache: null);
         var range = GetRange(query.FromMs, query.ToMs);
         var context = new QueryContext(PromQLLimits.ForMemory(SeedMemory.HeapBytes), cancellationToken);
-        var results = await ExecuteAsync((QueryCondition)rule.Condition, range, querier, context).ConfigureAwait(false);
+        var results = await ExecuteAsync(((QueryCondition)rule.Condition).Query, range, querier, context).ConfigureAwait(false);
+        var outages = await ReadOutagesAsync(history, targets, results, range, context).ConfigureAwait(false);
 
         var fleet = new FleetNode { NodeId = AlertKey.SeedNode, Identity = new NodeIdentity { Name = QuerySubject.FleetName } };
         var nodesByName = nodes.Zip(targets).DistinctBy(n => n.Second.Name).ToDictionary(n => n.Second.Name, StringComparer.Ordinal);
@@ -36,7 +41,7 @@ internal static class QueryBacktester
             if ((node == fleet ? rule : rule.ResolveFor(node.Identity.Name, node.Identity.Labels)) is { } resolved)
             {
                 var instance = QuerySubject.GetInstance(QuerySubject.GetAttributes(series.Labels, target));
-                var replay = Replay(resolved, series, range);
+                var replay = Replay(resolved, series, range, node == fleet ? null : outages[target.Name]);
                 var unit = ((QueryCondition)rule.Condition).Unit;
                 resultsByNode[node.NodeId].Add(new InstanceResult(instance, unit, [], replay.Firings, replay.MinMargin));
                 values[(node.Identity.Name, instance)] = series;
@@ -59,21 +64,40 @@ internal static class QueryBacktester
         return answer;
     }
 
-    /// <summary>Ends the steps at the current time, so that the newest samples are included.</summary>
+    /// <summary>Each step is the time of a round. The last one is the latest round, so that the newest samples are included.</summary>
     private static QueryRange GetRange(long fromMs, long toMs)
     {
         var minStepMs = (toMs - fromMs) / MaxSteps;
-        var stepMs = StepsMs.FirstOrDefault(step => step >= minStepMs, ((minStepMs / 3_600_000) + 1) * 3_600_000);
-        return new QueryRange(toMs - (Math.Max(0, toMs - fromMs) / stepMs * stepMs), toMs, stepMs);
+        var hourlyStepMs = ArchiveIntervals.Floor(minStepMs, ArchiveIntervals.HourMs) + ArchiveIntervals.HourMs;
+        var stepMs = StepsMs.FirstOrDefault(step => step >= minStepMs, hourlyStepMs);
+        var endMs = ArchiveIntervals.Floor(toMs, QueryRound.IntervalMs);
+        return new QueryRange(endMs - (Math.Max(0, endMs - fromMs) / stepMs * stepMs), endMs, stepMs);
+    }
+
+    /// <summary>Returns the steps at which a node or application was down, by node name. Only nodes with a gap are read.</summary>
+    private static async Task<ILookup<string, Series>> ReadOutagesAsync(
+        INodeHistory history, IEnumerable<SeriesTarget> targets, IReadOnlyList<Series> results, QueryRange range, QueryContext context)
+    {
+        var names = results.Where(series => series.TimesMs.Span[0] + (series.TimesMs.Length * range.StepMs) <= range.EndMs)
+            .Select(series => QuerySubject.GetNodeName(series.Labels)).ToHashSet(StringComparer.Ordinal);
+        List<Series> outages = [];
+        foreach (var batch in targets.Where(target => names.Contains(target.Name)).Chunk(NodesPerOutageQuery))
+        {
+            var querier = new HistoryQuerier(history, batch, scope: null, cache: null);
+            var batchContext = new QueryContext(context.Limits, context.CancellationToken);
+            outages.AddRange(await ExecuteAsync(OutageQuery, range, querier, batchContext).ConfigureAwait(false));
+        }
+
+        return outages.ToLookup(series => series.Labels[SeriesNames.NodeLabel], StringComparer.Ordinal);
     }
 
     private static async Task<IReadOnlyList<Series>> ExecuteAsync(
-        QueryCondition condition, QueryRange range, ISeriesQuerier querier, QueryContext context)
+        PromQLQuery query, QueryRange range, ISeriesQuerier querier, QueryContext context)
     {
         try
         {
-            var data = await querier.SelectAsync(condition.Query.GetSelectors(range), context).ConfigureAwait(false);
-            return await QueryThreads.Run(() => condition.Query.Evaluate(range, data, context).Series).ConfigureAwait(false);
+            var data = await querier.SelectAsync(query.GetSelectors(range), context).ConfigureAwait(false);
+            return await QueryThreads.Run(() => query.Evaluate(range, data, context).Series).ConfigureAwait(false);
         }
         catch (PromQLException e)
         {
@@ -81,21 +105,45 @@ internal static class QueryBacktester
         }
     }
 
-    private static RuleReplayer Replay(Rule rule, Series series, QueryRange range)
+    /// <summary>Like a live rule, treats a missing result as false unless its node or application is down.</summary>
+    /// <param name="outages">The outages on the node of the series, or null if it belongs to the fleet.</param>
+    private static RuleReplayer Replay(Rule rule, Series series, QueryRange range, IEnumerable<Series>? outages)
     {
+        string[] jobs = [SeriesNames.HostJob, series.Labels[SeriesNames.JobLabel]];
+        var downMs = (outages ?? []).Where(up => jobs.Contains(up.Labels[SeriesNames.JobLabel]))
+            .SelectMany(up => up.TimesMs.ToArray()).ToHashSet();
+        var condition = (QueryCondition)rule.Condition;
+        var graceMs = QueryResultEvaluator.GetMissingResultGraceMs(condition, isFleet: outages is null);
+
+        // After an outage, a rate has no result until the second reading.
+        var recoveryMs = Math.Min(condition.Selectors.Select(LiveInput.GetSpanMs).DefaultIfEmpty().Max(), RuleEvaluator.StaleTimeoutMs);
+        var recoveredAtMs = long.MinValue;
+        var hasEnded = false;
         var replay = new RuleReplayer(rule);
-        for (var i = 0; i < series.Values.Length; i++)
+        var times = series.TimesMs.Span;
+        var next = 0;
+        for (var timeMs = times[0]; timeMs <= range.EndMs; timeMs += range.StepMs)
         {
-            var timeMs = series.TimesMs.Span[i];
-            replay.Add(timeMs, series.Values.Span[i]);
-            var nextMs = timeMs + range.StepMs;
-            if (nextMs <= range.EndMs && (i + 1 == series.Values.Length || series.TimesMs.Span[i + 1] > nextMs))
+            var isDown = downMs.Contains(timeMs);
+            if (isDown)
             {
-                (rule.Condition.ThresholdValue is null ? replay.MarkFalse : (Action<long>)replay.MarkDataGap)(nextMs);
+                recoveredAtMs = timeMs + recoveryMs;
+            }
+
+            if (next < times.Length && times[next] == timeMs)
+            {
+                var value = series.Values.Span[next++];
+                var isTrue = replay.Evaluate(value);
+                replay.AddResult(timeMs, value, isTrue is false && isDown ? null : isTrue);
+                hasEnded = false;
+            }
+            else if (!replay.IsClear)
+            {
+                hasEnded |= timeMs > recoveredAtMs;
+                replay.AddResult(timeMs, double.NaN, hasEnded && timeMs - times[next - 1] >= graceMs ? false : null);
             }
         }
 
-        replay.AdvanceTo(range.EndMs);
         return replay;
     }
 

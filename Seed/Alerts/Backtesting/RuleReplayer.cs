@@ -1,5 +1,6 @@
 using ClusterMonitor.Seed.Alerts.Conditions;
 using ClusterMonitor.Seed.Alerts.Evaluation;
+using ClusterMonitor.Seed.Alerts.Queries;
 using ClusterMonitor.Seed.Alerts.Rules;
 
 namespace ClusterMonitor.Seed.Alerts.Backtesting;
@@ -36,13 +37,8 @@ internal sealed class RuleReplayer(Rule rule)
     public void Add(long timeMs, double value)
     {
         AdvanceTo(timeMs);
-        _state.Value = value;
+        SetValue(value);
         _trend?.Add(timeMs, value);
-        if (rule.Condition.ThresholdValue is { } threshold && !double.IsNaN(value))
-        {
-            MinMargin = Math.Min(MinMargin, rule.Comparison is { Above: false } ? value - threshold : threshold - value);
-        }
-
         RecordTransition(timeMs, _state.Observe(Evaluate(value), timeMs));
     }
 
@@ -55,12 +51,13 @@ internal sealed class RuleReplayer(Rule rule)
         }
     }
 
-    /// <summary>Marks the time at which a query no longer returned the series.</summary>
-    public void MarkFalse(long timeMs)
+    /// <summary>Adds one step of a query rule. The previous result is assumed to have lasted until the round before this step.</summary>
+    /// <param name="value">The returned value, or NaN if there is none.</param>
+    public void AddResult(long timeMs, double value, bool? isTrue)
     {
-        // The condition is not known to have lasted until this step, so a deadline at the same time must not fire.
-        AdvanceTo(timeMs - 1);
-        RecordTransition(timeMs, _state.Observe(false, timeMs));
+        AdvanceTo(timeMs - QueryRound.IntervalMs);
+        SetValue(value);
+        RecordTransition(timeMs, isTrue is null ? _state.MarkUnknown(timeMs) : _state.Observe(isTrue, timeMs));
     }
 
     /// <summary>Marks the start of a data gap that lasts until the next value.</summary>
@@ -77,6 +74,15 @@ internal sealed class RuleReplayer(Rule rule)
         {
             var dueMs = _state.DueMs;
             RecordTransition(dueMs, _state.Advance(dueMs));
+        }
+    }
+
+    private void SetValue(double value)
+    {
+        _state.Value = value;
+        if (rule.Condition.ThresholdValue is { } threshold && !double.IsNaN(value))
+        {
+            MinMargin = Math.Min(MinMargin, rule.Comparison is { Above: false } ? value - threshold : threshold - value);
         }
     }
 

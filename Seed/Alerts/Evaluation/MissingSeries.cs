@@ -26,7 +26,7 @@ internal static class MissingSeries
     /// <param name="latest">The latest sample of the node. Its schema does not have to contain the series.</param>
     public static MissingReason GetReason(MetricDescriptor metric, NodeSampleReceived latest)
     {
-        if (GetAttribute(metric, "application") is { } application
+        if (metric.Attribute("application") is { } application
             && UpColumns.GetValue(latest.Schema, FindUpColumns).TryGetValue(application, out var up))
         {
             if (latest.Sample.Values[up] is 0 or MetricValue.Missing || IsFailing(application, latest))
@@ -35,7 +35,7 @@ internal static class MissingSeries
             }
 
             // Other types run several queries per poll, and remain up if only some of them fail.
-            return GetAttribute(latest.Schema.Descriptors[up], "type") == "prometheus" ? MissingReason.NotScraped : MissingReason.Unknown;
+            return latest.Schema.Descriptors[up].Attribute("type") == "prometheus" ? MissingReason.NotScraped : MissingReason.Unknown;
         }
 
         // The errors of custom metrics name a file or program, which the series does not identify.
@@ -71,14 +71,12 @@ internal static class MissingSeries
     private static bool IsFailing(string source, NodeSampleReceived latest) =>
         latest.FailedCollectors.Any(error => error.StartsWith(source + " (", StringComparison.Ordinal));
 
-    private static string? GetAttribute(MetricDescriptor metric, string key) => metric.Attributes.FirstOrDefault(a => a.Key == key).Value;
-
     private static Dictionary<string, int> FindUpColumns(MetricSchema schema)
     {
         var columns = new Dictionary<string, int>(StringComparer.Ordinal);
         foreach (var (column, metric) in schema.Descriptors.Index())
         {
-            if (metric.Name == "application.up" && GetAttribute(metric, "application") is { } application)
+            if (metric.Name == "application.up" && metric.Attribute("application") is { } application)
             {
                 columns[application] = column;
             }

@@ -12,7 +12,7 @@ internal sealed class QueryResultEvaluator(IReadOnlyDictionary<string, NodeEvalu
     private const long ContributionMarginMs = 30_000;
 
     /// <summary>How long a missing input keeps a fleet alert open. Without a limit, one retired node would keep it open forever.</summary>
-    private const long MaxFleetGapMs = 3_600_000;
+    private const long MaxFleetGapMs = TimeSpan.MillisecondsPerHour;
 
     private static readonly NodeEvaluationState Fleet = new(AlertKey.SeedNode)
     {
@@ -20,9 +20,21 @@ internal sealed class QueryResultEvaluator(IReadOnlyDictionary<string, NodeEvalu
     };
 
     private readonly Dictionary<AlertKey, Entry> _entries = [];
+    private long _wallToMonotonicMs;
 
     /// <summary>The latest result without its series, or null before the first one.</summary>
     public (bool IsWaiting, int InputCount, int ResultCount, string? Error)? Status { get; private set; }
+
+    /// <summary>Returns how long a missing result is unknown. It is no evidence that a value has risen above a lower bound.</summary>
+    public static long GetMissingResultGraceMs(QueryCondition condition, bool isFleet)
+    {
+        if (condition.Threshold is not { Above: false })
+        {
+            return 0;
+        }
+
+        return isFleet ? MaxFleetGapMs : RuleEvaluator.StaleTimeoutMs;
+    }
 
     /// <summary>Creates the state of an alert that was open before the rule was first evaluated.</summary>
     public void Restore(Rule rule, AlertInfo alert, ClockReading now)
@@ -36,6 +48,7 @@ internal sealed class QueryResultEvaluator(IReadOnlyDictionary<string, NodeEvalu
 
     public void Apply(Rule rule, QueryRuleResult result, Func<string, NodeEvaluationState?> findNodeByName, ClockReading now)
     {
+        now = GetEvaluationTime(result, now);
         Status = (result is { Series: null, Error: null }, result.InputCount, result.Series?.Count ?? 0, result.Error);
         RemoveWhere(key => FindNode(key.NodeId) is not { } node || Resolve(rule, node) is null);
         var values = CollectValues(rule, result, findNodeByName);
@@ -49,11 +62,16 @@ internal sealed class QueryResultEvaluator(IReadOnlyDictionary<string, NodeEvalu
             var hasValue = values.TryGetValue(key, out var value);
             state.Value = hasValue ? value : double.NaN;
 
-            // A missing result is no evidence that a value has risen above a lower bound.
-            var isTrue = result.Series is null ? null
-                : hasValue ? condition.Evaluate(value, state.IsTrue)
-                : condition.Threshold is { Above: false } && IsRecent(entry, node, now) ? null
-                : false;
+            bool? isTrue = false;
+            if (hasValue)
+            {
+                isTrue = condition.Evaluate(value, state.IsTrue);
+            }
+            else if (result.Series is null || IsInGracePeriod(entry, GetMissingResultGraceMs(condition, node == Fleet), now))
+            {
+                isTrue = null;
+            }
+
             if (isTrue is true)
             {
                 entry.LastTrueMs = now.WallMs;
@@ -88,8 +106,8 @@ internal sealed class QueryResultEvaluator(IReadOnlyDictionary<string, NodeEvalu
     private static Rule? Resolve(Rule rule, NodeEvaluationState node) =>
         node == Fleet ? rule : rule.ResolveFor(node.Subject.Name, node.Subject.Labels);
 
-    private static bool IsRecent(Entry entry, NodeEvaluationState node, ClockReading now) =>
-        now.WallMs - (entry.LastTrueMs ??= now.WallMs) < (node == Fleet ? MaxFleetGapMs : RuleEvaluator.StaleTimeoutMs);
+    private static bool IsInGracePeriod(Entry entry, long graceMs, ClockReading now) =>
+        graceMs > 0 && now.WallMs - (entry.LastTrueMs ??= now.WallMs) < graceMs;
 
     /// <summary>Returns whether the condition may be false only because a series that it was computed from has no value.</summary>
     private static bool HasMissingInput(Entry entry, NodeEvaluationState node, IEnumerable<InputGap> gaps, ClockReading now)
@@ -154,6 +172,17 @@ internal sealed class QueryResultEvaluator(IReadOnlyDictionary<string, NodeEvalu
         }
 
         return values;
+    }
+
+    /// <summary>Ignores jitter between the two clocks, so that three rounds are exactly 30 s for a <c>for</c> timer.</summary>
+    private ClockReading GetEvaluationTime(QueryRuleResult result, ClockReading now)
+    {
+        if (Math.Abs(now.MonotonicMs - now.WallMs - _wallToMonotonicMs) > TimeSpan.MillisecondsPerSecond)
+        {
+            _wallToMonotonicMs = now.MonotonicMs - now.WallMs;
+        }
+
+        return result.TimeMs is { } timeMs ? new ClockReading(timeMs, timeMs + _wallToMonotonicMs) : now;
     }
 
     private NodeEvaluationState? FindNode(string nodeId) =>

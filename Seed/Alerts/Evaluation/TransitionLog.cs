@@ -36,7 +36,9 @@ internal sealed class TransitionLog
             return;
         }
 
-        foreach (var (node, instance, state) in _scheduled.Values.Where(w => w.State.DueMs <= now.MonotonicMs).ToList())
+        // As in Prometheus, a query rule changes its phase only when an evaluation confirms the condition.
+        var due = _scheduled.Values.Where(w => w.State.DueMs <= now.MonotonicMs && w.State.Rule.Condition is not QueryCondition);
+        foreach (var (node, instance, state) in due.ToList())
         {
             Record(node, instance, state, state.Advance(now.MonotonicMs));
         }

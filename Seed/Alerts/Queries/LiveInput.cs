@@ -1,219 +1,280 @@
-using ClusterMonitor.Seed.Alerts.Evaluation;
 using ClusterMonitor.Seed.Metrics.Mapping;
+using ClusterMonitor.Seed.Metrics.Selection;
 using ClusterMonitor.Seed.PromQL;
 
 namespace ClusterMonitor.Seed.Alerts.Queries;
 
 /// <summary>A selector that is served from the live stream. The history only fills its windows at the start and after a gap.</summary>
-internal sealed class LiveInput(SeriesSelector selector, long createdMs) : RuleInput(selector)
+internal sealed class LiveInput : RuleInput
 {
-    /// <summary>A window that could not be filled from the history is used once this much of it has been observed.</summary>
-    private const double MinObservedFraction = 0.8;
-
     /// <summary>The time that an agent has to send the samples that it buffered while it was disconnected.</summary>
     private const long LateBlockDelayMs = 45_000;
 
     /// <summary>Bounds the memory of one history read.</summary>
     private const int MaxSeriesPerRequest = 2_000;
 
-    private readonly Dictionary<string, Entry> _entries = new(StringComparer.Ordinal);
-    private bool _isFilled = selector.RangeMs == 0;
+    private readonly SeriesScan _endlessScan;
+    private readonly long _createdMs;
+    private readonly HashSet<NodeWindow> _windows = [];
+    private List<NodeWindow> _reading = [];
+    private SeriesScan? _roundScan;
+    private bool _isFilled;
     private int _seriesPerRequest = MaxSeriesPerRequest;
-    private long _retryAtMs;
+    private long _nextRequestMs;
 
-    public int SeriesCount { get; private set; }
+    /// <summary>The nodes up to this <see cref="LiveNode.Ordinal"/> have no series in the range unless they have a window.</summary>
+    private long _lastRequestedOrdinal;
 
-    /// <summary>The reason why the last history read failed, or null.</summary>
-    public string? FillError { get; private set; }
-
-    /// <summary>Selects the series of a node again. Series that remain keep their windows.</summary>
-    public void Update(LiveNode node, long nowMs)
+    public LiveInput(SeriesSelector selector, long createdMs)
+        : base(selector)
     {
-        _entries.Remove(node.Id, out var entry);
-        var previous = (entry?.Series ?? []).ToDictionary(series => series.Labels);
-        SeriesCount -= previous.Count;
-        if (Error is not null || !node.Info.Target.MayMatch(Selector.Matchers))
-        {
-            return;
-        }
+        _endlessScan = CreateScan(selector, createdMs) with { ToMs = SeriesScan.NoEnd };
+        _createdMs = createdMs;
+        Key = GetSharingKey(selector);
+    }
 
-        List<LiveSeries> current = [];
-        foreach (var source in SeriesMap.ForSchema(node.Schema).Select(Selector.Matchers, node.Info.Target))
-        {
-            var labels = node.GetLabels(source);
-            var isRate = Selector.Aggregation is SampleAggregation.Rate or SampleAggregation.LastRate && source.Rate is not null;
-            var series = previous.Remove(labels, out var existing) && existing.IsRate == isRate ? existing : CreateSeries(labels, isRate);
-            series.Source = source;
-            current.Add(series);
-            if (series.Window is not null && source.IsNodeUp)
-            {
-                node.UpSeries.Add(series);
-            }
-            else if (series.Window is not null)
-            {
-                node.Windows.Register(series);
-            }
-        }
+    /// <inheritdoc cref="GetSharingKey"/>
+    public string Key { get; }
 
-        foreach (var removed in previous.Values.Where(series => !HasExpired(series, nowMs)))
-        {
-            removed.Source = null;
-            current.Add(removed);
-        }
+    /// <summary>Returns how far a selector reaches into the past.</summary>
+    public static long GetSpanMs(SeriesSelector selector) => selector.RangeMs - selector.EndMs;
 
-        if (current.Count > 0)
+    /// <summary>Returns a key that is equal for selectors that have the same points, so that the longest can serve the others.</summary>
+    public static string GetSharingKey(SeriesSelector selector)
+    {
+        var scan = CreateScan(selector, 0);
+        return $"{string.Join(',', scan.Matchers)} {scan.BucketMs} {(int)scan.Aggregation} {scan.IsInstant}";
+    }
+
+    /// <summary>Returns the columns that the input reads from a schema, and creates the node's window if it needs one.</summary>
+    public IEnumerable<int> Bind(LiveNode node, MetricSchema schema) =>
+        Error is null && HasSeries(node, schema) ? GetWindow(node).GetColumns(schema) : [];
+
+    public void Advance(NodeWindow window, long timeMs)
+    {
+        SizeBytes -= window.SizeBytes;
+        window.Advance(GetRoundScan(window.Node.Samples.TimeMs), timeMs);
+        SizeBytes += window.SizeBytes;
+        if (IsEmpty(window) && !window.IsReading && IsComplete(window, Selector, timeMs))
         {
-            entry ??= new Entry(nowMs);
-            entry.Series = [.. current];
-            _entries.Add(node.Id, entry);
-            SeriesCount += current.Count;
+            Remove(window);
         }
     }
 
-    public void Remove(string nodeId) => SeriesCount -= _entries.Remove(nodeId, out var entry) ? entry.Series.Length : 0;
-
-    /// <summary>Releases all series. The nodes must be updated afterwards.</summary>
-    public void Disable(string error) => Error = error;
-
-    public override SeriesSet? Read(IReadOnlyList<LiveNode> nodes, long nowMs, List<InputGap> gaps)
+    public void Remove(NodeWindow window)
     {
-        if (!_isFilled && !IsObserved(createdMs, nowMs))
+        SizeBytes -= window.SizeBytes;
+        _windows.Remove(window);
+        window.Node.Windows.Remove(this);
+    }
+
+    public void Clear()
+    {
+        foreach (var window in _windows.ToList())
+        {
+            Remove(window);
+        }
+
+        _reading = [];
+    }
+
+    public override void Disable(string error)
+    {
+        Clear();
+        base.Disable(error);
+    }
+
+    public override SeriesSet? Read(SeriesSelector requested, IReadOnlyList<LiveNode> nodes, long timeMs, List<InputGap> gaps)
+    {
+        if (!_isFilled && !IsObserved(requested, _createdMs, timeMs))
         {
             return null;
         }
 
-        var points = new PointBuffer();
-        var result = new List<Series>(Math.Min(SeriesCount, nodes.Count));
+        var scan = CreateScan(requested, timeMs);
+        var result = new List<Series>(_windows.Count);
         foreach (var node in nodes)
         {
-            // The series of a node that has been down since the seed started are not known.
-            var isUnknown = _entries.TryGetValue(node.Id, out var entry)
-                ? Selector.RangeMs > 0 && entry.ReadAtMs == 0 && !IsObserved(entry.CreatedMs, nowMs)
-                : !node.HasReported && node.Info.Target.MayMatch(Selector.Matchers);
-            if (isUnknown)
+            var window = node.Windows.GetValueOrDefault(this);
+            if (window is { SeriesCount: > 0 } && !IsComplete(window, requested, timeMs))
             {
-                var lastValueMs = node.Info.IsReporting is true ? nowMs : node.Info.StateSinceMs;
-                gaps.Add(new InputGap(node.Id, node.Info.Target.Labels, lastValueMs, nowMs - entry?.CreatedMs < RetryIntervalMs));
+                gaps.Add(CreateGap(node, timeMs) with { IsLoading = timeMs - window.CreatedMs < RetryIntervalMs });
                 continue;
             }
 
-            node.Windows.Flush();
-            foreach (var series in entry?.Series ?? [])
+            // The series of a node that has been down since the seed started are not known.
+            if (!node.HasReported && window is not { HasUpSeries: true } && node.Target.MayMatch(Selector.Matchers))
             {
-                Read(node, series, nowMs, points, gaps);
-                if (points.TakeSeries(series.Labels, series.IsRate) is { } selected)
-                {
-                    result.Add(selected);
-                }
+                gaps.Add(CreateGap(node, timeMs));
+            }
+
+            if (window is not null)
+            {
+                gaps.AddRange(window.Gaps);
+                AddSeries(window, node.Samples.ClockOffsetMs == 0 ? scan : CreateScan(requested, node.Samples.TimeMs), result);
             }
         }
 
-        return new SeriesSet(result) { LookbackMs = long.MaxValue / 2 };
+        return SeriesScan.CreateSet(requested, scan.BucketMs, result);
     }
 
-    public override InputRequest? GetRequest(IEnumerable<LiveNode> nodes, long nowMs)
+    public override InputRequest? GetRequest(IReadOnlyList<LiveNode> nodes, long timeMs)
     {
-        if (Selector.RangeMs == 0 || nowMs < _retryAtMs)
+        if (GetSpanMs(Selector) == 0 || timeMs < _nextRequestMs)
         {
             return null;
         }
 
-        List<LiveNode> due = [];
+        AddWindowsForNewNodes(nodes, timeMs);
         var seriesCount = 0;
-        foreach (var node in SeriesCount > 0 ? nodes : [])
+        foreach (var window in _windows)
         {
-            var refillAtMs = node.ResumedAtMs + LateBlockDelayMs;
-            if (seriesCount < _seriesPerRequest && _entries.GetValueOrDefault(node.Id) is { } entry
-                && nowMs >= entry.RetryAtMs && (entry.ReadAtMs == 0 || (entry.ReadAtMs < refillAtMs && refillAtMs <= nowMs)))
+            // One scan serves the whole request, so its nodes must have the same time.
+            if (seriesCount < _seriesPerRequest && NeedsHistory(window, timeMs)
+                && (_reading.Count == 0 || window.Node.Samples.TimeMs == _reading[0].Node.Samples.TimeMs))
             {
-                due.Add(node);
-                seriesCount += entry.Series.Length;
+                window.BeginRead();
+                _reading.Add(window);
+                seriesCount += Math.Max(1, window.SeriesCount);
             }
         }
 
-        _isFilled |= due.Count == 0;
-        return due.Count == 0 ? null : CreateRequest(due, nowMs);
+        if (_reading.Count == 0)
+        {
+            _isFilled = true;
+            _nextRequestMs = timeMs + 1;
+            return null;
+        }
+
+        var nodeTimeMs = _reading[0].Node.Samples.TimeMs;
+        var upSelector = _reading.Exists(window => window.HasUpSeries)
+            ? At(Selector, nodeTimeMs) with { EndMs = nodeTimeMs, StepMs = Selector.EndMs == 0 ? 0 : QueryRound.IntervalMs }
+            : null;
+        return new InputRequest(this, _reading.ConvertAll(window => window.Node.Target), timeMs, upSelector, GetRoundScan(nodeTimeMs));
     }
 
-    public override void Apply(InputResponse response, long nowMs)
+    public override void Apply(InputResponse response, long timeMs)
     {
-        FillError = response.Error;
-        if (response.Data is null)
+        ReadError = response.Error;
+        if (response.Error is null)
+        {
+            _seriesPerRequest = Math.Min(MaxSeriesPerRequest, _seriesPerRequest + (_seriesPerRequest / 8) + 1);
+        }
+        else
         {
             // The read may have exceeded the sample limit or the timeout.
             _seriesPerRequest = Math.Max(1, _seriesPerRequest / 4);
-            _retryAtMs = nowMs + RetryIntervalMs;
-            return;
+            _nextRequestMs = timeMs + RetryIntervalMs;
         }
 
-        _seriesPerRequest = Math.Min(MaxSeriesPerRequest, _seriesPerRequest + (_seriesPerRequest / 8) + 1);
-        var stored = response.Data.Series.DistinctBy(series => series.Labels).ToDictionary(series => series.Labels);
-        foreach (var node in response.Request.Nodes)
+        var upHistory = response.Data.Series.DistinctBy(series => series.Labels).ToDictionary(series => series.Labels);
+        foreach (var window in _reading.Where(_windows.Contains))
         {
-            if (!_entries.TryGetValue(node.NodeId, out var entry))
+            if (response.UnreadNodeIds.Contains(window.Node.Id))
             {
-                continue;
+                window.RetryAtMs = timeMs + RetryIntervalMs;
+            }
+            else if (response.Error is null)
+            {
+                window.Fill(response.Request.Scan!, response.PointsByNode[window.Node.Id]!, upHistory);
+                window.FilledAtMs = response.Request.TimeMs;
             }
 
-            if (response.UnreadNodeIds.Contains(node.NodeId))
-            {
-                entry.RetryAtMs = nowMs + RetryIntervalMs;
-                continue;
-            }
+            window.EndRead();
+            Advance(window, timeMs);
+        }
 
-            entry.ReadAtMs = response.Request.TimeMs;
-            foreach (var series in entry.Series)
+        _reading = [];
+        if (response.Error is not null)
+        {
+            RemoveEmptyWindows();
+        }
+    }
+
+    private static SeriesScan CreateScan(SeriesSelector selector, long timeMs) =>
+        SeriesScan.Create(At(selector, timeMs), SeriesScan.SelectBucketMs(selector));
+
+    private static InputGap CreateGap(LiveNode node, long timeMs) =>
+        new(node.Id, node.Target.Labels, node.Info.IsReporting is true ? timeMs : node.Info.StateSinceMs);
+
+    private static bool IsObserved(SeriesSelector selector, long sinceMs, long timeMs) => timeMs - sinceMs >= GetSpanMs(selector);
+
+    private static bool IsComplete(NodeWindow window, SeriesSelector selector, long timeMs) =>
+        window.FilledAtMs is not null || IsObserved(selector, window.CreatedMs, timeMs);
+
+    private static bool NeedsHistory(NodeWindow window, long timeMs)
+    {
+        var refillAtMs = window.Node.Samples.ResumedAtMs + LateBlockDelayMs;
+        return timeMs >= window.RetryAtMs && (window.FilledAtMs is null || (window.FilledAtMs < refillAtMs && refillAtMs <= timeMs));
+    }
+
+    private static void AddSeries(NodeWindow window, SeriesScan scan, List<Series> result)
+    {
+        foreach (var scanned in window.Series)
+        {
+            var series = scanned.Slice(scan, scan.ExtendForPolls(scanned.Source.PollIntervalMs).FromMs, SeriesScan.NoEnd).ToSeries(scan);
+            if (!series.Values.IsEmpty)
             {
-                if (stored.GetValueOrDefault(series.Labels) is { TimesMs.IsEmpty: false } history && history.IsRate == series.IsRate)
-                {
-                    series.Window!.Fill(history);
-                    series.LastValueMs = Math.Max(series.LastValueMs, history.TimesMs.Span[^1]);
-                }
+                result.Add(window.Node.Samples.ClockOffsetMs == 0 ? series : Shift(series, window.Node.Samples.ClockOffsetMs));
             }
         }
     }
 
-    private static void Read(LiveNode node, LiveSeries series, long nowMs, PointBuffer points, List<InputGap> gaps)
+    private static Series Shift(Series series, long byMs) =>
+        series with { TimesMs = Array.ConvertAll(series.TimesMs.ToArray(), timeMs => timeMs + byMs) };
+
+    /// <summary>Includes the nodes without live series, because the range can contain series that have ended.</summary>
+    private void AddWindowsForNewNodes(IReadOnlyList<LiveNode> nodes, long timeMs)
     {
-        var isUp = series.Source is { IsNodeUp: true };
-        var value = isUp || node.IsCurrent(nowMs) ? node.GetValue(series) : double.NaN;
-        series.Window?.Read(nowMs, points);
-        if (!double.IsNaN(value))
+        var lastOrdinal = _lastRequestedOrdinal;
+        foreach (var node in nodes.Where(node => node.Ordinal > _lastRequestedOrdinal))
         {
-            series.LastValueMs = isUp ? nowMs : node.ReceivedAtMs;
-            if (series.Window is null)
+            lastOrdinal = Math.Max(lastOrdinal, node.Ordinal);
+            if (!node.Windows.ContainsKey(this) && node.Target.MayMatch(Selector.Matchers))
             {
-                points.Add(Math.Min(series.LastValueMs, nowMs), value, 1);
+                Advance(GetWindow(node), timeMs);
             }
         }
-        else if (!node.HasEnded(series, nowMs))
+
+        _lastRequestedOrdinal = lastOrdinal;
+    }
+
+    /// <summary>While the history is unavailable, each input would otherwise keep a window for each node.</summary>
+    private void RemoveEmptyWindows()
+    {
+        foreach (var window in _windows.Where(IsEmpty).ToList())
         {
-            gaps.Add(new InputGap(node.Id, series.Labels, series.LastValueMs));
+            _lastRequestedOrdinal = Math.Min(_lastRequestedOrdinal, window.Node.Ordinal - 1);
+            Remove(window);
         }
     }
 
-    private bool IsObserved(long sinceMs, long nowMs) => nowMs - sinceMs >= Selector.RangeMs * MinObservedFraction;
+    private bool IsEmpty(NodeWindow window) => window.SeriesCount == 0 && !HasSeries(window.Node, window.Node.Schema);
 
-    private bool HasExpired(LiveSeries series, long nowMs) =>
-        nowMs - series.LastValueMs > Math.Max(Selector.RangeMs, RuleEvaluator.StaleTimeoutMs);
+    private bool HasSeries(LiveNode node, MetricSchema schema) =>
+        node.Target.MayMatch(Selector.Matchers) && SeriesMap.ForSchema(schema).Select(Selector.Matchers, node.Target).Any();
 
-    /// <summary>The engine computes the rate of a gauge from its values, so they are kept as for any other function of a range.</summary>
-    private LiveSeries CreateSeries(LabelSet labels, bool isRate)
+    private NodeWindow GetWindow(LiveNode node)
     {
-        var needsValues = Selector.Aggregation is SampleAggregation.Rate or SampleAggregation.LastRate && !isRate;
-        var aggregation = needsValues ? SampleAggregation.Last : Selector.Aggregation;
-        return new LiveSeries(labels, isRate, Selector.RangeMs == 0 ? null : new BucketWindow(Selector.RangeMs, aggregation));
+        if (!node.Windows.TryGetValue(this, out var window))
+        {
+            var filledAtMs = node.Ordinal <= _lastRequestedOrdinal ? _createdMs : (long?)null;
+            window = new NodeWindow(node, Selector, _endlessScan) { FilledAtMs = filledAtMs };
+            node.Windows.Add(this, window);
+            _windows.Add(window);
+        }
+
+        return window;
     }
 
-    private sealed class Entry(long createdMs)
+    /// <summary>Returns the points to keep. With an offset, they include those that later rounds will read.</summary>
+    private SeriesScan GetRoundScan(long nodeTimeMs)
     {
-        public long CreatedMs => createdMs;
+        if (_roundScan is null || _roundScan.ToMs != nodeTimeMs)
+        {
+            _roundScan = CreateScan(Selector, nodeTimeMs) with { ToMs = nodeTimeMs };
+        }
 
-        public LiveSeries[] Series { get; set; } = [];
-
-        /// <summary>The time at which the windows were last filled from the history, or 0.</summary>
-        public long ReadAtMs { get; set; }
-
-        public long RetryAtMs { get; set; }
+        return _roundScan;
     }
 }

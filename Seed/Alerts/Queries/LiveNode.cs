@@ -1,95 +1,64 @@
-using ClusterMonitor.Seed.Alerts.Evaluation;
+using ClusterMonitor.Seed.Metrics.Archive;
 using ClusterMonitor.Seed.Metrics.Mapping;
-using ClusterMonitor.Seed.PromQL;
 
 namespace ClusterMonitor.Seed.Alerts.Queries;
 
-/// <summary>The latest samples of a node, and its series that query rules read. All times are Unix milliseconds.</summary>
-internal sealed class LiveNode(QueryNode info)
+/// <summary>A node and the windows that query rules keep of its series. It is replaced if its labels change.</summary>
+/// <param name="ordinal">A number that is higher for each new instance.</param>
+internal sealed class LiveNode(QueryNode info, RecentSamples samples, long ordinal)
 {
-    /// <summary>How long a sample remains current, as in queries over the history.</summary>
-    public const long LookbackMs = 15_000;
-
-    private readonly bool _isDevice = DeviceNode.IsDeviceId(info.Target.NodeId);
-    private readonly Dictionary<LabelSet, LabelSet> _labels = [];
-    private NodeSampleReceived? _latest;
-    private Sample? _previous;
+    private IReadOnlyList<LiveInput> _boundInputs = [];
+    private int[] _columns = [];
 
     public QueryNode Info { get; set; } = info;
 
-    public string Id => Info.Target.NodeId;
+    public SeriesTarget Target => Info.Target;
 
-    public MetricSchema Schema => _latest?.Schema ?? MetricSchema.Empty;
+    public string Id => Target.NodeId;
 
-    /// <summary>Updates the windows of the node's series. It must be flushed before they are read or filled.</summary>
-    public WindowWriter Windows { get; } = new();
+    public long Ordinal => ordinal;
 
-    /// <summary>The series of the node's own availability that have a window, which is also updated while the node is down.</summary>
-    public List<LiveSeries> UpSeries { get; } = [];
+    public RecentSamples Samples => samples;
 
-    /// <summary>Whether two samples have arrived, which a rate requires.</summary>
-    public bool HasReported { get; private set; }
+    public MetricSchema Schema { get; private set; } = MetricSchema.Empty;
 
-    public long ReceivedAtMs => _latest?.ReceivedAtMs ?? 0;
+    public bool HasReported => samples.Previous is not null;
 
-    /// <summary>The time at which samples resumed after an interruption, or 0.</summary>
-    public long ResumedAtMs { get; private set; }
+    /// <summary>The samples of the current round, with the columns that the windows read.</summary>
+    public List<SampleRun> Runs { get; private set; } = [];
 
-    public bool IsCurrent(long nowMs) =>
-        _latest is not null && (nowMs - ReceivedAtMs <= LookbackMs || (_isDevice && Info.IsReporting is true));
+    /// <summary>Has no entry for an input without series on this node, because most nodes lack most application metrics.</summary>
+    public Dictionary<LiveInput, NodeWindow> Windows { get; } = [];
 
-    /// <summary>Makes a sample the current one. Returns true if the schema has changed.</summary>
-    public bool Receive(NodeSampleReceived sampled, bool isStarting)
+    /// <summary>Adds the buffered samples to the windows.</summary>
+    /// <param name="inputs">A list that is replaced whenever it changes.</param>
+    public void Advance(IReadOnlyList<LiveInput> inputs, long timeMs)
     {
-        var hasNewSchema = sampled.Schema.Hash != Schema.Hash;
-        var wasInterrupted = _latest is null ? isStarting : !_isDevice && sampled.ReceivedAtMs - ReceivedAtMs > LookbackMs;
-        ResumedAtMs = wasInterrupted ? sampled.ReceivedAtMs : ResumedAtMs;
-        HasReported |= _latest is not null;
-        _previous = hasNewSchema || sampled.Incarnation != _latest?.Incarnation ? null : _latest.Sample;
-        _latest = sampled;
-        return hasNewSchema;
+        if (samples.IsEmpty)
+        {
+            // A node that has never reported still has an up series.
+            Bind(inputs, MetricSchema.Empty);
+        }
+
+        Runs = samples.Advance(timeMs, schema => Bind(inputs, schema));
+        foreach (var (input, window) in Windows)
+        {
+            input.Advance(window, timeMs);
+        }
     }
 
-    /// <summary>Returns the value of a series in the latest sample, or NaN if it has none.</summary>
-    public double GetValue(LiveSeries series) => series.Source switch
+    private int[] Bind(IReadOnlyList<LiveInput> inputs, MetricSchema schema)
     {
-        { IsNodeUp: true } => Info.IsReporting is { } isUp ? isUp ? 1 : 0 : double.NaN,
-        { } source when _latest is not null =>
-            series.IsRate ? source.GetRate(_latest.Sample, _previous) : source.GetValue(_latest.Sample, _previous),
-        _ => double.NaN,
-    };
+        if (Schema.Hash != schema.Hash || !ReferenceEquals(_boundInputs, inputs))
+        {
+            Schema = schema;
+            _boundInputs = inputs;
 
-    /// <summary>Returns whether a series has no value because its object is gone, rather than because it cannot be read.</summary>
-    public bool HasEnded(LiveSeries series, long nowMs) => nowMs - series.LastValueMs >= RuleEvaluator.StaleTimeoutMs && IsCurrent(nowMs)
-        && (series.Source is null
-            || (series.Source.Source is { } metric && MissingSeries.GetReason(metric, _latest!)
-                is MissingReason.NotScraped or MissingReason.Stopped));
+            // A series that has left the schema ends with the next poll, so all clocks are needed.
+            var clocks = Enumerable.Range(0, schema.Count).Where(column => ReadClocks.IsClock(schema.Descriptors[column]));
+            _columns = [.. inputs.SelectMany(input => input.Bind(this, schema)).Union(clocks).Order()];
+        }
 
-    /// <summary>Returns the labels of a series. The inputs that select the same series share one instance.</summary>
-    public LabelSet GetLabels(MappedSeries series) =>
-        _labels.TryGetValue(series.Labels, out var labels) ? labels : _labels[series.Labels] = Info.Target.GetLabels(series);
-
-    public void ClearSeries()
-    {
-        _labels.Clear();
-        Windows.Clear();
-        UpSeries.Clear();
+        return _columns;
     }
-}
-
-/// <param name="isRate">Whether the values are the per-second rates of a counter.</param>
-/// <param name="window">The recent values, or null for an instant selector.</param>
-internal sealed class LiveSeries(LabelSet labels, bool isRate, BucketWindow? window)
-{
-    public LabelSet Labels => labels;
-
-    public bool IsRate => isRate;
-
-    public BucketWindow? Window => window;
-
-    /// <summary>The series in the node's current schema, or null if it has left the schema.</summary>
-    public MappedSeries? Source { get; set; }
-
-    /// <summary>The time of the last known value, or 0 if none has been received.</summary>
-    public long LastValueMs { get; set; }
 }

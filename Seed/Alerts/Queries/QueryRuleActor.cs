@@ -1,6 +1,5 @@
 using ClusterMonitor.Seed.Alerts.Rules;
 using ClusterMonitor.Seed.Metrics.Query;
-using ClusterMonitor.Seed.Metrics.Selection;
 using ClusterMonitor.Seed.PromQL;
 
 namespace ClusterMonitor.Seed.Alerts.Queries;
@@ -11,16 +10,13 @@ namespace ClusterMonitor.Seed.Alerts.Queries;
 /// </summary>
 internal sealed class QueryRuleActor : ReceiveActor
 {
+    private const long MaxBytes = 2L << 30;
+
     private static readonly TimeSpan EvaluationTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromMinutes(1);
 
-    private static readonly PromQLLimits Limits = PromQLLimits.ForMemory(SeedMemory.HeapBytes);
-
-    /// <summary>The result of a selector that is read from the history stays in memory.</summary>
-    private static readonly PromQLLimits StoredInputLimits = Limits with { MaxSamples = Limits.MaxSamples / 10 };
-
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly QueryRuleEngine _engine = new(maxSeries: (int)Math.Min(500_000, SeedMemory.HeapBytes / 4096), Limits);
+    private readonly QueryRuleEngine _engine = new(() => Math.Min(MaxBytes, SeedMemory.HeapBytes / 4));
     private readonly EvaluationQueue _pending = new();
     private readonly INodeHistory? _history;
     private bool _isReading;
@@ -62,9 +58,12 @@ internal sealed class QueryRuleActor : ReceiveActor
         });
         Receive<InputResponse>(response =>
         {
-            foreach (var rule in response.Error is null ? [] : _engine.GetRuleNames(response.Request.Input))
+            if (response.Error is not null)
             {
-                _log.Warning("Failed to read the history for query rule {Rule}: {Error}", rule, response.Error);
+                foreach (var rule in _engine.GetRuleNames(response.Request.Input))
+                {
+                    _log.Warning("Failed to read the history for query rule {Rule}: {Error}", rule, response.Error);
+                }
             }
 
             _isReading = false;
@@ -76,13 +75,13 @@ internal sealed class QueryRuleActor : ReceiveActor
     public static Props CreateProps(INodeHistory? history) =>
         Props.Create(() => new QueryRuleActor(history)).WithDispatcher("akka.io.pinned-dispatcher");
 
+    private static QueryContext CreateContext(CancellationToken cancellationToken) =>
+        new(PromQLLimits.ForMemory(SeedMemory.HeapBytes), cancellationToken);
+
     private static async Task<InputResponse> ReadAsync(INodeHistory history, InputRequest request)
     {
         using var timeout = new CancellationTokenSource(ReadTimeout);
-        var querier = new HistoryQuerier(history, request.Nodes, scope: null, cache: null);
-        var context = new QueryContext(request.Input is StoredInput ? StoredInputLimits : Limits, timeout.Token);
-        var sets = await querier.SelectAsync([request.Selector], context).ConfigureAwait(false);
-        return new InputResponse(request, sets[0], querier.UnreadNodeIds);
+        return await request.ReadAsync(history, CreateContext(timeout.Token)).ConfigureAwait(false);
     }
 
     private QueryRuleResult? Evaluate(Rule rule)
@@ -90,11 +89,16 @@ internal sealed class QueryRuleActor : ReceiveActor
         using var timeout = new CancellationTokenSource(EvaluationTimeout);
         try
         {
-            return _engine.Evaluate(rule, timeout.Token);
+            return _engine.Evaluate(rule, CreateContext(timeout.Token));
         }
         catch (OperationCanceledException)
         {
             return new QueryRuleResult(rule, null) { Error = $"it takes more than {EvaluationTimeout.TotalSeconds}s; select fewer series" };
+        }
+        catch (OutOfMemoryException e)
+        {
+            // A restart of the actor would discard the windows of all rules, and would not report this one.
+            return new QueryRuleResult(rule, null) { Error = ReadFailure.Describe(e) };
         }
     }
 
@@ -104,7 +108,7 @@ internal sealed class QueryRuleActor : ReceiveActor
         {
             _isReading = true;
             Task.Run(() => ReadAsync(history, request)).PipeTo(
-                Self, Self, failure: e => new InputResponse(request, null, ImmutableHashSet<string>.Empty, e.GetBaseException().Message));
+                Self, Self, failure: e => new InputResponse(request, ReadFailure.Describe(e.GetBaseException())));
         }
     }
 

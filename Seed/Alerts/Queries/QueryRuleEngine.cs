@@ -5,186 +5,242 @@ using ClusterMonitor.Seed.PromQL;
 
 namespace ClusterMonitor.Seed.Alerts.Queries;
 
-/// <summary>Evaluates the expressions of query rules on the live stream, without depending on clocks, storage or actors.</summary>
-/// <param name="maxSeries">The maximum number of series that are kept for all rules. Each takes up to 0.7 KB.</param>
-/// <param name="limits">The limits of one evaluation. The sample limit also applies to all data that is kept from the history.</param>
-internal sealed class QueryRuleEngine(int maxSeries, PromQLLimits limits)
+/// <summary>
+/// Evaluates the expressions of query rules on the live stream, without depending on clocks, storage or actors. The result of a round is
+/// that of an instant query at its time.
+/// </summary>
+/// <param name="getMaxBytes">Returns the limit for the data that is kept for all rules.</param>
+internal sealed class QueryRuleEngine(Func<long> getMaxBytes)
 {
     public const int MaxResults = 10_000;
 
-    private readonly Dictionary<string, LiveNode> _nodes = new(StringComparer.Ordinal);
-    private Dictionary<string, RuleInput> _inputs = [];
-    private List<LiveInput> _liveInputs = [];
-    private List<LiveNode> _nodeList = [];
-    private IReadOnlyList<Rule> _rules = [];
-    private bool _isStarting;
-    private long _startedMs;
-    private long _nowMs;
+    private const int MaxSharingRatio = 10;
 
-    /// <summary>Applies the current rules and nodes.</summary>
+    private readonly Dictionary<string, RecentSamples> _samples = new(StringComparer.Ordinal);
+    private Dictionary<string, RuleInput> _inputsBySelector = [];
+
+    /// <summary>Stored inputs come first, because their reads have a deadline.</summary>
+    private List<RuleInput> _inputs = [];
+    private List<LiveInput> _liveInputs = [];
+    private List<LiveNode> _nodes = [];
+    private IReadOnlyList<Rule> _rules = [];
+    private bool _isStarting = true;
+    private bool _hasReadHistory;
+    private long _lastOrdinal;
+    private long? _startedMs;
+    private long _timeMs;
+
+    /// <summary>Applies the current rules and nodes, and moves all windows to the time of the round.</summary>
     public void Begin(QueryRound round)
     {
-        _nowMs = round.NowMs;
-        _startedMs = _startedMs == 0 ? _nowMs : _startedMs;
+        _timeMs = round.TimeMs;
+        _startedMs ??= _timeMs;
         _isStarting = round.IsStarting;
-        var hasNewInputs = !ReferenceEquals(_rules, round.Rules) && SetRules(round.Rules);
-        _nodeList = new List<LiveNode>(round.Nodes.Count);
-        foreach (var info in round.Nodes)
+        if (!ReferenceEquals(_rules, round.Rules))
         {
-            var isNew = !_nodes.TryGetValue(info.Target.NodeId, out var node) || !node.Info.Target.Labels.Equals(info.Target.Labels);
-            node = _nodes[info.Target.NodeId] = node ?? new LiveNode(info);
-            node.Info = info;
-            _nodeList.Add(node);
-            if (isNew)
-            {
-                // The series of a node whose labels have changed are filled from the history again, under their new labels.
-                _liveInputs.ForEach(input => input.Remove(node.Id));
-            }
-
-            if (isNew || hasNewInputs)
-            {
-                Update(node);
-            }
+            SetRules(round.Rules);
         }
 
-        foreach (var removed in _nodes.Count > _nodeList.Count ? _nodes.Keys.Except(_nodeList.Select(node => node.Id)).ToList() : [])
+        SetNodes(round.Nodes);
+        foreach (var node in _nodes)
         {
-            _nodes.Remove(removed);
-            _liveInputs.ForEach(input => input.Remove(removed));
+            node.Advance(_liveInputs, _timeMs);
+            EnforceMemoryLimit();
         }
     }
 
     public void Add(QuerySamples batch)
     {
-        var isNewSecond = batch.NowMs / 1000 != _nowMs / 1000;
-        _nowMs = batch.NowMs;
         foreach (var sampled in batch.Samples)
         {
-            if (_nodes.TryGetValue(sampled.NodeId, out var node))
+            if (!_samples.TryGetValue(sampled.NodeId, out var samples) || samples.IsClockSetBack(sampled.Sample))
             {
-                if (node.Receive(sampled, _isStarting))
-                {
-                    Update(node);
-                }
-
-                node.Windows.Append(node);
+                _samples[sampled.NodeId] = samples = new RecentSamples();
             }
-        }
 
-        foreach (var node in isNewSecond ? _nodeList : [])
-        {
-            foreach (var up in node.Info.IsReporting is null ? [] : node.UpSeries)
+            // An agent that has just connected may still have to deliver buffered samples.
+            if (samples.IsEmpty && (_isStarting || _hasReadHistory))
             {
-                up.Window!.Add(_nowMs, node.GetValue(up));
+                samples.ResumedAtMs = sampled.ReceivedAtMs;
             }
+
+            samples.Add(sampled);
         }
     }
 
     /// <summary>Returns the next history read, or null if none is due. The response must be applied before the next call.</summary>
     public InputRequest? GetRequest()
     {
-        var request = IsWaitingFor(_nodeList)
-            ? null
-            : _inputs.Values.Select(input => input.GetRequest(_nodeList, _nowMs)).FirstOrDefault(r => r is not null);
-        if (request is null || StoredInput.GetLiveSelector(request.Input.Selector) is not { } live)
+        if (IsWaitingFor(_nodes))
         {
-            return request;
+            return null;
         }
 
-        List<InputGap> gaps = [];
-        _inputs[RuleInput.GetKey(live)].Read(_nodeList, _nowMs, gaps);
-        return request with { Gaps = gaps };
+        _hasReadHistory = true;
+        return _inputs.Where(input => input.Error is null).Select(input => input.GetRequest(_nodes, _timeMs))
+            .FirstOrDefault(request => request is not null);
     }
 
-    public IEnumerable<string> GetRuleNames(RuleInput input) => _rules
-        .Where(rule => ((QueryCondition)rule.Condition).Selectors
-            .SelectMany(selector => new[] { selector, StoredInput.GetLiveSelector(selector) })
-            .Any(selector => selector is not null && RuleInput.GetKey(selector) == RuleInput.GetKey(input.Selector)))
-        .Select(rule => rule.Name);
+    public IEnumerable<string> GetRuleNames(RuleInput input) =>
+        _rules.Where(rule => GetInputs(rule).Contains(input)).Select(rule => rule.Name);
 
     public void Apply(InputResponse response)
     {
-        _nodeList.ForEach(node => node.Windows.Flush());
-        var input = response.Request.Input;
-        var isTooLarge = input is StoredInput && StoredInput.GetSize(response.Data)
-            + _inputs.Values.OfType<StoredInput>().Sum(other => other == input ? 0 : other.Size) > limits.MaxSamples;
-        var error = $"query rules read more than {limits.MaxSamples:N0} samples from the history; add label matchers or shorten the range";
-        input.Apply(isTooLarge ? response with { Data = null, Error = error } : response, _nowMs);
+        if (response.Request.Input is { Error: null } input)
+        {
+            input.Apply(response, _timeMs);
+            EnforceMemoryLimit();
+        }
     }
 
     /// <summary>Returns null if the rule has been changed or removed since the start of its round.</summary>
-    /// <exception cref="OperationCanceledException">The token was canceled.</exception>
-    public QueryRuleResult? Evaluate(Rule rule, CancellationToken cancellationToken)
+    /// <exception cref="OperationCanceledException">The query was canceled.</exception>
+    public QueryRuleResult? Evaluate(Rule rule, QueryContext context)
     {
         var condition = (QueryCondition)rule.Condition;
-        var inputs = condition.Selectors.Select(s => _inputs.GetValueOrDefault(RuleInput.GetKey(s))).OfType<RuleInput>().ToList();
+        var inputs = GetInputs(rule);
         if (inputs.Count < condition.Selectors.Count)
         {
             return null;
         }
 
-        if (inputs.Find(input => input.Error is not null) is { } failed)
+        var result = new QueryRuleResult(rule, null) { Error = inputs.Find(input => input.Error is not null)?.Error };
+        var nodes = _nodes.FindAll(node => rule.Nodes.Matches(node.Target.Name, node.Info.Labels));
+        if (result.Error is not null || IsWaitingFor(nodes))
         {
-            return new QueryRuleResult(rule, null) { Error = failed.Error };
+            return result;
         }
 
-        var nodes = _nodeList.FindAll(node => rule.Nodes.Matches(node.Info.Target.Name, node.Info.Labels));
         List<InputGap> gaps = [];
-        var data = IsWaitingFor(nodes) ? null : inputs.ConvertAll(input => input.Read(nodes, _nowMs, gaps));
-        if (data is null || data.Contains(null))
+        List<SeriesSet> data = [];
+        foreach (var (input, selector) in inputs.Zip(condition.Selectors))
         {
-            var unfilled = inputs.Where((_, i) => data is not null && data[i] is null).OfType<LiveInput>();
-            return new QueryRuleResult(rule, null) { Error = unfilled.Select(input => input.FillError).FirstOrDefault(e => e is not null) };
+            if (input.Read(selector, nodes, _timeMs, gaps) is not { } set)
+            {
+                return result with { Error = input.ReadError };
+            }
+
+            data.Add(set);
         }
 
         try
         {
-            var series = condition.Query.Evaluate(QueryRange.At(_nowMs), data!, new QueryContext(limits, cancellationToken)).Series;
-            return series.Count(s => condition.Evaluate(s.Values.Span[0], wasTrue: false) is true) > MaxResults
-                ? new QueryRuleResult(rule, null) { Error = $"it is true for more than {MaxResults:N0} series; aggregate them with sum by" }
-                : new QueryRuleResult(rule, series) { Gaps = gaps, InputCount = data.Sum(set => set!.Series.Count) };
+            var series = condition.Query.Evaluate(QueryRange.At(_timeMs), data, context).Series;
+            if (series.Count(s => condition.Evaluate(s.Values.Span[0], wasTrue: false) is true) > MaxResults)
+            {
+                return result with { Error = $"it is true for more than {MaxResults:N0} series; aggregate them with sum by" };
+            }
+
+            return result with { Series = series, TimeMs = _timeMs, Gaps = gaps, InputCount = data.Sum(set => set.Series.Count) };
         }
         catch (PromQLException e)
         {
-            return new QueryRuleResult(rule, null) { Error = e.Message };
+            return result with { Error = e.Message };
         }
     }
 
+    private List<RuleInput> GetInputs(Rule rule) =>
+        [.. ((QueryCondition)rule.Condition).Selectors.Select(s => _inputsBySelector.GetValueOrDefault(RuleInput.GetKey(s)))
+            .OfType<RuleInput>()];
+
     /// <summary>Returns whether a node is expected to report soon. Without it, sums and counts would be too low.</summary>
-    private bool IsWaitingFor(List<LiveNode> nodes) => _isStarting
-        ? _nodeList.Count == 0 || nodes.Exists(node => !node.HasReported || node.Info.IsReporting is not true)
-        : _nowMs - _startedMs < RuleEvaluator.ReconnectGraceMs && nodes.Exists(n => n is { HasReported: false, Info.IsReporting: true });
-
-    /// <summary>Returns true if the series of the nodes must be selected again.</summary>
-    private bool SetRules(IReadOnlyList<Rule> rules)
+    private bool IsWaitingFor(List<LiveNode> nodes)
     {
-        var previous = _inputs;
-        _rules = rules;
+        if (_isStarting)
+        {
+            return _nodes.Count == 0 || nodes.Exists(node => !node.HasReported || node.Info.IsReporting is not true);
+        }
 
-        // An input that exceeded the series limit gets another chance, because other rules may have been removed.
-        var selectors = rules.SelectMany(rule => ((QueryCondition)rule.Condition).Selectors).ToList();
-        var liveSelectors = selectors.Select(StoredInput.GetLiveSelector).OfType<SeriesSelector>();
-        _inputs = selectors.Concat(liveSelectors).DistinctBy(RuleInput.GetKey).ToDictionary(
-            RuleInput.GetKey,
-            s => previous.GetValueOrDefault(RuleInput.GetKey(s)) is { Error: null } input ? input : RuleInput.Create(s, _nowMs),
-            StringComparer.Ordinal);
-        _liveInputs = [.. _inputs.Values.OfType<LiveInput>()];
-        return !_inputs.Values.ToHashSet().SetEquals(previous.Values);
+        return _timeMs - _startedMs < RuleEvaluator.ReconnectGraceMs && nodes.Exists(n => !n.HasReported && n.Info.IsReporting is true);
     }
 
-    private void Update(LiveNode node)
+    private void SetNodes(IReadOnlyList<QueryNode> nodes)
     {
-        node.ClearSeries();
-        _liveInputs.ForEach(input => input.Update(node, _nowMs));
-        while (_liveInputs.Sum(input => input.SeriesCount) > maxSeries)
+        var previous = _nodes.ToDictionary(node => node.Id, StringComparer.Ordinal);
+        _nodes = new List<LiveNode>(nodes.Count);
+        foreach (var info in nodes)
         {
-            var largest = _liveInputs.MaxBy(input => input.SeriesCount)!;
-            largest.Disable($"query rules select more than {maxSeries:N0} series in total; add label matchers to this rule");
-            foreach (var other in _nodes.Values)
+            var id = info.Target.NodeId;
+            if (!_samples.TryGetValue(id, out var samples))
             {
-                other.ClearSeries();
-                _liveInputs.ForEach(input => input.Update(other, _nowMs));
+                _samples.Add(id, samples = new RecentSamples());
             }
+
+            // A node whose labels have changed, or whose clock was set back, is filled from the history again.
+            if (previous.TryGetValue(id, out var node) && node.Samples == samples && node.Target.Labels.Equals(info.Target.Labels))
+            {
+                previous.Remove(id);
+                node.Info = info;
+                _nodes.Add(node);
+            }
+            else
+            {
+                _nodes.Add(new LiveNode(info, samples, ++_lastOrdinal));
+            }
+        }
+
+        foreach (var (input, window) in previous.Values.SelectMany(node => node.Windows).ToList())
+        {
+            input.Remove(window);
+        }
+
+        foreach (var id in _samples.Keys.Except(_nodes.Select(node => node.Id)).ToList())
+        {
+            _samples.Remove(id);
+        }
+    }
+
+    /// <summary>A selector keeps its input, so that adding a rule never makes another one wait for the history.</summary>
+    private void SetRules(IReadOnlyList<Rule> rules)
+    {
+        var previous = _inputsBySelector;
+        var shared = new Dictionary<string, LiveInput>(StringComparer.Ordinal);
+        var selectors = rules.SelectMany(rule => ((QueryCondition)rule.Condition).Selectors).DistinctBy(RuleInput.GetKey);
+        _rules = rules;
+        _inputsBySelector = new Dictionary<string, RuleInput>(StringComparer.Ordinal);
+        foreach (var selector in selectors.OrderByDescending(LiveInput.GetSpanMs))
+        {
+            // An input that exceeded the memory limit gets another chance, because other rules may have been removed.
+            var key = RuleInput.GetKey(selector);
+            var input = previous.GetValueOrDefault(key) is { Error: null } kept ? kept : FindOrCreateInput(selector, shared);
+            _inputsBySelector.Add(key, input);
+            if (input is LiveInput live)
+            {
+                shared[live.Key] = live;
+            }
+        }
+
+        _inputs = [.. _inputsBySelector.Values.Distinct().OrderBy(input => input is LiveInput)];
+        foreach (var removed in _liveInputs.Except(_inputs.OfType<LiveInput>()))
+        {
+            removed.Clear();
+        }
+
+        _liveInputs = [.. _inputs.OfType<LiveInput>()];
+    }
+
+    private RuleInput FindOrCreateInput(SeriesSelector selector, Dictionary<string, LiveInput> shared)
+    {
+        if (-selector.EndMs >= StoredInput.MinOffsetMs)
+        {
+            return new StoredInput(selector);
+        }
+
+        // A much longer range could exceed the memory limit or the retention, which must not affect this selector.
+        var longer = shared.GetValueOrDefault(LiveInput.GetSharingKey(selector));
+        return longer is not null && LiveInput.GetSpanMs(longer.Selector) <= MaxSharingRatio * LiveInput.GetSpanMs(selector)
+            ? longer
+            : new LiveInput(selector, _timeMs);
+    }
+
+    private void EnforceMemoryLimit()
+    {
+        var maxBytes = getMaxBytes();
+        while (_inputs.Sum(input => input.SizeBytes) > maxBytes)
+        {
+            _inputs.MaxBy(input => input.SizeBytes)!.Disable(
+                $"query rules need more than {Quantity.Say(maxBytes, "By")} of memory; add label matchers to this rule, shorten its range, "
+                    + "or give the seed more memory");
         }
     }
 }

@@ -6,10 +6,10 @@ using ClusterMonitor.Seed.Metrics.Query;
 namespace ClusterMonitor.Seed.Alerts.Queries;
 
 /// <summary>Sends samples, nodes and rules to the <see cref="QueryRuleActor"/>, which exists only while there are query rules.</summary>
-internal sealed class QueryRuleFeed(IActorContext context, INodeHistory? history, TimeSpan interval)
+internal sealed class QueryRuleFeed(IActorContext context, INodeHistory? history)
 {
-    /// <summary>New rules are evaluated more often at first, so that their status appears quickly.</summary>
-    private const long InitialIntervalMs = 2_000;
+    /// <summary>After a rule change, a round is repeated, so that the status appears as soon as the history has been read.</summary>
+    private const long RepeatIntervalMs = 2_000;
 
     private const long MaxClockJumpMs = 30_000;
 
@@ -19,13 +19,15 @@ internal sealed class QueryRuleFeed(IActorContext context, INodeHistory? history
     private List<Rule> _rules = [];
     private ClockReading _start;
     private long _changedMs;
-    private long _nextRoundMs;
+    private long _repeatAtMs;
+    private long _roundTimeMs;
 
     /// <summary>Discards all windows. Called when the seed starts or changes its role.</summary>
     public void Reset(ClockReading now)
     {
         Stop();
         _start = now;
+        _roundTimeMs = 0;
         _ruleSet = null;
     }
 
@@ -48,7 +50,7 @@ internal sealed class QueryRuleFeed(IActorContext context, INodeHistory? history
         {
             _ruleSet = evaluator.Rules;
             _rules = [.. _ruleSet.Rules.Where(rule => rule.Condition is QueryCondition)];
-            _changedMs = _nextRoundMs = now.MonotonicMs;
+            _changedMs = _repeatAtMs = now.MonotonicMs;
         }
 
         if (_rules.Count == 0)
@@ -58,15 +60,16 @@ internal sealed class QueryRuleFeed(IActorContext context, INodeHistory? history
         }
 
         _actor ??= context.ActorOf(QueryRuleActor.CreateProps(history));
-        _actor.Tell(new QuerySamples(_samples, now.WallMs));
+        _actor.Tell(new QuerySamples(_samples));
         _samples = new List<NodeSampleReceived>(_samples.Count);
-        if (now.MonotonicMs >= _nextRoundMs)
+        var timeMs = QueryRound.GetTimeMs(now.WallMs);
+        var isNew = now.MonotonicMs - _changedMs < 2 * QueryRound.IntervalMs;
+        if (timeMs > _roundTimeMs || (isNew && now.MonotonicMs >= _repeatAtMs))
         {
-            var intervalMs = (long)interval.TotalMilliseconds;
-            var isNew = now.MonotonicMs - _changedMs < intervalMs;
-            _nextRoundMs = now.MonotonicMs + (isNew ? Math.Min(intervalMs, InitialIntervalMs) : intervalMs);
+            _roundTimeMs = Math.Max(_roundTimeMs, timeMs);
+            _repeatAtMs = now.MonotonicMs + RepeatIntervalMs;
             var isStarting = now.MonotonicMs - _start.MonotonicMs < RuleEvaluator.ReconnectGraceMs;
-            _actor.Tell(new QueryRound(_rules, GetNodes(evaluator, now), isStarting, now.WallMs));
+            _actor.Tell(new QueryRound(_rules, GetNodes(evaluator, now), isStarting, _roundTimeMs));
         }
     }
 

@@ -9,12 +9,21 @@ namespace ClusterMonitor.Seed.Alerts.Queries;
 /// <param name="StateSinceMs">The start of the current state, in Unix milliseconds.</param>
 internal sealed record QueryNode(SeriesTarget Target, IReadOnlyDictionary<string, string> Labels, bool? IsReporting, long StateSinceMs);
 
-/// <param name="NowMs">The current time, in Unix milliseconds.</param>
-internal sealed record QuerySamples(IReadOnlyList<NodeSampleReceived> Samples, long NowMs);
+internal sealed record QuerySamples(IReadOnlyList<NodeSampleReceived> Samples);
 
 /// <summary>Starts an evaluation of all query rules.</summary>
 /// <param name="IsStarting">Whether agents may still be reconnecting after a restart or failover of the seed.</param>
-internal sealed record QueryRound(IReadOnlyList<Rule> Rules, IReadOnlyList<QueryNode> Nodes, bool IsStarting, long NowMs);
+/// <param name="TimeMs">The evaluation time in Unix milliseconds, which is a multiple of <see cref="IntervalMs"/>.</param>
+internal sealed record QueryRound(IReadOnlyList<Rule> Rules, IReadOnlyList<QueryNode> Nodes, bool IsStarting, long TimeMs)
+{
+    public const long IntervalMs = 10_000;
+
+    /// <summary>The time that samples have to arrive before their round starts.</summary>
+    public const long DelayMs = 2_000;
+
+    /// <summary>Returns the evaluation time of the last round that is due.</summary>
+    public static long GetTimeMs(long nowMs) => (nowMs - DelayMs) / IntervalMs * IntervalMs;
+}
 
 /// <summary>An input series, or all series of a node, whose current value is unknown.</summary>
 /// <param name="LastValueMs">The time of the last known value, in Unix milliseconds.</param>
@@ -24,6 +33,9 @@ internal readonly record struct InputGap(string NodeId, LabelSet Labels, long La
 /// <param name="Series">The returned series with one value each, or null if the rule failed or is waiting for data.</param>
 internal sealed record QueryRuleResult(Rule Rule, IReadOnlyList<Series>? Series)
 {
+    /// <summary>The evaluation time in Unix milliseconds, or null if the rule was not evaluated.</summary>
+    public long? TimeMs { get; init; }
+
     public IReadOnlyList<InputGap> Gaps { get; init; } = [];
 
     /// <summary>The number of series that the expression has read.</summary>
@@ -31,13 +43,3 @@ internal sealed record QueryRuleResult(Rule Rule, IReadOnlyList<Series>? Series)
 
     public string? Error { get; init; }
 }
-
-/// <summary>Asks for the stored samples of one input of the query rules.</summary>
-internal sealed record InputRequest(RuleInput Input, SeriesSelector Selector, IReadOnlyList<SeriesTarget> Nodes, long TimeMs)
-{
-    /// <summary>The series that had no value on the live stream at the time of the request.</summary>
-    public IReadOnlyList<InputGap> Gaps { get; init; } = [];
-}
-
-/// <param name="Data">The series, or null if the history could not be read.</param>
-internal sealed record InputResponse(InputRequest Request, SeriesSet? Data, IReadOnlySet<string> UnreadNodeIds, string? Error = null);

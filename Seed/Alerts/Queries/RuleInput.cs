@@ -2,7 +2,7 @@ using ClusterMonitor.Seed.PromQL;
 
 namespace ClusterMonitor.Seed.Alerts.Queries;
 
-/// <summary>Provides the data of one selector to all query rules that contain it. All times are Unix milliseconds.</summary>
+/// <summary>Provides the data of a selector to all query rules that contain it. All times are Unix milliseconds.</summary>
 /// <param name="selector">The selector, with times relative to the evaluation time.</param>
 internal abstract class RuleInput(SeriesSelector selector)
 {
@@ -10,28 +10,36 @@ internal abstract class RuleInput(SeriesSelector selector)
 
     public SeriesSelector Selector => selector;
 
-    /// <summary>The reason why the rules cannot be evaluated, or null.</summary>
-    public string? Error { get; protected set; }
+    /// <summary>The reason why the input has been disabled, or null.</summary>
+    public string? Error { get; private set; }
+
+    /// <summary>The reason why the last history read failed, or null.</summary>
+    public string? ReadError { get; protected set; }
+
+    /// <summary>The estimated memory of the retained data.</summary>
+    public long SizeBytes { get; protected set; }
 
     /// <summary>Returns a key that is equal for selectors that read the same data.</summary>
     public static string GetKey(SeriesSelector selector) =>
         $"{string.Join(',', selector.Matchers)} {selector.RangeMs} {selector.EndMs} {(int)selector.Aggregation}";
 
-    public static RuleInput Create(SeriesSelector selector, long nowMs) =>
-        selector is { EndMs: 0, Aggregation: not SampleAggregation.None } ? new LiveInput(selector, nowMs) : new StoredInput(selector);
-
     /// <summary>Returns the series of the given nodes, or null if the input is still waiting for data.</summary>
+    /// <param name="requested">A selector that this input covers.</param>
     /// <param name="gaps">Receives the series whose current value is unknown.</param>
-    public abstract SeriesSet? Read(IReadOnlyList<LiveNode> nodes, long nowMs, List<InputGap> gaps);
+    public abstract SeriesSet? Read(SeriesSelector requested, IReadOnlyList<LiveNode> nodes, long timeMs, List<InputGap> gaps);
 
     /// <summary>Returns the history that the input needs next, or null.</summary>
-    public abstract InputRequest? GetRequest(IEnumerable<LiveNode> nodes, long nowMs);
+    public abstract InputRequest? GetRequest(IReadOnlyList<LiveNode> nodes, long timeMs);
 
-    public abstract void Apply(InputResponse response, long nowMs);
+    public abstract void Apply(InputResponse response, long timeMs);
 
-    protected InputRequest CreateRequest(IEnumerable<LiveNode> nodes, long nowMs)
+    /// <summary>Releases all data. The input must not be used afterwards.</summary>
+    public virtual void Disable(string error)
     {
-        var current = selector with { StartMs = nowMs + selector.StartMs, EndMs = nowMs + selector.EndMs };
-        return new InputRequest(this, current, [.. nodes.Select(node => node.Info.Target)], nowMs);
+        Error = error;
+        SizeBytes = 0;
     }
+
+    protected static SeriesSelector At(SeriesSelector relative, long timeMs) =>
+        relative with { StartMs = timeMs + relative.StartMs, EndMs = timeMs + relative.EndMs };
 }

@@ -11,10 +11,12 @@ internal static class ReadFailure
     public static bool IsStorageError(Exception e) =>
         e is DbException or InvalidProtocolBufferException or InvalidDataException or IOException or OutOfMemoryException;
 
+    public static string Describe(Exception e) => DatabaseErrors.Describe(e);
+
     /// <summary>Converts an unexpected exception to a response that does not blame the request.</summary>
     public static QueryRefused ToRefusal(string prefix, Exception e) => e is QueryRefusedException refused
         ? refused.Refusal
-        : new QueryRefused { Reason = QueryRefusal.Unavailable, Text = $"{prefix}: {DatabaseErrors.Describe(e)}" };
+        : new QueryRefused { Reason = QueryRefusal.Unavailable, Text = $"{prefix}: {Describe(e)}" };
 
     /// <summary>Runs a read, and tells the node registry if it fails or skips corrupt data.</summary>
     /// <param name="read">Receives the function to call for each corrupt block.</param>
@@ -33,7 +35,7 @@ internal static class ReadFailure
         }
         catch (Exception e) when (IsStorageError(e))
         {
-            reason = DatabaseErrors.Describe(e);
+            reason = Describe(e);
             throw;
         }
         finally

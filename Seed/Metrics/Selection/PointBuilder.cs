@@ -35,16 +35,19 @@ internal sealed class PointBuilder(SeriesScan scan, MappedSeries source, LabelSe
         {
             var first = i;
             var nextBucketMs = scan.GetFirstSampleMs(scan.GetBucketEndMs(times[i]));
-            var point = new ScanPoint { Value = values[i], Kind = kind };
+
+            // Merging two aggregates would lose part of the increase before a reset, so the samples are added to the bucket itself.
+            Add(new ScanPoint { TimeMs = times[i], Value = values[i], Count = 1, Kind = kind });
+            ref var point = ref _points[_count - 1];
+            var firstMs = point.FirstMs;
             for (i++; i < times.Length && times[i] < nextBucketMs; i++)
             {
                 Aggregate(ref point, new ScanPoint { Value = values[i] }, aggregation);
             }
 
             point.TimeMs = times[i - 1];
-            point.FirstMs = times[first];
-            point.Count = i - first;
-            Add(point);
+            point.FirstMs = firstMs;
+            point.Count += i - first - 1;
         }
     }
 

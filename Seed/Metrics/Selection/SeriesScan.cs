@@ -72,17 +72,20 @@ internal sealed record SeriesScan(
             return Raw;
         }
 
-        // Two more sizes reduce the points that query rules keep. The smaller one is only used where it does not move a window.
+        // Two more sizes reduce the points that query rules keep.
         var bucketMs = BucketSizes.Last(size => size <= Math.Max(fitMs, Raw));
-        if (FitsLongWindow(TenMinutesMs))
+        if (bucketMs < TenMinutesMs && Divides(TenMinutesMs, MinBucketsPerWindow))
         {
             return TenMinutesMs;
         }
 
-        return FitsLongWindow(TenSecondsMs) && selector.StartMs % TenSecondsMs == 0 ? TenSecondsMs : bucketMs;
+        // At the times of their rounds, these buckets match the window exactly. Only functions of individual points need many of them.
+        var minBuckets = selector.Aggregation is SampleAggregation.Change or SampleAggregation.LastRate ? MinBucketsPerWindow : 6;
+        var isOnRounds = selector.StartMs % TenSecondsMs == 0 && selector.StepMs <= 2 * TenSecondsMs;
+        return bucketMs < ArchiveIntervals.MinuteMs && isOnRounds && Divides(TenSecondsMs, minBuckets) ? TenSecondsMs : bucketMs;
 
-        bool FitsLongWindow(long sizeMs) => sizeMs > bucketMs && selector.RangeMs >= MinBucketsPerWindow * sizeMs
-            && selector.RangeMs % sizeMs == 0 && selector.StepMs % sizeMs == 0;
+        bool Divides(long sizeMs, long minCount) =>
+            selector.RangeMs >= minCount * sizeMs && selector.RangeMs % sizeMs == 0 && selector.StepMs % sizeMs == 0;
     }
 
     /// <summary>Returns the lookback period of an instant selector, or the window of a range selector in whole buckets.</summary>

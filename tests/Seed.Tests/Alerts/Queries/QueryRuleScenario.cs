@@ -1,9 +1,11 @@
 using ClusterMonitor.Seed.Alerts;
+using ClusterMonitor.Seed.Alerts.Backtesting;
 using ClusterMonitor.Seed.Alerts.Conditions;
 using ClusterMonitor.Seed.Alerts.Lifecycle;
 using ClusterMonitor.Seed.Alerts.Queries;
 using ClusterMonitor.Seed.Alerts.Rules;
-using ClusterMonitor.Seed.Metrics.Mapping;
+using ClusterMonitor.Seed.Metrics;
+using ClusterMonitor.Seed.Metrics.Selection;
 using ClusterMonitor.Seed.PromQL;
 
 namespace ClusterMonitor.Seed.Tests.Alerts.Queries;
@@ -21,24 +23,23 @@ internal sealed class QueryRuleScenario
 
     private readonly Dictionary<string, Node> _nodes = [];
     private readonly List<IMessage> _journal = [];
-    private readonly int _maxSeries;
-    private readonly PromQLLimits _limits;
+    private readonly long _maxBytes;
+    private (InputResponse Response, long DueSecond)? _read;
     private RuleSet _rules;
     private List<Rule> _queryRules = [];
     private QueryRuleEngine _queries = null!;
     private long _second;
     private long _startSecond;
 
-    public QueryRuleScenario(string rules, int maxSeries = 1_000, long maxSamples = 1_000_000)
-        : this(AlertScenario.ParseRules(AlertScenario.Receivers + rules + AlertScenario.Routes), maxSeries, maxSamples)
+    public QueryRuleScenario(string rules, long maxBytes = 10_000_000)
+        : this(AlertScenario.ParseRules(AlertScenario.Receivers + rules + AlertScenario.Routes), maxBytes)
     {
     }
 
-    public QueryRuleScenario(RuleSet rules, int maxSeries = 1_000, long maxSamples = 1_000_000)
+    public QueryRuleScenario(RuleSet rules, long maxBytes = 10_000_000)
     {
         _rules = rules;
-        _maxSeries = maxSeries;
-        _limits = new PromQLLimits { MaxSamples = maxSamples };
+        _maxBytes = maxBytes;
         Start(new AlertsState());
     }
 
@@ -52,6 +53,13 @@ internal sealed class QueryRuleScenario
     public IEnumerable<AlertInfo> Alerts => Engine.State.OpenAlerts.Values;
 
     public int FiredCount => _journal.OfType<AlertFired>().Count();
+
+    /// <summary>Gets or sets how long each history read takes.</summary>
+    public int ReadSeconds { get; set; }
+
+    public List<QueryRuleResult> Results { get; } = [];
+
+    private SampleListHistory History => new(id => _nodes[id].History, Now.WallMs);
 
     private ClockReading Now => new(1_700_000_000_000 + (_second * 1000), _second * 1000);
 
@@ -105,15 +113,23 @@ internal sealed class QueryRuleScenario
             List<NodeSampleReceived> samples = [];
             foreach (var (name, node) in _nodes.Where(node => node.Value.Status.State is AvailabilityUp or AvailabilityUnknown))
             {
-                var sampled = NodeSampledFactory.Create(name, node.Schema, node.TakeSample(Now.WallMs), [], Now.WallMs);
-                samples.AddRange(node.Status.State == AvailabilityUp ? [sampled] : []);
+                var sample = node.TakeSample(Now.WallMs);
+                if (node.Status.State == AvailabilityUp)
+                {
+                    var sampled = NodeSampledFactory.Create(name, node.Schema, sample, [], Now.WallMs);
+                    samples.Add(sampled with { Incarnation = node.Incarnation });
+                }
             }
 
             samples.ForEach(sampled => Engine.Apply(sampled, Now));
-            _queries.Add(new QuerySamples(samples, Now.WallMs));
-            if ((_second - _startSecond) % 10 == 1)
+            _queries.Add(new QuerySamples(samples));
+            if (Now.WallMs % QueryRound.IntervalMs == QueryRound.DelayMs)
             {
                 RunRound();
+            }
+            else if (_read is not null)
+            {
+                ReadHistory();
             }
 
             Engine.RecordSeedMetrics(0.5, Now);
@@ -125,10 +141,29 @@ internal sealed class QueryRuleScenario
         return this;
     }
 
+    /// <summary>Runs a query on the samples that had arrived when the round at the end of its range started.</summary>
+    public async Task<IReadOnlyList<Series>> QueryAsync(PromQLQuery query, QueryRange range)
+    {
+        var targets = QueryRuleFeed.GetNodes(Engine.Evaluator, Now).ConvertAll(node => node.Target);
+        var nowMs = range.EndMs + QueryRound.DelayMs;
+        var history = new SampleListHistory(id => _nodes[id].History.FindAll(entry => entry.Sample.TimeMs <= nowMs), nowMs);
+        return (await query.ExecuteAsync(range, new HistoryQuerier(history, targets, scope: null, cache: null), CreateContext())).Series;
+    }
+
+    public Task<ReplayAnswer> BacktestAsync(string rule, long fromMs) => QueryBacktester.ReplayAsync(
+        History,
+        _rules.Find(rule)!,
+        new ReplayQuery { FromMs = fromMs, ToMs = Now.WallMs },
+        [.. _nodes.Select(node => new FleetNode { NodeId = node.Key, Identity = node.Value.Identity })],
+        CancellationToken.None);
+
+    private static QueryContext CreateContext() => new(new PromQLLimits(), CancellationToken.None);
+
     private void Start(AlertsState state)
     {
         _startSecond = _second;
-        _queries = new QueryRuleEngine(_maxSeries, _limits);
+        _queries = new QueryRuleEngine(() => _maxBytes);
+        _read = null;
         _queryRules = [.. _rules.Rules.Where(rule => rule.Condition is QueryCondition)];
         Engine = new AlertEngine(state, "", Now);
         Engine.Evaluator.SetRules(_rules, Now);
@@ -136,32 +171,40 @@ internal sealed class QueryRuleScenario
 
     private void RunRound()
     {
-        _queries.Begin(new QueryRound(_queryRules, QueryRuleFeed.GetNodes(Engine.Evaluator, Now), _second - _startSecond < 60, Now.WallMs));
-        while (_queries.GetRequest() is { } request)
+        var nodes = QueryRuleFeed.GetNodes(Engine.Evaluator, Now);
+        _queries.Begin(new QueryRound(_queryRules, nodes, _second - _startSecond < 60, QueryRound.GetTimeMs(Now.WallMs)));
+        ReadHistory();
+        foreach (var rule in _queryRules)
         {
-            var data = IsHistoryAvailable ? new SeriesSet([.. request.Nodes.SelectMany(n => ReadHistory(request.Selector, n))]) : null;
-            UnreadRules.UnionWith(data is null ? _queries.GetRuleNames(request.Input) : []);
-            _queries.Apply(new InputResponse(request, data, new HashSet<string>(), data is null ? "the database is down" : null));
+            Results.Add(_queries.Evaluate(rule, CreateContext())!);
+            Engine.Apply(Results[^1], Now);
         }
-
-        _queryRules.ForEach(rule => Engine.Apply(_queries.Evaluate(rule, default)!, Now));
     }
 
-    private IEnumerable<Series> ReadHistory(SeriesSelector selector, SeriesTarget target)
+    private void ReadHistory()
     {
-        var samples = _nodes[target.NodeId].History;
-        foreach (var series in SeriesMap.ForSchema(_nodes[target.NodeId].Schema).Select(selector.Matchers, target))
+        while (_read is null || _read.Value.DueSecond <= _second)
         {
-            var isRate = selector.Aggregation == SampleAggregation.Rate && series.Rate is not null;
-            var points = samples.Zip(samples.Prepend(null))
-                .Where(s => s.First.TimeMs <= selector.EndMs && s.First.TimeMs > selector.StartMs - Math.Max(selector.RangeMs, 15_000))
-                .Select(s => (s.First.TimeMs, Value: isRate ? series.GetRate(s.First, s.Second) : series.GetValue(s.First, s.Second)))
-                .Where(point => !double.IsNaN(point.Value))
-                .ToList();
-            yield return new Series(target.GetLabels(series), points.Select(p => p.TimeMs).ToArray(), points.Select(p => p.Value).ToArray())
+            if (_read is { } completed)
             {
-                IsRate = isRate,
-            };
+                _queries.Apply(completed.Response);
+                _read = null;
+            }
+
+            if (_queries.GetRequest() is not { } request)
+            {
+                return;
+            }
+
+            if (IsHistoryAvailable)
+            {
+                _read = (request.ReadAsync(History, CreateContext()).GetAwaiter().GetResult(), _second + ReadSeconds);
+            }
+            else
+            {
+                UnreadRules.UnionWith(_queries.GetRuleNames(request.Input));
+                _read = (new InputResponse(request, "the database is down"), _second);
+            }
         }
     }
 
@@ -173,7 +216,10 @@ internal sealed class QueryRuleScenario
 
         public NodeIdentity Identity { get; set; } = identity;
         public NodeStanding Status { get; set; } = new();
-        public List<Sample> History { get; } = [];
+        public List<LiveSampleEntry> History { get; } = [];
+        public ulong Incarnation { get; set; } = 1;
+        public long ClockSkewMs { get; set; }
+        public long TimeMs { get; private set; }
         public int ErrorsPerSecond { get; set; }
         public long QueueLength { get; set; }
         public bool IsApplicationDown { get; set; }
@@ -192,8 +238,10 @@ internal sealed class QueryRuleScenario
                 "errors_total" => _errors,
                 _ => _requests,
             });
-            History.Add(new Sample(timeMs, GetValues?.Invoke() ?? [.. values], []));
-            return History[^1];
+            TimeMs = timeMs + ClockSkewMs;
+            var sample = new Sample(TimeMs, GetValues?.Invoke() ?? [.. values], []);
+            History.Add(new LiveSampleEntry(Incarnation, Schema, sample));
+            return sample;
         }
     }
 }

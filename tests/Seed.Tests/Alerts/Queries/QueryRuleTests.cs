@@ -60,7 +60,7 @@ public sealed class QueryRuleTests
 
         (scenario["web-1"].IsApplicationDown, scenario["web-1"].ErrorsPerSecond) = (false, 0);
         scenario.SetState("web-1", AvailabilityUp);
-        Assert.Empty(scenario.Run(query.Contains("changes", StringComparison.Ordinal) ? 90 : 30).Alerts);
+        Assert.Empty(scenario.Run(30).Alerts);
         Assert.Equal(1, scenario.FiredCount);
     }
 
@@ -94,13 +94,13 @@ public sealed class QueryRuleTests
     }
 
     [Fact]
-    public void The_samples_that_all_rules_keep_from_the_history_are_limited()
+    public void The_samples_that_all_rules_keep_are_limited()
     {
         var rules = "rules.a.query = \"changes(queue_length[1m]) > 0\"\nrules.b.query = \"changes(errors_total[1m]) > 0\"";
 
-        var scenario = new QueryRuleScenario(rules, maxSamples: 300).AddNodes("web", "web-1", "web-2", "web-3").Run(600);
+        var scenario = new QueryRuleScenario(rules, maxBytes: 15_000).AddNodes("web", "web-1", "web-2", "web-3").Run(600);
 
-        Assert.Single(["a", "b"], rule => scenario.GetStatus(rule).Warning.Contains("more than 300 samples", StringComparison.Ordinal));
+        Assert.Single(["a", "b"], rule => scenario.GetStatus(rule).Warning.Contains("of memory", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -186,21 +186,21 @@ public sealed class QueryRuleTests
     [Theory]
     [InlineData("queue_length > 2 * queue_length offset 5m")]
     [InlineData("changes(queue_length[5m]) > 0")]
-    public void A_selector_that_the_live_stream_cannot_serve_is_read_from_the_history(string query)
+    public void A_comparison_with_the_past_fires_in_the_next_round(string query)
     {
         var scenario = Create(query, "");
         Array.ForEach(["web-1", "web-2", "web-3"], name => scenario[name].QueueLength = 10);
         Assert.Empty(scenario.Run(400).Alerts);
 
         scenario["web-2"].QueueLength = 30;
-        Assert.Equal("web-2", Assert.Single(scenario.Run(80).Alerts).Node);
+        Assert.Equal("web-2", Assert.Single(scenario.Run(12).Alerts).Node);
         Assert.Empty(scenario.Run(320).Alerts);
         Assert.Equal(1, scenario.FiredCount);
     }
 
     [Theory]
     [InlineData("queue_length + on (role) queue_length", "duplicate series")]
-    [InlineData("{__name__=~'.+'} > 1e9", "more than 8 series")]
+    [InlineData("{__name__=~'.+'} > 1e9", "of memory")]
     public void A_rule_that_cannot_be_evaluated_raises_an_alert_and_does_not_stop_the_others(string query, string reason)
     {
         var scenario = new QueryRuleScenario(
@@ -209,7 +209,7 @@ public sealed class QueryRuleTests
             rules.other { query = "sum(queue_length)", below = 1 }
             rules.failing { metric = monitor.query_rule.failing, above = 0, text = "{query_rule}: {reason}" }
             """,
-            maxSeries: 8).AddNodes("web", "web-1", "web-2", "web-3").Run(30);
+            maxBytes: 12_000).AddNodes("web", "web-1", "web-2", "web-3").Run(30);
 
         Assert.Equal(["failing", "other"], scenario.Alerts.Select(alert => alert.Rule).Order());
         Assert.Matches($"^x: .*{reason}", scenario.Alerts.Single(alert => alert.Rule == "failing").Text);

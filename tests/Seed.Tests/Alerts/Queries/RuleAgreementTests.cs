@@ -1,0 +1,144 @@
+using ClusterMonitor.Seed.Alerts.Conditions;
+using ClusterMonitor.Seed.PromQL;
+
+namespace ClusterMonitor.Seed.Tests.Alerts.Queries;
+
+/// <summary>Verifies that an expression has the same meaning in a rule, an instant query, a chart and a backtest.</summary>
+public sealed class RuleAgreementTests
+{
+    private static readonly string[] Expressions =
+    [
+        "load", "load - load offset 30s", "load - load offset 3m", "timestamp(load)", "changes(load[30s])", "resets(packets_total[45s])",
+        "quantile_over_time(0.9, load[1m])", "avg_over_time(load[1m])", "avg_over_time(load[8m])", "max_over_time(load[25s] offset 7s)",
+        "count_over_time(load[2m])", "deriv(load[5m])", "delta(load[1m])", "rate(packets_total[1m])", "increase(packets_total[5m])",
+        "irate(packets_total[1m])", "rate(packets_total[2m] offset 2m)", "sum(rate(node_cpu_seconds_total[1m]))",
+        "depth", "sum(depth)", "depth offset 1m", "sum_over_time(depth[2m])", "changes(depth[90s])", "idelta(depth[2m])",
+        "rate(jobs_total[1m])", "sum by (node) (increase(jobs_total[5m]))", "irate(jobs_total[2m])", "rate(jobs_total[2m] offset 3m)",
+        "avg_over_time(up[2m])", "avg_over_time(load[1h])", "increase(jobs_total[1h])", "increase(packets_total[6h])",
+        "max_over_time(depth[48h])",
+    ];
+
+    [Theory]
+    [InlineData(1, 0)]
+    [InlineData(2, 13)]
+    public async Task Each_round_has_the_result_of_a_query_at_its_time(int seed, int readSeconds)
+    {
+        var random = new Random(seed);
+        var scenario = CreateFleet(random, failureRate: 0.1).Run(200 + random.Next(60));
+        scenario.SetRules(string.Concat(Expressions.Select((text, i) => $"rules.r{i} {{ query = \"{text}\", above = 1e15 }}\n")));
+        scenario.ReadSeconds = readSeconds;
+        scenario.Run(200).ReadSeconds = 0;
+        scenario.Run(100).Restart();
+        scenario.Run(20).SetState("a", AvailabilityUp);
+        scenario.SetState("b", AvailabilityUp);
+        scenario.Run(150);
+
+        Assert.All(scenario.Results, result => Assert.Null(result.Error));
+        foreach (var (i, text) in Expressions.Index())
+        {
+            var results = scenario.Results.FindAll(result => result.Rule.Name == $"r{i}" && result.Series is not null);
+            Assert.True(results.Count(result => result.Series!.Count > 0) >= 15, $"{text} has too few results");
+            var query = ((QueryCondition)results[0].Rule.Condition).Query;
+            var chart = await scenario.QueryAsync(query, new QueryRange(results[0].TimeMs!.Value, results[^1].TimeMs!.Value, 10_000));
+            foreach (var result in results)
+            {
+                var timeMs = result.TimeMs!.Value;
+                AssertEqual($"query {text}", await scenario.QueryAsync(query, QueryRange.At(timeMs)), result.Series!, timeMs);
+
+                // The steps of a chart see only the complete rollups of a long window.
+                if (!text.Contains("h]", StringComparison.Ordinal))
+                {
+                    AssertEqual($"chart {text}", chart, result.Series!, timeMs);
+                }
+            }
+        }
+    }
+
+    [Theory]
+    [InlineData("load - load offset 30s", "above = 10")]
+    [InlineData("changes(depth[30s]) > 0", "")]
+    [InlineData("load", "above = 55, clear = 45, for = 20s, clear-for = 15s")]
+    [InlineData("avg_over_time(load[1m]) > avg_over_time(load[1m] offset 2m)", "for = 30s")]
+    [InlineData("sum(rate(packets_total[1m]))", "below = 100, for = 25s")]
+    [InlineData("depth", "above = 20, for = 10s", 0.1)]
+    [InlineData("depth", "below = 70", 0.1)]
+    [InlineData("rate(jobs_total[1m])", "above = 45")]
+    public async Task A_backtest_shows_the_alerts_that_the_rule_raised(string query, string settings, double failureRate = 0)
+    {
+        for (var seed = 0; seed < 3; seed++)
+        {
+            var scenario = CreateFleet(new Random(seed), failureRate).Run(200);
+            scenario.SetRules($"flapping.fires = 100\nrules.x {{ query = \"{query}\"\n{settings} }}");
+            scenario.Run(905);
+
+            var backtest = await scenario.BacktestAsync("x", scenario.Results[0].TimeMs!.Value);
+
+            var alerts = scenario.Alerts.Concat(scenario.Engine.State.ResolvedAlerts).ToList();
+            Assert.NotEmpty(alerts);
+            Assert.Equal(
+                alerts.Select(a => (a.Node, a.Instance, a.FiredMs / 10_000, a.ResolvedMs / 10_000)).Order(),
+                backtest.Firings.Select(f => (f.Node, f.Instance, f.FromMs / 10_000, f.ToMs / 10_000)).Order());
+        }
+    }
+
+    [Theory]
+    [InlineData("depth", "above = -1", 20)]
+    [InlineData("rate(jobs_total[1m]) >= 0", "", 70)]
+    public async Task An_alert_outlasts_failed_scrapes_and_an_outage_but_ends_with_its_series(string query, string settings, int seconds)
+    {
+        var scenario = new QueryRuleScenario($"rules.x {{ query = \"{query}\"\n{settings} }}").AddNodes("web", "a");
+        var host = new ScrapedHost(scenario["a"], new Random(1), intervalSeconds: 15);
+        var alert = Assert.Single(scenario.Run(100).Alerts);
+
+        host.FailureRate = 1;
+        Assert.Equal(AlertState.Unknown, Assert.Single(scenario.Run(300).Alerts).State);
+        host.FailureRate = 0;
+        scenario.Run(100).SetState("a", AvailabilityUnreachable);
+        Assert.Equal(AlertState.Unknown, Assert.Single(scenario.Run(300).Alerts).State);
+        scenario.SetState("a", AvailabilityUp);
+        Assert.Equal((alert.Id, AlertState.Firing), scenario.Run(100).Alerts.Select(a => (a.Id, a.State)).Single());
+
+        host.DeploymentRate = 1;
+        var resolved = scenario.Run(seconds).Engine.State.Find(alert.Id)!;
+        Assert.Equal(AlertState.Resolved, resolved.State);
+        var firing = Assert.Single((await scenario.BacktestAsync("x", alert.SinceMs)).Firings, f => f.Instance == alert.Instance);
+        Assert.Equal(resolved.ResolvedMs / 10_000, firing.ToMs / 10_000);
+    }
+
+    [Theory]
+    [InlineData(-3_600)]
+    [InlineData(-47)]
+    [InlineData(6)]
+    [InlineData(300)]
+    public void A_node_with_a_wrong_clock_is_evaluated_before_and_after_the_clock_is_corrected(int skewSeconds)
+    {
+        var scenario = new QueryRuleScenario("rules.x.query = \"rate(errors_total[1m]) > 5 and on (node) queue_length\"");
+        scenario.AddNodes("web", "a")["a"].ClockSkewMs = skewSeconds * 1000;
+        scenario.Run(100)["a"].ErrorsPerSecond = 10;
+        Assert.Equal(AlertState.Firing, Assert.Single(scenario.Run(60).Alerts).State);
+
+        scenario["a"].ClockSkewMs = 0;
+        scenario["a"].ErrorsPerSecond = 20;
+        Assert.Equal(20, Assert.Single(scenario.Run(100).Results[^1].Series!).Values.Span[0], 1e-9);
+    }
+
+    private static QueryRuleScenario CreateFleet(Random random, double failureRate)
+    {
+        var scenario = new QueryRuleScenario("").AddNodes("web", "a", "b");
+        _ = new ScrapedHost(scenario["a"], random, intervalSeconds: 15) { FailureRate = failureRate, DeploymentRate = 0.08 };
+        _ = new ScrapedHost(scenario["b"], random, intervalSeconds: 7) { FailureRate = failureRate, DeploymentRate = 0.04 };
+        return scenario;
+    }
+
+    private static void AssertEqual(string name, IReadOnlyList<Series> expected, IReadOnlyList<Series> actual, long timeMs)
+    {
+        var left = GetValues(expected);
+        var right = GetValues(actual);
+        var isEqual = left.Count == right.Count && left.All(
+            pair => right.TryGetValue(pair.Key, out var value) && Math.Abs(value - pair.Value) <= 1e-11 * Math.Max(1, Math.Abs(value)));
+        Assert.True(isEqual, $"{name} at {timeMs}:\n{string.Join('\n', left)}\nrule:\n{string.Join('\n', right)}");
+
+        Dictionary<LabelSet, double> GetValues(IReadOnlyList<Series> series) => series.Where(s => s.TimesMs.Span.Contains(timeMs))
+            .ToDictionary(s => s.Labels, s => s.Values.Span[s.TimesMs.Span.IndexOf(timeMs)]);
+    }
+}
