@@ -305,11 +305,19 @@ public sealed class MonitorSerializer : SerializerWithStringManifest
     /// <inheritdoc/>
     public override object FromBinary(byte[] bytes, string manifest)
     {
+        const int MaxParsedSchemaBytes = 128 * 1024;
         try
         {
-            return ParserOf(manifest).ParseFrom(bytes.AsSpan());
+            // Data format 3 has up to 512 full schemas per node, and parsing takes ten times their size. Recovery inflates one at a time.
+            var parser = ParserOf(manifest);
+            if (bytes.Length > MaxParsedSchemaBytes && (parser == SchemaStored.Parser || parser == NodeSnapshot.Parser))
+            {
+                bytes = Metrics.CompressedSchema.DeflateSchemaFields(bytes);
+            }
+
+            return parser.ParseFrom(bytes.AsSpan());
         }
-        catch (InvalidProtocolBufferException e)
+        catch (Exception e) when (e is InvalidProtocolBufferException or InvalidDataException)
         {
             throw new SerializationException($"malformed payload for manifest '{manifest}': {e.Message}", e);
         }

@@ -290,7 +290,7 @@ def make_day(c, nodes):
         db.execute("DELETE FROM history_row WHERE tier < 2 AND start_ms >= ?", (hour,))
         for i, node in enumerate(sorted(n for n in ids if n.startswith("load"))):
             donor = ids["day-%04d" % (i % few + 1)]
-            for table, columns in (("history_row", "tier, start_ms, samples, data"), ("history_node_schema", "hash, last_ms")):
+            for table, columns in (("history_row", "tier, start_ms, samples, data"), ("history_schema_ref", "tier, hash, from_ms, to_ms, names_hash")):
                 db.execute("INSERT OR IGNORE INTO %s (node_id, %s) SELECT ?, %s FROM %s WHERE node_id = ?" % (table, columns, columns, table), (ids[node], donor))
 
 

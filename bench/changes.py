@@ -42,7 +42,7 @@ COPY_HISTORY = """
 CREATE TEMP TABLE node AS SELECT persistence_id, substr(persistence_id, 6) AS id, max(sequence_number) AS last
   FROM main.journal WHERE persistence_id LIKE 'node-%' GROUP BY 1;
 INSERT INTO main.history_schema SELECT * FROM template.history_schema;
-INSERT INTO main.history_node_schema SELECT id, hash, last_ms FROM node, template.history_node_schema;
+INSERT INTO main.history_schema_ref SELECT id, tier, hash, from_ms, to_ms, names_hash FROM node, template.history_schema_ref;
 INSERT INTO main.history_row SELECT id, tier, start_ms, samples, data FROM node, template.history_row WHERE tier = 2;
 INSERT INTO main.journal(created, deleted, persistence_id, sequence_number, message, manifest, identifier, writer_uuid)
   SELECT created, deleted, node.persistence_id, last + sequence_number - compacted_to, message, manifest, identifier, writer_uuid

@@ -57,7 +57,41 @@ public sealed record MetricDescriptor(
     /// <inheritdoc/>
     public bool Equals(MetricDescriptor? other) =>
         other is not null && Name == other.Name && Unit == other.Unit && Kind == other.Kind && Scale == other.Scale
-        && Attributes.AsSpan().SequenceEqual(other.Attributes.AsSpan());
+        && HasSameAttributes(other);
+
+    /// <summary>Determines whether both descriptors have the same attribute keys and values.</summary>
+    public bool HasSameAttributes(MetricDescriptor other)
+    {
+        if (Attributes.Length != other.Attributes.Length)
+        {
+            return false;
+        }
+
+        // KeyValuePair does not implement IEquatable, so SequenceEqual would box each pair and compare it by reflection.
+        for (var i = 0; i < Attributes.Length; i++)
+        {
+            if (Attributes[i].Value != other.Attributes[i].Value || Attributes[i].Key != other.Attributes[i].Key)
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    /// <summary>Returns the approximate memory usage in bytes, assuming that the name, unit and attribute keys are shared.</summary>
+    public int EstimateBytes()
+    {
+        const int DescriptorBytes = 72;
+        const int AttributeBytes = 40;
+        var bytes = DescriptorBytes;
+        foreach (var attribute in Attributes)
+        {
+            bytes += AttributeBytes + (sizeof(char) * attribute.Value.Length);
+        }
+
+        return bytes;
+    }
 
     /// <inheritdoc/>
     public override int GetHashCode()

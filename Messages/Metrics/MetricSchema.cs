@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
@@ -87,21 +88,13 @@ public sealed class MetricSchema
 
     /// <summary>Creates a schema from its protobuf message.</summary>
     /// <exception cref="InvalidDataException">The message is malformed, or its hash does not match its columns.</exception>
-    public static MetricSchema FromProto(SchemaAnnounced proto)
-    {
-        MetricSchema schema;
-        try
-        {
-            schema = new MetricSchema(proto.Descriptors.Select(FromProto));
-        }
-        catch (ArgumentException e)
-        {
-            throw new InvalidDataException("malformed schema: " + e.Message, e);
-        }
+    public static MetricSchema FromProto(SchemaAnnounced proto) => CreateVerified(ReadDescriptors(proto), proto.Hash);
 
-        return schema.Hash == proto.Hash
-            ? schema
-            : throw new InvalidDataException($"schema hash mismatch: received {proto.Hash:x16}, computed {schema.Hash:x16}");
+    /// <summary>Returns the approximate memory usage in bytes, including the descriptors.</summary>
+    public long EstimateBytes()
+    {
+        const int IndexBytesPerColumn = 40;
+        return Descriptors.Sum(descriptor => (long)descriptor.EstimateBytes() + IndexBytesPerColumn);
     }
 
     /// <summary>Converts a descriptor to its protobuf message.</summary>
@@ -130,9 +123,47 @@ public sealed class MetricSchema
         proto.Scale,
         [.. proto.Attributes.Select(a => KeyValuePair.Create(a.Key, a.Value))]);
 
+    /// <exception cref="InvalidDataException">The columns are invalid or do not match the hash.</exception>
+    internal static MetricSchema CreateVerified(MetricDescriptor[] descriptors, ulong hash)
+    {
+        MetricSchema schema;
+        try
+        {
+            schema = new MetricSchema(descriptors);
+        }
+        catch (ArgumentException e)
+        {
+            throw new InvalidDataException("malformed schema: " + e.Message, e);
+        }
+
+        return schema.Hash == hash
+            ? schema
+            : throw new InvalidDataException($"schema hash mismatch: received {hash:x16}, computed {schema.Hash:x16}");
+    }
+
+    /// <summary>Shares equal strings, which would otherwise take more than half of a schema's memory.</summary>
+    internal static MetricDescriptor[] ReadDescriptors(SchemaAnnounced proto)
+    {
+        var strings = new Dictionary<string, string>(StringComparer.Ordinal);
+        return
+        [
+            .. proto.Descriptors.Select(descriptor => new MetricDescriptor(
+                Intern(descriptor.Name),
+                Intern(descriptor.Unit),
+                descriptor.Kind == MetricKindProto.MetricKindCounter ? MetricKind.Counter : MetricKind.Gauge,
+                descriptor.Scale,
+                [.. descriptor.Attributes.Select(a => KeyValuePair.Create(Intern(a.Key), Intern(a.Value)))])),
+        ];
+
+        string Intern(string text) => strings.TryAdd(text, text) ? text : strings[text];
+    }
+
     private static ulong ComputeHash(ImmutableArray<MetricDescriptor> descriptors)
     {
+        // Each call into the native hash function has a fixed cost, so the text is passed in chunks.
+        const int ChunkBytes = 4096;
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        var chunk = new ArrayBufferWriter<byte>(2 * ChunkBytes);
         foreach (var descriptor in descriptors)
         {
             Append(descriptor.Name);
@@ -145,15 +176,23 @@ public sealed class MetricSchema
                 Append(attribute.Value);
             }
 
-            hash.AppendData("\n"u8);
+            chunk.Write("\n"u8);
+            if (chunk.WrittenCount >= ChunkBytes)
+            {
+                hash.AppendData(chunk.WrittenSpan);
+                chunk.ResetWrittenCount();
+            }
         }
 
+        hash.AppendData(chunk.WrittenSpan);
         return BinaryPrimitives.ReadUInt64LittleEndian(hash.GetHashAndReset());
 
         void Append(string text)
         {
-            hash.AppendData(Encoding.UTF8.GetBytes(text));
-            hash.AppendData("\0"u8);
+            var destination = chunk.GetSpan(Encoding.UTF8.GetMaxByteCount(text.Length) + 1);
+            var length = Encoding.UTF8.GetBytes(text, destination);
+            destination[length] = 0;
+            chunk.Advance(length + 1);
         }
     }
 }

@@ -15,7 +15,7 @@ internal sealed class CpuHistoryReader(INodeHistory history)
 
     private static CpuTrail? ReadCpuHistory(NodeHistoryReader reader, long fromMs, long toMs)
     {
-        if (reader.Schemas.SelectMany(s => s.Descriptors).FirstOrDefault(SummaryColumn.Cpu.Counts) is not { } metric)
+        if (reader.GetSchemas(fromMs, toMs).SelectMany(s => s.Descriptors).FirstOrDefault(SummaryColumn.Cpu.Counts) is not { } metric)
         {
             return null;
         }

@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Metrics;
 using ClusterMonitor.Seed.Metrics.Archive;
 
 namespace ClusterMonitor.Seed.Nodes;
@@ -26,6 +27,7 @@ internal sealed class AgentProtocolHandler(
     private readonly ILoggingAdapter _log = context.GetLogger();
     private AgentAdmitted? _admission;
     private bool _isAgentDisconnected;
+    private bool _isAwaitingUpgrade;
     private (DecodedSample Sample, IActorRef From)? _delayedSample;
     private long? _lastHelloRequestMs;
     private long? _lastResyncMs;
@@ -101,7 +103,9 @@ internal sealed class AgentProtocolHandler(
             ClockMs = NowMs,
             JoinAfterMs = (int)admission.JoinDelay.TotalMilliseconds,
             SupportsDeltas = true,
+            SupportsSchemaDeltas = settings.SupportsSchemaDeltas(),
         };
+        _isAwaitingUpgrade = !accepted.SupportsSchemaDeltas;
         accepted.Acked.Add(store.Watermarks.All.Select(m => new AckedUpTo { Incarnation = m.Incarnation, Sequence = m.AckedSequence }));
         context.Parent.Tell(new AgentHandshakeCompleted(admission.Agent), context.Self);
         admission.Agent.Tell(accepted, context.Self);
@@ -118,7 +122,7 @@ internal sealed class AgentProtocolHandler(
 
         // Decode before rate limiting, because the next delta depends on this sample even if it is not published.
         var sample = _decoder.Decode(live);
-        if (sample is not null && store.Schemas.Find(sample.SchemaHash) is null)
+        if (sample is not null && !store.Schemas.Log.Contains(sample.SchemaHash))
         {
             RequestHello();
             return;
@@ -129,9 +133,9 @@ internal sealed class AgentProtocolHandler(
             return;
         }
 
-        if (_isAgentDisconnected)
+        if (_isAgentDisconnected || (_isAwaitingUpgrade && settings.SupportsSchemaDeltas()))
         {
-            // The agent was only temporarily unreachable and may have missed a window update.
+            // The agent was only temporarily unreachable and may have missed a window update, or the last seed has been upgraded.
             _isAgentDisconnected = false;
             SendHelloAccepted();
         }
@@ -273,6 +277,12 @@ internal sealed class AgentProtocolHandler(
     /// </summary>
     public void SealTail(ulong incarnation)
     {
+        // While the agent sends a backlog, a live sample can outlast the registration of its schema.
+        foreach (var schema in _sampleBuffer.Tail.Entries.Select(entry => entry.Schema).Distinct())
+        {
+            store.AddSchema(schema);
+        }
+
         store.StoreTailBlocks(_sampleBuffer.Tail.SealIntoBlocks(nodeId, incarnation));
         _sampleBuffer.Tail.RemoveIncarnation(incarnation);
     }
@@ -281,8 +291,8 @@ internal sealed class AgentProtocolHandler(
     public void PublishSample(DecodedSample decoded, IActorRef sender)
     {
         var (sample, schemaHash, values) = decoded;
-        if (store.Schemas.Find(schemaHash) is not { } schema
-            || _sampleBuffer.Add(sample, values, schema, store.Schemas.GetSummaryReader(schemaHash)!) is not { } vitals)
+        if (store.UseSchema(schemaHash) is not { } schema
+            || _sampleBuffer.Add(sample, values, schema, NodeSummaryReader.ForSchema(schema)) is not { } vitals)
         {
             return;
         }

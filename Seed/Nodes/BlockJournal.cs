@@ -1,4 +1,5 @@
 using System.Runtime.Serialization;
+using ClusterMonitor.Seed.Metrics;
 using ClusterMonitor.Seed.Metrics.Query;
 using ClusterMonitor.Seed.Storage;
 
@@ -54,11 +55,11 @@ internal sealed class BlockJournal : ReceivePersistentActor
     /// <param name="nodeId">The node ID, from which the persistence ID is derived.</param>
     /// <param name="window">The maximum number of unacknowledged blocks that an agent may send.</param>
     /// <param name="recovery">Selects full recovery, recovery without the snapshot, or no recovery.</param>
-    public BlockJournal(string nodeId, int window, SchemaPool schemas, TimeProvider clock, Recovery recovery)
+    public BlockJournal(string nodeId, int window, SchemaPool schemas, Recovery recovery)
     {
         _nodeId = nodeId;
         Recovery = recovery;
-        RegisterRecoveryHandlers(new NodeState(window, schemas), clock);
+        RegisterRecoveryHandlers(new NodeState(window, schemas));
         Command<WriteEvent>(write => PersistAsync(write.Event, e => Context.Parent.Tell(new EventWritten(e, LastSequenceNr), Self)));
         Command<WriteBarrier>(barrier => DeferAsync(barrier.Message, m => Context.Parent.Tell(new EventWritten(m, LastSequenceNr), Self)));
         Command<SaveNodeSnapshot>(save => SaveSnapshot(save.State));
@@ -104,16 +105,16 @@ internal sealed class BlockJournal : ReceivePersistentActor
     private static bool IsCorruptionError(Exception cause) =>
         cause is InvalidDataException or SerializationException || (cause.InnerException is { } inner && IsCorruptionError(inner));
 
-    private void RegisterRecoveryHandlers(NodeState state, TimeProvider clock)
+    private void RegisterRecoveryHandlers(NodeState state)
     {
         List<BlockTimeRange>? replayedBlocks = [];
         var snapshotSequenceNr = 0L;
         Recover<SnapshotOffer>(offer =>
         {
-            state.Restore((NodeSnapshot)offer.Snapshot, clock.GetUtcNow().ToUnixTimeMilliseconds());
+            state.Restore((NodeSnapshot)offer.Snapshot, offer.Metadata.SequenceNr);
             snapshotSequenceNr = offer.Metadata.SequenceNr;
         });
-        Recover<SchemaStored>(stored => state.Apply(stored));
+        Recover<SchemaStored>(stored => state.Apply(stored, LastSequenceNr));
         Recover<BlockStored>(stored =>
         {
             state.Apply(stored, LastSequenceNr);

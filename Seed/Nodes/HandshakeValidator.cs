@@ -8,6 +8,7 @@ internal static partial class HandshakeValidator
     private const int MaxNameLength = 128;
     private const int MaxStringLength = 256;
     private const int MaxCollectors = 256;
+    private const int MaxSchemaBytes = 24 << 20;
 
     /// <summary>Returns true if the node ID is safe to use as an actor name and a persistence ID.</summary>
     public static bool IsValidNodeId(string nodeId) => NodeIdRegex().IsMatch(nodeId);
@@ -75,6 +76,25 @@ internal static partial class HandshakeValidator
         }
 
         return null;
+    }
+
+    /// <summary>Reads a schema from an agent. Returns null if it is a delta from an unknown schema.</summary>
+    /// <exception cref="InvalidDataException">The schema is invalid.</exception>
+    public static MetricSchema? ReadSchema(SchemaAnnounced announced, Func<ulong, MetricSchema?> findBase)
+    {
+        if (ValidateSchema(announced) is { } error)
+        {
+            throw new InvalidDataException(error);
+        }
+
+        // The frame size does not limit a schema that is built from many deltas.
+        var schema = SchemaDelta.Resolve(announced, findBase);
+        if (schema?.EstimateBytes() > MaxSchemaBytes)
+        {
+            throw new InvalidDataException($"schema takes more than {MaxSchemaBytes >> 20} MiB; shorten its labels");
+        }
+
+        return schema;
     }
 
     [GeneratedRegex(@"\A[A-Za-z0-9_-]{1,64}\z", RegexOptions.CultureInvariant)]

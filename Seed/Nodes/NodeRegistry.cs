@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Metrics;
 using ClusterMonitor.Seed.Metrics.Archive;
 using ClusterMonitor.Seed.Metrics.Query;
 

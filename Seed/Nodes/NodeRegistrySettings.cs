@@ -24,6 +24,9 @@ internal sealed record NodeRegistrySettings(string SeedName, ulong SeedIncarnati
     /// </summary>
     public int BlocksPerSnapshot { get; init; } = 60;
 
+    /// <summary>Returns false while a seed of an earlier release may read the journal.</summary>
+    public Func<bool> SupportsSchemaDeltas { get; init; } = () => true;
+
     public LateSampleSignal LateSamples { get; init; } = new();
 
     /// <summary>The maximum time to delay the handshake response while waiting for journal recovery.</summary>

@@ -6,7 +6,7 @@ namespace ClusterMonitor.Seed.Nodes;
 internal sealed class NodeState(int window, SchemaPool pool)
 {
     /// <summary>The schemas referenced by stored blocks.</summary>
-    public SchemaRegistry Schemas { get; } = new();
+    public SchemaRegistry Schemas { get; } = new(pool);
 
     public SequenceWatermarks Watermarks { get; } = new(window);
 
@@ -15,31 +15,26 @@ internal sealed class NodeState(int window, SchemaPool pool)
     /// <summary>The sequence number up to which journal events are considered deleted.</summary>
     public long DeletedToSequenceNr { get; private set; }
 
-    /// <summary>Registers a schema that is about to be written to the journal.</summary>
-    /// <exception cref="InvalidDataException">The schema is malformed or its hash does not match its content.</exception>
-    public void AddSchema(SchemaAnnounced announced, long nowMs) => Schemas.TryAdd(pool.GetOrAdd(announced), nowMs);
-
-    public void Apply(SchemaStored stored) =>
-        Schemas.TryAdd(
-            pool.GetOrAdd(stored.Schema ?? throw new InvalidDataException("corrupt journal record: the stored schema is empty")),
-            stored.TimeMs);
+    public void Apply(SchemaStored stored, long sequenceNr) =>
+        RestoreSchema(stored.Schema ?? throw new InvalidDataException("corrupt journal record: the stored schema is empty"), sequenceNr);
 
     public void Apply(BlockStored stored, long sequenceNr)
     {
         var block = stored.Offered ?? throw new InvalidDataException("corrupt journal record: the stored block is empty");
         Index.Add(sequenceNr, block.FirstMs, block.LastMs, stored.ReceivedMs, block.Block.Length);
-        Schemas.MarkUsed(block.SchemaHash, stored.ReceivedMs);
+        Schemas.MarkUsed(block.SchemaHash, sequenceNr);
         if (!stored.SealedBySeed)
         {
             Watermarks.MarkStored(block.Incarnation, block.Sequence, block.LastMs);
         }
     }
 
-    public void Restore(NodeSnapshot snapshot, long nowMs)
+    /// <param name="sequenceNr">The last event that the snapshot covers.</param>
+    public void Restore(NodeSnapshot snapshot, long sequenceNr)
     {
         foreach (var schema in snapshot.Schemas)
         {
-            Schemas.TryAdd(pool.GetOrAdd(schema), nowMs);
+            RestoreSchema(schema, sequenceNr);
         }
 
         Watermarks.Restore(snapshot.Marks);
@@ -59,7 +54,6 @@ internal sealed class NodeState(int window, SchemaPool pool)
             DeletedToSequenceNr = expiredSequenceNr;
         }
 
-        Schemas.RemoveUnused(cutoffMs);
         return DeletedToSequenceNr;
     }
 
@@ -74,12 +68,21 @@ internal sealed class NodeState(int window, SchemaPool pool)
     }
 
     /// <summary>Creates a snapshot that allows recovery without replaying earlier blocks.</summary>
-    public NodeSnapshot ToSnapshot()
+    public NodeSnapshot ToSnapshot(bool useSchemaDeltas)
     {
         var snapshot = new NodeSnapshot { DeletedToSequenceNr = DeletedToSequenceNr };
-        snapshot.Schemas.Add(Schemas.All.Values.Select(s => s.ToProto()));
+        snapshot.Schemas.Add(Schemas.Log.ToProto(useSchemaDeltas, _ => true));
         snapshot.Marks.Add(Watermarks.All);
         snapshot.HotIndex.Add(Index.Entries.Select(e => e.Clone()));
         return snapshot;
+    }
+
+    private void RestoreSchema(SchemaAnnounced stored, long sequenceNr)
+    {
+        // The base is unknown only if a corrupt snapshot was skipped. Readers report the affected blocks.
+        if (SchemaDelta.Resolve(CompressedSchema.Inflate(stored), Schemas.Log.Find) is { } schema)
+        {
+            Schemas.Add(schema, sequenceNr);
+        }
     }
 }

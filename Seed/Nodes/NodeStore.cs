@@ -32,6 +32,9 @@ internal sealed class NodeStore(
     private int _pendingWrites;
     private IActorRef? _compactor;
 
+    /// <summary>The base for the next schema event. It is reset at each snapshot, so that later events do not depend on it.</summary>
+    private MetricSchema? _lastWrittenSchema;
+
     public required string Name { get; set; }
 
     public NodeStoreState State { get; private set; } = NodeStoreState.Failed;
@@ -89,9 +92,10 @@ internal sealed class NodeStore(
         _recoveredTimestamp = dependencies.Clock.GetTimestamp();
 
         // The outcome of a failed write is only known after recovery, so rewrite anything that was not persisted.
-        foreach (var schema in previousState.Schemas.All.Values.Where(s => _nodeState.Schemas.Find(s.Hash) is null))
+        _lastWrittenSchema = null;
+        foreach (var hash in previousState.Schemas.Log.Hashes.Where(hash => !Schemas.Log.Contains(hash)))
         {
-            AddSchema(schema.ToProto());
+            AddSchema(previousState.Schemas.Find(hash)!);
         }
 
         _pendingTailBlocks.RemoveAll(t => recovered.ReplayedBlocks.Contains(BlockTimeRange.FromBlock(t.Offered)));
@@ -173,31 +177,43 @@ internal sealed class NodeStore(
     /// <summary>Registers and persists a new schema. Invalid schemas are logged and ignored.</summary>
     public void AddSchema(SchemaAnnounced announced)
     {
-        if (_nodeState.Schemas.Find(announced.Hash) is not null)
-        {
-            return;
-        }
-
-        var error = HandshakeValidator.ValidateSchema(announced);
         try
         {
-            if (error is null)
+            // If the base of a delta is unknown, the first sample or block with the schema triggers a new handshake.
+            if (UseSchema(announced.Hash) is null && HandshakeValidator.ReadSchema(announced, Schemas.Find) is { } schema)
             {
-                _nodeState.AddSchema(announced, NowMs);
-                if (IsOpen)
-                {
-                    Write(new SchemaStored { Schema = announced, TimeMs = NowMs });
-                }
+                AddSchema(schema);
             }
         }
         catch (InvalidDataException e)
         {
-            error = e.Message;
+            _log.Warning("Ignoring an invalid schema and its samples from node {Node}: {Error}", Name, e.Message);
+        }
+    }
+
+    /// <summary>Returns a schema and keeps it until the next block is archived. Returns null if the hash is unknown.</summary>
+    public MetricSchema? UseSchema(ulong hash)
+    {
+        Schemas.MarkUsed(hash, LastSequenceNr + 1);
+        return Schemas.Find(hash);
+    }
+
+    /// <summary>Registers and persists a schema unless it is already known.</summary>
+    public void AddSchema(MetricSchema schema)
+    {
+        var isNew = !Schemas.Log.Contains(schema.Hash);
+        Schemas.Add(schema, LastSequenceNr + 1);
+        if (isNew && IsOpen)
+        {
+            var delta = _lastWrittenSchema is { } last && settings.SupportsSchemaDeltas() ? SchemaDelta.Create(last, schema) : null;
+            Write(new SchemaStored { Schema = delta?.ToProto() ?? schema.ToProto(), TimeMs = NowMs });
+            _lastWrittenSchema = Schemas.Find(schema.Hash);
         }
 
-        if (error is not null)
+        if (Schemas.Log.EstimatedBytes > SeedMemory.HeapBytes / 4)
         {
-            _log.Warning("Ignoring an invalid schema and its samples from node {Node}: {Error}", Name, error);
+            _log.Error("The schemas of node {Node} exceed a quarter of the heap; its oldest unarchived samples are lost", Name);
+            Schemas.Evict();
         }
     }
 
@@ -338,8 +354,7 @@ internal sealed class NodeStore(
         var id = nodeId;
         var window = settings.MaxUnacknowledgedBlocks;
         var schemas = pool;
-        var clock = dependencies.Clock;
-        _journal = context.ActorOf(Props.Create(() => new BlockJournal(id, window, schemas, clock, recovery)), "journal");
+        _journal = context.ActorOf(Props.Create(() => new BlockJournal(id, window, schemas, recovery)), "journal");
         context.Watch(_journal);
     }
 
@@ -392,12 +407,14 @@ internal sealed class NodeStore(
             _nodeState.Expire(NowMs - (long)(settings.GetRawRetention() + settings.MaxArchiveLag).TotalMilliseconds);
         }
 
-        _journal!.Tell(new SaveNodeSnapshot(_nodeState.ToSnapshot()), context.Self);
+        Schemas.RemoveUnused(_nodeState.DeletedToSequenceNr);
+        _lastWrittenSchema = null;
+        _journal!.Tell(new SaveNodeSnapshot(_nodeState.ToSnapshot(settings.SupportsSchemaDeltas())), context.Self);
     }
 
     private void SendCompactionLimit(long toSequenceNr)
     {
-        _compactor?.Tell(new CompactionLimit(nodeId, toSequenceNr, _nodeState.Schemas.All), context.Self);
+        _compactor?.Tell(new CompactionLimit(nodeId, toSequenceNr, Schemas.Log), context.Self);
         _compactor = null;
     }
 

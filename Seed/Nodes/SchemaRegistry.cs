@@ -2,67 +2,81 @@ using ClusterMonitor.Seed.Metrics;
 
 namespace ClusterMonitor.Seed.Nodes;
 
-/// <summary>Tracks the schemas referenced by a node's blocks.</summary>
-internal sealed class SchemaRegistry
+/// <summary>Tracks the schemas of a node's live samples and journal blocks until the blocks are archived.</summary>
+internal sealed class SchemaRegistry(SchemaPool pool)
 {
-    /// <summary>
-    /// The maximum number of schemas. When the limit is exceeded, the least recently used schema is evicted. Even a host with frequent
-    /// device changes produces only a few dozen schemas per day, so the blocks of an evicted schema have already been archived.
-    /// </summary>
-    public const int MaxSchemas = 512;
+    /// <summary>Covers the live samples, the block that ends at a schema change, and a backlog.</summary>
+    private const int MaxRecentSchemas = 3;
 
-    private readonly Dictionary<ulong, Entry> _entries = [];
+    /// <summary>The last journal event that may use each schema.</summary>
+    private readonly Dictionary<ulong, long> _lastSequenceNrs = [];
 
-    /// <summary>All schemas keyed by hash, most recently used first.</summary>
-    public IReadOnlyDictionary<ulong, MetricSchema> All => new OrderedDictionary<ulong, MetricSchema>(
-        _entries.Reverse().OrderByDescending(e => e.Value.LastUsedMs).Select(e => KeyValuePair.Create(e.Key, e.Value.Schema)));
+    /// <summary>Materialized schemas, most recently used last.</summary>
+    private readonly List<MetricSchema> _recent = [];
 
-    public MetricSchema? Find(ulong hash) => _entries.GetValueOrDefault(hash)?.Schema;
+    public SchemaLog Log { get; private set; } = new(pool);
 
-    /// <summary>Returns the summary reader for a schema, or null if the hash is unknown.</summary>
-    public NodeSummaryReader? GetSummaryReader(ulong hash) => _entries.GetValueOrDefault(hash)?.SummaryReader;
-
-    /// <summary>Adds a schema. Returns false if the schema is already registered.</summary>
-    public bool TryAdd(MetricSchema schema, long nowMs)
+    public MetricSchema? Find(ulong hash)
     {
-        if (!_entries.TryAdd(schema.Hash, new Entry(schema) { LastUsedMs = nowMs }))
+        if (_recent is [.., var last] && last.Hash == hash)
         {
-            return false;
+            return last;
         }
 
-        if (_entries.Count > MaxSchemas)
-        {
-            _entries.Remove(_entries.Where(e => e.Key != schema.Hash).MinBy(e => e.Value.LastUsedMs).Key);
-        }
-
-        return true;
+        return Load(hash);
     }
 
-    public void MarkUsed(ulong hash, long nowMs)
+    /// <summary>Adds a schema if necessary, and marks it as used.</summary>
+    public void Add(MetricSchema schema, long sequenceNr)
     {
-        if (_entries.TryGetValue(hash, out var entry))
+        Log = Log.Add(schema);
+        _lastSequenceNrs.TryAdd(schema.Hash, sequenceNr);
+        MarkUsed(schema.Hash, sequenceNr);
+    }
+
+    /// <summary>Keeps a known schema until the specified journal event is archived.</summary>
+    public void MarkUsed(ulong hash, long sequenceNr)
+    {
+        if (_lastSequenceNrs.TryGetValue(hash, out var previous) && previous < sequenceNr)
         {
-            entry.LastUsedMs = Math.Max(entry.LastUsedMs, nowMs);
+            _lastSequenceNrs[hash] = sequenceNr;
         }
     }
 
-    /// <summary>Removes the schemas that have not been used since the cutoff. Their blocks expire at the same time.</summary>
-    public void RemoveUnused(long cutoffMs)
+    /// <summary>Removes the schemas that no later event uses, except for the most recently used ones.</summary>
+    public void RemoveUnused(long toSequenceNr)
     {
-        foreach (var hash in _entries.Where(e => e.Value.LastUsedMs < cutoffMs).Select(e => e.Key).ToList())
-        {
-            _entries.Remove(hash);
-        }
+        var newest = _lastSequenceNrs.Values.DefaultIfEmpty().Max();
+        Retain(hash => _lastSequenceNrs[hash] > toSequenceNr || _lastSequenceNrs[hash] == newest);
     }
 
-    private sealed class Entry(MetricSchema schema)
+    /// <summary>Removes the less recently used half of the schemas, although their blocks may not be archived.</summary>
+    public void Evict() =>
+        Retain(Log.Hashes.OrderBy(hash => _lastSequenceNrs[hash]).Skip(_lastSequenceNrs.Count / 2).ToHashSet().Contains);
+
+    private MetricSchema? Load(ulong hash)
     {
-        private NodeSummaryReader? _summaryReader;
+        if ((_recent.Find(s => s.Hash == hash) ?? Log.Find(hash)) is not { } schema)
+        {
+            return null;
+        }
 
-        public MetricSchema Schema { get; } = schema;
+        if (!_recent.Remove(schema) && _recent.Count == MaxRecentSchemas)
+        {
+            _recent.RemoveAt(0);
+        }
 
-        public NodeSummaryReader SummaryReader => _summaryReader ??= NodeSummaryReader.ForSchema(Schema);
+        _recent.Add(pool.GetOrAdd(schema));
+        return _recent[^1];
+    }
 
-        public long LastUsedMs { get; set; }
+    private void Retain(Func<ulong, bool> predicate)
+    {
+        Log = Log.Retain(predicate);
+        _recent.RemoveAll(schema => !Log.Contains(schema.Hash));
+        foreach (var hash in _lastSequenceNrs.Keys.Where(hash => !Log.Contains(hash)))
+        {
+            _lastSequenceNrs.Remove(hash);
+        }
     }
 }

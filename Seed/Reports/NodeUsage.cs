@@ -27,7 +27,7 @@ internal sealed record NodeUsage(IReadOnlyList<ReportedDisk> Disks, double Recei
     /// <summary>Calculates the disk usage and network traffic of a node from its hourly rollups.</summary>
     public static NodeUsage FromHistory(NodeHistoryReader history, long fromMs, long toMs, CancellationToken cancellationToken)
     {
-        var metrics = history.Schemas
+        var metrics = history.GetSchemas(fromMs - ArchiveIntervals.HourMs, toMs)
             .SelectMany(s => s.Descriptors)
             .Where(d => d.Name == NetworkIoMetric || (d.Name == DiskUsageMetric && SummaryColumn.Disk.Counts(d)))
             .DistinctBy(GetSeriesKey)

@@ -42,9 +42,8 @@ internal sealed class HistoryGenerator(string database)
             session.GenerateHour(source, hour, hour >= end - (24 * ArchiveIntervals.HourMs) ? 1 : 10);
             // Compact as of the end of the simulated hour. Retention eventually leaves only rollups for older days.
             var hourEndMs = hour + ArchiveIntervals.HourMs;
-            var change = new NodeCompactor(
-                session, new CompactionJob(TemplateNodeId, long.MaxValue / 2, session.SchemasByHash), Retention, Console.WriteLine)
-                .CreateChange(hourEndMs, hourEndMs)!;
+            var job = new CompactionJob(TemplateNodeId, long.MaxValue / 2, SchemaLog.Create(session.SchemasByHash.Values));
+            var change = new NodeCompactor(session, job, Retention, Console.WriteLine).CreateChange(hourEndMs, hourEndMs)!;
             session.Apply(change);
             writer.Write(change with { CompactedToSequenceNr = 0 });
         }
@@ -93,7 +92,7 @@ internal sealed class HistoryGenerator(string database)
                 """);
             Execute(connection, $"""
                 INSERT OR IGNORE INTO history_row(node_id, tier, start_ms, samples, data) SELECT '{id}', tier, start_ms, samples, data FROM history_row WHERE node_id = '{TemplateNodeId}' AND (tier = 3 OR start_ms >= {fromMs});
-                INSERT OR IGNORE INTO history_node_schema(node_id, hash, last_ms) SELECT '{id}', hash, last_ms FROM history_node_schema WHERE node_id = '{TemplateNodeId}';
+                INSERT OR IGNORE INTO history_schema_ref SELECT '{id}', tier, hash, from_ms, to_ms, names_hash FROM history_schema_ref WHERE node_id = '{TemplateNodeId}';
                 """);
         }
 
@@ -229,9 +228,9 @@ internal sealed class HistoryGenerator(string database)
 
         public (long First, long Last)? GetTimeRange(string nodeId, ArchiveTier tier) => null;
 
-        public MetricSchema? FindSchema(ulong hash) => SchemasByHash.GetValueOrDefault(hash);
+        public MetricSchema? FindSchema(ulong hash, bool addToCache = true) => SchemasByHash.GetValueOrDefault(hash);
 
-        public IReadOnlyList<MetricSchema> GetSchemas(string nodeId) => [.. SchemasByHash.Values];
+        public IReadOnlyList<ulong> GetSchemaHashes(string nodeId, long fromMs, long toMs) => [.. SchemasByHash.Keys];
 
         public void Dispose()
         {

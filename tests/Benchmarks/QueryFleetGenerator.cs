@@ -31,7 +31,7 @@ internal sealed class QueryFleetGenerator(SeriesSource source, IReadOnlyList<(st
         var writer = new ArchiveWriter(database);
         foreach (var node in nodes)
         {
-            writer.Write(new ArchiveChange(node.Id, 0) { Schemas = { [Schema] = endMs } });
+            writer.Write(new ArchiveChange(node.Id, 0) { Schemas = { new SchemaReference(Schema, ArchiveTier.Hours, 0, endMs) } });
         }
 
         using var connection = database.Open();

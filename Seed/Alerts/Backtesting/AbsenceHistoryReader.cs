@@ -9,9 +9,11 @@ namespace ClusterMonitor.Seed.Alerts.Backtesting;
 internal static class AbsenceHistoryReader
 {
     public static HistoryRangeReader CreateReader(
-        NodeHistoryReader history, Func<MetricSchema, int[]> columns, CancellationToken cancellationToken)
+        NodeHistoryReader history, long fromMs, long toMs, Func<MetricSchema, int[]> columns, CancellationToken cancellationToken)
     {
-        var gauge = history.Schemas.SelectMany(s => s.Descriptors).FirstOrDefault(d => d.Kind == MetricKind.Gauge);
+        var schemas = history.GetSchemas(fromMs, toMs);
+        var schema = schemas.FirstOrDefault(s => columns(s).Length > 0);
+        var gauge = schemas.SelectMany(s => s.Descriptors).FirstOrDefault(d => d.Kind == MetricKind.Gauge);
         return (from, to, step) =>
         {
             if (gauge is null)
@@ -25,7 +27,7 @@ internal static class AbsenceHistoryReader
                 to,
                 step,
                 cancellationToken)[0];
-            var sampleCounts = history.Schemas.FirstOrDefault(s => columns(s).Length > 0) is { } schema
+            var sampleCounts = schema is not null
                 ? history.Read(
                     [new SeriesSelection(columns, schema.Descriptors[columns(schema)[0]])],
                     from,

@@ -35,12 +35,22 @@ internal sealed class NodeBacktest
         _unarchivedHours = history.GetUnarchivedHours(fromMs, toMs);
 
         // Instances can appear and disappear as the schema changes, so each instance is replayed once across all schemas.
-        var compiled = history.Schemas.ToDictionary(s => s.Hash, s => CompiledSchema.Compile(s, [rule], includeAbsenceRules: true).Targets);
-        var targets = history.Schemas.SelectMany(s => compiled[s.Hash].Select(c => (Target: c, Schema: s)));
+        var compiled = new Dictionary<ulong, RuleTarget[]>();
+        var targets = history.GetSchemas(fromMs, toMs).SelectMany(s => GetTargets(s).Select(c => (Target: c, Schema: s)));
         _targets = [.. targets.DistinctBy(c => c.Target.Instance)];
         _series = _targets.ConvertAll(c => new SeriesSelection(
-            schema => compiled.GetValueOrDefault(schema.Hash, []).FirstOrDefault(t => t.Instance == c.Target.Instance)?.Columns ?? [],
+            schema => GetTargets(schema).FirstOrDefault(t => t.Instance == c.Target.Instance)?.Columns ?? [],
             c.Schema.Descriptors[c.Target.Columns is [var first, ..] ? first : 0]));
+
+        RuleTarget[] GetTargets(MetricSchema schema)
+        {
+            if (!compiled.TryGetValue(schema.Hash, out var result))
+            {
+                compiled[schema.Hash] = result = [.. CompiledSchema.Compile(schema, [rule], includeAbsenceRules: true).Targets];
+            }
+
+            return result;
+        }
     }
 
     public List<InstanceResult> Run() => [.. Enumerable.Range(0, _targets.Count).Select(Replay)];
@@ -91,7 +101,7 @@ internal sealed class NodeBacktest
         var replay = new TimeRangeReplayer(
             _rule,
             target.Condition.DetectsAbsence
-                ? AbsenceHistoryReader.CreateReader(_history, _series[index].Columns, _cancellationToken)
+                ? AbsenceHistoryReader.CreateReader(_history, _fromMs, _toMs, _series[index].Columns, _cancellationToken)
                 : (from, to, step) => Read(index, from, to, step));
         if (_rule.AverageMs > 0)
         {

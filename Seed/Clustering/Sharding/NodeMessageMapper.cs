@@ -8,6 +8,8 @@ namespace ClusterMonitor.Seed.Clustering.Sharding;
 /// <summary>Converts agent requests and history locations to and from the messages exchanged between seeds.</summary>
 internal static class NodeMessageMapper
 {
+    private const int MinDeflatedDescriptors = 16;
+
     /// <summary>Converts an agent request. The request ID is omitted because the node actor assigns a new one.</summary>
     public static NodeOrder ToProto(AgentRequest agentRequest) => agentRequest.CreateMessage(0) switch
     {
@@ -51,14 +53,16 @@ internal static class NodeMessageMapper
         locations.OldestMs = context.OldestTimestampMs;
         locations.NewestMs = context.NewestTimestampMs;
         locations.NowMs = context.NowMs;
-        locations.Hashes.Add(context.Schemas.Keys);
-        locations.Schemas.Add(context.Schemas.Values
-            .Append(context.LatestSchema)
-            .Concat(context.Tail.Select(e => e.Schema))
-            .OfType<MetricSchema>()
-            .Where(s => !request.Schemas.Contains(s.Hash))
-            .DistinctBy(s => s.Hash)
-            .Select(s => s.ToProto()));
+        var schemas = context.Tail.Select(e => e.Schema).Append(context.LatestSchema).OfType<MetricSchema>()
+            .Aggregate(context.Schemas, (log, schema) => log.Add(schema));
+        var knownHashes = request.Schemas.ToHashSet();
+        locations.Hashes.Add(schemas.Hashes.Reverse());
+        foreach (var schema in schemas.ToProto(request.SupportsSchemaDeltas, hash => !knownHashes.Contains(hash)))
+        {
+            var shouldDeflate = request.SupportsSchemaDeltas && schema.Descriptors.Count >= MinDeflatedDescriptors;
+            locations.Schemas.Add(shouldDeflate ? CompressedSchema.Deflate(schema) : schema);
+        }
+
         if (context.LatestSchema is { } newest)
         {
             locations.Newest = newest.Hash;
@@ -75,21 +79,32 @@ internal static class NodeMessageMapper
         return locations;
     }
 
-    /// <param name="schemas">All schemas available to the caller, keyed by hash.</param>
-    public static HistoryContext FromProto(string nodeId, HistoryPlaces locations, IReadOnlyDictionary<ulong, MetricSchema> schemas) => new(
-        nodeId,
-        locations.Name,
-        locations.Hashes.Where(schemas.ContainsKey).ToDictionary(h => h, h => schemas[h]),
-        locations.HasNewest ? schemas.GetValueOrDefault(locations.Newest) : null,
-        [.. locations.Spans.Select(s => new JournalRun(new SequenceRange(s.From, s.To), s.FirstMs, s.LastMs))],
-        [.. locations.Tail
-            .Where(s => schemas.ContainsKey(s.SchemaHash))
-            .Select(s => new LiveSampleEntry(s.Incarnation, schemas[s.SchemaHash], FromProto(s)))])
+    /// <param name="schemas">The schemas that were listed in the request.</param>
+    public static HistoryContext FromProto(string nodeId, HistoryPlaces locations, SchemaLog schemas)
     {
-        OldestTimestampMs = locations.OldestMs,
-        NewestTimestampMs = locations.NewestMs,
-        NowMs = locations.NowMs,
-    };
+        foreach (var schema in locations.Schemas.Select(CompressedSchema.Inflate))
+        {
+            schemas = schemas.Add(
+                SchemaDelta.Resolve(schema, schemas.Find) ?? throw new InvalidDataException($"schema {schema.BaseHash:x16} not found"));
+        }
+
+        var tailSchemas = locations.Tail.Select(s => s.SchemaHash).Distinct().Select(schemas.Find).OfType<MetricSchema>()
+            .ToDictionary(schema => schema.Hash);
+        return new HistoryContext(
+            nodeId,
+            locations.Name,
+            schemas.Retain(locations.Hashes.ToHashSet().Contains),
+            locations.HasNewest ? tailSchemas.GetValueOrDefault(locations.Newest) ?? schemas.Find(locations.Newest) : null,
+            [.. locations.Spans.Select(s => new JournalRun(new SequenceRange(s.From, s.To), s.FirstMs, s.LastMs))],
+            [.. locations.Tail
+                .Where(s => tailSchemas.ContainsKey(s.SchemaHash))
+                .Select(s => new LiveSampleEntry(s.Incarnation, tailSchemas[s.SchemaHash], FromProto(s)))])
+        {
+            OldestTimestampMs = locations.OldestMs,
+            NewestTimestampMs = locations.NewestMs,
+            NowMs = locations.NowMs,
+        };
+    }
 
     private static LiveSample ToProto(ulong incarnation, MetricSchema schema, Sample sample)
     {

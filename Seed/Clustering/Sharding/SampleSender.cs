@@ -1,4 +1,4 @@
-using ClusterMonitor.Seed.Nodes;
+using ClusterMonitor.Seed.Metrics;
 
 namespace ClusterMonitor.Seed.Clustering.Sharding;
 
@@ -21,13 +21,14 @@ internal sealed class SampleSender : ReceiveActor, IWithTimers
     private SampleStreamWriter _writer;
 
     /// <param name="maxBytes">The batch size in bytes above which a batch is sent immediately.</param>
-    public SampleSender(IActorRef singleton, int maxBytes, Random random)
+    /// <param name="supportsSchemaDeltas">Returns false while the singleton may run an earlier release.</param>
+    public SampleSender(IActorRef singleton, int maxBytes, Random random, Func<bool> supportsSchemaDeltas)
     {
         _singleton = singleton;
         _writer = new SampleStreamWriter((ulong)random.NextInt64());
         Receive<NodeSampleReceived>(sampled =>
         {
-            _writer.Add(sampled);
+            _writer.Add(sampled, supportsSchemaDeltas());
             FlushOrSchedule(maxBytes);
         });
         Receive<ChecksSeen>(latencies =>

@@ -1,5 +1,4 @@
 using ClusterMonitor.Seed.Metrics;
-using ClusterMonitor.Seed.Nodes;
 
 namespace ClusterMonitor.Seed.Clustering.Sharding;
 
@@ -18,7 +17,7 @@ internal sealed class SampleStreamWriter(ulong streamId)
     /// <summary>Gets an upper bound on the size of the current batch.</summary>
     public int EstimatedBytes { get; private set; }
 
-    public void Add(NodeSampleReceived sampled)
+    public void Add(NodeSampleReceived sampled, bool useSchemaDeltas = true)
     {
         var slot = _nodes.TryGetValue(sampled.NodeId, out var entry) ? entry.Slot : _nodes.Count;
         var previous = entry.Last?.Incarnation == sampled.Incarnation && entry.Last.Schema.Hash == sampled.Schema.Hash
@@ -47,7 +46,9 @@ internal sealed class SampleStreamWriter(ulong streamId)
             {
                 NodeId = sampled.NodeId,
                 Incarnation = sampled.Incarnation,
-                Schema = sampled.Schema.ToProto(),
+                Schema = useSchemaDeltas && entry.Last is { } last
+                    ? SchemaDelta.Create(last.Schema, sampled.Schema).ToProto()
+                    : sampled.Schema.ToProto(),
                 Vitals = sampled.SummaryMetrics,
             };
         }
@@ -99,7 +100,7 @@ internal sealed class SampleStreamReader(SchemaPool schemas)
     private NodeSampleReceived Read(SampleStep step)
     {
         var previous = step.Start is null ? _slots[step.Slot] : null;
-        var schema = previous?.Schema ?? schemas.GetOrAdd(step.Start!.Schema);
+        var schema = previous?.Schema ?? schemas.GetOrAdd(SchemaDelta.Resolve(step.Start!.Schema, _ => _slots[step.Slot].Schema)!);
         var values = SampleDifferences.Read(step.Values.Span, previous is null ? [] : previous.Sample.Values, schema.Descriptors.Length);
         var sample = new Sample(step.TimeMs + (previous?.Sample.TimeMs ?? 0), values, [], (SampleFlags)step.Flags);
         var vitals = step.Start?.Vitals ?? NodeSummaryReader.ForSchema(schema).Read(sample, previous!.Sample);

@@ -94,6 +94,7 @@ internal sealed class SeedDiscovery(
         }
 
         var liveSeeds = table.RecordHeartbeat(self);
+        table.UpgradeHistoryIfPossible();
         if (dependencies.Metadata.Get(DatabaseMetadataStore.IssuerKey) is { } firstSeed)
         {
             dependencies.Seeds.Update(known => known.WithSeedFirst(firstSeed));

@@ -60,15 +60,8 @@ internal sealed class SeedTable(HistoryDatabase database)
             CREATE TABLE IF NOT EXISTS seed_revoked(serial VARCHAR(255) NOT NULL PRIMARY KEY, name VARCHAR(255) NOT NULL);
             """);
 
-        // Check whether the column exists first. Even with IF NOT EXISTS, ALTER TABLE waits for a running pg_dump and blocks all other
-        // seeds in the meantime.
-        const string DrainedColumnExistsSql =
-            "SELECT COUNT(*) FROM pg_attribute WHERE attrelid = 'seed_member'::regclass AND attname = 'drained'";
-        if (HistoryDatabase.QueryInt64(connection, DrainedColumnExistsSql) == 0)
-        {
-            HistoryDatabase.Execute(connection, "ALTER TABLE seed_member ADD COLUMN drained BOOLEAN NOT NULL DEFAULT FALSE");
-        }
-
+        AddColumn(connection, "drained", "BOOLEAN NOT NULL DEFAULT FALSE");
+        AddColumn(connection, "history_version", "INTEGER NOT NULL DEFAULT 1");
         using var revokedQuery = CreateCommand(connection, "SELECT 1 FROM seed_revoked WHERE serial = @serial", seed);
         AddParameter(revokedQuery, "serial", serial);
         if (revokedQuery.ExecuteScalar() is not null)
@@ -85,7 +78,10 @@ internal sealed class SeedTable(HistoryDatabase database)
         ExecuteNonQuery(
             connection, "DELETE FROM seed_member WHERE address = @address OR heard < clock_timestamp() - interval '1 day'", seed);
         ExecuteNonQuery(
-            connection, "INSERT INTO seed_member(address, name, uid, heard) VALUES (@address, @name, @uid, clock_timestamp())", seed);
+            connection,
+            "INSERT INTO seed_member(address, name, uid, heard, history_version) "
+                + $"VALUES (@address, @name, @uid, clock_timestamp(), {HistoryDatabase.SchemaVersion})",
+            seed);
         return true;
     });
 
@@ -195,6 +191,20 @@ internal sealed class SeedTable(HistoryDatabase database)
     public void ReleaseLease(string leaseName, StoredSeed self) =>
         RunInTransaction(
             connection => ExecuteNonQuery(connection, "DELETE FROM seed_lease WHERE name = @lease AND owner = @address", self, leaseName));
+
+    /// <summary>Upgrades the history format if the last seed of an earlier release has left.</summary>
+    public void UpgradeHistoryIfPossible() => database.UpgradeIfPossible();
+
+    private static void AddColumn(DbConnection connection, string name, string definition)
+    {
+        // Check whether the column exists first. Even with IF NOT EXISTS, ALTER TABLE waits for a running pg_dump and blocks all other
+        // seeds in the meantime.
+        var existsSql = $"SELECT COUNT(*) FROM pg_attribute WHERE attrelid = 'seed_member'::regclass AND attname = '{name}'";
+        if (HistoryDatabase.QueryInt64(connection, existsSql) == 0)
+        {
+            HistoryDatabase.Execute(connection, $"ALTER TABLE seed_member ADD COLUMN {name} {definition}");
+        }
+    }
 
     private T RunInTransaction<T>(Func<DbConnection, T> action)
     {

@@ -1,4 +1,5 @@
 using Akka.Cluster.Sharding;
+using ClusterMonitor.Seed.Metrics;
 using ClusterMonitor.Seed.Metrics.Query;
 using ClusterMonitor.Seed.Nodes;
 

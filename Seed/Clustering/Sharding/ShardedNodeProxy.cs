@@ -1,4 +1,5 @@
 using Akka.Cluster.Sharding;
+using ClusterMonitor.Seed.Metrics;
 using ClusterMonitor.Seed.Metrics.Query;
 using ClusterMonitor.Seed.Nodes;
 
@@ -21,9 +22,10 @@ internal sealed class ShardedNodeProxy : ReceiveActor, IWithTimers
     private readonly string _nodeId;
     private readonly IActorRef _region;
     private readonly SampleConsumers _consumers;
-    private readonly SchemaPool _schemaPool;
-    private readonly Dictionary<ulong, MetricSchema> _schemas = [];
-    private readonly Dictionary<long, IActorRef> _pendingRequests = [];
+    private readonly Dictionary<long, (IActorRef Requester, SchemaLog Schemas)> _pendingRequests = [];
+
+    /// <summary>The schemas of the last history response, which the next one omits.</summary>
+    private SchemaLog _schemas;
 
     /// <summary>The commands buffered until the node actor responds to the handshake, or null after it has responded.</summary>
     private List<NodeOrder>? _bufferedCommands = [];
@@ -34,7 +36,7 @@ internal sealed class ShardedNodeProxy : ReceiveActor, IWithTimers
         _nodeId = nodeId;
         _region = region;
         _consumers = consumers;
-        _schemaPool = schemaPool;
+        _schemas = new SchemaLog(schemaPool);
         RegisterCommandHandlers();
         Receive<HistoryQuery>(query => _region.Forward(new ShardingEnvelope(nodeId, query)));
         Receive<GetHistoryContext>(RequestHistory);
@@ -134,25 +136,28 @@ internal sealed class ShardedNodeProxy : ReceiveActor, IWithTimers
             _pendingRequests.Remove(_pendingRequests.Keys.Min());
         }
 
-        _pendingRequests[++_lastRequestId] = Sender;
-        var request = new HistoryNeeded { Ask = _lastRequestId, FromMs = query.FromMs, ToMs = query.ToMs };
-        request.Schemas.Add(_schemas.Keys);
+        _pendingRequests[++_lastRequestId] = (Sender, _schemas);
+        var request = new HistoryNeeded { Ask = _lastRequestId, FromMs = query.FromMs, ToMs = query.ToMs, SupportsSchemaDeltas = true };
+        request.Schemas.Add(_schemas.Hashes);
         Send(new NodeOrder { History = request });
     }
 
     private void CompleteHistoryRequest(HistoryPlaces locations)
     {
-        if (_pendingRequests.Remove(locations.Ask, out var requester))
+        if (!_pendingRequests.Remove(locations.Ask, out var request))
         {
-            foreach (var schema in locations.Schemas.Select(_schemaPool.GetOrAdd))
-            {
-                _schemas[schema.Hash] = schema;
-            }
-
-            requester.Tell(locations.Refusal.Length > 0
-                ? new QueryRefused { Text = locations.Refusal }
-                : NodeMessageMapper.FromProto(_nodeId, locations, _schemas));
+            return;
         }
+
+        if (locations.Refusal.Length > 0)
+        {
+            request.Requester.Tell(new QueryRefused { Text = locations.Refusal });
+            return;
+        }
+
+        var context = NodeMessageMapper.FromProto(_nodeId, locations, request.Schemas);
+        _schemas = context.Schemas;
+        request.Requester.Tell(context);
     }
 
     private sealed record HandshakeTimeout(string Name, TimeSpan Delay);

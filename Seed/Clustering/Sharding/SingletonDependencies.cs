@@ -1,4 +1,5 @@
 using ClusterMonitor.Seed.Membership;
+using ClusterMonitor.Seed.Metrics;
 using ClusterMonitor.Seed.Nodes;
 
 namespace ClusterMonitor.Seed.Clustering.Sharding;

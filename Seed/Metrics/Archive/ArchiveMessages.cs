@@ -15,8 +15,8 @@ internal sealed record GetCompactionLimit(string NodeId, long BoundaryMs);
 
 /// <summary>The reply to <see cref="GetCompactionLimit"/>.</summary>
 /// <param name="ToSequenceNr">The last sequence number that can be compacted, or 0 if there is nothing to compact.</param>
-/// <param name="Schemas">The schemas of the node's blocks, keyed by hash.</param>
-internal sealed record CompactionLimit(string NodeId, long ToSequenceNr, IReadOnlyDictionary<ulong, MetricSchema> Schemas);
+/// <param name="Schemas">The schemas of the node's blocks.</param>
+internal sealed record CompactionLimit(string NodeId, long ToSequenceNr, SchemaLog Schemas);
 
 /// <summary>Indicates that the node is hosted on another seed, which is responsible for compacting it.</summary>
 internal sealed record NodeMoved(string NodeId);

@@ -13,8 +13,8 @@ internal sealed record ArchiveChange(string NodeId, long CompactedToSequenceNr)
     /// <summary>The rows to insert or replace.</summary>
     public List<(ArchiveTier Tier, long StartMs, long Samples, IMessage Row)> Rows { get; } = [];
 
-    /// <summary>The schemas referenced by the rows, each with the timestamp of its latest sample.</summary>
-    public Dictionary<MetricSchema, long> Schemas { get; } = [];
+    /// <summary>The schemas of all runs in the rows.</summary>
+    public List<SchemaReference> Schemas { get; } = [];
 
     /// <summary>The cutoff for each tier. Rows that start before the cutoff are deleted.</summary>
     public Dictionary<ArchiveTier, long> RetentionCutoffs { get; } = [];
@@ -58,22 +58,6 @@ internal sealed class ArchiveWriter(HistoryDatabase database)
                 tier == ArchiveTier.RawSummary ? ((RawHour)row).ToIndexedRow() : row.ToByteArray());
         }
 
-        foreach (var (schema, lastMs) in change.Schemas)
-        {
-            var hash = unchecked((long)schema.Hash);
-            ExecuteNonQuery(
-                connection,
-                "INSERT INTO history_schema(hash, data) VALUES (@a, @b) ON CONFLICT(hash) DO UPDATE SET data = excluded.data WHERE "
-                    + "history_schema.data <> excluded.data",
-                hash,
-                schema.ToProto().ToByteArray());
-            ExecuteNonQuery(
-                connection,
-                "INSERT INTO history_node_schema(node_id, hash, last_ms) VALUES (@a, @b, @c) ON CONFLICT(node_id, hash) DO UPDATE SET "
-                    + "last_ms = excluded.last_ms WHERE history_node_schema.last_ms < excluded.last_ms",
-                change.NodeId, hash, lastMs);
-        }
-
         foreach (var (tier, cutoffMs) in change.RetentionCutoffs)
         {
             ExecuteNonQuery(
@@ -84,21 +68,18 @@ internal sealed class ArchiveWriter(HistoryDatabase database)
                 cutoffMs);
         }
 
-        if (change.RetentionCutoffs.TryGetValue(ArchiveTier.Hours, out var oldestMs))
-        {
-            ExecuteNonQuery(connection, "DELETE FROM history_node_schema WHERE node_id = @a AND last_ms < @b", change.NodeId, oldestMs);
-        }
+        new ArchiveSchemaWriter(database, connection, change.NodeId).Write(change);
     });
 
     /// <summary>Deletes all archived data for a node.</summary>
     public void DeleteNode(string nodeId) => ExecuteInTransaction(connection =>
     {
-        foreach (var table in new[] { "history_row", "history_node_schema", "history_node" })
+        foreach (var table in new[] { "history_row", "history_node" })
         {
             ExecuteNonQuery(connection, $"DELETE FROM {table} WHERE node_id = @a", nodeId);
         }
 
-        ExecuteNonQuery(connection, "DELETE FROM history_schema WHERE hash NOT IN (SELECT hash FROM history_node_schema)");
+        new ArchiveSchemaWriter(database, connection, nodeId).DeleteAll();
     });
 
     /// <summary>Returns free pages to the file system. Returns true if more space can be reclaimed.</summary>
@@ -162,16 +143,23 @@ internal sealed class ArchiveWriter(HistoryDatabase database)
             - Math.Max(MinFreeSpaceBytes, HistoryDatabase.QueryInt64(connection, "PRAGMA page_count") * pageSize / 100);
     }
 
-    private static int ExecuteNonQuery(DbConnection connection, string sql, params ReadOnlySpan<object> values)
+    internal static int ExecuteNonQuery(DbConnection connection, string sql, params ReadOnlySpan<object> values)
     {
-        using var command = connection.CreateCommand();
+        using var command = CreateCommand(connection, sql, values);
+        return command.ExecuteNonQuery();
+    }
+
+    /// <summary>Creates a command whose parameters are named @a, @b and so on.</summary>
+    internal static DbCommand CreateCommand(DbConnection connection, string sql, params ReadOnlySpan<object> values)
+    {
+        var command = connection.CreateCommand();
         command.CommandText = sql;
         for (var i = 0; i < values.Length; i++)
         {
             SqlHistoryStore.AddParameter(command, "@" + (char)('a' + i), values[i]);
         }
 
-        return command.ExecuteNonQuery();
+        return command;
     }
 
     private void ExecuteInTransaction(Action<DbConnection> write)

@@ -29,8 +29,8 @@ internal sealed record ArchiveRetention(TimeSpan Raw, TimeSpan Minutes, TimeSpan
 }
 
 /// <param name="ToSequenceNr">The last sequence number to compact, which must be covered by the node's snapshot.</param>
-/// <param name="Schemas">The schemas of the node's blocks, keyed by hash.</param>
-internal sealed record CompactionJob(string NodeId, long ToSequenceNr, IReadOnlyDictionary<ulong, MetricSchema> Schemas);
+/// <param name="Schemas">The schemas of the node's blocks.</param>
+internal sealed record CompactionJob(string NodeId, long ToSequenceNr, SchemaLog Schemas);
 
 /// <summary>
 /// Converts a node's journal blocks into hourly archive rows and rollups. Reads from a consistent snapshot and produces a single atomic
@@ -44,6 +44,10 @@ internal sealed class NodeCompactor(IHistorySession session, CompactionJob job, 
     /// </summary>
     private const int MaxBlocksPerBatch = 720;
 
+    private readonly JournalBlockDecoder _decoder = new(job.Schemas, session);
+
+    /// <summary>The schemas of the new runs, which may not be in the archive yet.</summary>
+    private readonly Dictionary<ulong, MetricSchema> _schemas = [];
     private readonly Dictionary<ulong, RollupLayout> _layouts = [];
     private readonly Dictionary<(ArchiveTier, long), RollupRow> _rollups = [];
     private Dictionary<ulong, PreviousSample> _lastSamples = [];
@@ -108,6 +112,12 @@ internal sealed class NodeCompactor(IHistorySession session, CompactionJob job, 
         foreach (var ((tier, start), row) in _rollups)
         {
             change.Rows.Add((tier, start, 0, row));
+            foreach (var run in row.Runs)
+            {
+                var times = SampleBlock.Open(run.Block.Memory).Times;
+                var endMs = times[^1] + ArchiveIntervals.GetBucketDurationMs(tier);
+                change.Schemas.Add(new SchemaReference(FindSchema(run.SchemaHash)!, tier, times[0], endMs));
+            }
         }
 
         return change;
@@ -165,13 +175,13 @@ internal sealed class NodeCompactor(IHistorySession session, CompactionJob job, 
 
             try
             {
-                var schema = FindSchema(stored.SchemaHash) ?? throw new InvalidDataException($"schema {stored.SchemaHash:x16} not found");
+                var schema = _decoder.GetUnion(stored.SchemaHash);
 
                 // The session reuses its buffer for the next row.
                 var copy = stored with { Block = stored.Block.ToArray() };
                 _blockReader = SampleBlock.Open(copy.Block, _blockReader);
                 var times = _blockReader.Times.ToArray();
-                blocks.Add((times, new EncodedRun(times[0], times[^1], schema.Count, () => DecodeBlock(copy, schema))));
+                blocks.Add((times, new EncodedRun(times[0], times[^1], schema, () => DecodeBlock(copy, schema))));
                 valueCount += (long)times.Length * schema.Count;
             }
             catch (InvalidDataException e)
@@ -187,7 +197,7 @@ internal sealed class NodeCompactor(IHistorySession session, CompactionJob job, 
     {
         try
         {
-            return SampleRun.Decode(stored, schema, null, withProcesses: true, ref _blockReader);
+            return _decoder.Decode(stored, schema, null, withProcesses: true);
         }
         catch (InvalidDataException e)
         {
@@ -244,6 +254,7 @@ internal sealed class NodeCompactor(IHistorySession session, CompactionJob job, 
             foreach (var run in runs.OrderBy(r => r.LastTimestampMs))
             {
                 lastSamples[run.Incarnation] = PreviousSample.FromLastSample(run);
+                AddSchema(run.Schema);
             }
         }
 
@@ -258,8 +269,7 @@ internal sealed class NodeCompactor(IHistorySession session, CompactionJob job, 
 
         foreach (var run in detailRow.Runs)
         {
-            var schema = FindSchema(run.SchemaHash)!;
-            change.Schemas[schema] = Math.Max(change.Schemas.GetValueOrDefault(schema), run.LastMs);
+            change.Schemas.Add(new SchemaReference(_schemas[run.SchemaHash], ArchiveTier.RawDetail, run.FirstMs, run.LastMs + 1));
         }
 
         _lastHourMs = hourMs;
@@ -311,19 +321,16 @@ internal sealed class NodeCompactor(IHistorySession session, CompactionJob job, 
     private void ReplaceRollups(ArchiveTier tier, long hourMs, IReadOnlyCollection<RollupSeries> buckets)
     {
         var key = (tier, ArchiveIntervals.Floor(hourMs, ArchiveIntervals.GetRowDurationMs(tier)));
+        var merger = new RollupMerger(FindSchema, AddSchema, MaxDecodedValues);
         try
         {
-            _rollups[key] = RollupMerger.Replace(
-                _rollups.GetValueOrDefault(key) ?? ReadRow(tier, key.Item2, RollupRow.Parser),
-                hourMs,
-                buckets,
-                FindSchema,
-                MaxDecodedValues);
+            var row = _rollups.GetValueOrDefault(key) ?? ReadRow(tier, key.Item2, RollupRow.Parser);
+            _rollups[key] = merger.Replace(row, tier, hourMs, buckets);
         }
         catch (InvalidDataException e)
         {
             logWarning($"Discarding unreadable rollups for node {job.NodeId}: {e.Message}");
-            _rollups[key] = RollupMerger.Replace(null, hourMs, buckets, FindSchema, MaxDecodedValues);
+            _rollups[key] = merger.Replace(null, tier, hourMs, buckets);
         }
     }
 
@@ -363,7 +370,10 @@ internal sealed class NodeCompactor(IHistorySession session, CompactionJob job, 
         return lastSamples;
     }
 
-    private MetricSchema? FindSchema(ulong hash) => job.Schemas.GetValueOrDefault(hash) ?? session.FindSchema(hash);
+    private MetricSchema? FindSchema(ulong hash) =>
+        _schemas.GetValueOrDefault(hash) ?? job.Schemas.FindUnion(hash) ?? session.FindSchema(hash) ?? job.Schemas.Find(hash);
+
+    private void AddSchema(MetricSchema schema) => _schemas.TryAdd(schema.Hash, schema);
 
     private T? ReadRow<T>(ArchiveTier tier, long startMs, MessageParser<T> parser)
         where T : class, IMessage<T>

@@ -99,9 +99,9 @@ internal sealed class PrefetchedHistorySession(IHistorySession inner, long fromM
 
     public (long First, long Last)? GetTimeRange(string nodeId, ArchiveTier tier) => inner.GetTimeRange(nodeId, tier);
 
-    public MetricSchema? FindSchema(ulong hash) => inner.FindSchema(hash);
+    public MetricSchema? FindSchema(ulong hash, bool addToCache = true) => inner.FindSchema(hash, addToCache);
 
-    public IReadOnlyList<MetricSchema> GetSchemas(string nodeId) => inner.GetSchemas(nodeId);
+    public IReadOnlyList<ulong> GetSchemaHashes(string nodeId, long from, long to) => inner.GetSchemaHashes(nodeId, from, to);
 
     public void Dispose()
     {

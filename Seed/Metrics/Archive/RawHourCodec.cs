@@ -37,7 +37,7 @@ internal static class RawHourCodec
         {
             var schema = findSchema(run.SchemaHash)
                 ?? throw new InvalidDataException($"archived hour references unknown schema {run.SchemaHash:x16}");
-            return new EncodedRun(run.FirstMs, run.LastMs, schema.Count, () =>
+            return new EncodedRun(run.FirstMs, run.LastMs, schema, () =>
             {
                 var decoded = Decode(run, FindSummaryRun(run, detailRow, summaryRow), schema, null, withProcesses: true);
                 return decoded.Count == run.Samples

@@ -14,17 +14,21 @@ internal sealed record SampleRun(ulong Incarnation, bool IsSealedBySeed, MetricS
 
     public long LastTimestampMs => Samples.Times[^1];
 
-    /// <summary>Decodes a journal block.</summary>
-    /// <param name="columns">The column indexes to decode in ascending order, or null for all columns.</param>
-    /// <param name="reader">The reader from the previous call, which is reused.</param>
-    /// <exception cref="InvalidDataException">The block is malformed.</exception>
-    public static SampleRun Decode(
-        in StoredBlock stored, MetricSchema schema, int[]? columns, bool withProcesses, ref SampleBlockReader? reader)
+    /// <summary>Rearranges columns without copying their values. A negative index yields a column of missing values.</summary>
+    public static SampleColumns SelectColumns(SampleColumns samples, int[] columns)
     {
-        reader = SampleBlock.Open(stored.Block, reader);
-        return reader.Columns == schema.Count
-            ? new SampleRun(stored.Incarnation, stored.SealedBySeed, schema, reader.ReadColumns(columns, withProcesses), columns)
-            : throw new InvalidDataException($"block has {reader.Columns} columns, but its schema has {schema.Count}");
+        var missing = new long[samples.Count];
+        Array.Fill(missing, MetricValue.Missing);
+        return samples with { Values = Array.ConvertAll(columns, column => column < 0 ? missing : samples.Values[column]) };
+    }
+
+    /// <summary>Reads columns in any order. A negative index yields a column of missing values.</summary>
+    /// <param name="read">Reads existing columns in ascending order.</param>
+    public static SampleColumns ReadColumns(int[] columns, Func<int[], SampleColumns> read)
+    {
+        var present = Array.FindAll(columns, column => column >= 0);
+        Array.Sort(present);
+        return SelectColumns(read(present), Array.ConvertAll(columns, column => Array.BinarySearch(present, column)));
     }
 
     /// <summary>Returns the raw values of a decoded column.</summary>

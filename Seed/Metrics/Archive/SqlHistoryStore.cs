@@ -16,7 +16,23 @@ internal sealed class SqlHistoryStore(HistoryDatabase database, Action<string> l
     /// <summary>The maximum number of pooled sessions. Additional sessions are closed when released.</summary>
     private const int MaxIdleSessions = 4;
 
-    private readonly ConcurrentDictionary<ulong, MetricSchema> _schemas = [];
+    private const long MaxSchemaCacheBytes = 256 << 20;
+
+    // Every archived sample is covered by an hourly rollup (tier 3). Data format 3 recorded only the end of a schema's range.
+    private const string SchemasInRangeSql =
+        """
+        SELECT hash, to_ms FROM history_schema_ref WHERE node_id = @id AND tier = 3 AND to_ms > @from AND from_ms < @to
+        UNION ALL SELECT hash, last_ms FROM history_node_schema WHERE node_id = @id AND last_ms >= @from
+        ORDER BY 2 DESC
+        """;
+
+    private const string SchemasByMetricNamesSql =
+        """
+        SELECT MIN(hash) FROM history_schema_ref WHERE node_id = @id AND tier = 3 GROUP BY names_hash
+        UNION SELECT hash FROM history_node_schema WHERE node_id = @id
+        """;
+
+    private readonly SchemaCache _schemas = new(() => Math.Min(MaxSchemaCacheBytes, SeedMemory.HeapBytes / 8));
 
     // Sessions are pooled to reuse prepared statements. A query runs about seven statements, and preparing them takes as long as executing
     // them.
@@ -50,6 +66,10 @@ internal sealed class SqlHistoryStore(HistoryDatabase database, Action<string> l
             throw;
         }
     }
+
+    /// <summary>Parses the data of a row in the history_schema table.</summary>
+    public static MetricSchema ParseSchema(byte[] data) =>
+        MetricSchema.FromProto(CompressedSchema.Inflate(SchemaAnnounced.Parser.ParseFrom(data)));
 
     public static DbParameter AddParameter(DbCommand command, string name, object value)
     {
@@ -201,19 +221,28 @@ internal sealed class SqlHistoryStore(HistoryDatabase database, Action<string> l
             return reader.Read() && !reader.IsDBNull(0) ? (reader.GetInt64(0), reader.GetInt64(1)) : null;
         }
 
-        public MetricSchema? FindSchema(ulong hash)
+        public MetricSchema? FindSchema(ulong hash, bool addToCache = true)
         {
-            if (!hasArchive || owner._schemas.TryGetValue(hash, out _))
+            if (owner._schemas.Find(hash) is { } cached)
             {
-                return owner._schemas.GetValueOrDefault(hash);
+                return cached;
+            }
+
+            const string Sql = "SELECT data FROM history_schema WHERE hash = @hash";
+            if (!hasArchive || GetCommand(Sql, ("@hash", unchecked((long)hash))).ExecuteScalar() is not byte[] data)
+            {
+                return null;
             }
 
             try
             {
-                return GetCommand("SELECT data FROM history_schema WHERE hash = @hash", ("@hash", unchecked((long)hash)))
-                    .ExecuteScalar() is byte[] data
-                    ? owner._schemas.GetOrAdd(hash, MetricSchema.FromProto(SchemaAnnounced.Parser.ParseFrom(data)))
-                    : null;
+                var schema = ParseSchema(data);
+                if (addToCache)
+                {
+                    owner._schemas.Add(schema);
+                }
+
+                return schema;
             }
             catch (Exception e) when (e is InvalidDataException or InvalidProtocolBufferException)
             {
@@ -224,26 +253,10 @@ internal sealed class SqlHistoryStore(HistoryDatabase database, Action<string> l
             }
         }
 
-        public IReadOnlyList<MetricSchema> GetSchemas(string nodeId)
-        {
-            if (!hasArchive)
-            {
-                return [];
-            }
+        public IReadOnlyList<ulong> GetSchemaHashes(string nodeId, long fromMs, long toMs) =>
+            ReadHashes(SchemasInRangeSql, ("@id", nodeId), ("@from", fromMs), ("@to", toMs));
 
-            var hashes = new List<ulong>();
-            using (var reader = GetCommand(
-                "SELECT hash FROM history_node_schema WHERE node_id = @id ORDER BY last_ms DESC", ("@id", nodeId))
-                .ExecuteReader())
-            {
-                while (reader.Read())
-                {
-                    hashes.Add(unchecked((ulong)reader.GetInt64(0)));
-                }
-            }
-
-            return [.. hashes.Select(FindSchema).OfType<MetricSchema>()];
-        }
+        public IReadOnlyList<ulong> GetSchemaHashesByMetricNames(string nodeId) => ReadHashes(SchemasByMetricNamesSql, ("@id", nodeId));
 
         /// <summary>
         /// Returns the session to the pool. Sessions opened before the archive existed are closed so that the next reader checks again.
@@ -282,6 +295,23 @@ internal sealed class SqlHistoryStore(HistoryDatabase database, Action<string> l
             {
                 return false;
             }
+        }
+
+        private List<ulong> ReadHashes(string sql, params ReadOnlySpan<(string Name, object Value)> values)
+        {
+            if (!hasArchive)
+            {
+                return [];
+            }
+
+            var hashes = new List<ulong>();
+            using var reader = GetCommand(sql, values).ExecuteReader();
+            while (reader.Read())
+            {
+                hashes.Add(unchecked((ulong)reader.GetInt64(0)));
+            }
+
+            return hashes;
         }
 
         private void Close()

@@ -108,20 +108,22 @@ internal sealed class ExtremaReader(
 
     private void ReadJournal(CancellationToken cancellationToken)
     {
-        SampleBlockReader? reader = null;
+        var decoder = new JournalBlockDecoder(context.Schemas, session);
         long[] buffer = [];
         foreach (var (_, stored) in session.ReadBlocks(context.NodeId, context.GetSequenceRanges(range.FromMs, range.ToMs)))
         {
             cancellationToken.ThrowIfCancellationRequested();
             try
             {
-                var schema = GetSchema(stored.SchemaHash);
-                var block = reader = SampleBlock.Open(stored.Block, reader);
-                if (block.Columns != schema.Count)
+                var schema = decoder.GetUnion(stored.SchemaHash);
+                if (schema.Hash != stored.SchemaHash)
                 {
-                    throw new InvalidDataException($"block has {block.Columns} columns, but its schema has {schema.Count}");
+                    var run = decoder.Decode(stored, schema, null, withProcesses: false);
+                    AddSamples(run.Incarnation, schema, run.Samples.Times, column => run.GetValues(column));
+                    continue;
                 }
 
+                var block = decoder.Open(stored, schema.Count);
                 Array.Resize(ref buffer, block.Count);
                 AddSamples(stored.Incarnation, schema, block.Times, column =>
                 {
@@ -215,6 +217,6 @@ internal sealed class ExtremaReader(
     }
 
     private MetricSchema GetSchema(ulong hash) =>
-        context.Schemas.GetValueOrDefault(hash) ?? session.FindSchema(hash)
+        context.Schemas.FindUnion(hash) ?? session.FindSchema(hash)
             ?? throw new InvalidDataException($"schema {hash:x16} not found");
 }

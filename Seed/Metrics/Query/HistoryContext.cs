@@ -5,14 +5,14 @@ internal readonly record struct JournalRun(SequenceRange Range, long FirstTimest
 
 /// <summary>A point-in-time copy of the aggregate state that is required to read a node's history.</summary>
 /// <param name="Name">The display name of the node.</param>
-/// <param name="Schemas">The schemas of the node's blocks, keyed by hash.</param>
+/// <param name="Schemas">The schemas of the node's blocks.</param>
 /// <param name="LatestSchema">The schema of the latest sample, or null if there is none.</param>
 /// <param name="JournalRuns">The journal runs that may overlap the requested time range, in ascending order.</param>
 /// <param name="Tail">The live samples that are not yet stored in a block.</param>
 internal sealed record HistoryContext(
     string NodeId,
     string Name,
-    IReadOnlyDictionary<ulong, MetricSchema> Schemas,
+    SchemaLog Schemas,
     MetricSchema? LatestSchema,
     IReadOnlyList<JournalRun> JournalRuns,
     IReadOnlyList<LiveSampleEntry> Tail)
@@ -29,6 +29,9 @@ internal sealed record HistoryContext(
     public string PersistenceId => GetPersistenceId(NodeId);
 
     public static string GetPersistenceId(string nodeId) => "node-" + nodeId;
+
+    /// <summary>Returns the schema in which readers see a live sample.</summary>
+    public MetricSchema GetUnion(MetricSchema schema) => Schemas.Locate(schema.Hash)?.Chain.Union ?? schema;
 
     /// <summary>Returns the journal sequence ranges that may contain blocks for the specified time range.</summary>
     public IReadOnlyList<SequenceRange> GetSequenceRanges(long fromMs, long toMs)

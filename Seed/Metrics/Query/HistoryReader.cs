@@ -115,8 +115,8 @@ internal sealed class HistoryReader(INodeJournal journal, Action<string> logWarn
         var range = HistoryRange.FromQuery(
             adjustedQuery, oldestMs, Math.Min(newestMs, Math.Max(context.NewestTimestampMs, context.NowMs)), context.NowMs, maxPoints);
 
-        var schemas = new NodeHistoryReader(session, context, logWarning).Schemas;
-        var metrics = query.Selectors.Select(s => SelectorResolver.GetFirstMatch(schemas, s)).ToList();
+        var node = new NodeHistoryReader(session, context, logWarning);
+        var metrics = query.Selectors.Select(s => node.GetMetric(s, range.FromMs, range.ToMs)).ToList();
         return new QueryPlan(choice.Tier, range, metrics);
     }
 
@@ -133,7 +133,10 @@ internal sealed class HistoryReader(INodeJournal journal, Action<string> logWarn
         if (context.LatestSchema is { } latestSchema)
         {
             // Reject ambiguous selectors even if the range contains no samples.
-            series.ForEach(s => s.GetColumns(latestSchema));
+            foreach (var selector in query.Selectors)
+            {
+                SelectorResolver.ResolveColumns(latestSchema, selector);
+            }
         }
 
         new SeriesReader(session, context, warn).Read(plan.Tier, series, range.FromMs, range.ToMs, cancellationToken);

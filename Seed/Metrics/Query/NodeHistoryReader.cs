@@ -25,8 +25,6 @@ internal sealed record SeriesSelection(Func<MetricSchema, int[]> Columns, Metric
 /// <param name="logWarning">Invoked when corrupt data is skipped.</param>
 internal sealed class NodeHistoryReader(IHistorySession session, HistoryContext context, Action<string> logWarning)
 {
-    private IReadOnlyList<MetricSchema>? _schemas;
-
     public string NodeId => context.NodeId;
 
     public HistoryContext Context => context;
@@ -36,12 +34,25 @@ internal sealed class NodeHistoryReader(IHistorySession session, HistoryContext 
     public Action<string> LogWarning => logWarning;
 
     /// <summary>
-    /// The schemas of all retained data, newest first. Schemas from the last day come from the aggregate, and older ones from the archive.
+    /// Returns schemas that together contain at least the current series and those in a range, newest first. They are loaded during the
+    /// enumeration. A run in the range may use yet another schema with some of these series.
     /// </summary>
-    public IReadOnlyList<MetricSchema> Schemas => _schemas ??=
-        [.. (context.LatestSchema is { } latest ? context.Schemas.Values.Prepend(latest) : context.Schemas.Values)
-            .Concat(session.GetSchemas(context.NodeId))
-            .DistinctBy(s => s.Hash)];
+    public IEnumerable<MetricSchema> GetSchemas(long fromMs, long toMs) =>
+        GetSchemas(() => session.GetSchemaHashes(NodeId, fromMs, toMs), addToCache: true);
+
+    /// <summary>Returns the newest metric that matches a selector, even if it has no samples in the range.</summary>
+    /// <exception cref="QueryRefusedException">No retained metric matches.</exception>
+    public MetricDescriptor GetMetric(MetricSelector selector, long fromMs, long toMs)
+    {
+        if (SelectorResolver.FindFirstMatch(GetSchemas(fromMs, toMs), selector) is { } metric)
+        {
+            return metric;
+        }
+
+        SelectorResolver.EnsureMetricExists(GetSchemas(() => session.GetSchemaHashesByMetricNames(NodeId), addToCache: true), selector);
+        var schemas = GetSchemas(() => session.GetSchemaHashes(NodeId, long.MinValue, long.MaxValue), addToCache: false);
+        return SelectorResolver.FindFirstMatch(schemas, selector) ?? throw SelectorResolver.CreateNotFoundException(schemas, selector);
+    }
 
     /// <summary>Returns the hours that are not fully archived. These are always read from raw samples, regardless of the step.</summary>
     public IReadOnlySet<long> GetUnarchivedHours(long fromMs, long toMs) =>
@@ -108,5 +119,28 @@ internal sealed class NodeHistoryReader(IHistorySession session, HistoryContext 
         var points = series.Select(s => s.GetPoints().ToList()).ToList();
         series.ForEach(s => s.Dispose());
         return points;
+    }
+
+    private IEnumerable<MetricSchema> GetSchemas(Func<IReadOnlyList<ulong>> getArchivedHashes, bool addToCache)
+    {
+        var seen = new HashSet<ulong>();
+        var unions = context.Schemas.Unions;
+        if (context.LatestSchema is { } latest)
+        {
+            unions = unions.Prepend(context.GetUnion(latest));
+        }
+
+        foreach (var union in unions.Where(union => seen.Add(union.Hash)))
+        {
+            yield return union;
+        }
+
+        foreach (var hash in getArchivedHashes().Where(seen.Add))
+        {
+            if (session.FindSchema(hash, addToCache) is { } schema)
+            {
+                yield return schema;
+            }
+        }
     }
 }

@@ -57,8 +57,11 @@ internal interface IHistorySession : IDisposable
     (long First, long Last)? GetTimeRange(string nodeId, ArchiveTier tier);
 
     /// <summary>Returns the archived schema with the specified hash, or null if it is not found.</summary>
-    MetricSchema? FindSchema(ulong hash);
+    MetricSchema? FindSchema(ulong hash, bool addToCache = true);
 
-    /// <summary>Returns all schemas referenced by a node's archive rows, newest first.</summary>
-    IReadOnlyList<MetricSchema> GetSchemas(string nodeId);
+    /// <summary>Returns archived schemas that together contain at least the node's series in a range, newest first.</summary>
+    IReadOnlyList<ulong> GetSchemaHashes(string nodeId, long fromMs, long toMs);
+
+    /// <summary>Returns archived schemas that together contain all metric names of a node. Label churn does not add to them.</summary>
+    IReadOnlyList<ulong> GetSchemaHashesByMetricNames(string nodeId) => GetSchemaHashes(nodeId, long.MinValue, long.MaxValue);
 }

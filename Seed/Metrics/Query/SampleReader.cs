@@ -15,7 +15,7 @@ internal sealed class SampleReader(
     bool withProcesses = false)
 {
     private readonly Dictionary<ulong, int[]> _columnsBySchema = [];
-    private SampleBlockReader? _reader;
+    private readonly JournalBlockDecoder _decoder = new(context.Schemas, session);
 
     /// <summary>Returns the samples in the range [<paramref name="fromMs"/>, <paramref name="toMs"/>) in chronological order.</summary>
     public IEnumerable<SampleRun> Read(long fromMs, long toMs, CancellationToken cancellationToken)
@@ -70,8 +70,8 @@ internal sealed class SampleReader(
 
             try
             {
-                var schema = GetSchema(stored.SchemaHash);
-                runs.Add(SampleRun.Decode(stored, schema, GetColumns(schema), withProcesses, ref _reader));
+                var schema = _decoder.GetUnion(stored.SchemaHash);
+                runs.Add(_decoder.Decode(stored, schema, GetColumns(schema), withProcesses));
             }
             catch (InvalidDataException e)
             {
@@ -81,11 +81,23 @@ internal sealed class SampleReader(
 
         foreach (var (incarnation, schema, samples) in LiveSampleTail.SplitIntoRuns(GetTailEntries(fromMs, toMs)))
         {
-            var columns = GetColumns(schema);
-            runs.Add(new SampleRun(incarnation, IsSealedBySeed: true, schema, SampleColumns.Of(columns, samples), columns));
+            var union = context.GetUnion(schema);
+            var columns = GetColumns(union);
+            runs.Add(new SampleRun(incarnation, IsSealedBySeed: true, union, ToUnionColumns(samples, schema, union, columns), columns));
         }
 
         return runs;
+    }
+
+    private static SampleColumns ToUnionColumns(List<Sample> samples, MetricSchema schema, MetricSchema union, int[] columns)
+    {
+        if (schema.Hash == union.Hash)
+        {
+            return SampleColumns.Of(columns, samples);
+        }
+
+        var sources = Array.ConvertAll(columns, column => schema.IndexOf(union.Descriptors[column]));
+        return SampleRun.ReadColumns(sources, present => SampleColumns.Of(present, samples));
     }
 
     /// <summary>
@@ -139,9 +151,7 @@ internal sealed class SampleReader(
     private RawHour? ReadRow(ArchiveTier tier, long hourMs, long fromMs, long toMs) =>
         session.ReadHour(context.NodeId, tier, hourMs, fromMs, toMs);
 
-    private MetricSchema? FindSchema(ulong hash) => context.Schemas.TryGetValue(hash, out var schema) ? schema : session.FindSchema(hash);
-
-    private MetricSchema GetSchema(ulong hash) => FindSchema(hash) ?? throw new InvalidDataException($"schema {hash:x16} not found");
+    private MetricSchema? FindSchema(ulong hash) => context.Schemas.FindUnion(hash) ?? session.FindSchema(hash);
 
     private int[] GetColumns(MetricSchema schema)
     {

@@ -28,14 +28,25 @@ internal static class SelectorResolver
 
     /// <summary>Returns the columns to sum for a selector, or an empty array if the schema has no match.</summary>
     /// <exception cref="QueryRefusedException">Multiple series match and cannot be summed meaningfully.</exception>
-    public static int[] ResolveColumns(MetricSchema schema, MetricSelector selector)
+    public static int[] ResolveColumns(MetricSchema schema, MetricSelector selector) =>
+        TryResolveColumns(schema, selector, out var columns) ? columns : throw CreateAmbiguityException(schema, selector, columns);
+
+    /// <summary>Returns false if multiple series match and cannot be summed meaningfully.</summary>
+    /// <param name="columns">The columns to sum, or the candidates if the selector is ambiguous.</param>
+    /// <exception cref="QueryRefusedException">The selector omits a required attribute.</exception>
+    public static bool TryResolveColumns(MetricSchema schema, MetricSelector selector, out int[] columns)
     {
-        var matches = Enumerable.Range(0, schema.Count)
-            .Where(i => Matches(schema.Descriptors[i], selector) && !IsSupersededByNextColumn(schema, i))
-            .ToList();
-        return TryApplyAttributeDefaults(schema, key => !selector.Attributes.ContainsKey(key), ref matches)
-            ? [.. matches]
-            : throw CreateAmbiguityException(schema, selector, matches);
+        var matches = FindMatches(schema, selector).ToList();
+        if (OmitsResource(schema, IsOmitted, matches))
+        {
+            throw CreateAmbiguityException(schema, selector, [.. matches]);
+        }
+
+        var isResolved = TryApplyAttributeDefaults(schema, IsOmitted, ref matches);
+        columns = [.. matches];
+        return isResolved;
+
+        bool IsOmitted(string key) => !selector.Attributes.ContainsKey(key);
     }
 
     /// <summary>Returns true if rollups store sums of the metric's columns. This is part of the storage format.</summary>
@@ -48,8 +59,7 @@ internal static class SelectorResolver
     {
         string? GetAttribute(int column, string key) => schema.Descriptors[column].Attribute(key);
 
-        if (matches is [var first, ..]
-            && TransientResourceAttributes.Any(owner => isOmitted(owner) && GetAttribute(first, owner) is not null))
+        if (OmitsResource(schema, isOmitted, matches))
         {
             return false;
         }
@@ -101,40 +111,56 @@ internal static class SelectorResolver
     public static string GetDisplayUnit(MetricDescriptor metric) =>
         metric.Kind != MetricKind.Counter ? metric.Unit : metric.Unit == "s" ? "1" : metric.Unit + "/s";
 
-    /// <summary>Returns the first metric in any of the schemas that matches the selector.</summary>
-    /// <exception cref="QueryRefusedException">No metric matches the name and attributes.</exception>
-    public static MetricDescriptor GetFirstMatch(IReadOnlyCollection<MetricSchema> schemas, MetricSelector selector)
-    {
-        var descriptors = schemas.SelectMany(s => s.Descriptors.Where((_, column) => !IsSupersededByNextColumn(s, column)));
-        if (descriptors.FirstOrDefault(d => Matches(d, selector)) is { } match)
-        {
-            return match;
-        }
+    /// <summary>Returns the first metric in any of the schemas that matches the selector, or null if there is none.</summary>
+    public static MetricDescriptor? FindFirstMatch(IEnumerable<MetricSchema> schemas, MetricSelector selector) =>
+        schemas.SelectMany(schema => FindMatches(schema, selector), (schema, column) => schema.Descriptors[column]).FirstOrDefault();
 
-        var sameName = descriptors.Where(d => d.Name == selector.Metric).Distinct().ToList();
-        if (sameName.Count > 0)
+    /// <summary>Creates the error for a metric that exists, but not with the attributes of the selector.</summary>
+    public static QueryRefusedException CreateNotFoundException(IEnumerable<MetricSchema> schemas, MetricSelector selector)
+    {
+        var nameOnly = new MetricSelector { Metric = selector.Metric };
+        var choices = schemas.SelectMany(schema => FindMatches(schema, nameOnly), (schema, column) => schema.Descriptors[column])
+            .Distinct();
+        return new QueryRefusedException(CreateError(
+            QueryRefusal.UnknownMetric, $"no {selector.Metric} series with {FormatAttributes(selector)} found on this node", choices));
+    }
+
+    /// <exception cref="QueryRefusedException">None of the schemas has a metric with the selector's name.</exception>
+    public static void EnsureMetricExists(IEnumerable<MetricSchema> schemas, MetricSelector selector)
+    {
+        var names = new HashSet<string>(StringComparer.Ordinal);
+        foreach (var schema in schemas)
         {
-            var refusal = CreateError(
-                QueryRefusal.UnknownMetric, $"no {selector.Metric} series with {FormatAttributes(selector)} found on this node", sameName);
-            throw new QueryRefusedException(refusal);
+            if (schema.Descriptors.Any(d => d.Name == selector.Metric))
+            {
+                return;
+            }
+
+            names.UnionWith(schema.Descriptors.Where((_, column) => !schema.IsHidden(column)).Select(d => d.Name));
         }
 
         var shorthandMetric = SummaryColumn.Find(selector.Metric)?.Metric;
-        var suggestions = schemas.SelectMany(s => s.Descriptors.Where((_, column) => !s.IsHidden(column)))
-            .Select(d => d.Name).Distinct().Where(n => n == shorthandMetric || IsSimilar(n, selector.Metric))
+        var suggestions = names.Where(n => n == shorthandMetric || IsSimilar(n, selector.Metric))
             .OrderBy(n => n != shorthandMetric).ThenBy(n => n, StringComparer.Ordinal).Take(5).ToList();
         var hint = suggestions.Count > 0 ? $"; similar metrics: {string.Join(", ", suggestions)}" : "";
         throw QueryRefusedException.Create(
             QueryRefusal.UnknownMetric, $"metric '{Sanitize(selector.Metric)}' not found{hint}");
     }
 
-    private static QueryRefusedException CreateAmbiguityException(MetricSchema schema, MetricSelector selector, List<int> matches)
+    public static QueryRefusedException CreateAmbiguityException(MetricSchema schema, MetricSelector selector, int[] matches)
     {
-        var text = matches.Count == 1
+        var text = matches.Length == 1
             ? $"{selector.Metric} requires an attribute; specify it with --attr"
-            : $"{selector.Metric} matches {matches.Count} series that cannot be summed; select one with --attr";
+            : $"{selector.Metric} matches {matches.Length} series that cannot be summed; select one with --attr";
         return new QueryRefusedException(CreateError(QueryRefusal.Ambiguous, text, matches.Select(i => schema.Descriptors[i])));
     }
+
+    private static IEnumerable<int> FindMatches(MetricSchema schema, MetricSelector selector) =>
+        Enumerable.Range(0, schema.Count).Where(i => Matches(schema.Descriptors[i], selector) && !IsSupersededByNextColumn(schema, i));
+
+    private static bool OmitsResource(MetricSchema schema, Func<string, bool> isOmitted, List<int> matches) =>
+        matches is [var first, ..]
+        && TransientResourceAttributes.Any(key => isOmitted(key) && schema.Descriptors[first].Attribute(key) is not null);
 
     private static QueryRefused CreateError(QueryRefusal reason, string text, IEnumerable<MetricDescriptor> choices)
     {
@@ -157,7 +183,7 @@ internal static class SelectorResolver
     // its replacement.
     private static bool IsSupersededByNextColumn(MetricSchema schema, int column) => column + 1 < schema.Count
         && schema.Descriptors[column].Name == schema.Descriptors[column + 1].Name
-        && schema.Descriptors[column].Attributes.AsSpan().SequenceEqual(schema.Descriptors[column + 1].Attributes.AsSpan());
+        && schema.Descriptors[column].HasSameAttributes(schema.Descriptors[column + 1]);
 
     // Treat the Windows system drive as the root so that a query for "/" works on every platform.
     private static bool IsWindowsRoot(string key, string requestedValue, string? mountpoint) =>

@@ -19,6 +19,7 @@ internal sealed class SeriesBuilder : IDisposable
     private double[] _sums;
     private readonly double[]? _lastValues;
     private readonly Dictionary<ulong, int[]> _columnsBySchema = [];
+    private readonly HashSet<ulong> _schemasWithAlternatives = [];
     private readonly Dictionary<ulong, CounterReading> _previousReadings = [];
 
     /// <summary>Creates a builder for a selector.</summary>
@@ -27,9 +28,11 @@ internal sealed class SeriesBuilder : IDisposable
     /// combined.
     /// </param>
     public SeriesBuilder(MetricSelector selector, MetricDescriptor metric, HistoryRange range)
-        : this(schema =>
-            [.. SelectorResolver.ResolveColumns(schema, selector).Where(c => schema.Descriptors[c].Kind == metric.Kind)], metric, range) =>
-            Selector = selector;
+        : this(_ => [], metric, range)
+    {
+        Selector = selector;
+        _selectColumns = ResolveSelector;
+    }
 
     /// <summary>Creates a builder for an explicit set of columns.</summary>
     /// <param name="columns">Returns the column indexes to sum for a schema, in ascending order.</param>
@@ -55,7 +58,7 @@ internal sealed class SeriesBuilder : IDisposable
     }
 
     /// <summary>Returns the columns that make up the series in a schema.</summary>
-    /// <exception cref="QueryRefusedException">The selector is ambiguous for this schema.</exception>
+    /// <exception cref="QueryRefusedException">The selector omits a required attribute.</exception>
     public int[] GetColumns(MetricSchema schema)
     {
         if (!_columnsBySchema.TryGetValue(schema.Hash, out var columns))
@@ -64,6 +67,22 @@ internal sealed class SeriesBuilder : IDisposable
         }
 
         return columns;
+    }
+
+    /// <summary>
+    /// Returns true if the columns cannot be summed. A union contains both a series and its replacement, so the selector is only ambiguous
+    /// if several of them have values at the same time.
+    /// </summary>
+    public bool HasAlternatives(MetricSchema schema) => GetColumns(schema).Length > 1 && _schemasWithAlternatives.Contains(schema.Hash);
+
+    /// <summary>Rejects the selector because several alternatives have values at a time, unless it is outside the range.</summary>
+    /// <exception cref="QueryRefusedException">The time is in the range.</exception>
+    public void RejectOverlap(MetricSchema schema, long timeMs)
+    {
+        if (timeMs >= _range.FromMs && timeMs < _range.ToMs)
+        {
+            throw SelectorResolver.CreateAmbiguityException(schema, Selector!, GetColumns(schema));
+        }
     }
 
     /// <summary>Returns the columns to read from raw samples, which are the series columns and their rate columns.</summary>
@@ -122,6 +141,11 @@ internal sealed class SeriesBuilder : IDisposable
         }
 
         var values = Array.ConvertAll(columns, run.GetValues);
+        if (HasAlternatives(run.Schema))
+        {
+            RejectOverlaps(run, values);
+        }
+
         if (_metric.Kind == MetricKind.Counter)
         {
             AddRates(run, columns, values, includeFromMs);
@@ -180,6 +204,27 @@ internal sealed class SeriesBuilder : IDisposable
         }
 
         _minValues = _maxValues = _sums = [];
+    }
+
+    private int[] ResolveSelector(MetricSchema schema)
+    {
+        if (!SelectorResolver.TryResolveColumns(schema, Selector!, out var columns))
+        {
+            _schemasWithAlternatives.Add(schema.Hash);
+        }
+
+        return Array.FindAll(columns, column => schema.Descriptors[column].Kind == _metric.Kind);
+    }
+
+    private void RejectOverlaps(SampleRun run, long[][] values)
+    {
+        foreach (var (row, timeMs) in run.Samples.Times.Index())
+        {
+            if (values.Count(column => column[row] != MetricValue.Missing) > 1)
+            {
+                RejectOverlap(run.Schema, timeMs);
+            }
+        }
     }
 
     private void AddRates(SampleRun run, int[] columns, long[][] values, long includeFromMs)

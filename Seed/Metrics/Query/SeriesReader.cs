@@ -102,7 +102,7 @@ internal sealed class SeriesReader(IHistorySession session, HistoryContext conte
 
     private void AddRollups(RollupRun run, IReadOnlyList<SeriesBuilder> series, SortedSet<long> unarchivedHours)
     {
-        var schema = context.Schemas.TryGetValue(run.SchemaHash, out var cachedSchema) ? cachedSchema : session.FindSchema(run.SchemaHash);
+        var schema = context.Schemas.FindUnion(run.SchemaHash) ?? session.FindSchema(run.SchemaHash);
         if (schema is null)
         {
             throw new InvalidDataException($"schema {run.SchemaHash:x16} not found");
@@ -115,8 +115,37 @@ internal sealed class SeriesReader(IHistorySession session, HistoryContext conte
             {
                 reader ??= new RollupRunReader(run, schema, _layout);
                 _layout = reader.Layout;
-                AddRollups(reader, columns, builder, unarchivedHours);
+                if (builder.HasAlternatives(schema))
+                {
+                    AddAlternatives(reader, columns, builder, unarchivedHours);
+                }
+                else
+                {
+                    AddRollups(reader, columns, builder, unarchivedHours);
+                }
             }
+        }
+    }
+
+    /// <summary>Adds series that replace each other. They overlap if they have more values than the bucket has samples.</summary>
+    private static void AddAlternatives(RollupRunReader reader, int[] columns, SeriesBuilder builder, SortedSet<long> unarchivedHours)
+    {
+        // Rollups do not store the number of samples. The first column is a host metric, which lacks at most the first value.
+        var reference = reader.Read(0);
+        var counts = new int[reference.Length];
+        foreach (var column in columns)
+        {
+            foreach (var (i, rollup) in reader.Read(column).Index().Where(bucket => bucket.Item.Count > 0))
+            {
+                if (counts[i] > 0 && counts[i] + rollup.Count > reference[i].Count + 1)
+                {
+                    builder.RejectOverlap(reader.Layout.Schema, reader.Times[i]);
+                }
+
+                counts[i] += rollup.Count;
+            }
+
+            AddRollups(reader, [column], builder, unarchivedHours);
         }
     }
 

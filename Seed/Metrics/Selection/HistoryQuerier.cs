@@ -67,6 +67,7 @@ internal sealed class HistoryQuerier(INodeHistory history, IReadOnlyList<SeriesT
 
     /// <summary>Lists the series in the schemas of the matching nodes, whether or not they have samples in the range.</summary>
     /// <param name="selectors">The series must match at least one selector. Empty selects all series.</param>
+    /// <param name="fromMs">The start of the range, or 0 for the last day.</param>
     /// <param name="visit">Called for each series at least once, and from one thread at a time.</param>
     /// <exception cref="QueryRefusedException">The database is unavailable.</exception>
     public async Task ListAsync(
@@ -82,11 +83,9 @@ internal sealed class HistoryQuerier(INodeHistory history, IReadOnlyList<SeriesT
 
         SeriesTarget ListNode(NodeHistoryReader node, SeriesTarget target)
         {
-            // The aggregate keeps the schemas of the last day.
-            var isRecent = fromMs >= node.Context.NowMs - TimeSpan.MillisecondsPerDay && node.Context.Schemas.Count > 0;
-            var schemas = isRecent ? node.Context.Schemas.Values.Append(node.Context.LatestSchema).OfType<MetricSchema>() : node.Schemas;
+            var startMs = fromMs == 0 ? node.Context.NowMs - TimeSpan.MillisecondsPerDay : fromMs;
             var matcher = new ScopeMatcher(scope);
-            foreach (var map in schemas.DistinctBy(schema => schema.Hash).Select(SeriesMap.ForSchema))
+            foreach (var map in node.GetSchemas(startMs, long.MaxValue).Select(SeriesMap.ForSchema))
             {
                 context.CancellationToken.ThrowIfCancellationRequested();
                 var matches = selectors.SelectMany(matchers => map.Select(matchers, target, includeAliases))

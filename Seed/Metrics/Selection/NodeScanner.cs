@@ -142,13 +142,9 @@ internal sealed class NodeScanner(NodeHistoryReader node, SeriesTarget target, S
     }
 
     /// <summary>Returns the matching series of the newest schema that has any. Most nodes lack most application metrics.</summary>
-    private List<MappedSeries> FindSeries(SeriesScan scan)
-    {
-        return FindIn(_context.Schemas.Values) ?? FindIn(node.Schemas) ?? [];
-
-        List<MappedSeries>? FindIn(IEnumerable<MetricSchema> schemas) =>
-            schemas.Select(schema => SeriesMap.ForSchema(schema).Select(scan.Matchers, target).ToList()).FirstOrDefault(s => s.Count > 0);
-    }
+    private List<MappedSeries> FindSeries(SeriesScan scan) => node.GetSchemas(scan.FromMs, scan.ToMs + 1)
+        .Select(schema => SeriesMap.ForSchema(schema).Select(scan.Matchers, target).ToList())
+        .FirstOrDefault(series => series.Count > 0) ?? [];
 
     private static ScannedSeries[] Slice(CachedScan cached, SeriesScan scan, long toMs) =>
         [.. cached.Series.Select(series => series.Slice(scan, scan.FromMs, toMs)).Where(series => !series.Points.IsEmpty)];
@@ -264,7 +260,7 @@ internal sealed class NodeScanner(NodeHistoryReader node, SeriesTarget target, S
                 var runs = new List<RollupFormulaReader>();
                 foreach (var run in StoredRollupRun.ParseRow(row.Data))
                 {
-                    var schema = _context.Schemas.GetValueOrDefault(run.SchemaHash) ?? _session.FindSchema(run.SchemaHash)
+                    var schema = _context.Schemas.FindUnion(run.SchemaHash) ?? _session.FindSchema(run.SchemaHash)
                         ?? throw new InvalidDataException($"schema {run.SchemaHash:x16} not found");
                     runs.Add(new RollupFormulaReader(run, schema, scan.RollupMs));
                 }

@@ -23,7 +23,8 @@ internal sealed class DatabaseIntegrityChecker(SqliteConnection connection)
     private readonly List<string> _notes = [];
     private readonly Dictionary<(string Id, ulong Incarnation), long> _lastBlockSequences = [];
     private readonly Dictionary<string, StateChanged> _lastStateChanges = [];
-    private readonly Dictionary<ulong, MetricSchema> _schemas = [];
+    private readonly HashSet<ulong> _validSchemas = [];
+    private readonly SchemaCache _schemas = new(() => SeedMemory.HeapBytes / 64);
     private string _lastPersistenceId = "";
     private long _lastSequenceNr;
     private long _eventCount;
@@ -52,7 +53,7 @@ internal sealed class DatabaseIntegrityChecker(SqliteConnection connection)
         if (QueryInt64("SELECT COUNT(*) FROM sqlite_master WHERE name = 'history_row'") > 0)
         {
             var rows = Math.Max(1, QueryInt64("SELECT COUNT(*) FROM history_row"));
-            ForEachRow("SELECT hash, data FROM history_schema", LoadSchema);
+            ForEachRow("SELECT hash, data FROM history_schema", CheckSchema);
             DrainDecodes(maxRemaining: 0);
 
             // Read in primary key order, because any other order requires an on-disk sort of all rows.
@@ -151,14 +152,14 @@ internal sealed class DatabaseIntegrityChecker(SqliteConnection connection)
         }
     }
 
-    private void LoadSchema(SqliteDataReader row)
+    private void CheckSchema(SqliteDataReader row)
     {
         var hash = row.GetInt64(0);
         var data = (byte[])row.GetValue(1);
         EnqueueDecode($"schema {hash:x16}", () =>
         {
-            var schema = MetricSchema.FromProto(SchemaAnnounced.Parser.ParseFrom(data));
-            return () => _schemas[unchecked((ulong)hash)] = schema;
+            SqlHistoryStore.ParseSchema(data);
+            return () => _validSchemas.Add(unchecked((ulong)hash));
         });
     }
 
@@ -168,24 +169,52 @@ internal sealed class DatabaseIntegrityChecker(SqliteConnection connection)
         var tier = (ArchiveTier)row.GetInt32(1);
         var start = row.GetInt64(2);
         var data = (byte[])row.GetValue(3);
+        var schemas = tier is ArchiveTier.Minutes or ArchiveTier.Hours ? LoadSchemas(data) : null;
         _rowCount++;
         EnqueueDecode(
             $"archive row for {id} ({FormatTier(tier)} tier) at "
                 + $"{DateTimeOffset.FromUnixTimeMilliseconds(start).ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture)}",
             () =>
             {
-                var samples = tier is ArchiveTier.Minutes or ArchiveTier.Hours ? ReadRollups(data) : ReadRawSamples(data);
+                var samples = schemas is null ? ReadRawSamples(data) : ReadRollups(data, schemas);
                 return () => _sampleCount += tier == ArchiveTier.RawDetail ? samples : 0;
             });
     }
 
-    private long ReadRollups(byte[] data)
+    /// <summary>Loads the schemas of a rollup row on the thread that owns the connection.</summary>
+    private Dictionary<ulong, MetricSchema> LoadSchemas(byte[] data)
+    {
+        var schemas = new Dictionary<ulong, MetricSchema>();
+        try
+        {
+            foreach (var hash in StoredRollupRun.ParseRow(data).Select(run => run.SchemaHash).Where(_validSchemas.Contains))
+            {
+                if (_schemas.Find(hash) is { } cached)
+                {
+                    schemas[hash] = cached;
+                    continue;
+                }
+
+                ForEachRow(
+                    FormattableString.Invariant($"SELECT data FROM history_schema WHERE hash = {unchecked((long)hash)}"),
+                    row => _schemas.Add(schemas[hash] = SqlHistoryStore.ParseSchema((byte[])row.GetValue(0))));
+            }
+        }
+        catch (InvalidDataException)
+        {
+            // The malformed row is reported when it is decoded.
+        }
+
+        return schemas;
+    }
+
+    private static long ReadRollups(byte[] data, Dictionary<ulong, MetricSchema> schemas)
     {
         foreach (var run in RollupRow.Parser.ParseFrom(data).Runs)
         {
             new RollupRunReader(
                 run,
-                _schemas.GetValueOrDefault(run.SchemaHash)
+                schemas.GetValueOrDefault(run.SchemaHash)
                     ?? throw new InvalidDataException($"schema {run.SchemaHash:x16} not found"))
                 .ReadAll();
         }
@@ -200,7 +229,7 @@ internal sealed class DatabaseIntegrityChecker(SqliteConnection connection)
         {
             var samples = run.Chunks.Sum(c => SampleBlock.Open(c.Block.Memory).ReadColumns().Count);
             totalSamples += samples;
-            if (samples != run.Samples || !_schemas.ContainsKey(run.SchemaHash))
+            if (samples != run.Samples || !_validSchemas.Contains(run.SchemaHash))
             {
                 throw new InvalidDataException(samples != run.Samples
                     ? $"expected {run.Samples} samples, found {samples}"

@@ -31,6 +31,11 @@ internal sealed class SqliteToPostgresMigrator(HistoryDatabase sourceDatabase, H
         ("history_schema", "hash", [("hash", NpgsqlDbType.Bigint), ("data", NpgsqlDbType.Bytea)]),
         ("history_node_schema", "node_id, hash",
             [("node_id", NpgsqlDbType.Varchar), ("hash", NpgsqlDbType.Bigint), ("last_ms", NpgsqlDbType.Bigint)]),
+        ("history_schema_ref", "hash, node_id, tier",
+        [
+            ("node_id", NpgsqlDbType.Varchar), ("tier", NpgsqlDbType.Integer), ("hash", NpgsqlDbType.Bigint),
+            ("from_ms", NpgsqlDbType.Bigint), ("to_ms", NpgsqlDbType.Bigint), ("names_hash", NpgsqlDbType.Bigint),
+        ]),
         ("history_row", "node_id, tier, start_ms",
         [
             ("node_id", NpgsqlDbType.Varchar), ("tier", NpgsqlDbType.Integer), ("start_ms", NpgsqlDbType.Bigint),

@@ -21,7 +21,7 @@ public sealed class NodeMessageMapperTests
         var context = new HistoryContext(
             "n1",
             "web",
-            new Dictionary<ulong, MetricSchema> { [Schema.Hash] = Schema },
+            SchemaLog.Create([Schema]),
             Schema,
             [new JournalRun(new SequenceRange(3, 9), 100, 200)],
             [new LiveSampleEntry(5, Schema, TestSample)])
@@ -30,7 +30,7 @@ public sealed class NodeMessageMapperTests
             NewestTimestampMs = long.MinValue,
             NowMs = 300,
         };
-        var knownSchemas = new Dictionary<ulong, MetricSchema> { [Schema.Hash] = Schema };
+        var knownSchemas = SchemaLog.Create([Schema]);
 
         var first = NodeMessageMapper.ToProto(new HistoryNeeded { Ask = 1, ToMs = long.MaxValue }, context);
         Assert.Equal(Schema.Hash, Assert.Single(first.Schemas).Hash);
@@ -41,7 +41,7 @@ public sealed class NodeMessageMapperTests
         Assert.Equal(
             (context.NodeId, context.Name, context.LatestSchema, context.OldestTimestampMs, context.NewestTimestampMs, context.NowMs),
             (actual.NodeId, actual.Name, actual.LatestSchema, actual.OldestTimestampMs, actual.NewestTimestampMs, actual.NowMs));
-        Assert.Equal(context.Schemas, actual.Schemas);
+        Assert.Equal(context.Schemas.Hashes, actual.Schemas.Hashes);
         Assert.Equal(context.JournalRuns, actual.JournalRuns);
         AssertSamplesEqual(TestSample, Assert.Single(actual.Tail).Sample);
     }

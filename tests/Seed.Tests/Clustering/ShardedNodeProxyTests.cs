@@ -1,5 +1,6 @@
 using Akka.Cluster.Sharding;
 using ClusterMonitor.Seed.Clustering.Sharding;
+using ClusterMonitor.Seed.Metrics;
 
 namespace ClusterMonitor.Seed.Tests.Clustering;
 

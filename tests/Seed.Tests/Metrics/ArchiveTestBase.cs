@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Metrics;
 using ClusterMonitor.Seed.Tests.Nodes;
 using Microsoft.Data.Sqlite;
 
@@ -49,8 +50,7 @@ public abstract class ArchiveTestBase : IDisposable
         long toSequenceNr, long boundaryMs, long nowMs = NodeTestData.T0 + 86_400_000 - 7_200_000)
     {
         using var session = History.Open();
-        var job = new CompactionJob(
-            "n1", toSequenceNr, new Dictionary<ulong, MetricSchema> { [NodeTestData.Schema.Hash] = NodeTestData.Schema });
+        var job = new CompactionJob("n1", toSequenceNr, SchemaLog.Create([NodeTestData.Schema]));
         return new NodeCompactor(session, job, Retention, Warnings.Add) { MaxDecodedValues = MaxDecodedValues }
             .CreateChange(boundaryMs, nowMs);
     }

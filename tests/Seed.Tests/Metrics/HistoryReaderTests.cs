@@ -27,7 +27,7 @@ public sealed class HistoryReaderTests
         JournalRun[] hot = _journal.Blocks.Count == 0 ? [] : [new(new(1, _journal.Blocks.Count), long.MinValue, long.MaxValue)];
         var end = T0 + 120_000;
         return new HistoryContext(
-            "n1", "web", _schemas, NodeTestData.Schema, hot, _tail)
+            "n1", "web", SchemaLog.Create(_schemas.Values), NodeTestData.Schema, hot, _tail)
         { OldestTimestampMs = T0, NewestTimestampMs = end, NowMs = end };
     }
 

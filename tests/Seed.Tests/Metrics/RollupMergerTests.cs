@@ -33,7 +33,7 @@ public sealed class RollupMergerTests
                 expected[m] = round;
             }
 
-            row = RollupMerger.Replace(RoundTrip(row), hour, [CreateSeries(minutes, round)], _ => NodeTestData.Schema, maxValues);
+            row = CreateMerger(maxValues).Replace(RoundTrip(row), ArchiveTier.Minutes, hour, [CreateSeries(minutes, round)]);
             Assert.Equal(expected, ReadFirstSeries(row));
         }
     }
@@ -46,8 +46,7 @@ public sealed class RollupMergerTests
         RollupRow? row = null;
         for (var hour = 0; hour < 24; hour++)
         {
-            row = RollupMerger.Replace(
-                RoundTrip(row), hour * HourMs, [CreateSeries([hour * HourMs], hour)], _ => NodeTestData.Schema, maxValues);
+            row = CreateMerger(maxValues).Replace(RoundTrip(row), ArchiveTier.Hours, hour * HourMs, [CreateSeries([hour * HourMs], hour)]);
             Assert.InRange(row.Runs.Count, 1, expectedRuns);
         }
 
@@ -81,4 +80,6 @@ public sealed class RollupMergerTests
 
         return values;
     }
+
+    private static RollupMerger CreateMerger(int maxValues) => new(_ => NodeTestData.Schema, _ => { }, maxValues);
 }

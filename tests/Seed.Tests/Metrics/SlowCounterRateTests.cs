@@ -35,7 +35,7 @@ public sealed class SlowCounterRateTests : ArchiveTestBase
         using (var session = History.Open())
         {
             var job = new CompactionJob(
-                "n1", await WaitForCompactionLimitAsync(NextDayMs), new Dictionary<ulong, MetricSchema> { [Schema.Hash] = Schema });
+                "n1", await WaitForCompactionLimitAsync(NextDayMs), SchemaLog.Create([Schema]));
             change = new NodeCompactor(session, job, Retention, Warnings.Add).CreateChange(NextDayMs, NextDayMs)!;
         }
 

@@ -102,9 +102,9 @@ internal sealed class FakeHistorySession(List<BlockStored> blocks) : IHistorySes
 
     public (long First, long Last)? GetTimeRange(string nodeId, ArchiveTier tier) => null;
 
-    public MetricSchema? FindSchema(ulong hash) => null;
+    public MetricSchema? FindSchema(ulong hash, bool addToCache = true) => null;
 
-    public IReadOnlyList<MetricSchema> GetSchemas(string nodeId) => [];
+    public IReadOnlyList<ulong> GetSchemaHashes(string nodeId, long fromMs, long toMs) => [];
 
     public void Dispose()
     {

@@ -1,6 +1,7 @@
 using ClusterMonitor.NodeAgent.Collectors;
 using ClusterMonitor.NodeAgent.Buffering;
 using ClusterMonitor.NodeAgent.Profile;
+using ClusterMonitor.Seed.Metrics;
 using FsCheck;
 using FsCheck.Fluent;
 

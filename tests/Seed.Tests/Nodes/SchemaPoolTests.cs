@@ -1,3 +1,5 @@
+using ClusterMonitor.Seed.Metrics;
+
 namespace ClusterMonitor.Seed.Tests.Nodes;
 
 public sealed class SchemaPoolTests
@@ -6,9 +8,9 @@ public sealed class SchemaPoolTests
     public void Returns_the_same_instance_for_equal_schemas()
     {
         var pool = new SchemaPool();
-        var first = pool.GetOrAdd(NodeTestData.Schema.ToProto());
-        Assert.Same(first, pool.GetOrAdd(NodeTestData.Schema.ToProto()));
-        Assert.NotSame(first, pool.GetOrAdd(new MetricSchema(NodeTestData.Schema.Descriptors.Reverse()).ToProto()));
+        var first = pool.GetOrAdd(NodeTestData.Schema);
+        Assert.Same(first, pool.GetOrAdd(new MetricSchema(NodeTestData.Schema.Descriptors)));
+        Assert.NotSame(first, pool.GetOrAdd(new MetricSchema(NodeTestData.Schema.Descriptors.Reverse())));
     }
 
     [Fact]
@@ -16,6 +18,6 @@ public sealed class SchemaPoolTests
     {
         var proto = NodeTestData.Schema.ToProto();
         proto.Hash++;
-        Assert.Throws<InvalidDataException>(() => new SchemaPool().GetOrAdd(proto));
+        Assert.Throws<InvalidDataException>(() => HandshakeValidator.ReadSchema(proto, _ => null));
     }
 }

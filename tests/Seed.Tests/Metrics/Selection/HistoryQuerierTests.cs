@@ -1,4 +1,5 @@
 using ClusterMonitor.Seed.Api.Queries;
+using ClusterMonitor.Seed.Metrics;
 using ClusterMonitor.Seed.Metrics.Mapping;
 using ClusterMonitor.Seed.Metrics.Query;
 using ClusterMonitor.Seed.Metrics.Selection;
@@ -169,7 +170,7 @@ public sealed class HistoryQuerierTests : ArchiveTestBase
         ArchiveChange change;
         using (var session = History.Open())
         {
-            var job = new CompactionJob("n1", toSequenceNr, new[] { NodeTestData.Schema, other }.ToDictionary(schema => schema.Hash));
+            var job = new CompactionJob("n1", toSequenceNr, SchemaLog.Create([NodeTestData.Schema, other]));
             change = new NodeCompactor(session, job, Retention, Warnings.Add).CreateChange(NextDayMs, T0)!;
         }
 
