@@ -7,6 +7,7 @@ using ClusterMonitor.Benchmarks;
 //   query-fleet REC.csv JOURNAL.DB END_MS URL URL ID=NAME...  loads a seed and two other databases (bench/rivals.py --queries)
 //   past JOURNAL.DB [days=30] [last-hour [journal]]  generates history for a stopped seed (bench/past.py, boards.py)
 //   changes NEW.DB, change-scores                    latency and scores of "what changed" (bench/changes.py)
+//   churn WORKLOAD churn|steady STEP...             generates history with series churn (bench/churn.py)
 //   promql-suite DIR                                 runs PromQL test scripts (bench/promql-suite.sh)
 //   outbox [metrics=120] [hours=24]                  outbox retention during a seed outage
 //   collectors [root]                                CPU time per collector
@@ -27,6 +28,9 @@ switch (args)
         return;
     case ["changes", var database]:
         await ChangesBenchmark.MeasureLatencyAsync(database);
+        return;
+    case ["churn", var workload, var mode, .. var step]:
+        ChurnGenerator.Run(workload, mode == "churn", step);
         return;
     case ["promql-suite", var folder]:
         Environment.ExitCode = await PromQLScript.RunFolderAsync(folder, Console.Out);
