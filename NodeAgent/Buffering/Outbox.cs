@@ -1,7 +1,7 @@
 namespace ClusterMonitor.NodeAgent.Buffering;
 
 /// <param name="SamplesPerBlock">The number of samples at which a block is sealed.</param>
-/// <param name="MaxBytes">The maximum total size of sealed blocks. 16 MiB holds one day of 120 metrics at 1 s resolution.</param>
+/// <param name="MaxBytes">The maximum total size of blocks and schemas. 16 MiB holds one day of 120 metrics at 1 s.</param>
 /// <param name="DownsampleBlockCount">The number of blocks merged in one downsampling pass.</param>
 /// <param name="DownsampleFactor">The number of samples averaged into one.</param>
 internal sealed record OutboxLimits(
@@ -40,7 +40,7 @@ internal sealed record OutboxBlock(
     long FirstMs,
     long LastMs,
     int Samples,
-    MetricSchema Schema,
+    CompactSchema Schema,
     byte[] Bytes,
     bool IsDownsampled,
     long PrecedingDroppedSamples)
@@ -48,7 +48,10 @@ internal sealed record OutboxBlock(
     // Approximate per-entry overhead of the array header, the record fields and the list slot.
     private const int OverheadBytes = 160;
 
-    public long MemoryBytes => Bytes.Length + OverheadBytes;
+    /// <summary>Gets the memory of the schema if this is the first block that uses it.</summary>
+    public long SchemaBytes { get; init; }
+
+    public long MemoryBytes => Bytes.Length + SchemaBytes + OverheadBytes;
 }
 
 /// <summary>A snapshot of a flushed outbox, from which another process can resume with the same incarnation.</summary>
@@ -72,6 +75,7 @@ internal sealed class Outbox(OutboxLimits limits)
     private readonly Dictionary<string, OutboxCursor> _cursors = new(StringComparer.Ordinal);
     private readonly List<Sample> _pendingSamples = [];
     private MetricSchema _pendingSchema = MetricSchema.Empty;
+    private CompactSchema? _lastSealedSchema;
     private long _memoryBytes;
     private long _lastSequence;
     private long _downsampledSamples;
@@ -135,6 +139,18 @@ internal sealed class Outbox(OutboxLimits limits)
         }
     }
 
+    /// <summary>Gets whether any seed stores each schema in full, so that changes must be throttled.</summary>
+    public bool HasLegacySeed
+    {
+        get
+        {
+            lock (SyncRoot)
+            {
+                return _cursors.Values.Any(c => c.IsLegacySeed);
+            }
+        }
+    }
+
     private long MinAckedSequence => _cursors.Count == 0 ? 0 : _cursors.Values.Min(c => c.AckedSequence);
 
     /// <summary>Returns the cursor for a seed. Once a cursor exists, blocks are retained until that seed acknowledges them.</summary>
@@ -191,7 +207,7 @@ internal sealed class Outbox(OutboxLimits limits)
                 hasSealed = true;
             }
 
-            _pendingSchema = schema.Hash == _pendingSchema.Hash ? _pendingSchema : InternSchema(schema);
+            _pendingSchema = schema;
             _pendingSamples.Add(sample);
             var age = sample.TimeMs - _pendingSamples[0].TimeMs;
             if (_pendingSamples.Count < limits.SamplesPerBlock && age < (limits.SamplesPerBlock - 1) * 1000L)
@@ -241,25 +257,24 @@ internal sealed class Outbox(OutboxLimits limits)
         _loggedLossLevel = Blocks.Count == 0 ? LossLevel.None : _loggedLossLevel;
     }
 
-    /// <summary>
-    /// Reuses an existing schema instance if there is one. Each block holds a reference to its schema, and the columns can change
-    /// repeatedly.
-    /// </summary>
-    private MetricSchema InternSchema(MetricSchema schema) => Blocks.FindLast(b => b.Schema.Hash == schema.Hash)?.Schema ?? schema;
-
     private void SealPendingBlock()
     {
         var bytes = SampleBlock.Encode(_pendingSchema, _pendingSamples);
         var isDownsampled = _pendingSamples.TrueForAll(s => (s.Flags & SampleFlags.Thinned) != 0);
+        var schema = _lastSealedSchema?.Derive(_pendingSchema) ?? new CompactSchema(_pendingSchema);
         var block = new OutboxBlock(
             ++_lastSequence,
             _pendingSamples[0].TimeMs,
             _pendingSamples[^1].TimeMs,
             _pendingSamples.Count,
-            _pendingSchema,
+            schema,
             bytes,
             isDownsampled,
-            0);
+            0)
+        {
+            SchemaBytes = schema == _lastSealedSchema ? 0 : schema.MemoryBytes,
+        };
+        _lastSealedSchema = schema;
         _pendingSamples.Clear();
         Blocks.Add(block);
         _memoryBytes += block.MemoryBytes;
@@ -363,13 +378,20 @@ internal sealed class Outbox(OutboxLimits limits)
     private void Merge(int first, int end, Func<MetricSchema, IReadOnlyList<Sample>, List<Sample>> downsample)
     {
         var run = Blocks[first..end];
-        var schema = InternSchema(Downsampler.MergeSchemas([.. run.Select(b => b.Schema)]));
+        var sources = run.Select(b => b.Schema).DistinctBy(s => s.Hash).ToDictionary(s => s.Hash, s => s.ToSchema());
+        var schema = Downsampler.MergeSchemas([.. run.Select(b => sources[b.Schema.Hash])]);
         var last = run[^1];
-        var samples = run.SelectMany(b => Downsampler.ConvertToSchema(schema, b.Schema, SampleBlock.Open(b.Bytes).ReadSamples())).ToList();
+        var samples = run
+            .SelectMany(b => Downsampler.ConvertToSchema(schema, sources[b.Schema.Hash], SampleBlock.Open(b.Bytes).ReadSamples()))
+            .ToList();
         var retained = downsample(schema, samples);
+        var compact = run[0].Schema.Derive(schema, isStandalone: true);
         var merged = new OutboxBlock(
-            last.Sequence, retained[0].TimeMs, last.LastMs, retained.Count, schema, SampleBlock.Encode(schema, retained), true,
-            run.Sum(b => b.PrecedingDroppedSamples));
+            last.Sequence, retained[0].TimeMs, last.LastMs, retained.Count, compact, SampleBlock.Encode(schema, retained), true,
+            run.Sum(b => b.PrecedingDroppedSamples))
+        {
+            SchemaBytes = run[0].SchemaBytes + (compact == run[0].Schema ? 0 : compact.MemoryBytes),
+        };
         _downsampledSamples += IsAckedByAnySeed(last) ? 0 : samples.Count - retained.Count;
         _memoryBytes += merged.MemoryBytes - run.Sum(b => b.MemoryBytes);
         Blocks.RemoveRange(first, run.Count);

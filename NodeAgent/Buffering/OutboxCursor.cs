@@ -46,6 +46,9 @@ internal sealed class OutboxCursor(Outbox outbox, OutboxCursorState state)
 
     public long AckedSequence => Volatile.Read(ref _ackedSequence);
 
+    /// <summary>Gets or sets whether the seed lacked support for schema deltas in its last handshake.</summary>
+    public bool IsLegacySeed { get; set; }
+
     public OutboxCursorState State => new(state.Seed, _ackedSequence, _maxSentSequence);
 
     public bool HasInFlight

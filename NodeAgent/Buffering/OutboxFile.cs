@@ -18,7 +18,9 @@ internal sealed class OutboxFile(string folder, string nodeId, Action<string> lo
     public const string FileName = "outbox";
     public const string CorruptFileName = "outbox.damaged";
 
-    private const byte Version = 2;
+    // Version 2 has the same layout, but no schema deltas.
+    private const byte MinVersion = 2;
+    private const byte Version = 3;
     private const int HashBytes = 32;
 
     // The file size limit is four times the default outbox capacity.
@@ -118,12 +120,8 @@ internal sealed class OutboxFile(string folder, string nodeId, Action<string> lo
         writer.Write(state.DownsampledSamples);
         writer.Write(state.DroppedSamples);
         var schemas = state.Blocks.Select(b => b.Schema).DistinctBy(s => s.Hash).ToList();
-        writer.Write(schemas.Count);
-        foreach (var schema in schemas)
-        {
-            WriteBytes(writer, Google.Protobuf.MessageExtensions.ToByteArray(schema.ToProto()));
-        }
-
+        var schemaIndexes = schemas.Index().ToDictionary(s => s.Item.Hash, s => s.Index);
+        WriteSchemas(writer, schemas);
         writer.Write(state.Blocks.Count);
         foreach (var block in state.Blocks)
         {
@@ -131,7 +129,7 @@ internal sealed class OutboxFile(string folder, string nodeId, Action<string> lo
             writer.Write(block.FirstMs);
             writer.Write(block.LastMs);
             writer.Write(block.Samples);
-            writer.Write(schemas.FindIndex(s => s.Hash == block.Schema.Hash));
+            writer.Write(schemaIndexes[block.Schema.Hash]);
             writer.Write(block.IsDownsampled);
             writer.Write(block.PrecedingDroppedSamples);
             WriteBytes(writer, block.Bytes);
@@ -156,7 +154,7 @@ internal sealed class OutboxFile(string folder, string nodeId, Action<string> lo
         }
 
         using var reader = new BinaryReader(new MemoryStream(file, Magic.Length, content.Length - Magic.Length), Encoding.UTF8);
-        if (reader.ReadByte() is var version and not Version)
+        if (reader.ReadByte() is var version and (< MinVersion or > Version))
         {
             throw new InvalidDataException($"unsupported version {version}");
         }
@@ -174,13 +172,42 @@ internal sealed class OutboxFile(string folder, string nodeId, Action<string> lo
             .ToList();
         var downsampled = reader.ReadInt64();
         var dropped = reader.ReadInt64();
-        var schemas = Enumerable.Range(0, reader.ReadInt32())
-            .Select(_ => MetricSchema.FromProto(SchemaAnnounced.Parser.ParseFrom(ReadBytes(reader)))).ToList();
-        var blocks = Enumerable.Range(0, reader.ReadInt32()).Select(_ => ReadBlock(reader, schemas)).ToList();
+        var schemas = ReadSchemas(reader);
+        var countedSchemas = new HashSet<CompactSchema>();
+        var blocks = Enumerable.Range(0, reader.ReadInt32())
+            .Select(_ => ReadBlock(reader, schemas))
+            .Select(block => countedSchemas.Add(block.Schema) ? block with { SchemaBytes = block.Schema.MemoryBytes } : block)
+            .ToList();
         return new SavedOutbox(incarnation, new OutboxState(last, cursors, downsampled, dropped, blocks));
     }
 
-    private static OutboxBlock ReadBlock(BinaryReader reader, List<MetricSchema> schemas)
+    private static void WriteSchemas(BinaryWriter writer, List<CompactSchema> schemas)
+    {
+        writer.Write(schemas.Count);
+        MetricSchema? previous = null;
+        foreach (var schema in schemas.Select(s => s.ToSchema()))
+        {
+            var message = previous is null ? schema.ToProto() : SchemaDelta.Create(previous, schema).ToProto();
+            WriteBytes(writer, Google.Protobuf.MessageExtensions.ToByteArray(message));
+            previous = schema;
+        }
+    }
+
+    private static List<CompactSchema> ReadSchemas(BinaryReader reader)
+    {
+        var schemas = new List<CompactSchema>();
+        for (var count = reader.ReadInt32(); count > 0; count--)
+        {
+            var previous = schemas.LastOrDefault();
+            var schema = SchemaDelta.Resolve(SchemaAnnounced.Parser.ParseFrom(ReadBytes(reader)), _ => previous?.ToSchema())
+                ?? throw new InvalidDataException("the first schema is a delta");
+            schemas.Add(previous?.Derive(schema) ?? new CompactSchema(schema));
+        }
+
+        return schemas;
+    }
+
+    private static OutboxBlock ReadBlock(BinaryReader reader, List<CompactSchema> schemas)
     {
         var sequence = reader.ReadInt64();
         var first = reader.ReadInt64();

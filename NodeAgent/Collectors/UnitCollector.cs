@@ -97,13 +97,9 @@ internal sealed class UnitCollector(string name, IUnitSource source, WatchList w
     /// </summary>
     private sealed class RecentUnitTracker(string state)
     {
-        // Up to this many units bypass schema change throttling, so that their alerts are not delayed.
-        private const int MaxUnthrottledUnits = 10;
-
         private readonly Dictionary<string, long> _lastSeenSecondsByUnit = new(StringComparer.Ordinal);
-        private ThrottledNameSet _nameSet = new();
 
-        public ImmutableArray<string> Names => _nameSet.Names;
+        public ImmutableArray<string> Names { get; private set; } = [];
 
         public string[] Errors { get; private set; } = [];
 
@@ -122,12 +118,9 @@ internal sealed class UnitCollector(string name, IUnitSource source, WatchList w
             }
 
             Errors = current.Count > MaxUnits ? [$"{state} units (only the first {MaxUnits} are reported by name)"] : [];
-            if (Names.Length < MaxUnthrottledUnits && !current.IsSubsetOf(Names))
-            {
-                _nameSet = new ThrottledNameSet();
-            }
-
-            return _nameSet.TryUpdate([.. _lastSeenSecondsByUnit.Keys.Order(StringComparer.Ordinal)], nowSeconds);
+            var previous = Names;
+            Names = [.. _lastSeenSecondsByUnit.Keys.Order(StringComparer.Ordinal)];
+            return !Names.SequenceEqual(previous);
         }
     }
 }

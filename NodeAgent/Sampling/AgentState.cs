@@ -29,6 +29,8 @@ internal sealed class AgentState(AgentProfile profile, ISampleSource source, Out
 
     public ISampleSource Source { get; } = source;
 
+    public ChurnGuard ChurnGuard { get; } = new();
+
     public Outbox Outbox { get; } = outbox;
 
     /// <summary>The processes monitored by the seed's alert rules.</summary>
@@ -177,6 +179,7 @@ internal sealed class AgentState(AgentProfile profile, ISampleSource source, Out
             Counters = GetCounters(),
         };
         live.FailedCollectors.Add(Source.Failures);
+        live.FailedCollectors.Add(ChurnGuard.Errors);
         if (delta is null)
         {
             live.SchemaHash = collected.Schema.Hash;

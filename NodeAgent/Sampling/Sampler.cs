@@ -48,7 +48,7 @@ internal sealed class Sampler(AgentState state, TimeProvider time)
         state.LateSampleCount += (step.Flags & SampleFlags.Late) != 0 ? 1 : 0;
         state.LastSampleTimeMs = step.SampleTimeMs;
         state.LastSampleTimestamp = time.GetTimestamp();
-        var collected = state.Source.Collect();
+        var collected = state.ChurnGuard.Apply(state.Source.Collect(), state.Outbox.HasLegacySeed);
         var sample = new CollectedSample(
             collected.Schema, new Sample(step.SampleTimeMs, collected.Values, collected.Processes, step.Flags));
         state.LatestSample = sample;

@@ -23,7 +23,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
     private readonly Random _random;
     private readonly Action<UplinkReport> _onReport;
     private readonly UplinkLog _log = new(Context.GetLogger());
-    private readonly HashSet<ulong> _announcedSchemas = [];
+    private readonly SchemaAnnouncer _schemaAnnouncer;
     private readonly List<(IActorRef Requester, long Until)> _pendingFlushes = [];
     private AgentProfile? _lastSentProfile;
     private IActorRef? _seed;
@@ -46,6 +46,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         _settings = settings;
         _checkResultSender = new CheckResultSender(state, settings);
         _encoder = new DeltaEncoder(state);
+        _schemaAnnouncer = new SchemaAnnouncer(schema => _seed!.Tell(schema, Self));
         _seedClock = new SeedClock(time);
         _time = time;
         _random = random;
@@ -165,6 +166,8 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         }
 
         _seedClock.Update(accepted.ClockMs);
+        _schemaAnnouncer.UseDeltas = accepted.SupportsSchemaDeltas;
+        _outboxCursor.IsLegacySeed = !accepted.SupportsSchemaDeltas;
         if (_seed is not null && accepted.SeedIncarnation == _seedIncarnation)
         {
             // The seed resends its acceptance to update the send window or to request a full sample.
@@ -200,7 +203,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
             Timers.StartSingleTimer(TimerKind.Join, TimerKind.Join, TimeSpan.FromMilliseconds(Math.Max(0, accepted.JoinAfterMs)));
         }
 
-        _announcedSchemas.Clear();
+        _schemaAnnouncer.Reset();
         _checkResultSender.Reset();
         _encoder.Reset(accepted.SupportsDeltas);
         _lastAckTimestamp = _time.GetTimestamp(); // Restart the ack timeout.
@@ -298,7 +301,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
             SendHello(); // Send the updated host info.
         }
 
-        AnnounceSchema(sample.Schema);
+        _schemaAnnouncer.AnnounceLive(sample.Schema);
         _seed.Tell(EncodeLiveSample(sample), Self);
         foreach (var checkResults in _checkResultSender.GetNextBatches())
         {
@@ -316,14 +319,6 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
 
     private LiveSample EncodeLiveSample(CollectedSample sample) => _seedClock.AddSkewBound(_encoder.Encode(sample, GetNowMs()));
 
-    private void AnnounceSchema(Messages.Metrics.MetricSchema schema)
-    {
-        if (_announcedSchemas.Add(schema.Hash))
-        {
-            _seed!.Tell(schema.ToProto(), Self);
-        }
-    }
-
     private void SendBlocks()
     {
         if (_seed is null)
@@ -340,7 +335,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         {
             if (item.Block is { } block)
             {
-                AnnounceSchema(block.Schema);
+                _schemaAnnouncer.AnnounceBlock(block.Schema);
                 _sendBudget--;
             }
 

@@ -80,7 +80,7 @@ internal sealed class CustomMetricsCollector(MetricFolderSet folders, string? so
     }
 
     private bool IsRefreshDue(long tick) => _hasSourcesOrSeries && tick % RefreshIntervalTicks == 0
-        && (_seriesSet.HasPendingSeries || tick - _lastRefreshTick >= IdleRefreshIntervalTicks
+        && (tick - _lastRefreshTick >= IdleRefreshIntervalTicks
             || folders.Sources.Sum(GetAgeMinutes) != _totalAgeMinutes);
 
     private void Refresh(long tick)

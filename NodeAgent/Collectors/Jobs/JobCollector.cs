@@ -10,10 +10,8 @@ internal sealed class JobCollector(JobRegistry jobs, TimeProvider timeProvider) 
     private const double ShortRunThreshold = 0.5;
 
     private readonly HashSet<string> _reportedJobs = new(StringComparer.Ordinal);
-    private ThrottledNameSet _nameSet = new();
-    private string[] _alertingJobs = [];
+    private string[] _names = [];
     private long[] _values = [];
-    private double _elapsedSeconds;
 
     public string Name => "jobs";
 
@@ -23,7 +21,6 @@ internal sealed class JobCollector(JobRegistry jobs, TimeProvider timeProvider) 
 
     public void Read(in CollectorTick tick)
     {
-        _elapsedSeconds += tick.Elapsed.TotalSeconds;
         if (tick.Number % ReadIntervalTicks != 0)
         {
             return;
@@ -34,16 +31,13 @@ internal sealed class JobCollector(JobRegistry jobs, TimeProvider timeProvider) 
         _reportedJobs.UnionWith(jobsByName.Values.Where(j => !j.HasTimer || IsAlerting(j, now)).Select(j => j.Name));
         _reportedJobs.IntersectWith(jobsByName.Keys);
 
-        // Bypass throttling when a job is removed, because its alerts resolve only after its series disappear.
-        var hasRemoved = _alertingJobs.Any(name => !jobsByName.ContainsKey(name));
-        _alertingJobs = [.. jobsByName.Values.Where(j => IsAlerting(j, now)).Select(j => j.Name)];
-        _nameSet = hasRemoved ? new ThrottledNameSet() : _nameSet;
-        if (_nameSet.TryUpdate([.. _reportedJobs.Order(StringComparer.Ordinal)], (long)_elapsedSeconds) || hasRemoved)
+        if (!_reportedJobs.SetEquals(_names))
         {
-            Descriptors = [.. _nameSet.Names.SelectMany(CreateDescriptors)];
+            _names = [.. _reportedJobs.Order(StringComparer.Ordinal)];
+            Descriptors = [.. _names.SelectMany(CreateDescriptors)];
         }
 
-        _values = [.. _nameSet.Names.SelectMany(name => GetValues(jobsByName.GetValueOrDefault(name) ?? new Job(name, []), now))];
+        _values = [.. _names.SelectMany(name => GetValues(jobsByName[name], now))];
         Errors = jobs.Errors is var errors && !errors.SequenceEqual(Errors) ? errors : Errors;
     }
 

@@ -26,6 +26,27 @@ public sealed class OutboxFileTests : IDisposable
     }
 
     [Fact]
+    public void Schema_changes_count_toward_the_memory_limit_and_are_saved_as_deltas()
+    {
+        var limits = new OutboxLimits(MaxBytes: 200_000);
+        var outbox = new Outbox(limits);
+        var columns = Enumerable.Range(0, 700).Select(i => MetricDescriptor.Of("rss", "By", MetricKind.Gauge, 0, ("pid", $"{i}"))).ToList();
+        for (var second = 0; second < 500; second++)
+        {
+            outbox.Add(new MetricSchema(columns.GetRange(second, 200)), Samples.CreateSample(second, new long[200]));
+        }
+
+        Assert.True(CreateOutboxFile().TrySave(77, outbox.CreateSnapshot()));
+        Assert.InRange(new FileInfo(FilePath).Length, 1, limits.MaxBytes);
+        var blocks = CreateOutboxFile().Restore()!.State.Blocks;
+
+        // The schemas are rebuilt from their deltas only after the originals have been collected.
+        GC.Collect();
+        Assert.Contains(blocks, block => block.IsDownsampled);
+        Assert.All(blocks, block => Assert.Equal(SampleBlock.Open(block.Bytes).SchemaHash, block.Schema.ToSchema().Hash));
+    }
+
+    [Fact]
     public void Restores_the_incarnation_sequence_numbers_and_unsealed_samples()
     {
         var outbox = CreateFilledOutbox();

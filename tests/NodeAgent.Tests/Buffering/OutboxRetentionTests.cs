@@ -41,7 +41,7 @@ public sealed class OutboxRetentionTests
     public void Keeps_the_retention_period_when_devices_are_added_and_removed()
     {
         const int RetentionSeconds = 40_000;
-        var outbox = new Outbox(new OutboxLimits(MaxBytes: 60_000) { MinRetention = TimeSpan.FromSeconds(RetentionSeconds) });
+        var outbox = new Outbox(new OutboxLimits(MaxBytes: 150_000) { MinRetention = TimeSpan.FromSeconds(RetentionSeconds) });
         for (var minute = 0; minute < RetentionSeconds / 60; minute++)
         {
             var schema = new MetricSchema([.. TwoMetricSchema.Descriptors, CreateDeviceMetric(minute)]);
@@ -52,7 +52,7 @@ public sealed class OutboxRetentionTests
         }
 
         Assert.Equal(0, outbox.Counters.DroppedSamples);
-        Assert.InRange(outbox.Counters.Bytes, 1, 60_000);
+        Assert.InRange(outbox.Counters.Bytes, 1, 150_000);
 
         // Each device must retain its own values and contain none from another device.
         var blocks = outbox.CreateSnapshot().Blocks;
@@ -60,8 +60,8 @@ public sealed class OutboxRetentionTests
         {
             var device = CreateDeviceMetric(minute);
             var values = blocks
-                .Where(b => b.Schema.IndexOf(device) >= 0)
-                .SelectMany(b => SampleBlock.Open(b.Bytes).ReadSamples().Select(s => s.Values[b.Schema.IndexOf(device)]))
+                .Where(b => b.Schema.ToSchema().IndexOf(device) >= 0)
+                .SelectMany(b => SampleBlock.Open(b.Bytes).ReadSamples().Select(s => s.Values[b.Schema.ToSchema().IndexOf(device)]))
                 .Distinct()
                 .ToList();
             Assert.Contains(minute, values);

@@ -246,23 +246,21 @@ public sealed class CgroupTests : IDisposable
     }
 
     [Fact]
-    public void Selects_the_50_busiest_containers_and_limits_schema_changes_under_churn()
+    public void Selects_the_50_busiest_containers_and_does_not_delay_new_ones_under_churn()
     {
         var columns = new ContainerSelector();
         var random = new Random(29);
         var candidates = new List<ContainerCandidate>();
-        var changes = 0;
-        for (var now = 0L; now < 86_400; now += 20)
+        for (var now = 0L; now < 14_400; now += 20)
         {
             candidates.RemoveAll(c => c.ExitedAt < now - 7200);
             candidates = [.. candidates.Select(c => c.ExitedAt is null && random.Next(20) == 0 ? c with { ExitedAt = now } : c)];
             candidates.Add(new ContainerCandidate($"job-{now}", now, null, random.Next(1000)));
-            changes += columns.Update(candidates, now) ? 1 : 0;
+            columns.Update(candidates, now);
+            Assert.Empty(candidates.Where(c => c.ExitedAt is null && now - c.FirstSeenAt >= 60).Select(c => c.Name).Except(columns.Names));
             Assert.InRange(columns.Names.Length, 0, ContainerSelector.MaxContainers);
             Assert.Equal(columns.Names.Distinct(), columns.Names);
         }
-
-        Assert.InRange(changes, 20, 120);
 
         var busiest = new ContainerSelector();
         Assert.True(busiest.Update(Enumerable.Range(0, 80).Select(n => new ContainerCandidate($"{n:00}", 0, null, n)), 0));

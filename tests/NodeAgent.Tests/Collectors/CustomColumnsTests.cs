@@ -8,20 +8,14 @@ public sealed class CustomColumnsTests
     private readonly CustomSeriesSet _columns = new();
 
     [Fact]
-    public void Label_churn_does_not_change_the_schema_every_minute()
+    public void A_new_series_appears_immediately_and_ended_series_do_not_accumulate()
     {
-        var (schemaChanges, before, errors) = (0, _columns.Descriptors, new List<string>());
-        for (var minute = 0; minute < 24 * 60; minute++)
+        for (var minute = 0; minute < 240; minute++)
         {
-            errors = _columns.ApplyValues(minute * 60, [Parse($"jobs{{pid=\"{minute}\"}} 1\nsteady 2")]);
-            schemaChanges += before == _columns.Descriptors ? 0 : 1;
-            before = _columns.Descriptors;
+            Assert.Equal([minute], Update(minute * 60, $"jobs{{pid=\"{minute}\"}} {minute}").Where(double.IsFinite));
         }
 
-        Assert.InRange(schemaChanges, 100, (24 * 6) + 6);
-        Assert.InRange(_columns.Descriptors.Length, 2, 62);
-        Assert.Equal(["test (metric names or labels change too often; new series are delayed by up to 10 minutes)"], errors);
-        Assert.Contains(_columns.Descriptors, d => d.Name == "steady");
+        Assert.Equal(61, _columns.Descriptors.Length);
     }
 
     [Fact]
@@ -38,17 +32,12 @@ public sealed class CustomColumnsTests
     }
 
     [Fact]
-    public void Schema_changes_are_rate_limited_across_sources_with_changing_names()
+    public void The_series_of_a_metric_change_to_fractions_together()
     {
-        var (schemaChanges, before) = (0, _columns.Descriptors);
-        for (var tick = 0; tick < 3600; tick += 5)
-        {
-            _columns.ApplyValues(tick, [Parse($"job{tick} 1", $"job{tick}.prom")]);
-            schemaChanges += before == _columns.Descriptors ? 0 : 1;
-            before = _columns.Descriptors;
-        }
-
-        Assert.InRange(schemaChanges, 12, 24);
+        Update(0, "a{id=\"1\"} 0.5\na{id=\"2\"} 0");
+        var before = _columns.Descriptors;
+        Assert.Equal([0.5, 0.25], Update(1, "a{id=\"1\"} 0.5\na{id=\"2\"} 0.25"));
+        Assert.True(before == _columns.Descriptors);
     }
 
     [Fact]

@@ -206,8 +206,7 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
                             c.ExitedAt,
                             c.RecentCpuMicroseconds)
                         { WasRecentlyUnhealthy = c.WasRecentlyUnhealthy(NowSeconds) }),
-            NowSeconds,
-            hasUnresolvedNames: _containers.Exists(c => c is { FirstSeenAt: 0, Name: null, ExitedAt: null }));
+            NowSeconds);
         if (!hasChanged && _reportedContainers.Count(c => c.HasHealthCheck) == _containersWithHealthCheck.Length
             && _reportedContainers.Count(c => c.HasCrashed) == _containersWithCrash.Length)
         {

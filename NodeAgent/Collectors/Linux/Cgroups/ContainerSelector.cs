@@ -21,47 +21,34 @@ internal sealed class ContainerSelector
     private const int SecondsPerMinute = 60;
     private const int SecondsPerHour = 3600;
 
-    // Restarting and unhealthy containers are tracked separately so that backoff caused by container churn does not delay their alerts.
-    private readonly ThrottledNameSet _unhealthyContainerNames = new();
-    private ThrottledNameSet _healthyContainerNames = new();
-    private bool _hadUnresolvedNames;
+    private ImmutableArray<string> _unhealthyContainerNames = [];
+    private ImmutableArray<string> _healthyContainerNames = [];
     private long _lastRankedAt;
 
     public ImmutableArray<string> Names { get; private set; } = [];
 
     /// <summary>Updates the selection and returns true if it changed.</summary>
     /// <param name="now">Seconds since the agent started. Containers found at startup are selected immediately.</param>
-    /// <param name="hasUnresolvedNames">
-    /// True if some containers found at startup have no name yet, in which case the next update is not rate-limited.
-    /// </param>
-    public bool Update(IEnumerable<ContainerCandidate> containers, long now, bool hasUnresolvedNames = false)
+    public bool Update(IEnumerable<ContainerCandidate> containers, long now)
     {
-        _healthyContainerNames = _hadUnresolvedNames ? new ThrottledNameSet() : _healthyContainerNames;
-        _hadUnresolvedNames = hasUnresolvedNames;
         var candidates = containers.ToList();
-        if (_healthyContainerNames.CanUpdate(now))
-        {
-            var eligible = candidates.FindAll(c => IsEligible(c, now));
-            _healthyContainerNames.TryUpdate(
-                Sort((eligible.Count > MaxContainers ? SelectTop(eligible, now) : eligible).Select(c => c.Name)), now);
-        }
+        var eligible = candidates.FindAll(c => IsEligible(c, now));
+        _healthyContainerNames = [.. (eligible.Count > MaxContainers ? SelectTop(eligible, now) : eligible).Select(c => c.Name)];
 
         var problems = candidates
             .Where(c => c.WasRecentlyUnhealthy
-                && (_unhealthyContainerNames.Names.Contains(c.Name) || !_healthyContainerNames.Names.Contains(c.Name)))
-            .OrderByDescending(c => _unhealthyContainerNames.Names.Contains(c.Name));
-        _unhealthyContainerNames.TryUpdate(Sort(problems.Take(MaxContainers).Select(c => c.Name)), now);
+                && (_unhealthyContainerNames.Contains(c.Name) || !_healthyContainerNames.Contains(c.Name)))
+            .OrderByDescending(c => _unhealthyContainerNames.Contains(c.Name));
+        _unhealthyContainerNames = [.. problems.Take(MaxContainers).Select(c => c.Name)];
 
         var previous = Names;
-        Names = Sort(_healthyContainerNames.Names.Union(_unhealthyContainerNames.Names));
+        Names = [.. _healthyContainerNames.Union(_unhealthyContainerNames).Order(StringComparer.Ordinal)];
         return !Names.SequenceEqual(previous);
     }
 
-    private static ImmutableArray<string> Sort(IEnumerable<string> names) => [.. names.Order(StringComparer.Ordinal)];
-
     private bool IsEligible(ContainerCandidate candidate, long now) => candidate.ExitedAt is { } exitedAt
-        ? _healthyContainerNames.Names.Contains(candidate.Name) && now - exitedAt < SecondsPerHour
-        : _healthyContainerNames.Names.Contains(candidate.Name) || candidate.FirstSeenAt == 0
+        ? _healthyContainerNames.Contains(candidate.Name) && now - exitedAt < SecondsPerHour
+        : _healthyContainerNames.Contains(candidate.Name) || candidate.FirstSeenAt == 0
             || now - candidate.FirstSeenAt >= SecondsPerMinute;
 
     /// <summary>
@@ -73,7 +60,7 @@ internal sealed class ContainerSelector
         _lastRankedAt = isDue ? now : _lastRankedAt;
         return [.. candidates
             .OrderByDescending(c => c.ExitedAt is null)
-            .ThenByDescending(c => !isDue && _healthyContainerNames.Names.Contains(c.Name))
+            .ThenByDescending(c => !isDue && _healthyContainerNames.Contains(c.Name))
             .ThenByDescending(c => c.RecentCpuMicroseconds)
             .Take(MaxContainers)];
     }

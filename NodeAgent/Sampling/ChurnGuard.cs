@@ -1,0 +1,145 @@
+using ClusterMonitor.NodeAgent.Collectors;
+
+namespace ClusterMonitor.NodeAgent.Sampling;
+
+/// <summary>
+/// Limits the number of new series per hour. Beyond the limit, it drops the new series of the responsible metrics, and adds a gauge that
+/// names the metric and its changing label. Existing series are not affected. It must be called once per second.
+/// </summary>
+internal sealed class ChurnGuard
+{
+    public const int MaxNewSeries = 20_000;
+
+    private const int WindowSeconds = 3600;
+
+    // A reserve for metrics with few new series, so that one application cannot suppress the alert for a failed unit.
+    private const int ReservedSeries = 1000;
+    private const int MaxReservedSeriesPerMetric = 100;
+
+    // The rate of changes for which seeds up to data format 3 were designed.
+    private const int LegacyBurst = 12;
+    private const int LegacyIntervalSeconds = 300;
+
+    private readonly Dictionary<string, int> _newSeriesByMetric = new(StringComparer.Ordinal);
+    private MetricSchema? _input;
+    private MetricSchema _output = MetricSchema.Empty;
+
+    /// <summary>The input column for each output column, or null if the schemas are the same.</summary>
+    private int[]? _sourceColumns;
+    private MetricDescriptor? _gauge;
+    private long _seconds;
+    private long _legacyRefillSeconds;
+    private int _newSeries;
+    private int _reserveUsed;
+    private int _droppedSeries;
+    private bool _isDelayed;
+
+    public IReadOnlyList<string> Errors => _isDelayed ? ["new series (delayed by up to 5 minutes until all seeds are upgraded)"] : [];
+
+    public static MetricDescriptor DescribeGauge(string metric, string label) =>
+        MetricDescriptor.Of("monitor.series.dropped", "{series}", MetricKind.Gauge, 0, ("metric_name", metric), ("label_name", label));
+
+    public CollectedValues Apply(CollectedValues collected, bool hasLegacySeed)
+    {
+        var isNewWindow = ++_seconds % WindowSeconds == 0;
+        if (isNewWindow)
+        {
+            StartWindow();
+        }
+
+        var canChange = !hasLegacySeed || _legacyRefillSeconds <= _seconds + ((LegacyBurst - 1) * LegacyIntervalSeconds);
+        if (_input is null)
+        {
+            _input = _output = collected.Schema;
+        }
+        else if (collected.Schema.Hash != _input.Hash || isNewWindow || (_isDelayed && canChange))
+        {
+            UpdateSchema(collected.Schema, canChange, hasLegacySeed);
+        }
+
+        return _sourceColumns is null ? collected : collected with { Schema = _output, Values = Project(collected.Values, _sourceColumns) };
+    }
+
+    private long[] Project(long[] input, int[] columns)
+    {
+        var values = Array.ConvertAll(columns, column => column < 0 ? MetricValue.Missing : input[column]);
+        if (_gauge is not null && _output.IndexOf(_gauge) is >= 0 and var gaugeColumn)
+        {
+            values[gaugeColumn] = _droppedSeries;
+        }
+
+        return values;
+    }
+
+    private void StartWindow()
+    {
+        // The gauge stays until an hour passes within the limit, so that its alert does not resolve and fire again every hour.
+        if (_newSeries < MaxNewSeries)
+        {
+            _gauge = null;
+        }
+
+        _newSeries = 0;
+        _reserveUsed = 0;
+        _newSeriesByMetric.Clear();
+    }
+
+    private void UpdateSchema(MetricSchema input, bool canChange, bool hasLegacySeed)
+    {
+        var output = canChange ? Admit(input) : _output;
+        if (hasLegacySeed && output.Hash != _output.Hash)
+        {
+            _legacyRefillSeconds = Math.Max(_legacyRefillSeconds, _seconds) + LegacyIntervalSeconds;
+        }
+
+        _input = input;
+        _output = output;
+        _sourceColumns = output.Hash == input.Hash ? null : [.. output.Descriptors.Select(input.IndexOf)];
+        _isDelayed = !canChange && _sourceColumns is not null;
+    }
+
+    private MetricSchema Admit(MetricSchema input)
+    {
+        // A change that crosses the limit is admitted whole, so that a large deployment is never stored in part.
+        var isOverLimit = _newSeries >= MaxNewSeries;
+        var dropped = new List<MetricDescriptor>();
+        foreach (var series in input.Descriptors.Where((series, column) => _output.IndexOf(series) < 0 && !input.Rates.IsRate(column)))
+        {
+            var metricCount = _newSeriesByMetric.GetValueOrDefault(series.Name);
+            if (isOverLimit && (metricCount >= MaxReservedSeriesPerMetric || ++_reserveUsed > ReservedSeries))
+            {
+                dropped.Add(series);
+                continue;
+            }
+
+            _newSeries++;
+            _newSeriesByMetric[series.Name] = metricCount + 1;
+        }
+
+        _droppedSeries = dropped.Count;
+        if (dropped.Count > 0)
+        {
+            _gauge ??= DescribeCause(dropped);
+        }
+
+        if (_gauge is null)
+        {
+            return input;
+        }
+
+        var admitted = input.Descriptors.Except([.. dropped, .. dropped.Select(RateColumns.Describe), _gauge]);
+        return new MetricSchema(admitted.Take(MetricSchema.MaxColumns - 1).Append(_gauge));
+    }
+
+    /// <summary>Finds the metric with the most new series, and its label with the most values that no current series has.</summary>
+    private MetricDescriptor DescribeCause(List<MetricDescriptor> dropped)
+    {
+        var metric = dropped.MaxBy(series => _newSeriesByMetric.GetValueOrDefault(series.Name))!.Name;
+        var known = _output.Descriptors.Where(series => series.Name == metric).SelectMany(series => series.Attributes)
+            .Select(label => (label.Key, label.Value)).ToHashSet();
+        var changing = dropped.Where(series => series.Name == metric).SelectMany(series => series.Attributes)
+            .GroupBy(label => label.Key, label => (label.Key, label.Value))
+            .MaxBy(labels => (labels.Count(label => !known.Contains(label)), labels.Distinct().Count()));
+        return DescribeGauge(metric, changing is not null && _newSeriesByMetric.ContainsKey(metric) ? changing.Key : "__name__");
+    }
+}

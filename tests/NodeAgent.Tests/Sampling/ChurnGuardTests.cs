@@ -1,0 +1,61 @@
+using ClusterMonitor.NodeAgent.Sampling;
+
+namespace ClusterMonitor.NodeAgent.Tests.Sampling;
+
+public sealed class ChurnGuardTests
+{
+    private const int RouteCount = 1000;
+
+    private static readonly MetricDescriptor Steady = MetricDescriptor.Of("steady", "", MetricKind.Gauge, 0);
+
+    private readonly ChurnGuard _guard = new();
+
+    [Fact]
+    public void Drops_only_the_new_series_of_the_churning_metric_and_names_its_label()
+    {
+        for (var session = 0; session <= ChurnGuard.MaxNewSeries / RouteCount; session++)
+        {
+            var input = Collect([.. CreateRequests(session), Steady]);
+            Assert.Equal(input, _guard.Apply(input, hasLegacySeed: false));
+        }
+
+        var unrelated = Steady with { Name = "unrelated" };
+        var excess = Collect([.. CreateRequests(99), Steady, unrelated]);
+        var output = _guard.Apply(excess, hasLegacySeed: false);
+        Assert.Equal([Steady, unrelated, ChurnGuard.DescribeGauge("requests", "session")], output.Schema.Descriptors.ToArray());
+        Assert.Equal([RouteCount, RouteCount + 1, RouteCount], output.Values);
+
+        Assert.Equal([.. excess.Values, 0], ApplyFor(3600, excess, hasLegacySeed: false).Values);
+        Assert.Equal(excess, ApplyFor(3600, excess, hasLegacySeed: false));
+    }
+
+    [Fact]
+    public void Throttles_changes_until_the_seed_is_upgraded()
+    {
+        var inputs = Enumerable.Range(0, 3000).Select(session => Collect([Steady, CreateRequests(session).First()])).ToList();
+        var outputs = inputs.ConvertAll(input => _guard.Apply(input, hasLegacySeed: true));
+        Assert.Equal(1 + 12 + 9, outputs.DistinctBy(output => output.Schema.Hash).Count());
+        Assert.Equal([0, MetricValue.Missing], outputs[^1].Values);
+        Assert.Single(_guard.Errors);
+
+        Assert.Equal(inputs[^1], _guard.Apply(inputs[^1], hasLegacySeed: false));
+        Assert.Empty(_guard.Errors);
+    }
+
+    private static IEnumerable<MetricDescriptor> CreateRequests(int session) => Enumerable.Range(0, RouteCount)
+        .Select(route => MetricDescriptor.Of("requests", "", MetricKind.Gauge, 0, ("route", $"{route}"), ("session", $"{session}")));
+
+    /// <summary>Each value is the index of its column.</summary>
+    private static CollectedValues Collect(MetricDescriptor[] columns) =>
+        new(new MetricSchema(columns), [.. columns.Select((_, column) => (long)column)], []);
+
+    private CollectedValues ApplyFor(int seconds, CollectedValues input, bool hasLegacySeed)
+    {
+        for (var second = 1; second < seconds; second++)
+        {
+            _guard.Apply(input, hasLegacySeed);
+        }
+
+        return _guard.Apply(input, hasLegacySeed);
+    }
+}
