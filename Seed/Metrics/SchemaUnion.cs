@@ -7,7 +7,6 @@ namespace ClusterMonitor.Seed.Metrics;
 internal static class SchemaUnion
 {
     private const string RateSuffix = ".rate";
-    private const string ReadClockMetric = "monitor.read_time";
     private const string ApplicationAttribute = "application";
 
     /// <summary>Returns the union, or null if it would be too wide or would change the result of a query.</summary>
@@ -82,9 +81,16 @@ internal static class SchemaUnion
     }
 
     /// <summary>A series whose read clock has no values would have no readings.</summary>
-    private static bool AddsClock(MetricSchema schema, List<MetricDescriptor> columns) =>
-        columns.Exists(clock => clock.Name == ReadClockMetric && schema.Descriptors.Any(column =>
-            clock.Attributes.All(a => a.Key == "interval" || column.Attribute(a.Key) == a.Value || column.Name == a.Value)));
+    private static bool AddsClock(MetricSchema schema, List<MetricDescriptor> columns)
+    {
+        if (!columns.Exists(ReadClocks.IsClock))
+        {
+            return false;
+        }
+
+        var clocks = new MetricSchema(columns.Where(ReadClocks.IsClock)).Clocks;
+        return schema.Descriptors.Any(column => clocks.Find(column) >= 0);
+    }
 
     /// <summary>Two metrics of an application can have the same PromQL name, such as <c>a.count</c> and <c>a_count</c>.</summary>
     private static bool HidesMetric(MetricSchema schema, List<MetricDescriptor> columns)

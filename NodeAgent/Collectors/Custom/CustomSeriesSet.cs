@@ -85,7 +85,8 @@ internal sealed class CustomSeriesSet
             series.ReadAt = value.ReadAt;
             series.LastSeenTick = tick;
             if (series.Metric.Kind == value.Metric.Kind && series.Metric.Unit == value.Metric.Unit
-                && ValueScaler.CanRepresent(value.Value, series.Scale))
+                && ValueScaler.CanRepresent(value.Value, series.Scale)
+                && !(series.HasSharedScale && Math.Abs(value.Value) >= MaxSharedScaleValue))
             {
                 return null;
             }
@@ -136,7 +137,7 @@ internal sealed class CustomSeriesSet
         {
             if (series.Scale == 0 && Math.Abs(series.Value) < MaxSharedScaleValue && names.Contains(series.Metric.Name))
             {
-                series.Scale = FractionScale;
+                series.HasSharedScale = true;
             }
         }
     }
@@ -145,7 +146,9 @@ internal sealed class CustomSeriesSet
     {
         public MetricDescriptor Metric => metric;
 
-        public int Scale { get; set; } = scale;
+        public int Scale => HasSharedScale ? FractionScale : scale;
+
+        public bool HasSharedScale { get; set; }
 
         public double Value { get; set; }
 

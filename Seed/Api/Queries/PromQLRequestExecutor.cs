@@ -172,7 +172,10 @@ internal sealed class PromQLRequestExecutor(PromQLRequest request, HistoryQuerie
 
         // Editors complete metric names from these lists, so they include the aliases.
         var includeAliases = request.Operation is not (PromQLOperation.Series or PromQLOperation.Catalog);
-        querier.ListAsync([.. request.Selectors.Select(PromQLQuery.ParseSelector)], request.StartMs, includeAliases, visit, context)
+        var namesOnly = request.Selectors.Count == 0 && request is { Operation: PromQLOperation.LabelNames or PromQLOperation.Metadata }
+            or { Operation: PromQLOperation.LabelValues, Label: LabelSet.NameLabel };
+        var selectors = request.Selectors.Select(PromQLQuery.ParseSelector).ToList();
+        querier.ListAsync(selectors, request.StartMs, includeAliases, visit, context, namesOnly)
             .GetAwaiter().GetResult();
         _result.Series.Add(Truncate([.. labelSets.Order()]).Select(CreateSeries));
         if (request.Operation is not (PromQLOperation.Metadata or PromQLOperation.Catalog))

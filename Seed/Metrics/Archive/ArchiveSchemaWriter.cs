@@ -39,17 +39,30 @@ internal sealed class ArchiveSchemaWriter(HistoryDatabase database, DbConnection
             Add([.. references]);
         }
 
-        foreach (var (tier, cutoffMs) in change.RetentionCutoffs)
+        foreach (var (tier, cutoffMs) in change.RetentionCutoffs.Where(cutoff => cutoff.Key != ArchiveTier.Hours))
         {
             Release("history_schema_ref WHERE node_id = @a AND tier = @b AND to_ms <= @c", (int)tier, cutoffMs);
         }
 
         if (change.RetentionCutoffs.Count > 0)
         {
-            Release("history_node_schema WHERE node_id = @a AND last_ms < @b", change.RetentionCutoffs.Values.Min());
+            // These references list the series of all tiers, so they follow the longest retention.
+            var oldestMs = change.RetentionCutoffs.Values.Min();
+            Release("history_schema_ref WHERE node_id = @a AND tier = @b AND to_ms <= @c", (int)ArchiveTier.Hours, oldestMs);
+            Release("history_node_schema WHERE node_id = @a AND last_ms < @b", oldestMs);
         }
 
         DeleteUnreferenced();
+    }
+
+    /// <summary>Replaces references of data format 3, and deflates their schemas.</summary>
+    public void ReplaceLegacyReferences(IEnumerable<SchemaReference> references)
+    {
+        foreach (var reference in references.OrderBy(reference => reference.Schema.Hash))
+        {
+            Release("history_node_schema WHERE node_id = @a AND hash = @b", unchecked((long)reference.Schema.Hash));
+            Add([reference]);
+        }
     }
 
     public void DeleteAll()
@@ -59,9 +72,11 @@ internal sealed class ArchiveSchemaWriter(HistoryDatabase database, DbConnection
         DeleteUnreferenced();
     }
 
-    private static long HashMetricNames(MetricSchema schema)
+    /// <summary>Hashes everything but the label values, so that the result is not affected by label churn.</summary>
+    private static long HashNames(MetricSchema schema)
     {
-        var names = string.Join('\n', schema.Descriptors.Select(d => d.Name).Distinct().Order(StringComparer.Ordinal));
+        var metrics = schema.Descriptors.Select(d => $"{d.Name} {d.Kind} {d.Unit} {string.Join(',', d.Attributes.Select(a => a.Key))}");
+        var names = string.Join('\n', metrics.Distinct().Order(StringComparer.Ordinal));
         return BinaryPrimitives.ReadInt64LittleEndian(SHA256.HashData(Encoding.UTF8.GetBytes(names)));
     }
 
@@ -77,7 +92,7 @@ internal sealed class ArchiveSchemaWriter(HistoryDatabase database, DbConnection
                 + "history_schema.data <> excluded.data",
             hash,
             (isUpgraded ? CompressedSchema.Deflate(schema.ToProto()) : schema.ToProto()).ToByteArray());
-        var namesHash = HashMetricNames(schema);
+        var namesHash = HashNames(schema);
         foreach (var (_, tier, fromMs, toMs) in references)
         {
             ArchiveWriter.ExecuteNonQuery(connection, AddReferenceSql, nodeId, (int)tier, hash, fromMs, toMs, namesHash);

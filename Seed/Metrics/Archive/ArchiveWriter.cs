@@ -1,4 +1,5 @@
 using System.Data.Common;
+using ClusterMonitor.Seed.Metrics.Query;
 using ClusterMonitor.Seed.Storage;
 
 namespace ClusterMonitor.Seed.Metrics.Archive;
@@ -70,6 +71,36 @@ internal sealed class ArchiveWriter(HistoryDatabase database)
 
         new ArchiveSchemaWriter(database, connection, change.NodeId).Write(change);
     });
+
+    /// <summary>
+    /// Converts a batch of a node's schema references from data format 3. Until then, a search for a metric name reads each of the schemas.
+    /// </summary>
+    public void MigrateSchemas(string nodeId, INodeJournal history)
+    {
+        const int SchemasPerTransaction = 8;
+        if (!database.IsUpgraded)
+        {
+            return;
+        }
+
+        foreach (var batch in ReadLegacyReferences(nodeId).Chunk(SchemasPerTransaction))
+        {
+            var references = new List<SchemaReference>();
+            using (var session = history.Open())
+            {
+                foreach (var (hash, lastMs) in batch)
+                {
+                    // The tier and the start of the range are unknown. References of the hourly tier are kept longest.
+                    if (session.FindSchema(hash, addToCache: false) is { } schema)
+                    {
+                        references.Add(new SchemaReference(schema, ArchiveTier.Hours, 0, lastMs + 1));
+                    }
+                }
+            }
+
+            ExecuteInTransaction(connection => new ArchiveSchemaWriter(database, connection, nodeId).ReplaceLegacyReferences(references));
+        }
+    }
 
     /// <summary>Deletes all archived data for a node.</summary>
     public void DeleteNode(string nodeId) => ExecuteInTransaction(connection =>
@@ -160,6 +191,21 @@ internal sealed class ArchiveWriter(HistoryDatabase database)
         }
 
         return command;
+    }
+
+    private List<(ulong Hash, long LastMs)> ReadLegacyReferences(string nodeId)
+    {
+        using var connection = database.Open();
+        using var command = CreateCommand(
+            connection, "SELECT hash, last_ms FROM history_node_schema WHERE node_id = @a LIMIT 1000", nodeId);
+        using var reader = command.ExecuteReader();
+        var references = new List<(ulong Hash, long LastMs)>();
+        while (reader.Read())
+        {
+            references.Add((unchecked((ulong)reader.GetInt64(0)), reader.GetInt64(1)));
+        }
+
+        return references;
     }
 
     private void ExecuteInTransaction(Action<DbConnection> write)

@@ -203,6 +203,7 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
         }).ConfigureAwait(false);
 
         _writer.Write(change ?? NodeCompactor.CreateExpirationChange(job.NodeId, _settings.GetRetention(), nowMs));
+        _writer.MigrateSchemas(job.NodeId, _history);
         _writer.ReclaimSpace(maxPages: 256);
         return new CompactionResult(
             job.NodeId,

@@ -26,7 +26,7 @@ internal sealed class SqlHistoryStore(HistoryDatabase database, Action<string> l
         ORDER BY 2 DESC
         """;
 
-    private const string SchemasByMetricNamesSql =
+    private const string SchemasByNamesSql =
         """
         SELECT MIN(hash) FROM history_schema_ref WHERE node_id = @id AND tier = 3 GROUP BY names_hash
         UNION SELECT hash FROM history_node_schema WHERE node_id = @id
@@ -256,7 +256,7 @@ internal sealed class SqlHistoryStore(HistoryDatabase database, Action<string> l
         public IReadOnlyList<ulong> GetSchemaHashes(string nodeId, long fromMs, long toMs) =>
             ReadHashes(SchemasInRangeSql, ("@id", nodeId), ("@from", fromMs), ("@to", toMs));
 
-        public IReadOnlyList<ulong> GetSchemaHashesByMetricNames(string nodeId) => ReadHashes(SchemasByMetricNamesSql, ("@id", nodeId));
+        public IReadOnlyList<ulong> GetSchemaHashesByNames(string nodeId) => ReadHashes(SchemasByNamesSql, ("@id", nodeId));
 
         /// <summary>
         /// Returns the session to the pool. Sessions opened before the archive existed are closed so that the next reader checks again.

@@ -40,6 +40,9 @@ internal sealed class NodeHistoryReader(IHistorySession session, HistoryContext 
     public IEnumerable<MetricSchema> GetSchemas(long fromMs, long toMs) =>
         GetSchemas(() => session.GetSchemaHashes(NodeId, fromMs, toMs), addToCache: true);
 
+    /// <summary>Returns schemas that together contain all retained metric and label names, but not all label values.</summary>
+    public IEnumerable<MetricSchema> GetSchemasByNames() => GetSchemas(() => session.GetSchemaHashesByNames(NodeId), addToCache: true);
+
     /// <summary>Returns the newest metric that matches a selector, even if it has no samples in the range.</summary>
     /// <exception cref="QueryRefusedException">No retained metric matches.</exception>
     public MetricDescriptor GetMetric(MetricSelector selector, long fromMs, long toMs)
@@ -49,7 +52,7 @@ internal sealed class NodeHistoryReader(IHistorySession session, HistoryContext 
             return metric;
         }
 
-        SelectorResolver.EnsureMetricExists(GetSchemas(() => session.GetSchemaHashesByMetricNames(NodeId), addToCache: true), selector);
+        SelectorResolver.EnsureMetricExists(GetSchemasByNames(), selector);
         var schemas = GetSchemas(() => session.GetSchemaHashes(NodeId, long.MinValue, long.MaxValue), addToCache: false);
         return SelectorResolver.FindFirstMatch(schemas, selector) ?? throw SelectorResolver.CreateNotFoundException(schemas, selector);
     }

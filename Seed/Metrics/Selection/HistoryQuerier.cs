@@ -67,15 +67,16 @@ internal sealed class HistoryQuerier(INodeHistory history, IReadOnlyList<SeriesT
 
     /// <summary>Lists the series in the schemas of the matching nodes, whether or not they have samples in the range.</summary>
     /// <param name="selectors">The series must match at least one selector. Empty selects all series.</param>
-    /// <param name="fromMs">The start of the range, or 0 for the last day.</param>
     /// <param name="visit">Called for each series at least once, and from one thread at a time.</param>
+    /// <param name="namesOnly">Whether series that differ only in their label values may be skipped.</param>
     /// <exception cref="QueryRefusedException">The database is unavailable.</exception>
     public async Task ListAsync(
         IReadOnlyList<ImmutableArray<LabelMatcher>> selectors,
         long fromMs,
         bool includeAliases,
         Action<SeriesTarget, MappedSeries> visit,
-        QueryContext context)
+        QueryContext context,
+        bool namesOnly = false)
     {
         selectors = selectors.Count > 0 ? selectors : [[]];
         var gate = new Lock();
@@ -83,9 +84,9 @@ internal sealed class HistoryQuerier(INodeHistory history, IReadOnlyList<SeriesT
 
         SeriesTarget ListNode(NodeHistoryReader node, SeriesTarget target)
         {
-            var startMs = fromMs == 0 ? node.Context.NowMs - TimeSpan.MillisecondsPerDay : fromMs;
+            var schemas = namesOnly && fromMs == 0 && scope is null ? node.GetSchemasByNames() : node.GetSchemas(fromMs, long.MaxValue);
             var matcher = new ScopeMatcher(scope);
-            foreach (var map in node.GetSchemas(startMs, long.MaxValue).Select(SeriesMap.ForSchema))
+            foreach (var map in schemas.Select(SeriesMap.ForSchema))
             {
                 context.CancellationToken.ThrowIfCancellationRequested();
                 var matches = selectors.SelectMany(matchers => map.Select(matchers, target, includeAliases))

@@ -142,7 +142,7 @@ internal sealed class NodeScanner(NodeHistoryReader node, SeriesTarget target, S
     }
 
     /// <summary>Returns the matching series of the newest schema that has any. Most nodes lack most application metrics.</summary>
-    private List<MappedSeries> FindSeries(SeriesScan scan) => node.GetSchemas(scan.FromMs, scan.ToMs + 1)
+    private List<MappedSeries> FindSeries(SeriesScan scan) => node.GetSchemas(scan.FromMs, scan.ToMs + ArchiveIntervals.MinuteMs)
         .Select(schema => SeriesMap.ForSchema(schema).Select(scan.Matchers, target).ToList())
         .FirstOrDefault(series => series.Count > 0) ?? [];
 

@@ -19,7 +19,7 @@ public sealed class SchemaLogTests
             [Counter with { Kind = MetricKind.Gauge }],
             [Counter with { Name = "rpc.count" }],
             [Counter, RateColumns.Describe(Counter)],
-            [Counter, MetricDescriptor.Of("monitor.read_time", "s", MetricKind.Gauge, -3, ("application", "a"), ("interval", "15"))],
+            [Counter, ReadClocks.ForApplication("a", TimeSpan.FromSeconds(15))],
             [Counter, MetricDescriptor.Of("system.network.io", "By", MetricKind.Counter, 0, ("device", "eth9"))],
         ];
         var original = CreateSchema([Counter]);

@@ -58,7 +58,7 @@ public sealed class SeriesChurnTests : ArchiveTestBase
             var columns = session.GetSchemaHashes("n1", lastMs, long.MaxValue).SelectMany(hash => session.FindSchema(hash)!.Descriptors);
             Assert.Contains(columns, column => column.Attribute("container") == "60");
             Assert.DoesNotContain(columns, column => column.Attribute("container") == "0");
-            Assert.Single(session.GetSchemaHashesByMetricNames("n1"));
+            Assert.Single(session.GetSchemaHashesByNames("n1"));
         }
 
         var ended = await Harness.AskAsync<HistoryAnswer>(NodeTestData.CreateQuery(lastMs, lastMs + BlockMs, 0, SelectContainer(0)));
@@ -68,6 +68,28 @@ public sealed class SeriesChurnTests : ArchiveTestBase
 
         new ArchiveWriter(History.Database).Write(NodeCompactor.CreateExpirationChange("n1", Retention, StartMs + (800 * 24 * HourMs)));
         Assert.Equal(0, Harness.QueryScalar("SELECT COUNT(*) FROM history_schema"));
+    }
+
+    [Fact]
+    public async Task Schema_references_of_data_format_3_are_read_and_migrated()
+    {
+        Send(Harness.ConnectAgent(), 0, 30);
+        await CompactAsync(30);
+        Send(Harness.ConnectAgent(), 30, 31);
+        await CompactAsync(31);
+        Harness.Execute(
+            """
+            INSERT INTO history_node_schema SELECT node_id, hash, MAX(to_ms) - 1 FROM history_schema_ref GROUP BY 1, 2;
+            DELETE FROM history_schema_ref;
+            """);
+        await AssertHistoryAsync(31);
+
+        new ArchiveWriter(History.Database).MigrateSchemas("n1", History);
+
+        Assert.Equal(0, Harness.QueryScalar("SELECT COUNT(*) FROM history_node_schema"));
+        await Harness.RestartAsync();
+        Harness.ConnectAgent();
+        await AssertHistoryAsync(31);
     }
 
     [Fact]
