@@ -30,7 +30,7 @@ internal sealed class SampleListHistory(Func<string, List<LiveSampleEntry>> getS
     private HistoryContext CreateContext(string id)
     {
         var samples = getSamples(id);
-        var schemas = samples.Select(entry => entry.Schema).DistinctBy(schema => schema.Hash).ToDictionary(schema => schema.Hash);
+        var schemas = SchemaLog.Create(samples.Select(entry => entry.Schema));
         return new HistoryContext(id, id, schemas, samples.Count > 0 ? samples[^1].Schema : null, [], samples)
         {
             OldestTimestampMs = samples.Count > 0 ? samples[0].Sample.TimeMs : long.MaxValue,
