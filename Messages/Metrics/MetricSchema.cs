@@ -62,8 +62,9 @@ public sealed class MetricSchema
     /// <summary>Gets the mapping from polled series to their read clocks.</summary>
     public ReadClocks Clocks => field ??= new ReadClocks(this);
 
-    /// <summary>Determines whether a column is a rate column or a read clock. Neither is listed as a metric.</summary>
-    public bool IsHidden(int column) => Rates.IsRate(column) || ReadClocks.IsClock(Descriptors[column]);
+    /// <summary>Determines whether a column is a rate column, a read clock or a labeled histogram column. None is listed.</summary>
+    public bool IsHidden(int column) =>
+        Rates.IsRate(column) || ReadClocks.IsClock(Descriptors[column]) || HistogramColumns.IsLabeled(Descriptors[column]);
 
     /// <summary>Returns the column index of the descriptor, or -1 if it is not found.</summary>
     public int IndexOf(MetricDescriptor descriptor) => _index.GetValueOrDefault(descriptor, -1);

@@ -21,7 +21,8 @@ internal static partial class EndpointBoard
     /// <summary>The prefixes of client libraries. Their metrics follow those of the application.</summary>
     private static readonly string[] RuntimePrefixes = ["process", "go", "promhttp", "jvm", "python", "dotnet", "nodejs", "erlang"];
 
-    private static readonly string[] AgentMetrics = ["up", "application_up", "application_error_code", "application_series_omitted"];
+    private static readonly string[] AgentMetrics =
+        ["up", "application_up", "application_error_code", "application_series_omitted", "application_histogram_summed"];
     private static readonly string[] TimestampSuffixes =
         ["_timestamp_seconds", "_start_time_seconds", "_boot_time_seconds", "node_time_seconds"];
 

@@ -92,18 +92,21 @@ internal static class SchemaUnion
         return schema.Descriptors.Any(column => clocks.Find(column) >= 0);
     }
 
-    /// <summary>Two metrics of an application can have the same PromQL name, such as <c>a.count</c> and <c>a_count</c>.</summary>
+    /// <summary>The labeled columns of a histogram hide its sums from PromQL, even where they have no values.</summary>
     private static bool HidesMetric(MetricSchema schema, List<MetricDescriptor> columns)
     {
+        var labeled = columns.Where(HistogramColumns.IsLabeled).DistinctBy(GetMetric).ToList();
+        if (labeled.Count == 0)
+        {
+            return false;
+        }
+
         var existing = schema.Descriptors.Select(GetMetric).ToHashSet();
-        var added = columns.Select(GetMetric).Except(existing).Select(Normalize).ToHashSet();
-        return added.Count > 0 && added.Overlaps(existing.Select(Normalize));
+        return labeled.Exists(
+            column => !existing.Contains(GetMetric(column)) && existing.Contains(GetMetric(HistogramColumns.ToScraped(column))));
 
         static (string Name, string? Application) GetMetric(MetricDescriptor column) =>
             (column.Name, column.Attribute(ApplicationAttribute));
-
-        static (string Name, string? Application) Normalize((string Name, string? Application) metric) =>
-            (TrimSuffix(metric.Name.Replace('.', '_'), "_total"), metric.Application);
     }
 
     private static string TrimSuffix(string name, string suffix) =>

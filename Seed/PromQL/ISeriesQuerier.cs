@@ -46,6 +46,9 @@ internal sealed record SeriesSelector(
     /// <summary>Gets the number of poll intervals to which the window of a polled series is extended, or 0.</summary>
     public int MinPolls { get; init; }
 
+    /// <summary>Gets the labels by which the query groups or joins the selected series.</summary>
+    public ImmutableHashSet<string> GroupingLabels { get; init; } = [];
+
     /// <summary>Gets the metric name if the selector requires exactly one, or null otherwise.</summary>
     public string? MetricName => Matchers.FirstOrDefault(m => m is { Name: LabelSet.NameLabel, Operator: MatchOperator.Equal })?.Value;
 

@@ -73,8 +73,8 @@ internal sealed class ApplicationCollector(ApplicationSettings settings, Applica
         }
     }
 
-    /// <summary>Buckets have no rate columns, which would take about six times as much space as the buckets.</summary>
-    public bool IsSlow(int column) => !FoldedHistogram.IsBucket(Descriptors[column]);
+    /// <summary>Buckets and labeled histogram series have no rate columns, which would take about six times as much space.</summary>
+    public bool IsSlow(int column) => !FoldedHistogram.IsBucket(Descriptors[column]) && !HistogramColumns.IsLabeled(Descriptors[column]);
 
     public ReadingTime GetReadingTime(int column) => _columns[column].Application.GetReadingTime(_columns[column].Column);
 

@@ -99,8 +99,23 @@ internal sealed class CustomSeriesSet
         return new SeriesState(value.Metric, scale) { Value = value.Value, ReadAt = value.ReadAt, LastSeenTick = tick };
     }
 
-    private bool HasExpired(SeriesState series, long tick) => tick - series.LastSeenTick
-        > (series.Metric.Kind == MetricKind.Counter ? Math.Max(RetentionTicks, GaugeRetentionTicks) : GaugeRetentionTicks);
+    private bool HasExpired(SeriesState series, long tick)
+    {
+        var absentTicks = tick - series.LastSeenTick;
+        if (absentTicks == 0)
+        {
+            return false;
+        }
+
+        // The seed infers from the schema whether a histogram is summed, so these columns are retained only while polls fail.
+        if (HistogramColumns.IsLabeled(series.Metric) || series.Metric.Name == HistogramColumns.SummedMetric)
+        {
+            return GaugeRetentionTicks != int.MaxValue;
+        }
+
+        var isCounter = series.Metric.Kind == MetricKind.Counter;
+        return absentTicks > (isCounter ? Math.Max(RetentionTicks, GaugeRetentionTicks) : GaugeRetentionTicks);
+    }
 
     private void ApplyChanges(long tick, List<SeriesState> pending)
     {

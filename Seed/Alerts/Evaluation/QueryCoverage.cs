@@ -35,7 +35,7 @@ internal sealed class QueryCoverage(IReadOnlyCollection<NodeEvaluationState> nod
     {
         if (GetMissingMetrics(rule) is not [var first, ..] missing)
         {
-            return null;
+            return GetDroppedLabelWarning(rule);
         }
 
         var name = first.Replace('.', '_');
@@ -47,7 +47,28 @@ internal sealed class QueryCoverage(IReadOnlyCollection<NodeEvaluationState> nod
     public List<string> GetMissingMetrics(Rule rule) =>
         (rule.Condition as QueryCondition)?.GetMissingMetrics(matchers => FindMissing(rule, matchers)) ?? [];
 
+    private static MetricSchema GetSchema(NodeEvaluationState node) =>
+        node.AgentMetricsEvaluator.CompiledSchema?.Schema ?? MetricSchema.Empty;
+
     private static string GetPath(Rule rule) => $"rules.{HoconPath.Render([rule.Name])}.query";
+
+    private string? GetDroppedLabelWarning(Rule rule)
+    {
+        var markers =
+            from node in nodes
+            where node.IsQueryTarget && rule.Nodes.Matches(node.Subject.Name, node.Subject.Labels)
+            from series in SeriesMap.ForSchema(GetSchema(node)).Find(SummedHistograms.MarkerName)
+            select node.Target.GetLabels(series);
+        foreach (var selector in ((QueryCondition)rule.Condition).Selectors.Where(SummedHistograms.MayAffect))
+        {
+            if (SummedHistograms.GetWarning(selector, markers) is { } warning)
+            {
+                return $"{GetPath(rule)}: {warning}";
+            }
+        }
+
+        return null;
+    }
 
     /// <summary>Only the labels of targets are checked. Other labels, such as a status code, can appear at any time.</summary>
     private string? FindMissing(Rule rule, ImmutableArray<LabelMatcher> matchers)
@@ -70,7 +91,7 @@ internal sealed class QueryCoverage(IReadOnlyCollection<NodeEvaluationState> nod
         if (!_inputs.TryGetValue(selector, out var inputs))
         {
             var matching = nodes.Where(node => node.IsQueryTarget && selector.Matches(node.Subject.Name, node.Subject.Labels)).ToList();
-            var schemas = matching.Select(node => node.AgentMetricsEvaluator.CompiledSchema?.Schema ?? MetricSchema.Empty);
+            var schemas = matching.Select(GetSchema);
             inputs = (matching.ConvertAll(node => node.Target), [.. schemas.DistinctBy(s => s.Hash).Select(SeriesMap.ForSchema)]);
             _inputs.Add(selector, inputs);
         }

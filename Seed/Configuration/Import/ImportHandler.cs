@@ -55,9 +55,15 @@ internal sealed class ImportHandler(ConfigService service, RuleRequestHandler ru
         {
             entry.Change = outcome.Change;
             entry.Reason = outcome.Error?.Replace($"rules.{entry.Name}.query", "expr", StringComparison.Ordinal) ?? "";
-            entry.MissingMetrics.Add((statuses as RuleStatusList)?.Rules.GetValueOrDefault(entry.Name)?.MissingMetrics ?? []);
+            var status = (statuses as RuleStatusList)?.Rules.GetValueOrDefault(entry.Name) ?? new RuleStatus();
+            entry.MissingMetrics.Add(status.MissingMetrics);
+            if (status is { MissingMetrics.Count: 0, Warning.Length: > 0 })
+            {
+                entry.Notes.Add(status.Warning.Replace($"rules.{entry.Name}.query: ", "", StringComparison.Ordinal));
+            }
+
             entry.Status = outcome.Error is not null ? ImportStatus.Unsupported
-                : entry.MissingMetrics.Count > 0 || statuses is not RuleStatusList ? ImportStatus.NoData
+                : entry.MissingMetrics.Count > 0 || status.Warning.Length > 0 || statuses is not RuleStatusList ? ImportStatus.NoData
                 : ImportStatus.Working;
         }
 

@@ -36,7 +36,7 @@ internal sealed record MappedSeries(LabelSet Labels, ColumnFormula Value, Column
         new ColumnFormula([ColumnTerm.Value(schema, column, weight)]),
         schema.Descriptors[column].Kind == MetricKind.Counter ? new ColumnFormula([ColumnTerm.Rate(schema, column, weight)]) : null)
     {
-        Source = schema.Descriptors[column],
+        Source = HistogramColumns.ToScraped(schema.Descriptors[column]),
     };
 
     /// <summary>Returns the value of a gauge or the total of a counter, or NaN if it is unknown.</summary>

@@ -23,8 +23,8 @@ internal sealed class SeriesMap
     private SeriesMap(MetricSchema schema)
     {
         _schema = schema;
-        _columnsByName = Enumerable.Range(0, schema.Count).Where(column => !schema.IsHidden(column))
-            .ToLookup(column => GetName(schema.Descriptors[column]), StringComparer.Ordinal);
+        _columnsByName = GetQueriedColumns(schema)
+            .ToLookup(column => GetName(HistogramColumns.ToScraped(schema.Descriptors[column])), StringComparer.Ordinal);
         _derivedSeries = CreateUpSeries().Concat(CreateSummarySeries()).GroupBy(series => series.Name, StringComparer.Ordinal)
             .ToDictionary(group => group.Key, group => group.ToArray(), StringComparer.Ordinal);
         _clocksByColumn = CreateClocks().ToDictionary(clock => clock.Column);
@@ -60,6 +60,21 @@ internal sealed class SeriesMap
             .Where(candidate => nameMatchers.All(m => m.Matches(candidate)))
             .SelectMany(Find)
             .Where(series => target.Matches(series, matchers));
+    }
+
+    /// <summary>The labeled columns of a histogram replace its sums, which would otherwise be counted twice.</summary>
+    private static IEnumerable<int> GetQueriedColumns(MetricSchema schema)
+    {
+        var replaced = schema.Descriptors.Where(HistogramColumns.IsLabeled).Select(HistogramColumns.ToScraped).Select(GetKey).ToHashSet();
+        foreach (var (column, metric) in schema.Descriptors.Index())
+        {
+            if (HistogramColumns.IsLabeled(metric) || (!schema.IsHidden(column) && !replaced.Contains(GetKey(metric))))
+            {
+                yield return column;
+            }
+        }
+
+        static (string Name, string? Application) GetKey(MetricDescriptor metric) => (metric.Name, metric.Attribute(ApplicationAttribute));
     }
 
     /// <summary>Cores get their own name, because a sum over the cores and the total would count everything twice.</summary>

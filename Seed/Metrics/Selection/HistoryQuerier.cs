@@ -21,31 +21,18 @@ internal sealed class HistoryQuerier(INodeHistory history, IReadOnlyList<SeriesT
     /// <exception cref="QueryRefusedException">The database is unavailable.</exception>
     public async Task<IReadOnlyList<SeriesSet>> SelectAsync(IReadOnlyList<SeriesSelector> selectors, QueryContext context)
     {
-        var targets = FindTargets([.. selectors.Select(selector => selector.Matchers)]);
-        var scans = selectors.Select(selector => CreateScan(selector, targets)).ToArray();
-        var sets = new SeriesSet[selectors.Count];
-        for (int[] pending = [.. Enumerable.Range(0, scans.Length)]; pending.Length > 0; pending = [.. pending.Where(i => sets[i] is null)])
+        var histograms = selectors.Where(SummedHistograms.MayAffect).ToList();
+        var sets = await ReadSetsAsync([.. selectors, .. histograms.Select(SummedHistograms.SelectMarkers)], context).ConfigureAwait(false);
+        foreach (var (selector, markers) in histograms.Zip(sets.Skip(selectors.Count)))
         {
-            var isExpired = new bool[scans.Length];
-            var results = await ReadAsync(targets, (node, target) => Scan(node, target, scans, pending, isExpired, context), context)
-                .ConfigureAwait(false);
-            foreach (var i in pending)
+            context.AddSeries(-markers.Series.Count);
+            if (SummedHistograms.GetWarning(selector, markers.Series.Select(series => series.Labels)) is { } warning)
             {
-                List<Series> series = [.. results.SelectMany(result => result[i] ?? [])];
-                if (!isExpired[i])
-                {
-                    sets[i] = CreateSet(selectors[i], scans[i].BucketMs, series, context);
-                    continue;
-                }
-
-                // All series of a selector must have the same resolution, so it is read again from the next tier.
-                context.AddSeries(-series.Count);
-                context.AddSamples(-series.Sum(s => (long)s.Values.Length));
-                scans[i] = SeriesScan.Create(selectors[i], scans[i].CoarserBucketMs);
+                context.Warn(warning);
             }
         }
 
-        return sets;
+        return sets[..selectors.Count];
     }
 
     /// <summary>Returns the points of a scan by node ID, or null for a node on which part of the range has expired in that tier.</summary>
@@ -152,6 +139,35 @@ internal sealed class HistoryQuerier(INodeHistory history, IReadOnlyList<SeriesT
 
         bool IsUndecided(ScannedSeries series) => series.LastSampleMs >= endMs - scan.BucketMs
             && (series.Points.Span[^1].MissingSeconds > 0 || (scan.NeedsBaseline && scan.ToMs > endMs));
+    }
+
+    private async Task<SeriesSet[]> ReadSetsAsync(IReadOnlyList<SeriesSelector> selectors, QueryContext context)
+    {
+        var targets = FindTargets([.. selectors.Select(selector => selector.Matchers)]);
+        var scans = selectors.Select(selector => CreateScan(selector, targets)).ToArray();
+        var sets = new SeriesSet[selectors.Count];
+        for (int[] pending = [.. Enumerable.Range(0, scans.Length)]; pending.Length > 0; pending = [.. pending.Where(i => sets[i] is null)])
+        {
+            var isExpired = new bool[scans.Length];
+            var results = await ReadAsync(targets, (node, target) => Scan(node, target, scans, pending, isExpired, context), context)
+                .ConfigureAwait(false);
+            foreach (var i in pending)
+            {
+                List<Series> series = [.. results.SelectMany(result => result[i] ?? [])];
+                if (!isExpired[i])
+                {
+                    sets[i] = CreateSet(selectors[i], scans[i].BucketMs, series, context);
+                    continue;
+                }
+
+                // All series of a selector must have the same resolution, so it is read again from the next tier.
+                context.AddSeries(-series.Count);
+                context.AddSamples(-series.Sum(s => (long)s.Values.Length));
+                scans[i] = SeriesScan.Create(selectors[i], scans[i].CoarserBucketMs);
+            }
+        }
+
+        return sets;
     }
 
     private List<SeriesTarget> FindTargets(IReadOnlyList<ImmutableArray<LabelMatcher>> selectors)

@@ -45,7 +45,7 @@ internal sealed class QueryPlan
             : null;
         Range = error is null ? range : throw new PromQLException(QueryErrorKind.BadData, error);
         Grid = new TimeGrid(range.StartMs, range.StepMs, range.StepMs == 0 ? 1 : (int)((range.EndMs - range.StartMs) / range.StepMs) + 1);
-        AddSelectors(root, Grid, root.Type == QueryResultType.Matrix ? SampleAggregation.None : SampleAggregation.Last);
+        AddSelectors(root, Grid, root.Type == QueryResultType.Matrix ? SampleAggregation.None : SampleAggregation.Last, []);
     }
 
     public QueryRange Range { get; }
@@ -74,7 +74,17 @@ internal sealed class QueryPlan
                 QueryErrorKind.BadData, $"a subquery has more than {MaxSubquerySteps:N0} steps; use a larger step or a shorter range");
     }
 
-    private void AddSelectors(Expression expression, TimeGrid grid, SampleAggregation aggregation)
+    /// <summary>Returns the labels that the operands of an expression need, given those that its result needs.</summary>
+    private static ImmutableHashSet<string> GetGroupingLabels(Expression expression, ImmutableHashSet<string> outer) => expression switch
+    {
+        AggregateExpression { Grouping: { Includes: true, Names.IsEmpty: false } by } => by.Names,
+        BinaryExpression { Matching: { Grouping.Includes: true } on } => outer.Except(on.CopiedLabels).Union(on.Grouping.Names),
+        CallExpression { Name: "label_replace", Children: [_, StringLiteral target, _, StringLiteral { Value.Length: > 0 } source, _] } =>
+            outer.Remove(target.Value).Add(source.Value),
+        _ => outer,
+    };
+
+    private void AddSelectors(Expression expression, TimeGrid grid, SampleAggregation aggregation, ImmutableHashSet<string> grouping)
     {
         if (expression is SelectorExpression selector)
         {
@@ -84,6 +94,7 @@ internal sealed class QueryPlan
             _selectors.Add(new SeriesSelector(selector.Matchers, ends.StartMs, ends.EndMs, stepMs, selector.RangeMs, aggregation)
             {
                 MinPolls = selector.MinPolls,
+                GroupingLabels = grouping,
             });
         }
 
@@ -94,7 +105,8 @@ internal sealed class QueryPlan
                 expression is SubqueryExpression subquery ? GetInnerGrid(subquery, grid) : grid,
                 expression is CallExpression call && child.Type == QueryResultType.Matrix
                     ? RangeFunctions.All[call.Name].Aggregation
-                    : SampleAggregation.Last);
+                    : SampleAggregation.Last,
+                GetGroupingLabels(expression, grouping));
         }
     }
 }

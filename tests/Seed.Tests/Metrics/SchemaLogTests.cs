@@ -17,7 +17,7 @@ public sealed class SchemaLogTests
         [
             [Counter with { Scale = -6 }],
             [Counter with { Kind = MetricKind.Gauge }],
-            [Counter with { Name = "rpc.count" }],
+            [Counter with { Name = "rpc_count.labeled" }],
             [Counter, RateColumns.Describe(Counter)],
             [Counter, ReadClocks.ForApplication("a", TimeSpan.FromSeconds(15))],
             [Counter, MetricDescriptor.Of("system.network.io", "By", MetricKind.Counter, 0, ("device", "eth9"))],

@@ -1,5 +1,16 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Applications.Prometheus;
 
+internal enum HistogramMode
+{
+    /// <summary>Queries see the labels while they fit. Everything else sees the sums over all labels.</summary>
+    Auto,
+
+    Summed,
+
+    /// <summary>The labeled series replace the sums everywhere, and count toward the endpoint's limit.</summary>
+    Full,
+}
+
 /// <summary>Selects metric families by name.</summary>
 /// <param name="keep">The wildcard patterns of the families to keep. If empty, the default exclusions apply.</param>
 internal sealed class FamilyFilter(ImmutableArray<string> keep)
@@ -13,8 +24,7 @@ internal sealed class FamilyFilter(ImmutableArray<string> keep)
     /// <summary>Gets the patterns for <see cref="LabelFilter"/>.</summary>
     public ImmutableArray<string> KeepLabels { get; init; } = [];
 
-    /// <summary>Gets whether the buckets, count and sum of a histogram keep their labels instead of being summed.</summary>
-    public bool KeepsHistogramLabels { get; init; }
+    public HistogramMode Histograms { get; init; }
 
     public bool HasPatterns => !keep.IsEmpty;
 

@@ -26,11 +26,12 @@ internal sealed class PrometheusReader(ApplicationTarget target, ApplicationCont
             ReadOptions = block => new FamilyFilter(block.GetStrings("keep"))
             {
                 KeepLabels = block.GetStrings("keep-labels"),
-                KeepsHistogramLabels = block.GetOptionalString("histograms") switch
+                Histograms = block.GetOptionalString("histograms") switch
                 {
-                    null or "summed" => false,
-                    "full" => true,
-                    var text => throw block.CreateError("histograms", $"must be summed or full, got \"{text}\""),
+                    null or "auto" => HistogramMode.Auto,
+                    "summed" => HistogramMode.Summed,
+                    "full" => HistogramMode.Full,
+                    var text => throw block.CreateError("histograms", $"must be auto, summed or full, got \"{text}\""),
                 },
             },
         };
@@ -87,6 +88,7 @@ internal sealed class PrometheusReader(ApplicationTarget target, ApplicationCont
         // Only a decrease in uptime matters, so use the monotonic clock. Otherwise, a clock adjustment would look like a restart.
         reading.UptimeSeconds = context.Time.GetElapsedTime(0).TotalSeconds - result.StartTime;
         reading.Status = Describe(result, limit, url.Query.Length == 0 ? address : address + "?QUERY");
+        AddLabeledHistograms(reading, result);
 
         // While its target is down, an exporter omits counters that already exist.
         _hasBaseline = ExporterTarget.AddUpMetric(reading);
@@ -98,12 +100,35 @@ internal sealed class PrometheusReader(ApplicationTarget target, ApplicationCont
         _client.Dispose();
     }
 
+    private static IEnumerable<string> Truncate(List<string> items, int count) =>
+        items.Count <= count ? items : items.Take(count).Append($"and {items.Count - count} more");
+
+    private void AddLabeledHistograms(ApplicationReading reading, ScrapeResult result)
+    {
+        var histograms = _parser.LabeledHistograms;
+        var wantsLabels = target.Options is not FamilyFilter { Histograms: HistogramMode.Summed };
+        var otherSeries = SeriesSize.Sum(result.Values.Select(value => SeriesSize.Measure(value.Metric)));
+        context.ScrapeBudget.AllocateHistogramLabels(this, otherSeries, wantsLabels ? histograms.Demand : default, histograms.Admit);
+        var summed = histograms.Write(reading, result, _parser);
+        if (!wantsLabels || summed.Count == 0)
+        {
+            return;
+        }
+
+        var limit = ScrapeBudget.MaxWithHistogramLabels;
+        var limitReason = $"limit: {limit.SeriesCount} series and {limit.Bytes >> 20} MiB per node; select fewer metrics with keep";
+        var notices = summed.GroupBy(pair => pair.Value ?? limitReason, pair => pair.Key).Select(
+            names => $"histogram labels dropped ({names.Key}): {string.Join(", ", Truncate([.. names], MaxFamiliesInMessage))}");
+        var message = string.Join("; ", notices.Prepend(reading.Status.Message).Where(text => text.Length > 0));
+        reading.Status = reading.Status.IsComplete ? ApplicationStatus.Notice(message) : reading.Status with { Message = message };
+    }
+
     private ApplicationStatus Describe(ScrapeResult result, SeriesSize limit, string address)
     {
         if (result is { Omitted.IsEmpty: true, InvalidLines: null, HistogramsWithoutBuckets: [_, ..] histograms })
         {
             var names = string.Join(", ", Truncate([.. histograms], MaxFamiliesInMessage));
-            return ApplicationStatus.Notice($"no room for the buckets of {names}; set max-series or select metrics with keep");
+            return ApplicationStatus.Notice($"no room for the summed buckets of {names}; set max-series or select metrics with keep");
         }
 
         if (result.Omitted.IsEmpty)
@@ -125,8 +150,5 @@ internal sealed class PrometheusReader(ApplicationTarget target, ApplicationCont
                 + (result.InvalidLines is null ? "" : $"; {result.InvalidLines}"),
             string.Concat(Truncate(families, listedCount).Prepend("Omitted metrics and their series counts:").Select(f => $"# {f}\n"))
                 + target.FormatConfig(address, "keep = [\"PREFIX_*\"]"));
-
-        static IEnumerable<string> Truncate(List<string> items, int count) =>
-            items.Count <= count ? items : items.Take(count).Append($"and {items.Count - count} more");
     }
 }

@@ -10,23 +10,31 @@ internal sealed class ScrapeBudget
     public static readonly SeriesSize MaxPerEndpoint = new(1_000, 256 << 10);
     public static readonly SeriesSize MaxPerNode = new(2_000, 512 << 10);
 
+    /// <summary>
+    /// The labeled series of histograms get what all other scraped series of a node leave of this limit. It equals the largest total of
+    /// <c>max-series</c>, so they do not enlarge the largest schema.
+    /// </summary>
+    public static readonly SeriesSize MaxWithHistogramLabels = new(8_000, 1 << 20);
+
     // Keeps the schema of a node within the default frame size of 4 MiB.
     private const int BytesPerConfiguredSeries = 128;
 
     private readonly Dictionary<object, SeriesSize> _demands = [];
     private readonly Dictionary<object, SeriesSize> _bucketDemands = [];
+    private readonly Dictionary<object, (SeriesSize Other, SeriesSize Demand, SeriesSize Admitted)> _labelUsage = [];
 
     /// <summary>Returns the limit for the next scrape. An endpoint that has not been scraped yet is assumed to need the maximum.</summary>
     /// <param name="maxSeries">The configured limit. An endpoint that has one does not share the per-node limit.</param>
     public SeriesSize GetLimit(object endpoint, int? maxSeries)
     {
-        if (maxSeries is { } count)
-        {
-            return new SeriesSize(count, count * BytesPerConfiguredSeries);
-        }
-
         lock (_demands)
         {
+            _labelUsage.TryAdd(endpoint, default);
+            if (maxSeries is { } count)
+            {
+                return new SeriesSize(count, count * BytesPerConfiguredSeries);
+            }
+
             _demands.TryAdd(endpoint, MaxPerEndpoint);
             var demands = _demands.Select(entry => entry.Key == endpoint ? MaxPerEndpoint : entry.Value);
             return Clamp(SeriesBudget.ComputeFairShare([.. demands], MaxPerNode));
@@ -49,6 +57,26 @@ internal sealed class ScrapeBudget
         }
     }
 
+    /// <summary>Gives an endpoint its fair share for histogram labels, as far as the other endpoints have released it.</summary>
+    /// <param name="otherSeries">The size of the endpoint's other series.</param>
+    /// <param name="admit">Receives the limit and returns the size that is used.</param>
+    public void AllocateHistogramLabels(object endpoint, SeriesSize otherSeries, SeriesSize demand, Func<SeriesSize, SeriesSize> admit)
+    {
+        lock (_demands)
+        {
+            if (!_labelUsage.ContainsKey(endpoint))
+            {
+                return;
+            }
+
+            _labelUsage[endpoint] = (otherSeries, demand, default);
+            var spare = MaxWithHistogramLabels - SeriesSize.Sum(_labelUsage.Values.Select(usage => usage.Other));
+            var share = SeriesBudget.ComputeFairShare([.. _labelUsage.Values.Select(usage => usage.Demand)], spare);
+            var free = spare - SeriesSize.Sum(_labelUsage.Values.Select(usage => usage.Admitted));
+            _labelUsage[endpoint] = (otherSeries, demand, admit(Min(Min(share, free), demand)));
+        }
+    }
+
     public void SetDemand(object endpoint, SeriesSize demand, SeriesSize bucketDemand = default)
     {
         lock (_demands)
@@ -68,9 +96,11 @@ internal sealed class ScrapeBudget
         {
             _demands.Remove(endpoint);
             _bucketDemands.Remove(endpoint);
+            _labelUsage.Remove(endpoint);
         }
     }
 
-    private static SeriesSize Clamp(SeriesSize size) =>
-        new(Math.Min(size.SeriesCount, MaxPerEndpoint.SeriesCount), Math.Min(size.Bytes, MaxPerEndpoint.Bytes));
+    private static SeriesSize Clamp(SeriesSize size) => Min(size, MaxPerEndpoint);
+
+    private static SeriesSize Min(SeriesSize a, SeriesSize b) => new(Math.Min(a.SeriesCount, b.SeriesCount), Math.Min(a.Bytes, b.Bytes));
 }

@@ -42,6 +42,10 @@ internal sealed class ScrapeParser(string application, FamilyFilter filter) : IE
     private double? _startTime;
     private double? _previousStartTime;
 
+    public LabeledHistograms LabeledHistograms { get; } = new(application);
+
+    private bool IsFullMode => filter.Histograms == HistogramMode.Full;
+
     /// <summary>Starts a scrape. The previous scrape does not need to be complete.</summary>
     /// <param name="timestampMs">The monotonic time of this scrape.</param>
     /// <param name="hasBaseline">True if the previous scrape contained every counter that existed, so that new ones started at 0.</param>
@@ -56,6 +60,7 @@ internal sealed class ScrapeParser(string application, FamilyFilter filter) : IE
         _startTime = null;
         _metadata.Clear();
         _keptFamilies.Clear();
+        LabeledHistograms.BeginScrape();
 
         foreach (var family in _families.Values)
         {
@@ -121,7 +126,7 @@ internal sealed class ScrapeParser(string application, FamilyFilter filter) : IE
         }
 
         AddSample(family, name, sample);
-        if (family.IsHistogram && filter.KeepsHistogramLabels && name.Length > family.Name.Length
+        if (family.IsHistogram && IsFullMode && name.Length > family.Name.Length
             && GetOrAddFamily(name, HistogramSeriesMetadata) is { } labeled)
         {
             AddSample(labeled, name, sample);
@@ -369,6 +374,12 @@ internal sealed class ScrapeParser(string application, FamilyFilter filter) : IE
         else
         {
             AddError($"{family.Name}: histogram bucket without a valid le label");
+            return;
+        }
+
+        if (!IsFullMode && !family.IsOmitted && !suffix.IsEmpty)
+        {
+            LabeledHistograms.Add(family.Name, suffix is FoldedHistogram.BucketSuffix, _labelFilter.Apply(sample.Key), sample.Value);
         }
     }
 
@@ -377,8 +388,8 @@ internal sealed class ScrapeParser(string application, FamilyFilter filter) : IE
         (string, string) owner = (ApplicationLabel, application);
         var sum = OpenMetricsParser.CreateDescriptor(family.Name + "_sum", [owner], _metadata);
         return new FoldedHistogram(
-            filter.KeepsHistogramLabels ? null : OpenMetricsParser.CreateDescriptor(family.Name + "_count", [owner], _metadata),
-            filter.KeepsHistogramLabels ? null : sum with { Scale = ChooseScale(sum) },
+            IsFullMode ? null : OpenMetricsParser.CreateDescriptor(family.Name + "_count", [owner], _metadata),
+            IsFullMode ? null : sum with { Scale = ChooseScale(sum) },
             [
                 .. FoldedHistogram.Quantiles.Select(quantile => MetricDescriptor.Of(
                     family.Name, sum.Unit, MetricKind.Gauge, ApplicationReading.FractionScale,
@@ -387,7 +398,7 @@ internal sealed class ScrapeParser(string application, FamilyFilter filter) : IE
     }
 
     /// <summary>Parses the name and labels of a series and adds the <c>application</c> attribute.</summary>
-    private MetricDescriptor? ParseDescriptor(ReadOnlySpan<char> key, out string? error)
+    public MetricDescriptor? ParseDescriptor(ReadOnlySpan<char> key, out string? error)
     {
         error = OpenMetricsParser.ReadSample($"{key} 0", _metadata, out var value);
         if (error is not null)

@@ -40,7 +40,7 @@ public sealed class HistogramBucketTests
 
     [Theory]
     [InlineData(992, 3, "")]
-    [InlineData(993, 0, "no room for the buckets of wait_seconds; set max-series or select metrics with keep")]
+    [InlineData(993, 0, "no room for the summed buckets of wait_seconds; set max-series or select metrics with keep")]
     public async Task Buckets_are_dropped_first_and_do_not_count_as_omitted(int gauges, int buckets, string message)
     {
         await using var server = new FakeHttpServer((_, _) => ("200 OK", TwoRoutes + Gauges(gauges)));
@@ -64,7 +64,7 @@ public sealed class HistogramBucketTests
 
         Assert.All(["a", "b", "c"], name => Assert.Equal(0, harness.GetValue("application.series.omitted", name)));
         var status = harness.Lines.Single(line => line.Name == "a").Application;
-        Assert.StartsWith("no room for the buckets", status.Message, StringComparison.Ordinal);
+        Assert.StartsWith("no room for the summed buckets", status.Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -85,15 +85,86 @@ public sealed class HistogramBucketTests
         Assert.DoesNotContain(harness.Schema.Descriptors, d => d.Name == "wait_seconds_bucket.rate");
     }
 
+    [Theory]
+    [InlineData(2, 2, 6, "")]
+    [InlineData(2_000, 2_000, 0, "wait_seconds_bucket")]
+    [InlineData(5_000, 0, 0, "wait_seconds")]
+    public async Task Labels_are_kept_while_they_fit_and_buckets_lose_them_first(int routes, int counts, int buckets, string summed)
+    {
+        await using var server = new FakeHttpServer((_, _) => ("200 OK", Routes(routes)));
+        using var harness = new ApplicationHarness($"shop = \"{server.Url}\"");
+
+        await harness.TickAsync(2);
+
+        Assert.Equal(counts, harness.Schema.Descriptors.Count(d => d.Name == "wait_seconds_count.labeled"));
+        Assert.Equal(buckets, harness.Schema.Descriptors.Count(d => d.Name == "wait_seconds_bucket.labeled"));
+        Assert.Equal(4 * routes, harness.GetValue("wait_seconds_count"));
+        Assert.Equal(summed, string.Concat(harness.Schema.Descriptors.Select(d => d.Attribute("histogram"))));
+        Assert.Matches(summed.Length == 0 ? "^$" : $"^histogram labels dropped .*keep.: {summed}$", harness.Info.Message);
+    }
+
+    [Fact]
+    public async Task Labels_are_dropped_and_restored_as_a_histogram_grows_and_shrinks()
+    {
+        var page = TwoRoutes;
+        await using var server = new FakeHttpServer((_, _) => ("200 OK", page));
+        using var harness = new ApplicationHarness($"shop = \"{server.Url}\"");
+        await harness.TickAsync(15);
+
+        page = Routes(5_000);
+        await harness.TickAsync(15);
+        Assert.DoesNotContain(harness.Schema.Descriptors, d => d.Attribute("route") is not null);
+        Assert.Equal(20_000, harness.GetValue("wait_seconds_count"));
+
+        page = TwoRoutes;
+        await harness.TickAsync(30);
+        Assert.Equal((40, ""), (harness.GetValue("wait_seconds_count.labeled", "b"), harness.Info.Message));
+        Assert.DoesNotContain(harness.Schema.Descriptors, d => d.Name == HistogramColumns.SummedMetric);
+    }
+
+    [Fact]
+    public async Task Endpoints_share_the_capacity_for_labels()
+    {
+        await using var server = new FakeHttpServer((_, _) => ("200 OK", Routes(1_500)));
+        using var harness = new ApplicationHarness($"a = \"{server.Url}\", b = \"{server.Url}\"");
+
+        for (var scrape = 0; scrape < 4; scrape++)
+        {
+            await harness.TickAsync(15);
+            Assert.InRange(harness.Schema.Descriptors.Count(d => d.Attribute("route") is not null), 3_000, 8_000);
+        }
+
+        Assert.All(harness.Lines, line => Assert.EndsWith(": wait_seconds_bucket", line.Application.Message, StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("summed", 1, "^$")]
+    [InlineData("auto", 300, "^histogram labels dropped .*200.*: wait_seconds$")]
+    public async Task The_setting_or_an_invalid_label_causes_summing(string mode, int labelLength, string message)
+    {
+        var page = TwoRoutes + Route(new string('x', labelLength), ("+Inf", 1));
+        await using var server = new FakeHttpServer((_, _) => ("200 OK", page));
+        using var harness = new ApplicationHarness($"shop {{ prometheus = \"{server.Url}\", histograms = {mode} }}");
+
+        await harness.TickAsync(2);
+
+        Assert.Equal((45, 1), (harness.GetValue("wait_seconds_count"), harness.GetValue(HistogramColumns.SummedMetric)));
+        Assert.DoesNotContain(harness.Schema.Descriptors, HistogramColumns.IsLabeled);
+        Assert.Matches(message, harness.Info.Message);
+    }
+
     [Fact]
     public void Unknown_mode_is_rejected() => Assert.Contains(
-        "must be summed or full",
+        "must be auto, summed or full",
         Assert.ThrowsAny<UserError>(() => ApplicationHarness.LoadSettings("{ a { prometheus = \"http://a\", histograms = all } }")).Message,
         StringComparison.Ordinal);
 
     private static IEnumerable<(string, double)> GetBuckets(ApplicationHarness harness) => harness.Schema.Descriptors
         .Where(d => d is { Name: "wait_seconds_bucket", Kind: MetricKind.Counter })
         .Select(d => (d.Attribute("le")!, harness.GetValue(d.Name, [.. d.Attributes.Select(a => a.Value)])));
+
+    private static string Routes(int count) =>
+        Header + string.Concat(Enumerable.Range(0, count).Select(i => Route($"{i}", ("0.1", 1), ("1.0", 2), ("+Inf", 4))));
 
     private static string Gauges(int count) => string.Concat(Enumerable.Range(0, count).Select(i => $"depth{{id=\"{i}\"}} 1\n"));
 

@@ -1,0 +1,73 @@
+using ClusterMonitor.Seed.Metrics;
+using ClusterMonitor.Seed.Metrics.Mapping;
+using ClusterMonitor.Seed.Metrics.Selection;
+using ClusterMonitor.Seed.PromQL;
+using ClusterMonitor.Seed.Tests.Alerts.Queries;
+
+namespace ClusterMonitor.Seed.Tests.Metrics.Mapping;
+
+public sealed class HistogramLabelTests
+{
+    private static readonly MetricDescriptor[] Sums = [Counter("http_count"), Counter("http_bucket", ("le", "1")), Counter("jobs_count")];
+
+    private static readonly MetricSchema Labeled =
+        new([.. Sums, Counter("http_count.labeled", ("code", "200")), Counter("http_count.labeled", ("code", "500"))]);
+
+    [Fact]
+    public void Labeled_series_replace_the_sum_of_their_own_application()
+    {
+        var other = MetricDescriptor.Of("http_count", "", MetricKind.Counter, 0, ("application", "blog"));
+        var map = SeriesMap.ForSchema(new MetricSchema([.. Labeled.Descriptors, other]));
+
+        Assert.Equal(["shop 200", "shop 500", "blog "], map.Find("http_count").Select(s => $"{s.Labels["job"]} {s.Labels["code"]}"));
+        Assert.DoesNotContain(map.Names, name => name.Contains("labeled", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_union_never_hides_the_sums_of_a_period_without_labels()
+    {
+        Assert.Null(SchemaUnion.TryMerge(Labeled, new MetricSchema(Sums)));
+        Assert.Null(SchemaUnion.TryMerge(new MetricSchema(Sums), Labeled));
+        Assert.NotNull(SchemaUnion.TryMerge(new MetricSchema(Labeled.Descriptors[..^1]), Labeled));
+    }
+
+    [Theory]
+    [InlineData("http", "rate(http_count{code=~'5..'}[1m])", true)]
+    [InlineData("http", "http_count{code!='200', role='web'}", true)]
+    [InlineData("http", "sum by (code) (rate(http_count[1m]))", true)]
+    [InlineData("http", "http_count / on (code) jobs_count", true)]
+    [InlineData("http", "label_replace(http_count, 'class', '$1', 'code', '(.)..')", true)]
+    [InlineData("http", "{__name__=~'http_.*', code='500'}", true)]
+    [InlineData("http_bucket", "sum by (le, code) (http_bucket)", true)]
+    [InlineData("http_bucket", "sum by (code) (http_count)", false)]
+    [InlineData("http", "sum by (le, role, instance) (http_bucket{code=~'.*'})", false)]
+    [InlineData("http", "http_count{code='500', application='blog'}", false)]
+    [InlineData("http", "jobs_count{code='500'}", false)]
+    public async Task Queries_and_rules_warn_while_they_use_a_dropped_label(string histogram, string query, bool warns)
+    {
+        var scenario = new QueryRuleScenario($"rules.x.query = \"{query}\"\n").AddNodes("web", "web-1");
+        var node = scenario["web-1"];
+        var marker = Counter(HistogramColumns.SummedMetric, ("histogram", histogram)) with { Kind = MetricKind.Gauge };
+        node.Schema = new MetricSchema([.. Sums, marker]);
+        scenario.Run(90);
+        await AssertWarningAsync(warns ? $"label \"code\" is missing because {histogram} is summed .* on web-1; .* shop$" : "^$");
+
+        node.Schema = Labeled;
+        scenario.Run(180);
+        await AssertWarningAsync("^$");
+
+        async Task AssertWarningAsync(string pattern)
+        {
+            var context = new QueryContext(new PromQLLimits(), CancellationToken.None);
+            var target = new SeriesTarget("web-1", "web-1", node.Identity.Labels);
+            var querier = new HistoryQuerier(new SampleListHistory(_ => node.History, node.TimeMs), [target], scope: null, cache: null);
+            await PromQLQuery.Parse(query).ExecuteAsync(QueryRange.At(node.TimeMs), querier, context);
+
+            Assert.Matches(pattern, string.Concat(context.Warnings));
+            Assert.Matches(pattern, scenario.GetStatus("x").Warning);
+        }
+    }
+
+    private static MetricDescriptor Counter(string name, params (string, string)[] labels) =>
+        MetricDescriptor.Of(name, "", MetricKind.Counter, 0, [("application", "shop"), .. labels]);
+}
