@@ -254,7 +254,10 @@ internal sealed class Outbox(OutboxLimits limits)
         var acked = FindIndexAfter(MinAckedSequence);
         _memoryBytes -= Blocks.Take(acked).Sum(b => b.MemoryBytes);
         Blocks.RemoveRange(0, acked);
-        _loggedLossLevel = Blocks.Count == 0 ? LossLevel.None : _loggedLossLevel;
+        if (Blocks.Count == 0)
+        {
+            _loggedLossLevel = LossLevel.None;
+        }
     }
 
     private void SealPendingBlock()

@@ -89,7 +89,10 @@ internal sealed class UnitCollector(string name, IUnitSource source, WatchList w
         ];
         watchedCommands.SetAliasTargets(source.AliasTargets);
         string[] errors = [.. source.Errors, .. _failedUnits.Errors, .. _crashingUnits.Errors];
-        Errors = errors.SequenceEqual(Errors) ? Errors : errors;
+        if (!errors.SequenceEqual(Errors))
+        {
+            Errors = errors;
+        }
     }
 
     /// <summary>

@@ -175,7 +175,11 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
         }
 
         // The embedded dashboard and seeds that run an older version set no owner.
-        owner = owner.Length > 0 ? owner : Sender.Path.Address.ToString();
+        if (owner.Length == 0)
+        {
+            owner = Sender.Path.Address.ToString();
+        }
+
         Cancel(running => running.Owner == owner && running.Type == typeof(T));
         var timedOut = CreateRejection(QueryRefusal.TooLarge, FormatTimeout(ScanTimeout));
         Start(owner, typeof(T), ScanTimeout, timedOut, async token => await read(query, token).ConfigureAwait(false));

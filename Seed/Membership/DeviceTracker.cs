@@ -56,7 +56,10 @@ internal sealed class DeviceTracker(AvailabilityTracker tracker)
         {
             hello.Os = reading.Description[..Math.Min(reading.Description.Length, MaxDescriptionLength)];
             var bootedMs = reading.UptimeMs > 0 && reading.UptimeMs < now.WallMs ? now.WallMs - reading.UptimeMs : 0;
-            hello.BootedMs = Math.Abs(bootedMs - hello.BootedMs) > BootTimeToleranceMs ? bootedMs : hello.BootedMs;
+            if (Math.Abs(bootedMs - hello.BootedMs) > BootTimeToleranceMs)
+            {
+                hello.BootedMs = bootedMs;
+            }
         }
 
         return hello;

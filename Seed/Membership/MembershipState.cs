@@ -108,7 +108,11 @@ internal sealed class MembershipState : IEventSourcedState
                 break;
             case SeedWatched heartbeat:
                 UpdateLastSeedActivity(heartbeat.TimeMs);
-                _departureCutoffMs = heartbeat.DepartureCutoffMs == 0 ? _departureCutoffMs : heartbeat.DepartureCutoffMs;
+                if (heartbeat.DepartureCutoffMs != 0)
+                {
+                    _departureCutoffMs = heartbeat.DepartureCutoffMs;
+                }
+
                 break;
             case MaintenanceSet maintenance:
                 _nodes.GetValueOrDefault(maintenance.NodeId)?.History.MaintenanceWindows.Add(maintenance);

@@ -142,7 +142,10 @@ internal sealed class LiveSampleBuffer
             var name = live.Processes[i].Name;
             foreach (var previousProcess in LatestSample?.Processes ?? [])
             {
-                name = previousProcess.Name == name ? previousProcess.Name : name;
+                if (previousProcess.Name == name)
+                {
+                    name = previousProcess.Name;
+                }
             }
 
             processes[i] = new ProcessSample(p.Pid, name, p.CpuPermyriad, p.ResidentBytes, p.Threads);

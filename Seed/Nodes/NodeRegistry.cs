@@ -149,7 +149,11 @@ internal sealed class NodeRegistry : ReceiveActor
         {
             if (_nodes.TryGetValue(gone.NodeId, out var node))
             {
-                node.Admission = node.Admission?.Hello.Incarnation == gone.Incarnation ? null : node.Admission;
+                if (node.Admission?.Hello.Incarnation == gone.Incarnation)
+                {
+                    node.Admission = null;
+                }
+
                 node.DeviceValues = null;
                 node.Aggregate?.Tell(gone, Self);
             }

@@ -99,7 +99,11 @@ internal sealed class NodeStore(
         }
 
         _pendingTailBlocks.RemoveAll(t => recovered.ReplayedBlocks.Contains(BlockTimeRange.FromBlock(t.Offered)));
-        _pendingTailBlocks.ForEach(Write);
+        foreach (var block in _pendingTailBlocks)
+        {
+            Write(block);
+        }
+
         context.Parent.Tell(new NodeStorageReady(nodeId, HasWritten: false), context.Self);
     }
 

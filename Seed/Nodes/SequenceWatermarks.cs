@@ -154,6 +154,12 @@ internal sealed class SequenceWatermarks(int window)
             LastSampleMs = Math.Max(LastSampleMs, lastSampleMs);
         }
 
-        public void ResetSkippedIfAcked() => SkippedCount = AckedSequence >= SkippedToSequence ? 0 : SkippedCount;
+        public void ResetSkippedIfAcked()
+        {
+            if (AckedSequence >= SkippedToSequence)
+            {
+                SkippedCount = 0;
+            }
+        }
     }
 }

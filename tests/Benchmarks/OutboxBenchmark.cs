@@ -40,7 +40,10 @@ internal sealed class OutboxBenchmark(int metrics)
                 outbox.Add(schema, sample);
                 var elapsed = Stopwatch.GetElapsedTime(start);
                 totalElapsed += elapsed;
-                maxElapsed = elapsed > maxElapsed ? elapsed : maxElapsed;
+                if (elapsed > maxElapsed)
+                {
+                    maxElapsed = elapsed;
+                }
             }
 
             var (counters, oldestMs) = (outbox.Counters, outbox.CreateSnapshot().Blocks[0].FirstMs);

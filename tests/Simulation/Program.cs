@@ -21,7 +21,10 @@ for (var randomSeed = firstSeed; randomSeed < firstSeed + count; randomSeed++)
     var violations = run.Execute();
     if (args.Contains("--trace") || (violations.Count > 0 && count == 1))
     {
-        run.Fleet.Trace.Entries.ForEach(Console.WriteLine);
+        foreach (var entry in run.Fleet.Trace.Entries)
+        {
+            Console.WriteLine(entry);
+        }
     }
 
     foreach (var violation in violations.Take(100))

@@ -29,7 +29,11 @@ internal sealed class CustomSeriesSet
     /// <param name="sources">The sources, which the caller has limited. If a series is duplicated, the first occurrence is used.</param>
     public List<string> ApplyValues(long tick, IReadOnlyList<CustomMetricSource> sources)
     {
-        _orderedSeries.ForEach(series => series.Value = double.NaN);
+        foreach (var series in _orderedSeries)
+        {
+            series.Value = double.NaN;
+        }
+
         var errors = new List<string>();
         var owners = new Dictionary<MetricDescriptor, CustomMetricSource>(_orderedSeries.Count, SeriesIdentityComparer.Instance);
         var pending = new List<SeriesState>();

@@ -38,7 +38,10 @@ internal sealed class JobCollector(JobRegistry jobs, TimeProvider timeProvider) 
         }
 
         _values = [.. _names.SelectMany(name => GetValues(jobsByName[name], now))];
-        Errors = jobs.Errors is var errors && !errors.SequenceEqual(Errors) ? errors : Errors;
+        if (jobs.Errors is var errors && !errors.SequenceEqual(Errors))
+        {
+            Errors = errors;
+        }
     }
 
     public void Write(Span<long> values) => _values.CopyTo(values);

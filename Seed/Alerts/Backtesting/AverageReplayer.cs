@@ -28,7 +28,8 @@ internal sealed class AverageReplayer(ThresholdCondition condition, HistoryRange
             var isDetailed = detailedHours?.Contains(hour.Key) ?? true;
             var seconds = isDetailed ? read(hour.Key, hour.Key + TimeSpan.MillisecondsPerHour, TimeSpan.MillisecondsPerSecond) : [];
             var spanMs = seconds.Count > 0 ? 0 : TimeSpan.MillisecondsPerMinute - TimeSpan.MillisecondsPerSecond;
-            foreach (var point in seconds.Count > 0 ? seconds : hour.AsEnumerable())
+            var finest = seconds.Count > 0 ? seconds : hour.AsEnumerable();
+            foreach (var point in finest)
             {
                 var timeMs = Math.Min(point.TimeMs + spanMs, toMs);
                 average.Add(timeMs, point.Mean, point.Count, timeMs - point.TimeMs);

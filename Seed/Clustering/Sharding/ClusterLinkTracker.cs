@@ -103,7 +103,11 @@ internal sealed class ClusterLinkTracker(TimeProvider clock) : IPeerActivityProv
         if (previous is not null && !previous.Reporter.Equals(reporter))
         {
             // A restarted seed never reports the agents of its previous process as silent, so close their links here.
-            GetAgents(seed).ForEach(MarkLinkClosed);
+            foreach (var agent in GetAgents(seed))
+            {
+                MarkLinkClosed(agent);
+            }
+
             RemoveMembers(seed);
         }
 
@@ -123,7 +127,11 @@ internal sealed class ClusterLinkTracker(TimeProvider clock) : IPeerActivityProv
             s => clock.GetElapsedTime(s.Value.ReceivedAt) >= SeedExpiryTimeout && !s.Value.Gaps.Any(IsGapActive)))
         {
             _seeds.TryRemove(seed, out _);
-            GetAgents(seed).ForEach(agent => _links.TryRemove(agent, out _));
+            foreach (var agent in GetAgents(seed))
+            {
+                _links.TryRemove(agent, out _);
+            }
+
             RemoveMembers(seed);
         }
     }

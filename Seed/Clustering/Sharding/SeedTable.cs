@@ -139,9 +139,17 @@ internal sealed class SeedTable(HistoryDatabase database)
         var others = namesCommand.ExecuteScalar() as string;
         var isRunning = ExecuteNonQuery(
             connection, $"UPDATE seed_member SET drained = TRUE WHERE name = @name AND {IsAliveCondition} AND NOT removed", seed) > 0;
-        return !isRunning ? throw new UserError($"seed {name} is not running with this database; running seeds: {others ?? "none"}")
-            : others is null ? throw new UserError($"cannot drain {name}: it is the only running seed; start another seed first")
-            : true;
+        if (!isRunning)
+        {
+            throw new UserError($"seed {name} is not running with this database; running seeds: {others ?? "none"}");
+        }
+
+        if (others is null)
+        {
+            throw new UserError($"cannot drain {name}: it is the only running seed; start another seed first");
+        }
+
+        return true;
     });
 
     public bool IsSeedActive(string name) => RunInTransaction(connection =>
@@ -180,9 +188,12 @@ internal sealed class SeedTable(HistoryDatabase database)
                 """,
                 self,
                 leaseName) > 0;
-            foreach (var other in isAcquired ? unreachableSeeds : [])
+            if (isAcquired)
             {
-                ExecuteNonQuery(connection, "UPDATE seed_member SET removed = TRUE WHERE address = @address AND uid = @uid", other);
+                foreach (var other in unreachableSeeds)
+                {
+                    ExecuteNonQuery(connection, "UPDATE seed_member SET removed = TRUE WHERE address = @address AND uid = @uid", other);
+                }
             }
 
             return isAcquired;

@@ -103,7 +103,11 @@ internal sealed class ShardedNodeProxy : ReceiveActor, IWithTimers
             case NodeNews.NewsOneofCase.Here:
                 Timers.Cancel(nameof(HandshakeTimeout));
                 Context.Watch(Sender);
-                _bufferedCommands?.ForEach(Send);
+                foreach (var buffered in _bufferedCommands ?? [])
+                {
+                    Send(buffered);
+                }
+
                 _bufferedCommands = null;
                 break;
             case NodeNews.NewsOneofCase.Readable:

@@ -47,6 +47,9 @@ internal sealed class StartupGate(IActorRef target, IEnumerable<string> persiste
     {
         var buffered = _bufferedRequests;
         _bufferedRequests = null;
-        buffered?.ForEach(h => Handle(h.Request, h.Sender));
+        foreach (var (request, sender) in buffered ?? [])
+        {
+            Handle(request, sender);
+        }
     }
 }

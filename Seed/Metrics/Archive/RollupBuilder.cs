@@ -203,7 +203,10 @@ internal sealed class SumCalculator
             {
                 if (observations[i] == MetricValue.Missing)
                 {
-                    sum[i] = readings[i] == MetricValue.Missing ? sum[i] : UnknownValue;
+                    if (readings[i] != MetricValue.Missing)
+                    {
+                        sum[i] = UnknownValue;
+                    }
                 }
                 else if (sum[i] != UnknownValue)
                 {

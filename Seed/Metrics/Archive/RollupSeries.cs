@@ -161,7 +161,10 @@ internal struct Rollup
             Count += next.Count;
         }
 
-        Last = next.Last == MetricValue.Missing ? Last : next.Last;
+        if (next.Last != MetricValue.Missing)
+        {
+            Last = next.Last;
+        }
     }
 
     private static Int128 ComputeExactSum(ReadOnlySpan<long> values)

@@ -263,7 +263,11 @@ internal sealed class SqlHistoryStore(HistoryDatabase database, Action<string> l
         /// </summary>
         public void Dispose()
         {
-            Array.ForEach(_rowBuffers, row => row.Dispose());
+            foreach (var row in _rowBuffers)
+            {
+                row.Dispose();
+            }
+
             _blockBuffer.Dispose();
             if (TryExecute("ROLLBACK") && hasArchive && owner._idleSessions.Count < MaxIdleSessions)
             {

@@ -142,7 +142,11 @@ internal sealed class HistoryReader(INodeJournal journal, Action<string> logWarn
         new SeriesReader(session, context, warn).Read(plan.Tier, series, range.FromMs, range.ToMs, cancellationToken);
         var response = new HistoryAnswer { Node = context.Name, FromMs = range.FromMs, ToMs = range.ToMs, StepMs = range.StepMs };
         response.Series.Add(series.Select(s => s.Build()));
-        series.ForEach(s => s.Dispose());
+        foreach (var s in series)
+        {
+            s.Dispose();
+        }
+
         return response;
     }
 

@@ -120,7 +120,11 @@ internal sealed class NodeHistoryReader(IHistorySession session, HistoryContext 
         };
         new SeriesReader(session, context, logWarning).Read(tier, series, fromMs, toMs, cancellationToken);
         var points = series.Select(s => s.GetPoints().ToList()).ToList();
-        series.ForEach(s => s.Dispose());
+        foreach (var s in series)
+        {
+            s.Dispose();
+        }
+
         return points;
     }
 

@@ -71,9 +71,11 @@ internal static class SelectorResolver
 
         if (schema.Descriptors[matches[0]].Name == MetricStates.CpuMetric)
         {
-            matches = isOmitted("cpu") && matches.Any(i => GetAttribute(i, "cpu") is null)
-                ? [.. matches.Where(i => GetAttribute(i, "cpu") is null)]
-                : matches;
+            if (isOmitted("cpu") && matches.Any(i => GetAttribute(i, "cpu") is null))
+            {
+                matches = [.. matches.Where(i => GetAttribute(i, "cpu") is null)];
+            }
+
             if (!isOmitted("state") || matches.Select(i => GetAttribute(i, "cpu")).Distinct().Count() != 1)
             {
                 return matches.Count == 1;
@@ -86,7 +88,11 @@ internal static class SelectorResolver
         if (isOmitted("state") && MetricStates.HasDefault(schema.Descriptors[matches[0]].Name))
         {
             var defaults = matches.FindAll(i => MetricStates.IsDefault(schema.Descriptors[i]));
-            matches = defaults.Count > 0 ? defaults : matches;
+            if (defaults.Count > 0)
+            {
+                matches = defaults;
+            }
+
             return matches.DistinctBy(i => GetAttribute(i, "state")).Count() == matches.Count;
         }
 
@@ -103,7 +109,11 @@ internal static class SelectorResolver
 
         // Exclude loopback traffic from totals.
         var nonLoopback = isOmitted("device") ? matches.Where(i => GetAttribute(i, "device") != "lo").ToList() : matches;
-        matches = nonLoopback.Count > 0 ? nonLoopback : matches;
+        if (nonLoopback.Count > 0)
+        {
+            matches = nonLoopback;
+        }
+
         return true;
     }
 

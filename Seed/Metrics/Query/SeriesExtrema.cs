@@ -23,8 +23,15 @@ internal sealed class SeriesExtrema(MetricDescriptor metric, HistoryRange range)
     public void Add(int step, double min, double max)
     {
         // An empty step is NaN, so both comparisons are false. This is faster than double.MinNumber on this hot path.
-        Min[step] = Min[step] <= min ? Min[step] : min;
-        Max[step] = Max[step] >= max ? Max[step] : max;
+        if (!(Min[step] <= min))
+        {
+            Min[step] = min;
+        }
+
+        if (!(Max[step] >= max))
+        {
+            Max[step] = max;
+        }
     }
 
     /// <param name="source">This series, or its rate column if it is a slow counter.</param>
@@ -57,8 +64,16 @@ internal sealed class SeriesExtrema(MetricDescriptor metric, HistoryRange range)
         {
             // Both comparisons are false for NaN.
             var rate = CounterRate.CalculatePerSecond(metric, previous, values[i], times[i] - previousMs);
-            min = rate < min ? rate : min;
-            max = rate > max ? rate : max;
+            if (rate < min)
+            {
+                min = rate;
+            }
+
+            if (rate > max)
+            {
+                max = rate;
+            }
+
             previousMs = times[i];
             previous = values[i];
         }

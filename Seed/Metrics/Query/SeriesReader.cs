@@ -174,7 +174,11 @@ internal sealed class SeriesReader(IHistorySession session, HistoryContext conte
             {
                 if (sum[i].Count == 0 || other[i].Count == 0)
                 {
-                    sum[i] = sum[i].Count == 0 ? other[i] : sum[i];
+                    if (sum[i].Count == 0)
+                    {
+                        sum[i] = other[i];
+                    }
+
                     continue;
                 }
 

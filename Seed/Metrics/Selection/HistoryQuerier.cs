@@ -65,7 +65,11 @@ internal sealed class HistoryQuerier(INodeHistory history, IReadOnlyList<SeriesT
         QueryContext context,
         bool namesOnly = false)
     {
-        selectors = selectors.Count > 0 ? selectors : [[]];
+        if (selectors.Count == 0)
+        {
+            selectors = [[]];
+        }
+
         var gate = new Lock();
         await ReadAsync(FindTargets(selectors), ListNode, context).ConfigureAwait(false);
 
@@ -80,7 +84,10 @@ internal sealed class HistoryQuerier(INodeHistory history, IReadOnlyList<SeriesT
                     .Where(s => s.IsIn(matcher)).ToList();
                 lock (gate)
                 {
-                    matches.ForEach(series => visit(target, series));
+                    foreach (var series in matches)
+                    {
+                        visit(target, series);
+                    }
                 }
             }
 

@@ -65,7 +65,11 @@ internal sealed class RollupFormulaReader(StoredRollupRun run, MetricSchema sche
         var values = new double[Block.Count];
         var counts = new int[Block.Count];
         Array.Fill(values, formula.Seed);
-        aggregation = formula.TimeWeight == 0 ? aggregation : SampleAggregation.Last;
+        if (formula.TimeWeight != 0)
+        {
+            aggregation = SampleAggregation.Last;
+        }
+
         if (formula.Terms.IsEmpty && schema.Count > 0)
         {
             SampleCounts.CopyTo(counts, 0);

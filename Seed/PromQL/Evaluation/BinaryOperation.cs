@@ -143,7 +143,11 @@ internal sealed class BinaryOperation(BinaryExpression expression, StepAllocator
 
     private LabelSet GetResultLabels(LabelSet labels, LabelSet partner)
     {
-        labels = expression.IsComparison ? labels : labels.WithoutName();
+        if (!expression.IsComparison)
+        {
+            labels = labels.WithoutName();
+        }
+
         return _matching.Cardinality == MatchCardinality.OneToOne
             ? labels.Where(name => _matching.Grouping.Names.Contains(name) == _matching.Grouping.Includes)
             : _matching.CopiedLabels.Aggregate(labels, (result, name) => result.With(name, partner[name]));

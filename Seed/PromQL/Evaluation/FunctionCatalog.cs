@@ -61,6 +61,12 @@ internal static class FunctionCatalog
         Add(new(Scalar), "pi", "time");
         return functions;
 
-        void Add(FunctionSignature signature, params string[] names) => Array.ForEach(names, name => functions[name] = signature);
+        void Add(FunctionSignature signature, params string[] names)
+        {
+            foreach (var name in names)
+            {
+                functions[name] = signature;
+            }
+        }
     }
 }

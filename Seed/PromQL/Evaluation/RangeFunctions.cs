@@ -100,8 +100,16 @@ internal static class RangeFunctions
         double startGapMs = times[0] - (window.EndMs - window.RangeMs);
         double endGapMs = window.EndMs - times[^1];
         var intervalMs = sampledMs / (values.Length - 1);
-        startGapMs = startGapMs >= intervalMs * 1.1 ? intervalMs / 2 : startGapMs;
-        endGapMs = endGapMs >= intervalMs * 1.1 ? intervalMs / 2 : endGapMs;
+        if (startGapMs >= intervalMs * 1.1)
+        {
+            startGapMs = intervalMs / 2;
+        }
+
+        if (endGapMs >= intervalMs * 1.1)
+        {
+            endGapMs = intervalMs / 2;
+        }
+
         if (isCounter && change > 0 && values[0] >= 0)
         {
             startGapMs = double.MinNumber(startGapMs, sampledMs * (values[0] / change));

@@ -29,10 +29,12 @@ internal readonly record struct StepSeries(LabelSet Labels, double[] Values, boo
             var values = byLabels[next.Labels];
             for (var i = 0; i < values.Length; i++)
             {
-                values[i] = !IsPresent(next.Values[i]) ? values[i]
-                    : !IsPresent(values[i]) ? next.Values[i]
+                if (IsPresent(next.Values[i]))
+                {
+                    values[i] = !IsPresent(values[i]) ? next.Values[i]
                     : throw new PromQLException(
                         QueryErrorKind.Execution, $"{error ?? "vector cannot contain metrics with the same labelset"}: {next.Labels}");
+                }
             }
         }
 

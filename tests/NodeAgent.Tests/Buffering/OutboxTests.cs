@@ -180,7 +180,11 @@ public sealed class OutboxTests
             outbox.GetOrCreateCursor("s").BeginSession(seed.Committed, 4);
             while (outbox.Counters.Blocks > 0)
             {
-                Drain(outbox).ForEach(seed.Receive);
+                foreach (var block in Drain(outbox))
+                {
+                    seed.Receive(block);
+                }
+
                 seed.Commit(int.MaxValue);
                 outbox.GetOrCreateCursor("s").Acknowledge(seed.Committed);
             }
@@ -204,7 +208,11 @@ public sealed class OutboxTests
 
             outbox.Flush();
             outbox.GetOrCreateCursor("s").BeginSession(seed.Committed, 1000);
-            Drain(outbox).ForEach(seed.Receive);
+            foreach (var block in Drain(outbox))
+            {
+                seed.Receive(block);
+            }
+
             seed.Commit(int.MaxValue);
             outbox.GetOrCreateCursor("s").Acknowledge(seed.Committed);
             Assert.Equal(0, outbox.Counters.Blocks);

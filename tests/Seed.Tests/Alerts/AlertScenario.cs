@@ -77,7 +77,11 @@ internal sealed class AlertScenario
 
     public AlertScenario AddNodes(params string[] names)
     {
-        Array.ForEach(names, n => AddNode(n));
+        foreach (var n in names)
+        {
+            AddNode(n);
+        }
+
         return this;
     }
 
@@ -214,7 +218,10 @@ internal sealed class AlertScenario
         }
         else
         {
-            _journal.ForEach(e => alertsState.Apply(e, Now));
+            foreach (var e in _journal)
+            {
+                alertsState.Apply(e, Now);
+            }
         }
 
         _engine = CreateEngine(alertsState);

@@ -14,7 +14,11 @@ public abstract class AlertsActorTestBase : IDisposable
 
     public void Dispose()
     {
-        _kits.ForEach(l => l.Dispose());
+        foreach (var l in _kits)
+        {
+            l.Dispose();
+        }
+
         Directory.Delete(Folder, recursive: true);
         GC.SuppressFinalize(this);
     }

@@ -38,14 +38,22 @@ public sealed class CheckAlertTests
         var scenario = new AlertScenario(Rules).AddNodes("web-1", "web-2").Advance(3);
         string[] checks = [.. Enumerable.Range(1, 12).Select(i => $"service-{i}")];
         scenario.SetNodeState("web-1", AvailabilityUnreachable);
-        Array.ForEach(checks, n => scenario.SetCheckState(n, AvailabilityDown, node: "web-1"));
+        foreach (var n in checks)
+        {
+            scenario.SetCheckState(n, AvailabilityDown, node: "web-1");
+        }
+
         scenario.Advance(60);
         Assert.Equal(13, scenario.EngineState.OpenAlerts.Count);
         Assert.Equal("critical: web-1 is unreachable: simulated failure", Assert.Single(scenario.Notifications).Title);
 
         // Checks that are still down after the node recovers trigger a notification.
         scenario.SetNodeState("web-1", AvailabilityUp);
-        Array.ForEach(checks[2..], n => scenario.SetCheckState(n, AvailabilityUp, node: "web-1"));
+        foreach (var n in checks[2..])
+        {
+            scenario.SetCheckState(n, AvailabilityUp, node: "web-1");
+        }
+
         scenario.Advance(60);
         Assert.Contains(scenario.Notifications, p => p.Title == "critical: service-down on 2 checks: service-1, service-2");
     }

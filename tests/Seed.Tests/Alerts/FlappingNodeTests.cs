@@ -100,7 +100,11 @@ public sealed class FlappingNodeTests
         {
             foreach (var (next, seconds) in new[] { (AvailabilitySuspect, 2), (state, 6), (AvailabilityUp, 5) })
             {
-                Array.ForEach(nodes, node => _scenario.SetNodeState(node, next));
+                foreach (var node in nodes)
+                {
+                    _scenario.SetNodeState(node, next);
+                }
+
                 _scenario.Advance(seconds);
             }
         }

@@ -20,7 +20,11 @@ public sealed class GroupingTests
         var notification = Assert.Single(scenario.Notifications);
         Assert.Equal(40, notification.Alerts.Count);
         Assert.Equal("critical: away on 40 nodes: r7-01, r7-02, r7-03 and 37 more", notification.Title);
-        Array.ForEach(names, n => scenario.SetNodeState(n, AvailabilityUp).Advance(1));
+        foreach (var n in names)
+        {
+            scenario.SetNodeState(n, AvailabilityUp).Advance(1);
+        }
+
         scenario.Advance(30);
         Assert.Equal(2, scenario.Notifications.Count);
         Assert.Equal(40, scenario.Notifications[1].Alerts.Count);

@@ -47,7 +47,10 @@ public sealed class IdleInstanceTests
                     []);
                 if (random.Next(40) == 0)
                 {
-                    skipping.Instances.Concat(reference.Instances).ToList().ForEach(i => i.State.MarkUnknown(sample.TimeMs));
+                    foreach (var i in skipping.Instances.Concat(reference.Instances).ToList())
+                    {
+                        i.State.MarkUnknown(sample.TimeMs);
+                    }
                 }
 
                 // Setting the schema forces the evaluation of every instance.
@@ -63,7 +66,11 @@ public sealed class IdleInstanceTests
         var evaluator = new NodeSampleEvaluator(isDerived: false);
         SetSchema(evaluator);
         Evaluate(evaluator, new Sample(1000, [1, 1, 10, 1, 0], []));
-        evaluator.Instances.ToList().ForEach(i => i.State.Value = double.NaN);
+        foreach (var i in evaluator.Instances.ToList())
+        {
+            i.State.Value = double.NaN;
+        }
+
         Evaluate(evaluator, new Sample(2000, [1, 2, 20, 1, 0], []));
         Assert.Equal(
             ["filling id=a", "filling id=b", "high id=b", "stalled ", "total "],

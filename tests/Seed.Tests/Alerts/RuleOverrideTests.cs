@@ -75,7 +75,11 @@ public sealed class RuleOverrideTests : IDisposable
         const string Rule = "state = down, for = 10s, overrides { slow.for = 1m, off.enabled = off }";
         string[] names = ["fast", "slow", "off"];
         var scenario = AlertScenario.WithOpsRoute($"rules.away {{ {Rule} }}").AddNodes(names);
-        Array.ForEach(names, name => scenario.SetNodeState(name, AvailabilityDown));
+        foreach (var name in names)
+        {
+            scenario.SetNodeState(name, AvailabilityDown);
+        }
+
         Assert.Equal("fast", Assert.Single(scenario.Advance(30).EngineState.OpenAlerts.Values).Node);
 
         var query = new ReplayQuery { Name = "away", Rule = scenario.Rules.Find("away")!.Definition, ToMs = 100_000 };

@@ -38,7 +38,11 @@ public sealed class AgentClusterManagerTests
         clusters.MaxAgentsPerCluster = 2;
         seed.System.ActorOf(Props.Create(() => new ClusterListener()));
         var agents = Enumerable.Range(0, 5).Select(_ => seed.StartPeer(seed.Folder.LocalAgentCertificate, PeerRoles.Agent)).ToList();
-        agents.ForEach(a => Cluster.Get(a).JoinSeedNodes([address]));
+        foreach (var a in agents)
+        {
+            Cluster.Get(a).JoinSeedNodes([address]);
+        }
+
         await TlsTestSeed.WaitAsync(() => new[] { CountAgentsPerCluster() }.Where(a => a.Sum() == agents.Count));
         Assert.Equal([2, 2, 1], CountAgentsPerCluster());
         Assert.Equal("akka.ssl.tcp", address.Protocol);

@@ -428,7 +428,11 @@ public sealed class AvailabilityTrackerTests
         events.AddRange(
             _tracker.HandleMaintenance(_tracker.State.Find("id-c")!, new SetMaintenance { ForMs = 5_000, Why = "disk" }, _now).Events);
         events.AddRange(_tracker.HandleHello(CreateHello("id-d", "b"), AddressB, _now, out _).Events);
-        events.ForEach(state.Apply);
+        foreach (var stored in events)
+        {
+            state.Apply(stored);
+        }
+
         Assert.Equal(_tracker.State.ToSnapshot(_now.WallMs), state.ToSnapshot(_now.WallMs));
     }
 

@@ -12,7 +12,11 @@ public sealed class MembershipActorTests : IDisposable
 
     public void Dispose()
     {
-        _harnesses.ForEach(h => h.Dispose());
+        foreach (var h in _harnesses)
+        {
+            h.Dispose();
+        }
+
         Directory.Delete(_directory, recursive: true);
     }
 

@@ -50,7 +50,11 @@ public sealed class MultiSeedAvailabilityTests
         for (var remainingMs = ms; remainingMs > 0; remainingMs -= 200)
         {
             _now = new ClockReading(_now.WallMs + 200, _now.MonotonicMs + 200);
-            Array.ForEach(receivingSeeds, SendSample);
+            foreach (var receiver in receivingSeeds)
+            {
+                SendSample(receiver);
+            }
+
             foreach (var seed in new[] { _seedA, _seedB })
             {
                 _downedAddresses.AddRange(seed.Tick(new NullPeerEvidence(), _now).MembersToDown);

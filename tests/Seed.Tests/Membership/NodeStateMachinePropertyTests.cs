@@ -99,7 +99,11 @@ public sealed class NodeStateMachinePropertyTests
     {
         var node = Replay(events);
         var history = new AvailabilityHistory();
-        node.Changes.ForEach(history.Add);
+        foreach (var change in node.Changes)
+        {
+            history.Add(change);
+        }
+
         var now = node.Now.WallMs + 5_000;
         return AvailabilityHistory.WindowsMs.Append(17_000).All(window =>
         {

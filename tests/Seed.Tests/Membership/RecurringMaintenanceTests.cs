@@ -116,7 +116,13 @@ public sealed class RecurringMaintenanceTests
         Assert.InRange(node.History.MaintenanceWindows.Count, 1, 2);
         Assert.Contains(TimestampFormat.Format(node.Observations.MaintenanceToMs), node.Observations.Reason, StringComparison.Ordinal);
 
-        void Poll() => rules.GetDueMaintenance(_now.WallMs).ToList().ForEach(due => _tracker.HandleMaintenance(due, _now));
+        void Poll()
+        {
+            foreach (var due in rules.GetDueMaintenance(_now.WallMs).ToList())
+            {
+                _tracker.HandleMaintenance(due, _now);
+            }
+        }
     }
 
     [Fact]

@@ -139,14 +139,22 @@ public sealed class OutboxToSeedTests
                 Assert.True(rounds < 1000, $"Undelivered blocks: {Outbox.Counters.Blocks}");
                 Handshake();
                 Send();
-                _toSeed.ForEach(Receive);
+                foreach (var message in _toSeed)
+                {
+                    Receive(message);
+                }
+
                 _toSeed.Clear();
                 while (_pendingWrites.Count > 0)
                 {
                     Commit();
                 }
 
-                _toAgent.ForEach(acked => Cursor.Acknowledge(acked.Sequence));
+                foreach (var acked in _toAgent)
+                {
+                    Cursor.Acknowledge(acked.Sequence);
+                }
+
                 _toAgent.Clear();
             }
         }

@@ -37,12 +37,19 @@ internal static class NetworkFaults
     private static void Partition(Fleet fleet, string agent, TimeSpan duration, params (string From, string To)[] directions)
     {
         fleet.Trace.Log(agent, $"{string.Join(", ", directions.Select(w => $"{w.From} -> {w.To}"))} partitioned");
-        Array.ForEach(directions, w => fleet.Network.Partition(w.From, w.To));
+        foreach (var w in directions)
+        {
+            fleet.Network.Partition(w.From, w.To);
+        }
+
         fleet.RecordFault(agent, duration);
         fleet.ScheduleFaultEnd(duration, () =>
         {
             fleet.Trace.Log(agent, "partition healed");
-            Array.ForEach(directions, w => fleet.Network.Heal(w.From, w.To));
+            foreach (var w in directions)
+            {
+                fleet.Network.Heal(w.From, w.To);
+            }
         });
     }
 

@@ -37,7 +37,14 @@ internal sealed class DiskJournal : UntypedActor
         if (events.Count > 0)
         {
             _disk.Write(
-                () => rows.ForEach(r => _disk.GetAllEvents(r.PersistenceId).Add(r.Row)), error => SendWriteResults(write, messages, error));
+                () =>
+                {
+                    foreach (var row in rows)
+                    {
+                        _disk.GetAllEvents(row.PersistenceId).Add(row.Row);
+                    }
+                },
+                error => SendWriteResults(write, messages, error));
         }
         else
         {

@@ -70,7 +70,10 @@ internal sealed class SimulatedDisk(SimulatedTime time, Random random)
     {
         if (_inFlight is { } batch && NextBoolean())
         {
-            batch.ForEach(operation => Commit(operation));
+            foreach (var operation in batch)
+            {
+                Commit(operation);
+            }
         }
 
         _inFlight = null;
@@ -102,7 +105,11 @@ internal sealed class SimulatedDisk(SimulatedTime time, Random random)
         if (_inFlight == batch)
         {
             _inFlight = null;
-            batch.ForEach(operation => operation.OnCompleted(Commit(operation)));
+            foreach (var operation in batch)
+            {
+                operation.OnCompleted(Commit(operation));
+            }
+
             Schedule();
         }
     }

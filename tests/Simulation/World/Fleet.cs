@@ -74,7 +74,10 @@ internal sealed class Fleet
     {
         if (host == SeedHost)
         {
-            Seed = Seed.Process.IsDead ? CreateSeed() : Seed;
+            if (Seed.Process.IsDead)
+            {
+                Seed = CreateSeed();
+            }
         }
         else if (!_currentAgents.TryGetValue(host, out var previous) || previous.Process.IsDead)
         {

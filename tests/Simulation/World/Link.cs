@@ -91,7 +91,11 @@ internal sealed class Link
         var lastReachable = _fleet.Time.Elapsed;
         _fleet.Time.Every(TimeSpan.FromSeconds(1), () =>
         {
-            lastReachable = IsReachable ? _fleet.Time.Elapsed : lastReachable;
+            if (IsReachable)
+            {
+                lastReachable = _fleet.Time.Elapsed;
+            }
+
             if (_fleet.Time.Elapsed - lastReachable > WatchTimeout && _watched.Remove((watcher, watched)))
             {
                 ((IInternalActorRef)watcher).SendSystemMessage(new DeathWatchNotification(watched, false, true));
@@ -172,7 +176,11 @@ internal sealed class Link
     {
         var random = _fleet.Network.GetRandom(direction.From.Host, direction.To.Host);
         var arrivalTime = _fleet.Time.Elapsed + _fleet.Network.NextLatency(direction.From.Host, direction.To.Host);
-        direction.LastArrival = arrivalTime > direction.LastArrival ? arrivalTime : direction.LastArrival;
+        if (arrivalTime > direction.LastArrival)
+        {
+            direction.LastArrival = arrivalTime;
+        }
+
         _fleet.Time.After(direction.LastArrival - _fleet.Time.Elapsed, () =>
         {
             if (connectionId != _connectionId)

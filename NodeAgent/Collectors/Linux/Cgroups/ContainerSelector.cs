@@ -57,7 +57,11 @@ internal sealed class ContainerSelector
     private List<ContainerCandidate> SelectTop(List<ContainerCandidate> candidates, long now)
     {
         var isDue = now - _lastRankedAt >= SecondsPerHour;
-        _lastRankedAt = isDue ? now : _lastRankedAt;
+        if (isDue)
+        {
+            _lastRankedAt = now;
+        }
+
         return [.. candidates
             .OrderByDescending(c => c.ExitedAt is null)
             .ThenByDescending(c => !isDue && _healthyContainerNames.Contains(c.Name))

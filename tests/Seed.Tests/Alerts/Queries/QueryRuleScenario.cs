@@ -97,7 +97,11 @@ internal sealed class QueryRuleScenario
         Engine.MarkMetricAlertsUnknown(Now);
         foreach (var (name, node) in _nodes)
         {
-            node.Status = node.Status.State == AvailabilityUp ? new NodeStanding { State = AvailabilityUnknown } : node.Status;
+            if (node.Status.State == AvailabilityUp)
+            {
+                node.Status = new NodeStanding { State = AvailabilityUnknown };
+            }
+
             Engine.Apply(new NodeStatusChanged(name, node.Identity, node.Status), Now);
         }
     }
@@ -121,7 +125,11 @@ internal sealed class QueryRuleScenario
                 }
             }
 
-            samples.ForEach(sampled => Engine.Apply(sampled, Now));
+            foreach (var sampled in samples)
+            {
+                Engine.Apply(sampled, Now);
+            }
+
             _queries.Add(new QuerySamples(samples));
             if (Now.WallMs % QueryRound.IntervalMs == QueryRound.DelayMs)
             {

@@ -31,11 +31,19 @@ public sealed class QueryRuleTests
         var scenario = Create(query, settings).AddNodes("db", "db-1").Run(90);
         Assert.Empty(scenario.Alerts);
 
-        Array.ForEach(["web-1", "web-2", "web-3"], name => scenario.SetState(name, AvailabilityDown));
+        foreach (var name in new[] { "web-1", "web-2", "web-3" })
+        {
+            scenario.SetState(name, AvailabilityDown);
+        }
+
         var alert = Assert.Single(scenario.Run(120).Alerts);
         Assert.Equal(("fleet", AlertState.Firing, "fleet: x is 0 (threshold 3)"), (alert.Node, alert.State, alert.Text));
 
-        Array.ForEach(["web-1", "web-2", "web-3"], name => scenario.SetState(name, AvailabilityUp));
+        foreach (var name in new[] { "web-1", "web-2", "web-3" })
+        {
+            scenario.SetState(name, AvailabilityUp);
+        }
+
         Assert.Empty(scenario.Run(20).Alerts);
     }
 
@@ -150,7 +158,11 @@ public sealed class QueryRuleTests
         Assert.Equal(AlertState.Unknown, Assert.Single(scenario.Run(30).Alerts).State);
 
         scenario["web-1"].ErrorsPerSecond = errorsAfterRestart;
-        Array.ForEach(["web-1", "web-2", "web-3"], name => scenario.SetState(name, AvailabilityUp));
+        foreach (var name in new[] { "web-1", "web-2", "web-3" })
+        {
+            scenario.SetState(name, AvailabilityUp);
+        }
+
         Assert.Equal(staysOpen ? [AlertState.Firing] : [], scenario.Run(120).Alerts.Select(alert => alert.State));
         Assert.Equal(1, scenario.FiredCount);
     }
@@ -162,7 +174,10 @@ public sealed class QueryRuleTests
         scenario["web-1"].ErrorsPerSecond = 20;
         scenario.Run(90).SetState("web-1", AvailabilityDown);
         scenario.Run(120).Restart();
-        Array.ForEach(["web-2", "web-3"], name => scenario.SetState(name, AvailabilityUp));
+        foreach (var name in new[] { "web-2", "web-3" })
+        {
+            scenario.SetState(name, AvailabilityUp);
+        }
 
         Assert.Equal(AlertState.Unknown, Assert.Single(scenario.Run(300).Alerts).State);
         Assert.Empty(scenario.Run(3_400).Alerts);
@@ -172,7 +187,11 @@ public sealed class QueryRuleTests
     public void Overrides_and_rule_changes_apply_to_open_alerts()
     {
         var scenario = Create("queue_length", "above = 10, overrides { web-1.above = 100, web-2.enabled = off }");
-        Array.ForEach(["web-1", "web-2", "web-3"], name => scenario[name].QueueLength = 50);
+        foreach (var name in new[] { "web-1", "web-2", "web-3" })
+        {
+            scenario[name].QueueLength = 50;
+        }
+
         Assert.Equal("web-3", Assert.Single(scenario.Run(30).Alerts).Node);
 
         scenario.SetRules("rules.x { query = queue_length, above = 60, clear = 5 }");
@@ -189,7 +208,11 @@ public sealed class QueryRuleTests
     public void A_comparison_with_the_past_fires_in_the_next_round(string query)
     {
         var scenario = Create(query, "");
-        Array.ForEach(["web-1", "web-2", "web-3"], name => scenario[name].QueueLength = 10);
+        foreach (var name in new[] { "web-1", "web-2", "web-3" })
+        {
+            scenario[name].QueueLength = 10;
+        }
+
         Assert.Empty(scenario.Run(400).Alerts);
 
         scenario["web-2"].QueueLength = 30;
