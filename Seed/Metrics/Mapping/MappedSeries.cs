@@ -4,7 +4,7 @@ namespace ClusterMonitor.Seed.Metrics.Mapping;
 
 /// <summary>The <see cref="ReadClocks">read clock</see> of a polled series.</summary>
 /// <param name="UpColumn">The <c>application.up</c> column, which also has a value after a failed poll, or -1 if there is none.</param>
-internal sealed record SeriesClock(int Column, long IntervalMs, int UpColumn);
+internal sealed record SeriesClock(int Column, long IntervalMs, int UpColumn, bool IsDevice);
 
 /// <summary>A PromQL series that is computed from the columns of one schema.</summary>
 /// <param name="Labels">The name, the job and the attributes. <see cref="SeriesTarget"/> adds the labels of a node.</param>
@@ -20,6 +20,13 @@ internal sealed record MappedSeries(LabelSet Labels, ColumnFormula Value, Column
     public SeriesClock? Clock { get; init; }
 
     public long PollIntervalMs => Clock?.IntervalMs ?? 0;
+
+    /// <summary>
+    /// Gets whether a decrease means that the counter restarted from zero. The total of an SNMP device also falls when another agent takes
+    /// over, that of PostgreSQL when a database is dropped, and the errors of a storage pool when a disk is replaced.
+    /// </summary>
+    public bool ResetsToZero => Source is not { Kind: MetricKind.Counter, Name: var name }
+        || (Clock is not { IsDevice: true } && name.Split('.') is not ["system" or "hw" or "postgresql", _, ..]);
 
     /// <summary>Gets whether the value is stored. Otherwise, it is the integral of <see cref="Rate"/> over the queried range.</summary>
     public bool HasTotal { get; init; } = true;

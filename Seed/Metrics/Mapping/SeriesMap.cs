@@ -95,7 +95,8 @@ internal sealed class SeriesMap
         from clock in _schema.Descriptors.Index()
         where ReadClocks.IsClock(clock.Item)
         let upColumn = _columnsByName["application_up"].FirstOrDefault(column => _schema.Clocks.Of(column) == clock.Index, -1)
-        select new SeriesClock(clock.Index, (long)ReadClocks.GetInterval(clock.Item).TotalMilliseconds, upColumn);
+        let interval = ReadClocks.GetInterval(clock.Item)
+        select new SeriesClock(clock.Index, (long)interval.TotalMilliseconds, upColumn, clock.Item == ReadClocks.ForDevice(interval));
 
     private MappedSeries BindClock(MappedSeries series) => HasClocks && series is { HasTotal: true, Value.Terms: [var term, ..] }
         && _clocksByColumn.TryGetValue(_schema.Clocks.Of(term.Column), out var clock)

@@ -129,8 +129,10 @@ internal sealed class HistoryQuerier(INodeHistory history, IReadOnlyList<SeriesT
         NodeScanner scanner, SeriesScan scan, ScannedSeries[] scanned, QueryContext query)
     {
         var endMs = ArchiveIntervals.Floor(scan.ToMs, scan.BucketMs);
+        var finerTier = scan.Tier == ArchiveTier.Hours ? ArchiveTier.Minutes : ArchiveTier.RawDetail;
         if (scan.Tier == ArchiveTier.RawDetail || !(scan.IsInstant || scan.NeedsBaseline)
-            || Array.Exists(scanned, series => series.LastSampleMs >= endMs) || !Array.Exists(scanned, IsUndecided))
+            || Array.Exists(scanned, series => series.LastSampleMs >= endMs) || !Array.Exists(scanned, IsUndecided)
+            || (scan.ToMs > endMs && !scanner.IsExpired(finerTier, endMs, scan.ToMs)))
         {
             return (scan, scanned);
         }

@@ -65,6 +65,12 @@ internal sealed class NodeScanner(NodeHistoryReader node, SeriesTarget target, S
     public bool HasSamplesBefore(long timeMs) => _context.OldestTimestampMs < timeMs
         || HasArchivedHour(0, ArchiveIntervals.Floor(timeMs, ArchiveIntervals.HourMs));
 
+    /// <summary>Hourly rollups are kept longest, so an hour that has one but precedes the first row of a tier has expired there.</summary>
+    public bool IsExpired(ArchiveTier tier, long fromMs, long toMs) => tier != ArchiveTier.Hours && fromMs < _context.OldestTimestampMs
+        && HasArchivedHour(
+            ArchiveIntervals.Floor(fromMs, ArchiveIntervals.HourMs),
+            Math.Min(toMs, _session.GetTimeRange(target.NodeId, tier)?.First ?? toMs));
+
     /// <summary>Returns the last bucket boundary up to <paramref name="boundaryMs"/> that precedes a changed sample.</summary>
     private static long LimitToUnchanged(SeriesScan scan, long boundaryMs, long changedMs) =>
         changedMs > boundaryMs ? boundaryMs : Math.Min(boundaryMs, scan.GetBucketEndMs(changedMs) - scan.BucketMs);
@@ -148,12 +154,6 @@ internal sealed class NodeScanner(NodeHistoryReader node, SeriesTarget target, S
 
     private static ScannedSeries[] Slice(CachedScan cached, SeriesScan scan, long toMs) =>
         [.. cached.Series.Select(series => series.Slice(scan, scan.FromMs, toMs)).Where(series => !series.Points.IsEmpty)];
-
-    /// <summary>Hourly rollups are kept longest, so an hour that has one but precedes the first row of a tier has expired there.</summary>
-    private bool IsExpired(ArchiveTier tier, long fromMs, long toMs) => tier != ArchiveTier.Hours && fromMs < _context.OldestTimestampMs
-        && HasArchivedHour(
-            ArchiveIntervals.Floor(fromMs, ArchiveIntervals.HourMs),
-            Math.Min(toMs, _session.GetTimeRange(target.NodeId, tier)?.First ?? toMs));
 
     private bool HasArchivedHour(long fromMs, long toMs)
     {

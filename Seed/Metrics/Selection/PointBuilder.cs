@@ -130,7 +130,7 @@ internal sealed class PointBuilder(SeriesScan scan, MappedSeries source, LabelSe
         return GetSeries();
     }
 
-    private static void Aggregate(ref ScanPoint point, in ScanPoint later, SampleAggregation aggregation)
+    private void Aggregate(ref ScanPoint point, in ScanPoint later, SampleAggregation aggregation)
     {
         switch (aggregation)
         {
@@ -144,7 +144,7 @@ internal sealed class PointBuilder(SeriesScan scan, MappedSeries source, LabelSe
                 point.Value = Math.Max(point.Value, later.Value);
                 break;
             case SampleAggregation.Rate or SampleAggregation.LastRate:
-                point.Increase += later.GetIncreaseSince(point.Value);
+                point.Increase += later.GetIncreaseSince(point.Value, Source);
                 point.Value = later.Value;
                 break;
             default:

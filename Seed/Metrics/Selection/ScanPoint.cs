@@ -1,3 +1,5 @@
+using ClusterMonitor.Seed.Metrics.Mapping;
+
 namespace ClusterMonitor.Seed.Metrics.Selection;
 
 internal enum PointKind
@@ -76,10 +78,10 @@ internal struct ScanPoint
     }
 
     /// <summary>Returns the increase of a counter from an earlier total to the last reading of this point.</summary>
-    public readonly double GetIncreaseSince(double total)
+    public readonly double GetIncreaseSince(double total, MappedSeries series)
     {
         // A counter can pass its earlier total after a reset. Only the increase within the bucket reveals that, beyond rounding errors.
-        var increase = Value >= total ? Value - total : Value;
+        var increase = Value < total && series.ResetsToZero ? Value : Math.Max(0, Value - total);
         return Increase > increase * (1 + 1e-9) ? Increase : increase;
     }
 }

@@ -85,18 +85,25 @@ internal readonly ref struct SeriesAssembler
 
     private bool FollowsGap(int index) => index == 0 || _points[index].FirstMs - _points[index - 1].LastMs > _maxGapMs;
 
+    private double GetIncrease(int index) => _points[index].GetIncreaseSince(_points[index - 1].Value, _series.Source);
+
     private Series AssembleReadings()
     {
         var times = new long[Count];
         var values = new double[Count];
         var length = 0;
-        foreach (ref readonly var point in _points)
+        var value = 0.0;
+        var hidesDecreases = _scan.ReadsCounters && !_series.Source.ResetsToZero;
+        for (var i = 0; i < Count; i++)
         {
+            ref readonly var point = ref _points[i];
+            value = i > 0 && hidesDecreases ? value + GetIncrease(i) : point.Value;
+
             // A device's last reading is delivered again if its actor restarts.
             if (length == 0 || point.LastMs > times[length - 1])
             {
                 times[length] = point.LastMs;
-                values[length++] = point.Value;
+                values[length++] = value;
             }
         }
 
@@ -169,7 +176,7 @@ internal readonly ref struct SeriesAssembler
             }
             else if (i > 0 && _scan.ReadsCounters)
             {
-                offset += point.GetIncreaseSince(_points[i - 1].Value) - (point.Value - _points[i - 1].Value);
+                offset += GetIncrease(i) - (point.Value - _points[i - 1].Value);
             }
 
             var followsGap = FollowsGap(i);
@@ -215,7 +222,7 @@ internal readonly ref struct SeriesAssembler
             {
                 // The series has totals in part of the range, as it does after its agent is upgraded.
                 var seconds = (point.LastMs - _points[i - 1].LastMs) / 1000.0;
-                values[length] = point.GetIncreaseSince(_points[i - 1].Value) / seconds;
+                values[length] = GetIncrease(i) / seconds;
                 counts[length] = (int)Math.Ceiling(seconds);
             }
             else

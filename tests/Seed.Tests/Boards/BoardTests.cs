@@ -66,8 +66,8 @@ public sealed class BoardTests
         template.Add(new VariableDefinition("one", "node", "", [], [], IsMultiple: false), [value]);
         template.Add(new VariableDefinition("many", "node", "", [], [], IsMultiple: true), [value, "other"]);
 
-        var matchers = PromQLQuery.ParseSelector(template.Expand("{a='$one', b=~\"${many}\", c=~'$one'}"));
-        Assert.Equal(3, matchers.Length);
+        var matchers = PromQLQuery.ParseSelector(template.Expand("{a='$one', b=~\"${many}\", c=~'$one', d=`$one`, e=~`$many`}"));
+        Assert.Equal(5, matchers.Length);
         Assert.All(matchers, matcher => Assert.Equal((true, false), (matcher.Matches(value), matcher.Matches("axb"))));
     }
 

@@ -43,6 +43,17 @@ public sealed class DeviceSamplerTests : IDisposable
     }
 
     [Fact]
+    public void Only_the_first_sample_of_a_reading_has_its_time()
+    {
+        const long ReadMs = NodeTestData.T0 - 300;
+        var reading = new DeviceReading { Schema = CompressedSchema.Encode(Schema), Values = { 1, 2 } };
+        var values = new DeviceValues { Reading = reading, ExpiresMs = ReadMs + 80_000, ReadMs = ReadMs, IntervalMs = 30_000 };
+        _harness.Registry.Tell(new DeviceValuesReceived(DeviceId, values));
+
+        Assert.Equal([ReadMs, MetricValue.Missing], TakeSamples(2).Select(sample => sample.Sample.Values[sample.Schema.Clocks.Of(0)]));
+    }
+
+    [Fact]
     public void Ignores_malformed_readings()
     {
         Send(new DeviceReading { Schema = ByteString.CopyFromUtf8("not a schema"), Values = { 1, 2 } }, 60_000);

@@ -215,6 +215,13 @@ public sealed class HistoryQuerierTests : ArchiveTestBase
 
         Assert.Equal(expected, await QueryValueAsync($"max_over_time({Load}[1m])", 120), 1.0);
         Assert.StartsWith("1m aggregates were used", Assert.Single(_context.Warnings));
+
+        // The series continues after the last full minute, although the rest of the window cannot be read.
+        Assert.Equal(1000, await QueryValueAsync("rate(node_network_receive_bytes_total{device='eth0'}[2m])", 290), 10.0);
+
+        Harness.Execute("DELETE FROM history_row WHERE tier = 2");
+        await QueryAsync($"max_over_time({Load}[2d])", QueryRange.At(T0 + 290_000));
+        Assert.StartsWith("the samples after the last full hour are missing", Assert.Single(_context.Warnings));
     }
 
     [Theory]

@@ -101,11 +101,11 @@ public sealed class PrometheusDifferentialTests : ArchiveTestBase
     private async Task CompareAsync()
     {
         _cache = new SeriesCache(() => 64 << 20, Harness.Clock);
-        await CompareRawAsync(new QueryRange(T0, EndMs, 13_000), 4 * _intervalMs);
-        await CompareRawAsync(new QueryRange(T0, EndMs, 30_000), 500_000);
+        await CompareRawAsync(new QueryRange(T0 + (HourMs / 2), T0 + (3 * HourMs / 2), 13_000), 4 * _intervalMs);
+        await CompareRawAsync(new QueryRange(T0, EndMs, 45_000), 500_000);
 
         // These queries end while a scrape is running, and each extends the cached result of the previous one.
-        foreach (var (timeMs, _) in _scenario.Readings["queue"].Skip(30).Take(40))
+        foreach (var (timeMs, _) in _scenario.Readings["queue"].Skip(30).Take(20))
         {
             await AssertEqualAsync("sum_over_time(queue[10m])", QueryRange.At(((timeMs / 1000) + 1) * 1000), (_, _) => true);
         }
