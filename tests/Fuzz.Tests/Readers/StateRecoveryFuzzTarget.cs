@@ -1,5 +1,6 @@
 using ClusterMonitor.Messages;
 using ClusterMonitor.Seed.Membership;
+using ClusterMonitor.Seed.Metrics;
 using ClusterMonitor.Seed.Nodes;
 using Google.Protobuf;
 
@@ -27,12 +28,12 @@ internal sealed class StateRecoveryFuzzTarget : IFuzzTarget
                 CreateNodeState().Apply(stored, 1);
                 break;
             case SchemaStored stored:
-                CreateNodeState().Apply(stored);
+                CreateNodeState().Apply(stored, 1);
                 break;
             case NodeSnapshot snapshot:
                 var restored = CreateNodeState();
                 restored.Restore(snapshot, 0);
-                restored.ToSnapshot();
+                restored.ToSnapshot(useSchemaDeltas: true);
                 break;
             case MembershipSnapshot snapshot:
                 var membership = new MembershipState();
