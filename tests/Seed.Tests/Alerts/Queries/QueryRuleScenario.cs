@@ -149,13 +149,10 @@ internal sealed class QueryRuleScenario
         return this;
     }
 
-    /// <summary>Runs a query on the samples that had arrived when the round at the end of its range started.</summary>
     public async Task<IReadOnlyList<Series>> QueryAsync(PromQLQuery query, QueryRange range)
     {
         var targets = QueryRuleFeed.GetNodes(Engine.Evaluator, Now).ConvertAll(node => node.Target);
-        var nowMs = range.EndMs + QueryRound.DelayMs;
-        var history = new SampleListHistory(id => _nodes[id].History.FindAll(entry => entry.Sample.TimeMs <= nowMs), nowMs);
-        return (await query.ExecuteAsync(range, new HistoryQuerier(history, targets, scope: null, cache: null), CreateContext())).Series;
+        return (await query.ExecuteAsync(range, new HistoryQuerier(History, targets, scope: null, cache: null), CreateContext())).Series;
     }
 
     public Task<ReplayAnswer> BacktestAsync(string rule, long fromMs) => QueryBacktester.ReplayAsync(
