@@ -20,8 +20,7 @@ internal sealed class ClusterListener : ReceiveActor
             _pendingAgents.Clear();
             Context.GetLogger().Error(failure.Cause, "Failed to create an additional agent cluster: {Error}", failure.Cause.Message);
         });
-        Receive<MemberStatusChanged>(NotifyParent);
-        Receive<ReachabilityChanged>(NotifyParent);
+        Receive<MemberEvent>(NotifyParent);
         Receive<LinkEstablished>(e => NotifyParent(new LinkStateChanged(e.Address, IsOpen: true, "")));
         Receive<LinkTerminated>(e => NotifyParent(
             new LinkStateChanged(e.Address, IsOpen: false, e.End.Reason, IsGraceful: e is { End.HasLeft: true, Peer.Role: PeerRoles.Agent })

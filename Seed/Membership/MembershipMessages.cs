@@ -1,12 +1,14 @@
 namespace ClusterMonitor.Seed.Membership;
 
+internal abstract record MemberEvent(Address Address);
+
 /// <summary>
 /// Sent by <see cref="MemberListener"/> when the status of a cluster member changes, including when the member is removed.
 /// </summary>
-internal sealed record MemberStatusChanged(Address Address, MemberStatus Status, bool IsSeed);
+internal sealed record MemberStatusChanged(Address Address, MemberStatus Status, bool IsSeed) : MemberEvent(Address);
 
 /// <summary>Sent when the failure detector marks a member as unreachable or reachable.</summary>
-internal sealed record ReachabilityChanged(Address Address, bool IsReachable);
+internal sealed record ReachabilityChanged(Address Address, bool IsReachable) : MemberEvent(Address);
 
 /// <summary>Sent when a link to a peer opens or closes. For a closed link, <paramref name="Detail"/> contains the reason.</summary>
 internal sealed record LinkStateChanged(Address Address, bool IsOpen, string Detail, bool IsGraceful = false)

@@ -81,9 +81,13 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
         Receive<AgentNews>(agentEvent =>
         {
             var membershipEvent = ToMembershipEvent(agentEvent);
-            _linkEvidence.RecordMemberEvent(membershipEvent, Sender.Path.Address);
-            if (membershipEvent is not LinkStateChanged { IsOpen: false, IsGraceful: false } disconnect
-                || _linkEvidence.RecordLinkFailure(disconnect.Address))
+            var isConclusive = membershipEvent switch
+            {
+                MemberEvent memberEvent => _linkEvidence.RecordMemberEvent(memberEvent, Sender.Path.Address),
+                LinkStateChanged { IsOpen: false, IsGraceful: false } disconnect => _linkEvidence.RecordLinkFailure(disconnect.Address),
+                _ => true,
+            };
+            if (isConclusive)
             {
                 _monitoringScope.Membership.Tell(membershipEvent, Self);
             }

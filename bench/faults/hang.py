@@ -6,6 +6,7 @@ usage: bench/faults/hang.py [--nodes 1000] [--topology single|standby|shared] [-
 The exit code is 1 unless every suspended agent is reported on time, the cluster marks its member unreachable and then down, the new agents
 join, and no other node has an outage. The shared topology needs PostgreSQL's programs.
 """
+import copy
 import json
 import os
 import signal
@@ -29,13 +30,17 @@ NEW = 10
 MAX_DETECTION_SECONDS = 6.5 if TOPOLOGY == "standby" else 3.5
 
 
-def start_standby(cluster: Cluster) -> None:
+def start_standby(cluster: Cluster) -> Cluster:
+    standby = copy.copy(cluster)
+    standby.data, standby.port = os.path.join(cluster.dir, "standby"), free_port()
     words = subprocess.check_output(
         [program("Seed"), "token", "create", "--role", "seed", "--data", cluster.data, "--port", str(cluster.port)], text=True).split()
-    options = ["--name", "standby", "--data", os.path.join(cluster.dir, "standby"), "--host", cluster.host, "--port", str(free_port())]
+    options = ["--name", "standby", "--data", standby.data, "--host", standby.host, "--port", str(standby.port)]
     token = words[words.index("--token") + 1]
     subprocess.check_output([program("Seed"), "join", f"{cluster.host}:{cluster.port}", "--token", token, *options, "--no-run"])
     cluster.start(program("Seed"), "--headless", "--no-agent", *options, log="standby.log")
+    until("the standby to answer", standby.status, 60, 1)
+    return standby
 
 
 def get_members(cluster: Cluster, prefix: str, state: str) -> list[dict[str, Any]]:
@@ -54,13 +59,18 @@ def wait_until_joined(cluster: Cluster, prefix: str, count: int) -> None:
 
 
 def run(cluster: Cluster) -> bool:
-    cluster.load("--nodes", str(NODES - HUNG), "--prefix", "steady", "--random-seed", "1")
-    hung = cluster.load("--nodes", str(HUNG), "--prefix", "hung", "--random-seed", "2")
+    standby = start_standby(cluster) if TOPOLOGY == "standby" else None
+    # An agent on the seed's host reports only to the seeds that it is given.
+    seeds = ["--seed", f"{standby.host}:{standby.port}"] if standby else []
+    cluster.load(*seeds, "--nodes", str(NODES - HUNG), "--prefix", "steady", "--random-seed", "1")
+    hung = cluster.load(*seeds, "--nodes", str(HUNG), "--prefix", "hung", "--random-seed", "2")
     wait_until_joined(cluster, "", NODES)
+    if standby:
+        wait_until_joined(standby, "", NODES)
 
     suspended = time.time()
     hung.send_signal(signal.SIGSTOP)
-    cluster.load("--nodes", str(NEW), "--prefix", "new", "--random-seed", "3")
+    cluster.load(*seeds, "--nodes", str(NEW), "--prefix", "new", "--random-seed", "3")
     until("unreachable members", lambda: sum(not m["reachable"] for m in get_members(cluster, "hung", "unreachable")) == HUNG, 15, 2)
     wait_until_joined(cluster, "new", NEW)
     joined_seconds = time.time() - suspended
@@ -93,8 +103,6 @@ def main() -> int:
     with Store(seeds=2) if TOPOLOGY == "shared" else Cluster() as cluster:
         if TOPOLOGY != "shared":
             cluster.seed("--no-agent")
-        if TOPOLOGY == "standby":
-            start_standby(cluster)
         return 0 if run(cluster) else 1
 
 

@@ -64,8 +64,14 @@ internal sealed class ClusterLinkTracker(TimeProvider clock) : IPeerActivityProv
     }
 
     /// <summary>Records a membership or reachability event from the agent clusters of a seed.</summary>
-    public void RecordMemberEvent(object memberEvent, Address seed)
+    /// <returns>False if the event is about an earlier member, because an agent on another seed now has its address.</returns>
+    public bool RecordMemberEvent(MemberEvent memberEvent, Address seed)
     {
+        if (_links.TryGetValue(memberEvent.Address, out var link) && !link.Seed.Equals(seed))
+        {
+            return false;
+        }
+
         switch (memberEvent)
         {
             case MemberStatusChanged { Status: MemberStatus.Removed } removed:
@@ -79,6 +85,8 @@ internal sealed class ClusterLinkTracker(TimeProvider clock) : IPeerActivityProv
                 _members[reachability.Address] = known with { IsReachable = reachability.IsReachable };
                 break;
         }
+
+        return true;
     }
 
     /// <summary>Records that an agent link closed without a goodbye message.</summary>

@@ -199,6 +199,19 @@ public sealed class ClusterLinkTrackerTests : IDisposable
     }
 
     [Fact]
+    public void Ignores_the_removal_of_an_earlier_member_whose_address_is_reused_on_another_seed()
+    {
+        var other = new RemoteActorRefStub().Path.Address;
+        _evidence.RecordLink("web", AgentAddress, LocalSeedAddress);
+        _evidence.RecordLink("db", AgentAddress, other);
+        Assert.True(_evidence.RecordMemberEvent(new MemberStatusChanged(AgentAddress, MemberStatus.Up, IsSeed: false), other));
+
+        var removal = new MemberStatusChanged(AgentAddress, MemberStatus.Removed, IsSeed: false);
+        Assert.False(_evidence.RecordMemberEvent(removal, LocalSeedAddress));
+        Assert.Equal("up", Assert.Single(_evidence.Members).Status);
+    }
+
+    [Fact]
     public void Combines_warnings_and_history_sizes_of_all_seeds()
     {
         _evidence.RecordReport(_localReporter, new SeedSight { Address = "a:1", HistoryBytes = 100, HistoryExpectedBytes = 300 });
