@@ -52,6 +52,28 @@ internal sealed class SchemaChain
             ? new SchemaChain(this, delta, schema, pool.GetOrAdd(union))
             : null;
 
+    /// <summary>Materializes the selected schemas in order, applying each delta once.</summary>
+    public IEnumerable<MetricSchema> GetSchemas(Func<ulong, bool> predicate)
+    {
+        var schema = First;
+        if (predicate(schema.Hash))
+        {
+            yield return schema;
+        }
+
+        var pending = new List<SchemaDelta>();
+        foreach (var delta in Deltas)
+        {
+            pending.Add(delta);
+            if (predicate(delta.Hash))
+            {
+                schema = new MetricSchema(SchemaDelta.ApplyAll(schema.Descriptors.AsSpan(), pending));
+                pending.Clear();
+                yield return schema;
+            }
+        }
+    }
+
     public MetricSchema GetSchema(int position)
     {
         if (position == Deltas.Length)

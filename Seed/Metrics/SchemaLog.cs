@@ -73,7 +73,7 @@ internal sealed class SchemaLog
     /// <summary>Returns a log with only the selected schemas. Its unions no longer have the series of the others.</summary>
     public SchemaLog Retain(Func<ulong, bool> predicate) => Hashes.All(predicate)
         ? this
-        : Hashes.Where(predicate).Aggregate(new SchemaLog(_pool), (log, hash) => log.Add(Find(hash)!));
+        : _chains.SelectMany(chain => chain.GetSchemas(predicate)).Aggregate(new SchemaLog(_pool), (log, schema) => log.Add(schema));
 
     /// <summary>Returns the selected schemas, oldest first. The recipient must already have all others.</summary>
     public IEnumerable<SchemaAnnounced> ToProto(bool useDeltas, Func<ulong, bool> predicate)

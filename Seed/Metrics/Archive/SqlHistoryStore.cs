@@ -28,8 +28,8 @@ internal sealed class SqlHistoryStore(HistoryDatabase database, Action<string> l
 
     private const string SchemasByNamesSql =
         """
-        SELECT MIN(hash) FROM history_schema_ref WHERE node_id = @id AND tier = 3 GROUP BY names_hash
-        UNION SELECT hash FROM history_node_schema WHERE node_id = @id
+        SELECT MIN(hash) FROM history_schema_ref WHERE node_id = @id AND tier = 3 AND to_ms > @from GROUP BY names_hash
+        UNION SELECT hash FROM history_node_schema WHERE node_id = @id AND last_ms >= @from
         """;
 
     private readonly SchemaCache _schemas = new(() => Math.Min(MaxSchemaCacheBytes, SeedMemory.HeapBytes / 8));
@@ -256,7 +256,8 @@ internal sealed class SqlHistoryStore(HistoryDatabase database, Action<string> l
         public IReadOnlyList<ulong> GetSchemaHashes(string nodeId, long fromMs, long toMs) =>
             ReadHashes(SchemasInRangeSql, ("@id", nodeId), ("@from", fromMs), ("@to", toMs));
 
-        public IReadOnlyList<ulong> GetSchemaHashesByNames(string nodeId) => ReadHashes(SchemasByNamesSql, ("@id", nodeId));
+        public IReadOnlyList<ulong> GetSchemaHashesByNames(string nodeId, long fromMs) =>
+            ReadHashes(SchemasByNamesSql, ("@id", nodeId), ("@from", fromMs));
 
         /// <summary>
         /// Returns the session to the pool. Sessions opened before the archive existed are closed so that the next reader checks again.

@@ -40,8 +40,9 @@ internal sealed class NodeHistoryReader(IHistorySession session, HistoryContext 
     public IEnumerable<MetricSchema> GetSchemas(long fromMs, long toMs) =>
         GetSchemas(() => session.GetSchemaHashes(NodeId, fromMs, toMs), addToCache: true);
 
-    /// <summary>Returns schemas that together contain all retained metric and label names, but not all label values.</summary>
-    public IEnumerable<MetricSchema> GetSchemasByNames() => GetSchemas(() => session.GetSchemaHashesByNames(NodeId), addToCache: true);
+    /// <summary>Returns schemas that together contain all metric and label names since a time, but not all label values.</summary>
+    public IEnumerable<MetricSchema> GetSchemasByNames(long fromMs) =>
+        GetSchemas(() => session.GetSchemaHashesByNames(NodeId, fromMs), addToCache: true);
 
     /// <summary>Returns the newest metric that matches a selector, even if it has no samples in the range.</summary>
     /// <exception cref="QueryRefusedException">No retained metric matches.</exception>
@@ -52,7 +53,7 @@ internal sealed class NodeHistoryReader(IHistorySession session, HistoryContext 
             return metric;
         }
 
-        SelectorResolver.EnsureMetricExists(GetSchemasByNames(), selector);
+        SelectorResolver.EnsureMetricExists(GetSchemasByNames(long.MinValue), selector);
         var schemas = GetSchemas(() => session.GetSchemaHashes(NodeId, long.MinValue, long.MaxValue), addToCache: false);
         return SelectorResolver.FindFirstMatch(schemas, selector) ?? throw SelectorResolver.CreateNotFoundException(schemas, selector);
     }

@@ -62,6 +62,6 @@ internal interface IHistorySession : IDisposable
     /// <summary>Returns archived schemas that together contain at least the node's series in a range, newest first.</summary>
     IReadOnlyList<ulong> GetSchemaHashes(string nodeId, long fromMs, long toMs);
 
-    /// <summary>Returns archived schemas that together contain all metric and label names of a node.</summary>
-    IReadOnlyList<ulong> GetSchemaHashesByNames(string nodeId) => GetSchemaHashes(nodeId, long.MinValue, long.MaxValue);
+    /// <summary>Returns archived schemas that together contain all metric and label names of a node since a time.</summary>
+    IReadOnlyList<ulong> GetSchemaHashesByNames(string nodeId, long fromMs) => GetSchemaHashes(nodeId, fromMs, long.MaxValue);
 }

@@ -75,7 +75,7 @@ internal sealed class HistoryQuerier(INodeHistory history, IReadOnlyList<SeriesT
 
         SeriesTarget ListNode(NodeHistoryReader node, SeriesTarget target)
         {
-            var schemas = namesOnly && fromMs == 0 && scope is null ? node.GetSchemasByNames() : node.GetSchemas(fromMs, long.MaxValue);
+            var schemas = namesOnly && scope is null ? node.GetSchemasByNames(fromMs) : node.GetSchemas(fromMs, long.MaxValue);
             var matcher = new ScopeMatcher(scope);
             foreach (var map in schemas.Select(SeriesMap.ForSchema))
             {

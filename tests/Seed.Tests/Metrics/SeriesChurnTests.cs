@@ -1,3 +1,5 @@
+using ClusterMonitor.NodeAgent.Buffering;
+using ClusterMonitor.NodeAgent.Uplink;
 using ClusterMonitor.Seed.Metrics.Query;
 using ClusterMonitor.Seed.Tests.Nodes;
 
@@ -58,7 +60,7 @@ public sealed class SeriesChurnTests : ArchiveTestBase
             var columns = session.GetSchemaHashes("n1", lastMs, long.MaxValue).SelectMany(hash => session.FindSchema(hash)!.Descriptors);
             Assert.Contains(columns, column => column.Attribute("container") == "60");
             Assert.DoesNotContain(columns, column => column.Attribute("container") == "0");
-            Assert.Single(session.GetSchemaHashesByNames("n1"));
+            Assert.Single(session.GetSchemaHashesByNames("n1", 0));
         }
 
         var ended = await Harness.AskAsync<HistoryAnswer>(NodeTestData.CreateQuery(lastMs, lastMs + BlockMs, 0, SelectContainer(0)));
@@ -154,11 +156,10 @@ public sealed class SeriesChurnTests : ArchiveTestBase
 
     private void Send(IActorRef aggregate, int fromBlock, int toBlock, bool useDeltas = true)
     {
+        var announcer = new SchemaAnnouncer(message => aggregate.Tell(message, Harness.Agent.Ref)) { UseDeltas = useDeltas };
         for (var block = fromBlock; block < toBlock; block++)
         {
-            var schema = CreateSchema(block);
-            var message = useDeltas && block > 0 ? SchemaDelta.Create(CreateSchema(block - 1), schema).ToProto() : schema.ToProto();
-            aggregate.Tell(message, Harness.Agent.Ref);
+            announcer.AnnounceBlock(new CompactSchema(CreateSchema(block)));
             aggregate.Tell(CreateBlock(block), Harness.Agent.Ref);
             Harness.WaitForAck(block + 1);
         }
