@@ -19,7 +19,8 @@ internal sealed record BacktestDto(
     int NodesFailed,
     int AlertCount,
     int SeriesCount,
-    IEnumerable<BacktestSeriesDto> Series)
+    IEnumerable<BacktestSeriesDto> Series,
+    IEnumerable<string> Warnings)
 {
     public static BacktestDto Create(ReplayAnswer answer) => new(
         Json.ToTimestamp(answer.FromMs),
@@ -29,7 +30,8 @@ internal sealed record BacktestDto(
         answer.NodesFailed,
         answer.Total,
         answer.SeriesTotal,
-        answer.Series.Select(BacktestSeriesDto.Create));
+        answer.Series.Select(BacktestSeriesDto.Create),
+        answer.Warnings);
 }
 
 /// <param name="Metrics">The series whose sum the rule evaluates.</param>

@@ -27,7 +27,7 @@ internal static partial class RuleBacktest
     /// <param name="noun">What the rule applies to: <c>node</c> or <c>check</c>.</param>
     public static FormMessage Describe(object response, string noun) => new(response switch
     {
-        ReplayAnswer replay => Summarize(replay, noun),
+        ReplayAnswer replay => Summarize(replay, noun) + string.Concat(replay.Warnings.Select(warning => $" Warning: {warning}.")),
         QueryRefused refused => $"No backtest: {PositionRegex().Replace(refused.Text, "")}",
         _ => "No backtest: the request timed out",
     });

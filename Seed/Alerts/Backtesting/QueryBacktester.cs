@@ -51,6 +51,7 @@ internal static class QueryBacktester
         var answer = ReplayAnswerBuilder.Build(rule, query, range.StartMs, [.. nodes, fleet], resultsByNode);
         answer.Nodes = nodes.Count;
         answer.NodesFailed = querier.UnreadNodeIds.Count;
+        answer.Warnings.AddRange(context.Warnings);
         answer.NodesFired -= resultsByNode[fleet.NodeId].Exists(result => result.Firings.Count > 0) ? 1 : 0;
 
         // An expression without a threshold returns nothing while all is well, which is not a lack of data.

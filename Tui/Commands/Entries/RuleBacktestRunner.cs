@@ -48,6 +48,11 @@ internal static class RuleBacktestRunner
             run.Context.WriteError("warning: no stored data matches the rule");
         }
 
+        foreach (var warning in response.Warnings)
+        {
+            run.Context.WriteError($"warning: {ControlCharEscaper.Escape(warning)}");
+        }
+
         if (response.NodesFailed > 0)
         {
             run.Context.WriteError($"failed to read the history of {Quantity.FormatCount(response.NodesFailed, "node")}");

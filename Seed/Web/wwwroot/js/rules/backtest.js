@@ -30,6 +30,7 @@ import { getPageUrl } from '../lib/url.js';
  * @property {number} alert_count
  * @property {number} series_count
  * @property {BacktestSeries[]} series
+ * @property {string[]} warnings
  */
 
 /** @typedef {{ name: string, rule: import('./model.js').Rule, since: string, node: string }} BacktestRequest */
@@ -147,7 +148,8 @@ export class Backtest {
     }
     const { result } = this.#shown;
     const failures = result.nodes_failed ? ` The history of ${pluralize(result.nodes_failed, noun)} could not be read.` : '';
-    this.#setVerdict(getVerdict(result, noun), `Evaluated against stored data. No notifications are sent.${failures}`);
+    const warnings = result.warnings.map(warning => ` Warning: ${warning}.`).join('');
+    this.#setVerdict(getVerdict(result, noun), `Evaluated against stored data. No notifications are sent.${failures}${warnings}`);
     this.#card.removeAttribute('aria-busy');
     return result;
   }
