@@ -89,6 +89,9 @@ internal sealed record Series(LabelSet Labels, ReadOnlyMemory<long> TimesMs, Rea
     /// </summary>
     public ReadOnlyMemory<bool> FollowsGap { get; init; }
 
+    /// <summary>Gets whether the series belongs to a histogram that is replaced by its sums while it exceeds a limit.</summary>
+    public bool IsLabeledHistogram { get; init; }
+
     /// <summary>Gets the time between two polls, or 0 if the series is not polled.</summary>
     public long PollIntervalMs { get; init; }
 

@@ -34,6 +34,9 @@ internal sealed record MappedSeries(LabelSet Labels, ColumnFormula Value, Column
     /// <summary>Gets whether this is the <c>up</c> series of a node, which is 0 instead of absent while the node does not report.</summary>
     public bool IsNodeUp { get; init; }
 
+    /// <inheritdoc cref="Series.IsLabeledHistogram"/>
+    public bool IsLabeledHistogram { get; init; }
+
     /// <summary>Gets a label whose value is the name of the node, or null if there is none. Schemas do not contain that name.</summary>
     public string? NodeNameLabel { get; init; }
 
@@ -44,6 +47,7 @@ internal sealed record MappedSeries(LabelSet Labels, ColumnFormula Value, Column
         schema.Descriptors[column].Kind == MetricKind.Counter ? new ColumnFormula([ColumnTerm.Rate(schema, column, weight)]) : null)
     {
         Source = HistogramColumns.ToScraped(schema.Descriptors[column]),
+        IsLabeledHistogram = HistogramColumns.IsLabeled(schema.Descriptors[column]),
     };
 
     /// <summary>Returns the value of a gauge or the total of a counter, or NaN if it is unknown.</summary>

@@ -118,6 +118,11 @@ internal sealed class HistoryQuerier(INodeHistory history, IReadOnlyList<SeriesT
             context.Warn($"{Durations.Say(bucketMs)} aggregates were used because finer data has expired or is too large{window}");
         }
 
+        if (selector.RangeMs > 0 && HistogramTransitions.GetWarning(series) is { } warning)
+        {
+            context.Warn(warning);
+        }
+
         return SeriesScan.CreateSet(selector, bucketMs, series);
     }
 

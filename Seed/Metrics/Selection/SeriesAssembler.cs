@@ -111,6 +111,7 @@ internal readonly ref struct SeriesAssembler
         {
             PollIntervalMs = _series.Source.PollIntervalMs,
             IsExact = true,
+            IsLabeledHistogram = _series.Source.IsLabeledHistogram,
         };
     }
 
@@ -149,6 +150,7 @@ internal readonly ref struct SeriesAssembler
             Counts = counts,
             PollIntervalMs = _series.Source.PollIntervalMs,
             IsRelative = !_series.Source.HasTotal,
+            IsLabeledHistogram = _series.Source.IsLabeledHistogram,
         };
     }
 
@@ -193,6 +195,7 @@ internal readonly ref struct SeriesAssembler
         {
             FollowsGap = gaps.AsMemory(0, length),
             PollIntervalMs = _series.Source.PollIntervalMs,
+            IsLabeledHistogram = _series.Source.IsLabeledHistogram,
         };
 
         void Append(long timeMs, double value, bool followsGap)

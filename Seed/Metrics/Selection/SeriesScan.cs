@@ -118,7 +118,9 @@ internal sealed record SeriesScan(
     public static SeriesSet CreateSet(SeriesSelector selector, long bucketMs, IReadOnlyList<Series> series)
     {
         var windowMs = GetWindowMs(selector, bucketMs);
-        return selector.RangeMs == 0 ? new SeriesSet(series) { LookbackMs = windowMs } : new SeriesSet(series) { RangeMs = windowMs };
+        return selector.RangeMs == 0
+            ? new SeriesSet(series) { LookbackMs = windowMs }
+            : new SeriesSet(HistogramTransitions.RemoveOverlap(series, selector.Aggregation)) { RangeMs = windowMs };
     }
 
     /// <summary>Returns the longest time between two readings that is not a gap.</summary>

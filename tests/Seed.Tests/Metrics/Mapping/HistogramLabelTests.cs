@@ -65,7 +65,41 @@ public sealed class HistogramLabelTests
 
             Assert.Matches(pattern, string.Concat(context.Warnings));
             Assert.Matches(pattern, scenario.GetStatus("x").Warning);
+            Assert.Matches(pattern, string.Concat((await scenario.BacktestAsync("x", node.TimeMs - 30_000)).Warnings));
         }
+    }
+
+    [Theory]
+    [InlineData("sum(rate(http_count[8m]))", true)]
+    [InlineData("sum(rate(http_count[8m]))", false)]
+    [InlineData("sum(irate(http_count[8m]))", true)]
+    [InlineData("sum(increase(http_count[1h])) / 540", true)]
+    public async Task Observations_count_once_when_a_histogram_switches_between_labeled_and_summed(string query, bool startsLabeled)
+    {
+        var scenario = new QueryRuleScenario($"rules.x.query = \"{query} > 21\"\n").AddNodes("web", "web-1");
+        var node = scenario["web-1"];
+        var clock = ReadClocks.ForApplication("shop", TimeSpan.FromSeconds(5));
+        node.GetValues = () =>
+        {
+            var total = node.History.Count / 5 * 100L;
+            long[] values = [node.History.Count % 5 == 0 ? node.TimeMs : MetricValue.Missing, total, total / 2, total / 2];
+            return values[..node.Schema.Count];
+        };
+        foreach (var isLabeled in new[] { startsLabeled, !startsLabeled, startsLabeled })
+        {
+            node.Schema = isLabeled ? new MetricSchema([clock, Sums[0], .. Labeled.Descriptors[^2..]]) : new MetricSchema([clock, Sums[0]]);
+            scenario.Run(180);
+        }
+
+        var context = new QueryContext(new PromQLLimits(), CancellationToken.None);
+        var target = new SeriesTarget("web-1", "web-1", node.Identity.Labels);
+        var querier = new HistoryQuerier(new SampleListHistory(_ => node.History, node.TimeMs), [target], scope: null, cache: null);
+        var result = await PromQLQuery.Parse(query).ExecuteAsync(QueryRange.At(node.TimeMs), querier, context);
+
+        Assert.InRange(Assert.Single(result.Series).Values.Span[0], 19.7, 20.3);
+        Assert.Contains("summed over its labels in part of the range", Assert.Single(context.Warnings), StringComparison.Ordinal);
+        Assert.Empty((await scenario.BacktestAsync("x", node.TimeMs - 540_000)).Firings);
+        Assert.Equal(0, scenario.FiredCount);
     }
 
     private static MetricDescriptor Counter(string name, params (string, string)[] labels) =>
