@@ -89,6 +89,11 @@ internal sealed class PrometheusReader(ApplicationTarget target, ApplicationCont
         reading.UptimeSeconds = context.Time.GetElapsedTime(0).TotalSeconds - result.StartTime;
         reading.Status = Describe(result, limit, url.Query.Length == 0 ? address : address + "?QUERY");
         AddLabeledHistograms(reading, result);
+        if (!result.InfiniteFamilies.IsEmpty)
+        {
+            var names = string.Join(", ", Truncate([.. result.InfiniteFamilies], MaxFamiliesInMessage));
+            AddNotices(reading, [$"infinite values are not stored: {names}"]);
+        }
 
         // While its target is down, an exporter omits counters that already exist.
         _hasBaseline = ExporterTarget.AddUpMetric(reading);
@@ -119,6 +124,11 @@ internal sealed class PrometheusReader(ApplicationTarget target, ApplicationCont
         var limitReason = $"limit: {limit.SeriesCount} series and {limit.Bytes >> 20} MiB per node; select fewer metrics with keep";
         var notices = summed.GroupBy(pair => pair.Value ?? limitReason, pair => pair.Key).Select(
             names => $"histogram labels dropped ({names.Key}): {string.Join(", ", Truncate([.. names], MaxFamiliesInMessage))}");
+        AddNotices(reading, notices);
+    }
+
+    private static void AddNotices(ApplicationReading reading, IEnumerable<string> notices)
+    {
         var message = string.Join("; ", notices.Prepend(reading.Status.Message).Where(text => text.Length > 0));
         reading.Status = reading.Status.IsComplete ? ApplicationStatus.Notice(message) : reading.Status with { Message = message };
     }

@@ -28,6 +28,7 @@ internal sealed class ScrapeParser(string application, FamilyFilter filter) : IE
     private readonly Dictionary<string, OpenMetricsParser.MetricFamily> _metadata = new(StringComparer.Ordinal);
     private readonly Dictionary<string, ScrapedFamily> _families = new(StringComparer.Ordinal);
     private readonly List<ScrapedFamily> _keptFamilies = [];
+    private readonly HashSet<string> _infiniteFamilies = new(StringComparer.Ordinal);
     private readonly int _applicationLabelBytes = ApplicationLabel.Length + Encoding.UTF8.GetByteCount(application);
     private readonly LabelFilter _labelFilter = new(filter.KeepLabels);
     private string _lastExcludedFamily = "";
@@ -60,6 +61,7 @@ internal sealed class ScrapeParser(string application, FamilyFilter filter) : IE
         _startTime = null;
         _metadata.Clear();
         _keptFamilies.Clear();
+        _infiniteFamilies.Clear();
         LabeledHistograms.BeginScrape();
 
         foreach (var family in _families.Values)
@@ -123,6 +125,11 @@ internal sealed class ScrapeParser(string application, FamilyFilter filter) : IE
         if (FindFamily(name) is not { } family)
         {
             return;
+        }
+
+        if (sample.IsInfinite)
+        {
+            _infiniteFamilies.Add(family.Name);
         }
 
         AddSample(family, name, sample);
@@ -192,6 +199,7 @@ internal sealed class ScrapeParser(string application, FamilyFilter filter) : IE
         {
             BucketDemand = SeriesSize.Sum(_keptFamilies.Select(f => f.Histogram?.BucketSize ?? default)),
             HistogramsWithoutBuckets = withoutBuckets.DrainToImmutable(),
+            InfiniteFamilies = [.. _infiniteFamilies],
         };
     }
 

@@ -21,4 +21,7 @@ internal sealed record ScrapeResult(
 
     /// <summary>Gets the histograms whose summed buckets do not fit. Their other series are collected.</summary>
     public ImmutableArray<string> HistogramsWithoutBuckets { get; init; } = [];
+
+    /// <summary>Gets the families that have an infinite value, which is stored as missing.</summary>
+    public ImmutableArray<string> InfiniteFamilies { get; init; } = [];
 }

@@ -310,6 +310,20 @@ public sealed class PrometheusReaderTests
         Assert.Equal((403, 7), (harness.Schema.Count, harness.GetValue("run4", "7")));
     }
 
+    [Fact]
+    public async Task Status_names_the_metrics_that_have_infinite_values()
+    {
+        var body = "lag +Inf\nfloor -Inf\nratio NaN\ngo_limit +Inf\n";
+        await using var server = new FakeHttpServer((_, _) => ("200 OK", body));
+        using var harness = new ApplicationHarness($"shop = \"{server.Url}\"");
+        await harness.TickAsync(2);
+        Assert.Equal("infinite values are not stored: lag, floor", harness.Info.Message);
+
+        body = "lag 1\n";
+        await harness.TickAsync(Interval);
+        Assert.Equal("", harness.Info.Message);
+    }
+
     private static string Family(string name, int count) =>
         string.Concat(Enumerable.Range(0, count).Select(i => $"{name}{{id=\"{i}\"}} {i}\n"));
 

@@ -165,12 +165,14 @@ public sealed class ScrapeParserTests
         Assert.Empty(byPattern.Omitted);
     }
 
-    [Fact]
-    public async Task MySql_settings_are_dropped_except_those_that_alerts_use()
+    [Theory]
+    [InlineData("mysql_global_variables_max_connections")]
+    [InlineData("mysql_global_variables_innodb_buffer_pool_size")]
+    public async Task MySql_settings_are_dropped_except_those_that_alerts_and_dashboards_use(string name)
     {
-        var result = await ScrapeAsync("mysql_global_variables_port 3306\nmysql_global_variables_max_connections 151\nmysql_up 1\n");
+        var result = await ScrapeAsync($"mysql_global_variables_port 3306\n{name} 151\nmysql_up 1\n");
 
-        Assert.Equal(["mysql_global_variables_max_connections", "mysql_up"], GetNames(result));
+        Assert.Equal([name, "mysql_up"], GetNames(result));
     }
 
     [Fact]
