@@ -75,7 +75,8 @@ internal sealed class ArchiveSchemaWriter(HistoryDatabase database, DbConnection
     /// <summary>Hashes everything but the label values, so that the result is not affected by label churn.</summary>
     private static long HashNames(MetricSchema schema)
     {
-        var metrics = schema.Descriptors.Select(d => $"{d.Name} {d.Kind} {d.Unit} {string.Join(',', d.Attributes.Select(a => a.Key))}");
+        var metrics = schema.Descriptors
+            .Select(d => $"{d.Name} {(int)d.Kind} {d.Unit} {string.Join(',', d.Attributes.Select(a => a.Key))}");
         var names = string.Join('\n', metrics.Distinct().Order(StringComparer.Ordinal));
         return BinaryPrimitives.ReadInt64LittleEndian(SHA256.HashData(Encoding.UTF8.GetBytes(names)));
     }
