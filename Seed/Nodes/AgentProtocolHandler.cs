@@ -28,6 +28,7 @@ internal sealed class AgentProtocolHandler(
     private AgentAdmitted? _admission;
     private bool _isAgentDisconnected;
     private bool _isAwaitingUpgrade;
+    private bool _wasStoreFull;
     private (DecodedSample Sample, IActorRef From)? _delayedSample;
     private long? _lastHelloRequestMs;
     private long? _lastResyncMs;
@@ -99,12 +100,13 @@ internal sealed class AgentProtocolHandler(
         {
             SeedIncarnation = settings.SeedIncarnation,
             SeedName = settings.SeedName,
-            Window = store.IsOpen ? settings.MaxUnacknowledgedBlocks : 0,
+            Window = store.IsOpen && !store.IsFull ? settings.MaxUnacknowledgedBlocks : 0,
             ClockMs = NowMs,
             JoinAfterMs = (int)admission.JoinDelay.TotalMilliseconds,
             SupportsDeltas = true,
             SupportsSchemaDeltas = settings.SupportsSchemaDeltas(),
         };
+        _wasStoreFull = store.IsFull;
         _isAwaitingUpgrade = !accepted.SupportsSchemaDeltas;
         accepted.Acked.Add(store.Watermarks.All.Select(m => new AckedUpTo { Incarnation = m.Incarnation, Sequence = m.AckedSequence }));
         context.Parent.Tell(new AgentHandshakeCompleted(admission.Agent), context.Self);
@@ -140,6 +142,7 @@ internal sealed class AgentProtocolHandler(
             SendHelloAccepted();
         }
 
+        UpdateWindow();
         if (sample is null)
         {
             RequestResync();
@@ -189,7 +192,8 @@ internal sealed class AgentProtocolHandler(
 
     public void HandleBlock(BlockOffered block)
     {
-        if (!store.IsOpen)
+        UpdateWindow();
+        if (!store.IsOpen || store.IsFull)
         {
             // The agent retains unacknowledged blocks and resends them when the window reopens.
             return;
@@ -341,6 +345,14 @@ internal sealed class AgentProtocolHandler(
         else
         {
             RequestResync();
+        }
+    }
+
+    private void UpdateWindow()
+    {
+        if (_wasStoreFull != store.IsFull)
+        {
+            SendHelloAccepted();
         }
     }
 

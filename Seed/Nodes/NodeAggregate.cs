@@ -68,8 +68,8 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
     {
         _protocolHandler.HandleLiveSample(sample);
 
-        // A failed store has already reported a more specific reason.
-        if (_watchdog.OnSample() && _store.State != NodeStoreState.Failed)
+        // A failed or full store has already reported a more specific reason.
+        if (_watchdog.OnSample() && _store.State != NodeStoreState.Failed && !_store.IsFull)
         {
             Context.Parent.Tell(new NodeStorageFailed(_nodeId, IsWriteFailure: true, StorageWatchdog.Reason), Self);
         }

@@ -27,6 +27,9 @@ internal sealed record NodeRegistrySettings(string SeedName, ulong SeedIncarnati
     /// <summary>Returns false while a seed of an earlier release may read the journal.</summary>
     public Func<bool> SupportsSchemaDeltas { get; init; } = () => true;
 
+    /// <summary>Returns the memory limit for the schemas of one node's unarchived blocks.</summary>
+    public Func<long> GetMaxSchemaBytes { get; init; } = () => SeedMemory.HeapBytes / 4;
+
     public LateSampleSignal LateSamples { get; init; } = new();
 
     /// <summary>The maximum time to delay the handshake response while waiting for journal recovery.</summary>

@@ -22,7 +22,7 @@ internal sealed class NodeState(int window, SchemaPool pool)
     {
         var block = stored.Offered ?? throw new InvalidDataException("corrupt journal record: the stored block is empty");
         Index.Add(sequenceNr, block.FirstMs, block.LastMs, stored.ReceivedMs, block.Block.Length);
-        Schemas.MarkUsed(block.SchemaHash, sequenceNr);
+        Schemas.Pin(block.SchemaHash, sequenceNr);
         if (!stored.SealedBySeed)
         {
             Watermarks.MarkStored(block.Incarnation, block.Sequence, block.LastMs);
@@ -35,6 +35,12 @@ internal sealed class NodeState(int window, SchemaPool pool)
         foreach (var schema in snapshot.Schemas)
         {
             RestoreSchema(schema, sequenceNr);
+        }
+
+        // A snapshot does not record which of its schemas have blocks.
+        foreach (var hash in Schemas.Log.Hashes)
+        {
+            Schemas.Pin(hash, sequenceNr);
         }
 
         Watermarks.Restore(snapshot.Marks);
@@ -64,6 +70,12 @@ internal sealed class NodeState(int window, SchemaPool pool)
         {
             Index.TruncateTo(toSequenceNr);
             DeletedToSequenceNr = toSequenceNr;
+        }
+
+        // This is usually left to the next snapshot, but a full store receives no blocks that would trigger one.
+        if (Schemas.RetainedBytes > 0)
+        {
+            Schemas.RemoveUnused(DeletedToSequenceNr);
         }
     }
 

@@ -18,6 +18,7 @@ internal sealed class NodeStore(
     IWithTimers timers)
 {
     private const int MaxPendingTailBlocks = 64;
+    private const string FullReason = "too many series have changed since the last compaction; raise the seed's memory limit";
 
     private readonly ExponentialBackoff _backoff = new(settings.MinRetryDelay, settings.MaxRetryDelay);
     private readonly SnapshotPolicy _snapshotPolicy = new(settings.BlocksPerSnapshot);
@@ -39,8 +40,11 @@ internal sealed class NodeStore(
 
     public NodeStoreState State { get; private set; } = NodeStoreState.Failed;
 
-    /// <summary>Whether the store accepts blocks.</summary>
+    /// <summary>Whether the journal accepts writes.</summary>
     public bool IsOpen => State is NodeStoreState.Ready or NodeStoreState.Writing;
+
+    /// <summary>Whether new blocks must wait until compaction has released the schemas of stored blocks.</summary>
+    public bool IsFull => Schemas.RetainedBytes > settings.GetMaxSchemaBytes() && Index.BlockCount > 0;
 
     /// <summary>Whether the journal has been recovered at least once, so that <see cref="Index"/> is complete.</summary>
     public bool HasRecovered => _recoveredTimestamp is not null;
@@ -101,6 +105,7 @@ internal sealed class NodeStore(
         _pendingTailBlocks.RemoveAll(t => recovered.ReplayedBlocks.Contains(BlockTimeRange.FromBlock(t.Offered)));
         foreach (var block in _pendingTailBlocks)
         {
+            Schemas.Pin(block.Offered.SchemaHash, LastSequenceNr + 1);
             Write(block);
         }
 
@@ -186,6 +191,7 @@ internal sealed class NodeStore(
             // If the base of a delta is unknown, the first sample or block with the schema triggers a new handshake.
             if (UseSchema(announced.Hash) is null && HandshakeValidator.ReadSchema(announced, Schemas.Find) is { } schema)
             {
+                EvictSchemasIfDue();
                 AddSchema(schema);
             }
         }
@@ -213,12 +219,6 @@ internal sealed class NodeStore(
             Write(new SchemaStored { Schema = delta?.ToProto() ?? schema.ToProto(), TimeMs = NowMs });
             _lastWrittenSchema = Schemas.Find(schema.Hash);
         }
-
-        if (Schemas.Log.EstimatedBytes > SeedMemory.HeapBytes / 4)
-        {
-            _log.Error("The schemas of node {Node} exceed a quarter of the heap; its oldest unarchived samples are lost", Name);
-            Schemas.Evict();
-        }
     }
 
     /// <summary>Writes the block if it is the next in sequence.</summary>
@@ -238,6 +238,7 @@ internal sealed class NodeStore(
         }
         else
         {
+            Schemas.Pin(block.SchemaHash, LastSequenceNr + 1);
             Write(new BlockStored { Offered = block, ReceivedMs = NowMs });
         }
 
@@ -259,8 +260,14 @@ internal sealed class NodeStore(
     /// <summary>Stores blocks that the seed built from live samples. The write is deferred if the journal is unavailable.</summary>
     public void StoreTailBlocks(IReadOnlyList<BlockOffered> blocks)
     {
+        if (IsFull)
+        {
+            return;
+        }
+
         foreach (var block in blocks)
         {
+            Schemas.Pin(block.SchemaHash, LastSequenceNr + 1);
             var tail = new BlockStored { Offered = block, ReceivedMs = NowMs, SealedBySeed = true };
             _pendingTailBlocks.Add(tail);
             if (IsOpen)
@@ -352,6 +359,22 @@ internal sealed class NodeStore(
         _log.Warning("Failed to save a snapshot for node {Node}; recovery will take longer: {Error}", Name, failure.Cause.Message);
     }
 
+    private void EvictSchemasIfDue()
+    {
+        if (!Schemas.TryEvict(settings.GetMaxSchemaBytes()))
+        {
+            return;
+        }
+
+        _snapshotPolicy.RequestSnapshot(); // Otherwise, recovery would replay the evicted schemas.
+        if (IsFull && IsOpen)
+        {
+            State = NodeStoreState.Ready;
+            _log.Error("Storage is paused for node {Node}: {Error}", Name, FullReason);
+            context.Parent.Tell(new NodeStorageFailed(nodeId, IsWriteFailure: true, FullReason), context.Self);
+        }
+    }
+
     private void StartJournal(Recovery recovery)
     {
         timers.Timers.Cancel(nameof(ReopenTimerElapsed));
@@ -386,7 +409,7 @@ internal sealed class NodeStore(
 
     private void OnWriteSucceeded()
     {
-        if (State == NodeStoreState.Ready)
+        if (State == NodeStoreState.Ready && !IsFull)
         {
             State = NodeStoreState.Writing;
             _failureCount = 0;

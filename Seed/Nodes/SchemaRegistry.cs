@@ -14,7 +14,13 @@ internal sealed class SchemaRegistry(SchemaPool pool)
     /// <summary>Materialized schemas, most recently used last.</summary>
     private readonly List<MetricSchema> _recent = [];
 
+    /// <summary>The schemas that stored blocks need. An agent announces any other schema again on request.</summary>
+    private readonly HashSet<ulong> _pinned = [];
+
     public SchemaLog Log { get; private set; } = new(pool);
+
+    /// <summary>Gets the memory that the last eviction could not release.</summary>
+    public long RetainedBytes { get; private set; }
 
     public MetricSchema? Find(ulong hash)
     {
@@ -43,16 +49,37 @@ internal sealed class SchemaRegistry(SchemaPool pool)
         }
     }
 
+    /// <summary>Marks a known schema as used, and protects it from eviction.</summary>
+    public void Pin(ulong hash, long sequenceNr)
+    {
+        if (Log.Contains(hash))
+        {
+            MarkUsed(hash, sequenceNr);
+            _pinned.Add(hash);
+        }
+    }
+
     /// <summary>Removes the schemas that no later event uses, except for the most recently used ones.</summary>
     public void RemoveUnused(long toSequenceNr)
     {
         var newest = _lastSequenceNrs.Values.DefaultIfEmpty().Max();
         Retain(hash => _lastSequenceNrs[hash] > toSequenceNr || _lastSequenceNrs[hash] == newest);
+        RetainedBytes = Math.Min(RetainedBytes, Log.EstimatedBytes);
     }
 
-    /// <summary>Removes the less recently used half of the schemas, although their blocks may not be archived.</summary>
-    public void Evict() =>
-        Retain(Log.Hashes.OrderBy(hash => _lastSequenceNrs[hash]).Skip(_lastSequenceNrs.Count / 2).ToHashSet().Contains);
+    /// <summary>Removes the schemas that are neither pinned nor recently used, if the log is over the limit.</summary>
+    public bool TryEvict(long maxBytes)
+    {
+        // Eviction rebuilds the log, so it waits until there is enough to release.
+        if (Log.EstimatedBytes <= Math.Max(maxBytes, RetainedBytes + (maxBytes / 4)))
+        {
+            return false;
+        }
+
+        Retain(hash => _pinned.Contains(hash) || _recent.Exists(schema => schema.Hash == hash));
+        RetainedBytes = Log.EstimatedBytes;
+        return true;
+    }
 
     private MetricSchema? Load(ulong hash)
     {
@@ -77,6 +104,7 @@ internal sealed class SchemaRegistry(SchemaPool pool)
         foreach (var hash in _lastSequenceNrs.Keys.Where(hash => !Log.Contains(hash)))
         {
             _lastSequenceNrs.Remove(hash);
+            _pinned.Remove(hash);
         }
     }
 }

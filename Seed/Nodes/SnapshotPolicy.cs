@@ -41,6 +41,8 @@ internal sealed class SnapshotPolicy(int blocksPerSnapshot)
         _hasLateBlock |= firstMs < _requestedBoundaryMs;
     }
 
+    public void RequestSnapshot() => _blocksSinceSnapshot = blocksPerSnapshot;
+
     public void OnSnapshotStarted()
     {
         _blocksSinceSnapshot = 0;
@@ -73,7 +75,7 @@ internal sealed class SnapshotPolicy(int blocksPerSnapshot)
         _requestedSequenceNr = LastSequenceNr;
         if (!CoversRequestedBlocks)
         {
-            _blocksSinceSnapshot = blocksPerSnapshot;
+            RequestSnapshot();
         }
     }
 

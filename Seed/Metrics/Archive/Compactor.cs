@@ -198,8 +198,20 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
         var (change, hasMore, previousSequenceNr) = await LowPriorityThread.Run(() =>
         {
             using var session = _history.Open();
-            var compaction = new NodeCompactor(session, job, _settings.GetRetention(), text => log.Warning("{Text}", text));
-            return (compaction.CreateChange(boundaryMs, nowMs), compaction.HasMore, session.GetCompactedSequenceNr(job.NodeId));
+            var corruptBlocks = session.CorruptBlockCount;
+            var hasSkippedData = false;
+            var compaction = new NodeCompactor(session, job, _settings.GetRetention(), text =>
+            {
+                hasSkippedData = true;
+                log.Warning("{Text}", text);
+            });
+            var result = compaction.CreateChange(boundaryMs, nowMs);
+            if (hasSkippedData || session.CorruptBlockCount > corruptBlocks)
+            {
+                _nodeRegistry.Tell(new NodeHistoryFailed(job.NodeId, "compaction skipped some data; see the seed log"), ActorRefs.NoSender);
+            }
+
+            return (result, compaction.HasMore, session.GetCompactedSequenceNr(job.NodeId));
         }).ConfigureAwait(false);
 
         _writer.Write(change ?? NodeCompactor.CreateExpirationChange(job.NodeId, _settings.GetRetention(), nowMs));

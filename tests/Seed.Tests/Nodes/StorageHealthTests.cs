@@ -30,6 +30,64 @@ public sealed class StorageHealthTests : IDisposable
     }
 
     [Fact]
+    public async Task At_the_schema_memory_limit_new_blocks_wait_for_compaction_and_stored_blocks_stay_readable()
+    {
+        _harness.Settings = _harness.Settings with { GetMaxSchemaBytes = () => 50_000 };
+        await _harness.RestartAsync();
+        var aggregate = _harness.ConnectAgent();
+        var stored = 0;
+        while (OfferWithNewSchema(aggregate, stored + 1) is BlockAcked)
+        {
+            Assert.InRange(++stored, 1, 50);
+        }
+
+        await WaitUntilAsync(() => _harness.Health.WriteFailures.Text.StartsWith("web-1: too many series", StringComparison.Ordinal));
+        await _harness.AssertHistoryAsync(0, stored);
+
+        StartCompaction();
+        await WaitUntilAsync(() => _harness.QueryScalar("SELECT COUNT(*) FROM journal WHERE deleted = FALSE AND manifest = 'j8'") == 0);
+        Assert.True(Assert.IsType<HelloAccepted>(OfferWithNewSchema(aggregate, stored + 1)).Window > 0);
+        _harness.WaitForAck(stored + 1);
+        await _harness.AssertHistoryAsync(0, stored + 1);
+        await WaitUntilAsync(() => _harness.Health.WriteFailures.Count == 0);
+    }
+
+    [Fact]
+    public async Task Schemas_without_blocks_are_evicted_instead_of_those_of_stored_blocks()
+    {
+        _harness.Settings = _harness.Settings with { GetMaxSchemaBytes = () => 50_000 };
+        await _harness.RestartAsync();
+        var aggregate = _harness.ConnectAgent();
+        Assert.IsType<BlockAcked>(OfferWithNewSchema(aggregate, 1));
+        for (var i = 100; i < 200; i++)
+        {
+            aggregate.Tell(CreateSchema(i).ToProto(), _harness.Agent.Ref);
+        }
+
+        Assert.IsType<BlockAcked>(OfferWithNewSchema(aggregate, 2));
+        var limit = await _harness.AskAsync<CompactionLimit>(new GetCompactionLimit("n1", 0));
+        Assert.InRange(limit.Schemas.EstimatedBytes, 1, 60_000);
+        await _harness.RestartWithNodeAsync();
+        await _harness.AssertHistoryAsync(0, 2);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Data_that_compaction_discards_is_a_failure_although_nobody_has_queried_it(bool isMalformed)
+    {
+        _harness.Ingest(_harness.ConnectAgent(), 2);
+        var corrupt = new BlockStored { Offered = NodeTestData.CreateBlock(7, 2, NodeTestData.CreateSamples(10, 10)) };
+        corrupt.Offered.SchemaHash++;
+        _harness.Execute($"UPDATE journal SET message = x'{(isMalformed ? "ffff" : Convert.ToHexString(corrupt.ToByteArray()))}' "
+            + "WHERE sequence_number = (SELECT max(sequence_number) FROM journal)");
+
+        StartCompaction();
+
+        await WaitUntilAsync(() => ReadFailures.Text.StartsWith("web-1: compaction skipped", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task Skipped_corrupt_data_is_a_read_failure_for_15_minutes()
     {
         _harness.Ingest(_harness.ConnectAgent(), 2);
@@ -55,5 +113,28 @@ public sealed class StorageHealthTests : IDisposable
         Assert.Equal(QueryRefusal.Unavailable, error.Refusal.Reason);
         Assert.EndsWith("the seed is out of memory; raise its memory limit", error.Message);
         await WaitUntilAsync(() => ReadFailures.Text.StartsWith("web-1: the seed is out of memory", StringComparison.Ordinal));
+    }
+
+    private static MetricSchema CreateSchema(int id) =>
+        new(NodeTestData.Schema.Descriptors.Add(MetricDescriptor.Of("hw.temperature", "Cel", MetricKind.Gauge, 0, ("id", $"{id}"))));
+
+    /// <summary>Returns the acknowledgment or the window update.</summary>
+    private object OfferWithNewSchema(IActorRef aggregate, int sequence)
+    {
+        var schema = CreateSchema(sequence);
+        var sample = NodeTestData.CreateSample(sequence - 1);
+        aggregate.Tell(schema.ToProto(), _harness.Agent.Ref);
+        aggregate.Tell(NodeTestData.CreateBlock(7, sequence, [sample with { Values = [.. sample.Values, 1] }], schema), _harness.Agent.Ref);
+        return _harness.Agent.FishForMessage(message => message is BlockAcked or HelloAccepted, TimeSpan.FromMinutes(1));
+    }
+
+    private void StartCompaction()
+    {
+        _harness.Clock.Advance(TimeSpan.FromHours(2));
+        var week = TimeSpan.FromDays(7);
+        var settings = new ArchiveSettings(() => new ArchiveRetention(week, week, week)) { PollInterval = TimeSpan.FromMilliseconds(50) };
+        var history = _harness.OpenHistory(_ => { });
+        _harness.Kit.Sys.ActorOf(
+            Props.Create(() => new Compactor(settings, _harness.Registry, _harness.Fleet.Ref, history, _harness.Clock)));
     }
 }
