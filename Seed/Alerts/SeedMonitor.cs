@@ -33,7 +33,11 @@ internal sealed class SeedMonitor(AlertEngine engine, AlertDependencies dependen
         }
         else
         {
-            problems = problems with { WriteFailures = nodes.WriteFailures, ReadFailures = nodes.GetReadFailures(now) };
+            problems = problems with
+            {
+                WriteFailures = dependencies.Journal.Peers.MergeWriteFailures(nodes.WriteFailures, now),
+                ReadFailures = dependencies.Journal.Peers.MergeReadFailures(nodes.GetReadFailures(now), now),
+            };
         }
 
         engine.RecordSeedMetrics(dependencies.GetDiskUsage(), now, isDatabaseUp: !dependencies.Journal.IsFailing, problems);

@@ -273,6 +273,7 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
             hello.Checks = checksHash;
         }
 
+        _dependencies.Journal?.AddFailuresTo(hello, ClockReading.From(_clock));
         return hello;
     }
 
@@ -317,6 +318,7 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
             _replicator.OnDisconnected(hello.Name);
         }
 
+        _dependencies.Journal?.Peers.Update(hello, ClockReading.From(_clock));
         if (hello.TimeMs != 0)
         {
             _dependencies.Config.Clock.RecordPeerTime(hello.Name, hello.TimeMs);

@@ -13,4 +13,7 @@ internal sealed record SeedPeersDependencies(
     ICanTell Trust, ICanTell Fleet, ReplicatedActors? Replicated, bool HasCaKey, ConfigStore Config)
 {
     public bool SharesDatabase => Replicated is null;
+
+    /// <summary>Gets the health of this seed's own database, or null if the seeds share one.</summary>
+    public JournalHealth? Journal { get; init; }
 }

@@ -64,6 +64,35 @@ public sealed class StorageAlertTests
         Assert.Equal("seed-database", Assert.Single(_engine.State.ResolvedAlerts).Rule);
     }
 
+    [Theory]
+    [InlineData("write", "the seed cannot store the samples of web-1: out of memory (on standby seed b)")]
+    [InlineData("read", "the seed failed to read the history of web-1: corrupt (on standby seed b)")]
+    [InlineData("database", "the seed cannot store the samples of any node: the database is not writable (on standby seed b)")]
+    public void The_leader_raises_an_alert_for_a_failure_on_a_standby_seed(string failure, string expected)
+    {
+        var standby = new JournalHealth();
+        switch (failure)
+        {
+            case "write":
+                standby.Nodes.WriteFailures = NodeFailureSummary.Create(1, "web-1", "out of memory");
+                break;
+            case "read":
+                standby.Nodes.AddReadFailure("web-1", "corrupt", Now);
+                break;
+            default:
+                standby.Report("disk full");
+                break;
+        }
+
+        var heartbeat = new SeedHello { Name = "b" };
+        standby.AddFailuresTo(heartbeat, Now);
+        _health.Peers.Update(heartbeat, Now);
+        Assert.Equal(expected, Assert.Single(Run(seconds: 35)).Text);
+
+        _health.Peers.Update(new SeedHello { Name = "b" }, Now);
+        Assert.Empty(Run(seconds: 65));
+    }
+
     private IEnumerable<AlertInfo> Run(int seconds)
     {
         for (var i = 0; i < seconds; i++)
