@@ -353,6 +353,7 @@ internal sealed class AlertEngine
     private void RemoveNode(string nodeId, string reason, ClockReading now)
     {
         Evaluator.RemoveNode(nodeId);
+        _hasChanges = true; // Pending alerts are removed without a transition.
         _bootTimes.Remove(nodeId);
         ResolveWhere(a => a.NodeId == nodeId, reason, now);
     }

@@ -107,6 +107,18 @@ public sealed class AlertsActorTests : AlertsActorTestBase
     }
 
     [Fact]
+    public void Removing_a_node_removes_its_pending_alerts()
+    {
+        var kit = Start();
+        kit.File.Text = "rules.slow { metric = system.filesystem.utilization, above = 10%, for = 1h }";
+        kit.RegisterNode();
+        kit.SendSample(0.5);
+        WaitUntil(() => kit.GetFrame().Alerts is [{ State: AlertState.Pending }]);
+        kit.Alerts.Tell(new NodeRemoved("id-1"), ActorRefs.NoSender);
+        WaitUntil(() => kit.GetFrame().Alerts.Count == 0);
+    }
+
+    [Fact]
     public void Receiver_failure_raises_an_alert_that_resolves_on_recovery()
     {
         var kit = Start();
