@@ -28,8 +28,11 @@ internal static class QueryBacktester
         var querier = new HistoryQuerier(history, targets, query.Scope, cache: null);
         var range = GetRange(query.FromMs, query.ToMs);
         var context = new QueryContext(PromQLLimits.ForMemory(SeedMemory.HeapBytes), cancellationToken);
-        var results = await ExecuteAsync(((QueryCondition)rule.Condition).Query, range, querier, context).ConfigureAwait(false);
-        var outages = await ReadOutagesAsync(history, targets, results, range, context).ConfigureAwait(false);
+        var expression = ((QueryCondition)rule.Condition).Query;
+        var (inputs, results) = await ExecuteAsync(expression, range, querier, context).ConfigureAwait(false);
+        var outages = await ReadOutagesAsync(history, FindNodesToCheck(rule, targets, inputs, results, range), range, context)
+            .ConfigureAwait(false);
+        var inputOutages = new Lazy<List<InputOutage>>(() => [.. InputOutage.Find(expression.GetSelectors(range), inputs, outages, range)]);
 
         var fleet = new FleetNode { NodeId = AlertKey.SeedNode, Identity = new NodeIdentity { Name = QuerySubject.FleetName } };
         var nodesByName = nodes.Zip(targets).DistinctBy(n => n.Second.Name).ToDictionary(n => n.Second.Name, StringComparer.Ordinal);
@@ -41,7 +44,9 @@ internal static class QueryBacktester
             if ((node == fleet ? rule : rule.ResolveFor(node.Identity.Name, node.Identity.Labels)) is { } resolved)
             {
                 var instance = QuerySubject.GetInstance(QuerySubject.GetAttributes(series.Labels, target));
-                var replay = Replay(resolved, series, range, node == fleet ? null : outages[target.Name]);
+                var replay = node == fleet
+                    ? ReplayFleet(resolved, series, range, inputOutages.Value)
+                    : ReplayNode(resolved, series, range, outages[target.Name]);
                 var unit = ((QueryCondition)rule.Condition).Unit;
                 resultsByNode[node.NodeId].Add(new InstanceResult(instance, unit, [], replay.Firings, replay.MinMargin));
                 values[(node.Identity.Name, instance)] = series;
@@ -75,30 +80,44 @@ internal static class QueryBacktester
         return new QueryRange(endMs - (Math.Max(0, endMs - fromMs) / stepMs * stepMs), endMs, stepMs);
     }
 
-    /// <summary>Returns the steps at which a node or application was down, by node name. Only nodes with a gap are read.</summary>
-    private static async Task<ILookup<string, Series>> ReadOutagesAsync(
-        INodeHistory history, IEnumerable<SeriesTarget> targets, IReadOnlyList<Series> results, QueryRange range, QueryContext context)
+    /// <summary>Returns the nodes whose outages matter: those with a gap in a result, and all inputs if a fleet alert ends.</summary>
+    private static List<SeriesTarget> FindNodesToCheck(
+        Rule rule, List<SeriesTarget> targets, IReadOnlyList<SeriesSet> inputs, IReadOnlyList<Series> results, QueryRange range)
     {
         var names = results.Where(series => series.TimesMs.Span[0] + (series.TimesMs.Length * range.StepMs) <= range.EndMs)
             .Select(series => QuerySubject.GetNodeName(series.Labels)).ToHashSet(StringComparer.Ordinal);
+        var allNames = targets.Select(target => target.Name).ToHashSet(StringComparer.Ordinal);
+        var fleetResults = results.Where(series => !allNames.Contains(QuerySubject.GetNodeName(series.Labels)));
+        if (fleetResults.Any(series => ReplayFleet(rule, series, range, []).Firings.Any(firing => firing.ToMs is not null)))
+        {
+            names.UnionWith(inputs.SelectMany(set => set.Series).Select(series => series.Labels[SeriesNames.NodeLabel]));
+        }
+
+        return targets.FindAll(target => names.Contains(target.Name));
+    }
+
+    /// <summary>Returns the steps at which a node or application was down, by node name.</summary>
+    private static async Task<ILookup<string, Series>> ReadOutagesAsync(
+        INodeHistory history, IEnumerable<SeriesTarget> targets, QueryRange range, QueryContext context)
+    {
         List<Series> outages = [];
-        foreach (var batch in targets.Where(target => names.Contains(target.Name)).Chunk(NodesPerOutageQuery))
+        foreach (var batch in targets.Chunk(NodesPerOutageQuery))
         {
             var querier = new HistoryQuerier(history, batch, scope: null, cache: null);
             var batchContext = new QueryContext(context.Limits, context.CancellationToken);
-            outages.AddRange(await ExecuteAsync(OutageQuery, range, querier, batchContext).ConfigureAwait(false));
+            outages.AddRange((await ExecuteAsync(OutageQuery, range, querier, batchContext).ConfigureAwait(false)).Results);
         }
 
         return outages.ToLookup(series => series.Labels[SeriesNames.NodeLabel], StringComparer.Ordinal);
     }
 
-    private static async Task<IReadOnlyList<Series>> ExecuteAsync(
+    private static async Task<(IReadOnlyList<SeriesSet> Inputs, IReadOnlyList<Series> Results)> ExecuteAsync(
         PromQLQuery query, QueryRange range, ISeriesQuerier querier, QueryContext context)
     {
         try
         {
             var data = await querier.SelectAsync(query.GetSelectors(range), context).ConfigureAwait(false);
-            return await QueryThreads.Run(() => query.Evaluate(range, data, context).Series).ConfigureAwait(false);
+            return (data, await QueryThreads.Run(() => query.Evaluate(range, data, context).Series).ConfigureAwait(false));
         }
         catch (PromQLException e)
         {
@@ -106,15 +125,57 @@ internal static class QueryBacktester
         }
     }
 
+    /// <summary>Like a live rule, keeps a fleet alert open while a series that it was computed from is down.</summary>
+    private static RuleReplayer ReplayFleet(Rule rule, Series series, QueryRange range, List<InputOutage> allOutages)
+    {
+        var attributes = QuerySubject.GetAttributes(series.Labels, node: null);
+        var outages = allOutages.Where(o => QuerySubject.MayContribute(o.Labels, attributes)).DistinctBy(o => (o.FromMs, o.ToMs)).ToList();
+        var condition = (QueryCondition)rule.Condition;
+        var graceMs = QueryResultEvaluator.GetMissingResultGraceMs(condition, isFleet: true);
+        var replay = new RuleReplayer(rule);
+        var times = series.TimesMs.Span;
+        var lastTrueMs = 0L;
+        var next = 0;
+        for (var timeMs = times[0]; timeMs <= range.EndMs; timeMs += range.StepMs)
+        {
+            var value = double.NaN;
+            bool? isTrue = !replay.IsClear && timeMs - lastTrueMs < graceMs ? null : false;
+            if (next < times.Length && times[next] == timeMs)
+            {
+                value = series.Values.Span[next++];
+                isTrue = replay.Evaluate(value);
+            }
+
+            if (isTrue is true)
+            {
+                lastTrueMs = timeMs;
+            }
+            else if (replay.IsFiring && HasMissingInput(timeMs))
+            {
+                isTrue = null;
+            }
+
+            replay.AddResult(timeMs, value, isTrue);
+        }
+
+        return replay;
+
+        bool HasMissingInput(long timeMs)
+        {
+            var sinceMs = QueryResultEvaluator.GetContributionCutoffMs(condition, lastTrueMs, isFleet: true, timeMs);
+            return outages.Exists(o => o.FromMs <= timeMs && timeMs < o.ToMs && o.FromMs - QueryRound.IntervalMs >= sinceMs);
+        }
+    }
+
     /// <summary>Like a live rule, treats a missing result as false unless its node or application is down.</summary>
-    /// <param name="outages">The outages on the node of the series, or null if it belongs to the fleet.</param>
-    private static RuleReplayer Replay(Rule rule, Series series, QueryRange range, IEnumerable<Series>? outages)
+    /// <param name="outages">The outages on the node of the series.</param>
+    private static RuleReplayer ReplayNode(Rule rule, Series series, QueryRange range, IEnumerable<Series> outages)
     {
         string[] jobs = [SeriesNames.HostJob, series.Labels[SeriesNames.JobLabel]];
-        var downMs = (outages ?? []).Where(up => jobs.Contains(up.Labels[SeriesNames.JobLabel]))
+        var downMs = outages.Where(up => jobs.Contains(up.Labels[SeriesNames.JobLabel]))
             .SelectMany(up => up.TimesMs.ToArray()).ToHashSet();
         var condition = (QueryCondition)rule.Condition;
-        var graceMs = QueryResultEvaluator.GetMissingResultGraceMs(condition, isFleet: outages is null);
+        var graceMs = QueryResultEvaluator.GetMissingResultGraceMs(condition, isFleet: false);
 
         // After an outage, a rate has no result until the second reading.
         var recoveryMs = Math.Min(condition.Selectors.Select(LiveInput.GetSpanMs).DefaultIfEmpty().Max(), RuleEvaluator.StaleTimeoutMs);

@@ -27,6 +27,8 @@ internal sealed class RuleReplayer(Rule rule)
     /// <summary>Gets a value indicating whether the condition is false and its alert is not firing.</summary>
     public bool IsClear => _state is { Phase: ConditionPhase.Clear, IsOccurring: false };
 
+    public bool IsFiring => _state.IsFiring;
+
     /// <summary>Returns whether the value satisfies the condition in the current state, or null if the result is unknown.</summary>
     public bool? Evaluate(double value) => rule.Condition is QueryCondition query
         ? query.Evaluate(value, _state.IsTrue)

@@ -36,6 +36,16 @@ internal sealed class QueryResultEvaluator(IReadOnlyDictionary<string, NodeEvalu
         return isFleet ? MaxFleetGapMs : RuleEvaluator.StaleTimeoutMs;
     }
 
+    /// <summary>Returns the time since which a missing input must have had a value to keep an alert open.</summary>
+    public static long GetContributionCutoffMs(QueryCondition condition, long? lastTrueMs, bool isFleet, long nowMs)
+    {
+        var rangeMs = condition.Selectors.Select(s => s.RangeMs).DefaultIfEmpty().Max();
+
+        // After a restart, it is not known when the condition was last true or when an input was lost.
+        var sinceMs = lastTrueMs - rangeMs - ContributionMarginMs ?? 0;
+        return isFleet ? Math.Max(sinceMs, nowMs - MaxFleetGapMs) : sinceMs;
+    }
+
     /// <summary>Creates the state of an alert that was open before the rule was first evaluated.</summary>
     public void Restore(Rule rule, AlertInfo alert, ClockReading now)
     {
@@ -112,17 +122,10 @@ internal sealed class QueryResultEvaluator(IReadOnlyDictionary<string, NodeEvalu
     /// <summary>Returns whether the condition may be false only because a series that it was computed from has no value.</summary>
     private static bool HasMissingInput(Entry entry, NodeEvaluationState node, IEnumerable<InputGap> gaps, ClockReading now)
     {
-        var rangeMs = ((QueryCondition)entry.Instance.State.Rule.Condition).Selectors.Select(s => s.RangeMs).DefaultIfEmpty().Max();
-
-        // After a restart, it is not known when the condition was last true or when an input was lost.
-        var sinceMs = entry.LastTrueMs - rangeMs - ContributionMarginMs ?? 0;
-        if (node == Fleet)
-        {
-            sinceMs = Math.Max(sinceMs, now.WallMs - MaxFleetGapMs);
-        }
-
-        return !node.IsReporting || gaps.Any(gap => gap.LastValueMs >= sinceMs
-            && entry.Instance.Target.Attributes.All(a => gap.Labels[a.Key] is var value && (value.Length == 0 || value == a.Value)));
+        var condition = (QueryCondition)entry.Instance.State.Rule.Condition;
+        var sinceMs = GetContributionCutoffMs(condition, entry.LastTrueMs, node == Fleet, now.WallMs);
+        return !node.IsReporting
+            || gaps.Any(gap => gap.LastValueMs >= sinceMs && QuerySubject.MayContribute(gap.Labels, entry.Instance.Target.Attributes));
     }
 
     /// <summary>Returns the values of the results that have a state, and adds a state for each result that has become true.</summary>

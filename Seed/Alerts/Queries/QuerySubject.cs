@@ -17,6 +17,10 @@ internal static class QuerySubject
     public static ImmutableArray<KeyValuePair<string, string>> GetAttributes(LabelSet labels, SeriesTarget? node) =>
         labels.Pairs.RemoveAll(pair => pair.Key == LabelSet.NameLabel || node?.Labels[pair.Key] == pair.Value);
 
+    /// <summary>Returns false if a label of an input series contradicts an attribute of the alert.</summary>
+    public static bool MayContribute(LabelSet input, ImmutableArray<KeyValuePair<string, string>> attributes) =>
+        attributes.All(a => input[a.Key] is var value && (value.Length == 0 || value == a.Value));
+
     public static string GetInstance(ImmutableArray<KeyValuePair<string, string>> attributes) => string.Join(
         ',', attributes.Where(a => a is not { Key: SeriesNames.JobLabel, Value: SeriesNames.HostJob }).Select(a => $"{a.Key}={a.Value}"));
 }

@@ -106,6 +106,35 @@ public sealed class RuleAgreementTests
     }
 
     [Theory]
+    [InlineData("sum(rate(errors_total[1m]))", "above = 5", 300)]
+    [InlineData("sum(rate(errors_total[1m])) > 5", "", 300)]
+    [InlineData("sum(rate(errors_total[1m]))", "above = 5", 3_900)]
+    [InlineData("sum(rate(errors_total{node='b'}[1m]))", "above = 1", 300)]
+    [InlineData("sum(up{job='clustermonitor'})", "above = 1", 300)]
+    public async Task A_backtest_ends_a_fleet_alert_with_the_rule_if_a_node_is_down(string query, string settings, int outageSeconds)
+    {
+        var scenario = new QueryRuleScenario($"rules.x {{ query = \"{query}\"\n{settings} }}").AddNodes("web", "a", "b");
+        scenario["a"].ErrorsPerSecond = 10;
+        scenario["b"].ErrorsPerSecond = 2;
+        var alert = Assert.Single(scenario.Run(100).Alerts);
+
+        scenario.SetState("a", AvailabilityUnreachable);
+        scenario["a"].ErrorsPerSecond = 0;
+        scenario["b"].ErrorsPerSecond = 0;
+        if (scenario.Run(outageSeconds).Alerts.Any())
+        {
+            scenario.SetState("a", AvailabilityUp);
+        }
+
+        var resolvedMs = scenario.Run(100).Engine.State.Find(alert.Id)!.ResolvedMs;
+
+        // The rule learns of an outage from the node's state, and the history shows it after 15 s.
+        var firing = (await scenario.BacktestAsync("x", alert.SinceMs)).Firings.MinBy(f => f.FromMs)!;
+        Assert.NotEqual(0, resolvedMs);
+        Assert.InRange(firing.ToMs - resolvedMs, -10_000, 20_000);
+    }
+
+    [Theory]
     [InlineData(-3_600)]
     [InlineData(-47)]
     [InlineData(6)]
