@@ -31,7 +31,7 @@ internal sealed class ChurnGuard
     private long _legacyRefillSeconds;
     private int _newSeries;
     private int _reserveUsed;
-    private int _droppedSeries;
+    private int[] _droppedColumns = [];
     private bool _isDelayed;
 
     public IReadOnlyList<string> Errors => _isDelayed ? ["new series (delayed by up to 5 minutes until all seeds are upgraded)"] : [];
@@ -65,7 +65,8 @@ internal sealed class ChurnGuard
         var values = Array.ConvertAll(columns, column => column < 0 ? MetricValue.Missing : input[column]);
         if (_gauge is not null && _output.IndexOf(_gauge) is >= 0 and var gaugeColumn)
         {
-            values[gaugeColumn] = _droppedSeries;
+            // Collectors keep the columns of ended series for a while.
+            values[gaugeColumn] = _droppedColumns.Count(column => input[column] != MetricValue.Missing);
         }
 
         return values;
@@ -86,6 +87,7 @@ internal sealed class ChurnGuard
 
     private void UpdateSchema(MetricSchema input, bool canChange, bool hasLegacySeed)
     {
+        _droppedColumns = [];
         var output = canChange ? Admit(input) : _output;
         if (hasLegacySeed && output.Hash != _output.Hash)
         {
@@ -116,7 +118,7 @@ internal sealed class ChurnGuard
             _newSeriesByMetric[series.Name] = metricCount + 1;
         }
 
-        _droppedSeries = dropped.Count;
+        _droppedColumns = [.. dropped.Select(input.IndexOf)];
         if (dropped.Count > 0)
         {
             _gauge ??= DescribeCause(dropped);

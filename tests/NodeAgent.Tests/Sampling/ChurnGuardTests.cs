@@ -25,6 +25,9 @@ public sealed class ChurnGuardTests
         Assert.Equal([Steady, unrelated, ChurnGuard.DescribeGauge("requests", "session")], output.Schema.Descriptors.ToArray());
         Assert.Equal([RouteCount, RouteCount + 1, RouteCount], output.Values);
 
+        var withEndedSeries = excess with { Values = [MetricValue.Missing, .. excess.Values[1..]] };
+        Assert.Equal(RouteCount - 1, _guard.Apply(withEndedSeries, hasLegacySeed: false).Values[^1]);
+
         Assert.Equal([.. excess.Values, 0], ApplyFor(3600, excess, hasLegacySeed: false).Values);
         Assert.Equal(excess, ApplyFor(3600, excess, hasLegacySeed: false));
     }
