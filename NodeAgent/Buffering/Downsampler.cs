@@ -67,12 +67,18 @@ internal static class Downsampler
     public static MetricSchema MergeSchemas(IReadOnlyList<MetricSchema> schemas)
     {
         var distinctSchemas = schemas.DistinctBy(s => s.Hash).Reverse().ToList();
-        return distinctSchemas is [var single]
-            ? single
-            : new MetricSchema(distinctSchemas.SelectMany(s => s.Descriptors).Distinct().Take(MetricSchema.MaxColumns));
+        if (distinctSchemas is [var single])
+        {
+            return single;
+        }
+
+        var columns = HistogramFallback.Apply(
+            [.. distinctSchemas.SelectMany(s => s.Descriptors).Distinct()],
+            labeled => distinctSchemas.Exists(schema => HistogramFallback.IsSummed(schema, labeled)));
+        return new MetricSchema(columns.Take(MetricSchema.MaxColumns));
     }
 
-    /// <summary>Converts samples to another schema. Columns that are absent from the source schema are marked as missing.</summary>
+    /// <summary>Converts samples to another schema. Columns that are absent from the source schema get a default value.</summary>
     public static IEnumerable<Sample> ConvertToSchema(MetricSchema schema, MetricSchema sourceSchema, IReadOnlyList<Sample> samples)
     {
         if (schema.Hash == sourceSchema.Hash)
@@ -81,7 +87,8 @@ internal static class Downsampler
         }
 
         var columns = schema.Descriptors.Select(sourceSchema.IndexOf).ToArray();
-        return samples.Select(s => s with { Values = [.. columns.Select(c => c < 0 ? MetricValue.Missing : s.Values[c])] });
+        var defaults = schema.Descriptors.Select(HistogramFallback.GetDefaultValue).ToArray();
+        return samples.Select(s => s with { Values = [.. columns.Select((c, i) => c < 0 ? defaults[i] : s.Values[c])] });
     }
 
     private static bool IsAveraged(MetricSchema schema, int column) =>

@@ -1,3 +1,4 @@
+using ClusterMonitor.NodeAgent.Buffering;
 using ClusterMonitor.NodeAgent.Collectors;
 
 namespace ClusterMonitor.NodeAgent.Sampling;
@@ -62,7 +63,12 @@ internal sealed class ChurnGuard
 
     private long[] Project(long[] input, int[] columns)
     {
-        var values = Array.ConvertAll(columns, column => column < 0 ? MetricValue.Missing : input[column]);
+        var values = new long[columns.Length];
+        for (var i = 0; i < values.Length; i++)
+        {
+            values[i] = columns[i] < 0 ? HistogramFallback.GetDefaultValue(_output.Descriptors[i]) : input[columns[i]];
+        }
+
         if (_gauge is not null && _output.IndexOf(_gauge) is >= 0 and var gaugeColumn)
         {
             // Collectors keep the columns of ended series for a while.
@@ -88,8 +94,10 @@ internal sealed class ChurnGuard
     private void UpdateSchema(MetricSchema input, bool canChange, bool hasLegacySeed)
     {
         _droppedColumns = [];
-        var output = canChange ? Admit(input) : _output;
-        if (hasLegacySeed && output.Hash != _output.Hash)
+        var output = canChange
+            ? Admit(input)
+            : new MetricSchema(HistogramFallback.Apply(_output.Descriptors, labeled => HistogramFallback.IsSummed(input, labeled)));
+        if (hasLegacySeed && canChange && output.Hash != _output.Hash)
         {
             _legacyRefillSeconds = Math.Max(_legacyRefillSeconds, _seconds) + LegacyIntervalSeconds;
         }
@@ -129,7 +137,11 @@ internal sealed class ChurnGuard
             return input;
         }
 
-        var admitted = input.Descriptors.Except([.. dropped, .. dropped.Select(RateColumns.Describe), _gauge]);
+        // A histogram that has no labeled columns yet gets all of them or none.
+        var incomplete = dropped.Where(HistogramColumns.IsLabeled).Select(HistogramFallback.GetKey).ToHashSet();
+        incomplete.ExceptWith(_output.Descriptors.Where(HistogramColumns.IsLabeled).Select(HistogramFallback.GetKey));
+        var admitted = HistogramFallback.Apply(input.Descriptors, labeled => incomplete.Contains(HistogramFallback.GetKey(labeled)))
+            .Except([.. dropped, .. dropped.Select(RateColumns.Describe), _gauge]);
         return new MetricSchema(admitted.Take(MetricSchema.MaxColumns - 1).Append(_gauge));
     }
 
