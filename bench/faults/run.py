@@ -305,7 +305,7 @@ def evidence():
         until("it to be back", lambda: c.states().get("web-1") == "up")
         screen = Screen([program("Tui"), "--seed", "%s:%d" % (c.host, c.port), "--data", c.data], 130, 44)
         seen = []
-        for key in ("\x1b[B", "\r", "e"):
+        for key in ("", ":node web-1\r", "e"):
             screen.send(key)
             end = time.time() + 3
             while time.time() < end:
