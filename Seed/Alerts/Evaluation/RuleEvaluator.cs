@@ -228,8 +228,8 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
         foreach (var instance in node.DerivedMetricsEvaluator.ActiveInstances)
         {
             if (instance.State is { Phase: ConditionPhase.Firing, Value: > 0 }
-                and { Rule.Metric: ConfigProblemSeries.Metric or SeedMetrics.BackupMetric
-                    or SeedMetrics.StorageMetric or SeedMetrics.HistoryMetric })
+                && instance.State.Rule.Metric is ConfigProblemSeries.Metric or SeedMetrics.BackupMetric or SeedMetrics.StorageMetric
+                    or SeedMetrics.HistoryMetric)
             {
                 _transitions.Record(node, instance, instance.State, ConditionTransition.Confirmed);
             }
