@@ -5,7 +5,7 @@ namespace ClusterMonitor.Hosting;
 /// <summary>Returns unused memory to the operating system.</summary>
 public static class MemoryTrimmer
 {
-    /// <summary>Compacts the managed heap and trims the native heap. Pauses all threads, so it should not be called periodically.</summary>
+    /// <summary>Compacts the managed heap and trims the native heap. Pauses all threads, so it should be called rarely.</summary>
     public static void TrimAll()
     {
         GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
