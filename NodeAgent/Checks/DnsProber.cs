@@ -146,7 +146,8 @@ internal sealed class DnsProber(ProbeDialer dialer, EgressPolicy egressPolicy) :
         }
         catch (DnsResponseException e) when (e.Code == DnsResponseCode.ConnectionTimeout && !cancellationToken.IsCancellationRequested)
         {
-            throw CheckException.Failed("no response from any name server");
+            // The last attempt and the check time out together, and either timer can fire first.
+            throw CheckException.Failed($"DNS query timed out after {ProbeDispatcher.FormatSeconds(timeoutMs)}");
         }
     }
 }

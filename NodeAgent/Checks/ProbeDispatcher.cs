@@ -119,7 +119,7 @@ internal sealed class ProbeDispatcher
         _ => e.Message,
     };
 
-    private static string FormatSeconds(int ms) => (ms / 1000.0).ToString("0.###", CultureInfo.InvariantCulture) + "s";
+    public static string FormatSeconds(int ms) => (ms / 1000.0).ToString("0.###", CultureInfo.InvariantCulture) + "s";
 
     private IProber GetProber(CheckKind kind) => _probers.GetValueOrDefault(kind)?.Value
         ?? throw CheckException.Skipped($"agent version {ProgramContext.Version} does not support this check type; upgrade the agent");

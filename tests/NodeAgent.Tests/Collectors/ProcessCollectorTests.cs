@@ -125,6 +125,9 @@ public sealed class ProcessCollectorTests
             .ToList();
         Assert.True(pairs.Count > 5);
         Assert.All(pairs, p => Assert.Equal(p.a.StartTicks, p.b.StartTicks));
+
+        // A kernel worker is named after its current work queue, so its name can change and change back between the scans.
+        pairs.RemoveAll(p => p.a.Name.ToString().StartsWith("kworker/", StringComparison.Ordinal));
         Assert.All(pairs, p => Assert.Equal(p.a.Name, p.b.Name));
     }
 
