@@ -26,8 +26,9 @@ TOPOLOGY: str = option("--topology", "single")
 HUNG = NODES // 10
 NEW = 10
 
-# With a standby, the timeout restarts when the other seed stops receiving samples.
-MAX_DETECTION_SECONDS = 6.5 if TOPOLOGY == "standby" else 3.5
+# With a standby, the timeout restarts when the other seed stops receiving samples. With a shared database, a seed reports an agent as
+# silent only after a second.
+MAX_DETECTION_SECONDS = {"single": 3.5, "standby": 6.5, "shared": 4.5}
 
 
 def start_standby(cluster: Cluster) -> Cluster:
@@ -91,11 +92,11 @@ def run(cluster: Cluster) -> bool:
         "topology": TOPOLOGY, "nodes": NODES, "reported": len(detected), "first_s": min(detected.values()),
         "last_s": max(detected.values()), "new_agents_joined_s": round(joined_seconds, 1), "false_outages": false_outages,
     }))
-    return len(detected) == HUNG and max(detected.values()) <= MAX_DETECTION_SECONDS and false_outages == 0
+    return len(detected) == HUNG and max(detected.values()) <= MAX_DETECTION_SECONDS[TOPOLOGY] and false_outages == 0
 
 
 def main() -> int:
-    if TOPOLOGY not in ("single", "standby", "shared"):
+    if TOPOLOGY not in MAX_DETECTION_SECONDS:
         sys.exit(f"unknown topology {TOPOLOGY}; use single, standby or shared")
 
     publish("Seed", "Tui", "Load")
