@@ -103,9 +103,7 @@ internal sealed partial class AvailabilityTracker
         var report = new NodesSeen { All = includeAll };
         foreach (var (id, node) in state.Nodes)
         {
-            var observation = node.Observations.HasLeft
-                ? NodeSight.Left
-                : node.Observations.HasReceivedSample && IsAlive(node, now) ? NodeSight.Alive : NodeSight.None;
+            var observation = GetLocalObservation(node, now);
             if (includeAll ? observation != NodeSight.None : _publishedObservations.GetValueOrDefault(id) != observation)
             {
                 report.Nodes.Add(new NodeSeen { Hello = node.Hello, Sight = observation });
@@ -118,6 +116,18 @@ internal sealed partial class AvailabilityTracker
         }
 
         return report;
+    }
+
+    private NodeSight GetLocalObservation(NodeRecord node, ClockReading now)
+    {
+        if (node.Observations.HasLeft)
+        {
+            return NodeSight.Left;
+        }
+
+        // A peer's report extends the local timeout. If that counted as contact, two seeds would keep a hung agent alive for each other.
+        var hasContact = now.MonotonicMs - node.Observations.LastContactMonotonicMs <= stateMachine.Timing.SuspectAfterMs;
+        return hasContact && node.Observations.HasReceivedSample && IsAlive(node, now) ? NodeSight.Alive : NodeSight.None;
     }
 
     private void UpdateFromPeers(string nodeId, ulong incarnation, ClockReading now, MembershipEffects effects)

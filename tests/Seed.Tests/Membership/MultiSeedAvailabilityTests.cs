@@ -116,6 +116,14 @@ public sealed class MultiSeedAvailabilityTests
     }
 
     [Fact]
+    public void Hung_agent_with_open_links_becomes_unreachable_on_both_seeds()
+    {
+        ConnectBoth();
+        Advance(7_000);
+        Assert.Equal((AvailabilityUnreachable, AvailabilityUnreachable), (GetState(_seedA), GetState(_seedB)));
+    }
+
+    [Fact]
     public void Downs_the_local_member_but_keeps_the_node_up_when_only_another_seed_observes_it()
     {
         Connect(_seedA);
