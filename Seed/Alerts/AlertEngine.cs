@@ -240,7 +240,7 @@ internal sealed class AlertEngine
                 && now.MonotonicMs - _staleSinceMsByAlertId[alert.Id] >= RuleEvaluator.StaleTimeoutMs)
             {
                 _staleSinceMsByAlertId.Remove(alert.Id);
-                Lifecycle.Resolve(alert, $"{(alert.Instance.Length > 0 ? alert.Instance : alert.Metric)} is no longer reported", now);
+                Lifecycle.Resolve(alert, TransitionLog.DescribeEndedSeries(alert.Metric, alert.Instance), now);
                 _hasChanges = true;
             }
         }

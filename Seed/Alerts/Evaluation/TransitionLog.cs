@@ -15,6 +15,13 @@ internal sealed class TransitionLog
 
     public RestoredTimers RestoredTimers { get; } = new();
 
+    /// <param name="metric">Empty for a rule without a metric, such as a query rule.</param>
+    public static string DescribeEndedSeries(string metric, string instance)
+    {
+        var series = $"{metric} {instance}".Trim();
+        return $"{(series.Length > 0 ? series : "the series")} is no longer reported";
+    }
+
     /// <summary>Returns how long each condition has been pending. Availability is omitted, because its start time is persisted.</summary>
     public IEnumerable<KeyValuePair<AlertKey, long>> GetPendingTimers(ClockReading now) => _scheduled.Values
         .Where(w => w.State is { Phase: ConditionPhase.Pending, Rule.Condition: ServiceWarningCondition or not StateCondition })
@@ -71,7 +78,7 @@ internal sealed class TransitionLog
     {
         ConditionTransition.Cleared => "cleared",
         ConditionTransition.Removed when instance is { MissingSinceMs: null, Workload: { } workload } => $"{workload} is no longer running",
-        ConditionTransition.Removed => $"{(state.Key.Instance.Length > 0 ? state.Key.Instance : state.Rule.Metric)} is no longer reported",
+        ConditionTransition.Removed => DescribeEndedSeries(state.Rule.Metric, state.Key.Instance),
         _ => "",
     };
 

@@ -39,7 +39,7 @@ public sealed class AlertResolutionTextTests
             ("mountpoint=/var", "system.filesystem.utilization"), (scenario.GetAlert("a1").Instance, scenario.GetAlert("a1").Metric));
 
         scenario.Unmount("web-1").Advance(100).Sweep();
-        Assert.Equal(["resolved: web-1: mountpoint=/var is no longer reported"], GetResolvedTitles(scenario));
+        Assert.Equal(["resolved: web-1: system.filesystem.utilization mountpoint=/var is no longer reported"], GetResolvedTitles(scenario));
     }
 
     [Fact]
