@@ -40,6 +40,8 @@ internal sealed class DeviceSampler(
         var reading = update.Reading;
         if (!reading.Schema.Equals(_compressedSchema) || update.IntervalMs != _intervalMs)
         {
+            // Compaction can release the previous schema as soon as it is replaced.
+            SealBlock();
             _intervalMs = update.IntervalMs;
             _compressedSchema = reading.Schema;
             _schema = RegisterSchema(reading.Schema);

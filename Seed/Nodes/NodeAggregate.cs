@@ -17,6 +17,7 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
     private readonly HistoryReader _historyReader;
     private readonly NodeStore _store;
     private readonly StorageWatchdog _watchdog;
+    private readonly EarlyCompactionTrigger _earlyCompaction;
     private readonly PendingAgentRequests _pendingRequests = new();
     private readonly AgentProtocolHandler _protocolHandler;
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -31,6 +32,7 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
         _historyReader = history;
         _watchdog = new StorageWatchdog(dependencies.Clock);
         _store = new NodeStore(nodeId, settings, dependencies, schemas, Context, this) { Name = nodeId };
+        _earlyCompaction = new EarlyCompactionTrigger(nodeId, _store, settings, Context.System.EventStream, this);
         _protocolHandler = new AgentProtocolHandler(nodeId, settings, dependencies, _store, Context, this);
         RegisterProtocolHandlers();
         RegisterStorageHandlers();
@@ -113,6 +115,7 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
             {
                 _store.OnRecovered(recovered);
                 _protocolHandler.MarkBlocksStored(recovered.ReplayedBlocks);
+                _earlyCompaction.RequestIfDue();
                 OnJournalChanged();
             },
             _ => _store.IsCurrentJournal(Sender));
@@ -121,6 +124,11 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
             {
                 _store.OnEventWritten(written);
                 _protocolHandler.OnEventWritten(written.Event);
+                if (written.Event is SchemaStored)
+                {
+                    _earlyCompaction.RequestIfDue();
+                }
+
                 if (written.Event is BlockStored && _watchdog.OnBlockStored())
                 {
                     Context.Parent.Tell(new NodeStorageReady(_nodeId, HasWritten: true), Self);
@@ -147,7 +155,12 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
         Receive<NodeHistoryFailed>(failed => Context.Parent.Tell(failed, Self));
         Receive<NodeRemoved>(_ => _store.Remove());
         Receive<GetCompactionLimit>(request => _store.RequestCompaction(request.BoundaryMs, Sender));
-        Receive<CompactionCompleted>(_store.OnCompacted);
+        Receive<CompactionCompleted>(compacted =>
+        {
+            _store.OnCompacted(compacted);
+            _earlyCompaction.OnCompacted(compacted);
+        });
+        Receive<EarlyCompactionTrigger.RetryDue>(_ => _earlyCompaction.RequestIfDue());
         Receive<SaveSnapshotSuccess>(_store.OnSnapshotSaved);
         Receive<SaveSnapshotFailure>(_store.OnSnapshotFailed);
     }

@@ -70,11 +70,6 @@ internal sealed class NodeState(int window, SchemaPool pool)
         {
             Index.TruncateTo(toSequenceNr);
             DeletedToSequenceNr = toSequenceNr;
-        }
-
-        // This is usually left to the next snapshot, but a full store receives no blocks that would trigger one.
-        if (Schemas.RetainedBytes > 0)
-        {
             Schemas.RemoveUnused(DeletedToSequenceNr);
         }
     }

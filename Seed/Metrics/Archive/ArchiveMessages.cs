@@ -6,6 +6,9 @@ internal sealed record GetNodeIds;
 /// <summary>The IDs of all nodes that have an aggregate.</summary>
 internal sealed record NodeIdsResponse(IReadOnlyList<string> Ids);
 
+/// <summary>Published on the event stream to have all blocks of a node compacted next, including those of the current hour.</summary>
+internal sealed record CompactionRequested(string NodeId);
+
 /// <summary>
 /// Asks an aggregate how far its journal can be compacted. The aggregate replies with <see cref="CompactionLimit"/> once a snapshot covers
 /// the requested blocks.

@@ -46,11 +46,13 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
     private readonly ArchiveWriter _writer;
     private readonly TimeProvider _clock;
     private readonly Queue<string> _pendingNodeIds = [];
+    private readonly Queue<string> _urgentNodeIds = [];
     private readonly Dictionary<string, long> _lastCompactedMs = [];
     private readonly Dictionary<string, long> _lastExpirationMs = [];
     private readonly HashSet<string> _removedNodeIds = [];
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private string? _currentNodeId;
+    private bool _isUrgent;
     private Task _reclaimTask = Task.CompletedTask;
     private string _lastError = "";
     private long? _lastSizeReportMs;
@@ -65,6 +67,7 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
         _clock = clock;
         Receive<Poll>(_ => _nodeRegistry.Tell(new GetNodeIds(), Self));
         Receive<NodeIdsResponse>(ids => ScheduleCompactions(ids.Ids));
+        Receive<CompactionRequested>(request => ScheduleUrgentCompaction(request.NodeId));
         Receive<CompactionLimit>(StartCompaction);
         Receive<NodeMoved>(_ => ProcessNextNode(), moved => moved.NodeId == _currentNodeId);
         Receive<CompactionResult>(OnCompactionFinished);
@@ -92,15 +95,31 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
         ArchiveIntervals.Floor(NowMs - (long)_settings.GracePeriod.TotalMilliseconds, (long)_settings.CompactionInterval.TotalMilliseconds);
 
     /// <inheritdoc/>
-    protected override void PreStart() =>
+    protected override void PreStart()
+    {
+        Context.System.EventStream.Subscribe(Self, typeof(CompactionRequested));
         Timers.StartPeriodicTimer(nameof(Poll), new Poll(), _settings.PollInterval < InitialPollDelay
             ? _settings.PollInterval
             : InitialPollDelay, _settings.PollInterval);
+    }
+
+    private void ScheduleUrgentCompaction(string nodeId)
+    {
+        if (!_urgentNodeIds.Contains(nodeId))
+        {
+            _urgentNodeIds.Enqueue(nodeId);
+        }
+
+        if (_currentNodeId is null)
+        {
+            ProcessNextNode();
+        }
+    }
 
     private void ScheduleCompactions(IReadOnlyList<string> ids)
     {
         ReportSizeIfDue(ids);
-        if (_currentNodeId is not null || _pendingNodeIds.Count > 0)
+        if ((_currentNodeId is not null && !_isUrgent) || _pendingNodeIds.Count > 0)
         {
             return;
         }
@@ -109,6 +128,11 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
         foreach (var id in ids.Where(id => _lastCompactedMs.GetValueOrDefault(id, long.MinValue) <= cutoffMs))
         {
             _pendingNodeIds.Enqueue(id);
+        }
+
+        if (_currentNodeId is not null)
+        {
+            return;
         }
 
         if (_pendingNodeIds.Count == 0 && _reclaimTask.IsCompleted)
@@ -163,11 +187,15 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
         Timers.Cancel(nameof(RequestTimedOut));
         _currentNodeId = null;
         _removedNodeIds.Clear(); // No writes are in flight, so the removed nodes no longer need to be tracked.
-        if (_pendingNodeIds.TryDequeue(out var id))
+
+        // The queues alternate, so that urgent requests cannot starve the other nodes.
+        _isUrgent = _urgentNodeIds.Count > 0 && (!_isUrgent || _pendingNodeIds.Count == 0);
+        var queue = _isUrgent ? _urgentNodeIds : _pendingNodeIds;
+        if (queue.TryDequeue(out var id))
         {
             _currentNodeId = id;
             Timers.StartSingleTimer(nameof(RequestTimedOut), new RequestTimedOut(), ResponseTimeout);
-            _nodeRegistry.Tell(new GetCompactionLimit(id, CompactionBoundaryMs), Self);
+            _nodeRegistry.Tell(new GetCompactionLimit(id, _isUrgent ? long.MaxValue : CompactionBoundaryMs), Self);
         }
     }
 
@@ -194,6 +222,7 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
 
     private async Task<CompactionResult> CompactAsync(CompactionJob job, long boundaryMs, long nowMs, ILoggingAdapter log)
     {
+        var blocksBeforeMs = _isUrgent ? long.MaxValue : boundaryMs;
         var startTimestamp = _clock.GetTimestamp();
         var (change, hasMore, previousSequenceNr) = await LowPriorityThread.Run(() =>
         {
@@ -205,7 +234,7 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
                 hasSkippedData = true;
                 log.Warning("{Text}", text);
             });
-            var result = compaction.CreateChange(boundaryMs, nowMs);
+            var result = compaction.CreateChange(blocksBeforeMs, nowMs);
             if (hasSkippedData || session.CorruptBlockCount > corruptBlocks)
             {
                 _nodeRegistry.Tell(new NodeHistoryFailed(job.NodeId, "compaction skipped some data; see the seed log"), ActorRefs.NoSender);
@@ -246,7 +275,10 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
             }
 
             _lastCompactedMs[result.NodeId] = NowMs;
-            _pendingNodeIds.Clear();
+            if (!_isUrgent)
+            {
+                _pendingNodeIds.Clear();
+            }
         }
         else
         {
@@ -263,7 +295,11 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
                         result.NodeId, result.ToSequenceNr, result.HasMore ? long.MinValue : result.CompactionBoundaryMs), Self);
             }
 
-            if (result.HasMore)
+            if (result.HasMore && _isUrgent)
+            {
+                ScheduleUrgentCompaction(result.NodeId);
+            }
+            else if (result.HasMore)
             {
                 _pendingNodeIds.Enqueue(result.NodeId);
             }
