@@ -11,6 +11,10 @@ internal readonly struct SeriesDto(HistoryAnswer response, HistorySeries series)
     public SortedList<string, string> Attributes => Json.ToSortedMap(series.Selector?.Attributes);
     public string Unit => series.Unit;
     public double StepS => response.StepMs / 1000.0;
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IEnumerable<string>? Warnings => response.Warnings.Count > 0 ? response.Warnings : null;
+
     public SeriesPointsDto Points => new(series);
 }
 

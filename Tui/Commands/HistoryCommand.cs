@@ -117,6 +117,7 @@ internal static class HistoryCommand
         ProgramContext context, SeedLink link, IReadOnlyList<string> nodes, HistoryQuery query, IHistoryWriter writer)
     {
         var failureCount = 0;
+        var warnings = new HashSet<string>(StringComparer.Ordinal);
         foreach (var node in nodes)
         {
             var nodeQuery = query.Clone();
@@ -126,6 +127,7 @@ internal static class HistoryCommand
                 await foreach (var part in link.StreamAsync(nodeQuery).ConfigureAwait(false))
                 {
                     writer.Write(part);
+                    warnings.UnionWith(part.Warnings);
                 }
             }
             catch (UserError e) when (nodes.Count > 1 && e is not UsageError && ++failureCount < nodes.Count)
@@ -135,5 +137,9 @@ internal static class HistoryCommand
         }
 
         writer.Complete();
+        foreach (var warning in warnings)
+        {
+            context.WriteError($"warning: {ControlCharEscaper.Escape(warning)}");
+        }
     }
 }

@@ -17,14 +17,19 @@ internal sealed class HistoryJsonWriter(TextWriter output, MetricSelector reques
     /// <summary>The separator to write before the next points, or null if nothing has been written yet.</summary>
     private string? _separator;
 
+    /// <summary>Any chunk can have warnings, so they are written after the points.</summary>
+    private readonly HashSet<string> _warnings = [];
+
     public void Write(HistoryAnswer chunk)
     {
         var series = chunk.Series.Count > 0 ? chunk.Series[0] : new HistorySeries();
         series.Selector ??= requestedSelector;
+        _warnings.UnionWith(chunk.Warnings);
         if (_separator is null)
         {
+            var header = new HistoryAnswer { Node = chunk.Node, StepMs = chunk.StepMs };
             var emptySeriesJson = Json.Serialize(
-                new SeriesDto(chunk, new HistorySeries { Selector = series.Selector, Unit = series.Unit }));
+                new SeriesDto(header, new HistorySeries { Selector = series.Selector, Unit = series.Unit }));
             output.Write(emptySeriesJson[..^"]}".Length]);
             _separator = "";
         }
@@ -40,7 +45,7 @@ internal sealed class HistoryJsonWriter(TextWriter output, MetricSelector reques
     {
         if (_separator is not null)
         {
-            output.WriteLine("]}");
+            output.WriteLine(_warnings.Count == 0 ? "]}" : $"],\"warnings\":{Json.Serialize<IEnumerable<string>>(_warnings)}}}");
         }
     }
 }
@@ -54,7 +59,7 @@ internal sealed class HistoryJsonLinesWriter(TextWriter output) : IHistoryWriter
     {
         foreach (var series in chunk.Series)
         {
-            if (series.TimeMs.Count > 0)
+            if (series.TimeMs.Count > 0 || chunk.Warnings.Count > 0)
             {
                 output.WriteLine(Json.Serialize(new SeriesDto(chunk, series)));
             }

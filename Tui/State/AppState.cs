@@ -156,6 +156,11 @@ internal sealed class AppState
     {
         HandledResponseCount++;
         request.OnResponse(response);
+        if (response is HistoryAnswer { Warnings: [var warning, ..] })
+        {
+            Notice = (warning, false);
+        }
+
         OpenSelected();
     }
 

@@ -139,8 +139,20 @@ internal sealed class HistoryReader(INodeJournal journal, Action<string> logWarn
             }
         }
 
-        new SeriesReader(session, context, warn).Read(plan.Tier, series, range.FromMs, range.ToMs, cancellationToken);
+        var corruptBlocks = session.CorruptBlockCount;
+        var hasSkippedData = false;
+        var reader = new SeriesReader(session, context, text =>
+        {
+            hasSkippedData = true;
+            warn(text);
+        });
+        reader.Read(plan.Tier, series, range.FromMs, range.ToMs, cancellationToken);
         var response = new HistoryAnswer { Node = context.Name, FromMs = range.FromMs, ToMs = range.ToMs, StepMs = range.StepMs };
+        if (hasSkippedData || session.CorruptBlockCount > corruptBlocks)
+        {
+            response.Warnings.Add(ReadFailure.DescribeSkippedData(context.Name));
+        }
+
         response.Series.Add(series.Select(s => s.Build()));
         foreach (var s in series)
         {

@@ -13,6 +13,9 @@ internal static class ReadFailure
 
     public static string Describe(Exception e) => DatabaseErrors.Describe(e);
 
+    public static string DescribeSkippedData(string nodeName) =>
+        $"part of the history of node {nodeName} is unreadable and is missing from the result; see the seed log";
+
     /// <summary>Converts an unexpected exception to a response that does not blame the request.</summary>
     public static QueryRefused ToRefusal(string prefix, Exception e) => e is QueryRefusedException refused
         ? refused.Refusal

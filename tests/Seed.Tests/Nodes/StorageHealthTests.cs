@@ -53,6 +53,27 @@ public sealed class StorageHealthTests : IDisposable
     }
 
     [Fact]
+    public async Task A_node_near_the_schema_memory_limit_is_compacted_within_the_current_hour_and_never_pauses()
+    {
+        _harness.Settings = _harness.Settings with { GetMaxSchemaBytes = () => 100_000 };
+        await _harness.RestartAsync();
+        await StartCompactor(TimeSpan.FromHours(1)).Ask<ActorIdentity>(new Identify(0), TimeSpan.FromMinutes(1));
+        var aggregate = _harness.ConnectAgent();
+        for (var sequence = 1; sequence <= 60; sequence++)
+        {
+            Assert.IsType<BlockAcked>(OfferWithNewSchema(aggregate, sequence));
+            await WaitUntilAsync(
+                async () => (await _harness.AskAsync<HistoryContext>(new GetHistoryContext("n1", 0, 1))).Schemas.EstimatedBytes <= 75_000);
+        }
+
+        Assert.NotEqual(0, _harness.QueryScalar("SELECT COUNT(*) FROM history_row"));
+        Assert.Equal(0, _harness.Health.WriteFailures.Count);
+        await _harness.AssertHistoryAsync(0, 60);
+        await _harness.RestartWithNodeAsync();
+        await _harness.AssertHistoryAsync(0, 60);
+    }
+
+    [Fact]
     public async Task Schemas_without_blocks_are_evicted_instead_of_those_of_stored_blocks()
     {
         _harness.Settings = _harness.Settings with { GetMaxSchemaBytes = () => 50_000 };
@@ -77,10 +98,7 @@ public sealed class StorageHealthTests : IDisposable
     public async Task Data_that_compaction_discards_is_a_failure_although_nobody_has_queried_it(bool isMalformed)
     {
         _harness.Ingest(_harness.ConnectAgent(), 2);
-        var corrupt = new BlockStored { Offered = NodeTestData.CreateBlock(7, 2, NodeTestData.CreateSamples(10, 10)) };
-        corrupt.Offered.SchemaHash++;
-        _harness.Execute($"UPDATE journal SET message = x'{(isMalformed ? "ffff" : Convert.ToHexString(corrupt.ToByteArray()))}' "
-            + "WHERE sequence_number = (SELECT max(sequence_number) FROM journal)");
+        CorruptSecondBlock(isMalformed);
 
         StartCompaction();
 
@@ -99,6 +117,23 @@ public sealed class StorageHealthTests : IDisposable
         Assert.StartsWith("web-1: stored data is corrupt", ReadFailures.Text);
         _harness.Clock.Advance(TimeSpan.FromMinutes(15));
         Assert.Equal(0, ReadFailures.Count);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task History_has_a_warning_if_corrupt_data_is_skipped(bool isMalformed)
+    {
+        _harness.Ingest(_harness.ConnectAgent(), 2);
+        var selector = NodeTestData.CreateSelector("system.cpu.utilization");
+        var query = NodeTestData.CreateQuery(NodeTestData.T0, NodeTestData.T0 + 60_000, 0, selector);
+        Assert.Empty((await _harness.AskAsync<HistoryAnswer>(query)).Warnings);
+
+        CorruptSecondBlock(isMalformed);
+
+        var response = await _harness.AskAsync<HistoryAnswer>(query);
+        Assert.Equal(10, response.Series[0].TimeMs.Count);
+        Assert.StartsWith("part of the history of node web-1 is unreadable", Assert.Single(response.Warnings));
     }
 
     [Fact]
@@ -128,13 +163,26 @@ public sealed class StorageHealthTests : IDisposable
         return _harness.Agent.FishForMessage(message => message is BlockAcked or HelloAccepted, TimeSpan.FromMinutes(1));
     }
 
+    private void CorruptSecondBlock(bool isMalformed)
+    {
+        var corrupt = new BlockStored { Offered = NodeTestData.CreateBlock(7, 2, NodeTestData.CreateSamples(10, 10)) };
+        corrupt.Offered.SchemaHash++;
+        _harness.Execute($"UPDATE journal SET message = x'{(isMalformed ? "ffff" : Convert.ToHexString(corrupt.ToByteArray()))}' "
+            + "WHERE sequence_number = (SELECT max(sequence_number) FROM journal)");
+    }
+
     private void StartCompaction()
     {
         _harness.Clock.Advance(TimeSpan.FromHours(2));
+        StartCompactor(TimeSpan.FromMilliseconds(50));
+    }
+
+    private IActorRef StartCompactor(TimeSpan pollInterval)
+    {
         var week = TimeSpan.FromDays(7);
-        var settings = new ArchiveSettings(() => new ArchiveRetention(week, week, week)) { PollInterval = TimeSpan.FromMilliseconds(50) };
+        var settings = new ArchiveSettings(() => new ArchiveRetention(week, week, week)) { PollInterval = pollInterval };
         var history = _harness.OpenHistory(_ => { });
-        _harness.Kit.Sys.ActorOf(
+        return _harness.Kit.Sys.ActorOf(
             Props.Create(() => new Compactor(settings, _harness.Registry, _harness.Fleet.Ref, history, _harness.Clock)));
     }
 }

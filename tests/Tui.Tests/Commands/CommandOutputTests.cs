@@ -109,6 +109,18 @@ public sealed class CommandOutputTests
     public void Validates_the_columns_x_rows_size_format(string text, bool isValid) =>
         Assert.Equal(isValid, Record.Exception(() => FrameCommand.ParseSize(text)) is null);
 
+    [Fact]
+    public void History_JSON_lists_the_warnings_of_all_chunks_once()
+    {
+        using var output = new StringWriter();
+        var writer = new HistoryJsonWriter(output, new MetricSelector());
+        writer.Write(new HistoryAnswer { Series = { CreateSeries() }, Warnings = { "a" } });
+        writer.Write(new HistoryAnswer { Warnings = { "a", "b" } });
+        writer.Complete();
+
+        Assert.EndsWith("\"step_s\":0,\"points\":[[1000,1,1.5,2],[21000,3,3,null]],\"warnings\":[\"a\",\"b\"]}", output.ToString().Trim());
+    }
+
     private static ProgramContext CreateContext(TextWriter output) => new(
         "Tui",
         output,

@@ -75,6 +75,17 @@ public sealed class AlertsViewTests : ViewTestBase
     }
 
     [Fact]
+    public void Shows_the_warning_of_an_incomplete_chart()
+    {
+        Press(Key.CursorDown);
+        var request = _state.GetRequests().Single(r => r.Request is HistoryQuery);
+
+        _state.Apply(request, new HistoryAnswer { StepMs = 1000, Warnings = { "part of the history is unreadable" } });
+
+        Assert.Contains("part of the history is unreadable", ScreenText, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Key_U_ends_the_silence_of_the_selected_alert()
     {
         Press('u');

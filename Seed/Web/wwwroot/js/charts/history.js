@@ -18,10 +18,11 @@ const MAX_QUERY_LENGTH = 6000;
  * @property {Values} min
  * @property {Values} max
  * @property {string} [error] Why the seed rejected the selector, for example because the node does not have the metric.
+ * @property {string} [warning] Why the series is incomplete.
  */
 
 /** @typedef {TimeRange & { start: number, series: HistorySeries[] }} History `start` is the time of the first step. */
-/** @typedef {{ unit: string, step_s: number, points: [number, ...Values][], error?: string }} SeriesResponse */
+/** @typedef {{ unit: string, step_s: number, points: [number, ...Values][], error?: string, warnings?: string[] }} SeriesResponse */
 
 /**
  * Returns a selector such as `system.disk.io{device=sda}`. The syntax has no escapes, so attributes that contain a comma are omitted.
@@ -99,7 +100,7 @@ export async function loadHistory(node, selectors, range, signal) {
   const step = Math.max(range.step, ...responses.map(response => response.step_s * 1000));
   const start = Math.floor(range.from / step) * step;
   const count = Math.ceil((range.to - start) / step);
-  const series = responses.map(({ unit, points, error }, seriesIndex) => {
+  const series = responses.map(({ unit, points, error, warnings }, seriesIndex) => {
     const [min, values, max] = [0, 1, 2].map(() => /** @type {Values} */ (Array(count).fill(null)));
     for (const [time, ...point] of points) {
       const index = Math.floor((time - start) / step);
@@ -108,7 +109,7 @@ export async function loadHistory(node, selectors, range, signal) {
       }
     }
     const name = selectors[seriesIndex];
-    return { name, unit: getFormatUnit(parseSelector(name).name, unit), values, min, max, error };
+    return { name, unit: getFormatUnit(parseSelector(name).name, unit), values, min, max, error, warning: warnings?.join('; ') };
   });
   return { from: range.from, to: range.to, start, step, series };
 }

@@ -51,10 +51,12 @@ export function createResponseCharts(name) {
       const bands = periods.filter(({ state, from, to }) => state === 'down' && from < range.to && to > range.from)
         .map(({ from, to }) => ({ from, to, tone: 'crit' }));
       const data = { from: range.from, to: range.to, start, step, bands };
+      const warning = loaded.map(({ series: [total] }) => total.warning).find(Boolean);
+      const isPartial = loaded.length > 0 && loaded.length < locations.length;
       byLocation.update({
         ...data,
         series: loaded.map(({ node, series: [total] }) => ({ ...total, name: node })),
-        message: loaded.length > 0 && loaded.length < locations.length ? `Showing ${loaded.length} of ${locations.length} locations` : '',
+        message: [isPartial && `Showing ${loaded.length} of ${locations.length} locations`, warning].filter(Boolean).join('; '),
       });
       byPhase.element.hidden = phases.length < 2 || loaded.length === 0;
       byPhase.update({

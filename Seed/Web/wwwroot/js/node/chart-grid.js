@@ -135,7 +135,7 @@ export function createChartGrid(parent, nodeName, onRemove) {
       series: spec.series.map(({ name }, position) => ({ values: [], ...history?.series[position], name, current: samples[position] })),
       thresholds: spec.thresholds,
       bands: node.outages.map(({ from, to }) => ({ from: Date.parse(from), to: Date.parse(to), tone: 'crit', label: 'Outage' })),
-      message: panel.error,
+      message: panel.error ?? history?.series.find(series => series.warning)?.warning,
     });
   }
 
