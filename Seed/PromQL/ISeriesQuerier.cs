@@ -65,6 +65,9 @@ internal sealed record SeriesSet(IReadOnlyList<Series> Series)
     public long? RangeMs { get; init; }
 }
 
+/// <param name="FirstStepMs">The end of the first window that the readings cover completely.</param>
+internal sealed record RawReadings(Series Series, long FirstStepMs);
+
 /// <summary>
 /// Samples or buckets in ascending order of time. A bucket has the time of its end. The engine never modifies the memory, so it can be
 /// shared between series and with a cache.
@@ -100,6 +103,9 @@ internal sealed record Series(LabelSet Labels, ReadOnlyMemory<long> TimesMs, Rea
 
     /// <summary>Gets whether the totals start at zero where the selected range does, so that only their differences are valid.</summary>
     public bool IsRelative { get; init; }
+
+    /// <summary>Gets the readings that range functions use instead of the most recent buckets, if any.</summary>
+    public RawReadings? RawReadings { get; init; }
 
     public static bool IsStale(double value) => BitConverter.DoubleToInt64Bits(value) == StaleMarkerBits;
 }

@@ -10,10 +10,11 @@ namespace ClusterMonitor.Seed.Metrics.Selection;
 internal static class HistogramTransitions
 {
     /// <summary>Returns a warning if the series contain both forms of a histogram, or null otherwise.</summary>
-    public static string? GetWarning(IReadOnlyList<Series> series) => FindHistograms(series).FirstOrDefault() is { Key: var key }
-        ? $"{key.Name} of application {key.Job} on {key.Node} is summed over its labels in part of the range; "
-            + "results are approximate for windows that include the change"
-        : null;
+    public static string? GetWarning(SeriesSelector selector, IReadOnlyList<Series> series) =>
+        selector.RangeMs > 0 && FindHistograms(series).FirstOrDefault() is { Key: var key }
+            ? $"{key.Name} of application {key.Job} on {key.Node} is summed over its labels in part of the range; "
+                + "results are approximate for windows that include the change"
+            : null;
 
     public static IReadOnlyList<Series> RemoveOverlap(IReadOnlyList<Series> series, SampleAggregation aggregation)
     {

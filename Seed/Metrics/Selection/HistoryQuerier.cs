@@ -32,6 +32,7 @@ internal sealed class HistoryQuerier(INodeHistory history, IReadOnlyList<SeriesT
             }
         }
 
+        await AddRawReadingsAsync(selectors, sets, context).ConfigureAwait(false);
         return sets[..selectors.Count];
     }
 
@@ -118,7 +119,7 @@ internal sealed class HistoryQuerier(INodeHistory history, IReadOnlyList<SeriesT
             context.Warn($"{Durations.Say(bucketMs)} aggregates were used because finer data has expired or is too large{window}");
         }
 
-        if (selector.RangeMs > 0 && HistogramTransitions.GetWarning(series) is { } warning)
+        if (HistogramTransitions.GetWarning(selector, series) is { } warning)
         {
             context.Warn(warning);
         }
@@ -182,6 +183,32 @@ internal sealed class HistoryQuerier(INodeHistory history, IReadOnlyList<SeriesT
         }
 
         return sets;
+    }
+
+    private async Task AddRawReadingsAsync(IReadOnlyList<SeriesSelector> selectors, SeriesSet[] sets, QueryContext context)
+    {
+        var indexes = Enumerable.Range(0, selectors.Count).Where(i => RawReadingsScan.IsNeeded(selectors[i], sets[i])).ToList();
+        if (indexes.Count == 0)
+        {
+            return;
+        }
+
+        var scans = indexes.ConvertAll(i => new RawReadingsScan(selectors[i], sets[i]));
+        var maxSpanMs = RawReadingsScan.GetMaxSpanMs(scans, context);
+        var targets = FindTargets([[]]).FindAll(target => scans.Exists(scan => scan.Includes(target)));
+        var results = await ReadAsync(targets, ReadNode, context).ConfigureAwait(false);
+        foreach (var (position, scan) in scans.Index())
+        {
+            sets[indexes[position]] = scan.Attach(results.SelectMany(result => result[position]));
+        }
+
+        List<RawReadings>[] ReadNode(NodeHistoryReader node, SeriesTarget target)
+        {
+            var scanner = new NodeScanner(node, target, cache, context);
+            var readings = RawReadingsScan.Read(scans, scanner, target, maxSpanMs);
+            RecordIfIncomplete(scanner, target);
+            return readings;
+        }
     }
 
     private List<SeriesTarget> FindTargets(IReadOnlyList<ImmutableArray<LabelMatcher>> selectors)

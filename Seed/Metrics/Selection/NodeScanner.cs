@@ -71,6 +71,11 @@ internal sealed class NodeScanner(NodeHistoryReader node, SeriesTarget target, S
             ArchiveIntervals.Floor(fromMs, ArchiveIntervals.HourMs),
             Math.Min(toMs, _session.GetTimeRange(target.NodeId, tier)?.First ?? toMs));
 
+    /// <summary>Returns the time in a range from which no raw samples have expired.</summary>
+    public long GetRawStartMs(long fromMs, long toMs) => IsExpired(ArchiveTier.RawDetail, fromMs, toMs)
+        ? _session.GetTimeRange(target.NodeId, ArchiveTier.RawDetail)?.First ?? GetFirstUnarchivedMs(fromMs, toMs)
+        : fromMs;
+
     /// <summary>Returns the last bucket boundary up to <paramref name="boundaryMs"/> that precedes a changed sample.</summary>
     private static long LimitToUnchanged(SeriesScan scan, long boundaryMs, long changedMs) =>
         changedMs > boundaryMs ? boundaryMs : Math.Min(boundaryMs, scan.GetBucketEndMs(changedMs) - scan.BucketMs);
@@ -154,6 +159,9 @@ internal sealed class NodeScanner(NodeHistoryReader node, SeriesTarget target, S
 
     private static ScannedSeries[] Slice(CachedScan cached, SeriesScan scan, long toMs) =>
         [.. cached.Series.Select(series => series.Slice(scan, scan.FromMs, toMs)).Where(series => !series.Points.IsEmpty)];
+
+    private long GetFirstUnarchivedMs(long fromMs, long toMs) =>
+        Math.Max(fromMs, node.GetUnarchivedHours(fromMs, toMs).DefaultIfEmpty(toMs).Min());
 
     private bool HasArchivedHour(long fromMs, long toMs)
     {
@@ -288,7 +296,7 @@ internal sealed class NodeScanner(NodeHistoryReader node, SeriesTarget target, S
     private void MarkIncomplete()
     {
         IsIncomplete = true;
-        query.Warn($"part of the history of node {target.Name} is unreadable and is missing from the result; see the seed log");
+        query.Warn(ReadFailure.DescribeSkippedData(target.Name));
     }
 
     /// <param name="FromMs">The bucket boundary at which the cached points end.</param>

@@ -176,6 +176,29 @@ internal sealed class ExpressionEvaluator(QueryPlan plan, IReadOnlyList<SeriesSe
         var result = new List<StepSeries>();
         foreach (var (series, dropsName) in input)
         {
+            double[]? values = null;
+            var firstRawStep = grid.Count;
+            if (series.RawReadings is { } raw)
+            {
+                while (firstRawStep > 0 && ends[firstRawStep - 1] >= raw.FirstStepMs)
+                {
+                    firstRawStep--;
+                }
+
+                EvaluateSteps(raw.Series, firstRawStep, grid.Count, ref values);
+            }
+
+            EvaluateSteps(series, 0, firstRawStep, ref values);
+            if (values is not null)
+            {
+                result.Add(new StepSeries(series.Labels, values, dropsName || !function.KeepsName));
+            }
+        }
+
+        return result;
+
+        void EvaluateSteps(Series series, int fromStep, int toStep, ref double[]? values)
+        {
             var requestedMs = GetRangeMs(argument, series);
             var windowMs = series.IsExact || requestedMs > argument.RangeMs ? requestedMs : rangeMs;
             if (series.IsExact && argument is SelectorExpression { MinPolls: 1 }
@@ -186,8 +209,7 @@ internal sealed class ExpressionEvaluator(QueryPlan plan, IReadOnlyList<SeriesSe
             }
 
             var window = new SampleWindow(series, windowMs) { Slides = slides, RequestedRangeMs = requestedMs };
-            double[]? values = null;
-            for (var step = 0; step < grid.Count; step++)
+            for (var step = fromStep; step < toStep; step++)
             {
                 context.CancellationToken.ThrowIfCancellationRequested();
                 if (window.MoveTo(ends[step]) && function.Evaluate(window, grid[step], parameters?[step] ?? 0) is var value
@@ -197,17 +219,11 @@ internal sealed class ExpressionEvaluator(QueryPlan plan, IReadOnlyList<SeriesSe
                 }
             }
 
-            if (values is not null)
-            {
-                result.Add(new StepSeries(series.Labels, values, dropsName || !function.KeepsName));
-            }
-            else if (windowMs <= series.PollIntervalMs && argument is SelectorExpression { MinPolls: 0 })
+            if (values is null && fromStep < toStep && windowMs <= series.PollIntervalMs && argument is SelectorExpression { MinPolls: 0 })
             {
                 context.Warn($"{series.Labels[LabelSet.NameLabel]} is polled every {Durations.Say(series.PollIntervalMs)}, so a window of "
                     + $"{Durations.Say(windowMs)} has too few readings; use a longer window");
             }
         }
-
-        return result;
     }
 }

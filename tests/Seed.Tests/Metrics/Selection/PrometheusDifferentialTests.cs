@@ -45,15 +45,18 @@ public sealed class PrometheusDifferentialTests : ArchiveTestBase
     [FactRequires("prometheus")]
     public Task Scrapes_every_minute_give_the_results_of_Prometheus() => RunAsync(60);
 
+    [FactRequires("prometheus")]
+    public Task Scrapes_that_fail_every_second_time_give_the_results_of_Prometheus() => RunAsync(15, failsEverySecondScrape: true);
+
     private static Points ToPoints(IEnumerable<Series> result) => result
         .SelectMany(series => series.TimesMs.ToArray().Select((timeMs, i) => ((series.Labels["version"], timeMs), series.Values.Span[i])))
         .ToDictionary();
 
-    private async Task RunAsync(int intervalSeconds)
+    private async Task RunAsync(int intervalSeconds, bool failsEverySecondScrape = false)
     {
         var seed = int.Parse(Environment.GetEnvironmentVariable("MONITOR_TEST_SEED") ?? "0", CultureInfo.InvariantCulture);
         _intervalMs = intervalSeconds * 1000L;
-        _scenario = new ScrapeScenario((100 * seed) + intervalSeconds, intervalSeconds);
+        _scenario = new ScrapeScenario((100 * seed) + intervalSeconds, intervalSeconds, failsEverySecondScrape);
         using var prometheus = _prometheus = new PrometheusServer(shiftMs: T0 / 2);
         await Task.WhenAll(prometheus.StartAsync(), _scenario.RunAsync(EndMs + (5 * MinuteMs)));
         await prometheus.WriteAsync(_scenario.Readings);
@@ -76,7 +79,28 @@ public sealed class PrometheusDifferentialTests : ArchiveTestBase
         }
 
         await CompareAsync();
+        Harness.Registry.Tell(new CompactionCompleted("n1", limit.ToSequenceNr, NextDayMs));
+        await CompareAfterExpirationAsync();
         Assert.Empty(Warnings);
+    }
+
+    private async Task CompareAfterExpirationAsync()
+    {
+        var range = new QueryRange(T0 + MinuteMs, EndMs, MinuteMs);
+        var rawFromMs = ArchiveIntervals.Floor(T0, HourMs) + HourMs;
+        ExpireRawSamples(rawFromMs);
+        await AssertEqualAsync("sum_over_time(queue[2m])", range, (_, timeMs) => timeMs > rawFromMs + (3 * MinuteMs), minShare: 0.5);
+        await CompareRollupsAsync(range, 5 * MinuteMs);
+
+        ExpireRawSamples(NextDayMs);
+        await CompareRollupsAsync(range, MinuteMs);
+        await CompareRollupsAsync(range, 5 * MinuteMs);
+    }
+
+    private void ExpireRawSamples(long beforeMs)
+    {
+        Harness.Execute($"DELETE FROM history_row WHERE tier < {(int)ArchiveTier.Minutes} AND start_ms < {beforeMs}");
+        _cache = new SeriesCache(() => 64 << 20, Harness.Clock);
     }
 
     private void Store()
@@ -103,6 +127,7 @@ public sealed class PrometheusDifferentialTests : ArchiveTestBase
         _cache = new SeriesCache(() => 64 << 20, Harness.Clock);
         await CompareRawAsync(new QueryRange(T0 + (HourMs / 2), T0 + (3 * HourMs / 2), 13_000), 4 * _intervalMs);
         await CompareRawAsync(new QueryRange(T0, EndMs, 45_000), 500_000);
+        await CompareRawAsync(new QueryRange(T0, EndMs, MinuteMs), Math.Max(MinuteMs, 4 * _intervalMs));
 
         // These queries end while a scrape is running, and each extends the cached result of the previous one.
         foreach (var (timeMs, _) in _scenario.Readings["queue"].Skip(30).Take(20))
@@ -110,7 +135,7 @@ public sealed class PrometheusDifferentialTests : ArchiveTestBase
             await AssertEqualAsync("sum_over_time(queue[10m])", QueryRange.At(((timeMs / 1000) + 1) * 1000), (_, _) => true);
         }
 
-        foreach (var (stepMs, buckets) in new[] { (MinuteMs, 1), (MinuteMs, 5), (MinuteMs, 60), (HourMs, 1), (HourMs, 2) })
+        foreach (var (stepMs, buckets) in new[] { (MinuteMs, 60), (HourMs, 1), (HourMs, 2) })
         {
             await CompareRollupsAsync(new QueryRange(T0 + stepMs, EndMs, stepMs), buckets * stepMs);
         }
@@ -138,6 +163,11 @@ public sealed class PrometheusDifferentialTests : ArchiveTestBase
         foreach (var expression in OtherRangeExpressions)
         {
             await AssertEqualAsync(expression.Replace("W", $"{windowMs}ms", StringComparison.Ordinal), range, (_, _) => true);
+        }
+
+        if (range.StepMs >= MinuteMs)
+        {
+            return; // Instant selectors read rollups at this step.
         }
 
         foreach (var expression in new[] { "sum(requests_total)", "up{job='shop'}", Join })
@@ -202,12 +232,12 @@ public sealed class PrometheusDifferentialTests : ArchiveTestBase
         _scenario.Readings[version.Length == 0 ? "jobs_total" : $"requests_total{{version=\"{version}\"}}"]
             .Where(reading => !Series.IsStale(reading.Value));
 
-    private async Task AssertEqualAsync(string expression, QueryRange range, Func<string, long, bool> isComparable)
+    private async Task AssertEqualAsync(string expression, QueryRange range, Func<string, long, bool> isComparable, double minShare = 0.7)
     {
         var actual = await QueryAsync(expression, range);
         var expected = ToPoints(await _prometheus.QueryAsync(expression, range));
         var keys = expected.Keys.Union(actual.Keys).Where(key => isComparable(key.Version, key.TimeMs)).ToList();
-        Assert.True(keys.Count > 0.7 * expected.Count, $"{expression}: only {keys.Count} of {expected.Count} points are comparable");
+        Assert.True(keys.Count > minShare * expected.Count, $"{expression}: only {keys.Count} of {expected.Count} points are comparable");
         foreach (var key in keys)
         {
             var ours = actual.GetValueOrDefault(key, double.MinValue);

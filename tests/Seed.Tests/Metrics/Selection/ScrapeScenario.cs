@@ -10,7 +10,7 @@ namespace ClusterMonitor.Seed.Tests.Metrics.Selection;
 /// Runs the collectors of an agent on a manual clock against an endpoint with random faults. It records the samples of the agent, and
 /// what Prometheus would store for the same scrapes.
 /// </summary>
-internal sealed class ScrapeScenario(int seed, int intervalSeconds)
+internal sealed class ScrapeScenario(int seed, int intervalSeconds, bool failsEverySecondScrape = false)
 {
     /// <summary>The most that any counter rises in a second.</summary>
     public const int MaxRate = 120;
@@ -22,6 +22,7 @@ internal sealed class ScrapeScenario(int seed, int intervalSeconds)
     private readonly ManualTimeProvider _clock = new(DateTimeOffset.FromUnixTimeMilliseconds(NodeTestData.T0 + ScrapeOffsetMs));
     private string? _page;
     private int _remainingFailures;
+    private int _scrapeCount;
     private int _version;
     private long _total = 1_000_000;
     private long _fastTotal = 500_000;
@@ -116,7 +117,7 @@ internal sealed class ScrapeScenario(int seed, int intervalSeconds)
             _remainingFailures = _random.Next(1, 4);
         }
 
-        var hasFailed = _remainingFailures-- > 0;
+        var hasFailed = failsEverySecondScrape ? _scrapeCount++ % 2 == 1 : _remainingFailures-- > 0;
         var page = $$"""
             # TYPE jobs_total counter
             jobs_total {{_total}}
