@@ -27,7 +27,7 @@ public sealed class RuleStatusTests : IAsyncLifetime
         await RunAsync("rule", "add", "first", "metric=first_total", "above=1");
         await RunAsync("rule", "add", "second", "metric=second_total", "above=1");
         await RunAsync("rule", "add", "third", "metric=third_total", "above=1");
-        Assert.Matches(@"^[^\n]*warning: 4 rules have no data[^\n]*\n$", (await RunAsync("rule", "list")).Error);
+        Assert.Matches(@"^[^\n]*warning: 4 rules have warnings[^\n]*\n$", (await RunAsync("rule", "list")).Error);
         Assert.Contains(Warning, (await RunAsync("rule", "show", "typo")).Error);
     }
 

@@ -19,7 +19,7 @@ internal sealed class QueryCoverage(IReadOnlyCollection<NodeEvaluationState> nod
 
     public RuleStatus GetStatus(Rule rule, QueryResultEvaluator query)
     {
-        var (isWaiting, inputCount, resultCount, error) = query.Status ?? (true, 0, 0, null);
+        var (isWaiting, inputCount, resultCount, error, queryWarning) = query.Status ?? (true, 0, 0, null, null);
         var warning = error is null ? GetWarning(rule) : $"{GetPath(rule)}: cannot be evaluated: {error}";
         if (inputCount > 0 && resultCount == 0 && rule.Comparison is not null)
         {
@@ -28,6 +28,11 @@ internal sealed class QueryCoverage(IReadOnlyCollection<NodeEvaluationState> nod
 
         var needsData = ((QueryCondition)rule.Condition).GetMissingMetrics(_ => "").Count > 0;
         var state = isWaiting ? "waiting" : warning is null && (inputCount > 0 || !needsData) ? "ok" : "no-data";
+        if (queryWarning is not null)
+        {
+            warning ??= $"{GetPath(rule)}: {queryWarning}";
+        }
+
         return new RuleStatus { State = state, Series = inputCount, Warning = isWaiting ? "" : warning ?? "" };
     }
 

@@ -23,7 +23,7 @@ internal sealed class QueryResultEvaluator(IReadOnlyDictionary<string, NodeEvalu
     private long _wallToMonotonicMs;
 
     /// <summary>The latest result without its series, or null before the first one.</summary>
-    public (bool IsWaiting, int InputCount, int ResultCount, string? Error)? Status { get; private set; }
+    public (bool IsWaiting, int InputCount, int ResultCount, string? Error, string? Warning)? Status { get; private set; }
 
     /// <summary>Returns how long a missing result is unknown. It is no evidence that a value has risen above a lower bound.</summary>
     public static long GetMissingResultGraceMs(QueryCondition condition, bool isFleet)
@@ -59,7 +59,7 @@ internal sealed class QueryResultEvaluator(IReadOnlyDictionary<string, NodeEvalu
     public void Apply(Rule rule, QueryRuleResult result, Func<string, NodeEvaluationState?> findNodeByName, ClockReading now)
     {
         now = GetEvaluationTime(result, now);
-        Status = (result is { Series: null, Error: null }, result.InputCount, result.Series?.Count ?? 0, result.Error);
+        Status = (result is { Series: null, Error: null }, result.InputCount, result.Series?.Count ?? 0, result.Error, result.Warning);
         RemoveWhere(key => FindNode(key.NodeId) is not { } node || Resolve(rule, node) is null);
         var values = CollectValues(rule, result, findNodeByName);
         var gapsByNode = new Lazy<ILookup<string, InputGap>>(() => result.Gaps.ToLookup(gap => gap.NodeId, StringComparer.Ordinal));

@@ -1,6 +1,7 @@
 using ClusterMonitor.Seed.Alerts.Conditions;
 using ClusterMonitor.Seed.Alerts.Evaluation;
 using ClusterMonitor.Seed.Alerts.Rules;
+using ClusterMonitor.Seed.Metrics.Selection;
 using ClusterMonitor.Seed.PromQL;
 
 namespace ClusterMonitor.Seed.Alerts.Queries;
@@ -121,6 +122,10 @@ internal sealed class QueryRuleEngine(Func<long> getMaxBytes)
             }
 
             data.Add(set);
+            if (HistogramTransitions.GetWarning(selector, set.Series) is { } warning)
+            {
+                context.Warn(warning);
+            }
         }
 
         try
@@ -131,7 +136,14 @@ internal sealed class QueryRuleEngine(Func<long> getMaxBytes)
                 return result with { Error = $"it is true for more than {MaxResults:N0} series; aggregate them with sum by" };
             }
 
-            return result with { Series = series, TimeMs = _timeMs, Gaps = gaps, InputCount = data.Sum(set => set.Series.Count) };
+            return result with
+            {
+                Series = series,
+                TimeMs = _timeMs,
+                Gaps = gaps,
+                InputCount = data.Sum(set => set.Series.Count),
+                Warning = context.Warnings is [var first, ..] ? first : null,
+            };
         }
         catch (PromQLException e)
         {

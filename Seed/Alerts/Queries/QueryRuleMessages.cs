@@ -41,5 +41,8 @@ internal sealed record QueryRuleResult(Rule Rule, IReadOnlyList<Series>? Series)
     /// <summary>The number of series that the expression has read.</summary>
     public int InputCount { get; init; }
 
+    /// <summary>The first warning of the evaluation, or null if there is none.</summary>
+    public string? Warning { get; init; }
+
     public string? Error { get; init; }
 }

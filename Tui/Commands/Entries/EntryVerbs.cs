@@ -81,7 +81,7 @@ internal sealed class EntryVerbs(ProgramCommand root, EntryKind kind)
         var warnings = entries.Select(entry => entry.Item.RuleStatus?.Warning ?? "").Where(warning => warning.Length > 0).ToList();
         if (warnings.Count > MaxListedWarnings)
         {
-            warnings = [$"{warnings.Count} rules have no data; run `{UnifiedCli.Name} rule show NAME` to see why"];
+            warnings = [$"{warnings.Count} rules have warnings; run `{UnifiedCli.Name} rule show NAME` to see them"];
         }
 
         foreach (var warning in warnings)

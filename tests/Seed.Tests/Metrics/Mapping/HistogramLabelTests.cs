@@ -100,6 +100,10 @@ public sealed class HistogramLabelTests
         Assert.Contains("summed over its labels in part of the range", Assert.Single(context.Warnings), StringComparison.Ordinal);
         Assert.Empty((await scenario.BacktestAsync("x", node.TimeMs - 540_000)).Firings);
         Assert.Equal(0, scenario.FiredCount);
+        Assert.Equal(("ok", $"rules.x.query: {context.Warnings[0]}"), (scenario.GetStatus("x").State, scenario.GetStatus("x").Warning));
+
+        scenario.Run(3700);
+        Assert.Empty(scenario.GetStatus("x").Warning);
     }
 
     private static MetricDescriptor Counter(string name, params (string, string)[] labels) =>

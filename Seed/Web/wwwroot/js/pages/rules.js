@@ -65,7 +65,7 @@ async function setEnabled(entry, toggle) {
 /** @param {ConfigEntry['status']} status */
 function renderIdleState(status) {
   if (status?.state === 'ok' || status?.warning) {
-    return renderStatus(status.warning ? { label: 'No data', tone: 'warn' } : { label: 'OK', tone: 'ok' });
+    return renderStatus({ label: status.state === 'ok' ? 'OK' : 'No data', tone: status.warning ? 'warn' : 'ok' });
   }
   return h('span', { class: 'quiet' }, !status ? 'Inactive' : status.state === 'waiting' ? 'Waiting for data' : 'No data');
 }
