@@ -1,5 +1,6 @@
 using ClusterMonitor.Seed.Auth.Accounts;
 using ClusterMonitor.Seed.Configuration.Store;
+using ClusterMonitor.Seed.Web;
 using ClusterMonitor.Seed.Web.SignIn;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -35,7 +36,7 @@ internal static class AccountServiceCollectionExtensions
     public static IServiceCollection AddFirstAdminLink(this IServiceCollection services, SeedOptions options) =>
         options.Web is null ? services : services.AddSingleton(provider => new FirstAdminService(
             provider.GetRequiredService<AccountStore>(),
-            options.Folder,
+            () => provider.GetRequiredService<WebServerStarter>().ListeningUrl,
             provider.WatchSetting(s => s.ExternalUrl),
             options.Name,
             options.Time,

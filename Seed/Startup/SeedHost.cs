@@ -78,9 +78,9 @@ internal sealed class SeedHost : IAsyncDisposable
             .AddEmbeddedAgent(options)
             .AddStartupCallback(events.OnReady)
             .AddAccounts(options)
-            .AddFirstAdminLink(options)
             .AddStatusPage(options)
             .AddWebServer(options)
+            .AddFirstAdminLink(options)
             .AddBackups(options);
 
         var host = builder.Build();

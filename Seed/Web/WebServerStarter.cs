@@ -20,6 +20,10 @@ internal sealed class WebServerStarter(
 {
     private readonly CancellationTokenSource _shutdown = new();
     private Task<WebServer?> _startTask = Task.FromResult<WebServer?>(null);
+    private volatile string? _listeningUrl;
+
+    /// <summary>Gets the base URL of the web UI, or null until the server accepts connections.</summary>
+    public string? ListeningUrl => _listeningUrl;
 
     public Task StartAsync(CancellationToken cancellationToken)
     {
@@ -70,9 +74,10 @@ internal sealed class WebServerStarter(
             try
             {
                 var server = await start().ConfigureAwait(false);
+                _listeningUrl = settings.GetBaseUrl(server.Address.Port);
                 if (settings.Port == 0)
                 {
-                    PublishUrl(settings.GetBaseUrl(server.Address.Port));
+                    PublishUrl(_listeningUrl);
                 }
 
                 logger.LogInformation(

@@ -1,5 +1,4 @@
 using ClusterMonitor.Seed.Auth.Accounts;
-using ClusterMonitor.Seed.Storage;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -9,7 +8,7 @@ namespace ClusterMonitor.Seed.Web.SignIn;
 /// <param name="getExternalUrl">Returns the shared address of the web UI, or an empty string if there is none.</param>
 internal sealed class FirstAdminService(
     AccountStore accounts,
-    DataFolder folder,
+    Func<string?> getListeningUrl,
     Func<string> getExternalUrl,
     string seedName,
     TimeProvider time,
@@ -65,7 +64,7 @@ internal sealed class FirstAdminService(
             // Delete old links so that they do not become valid again if the last admin is removed.
             accounts.Store.UpdateEventually(seedName, links.Select(link => link.ToDeletion()));
         }
-        else if (snapshot.FindInvitation(_linkHash, now) is null && new WebUrlFile(folder).Read() is { } localUrl)
+        else if (snapshot.FindInvitation(_linkHash, now) is null && getListeningUrl() is { } localUrl)
         {
             var baseUrl = getExternalUrl() is { Length: > 0 } externalUrl ? externalUrl : localUrl;
             var secret = Secrets.Generate();

@@ -221,9 +221,11 @@ public sealed class WebSettingsTests : WebTestKit
         await starter.StartAsync(CancellationToken.None);
         Assert.Contains("monitor.seed.web.port", await messages.Reader.ReadAsync(), StringComparison.Ordinal);
         Assert.Equal(0, messages.Reader.Count);
+        Assert.Null(starter.ListeningUrl);
         other.Stop();
         var address = new Uri($"http://127.0.0.1:{settings.Port}/");
         Assert.StartsWith($"Web UI at {address};", await messages.Reader.ReadAsync(), StringComparison.Ordinal);
+        Assert.Equal(settings.GetBaseUrl(settings.Port), starter.ListeningUrl);
         using var response = await Http.GetAsync(new Uri(address, "/look.css"));
         Assert.Equal(HttpStatusCode.OK, response.StatusCode);
     }
