@@ -350,8 +350,9 @@ public sealed class WebServerTests : WebTestKit
             using var response = await Http.GetAsync(GetUrl("/look.css"));
             Assert.Equal(HttpStatusCode.OK, response.StatusCode);
 
-            // The connection that was idle the longest has been evicted.
-            Assert.Equal(0, await ReadAsync(idleClients[0]));
+            // The connection that was idle the longest has been evicted, unless its request body timed out while the others connected.
+            string?[] expected = partialRequest.Length == 0 ? [null] : [null, "HTTP/1.1 408 Request Timeout"];
+            Assert.Contains(await ReadStatusLineAsync(idleClients[0]), expected);
         }
         finally
         {
@@ -361,15 +362,16 @@ public sealed class WebServerTests : WebTestKit
             }
         }
 
-        static async Task<int> ReadAsync(TcpClient client)
+        static async Task<string?> ReadStatusLineAsync(TcpClient client)
         {
             try
             {
-                return await client.GetStream().ReadAsync(new byte[1]);
+                using var reader = new StreamReader(client.GetStream());
+                return await reader.ReadLineAsync();
             }
             catch (IOException)
             {
-                return 0;
+                return null;
             }
         }
     }
