@@ -103,6 +103,18 @@ def one_loses_it(store, play):
     store.postgres.rows("ALTER ROLE alone LOGIN")
 
 
+def credentials_changed(store: Store, play: Play) -> None:
+    """All seeds lose the database, and only one is restarted with new credentials. It must not form a cluster of its own."""
+    store.postgres.rows("CREATE ROLE expired SUPERUSER LOGIN")
+    use(store, store.postgres.address.replace("user=monitor", "user=expired"))
+    play.caught_up()
+    store.postgres.rows("ALTER ROLE expired NOLOGIN")
+    end_connections(store, "expired")
+    until("the heartbeats to expire", lambda: not store.postgres.rows("SELECT 1 FROM seed_member WHERE heard > now() - interval '5 seconds'"))
+    listens(store, "a", lambda: restart(store, "a"))
+    until("the others to hand over and end", lambda: all(store.seeds[name][1].poll() is not None for name in "bc"), 120, 1)
+
+
 def pgbouncer(store, play):
     """A pool that gives each transaction another session: https://github.com/goauthentik/authentik/issues/23876"""
     folder = store.postgres.folder
@@ -235,8 +247,8 @@ def oldest_killed(store, play):
 
 
 # Seeds remember the address that they got when they joined, so failover comes last.
-CASES = [one_loses_it, pgbouncer, several_hosts, tls, power_cut, backup, no_connections_left, late, read_only, connections_ended, oldest_killed,
-         failover]
+CASES = [one_loses_it, credentials_changed, pgbouncer, several_hosts, tls, power_cut, backup, no_connections_left, late, read_only,
+         connections_ended, oldest_killed, failover]
 
 
 def main():
@@ -259,7 +271,7 @@ def main():
         # A database that stays unwritable must be reported. Nothing else may be.
         rules = {alert["rule"] for message in store.box.got for alert in message["alerts"]}
         if changes or rules - {"seed-database"} or (read_only in cases and not rules):
-            play.violations.append("rules that notified: %s; nodes that were well changed their states: %s" % (sorted(rules), changes[:3]))
+            play.violations.append("rules that notified: %s; nodes that were well changed their states: %s" % (sorted(rules), changes[:30]))
         return 0 if play.end("database", "%d cases" % len(cases)) else 1
 
 

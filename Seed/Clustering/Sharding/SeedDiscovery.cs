@@ -61,9 +61,9 @@ internal sealed class SeedDiscovery(
                         : SeedDrainedShutdownReason.Instance);
                 }
 
-                JoinCluster(liveSeeds?.Seeds ?? []);
                 if (liveSeeds is not null)
                 {
+                    JoinCluster(liveSeeds.Seeds, liveSeeds.SilentSeeds);
                     EvictDisconnectedSeeds(liveSeeds.Seeds);
                     CheckForDuplicateName(liveSeeds.Seeds);
                 }
@@ -137,7 +137,7 @@ internal sealed class SeedDiscovery(
         }
     }
 
-    private void JoinCluster(IReadOnlyList<StoredSeed> liveSeeds)
+    private void JoinCluster(IReadOnlyList<StoredSeed> liveSeeds, IReadOnlyList<StoredSeed> silentSeeds)
     {
         var addresses = new List<Address>();
         var revoked = dependencies.GetRevokedCertificates().Select(c => c.Name).ToHashSet();
@@ -149,8 +149,7 @@ internal sealed class SeedDiscovery(
             }
             else if (HostPort.TryParse(seed.Address, null, out var endpoint, out _))
             {
-                // Resolving the path registers the address, so that messages sent to it open a connection.
-                addresses.Add(ActorPath.Parse(SeedActorPaths.GetPath(system, endpoint, SeedPaths.Peers)).Address);
+                addresses.Add(ResolveAddress(endpoint));
                 if (seed.Name != self.Name && !revoked.Contains(seed.Name) && seed == liveSeeds.Last(s => s.Name == seed.Name))
                 {
                     dependencies.Seeds.Update(known => known.WithAddress(seed.Name, endpoint));
@@ -158,14 +157,31 @@ internal sealed class SeedDiscovery(
             }
         }
 
+        if (_cluster.SelfMember.Status != MemberStatus.Removed)
+        {
+            return;
+        }
+
+        // Seeds that cannot reach the database still have a cluster and agents. A second cluster would report those agents as down.
+        foreach (var seed in silentSeeds)
+        {
+            if (HostPort.TryParse(seed.Address, null, out var endpoint, out _))
+            {
+                addresses.Add(ResolveAddress(endpoint));
+            }
+        }
+
         // Akka only lets the first node in the list form a cluster, and only if no other node responds.
         var isFirst = addresses.Count > 0 && addresses[0].Equals(_cluster.SelfAddress);
         var joinTargets = isFirst ? addresses : [.. addresses.Where(a => !a.Equals(_cluster.SelfAddress))];
-        if (joinTargets.Count > 0 && _cluster.SelfMember.Status == MemberStatus.Removed && string.Join(' ', joinTargets) is var text
-            && text != _lastJoinTargets)
+        var text = string.Join(' ', joinTargets);
+        if (joinTargets.Count > 0 && text != _lastJoinTargets)
         {
             _lastJoinTargets = text;
             _cluster.JoinSeedNodes(joinTargets);
         }
     }
+
+    /// <summary>Resolves and registers the address of a seed, so that messages sent to it open a connection.</summary>
+    private Address ResolveAddress(HostPort endpoint) => ActorPath.Parse(SeedActorPaths.GetPath(system, endpoint, SeedPaths.Peers)).Address;
 }

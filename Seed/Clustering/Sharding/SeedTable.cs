@@ -13,8 +13,9 @@ internal sealed record StoredSeed(string Name, string Address, int Uid)
 }
 
 /// <param name="Seeds">The live seeds in registration order.</param>
+/// <param name="SilentSeeds">The registered seeds without a recent heartbeat, which have crashed or cannot reach the database.</param>
 /// <param name="IsDrained">Whether an operator has requested that the calling seed be drained.</param>
-internal sealed record LiveSeeds(IReadOnlyList<StoredSeed> Seeds, bool IsDrained);
+internal sealed record LiveSeeds(IReadOnlyList<StoredSeed> Seeds, IReadOnlyList<StoredSeed> SilentSeeds, bool IsDrained);
 
 /// <summary>
 /// Stores the membership of the seeds that share a PostgreSQL database. Seeds discover each other through a heartbeat written every second.
@@ -100,15 +101,17 @@ internal sealed class SeedTable(HistoryDatabase database)
         }
 
         using var command = connection.CreateCommand();
-        command.CommandText = $"SELECT name, address, uid FROM seed_member WHERE {IsAliveCondition} AND NOT removed ORDER BY number";
+        command.CommandText = $"SELECT name, address, uid, {IsAliveCondition} FROM seed_member WHERE NOT removed ORDER BY number";
         using var reader = command.ExecuteReader();
         var seeds = new List<StoredSeed>();
+        var silentSeeds = new List<StoredSeed>();
         while (reader.Read())
         {
-            seeds.Add(new StoredSeed(reader.GetString(0), reader.GetString(1), reader.GetInt32(2)));
+            var list = reader.GetBoolean(3) ? seeds : silentSeeds;
+            list.Add(new StoredSeed(reader.GetString(0), reader.GetString(1), reader.GetInt32(2)));
         }
 
-        return new LiveSeeds(seeds, isDrained);
+        return new LiveSeeds(seeds, silentSeeds, isDrained);
     });
 
     /// <summary>

@@ -63,6 +63,18 @@ public sealed class SeedTableTests
         Assert.Equal([A, B], table.RecordHeartbeat(A)!.Seeds);
     }
 
+    [FactRequires(PostgresSchema.EnvironmentVariableName)]
+    public void A_seed_without_a_recent_heartbeat_is_listed_as_silent_until_it_is_removed()
+    {
+        using var schema = new PostgresSchema();
+        var table = CreateTable(schema);
+        using var session = BeginSession(schema, "UPDATE seed_member SET heard = heard - interval '1 minute'; COMMIT");
+        Assert.Equal([B], table.RecordHeartbeat(A)!.SilentSeeds);
+
+        Assert.True(table.TryAcquireLease("lease", A, [B]));
+        Assert.Empty(table.RecordHeartbeat(A)!.SilentSeeds);
+    }
+
     private static SeedTable CreateTable(PostgresSchema schema)
     {
         var table = new SeedTable(HistoryDatabase.CreatePostgres(schema.ConnectionString));
