@@ -198,7 +198,9 @@ def archive_kill():
         p = Play(c)
         p.begin()
         backups, whole, planted = 0, None, 0
+        until("the first archived row", lambda: archived(c) > 0, 120, 1)
         for n in range(rounds):
+            p.all_up()
             time.sleep(p.rng.uniform(0.1, 8))
             if n % 2:
                 backup = os.path.join(c.dir, "backup%d" % n)

@@ -63,7 +63,8 @@ internal sealed class InProcessSeed
 
     public static InProcessSeed Start(string database, ManualWallClock clock, Action<string> log)
     {
-        HistoryDatabase.CreateSqlite($"Data Source={database}").ValidateAndInitialize(log);
+        var history = HistoryDatabase.CreateSqlite($"Data Source={database}");
+        history.ValidateAndInitialize(log);
 
         // Use the production journal configuration without the link and cluster settings.
         var storage = new Dictionary<string, string>
@@ -73,7 +74,9 @@ internal sealed class InProcessSeed
         var folder = new DataFolder(Path.GetDirectoryName(database)!);
         var persistence = AkkaConfig.ForSeed(SettingsLoader.Load(storage, HoconObject.Empty), folder).GetConfig("akka.persistence");
         var config = ConfigurationFactory.ParseString($"akka.loglevel = WARNING\nakka.persistence {{ {persistence} }}");
-        return new InProcessSeed(ActorSystem.Create("clustermonitor", ActorSystemFactory.CreateSetup(config)), database, clock, log);
+        var system = ActorSystem.Create("clustermonitor", ActorSystemFactory.CreateSetup(config));
+        JournalSchema.Prepare(system, history);
+        return new InProcessSeed(system, database, clock, log);
     }
 
     /// <summary>Starts one agent per node ID and waits until each agent has joined.</summary>
