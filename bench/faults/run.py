@@ -200,7 +200,6 @@ def archive_kill():
         backups, whole, planted = 0, None, 0
         until("the first archived row", lambda: archived(c) > 0, 120, 1)
         for n in range(rounds):
-            p.all_up()
             time.sleep(p.rng.uniform(0.1, 8))
             if n % 2:
                 backup = os.path.join(c.dir, "backup%d" % n)
