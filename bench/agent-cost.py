@@ -1,14 +1,17 @@
 #!/usr/bin/env python3
 """What an agent costs the machine that it watches, beside other builds of it and the agents of others, all in one run.
 
-usage: bench/agent-cost.py [--seconds 60] [--processes 0] [--containers 0] [--beside PROGRAM]… [--no-publish]
+usage: bench/agent-cost.py [--seconds 60] [--processes 0] [--large 0] [--containers 0] [--beside PROGRAM]… [--no-publish]
 
 --processes N   starts so many idle processes first
+--large N       starts N large processes whose memory changes every second, and five small ones that use more CPU time
 --containers N  measures once more with so many idle containers of Podman; needs root. A second agent sees no control groups: the difference
                 between the two is the cost of the containers without that of their processes
 --beside        another build of NodeAgent, such as that of the commit before a change
 """
+import json
 import os
+import sqlite3
 import subprocess
 import sys
 import time
@@ -18,6 +21,32 @@ from idle import measure, option, others
 
 SETTLED = 75  # seconds: a container is measured when it has lived for a minute
 ENGINE = os.path.join(ROOT, ".ci", "container-engine")
+BUSY = """import time
+while True:
+    end = time.process_time() + 0.02
+    while time.process_time() < end: pass
+    time.sleep(0.9)"""
+LARGE = """import mmap, random, time
+memory = b"x" * (300 << 20)
+while True:
+    with mmap.mmap(-1, random.randint(1, 256) << 12, mmap.MAP_PRIVATE | mmap.MAP_POPULATE): time.sleep(1)"""
+
+
+def report_archive(c: Cluster, agents: dict[str, subprocess.Popen[bytes]]) -> None:
+    """Stops the agents, compacts their samples and prints the size of each agent's raw archive rows."""
+    ids = {node["name"]: node["id"] for node in c.status()["nodes"]}
+    for process in (*agents.values(), c.seed_process):
+        process.terminate()
+        process.wait()
+    config = os.path.join(c.dir, "compact.conf")
+    with open(config, "w") as f:
+        f.write("monitor.seed.history { compact-every = 1s, compact-after = 0s }\n")
+    c.seed("--no-agent", "--config", config)
+    database = sqlite3.connect(os.path.join(c.data, "seed", "journal.db"))
+    query = "SELECT sum(length(data)) FROM history_row WHERE node_id = ? AND tier <= 1"
+    for number, name in enumerate(agents):
+        size = until("the compaction", lambda: database.execute(query, (ids["a%d" % number],)).fetchone()[0])
+        print(json.dumps({"program": name, "archive_bytes": size}), flush=True)
 
 
 def main():
@@ -26,19 +55,25 @@ def main():
     with Cluster() as c:
         for _ in range(option("--processes", 0)):
             c.start("sleep", "infinity")
+        if large := option("--large", 0):
+            for script in [BUSY] * 5 + [LARGE] * large:
+                c.start(sys.executable, "-c", script)
         c.seed("--no-agent")
         agents = {"agent": (program("NodeAgent"), [])}
         agents.update({path: (path, []) for flag, path in zip(sys.argv, sys.argv[1:]) if flag == "--beside"})
         if containers:
             agents["agent without control groups"] = program("NodeAgent"), ["unshare", "--mount", "sh", "-c", 'mount -t tmpfs none /sys/fs/cgroup && exec "$@"', "sh"]
         measured = dict(others(c))
+        processes = {}
         for number, (name, (path, prefix)) in enumerate(agents.items()):
             process = c.start(path, "--seed", "%s:%d" % (c.host, c.port), "--data", c.data, "--name", "a%d" % number, prefix=prefix)
+            processes[name] = process
             measured[name] = process.pid, path, lambda: 0
         until("the agents to be up", lambda: list(c.states().values()).count("up") == len(agents))
         time.sleep(SETTLED)
         measure(measured, seconds)
         if not containers:
+            report_archive(c, processes)
             return
         folder = os.path.join(c.dir, "engine")
         engine = subprocess.run([ENGINE, "start", folder], check=True, capture_output=True, text=True).stdout.split()

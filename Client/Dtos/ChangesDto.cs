@@ -11,6 +11,7 @@ internal readonly struct ChangesDto(NodeChanges changes)
     public long BaselineSeconds => changes.BaselineMs / 1000;
     public IEnumerable<string> Summary => changes.Summary;
     public IEnumerable<string> Notes => changes.Notes;
+    public IEnumerable<string> Consumers => changes.Consumers;
     public IEnumerable<ChangeEventDto> Events => changes.Events.Select(e => new ChangeEventDto(e));
     public IEnumerable<BusyWorkloadDto> Workloads => changes.Workloads.Select(w => new BusyWorkloadDto(w));
     public IEnumerable<MetricChangeDto> Metrics => changes.Metrics.Select(m => new MetricChangeDto(m));

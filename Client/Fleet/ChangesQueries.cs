@@ -23,6 +23,7 @@ internal static class ChangesQueries
         Node = GetNodeId(alert),
         AtMs = alert.FiredMs,
         WindowMs = Math.Clamp(DefaultWindowMs + alert.FiredMs - alert.SinceMs, DefaultWindowMs, MaxWindowMs),
+        AlertSeries = alert.Metric.Length == 0 ? null : new MetricSelector { Metric = alert.Metric, Attributes = { alert.Attributes } },
     };
 
     /// <summary>Returns the window in milliseconds, or 0 for the default.</summary>

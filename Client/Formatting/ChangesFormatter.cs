@@ -32,6 +32,7 @@ internal static class ChangesFormatter
             .. changes.Notes.Select(text => new ChangesLine("", text, ChangesLineStyle.Note)),
         ];
         var events = collapsePackages ? CollapsePackages(changes.Events) : changes.Events;
+        AddSection("Top consumers", [.. changes.Consumers.Except(changes.Summary).Select(text => new ChangesLine("", text))]);
         AddSection("Events", [.. events.Select(e => new ChangesLine($"{FormatTime(e.TimeMs, clock)}  ", e.Text))]);
         AddSection("Processes and containers", [.. changes.Workloads.Select(w => new ChangesLine("", w.Text))]);
         AddSection(

@@ -39,7 +39,11 @@ internal interface ICollector : IDisposable
 /// <summary>A collector that also reports the top processes.</summary>
 internal interface IProcessSource
 {
-    /// <summary>Returns up to five processes with the highest CPU usage as of the last read.</summary>
+    // The block format allows eight processes per sample.
+    const int TopByCpu = 5;
+    const int TopByMemory = 3;
+
+    /// <summary>Returns the top processes by CPU and by memory as of the last read, highest CPU usage first.</summary>
     ImmutableArray<ProcessSample> GetTopProcesses();
 }
 

@@ -8,6 +8,8 @@ namespace ClusterMonitor.Seed.Alerts;
 /// <param name="owner">The actor that receives delivery results and generated reports.</param>
 internal sealed class NotificationDispatcher(AlertEngine engine, AlertSettings settings, AlertDependencies dependencies, IActorRef owner)
 {
+    private readonly List<(HashSet<string> AlertIds, Task Sent)> _delayed = [];
+
     public void UpdateReceivers() => dependencies.NotificationSender.Tell(new UpdateReceivers(engine.Evaluator.Rules.Channels), owner);
 
     public void Stop() => dependencies.NotificationSender.Tell(new StopSending(), owner);
@@ -24,8 +26,7 @@ internal sealed class NotificationDispatcher(AlertEngine engine, AlertSettings s
             }
             else
             {
-                var changes = rendered.Kind == NotificationKind.Resolved ? null : dependencies.Changes?.Find(rendered.Alerts);
-                dependencies.NotificationSender.Tell(new SendNotification(rendered with { Changes = changes }), owner);
+                SendInOrder(rendered);
             }
         }
     }
@@ -36,5 +37,25 @@ internal sealed class NotificationDispatcher(AlertEngine engine, AlertSettings s
         {
             dependencies.NotificationSender.Tell(generated, owner);
         }
+    }
+
+    /// <summary>A recovery must not overtake a notification for the same alert that is still waiting for its changes.</summary>
+    private void SendInOrder(Notification notification)
+    {
+        _delayed.RemoveAll(entry => entry.Sent.IsCompleted);
+        var alertIds = notification.Alerts.Select(alert => alert.Id).ToHashSet(StringComparer.Ordinal);
+        var previous = Task.WhenAll(_delayed.Where(entry => entry.AlertIds.Overlaps(alertIds)).Select(entry => entry.Sent));
+        _delayed.Add((alertIds, SendWithChangesAsync(notification, previous)));
+    }
+
+    private async Task SendWithChangesAsync(Notification notification, Task previous)
+    {
+        if (notification.Kind != NotificationKind.Resolved && dependencies.Changes is { } cache)
+        {
+            notification = notification with { Changes = await cache.FindAsync(notification.Alerts).ConfigureAwait(false) };
+        }
+
+        await previous.ConfigureAwait(false);
+        dependencies.NotificationSender.Tell(new SendNotification(notification), owner);
     }
 }

@@ -45,7 +45,8 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
         var localNodeName = dependencies.LocalNodeName;
         var boards = new ApplicationBoardService(new BoardQuerySender(Self).SendAsync, dependencies.Clock);
         var workloads = Context.ActorOf(
-            Props.Create(() => new WorkloadQueryHandler(nodes, membership, boards, localNodeName, dependencies.Clock)), "workloads");
+            Props.Create(() => new WorkloadQueryHandler(nodes, membership, history, boards, localNodeName, dependencies.Clock)),
+            "workloads");
         Receive<DashboardHello>(HandleHello);
         Receive<SeedsKnown>(known => _seeds = known);
         Receive<ScopeQuery>(q => ScopeResolver.ResolveAsync(q, dependencies.Fleet, dependencies.Checks).PipeTo(Sender, Self));

@@ -1,4 +1,5 @@
 using ClusterMonitor.Seed.Boards;
+using ClusterMonitor.Seed.Metrics.Query;
 using ClusterMonitor.Seed.Nodes;
 
 namespace ClusterMonitor.Seed.Api;
@@ -14,15 +15,22 @@ internal sealed class WorkloadQueryHandler : ReceiveActor
 
     private readonly IActorRef _nodes;
     private readonly IActorRef _membership;
+    private readonly StaleApplicationReader _staleApplications;
     private readonly ApplicationBoardService _boards;
     private readonly TimeProvider _clock;
 
     /// <param name="localNodeName">The name of the seed's own node, used for job reports that do not specify a node.</param>
     public WorkloadQueryHandler(
-        IActorRef nodes, IActorRef membership, ApplicationBoardService boards, string localNodeName, TimeProvider clock)
+        IActorRef nodes,
+        IActorRef membership,
+        INodeHistory history,
+        ApplicationBoardService boards,
+        string localNodeName,
+        TimeProvider clock)
     {
         _nodes = nodes;
         _membership = membership;
+        _staleApplications = new StaleApplicationReader(history);
         _boards = boards;
         _clock = clock;
         Receive<ReportJob>(report => ReportJobAsync(report, localNodeName).PipeTo(
@@ -74,17 +82,27 @@ internal sealed class WorkloadQueryHandler : ReceiveActor
         var allNodes = new ScopeMatcher(query.Scope).Filter(await GetNodesAsync().ConfigureAwait(false));
         if (query.Node.Length == 0)
         {
-            var availableNodes = allNodes
-                .Where(n => !DeviceNode.IsDeviceId(n.NodeId))
-                .Where(n => n.Standing.State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect);
-            return MergeResponses(
-                await Task.WhenAll(availableNodes.Select(n => QueryNodeAsync(n, query.Kind))).ConfigureAwait(false), query.Kind);
+            var live = Task.WhenAll(allNodes.Where(n => HasAgent(n) && IsReporting(n)).Select(n => QueryNodeAsync(n, query.Kind)));
+            var stale = await _staleApplications.ReadAsync([.. allNodes.Where(IsStale)], NowMs).ConfigureAwait(false);
+            return MergeResponses([.. await live.ConfigureAwait(false), .. stale], query.Kind);
         }
 
-        return FindNode(allNodes, query.Node) is { } node
-            ? await QueryNodeAsync(node, query.Kind).ConfigureAwait(false)
-            : CreateNodeNotFound(query.Node);
+        if (FindNode(allNodes, query.Node) is not { } node)
+        {
+            return CreateNodeNotFound(query.Node);
+        }
+
+        return IsStale(node)
+            ? (await _staleApplications.ReadAsync([node], NowMs).ConfigureAwait(false))[0]
+            : await QueryNodeAsync(node, query.Kind).ConfigureAwait(false);
+
+        bool IsStale(FleetNode n) => query.Kind == WorkloadKind.WorkloadApplications && HasAgent(n) && !IsReporting(n);
     }
+
+    private static bool HasAgent(FleetNode node) => !DeviceNode.IsDeviceId(node.NodeId);
+
+    private static bool IsReporting(FleetNode node) =>
+        node.Standing.State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect;
 
     private static string GetNodeName(FleetNode node) => node.Identity?.Name ?? node.NodeId;
 

@@ -33,6 +33,8 @@ internal sealed class ChangeAnalysis
 
     public IReadOnlyList<ChangedSeries> Metrics { get; }
 
+    private string? MemoryConsumers { get; init; }
+
     public static long GetEventsFromMs(long fromMs, long atMs) => Math.Min(fromMs, atMs - EventPeriodMs);
 
     public static ChangeAnalysis Read(
@@ -45,12 +47,16 @@ internal sealed class ChangeAnalysis
             .Aggregate(0.0, double.MaxNumber);
         var loadPerCore = node is { Cores: > 0 } ? load / node.Cores : 0;
         var processes = window.CanCompare ? BusyProcessDetector.Detect(samples, window.FromMs, atMs, loadPerCore) : [];
-        return new ChangeAnalysis(window, processes, atMs, node?.BootedMs ?? 0);
+        return new ChangeAnalysis(window, processes, atMs, node?.BootedMs ?? 0)
+        {
+            MemoryConsumers = TopConsumers.DescribeMemory(reader.ReadProcesses(fromMs, atMs + 1, cancellationToken)),
+        };
     }
 
     /// <summary>Creates the response. Its summary is empty if there are no findings.</summary>
     /// <param name="reported">The events from the seed and the agent.</param>
-    public NodeChanges ToMessage(string node, IEnumerable<ChangeEvent> reported)
+    /// <param name="alertSeries">The series of the alert whose top consumers lead the summary.</param>
+    public NodeChanges ToMessage(string node, IEnumerable<ChangeEvent> reported, MetricSelector? alertSeries = null)
     {
         var events = ChangeEvents.Merge(_events, reported, _eventsFromMs, _atMs);
         var changes = new NodeChanges
@@ -63,6 +69,7 @@ internal sealed class ChangeAnalysis
             Workloads = { GetBusyCgroups().Take(MaxWorkloadsPerKind), (_processes ?? []).Take(MaxWorkloadsPerKind) },
             Metrics = { Metrics.Take(MaxMetrics).Select(metric => MetricChangeDetector.ToMessage(metric, Window)) },
             Notes = { GetNotes() },
+            Consumers = { GetConsumers(alertSeries).OfType<string>() },
         };
         if (events.Count > changes.Events.Count)
         {
@@ -71,9 +78,29 @@ internal sealed class ChangeAnalysis
 
         // On a new node, the events before the first sample are part of provisioning.
         var firstSampleMs = Window.HasSamples ? Window.History.FirstMs + Window.History.Range.StepMs : 0;
-        changes.Summary.Add(
-            ChangeSummary.Create(changes, events.Where(e => e.TimeMs >= firstSampleMs || e.Kind == ChangeEventKind.Reboot)));
+        var summary = ChangeSummary.Create(changes, events.Where(e => e.TimeMs >= firstSampleMs || e.Kind == ChangeEventKind.Reboot));
+        if (alertSeries is not null)
+        {
+            summary.InsertRange(0, changes.Consumers);
+        }
+
+        changes.Summary.Add(summary.Take(ChangeSummary.MaxLines));
         return changes;
+    }
+
+    private string?[] GetConsumers(MetricSelector? alertSeries)
+    {
+        if (alertSeries is null)
+        {
+            return [MemoryConsumers, TopConsumers.DescribeWrites(Window, device: null)];
+        }
+
+        return AlertResources.Get(alertSeries.Metric, alertSeries.Attributes) switch
+        {
+            AlertResource.Memory => [MemoryConsumers],
+            AlertResource.Disk => [TopConsumers.DescribeWrites(Window, alertSeries.Attributes.GetValueOrDefault("device"))],
+            _ => [],
+        };
     }
 
     private IEnumerable<BusyWorkload> GetBusyCgroups() => Metrics

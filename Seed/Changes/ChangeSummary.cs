@@ -3,7 +3,8 @@ namespace ClusterMonitor.Seed.Changes;
 /// <summary>Selects three summary lines round-robin from events, workloads and metrics, which have no common scale.</summary>
 internal static class ChangeSummary
 {
-    private const int MaxLines = 3;
+    public const int MaxLines = 3;
+
     private const long MaxRestartDelayMs = 10 * 60_000;
 
     private static readonly ChangeEventKind[] EventPriority =

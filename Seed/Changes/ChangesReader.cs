@@ -86,7 +86,8 @@ internal sealed class ChangesReader(
             var reports = await Task.WhenAll(sources.Where(source => !forNotification || source.IsCompleted)).ConfigureAwait(false);
             var changes = analysis.ToMessage(
                 node.Identity?.Name ?? node.NodeId,
-                reports.SelectMany(r => r.Events).Where(e => !forNotification || e.Kind != ChangeEventKind.State));
+                reports.SelectMany(r => r.Events).Where(e => !forNotification || e.Kind != ChangeEventKind.State),
+                query.AlertSeries);
 
             // The window is shortened only to make room for a baseline.
             if (!analysis.Window.CanCompare)

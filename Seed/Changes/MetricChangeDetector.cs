@@ -15,7 +15,7 @@ internal static class MetricChangeDetector
     /// <summary>Returns every changed series in no particular order.</summary>
     public static IEnumerable<ChangedSeries> FindAll(ChangeWindow window) =>
         from series in window.CanCompare ? window.History.Series : []
-        where !SeriesEventDetector.IsEventSeries(series.Metric)
+        where !SeriesEventDetector.IsEventSeries(series.Metric) && series.Metric.Name != RecentWritesMetric.Name
         let defaultBaseline =
             ChangeMetrics.IsZeroWhenAbsent(series.Metric) && SeriesEventDetector.HasAppeared(window.History, series) ? 0 : double.NaN
         let score = ChangeScore.Calculate(series.Min, series.Max, window.FirstStep, defaultBaseline)

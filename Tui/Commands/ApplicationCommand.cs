@@ -61,7 +61,9 @@ internal static class ApplicationCommand
             var line = Find(list, run.Arguments.GetRequiredValue(name));
             var detail = await link.AskAsync<NodeDetail>(new NodeQuery { Node = run.Arguments.GetValue(node) ?? line.Node })
                 .ConfigureAwait(false);
-            var application = new ApplicationDto(line, ApplicationMetrics.Get(detail, line.Name));
+            var application = line.Application?.State == ApplicationState.ApplicationStale
+                ? new ApplicationDto(line, [])
+                : new ApplicationDto(line, ApplicationMetrics.Get(detail, line.Name));
             if (run.Arguments.GetValue(json))
             {
                 run.Context.Out.WriteLine(Json.Serialize(application));
@@ -98,6 +100,7 @@ internal static class ApplicationCommand
         var since = application.Since is { } time
             ? $" since {new Clock(context.Time).FormatLongTime(time.ToUnixTimeMilliseconds(), new char[Quantity.BufferSize])}"
             : "";
+        var source = application.Discovered ? "discovered" : "configured";
         (string Label, string? Value)[] fields =
         [
             ("name", application.Name),
@@ -106,7 +109,7 @@ internal static class ApplicationCommand
             ("version", application.Version),
             ("address", application.Address),
             ("container", application.Container),
-            ("source", application.Discovered ? "discovered" : "configured"),
+            ("source", application.State == "stale" ? null : source),
             ("state", application.State + since),
             ("message", application.Message),
         ];

@@ -68,6 +68,19 @@ internal sealed class Screen
         }
     }
 
+    /// <summary>Changes the color of the text that has been drawn in an area.</summary>
+    public void SetForeground(Rect area, uint color)
+    {
+        for (var y = Math.Max(0, area.Y); y < Math.Min(area.Bottom, Height); y++)
+        {
+            for (var x = Math.Max(0, area.X); x < Math.Min(area.Right, Width); x++)
+            {
+                ref var cell = ref _cells[y, x];
+                cell.Attribute = (cell.Attribute ?? default) with { Foreground = Rgb.ToGuiColor(color) };
+            }
+        }
+    }
+
     public void Put(int x, int y, uint glyph, Style style) => Put(x, y, GraphemeCache.Intern(glyph), style);
 
     /// <summary>Draws text in at most <paramref name="maxColumns"/> columns and returns the next column.</summary>

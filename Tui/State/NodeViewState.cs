@@ -10,6 +10,7 @@ internal sealed class NodeViewState
 
     private readonly Clock _clock;
     private int _rangeIndex = ChartRange.DefaultIndex;
+    private int _maxLiveProcessCount;
     private NodeDetailMetrics? _metrics;
     private IReadOnlyList<MetricDescriptorProto> _tableMetrics = [];
     private IReadOnlyList<ProcessEntry> _historicalProcesses = [];
@@ -38,6 +39,11 @@ internal sealed class NodeViewState
     public NodeDetailMetrics? HistoricalMetrics { get; private set; }
 
     public IReadOnlyList<ProcessEntry> Processes => _clock.SelectedTimeMs is null ? Detail?.Processes ?? [] : _historicalProcesses;
+
+    /// <summary>The length of the longest process list so far. The length varies between samples, which must not move the layout.</summary>
+    public int MaxProcessCount => Math.Max(_maxLiveProcessCount, Processes.Count);
+
+    public AlertConsumers Consumers { get; } = new();
 
     public string Error { get; set; } = "";
 
@@ -113,6 +119,7 @@ internal sealed class NodeViewState
 
         Id = id;
         Detail = null;
+        _maxLiveProcessCount = 0;
         _metrics = null;
         _tableMetrics = [];
         HistoricalMetrics = null;
@@ -148,6 +155,7 @@ internal sealed class NodeViewState
         }
 
         Detail = detail;
+        _maxLiveProcessCount = Math.Max(_maxLiveProcessCount, detail.Processes.Count);
         _metrics = new NodeDetailMetrics(detail);
         Error = "";
         if (DiskMount is null && _metrics.Filesystems.Count > 0 && detail.Node?.Vitals is { } vitals)

@@ -61,6 +61,7 @@ internal sealed class LinuxMachine(
             new CgroupCollector(root, _containerNameResolver),
             new CgroupCollector(root, _containerNameResolver, watched),
             new UnitCollector("systemd", _systemd, watched),
+            new DiskWriterCollector(root, _containerNameResolver),
         ];
     }
 

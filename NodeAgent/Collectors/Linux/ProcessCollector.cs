@@ -1,9 +1,9 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
 /// <summary>
-/// Collects the process count and the top processes by CPU usage from /proc/PID/stat, using <see cref="ProcessScanner"/>.
+/// Collects the process count and the top processes by CPU and memory from /proc/PID/stat, using <see cref="ProcessScanner"/>.
 /// </summary>
-internal sealed class ProcessCollector(string procPath, int topCount = 5) : ICollector, IProcessSource
+internal sealed class ProcessCollector(string procPath) : ICollector, IProcessSource
 {
     // CPU times in /proc are in units of USER_HZ, which is 100 on all architectures that .NET supports.
     private const int ClockTicksPerSecond = 100;
@@ -19,7 +19,7 @@ internal sealed class ProcessCollector(string procPath, int topCount = 5) : ICol
     private const int ProcessCountPerBackoffStep = 10_000;
 
     private readonly ProcessScanner _scanner = new(procPath, Math.Min(MaxOpenFiles, NativeMethods.GetMaxOpenFiles() / 2));
-    private readonly int[] _topIndexes = new int[topCount];
+    private readonly int[] _topIndexes = new int[IProcessSource.TopByCpu + IProcessSource.TopByMemory];
     private TimeSpan _lastScanInterval;
     private TimeSpan _elapsedSinceScan;
     private long _nextScanTick;
@@ -28,25 +28,25 @@ internal sealed class ProcessCollector(string procPath, int topCount = 5) : ICol
 
     public ImmutableArray<MetricDescriptor> Descriptors { get; } = [SystemMetrics.ProcessCount];
 
-    /// <summary>Selects the indexes of the top processes, ordered by CPU time since the last scan and then by resident memory.</summary>
+    /// <summary>Selects the top processes by CPU and by memory, ordered by CPU time since the last scan and then by memory.</summary>
     /// <returns>The number of indexes written.</returns>
     public static int SelectTop(ReadOnlySpan<ProcessSlot> processes, Span<int> indexes)
     {
+        Span<int> largest = stackalloc int[IProcessSource.TopByMemory];
         var count = 0;
+        var largestCount = 0;
         for (var i = 0; i < processes.Length; i++)
         {
-            if (count == indexes.Length && !HasHigherUsage(processes[i], processes[indexes[^1]]))
-            {
-                continue;
-            }
+            Insert(processes, i, indexes[..IProcessSource.TopByCpu], ref count, byCpu: true);
+            Insert(processes, i, largest, ref largestCount, byCpu: false);
+        }
 
-            var position = count < indexes.Length ? count++ : count - 1;
-            for (; position > 0 && HasHigherUsage(processes[i], processes[indexes[position - 1]]); position--)
+        foreach (var i in largest[..largestCount])
+        {
+            if (!indexes[..count].Contains(i))
             {
-                indexes[position] = indexes[position - 1];
+                Insert(processes, i, indexes, ref count, byCpu: true);
             }
-
-            indexes[position] = i;
         }
 
         return count;
@@ -83,11 +83,14 @@ internal sealed class ProcessCollector(string procPath, int topCount = 5) : ICol
         {
             ref var process = ref processes[i];
             process.CachedName ??= process.Name.ToString();
+
+            // The scanner skips sleeping processes, so one that was swapped out would otherwise remain among the largest.
+            process.ResidentPages = _scanner.ReadResidentPages(process);
             samples.Add(new ProcessSample(
                 process.Pid,
                 process.CachedName,
                 ToCpuPermyriad(process.CpuDelta, _lastScanInterval),
-                _scanner.ReadResidentPages(process) * PageSizeBytes,
+                process.ResidentPages * PageSizeBytes,
                 process.Threads));
         }
 
@@ -96,6 +99,22 @@ internal sealed class ProcessCollector(string procPath, int topCount = 5) : ICol
 
     public void Dispose() => _scanner.Dispose();
 
-    private static bool HasHigherUsage(in ProcessSlot a, in ProcessSlot b) =>
-        a.CpuDelta != b.CpuDelta ? a.CpuDelta > b.CpuDelta : a.ResidentPages > b.ResidentPages;
+    private static void Insert(ReadOnlySpan<ProcessSlot> processes, int index, Span<int> ranking, ref int count, bool byCpu)
+    {
+        if (count == ranking.Length && !HasHigherUsage(processes[index], processes[ranking[^1]], byCpu))
+        {
+            return;
+        }
+
+        var position = count < ranking.Length ? count++ : count - 1;
+        for (; position > 0 && HasHigherUsage(processes[index], processes[ranking[position - 1]], byCpu); position--)
+        {
+            ranking[position] = ranking[position - 1];
+        }
+
+        ranking[position] = index;
+    }
+
+    private static bool HasHigherUsage(in ProcessSlot a, in ProcessSlot b, bool byCpu) =>
+        byCpu && a.CpuDelta != b.CpuDelta ? a.CpuDelta > b.CpuDelta : a.ResidentPages > b.ResidentPages;
 }

@@ -1,12 +1,10 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Windows;
 
 /// <summary>
-/// Collects the process count, the top processes by CPU usage, and the number of processes that match each command referenced by alert
-/// rules.
+/// Collects the process count, the top processes, and the number of processes that match each command referenced by alert rules.
 /// </summary>
 internal sealed class WindowsProcessCollector(IWindowsApi windows, WatchList watched) : ICollector, IProcessSource
 {
-    private const int TopProcessCount = 5;
     private const string AccessDeniedMessage =
         "cannot read the command line: access denied; specify only the .exe file name or use a unit rule";
 
@@ -53,12 +51,17 @@ internal sealed class WindowsProcessCollector(IWindowsApi windows, WatchList wat
         _counts.CopyTo(values[1..]);
     }
 
-    public ImmutableArray<ProcessSample> GetTopProcesses() =>
-    [
-        .. _processScanner.Processes.Values
-            .OrderByDescending(p => p.RecentUsage.CpuTicks)
-            .ThenByDescending(p => p.ResidentBytes)
-            .Take(TopProcessCount)
-            .Select(p => new ProcessSample(p.Id, p.Name, p.RecentUsage.GetCpuPermyriad(_elapsed), p.ResidentBytes, p.Threads)),
-    ];
+    public ImmutableArray<ProcessSample> GetTopProcesses()
+    {
+        var processes = _processScanner.Processes.Values;
+        var largest = processes.OrderByDescending(p => p.ResidentBytes).Take(IProcessSource.TopByMemory);
+        return
+        [
+            .. processes.OrderByDescending(p => p.RecentUsage.CpuTicks)
+                .ThenByDescending(p => p.ResidentBytes)
+                .Take(IProcessSource.TopByCpu)
+                .UnionBy(largest.OrderByDescending(p => p.RecentUsage.CpuTicks), p => p.Id)
+                .Select(p => new ProcessSample(p.Id, p.Name, p.RecentUsage.GetCpuPermyriad(_elapsed), p.ResidentBytes, p.Threads)),
+        ];
+    }
 }

@@ -90,6 +90,23 @@ internal sealed class NodeHistoryReader(IHistorySession session, HistoryContext 
         return list;
     }
 
+    /// <summary>Returns the time of the last raw sample, and the series of a metric that had a value in it.</summary>
+    public (long TimeMs, IReadOnlyList<MetricDescriptor> Series) GetLastSeries(string metric, CancellationToken cancellationToken)
+    {
+        var fromMs = Math.Max(context.NewestTimestampMs, session.GetTimeRange(NodeId, ArchiveTier.RawDetail)?.Last ?? 0);
+        var runs = new SampleReader(session, context, logWarning, SelectColumns)
+            .Read(fromMs, fromMs + ArchiveIntervals.HourMs, cancellationToken);
+        if (runs.MaxBy(run => run.LastTimestampMs) is not { } last)
+        {
+            return (0, []);
+        }
+
+        var columns = SelectColumns(last.Schema).Where((_, i) => last.Samples.Values[i][^1] != MetricValue.Missing);
+        return (last.LastTimestampMs, [.. columns.Select(column => last.Schema.Descriptors[column])]);
+
+        int[] SelectColumns(MetricSchema schema) => [.. Enumerable.Range(0, schema.Count).Where(i => schema.Descriptors[i].Name == metric)];
+    }
+
     /// <summary>Reads the top processes of each sample in the range [<paramref name="fromMs"/>, <paramref name="toMs"/>).</summary>
     public IEnumerable<SampleColumns> ReadProcesses(long fromMs, long toMs, CancellationToken cancellationToken) =>
         new SampleReader(session, context, logWarning, _ => [], withProcesses: true)

@@ -65,7 +65,8 @@ internal sealed class WebApi(IActorRef router, AccountEndpoints accounts, TimePr
             "Get what changed on a node: recent events, workloads that became busy and metrics that left their usual range",
             GetChangesAsync,
             at,
-            ("window", "Length of the period that ends at that time, from 10s to 4h. Defaults to 10m"));
+            ("window", "Length of the period that ends at that time, from 10s to 4h. Defaults to 10m"),
+            ("alert_series", "The metric of an alert, with optional attributes in braces. Its top consumers lead the summary"));
         routes.Get(
             Permission.ReadMetrics,
             "/top",
@@ -192,6 +193,11 @@ internal sealed class WebApi(IActorRef router, AccountEndpoints accounts, TimePr
     {
         var windowMs = ChangesQueries.ParseWindowMs(request.GetQueryValue("window"));
         var query = new ChangesQuery { Node = request.Name, AtMs = request.PointInTimeMs ?? 0, WindowMs = windowMs };
+        if (request.GetQueryValue("alert_series") is { Length: > 0 } series)
+        {
+            query.AlertSeries = MetricSelectors.Parse(series, []);
+        }
+
         return new ChangesDto(await request.AskAsync<NodeChanges>(query, ChangesQueries.Timeout).ConfigureAwait(false));
     }
 

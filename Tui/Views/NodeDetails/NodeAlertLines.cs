@@ -10,30 +10,43 @@ internal static class NodeAlertLines
 
     private const int MinWidthForNote = 60;
 
-    /// <summary>Draws the alerts at the top of the area and returns the number of lines used.</summary>
-    public static int Draw(Screen screen, Rect area, FleetRow row, AppState state, Theme theme)
+    public static List<AlertInfo> GetAlerts(string? nodeId, AppState state)
     {
         // Only current alerts are available, so hide them during time travel.
         if (state.TimeTravel.IsActive)
         {
-            return 0;
+            return [];
         }
 
-        var alerts = state.Alerts.Alerts
-            .Where(a => a.NodeId == row.Id && a.State == AlertState.Firing)
-            .OrderBy(AlertListState.GetCategory)
-            .ThenByDescending(a => a.Severity)
-            .ThenBy(a => a.FiredMs)
-            .ToList();
+        return
+        [
+            .. state.Alerts.Alerts
+                .Where(a => a.NodeId == nodeId && a.State == AlertState.Firing)
+                .OrderBy(AlertListState.GetCategory)
+                .ThenByDescending(a => a.Severity)
+                .ThenBy(a => a.FiredMs),
+        ];
+    }
+
+    /// <summary>Draws the alerts and their top consumers at the top of the area and returns the number of lines used.</summary>
+    public static int Draw(Screen screen, Rect area, FleetRow row, AppState state, Theme theme)
+    {
+        var alerts = GetAlerts(row.Id, state);
+        var shownConsumers = new HashSet<string>(StringComparer.Ordinal);
+        var y = area.Y;
         var lineCount = Math.Min(alerts.Count, area.Height / RowsPerAlert);
         for (var i = 0; i < lineCount; i++)
         {
             var hiddenCount = i == lineCount - 1 ? alerts.Count - lineCount : 0;
             var note = hiddenCount > 0 ? $"+{hiddenCount} more" : area.Width >= MinWidthForNote ? FormatNote(alerts[i], state) : "";
-            DrawAlert(screen, new Rect(area.X + 1, area.Y + i, area.Width - 2, 1), alerts[i], note, state, theme);
+            DrawAlert(screen, new Rect(area.X + 1, y++, area.Width - 2, 1), alerts[i], note, state, theme);
+            if (state.Node.Consumers.Find(alerts[i]) is { } consumers && shownConsumers.Add(consumers))
+            {
+                screen.DrawField(area.X + 3, y++, consumers, Math.Max(0, area.Width - 4), new Style(theme.Text));
+            }
         }
 
-        return lineCount;
+        return y - area.Y;
     }
 
     private static void DrawAlert(Screen screen, Rect line, AlertInfo alert, string note, AppState state, Theme theme)

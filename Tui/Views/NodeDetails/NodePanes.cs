@@ -16,6 +16,7 @@ internal sealed class NodePanes
         var panes = CreatePanes(row, state, area.Width - 4, area.Height - 2, theme);
         _maxScrollOffset = GetMaxScrollOffset(panes, area.Height);
         _scrollOffset = Math.Clamp(_scrollOffset, 0, _maxScrollOffset);
+        var age = SampleAge.Format(row, state);
         var remaining = area;
         for (var i = _scrollOffset; i < panes.Count && remaining.Height >= 3; i++)
         {
@@ -30,8 +31,14 @@ internal sealed class NodePanes
 
             var (top, next) = remaining.SplitTop(height);
             var note = next.Height < 3 && panesBelow > 0 ? $"{theme.UpDownKeysLabel} {panesBelow} more" : panes[i].Note;
-            var inner = Panel.Draw(screen, top, theme, panes[i].Title, note);
+            var title = panes[i].IsSampled && age is not null ? $"{panes[i].Title} {age}" : panes[i].Title;
+            var inner = Panel.Draw(screen, top, theme, title, note);
             panes[i].Draw(screen, new Rect(inner.X + 1, inner.Y, inner.Width - 2, inner.Height), state, theme);
+            if (panes[i].IsSampled && (age is not null || state.IsStale))
+            {
+                screen.SetForeground(inner, theme.Muted);
+            }
+
             remaining = next;
         }
     }
@@ -66,11 +73,14 @@ internal sealed class NodePanes
 
         if (state.Node.Processes.Count > 0)
         {
+            var byMemory = NodeAlertLines.GetAlerts(row.Id, state).Exists(alert => AlertResources.Get(alert) == AlertResource.Memory);
+            var processes = state.Node.Processes.OrderByDescending(p => byMemory ? p.ResidentBytes : p.CpuPermyriad);
+            var order = byMemory ? "by memory" : "by CPU";
             panes.Add(new Pane(
                 "processes",
-                state.TimeTravel.IsActive ? "top (historical)" : "top 5 by CPU",
-                state.Node.Processes.Count + 1,
-                _tables.DrawProcesses));
+                state.TimeTravel.IsActive ? "top (historical)" : order,
+                state.Node.MaxProcessCount + 1,
+                (screen, inner, s, t) => _tables.DrawProcesses(screen, inner, processes, s, t)));
         }
 
         AddPane("applications", metrics.Applications.Count, _tables.DrawApplications);
@@ -89,8 +99,8 @@ internal sealed class NodePanes
         AddPages("ports", metrics.Ports, headerRows: 1, _tables.DrawPorts);
         AddPane("temperatures", metrics.Temperatures.Count, NodeTables.DrawTemperatures);
         AddPane("custom metrics", metrics.CustomMetrics.Count, _tables.DrawCustomMetrics);
-        AddPane("outages", detail.Outages.Count, NodeTables.DrawOutages);
-        panes.Add(new Pane("state history", "", Math.Clamp(detail.Transitions.Count, 1, 8), NodeTables.DrawTransitions));
+        AddPane("outages", detail.Outages.Count, NodeTables.DrawOutages, isSampled: false);
+        panes.Add(new Pane("state history", "", Math.Clamp(detail.Transitions.Count, 1, 8), NodeTables.DrawTransitions, IsSampled: false));
         return panes;
 
         // Scrolling moves by whole panes, so a long table is split to keep every row reachable.
@@ -104,14 +114,15 @@ internal sealed class NodePanes
                 (screen, inner, s, t) => draw(screen, inner, page, s, t))));
         }
 
-        void AddPane(string title, int count, DrawContent draw)
+        void AddPane(string title, int count, DrawContent draw, bool isSampled = true)
         {
             if (count > 0)
             {
-                panes.Add(new Pane(title, count > 6 ? $"{count}" : "", Math.Min(count, 6), draw));
+                panes.Add(new Pane(title, count > 6 ? $"{count}" : "", Math.Min(count, 6), draw, isSampled));
             }
         }
     }
 
-    private sealed record Pane(string Title, string Note, int RowCount, DrawContent Draw);
+    /// <param name="IsSampled">Whether the pane shows the latest sample, which can be stale.</param>
+    private sealed record Pane(string Title, string Note, int RowCount, DrawContent Draw, bool IsSampled = true);
 }

@@ -4,8 +4,8 @@ internal sealed class NodeTables
 {
     private readonly ViewTable<ProcessEntry> _processes = new()
     {
+        { new("NAME", 15, 16, 40, 0), (cell, process, _) => cell.DrawText(process.Name, cell.DefaultStyle) },
         { new("PID", 7, 7, 8, 2, RightAligned: true), (cell, process, _) => cell.DrawNumber(process.Pid, cell.MutedStyle) },
-        { new("NAME", 10, 16, 40, 0), (cell, process, _) => cell.DrawText(process.Name, cell.DefaultStyle) },
         { new("CPU", 5, 5, 6, 0, RightAligned: true), (cell, process, _) => DrawCpu(cell, process.CpuPermyriad / 10_000.0) },
         {
             new("MEM", 8, 8, 9, 1, RightAligned: true),
@@ -91,7 +91,7 @@ internal sealed class NodeTables
     private readonly ViewTable<ApplicationHealth> _applications = new()
     {
         { new("", 10, 12, 24, 0), (cell, application, _) => cell.DrawText(application.Name, cell.DefaultStyle) },
-        { new("", 10, 20, 30, 0), (cell, application, _) => DrawApplicationState(cell, application) },
+        { new("", 10, 20, 30, 0), DrawApplicationState },
     };
 
     private readonly ViewTable<CustomMetric> _customMetrics = new()
@@ -113,8 +113,8 @@ internal sealed class NodeTables
     public void DrawUnits(Screen screen, Rect inner, AppState state, Theme theme) =>
         _workloads.Draw(screen, RemovePadding(inner), state.Node.Metrics!.Units, state, theme);
 
-    public void DrawProcesses(Screen screen, Rect inner, AppState state, Theme theme) =>
-        _processes.Draw(screen, RemovePadding(inner), state.Node.Processes, state, theme);
+    public void DrawProcesses(Screen screen, Rect inner, IEnumerable<ProcessEntry> processes, AppState state, Theme theme) =>
+        _processes.Draw(screen, RemovePadding(inner), processes, state, theme);
 
     public void DrawFilesystems(Screen screen, Rect inner, AppState state, Theme theme) =>
         _filesystems.Draw(screen, RemovePadding(inner), state.Node.Metrics!.Filesystems, state, theme);
@@ -138,10 +138,12 @@ internal sealed class NodeTables
         _customMetrics.Draw(screen, RemovePadding(inner), state.Node.Metrics!.CustomMetrics, state, theme);
 
     /// <summary>Avoids the word "up", because a server that refuses the agent's login also responds.</summary>
-    private static void DrawApplicationState(TableCell cell, ApplicationHealth application)
+    private static void DrawApplicationState(TableCell cell, ApplicationHealth application, AppState state)
     {
+        var isStale = SampleAge.GetStaleTimeMs(state.Fleet.Find(state.Node.Id), state) is not null;
         var (text, color) = application.Up switch
         {
+            _ when isStale => ("stale", cell.Theme.Muted),
             1 => ("responding", cell.Theme.Success),
             0 => (application.ErrorCode > 0 ? ApplicationErrorMetric.Format(application.ErrorCode) : "down", cell.Theme.Error),
             _ => ("unknown", cell.Theme.Muted),

@@ -52,7 +52,9 @@ internal sealed class NodeView : IView
     public string GetTitle(AppState state) => state.LiveFleet.Find(state.Node.Id)?.Name ?? Name;
 
     public IEnumerable<SeedRequest> GetRequests(AppState state) =>
-        state.Node.GetRequests().Concat(GetDeviceBoard(state)?.GetRequests(state) ?? []);
+        state.Node.GetRequests()
+            .Concat(state.Node.Consumers.GetRequests(NodeAlertLines.GetAlerts(state.Node.Id, state)))
+            .Concat(GetDeviceBoard(state)?.GetRequests(state) ?? []);
 
     public long? GetArrowStepMs(AppState state) => state.Node.Range.PanStepMs;
 
@@ -77,7 +79,8 @@ internal sealed class NodeView : IView
         return null;
     }
 
-    public bool IsReady(AppState state) => NodeDetailRenderer.IsReady(state) && GetDeviceBoard(state)?.IsReady(state) != false;
+    public bool IsReady(AppState state) => NodeDetailRenderer.IsReady(state) && GetDeviceBoard(state)?.IsReady(state) != false
+        && state.Node.Consumers.IsLoaded(NodeAlertLines.GetAlerts(state.Node.Id, state));
 
     public void OnMouse(AppState state, Mouse mouse) => _detailRenderer.Scroll(Math.Sign(mouse.WheelDelta));
 

@@ -5,8 +5,8 @@ using ClusterMonitor.Tui.Views.NodeDetails;
 namespace ClusterMonitor.Tui.Views.Processes;
 
 /// <summary>
-/// Lists all processes on the open node. The agent collects the list on demand. For past times, only the stored top processes are
-/// available.
+/// Lists all processes on the open node. The agent collects the list on demand. For past times and for nodes that are not
+/// reporting, only the stored top processes are available.
 /// </summary>
 internal sealed class ProcessesView : IView
 {
@@ -16,8 +16,8 @@ internal sealed class ProcessesView : IView
     // Indexed by table column; null marks a column that cannot be sorted.
     private static readonly ProcessOrder?[] ColumnSortOrders =
         [
-            ProcessOrder.Pid, ProcessOrder.User, ProcessOrder.Cpu, ProcessOrder.Memory, ProcessOrder.Read, ProcessOrder.Write, null, null,
-            ProcessOrder.Name,
+            ProcessOrder.Name, ProcessOrder.Pid, ProcessOrder.User, ProcessOrder.Cpu, ProcessOrder.Memory, ProcessOrder.Read,
+            ProcessOrder.Write, null, null,
         ];
 
     private readonly ProcessRowList _rows = new();
@@ -50,6 +50,7 @@ internal sealed class ProcessesView : IView
         };
         _table = new ViewTable<ProcessRow>
         {
+            { new("NAME", 22, 32, 60, 0), (cell, row, _) => DrawName(cell, row) },
             { new("PID", 7, 7, 8, 3, RightAligned: true), (cell, row, _) => cell.DrawNumber(row.Process.Pid, cell.MutedStyle) },
             {
                 new("USER", 8, 10, 16, 4),
@@ -71,7 +72,6 @@ internal sealed class ProcessesView : IView
             },
             { new("THR", 4, 4, 5, 7, RightAligned: true), (cell, row, _) => cell.DrawNumber(row.Process.Threads, cell.MutedStyle) },
             { new("AGE", 7, 8, 8, 6, RightAligned: true), (cell, row, _) => DrawAge(cell, row.Process.StartedMs) },
-            { new("NAME", 10, 24, 200, 0), (cell, row, _) => DrawName(cell, row) },
         };
     }
 
@@ -89,7 +89,7 @@ internal sealed class ProcessesView : IView
     public string? ApplyArgument(AppState state, string argument) => NodeView.OpenByName(state, argument);
 
     public bool IsReady(AppState state) =>
-        _loadedKey == (state.Node.Id, state.TimeTravel.SelectedTimeMs) && (_list is not null || _error.Length > 0);
+        _loadedKey == (state.Node.Id, GetTimeMs(state)) && (_list is not null || _error.Length > 0);
 
     public IEnumerable<SeedRequest> GetRequests(AppState state)
     {
@@ -98,7 +98,7 @@ internal sealed class ProcessesView : IView
             yield break;
         }
 
-        var atMs = state.TimeTravel.SelectedTimeMs;
+        var atMs = GetTimeMs(state);
         yield return new SeedRequest(
             $"processes {id} {atMs}",
             new ProcessesQuery { Node = id, TimeMs = atMs ?? 0 },
@@ -125,10 +125,12 @@ internal sealed class ProcessesView : IView
     public void Draw(Screen screen, Rect area, AppState state, Theme theme)
     {
         var nodeName = state.Fleet.Find(state.Node.Id)?.Name ?? "";
-        var isLoaded = _loadedKey == (state.Node.Id, state.TimeTravel.SelectedTimeMs);
+        var isLoaded = _loadedKey == (state.Node.Id, GetTimeMs(state));
+        var age = SampleAge.Format(state.Fleet.Find(state.Node.Id), state);
         var note = (isLoaded ? _list : null) switch
         {
             null => "",
+            { Total: var total } when age is not null => $"top {total} (stale, {age})",
             { BusiestOnly: true, Total: var total } => $"top {total} (historical)",
             { Total: var total } => _rows.Rows.Count == total ? $"{total}" : $"{_rows.Rows.Count} of {total}",
         };
@@ -143,7 +145,14 @@ internal sealed class ProcessesView : IView
         }
 
         _table.Draw(screen, inner, _rows, state, theme, Array.IndexOf(ColumnSortOrders, _rows.Order));
+        if (age is not null)
+        {
+            screen.SetForeground(inner, theme.Muted);
+        }
     }
+
+    private static long? GetTimeMs(AppState state) =>
+        state.TimeTravel.SelectedTimeMs ?? SampleAge.GetStaleTimeMs(state.Fleet.Find(state.Node.Id), state);
 
     private string EmptyMessage => _error.Length > 0 ? _error : "no processes match the filter";
 

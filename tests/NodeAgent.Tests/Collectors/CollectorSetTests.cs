@@ -84,7 +84,7 @@ public sealed class CollectorSetTests
         {
             var collected = set.Collect();
             Assert.Equal(collected.Schema.Count, collected.Values.Length);
-            Assert.InRange(collected.Processes.Length, 1, 5);
+            Assert.InRange(collected.Processes.Length, 1, 8);
         }
 
         Assert.DoesNotContain(set.Failures, error => error.StartsWith("stat (", StringComparison.Ordinal));

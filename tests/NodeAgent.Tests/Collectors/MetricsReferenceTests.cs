@@ -146,6 +146,7 @@ public sealed class MetricsReferenceTests : IDisposable
             ("containers", CgroupCollector.CreateDescriptors("x").Append(CgroupCollector.CreateHealthDescriptor("x"))),
             ("containers", [CgroupCollector.CreateCrashDescriptor("x")]),
             ("units", CgroupCollector.CreateDescriptors("x", isUnit: true)),
+            ("disk-writers", [RecentWrites.Describe(new("unit", "x", "sda")), RecentWrites.Describe(new("container", "x", "sda"))]),
             ("systemd", UnitCollector.CreateDescriptors(["x"], ["x"], ["x"])),
             ("log-rules", [LogRuleMetrics.Describe(new LogWatch())]),
             ("jobs", JobCollector.CreateDescriptors("x")),

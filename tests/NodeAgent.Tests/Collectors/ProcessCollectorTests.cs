@@ -32,16 +32,16 @@ public sealed class ProcessCollectorTests
         Assert.False(ProcessStat.TryParse(Encoding.UTF8.GetBytes(text), out _));
 
     [Fact]
-    public void Select_orders_processes_by_CPU_and_then_by_memory()
+    public void Selects_the_top_five_by_CPU_and_the_top_three_by_memory()
     {
         ProcessSlot[] processes =
         [
             CreateSlot(1, 0, 10), CreateSlot(2, 50, 1), CreateSlot(3, 0, 99), CreateSlot(4, 70, 1), CreateSlot(5, 50, 2),
-            CreateSlot(6, 0, 20), CreateSlot(7, 1, 1),
+            CreateSlot(6, 0, 20), CreateSlot(7, 1, 1), CreateSlot(8, 0, 9),
         ];
-        var selected = new int[5];
-        Assert.Equal(5, ProcessCollector.SelectTop(processes, selected));
-        Assert.Equal([4, 5, 2, 7, 3], selected.Select(i => processes[i].Pid));
+        var selected = new int[8];
+        Assert.Equal(7, ProcessCollector.SelectTop(processes, selected));
+        Assert.Equal([4, 5, 2, 7, 3, 6, 1], selected[..7].Select(i => processes[i].Pid));
         Assert.Equal(2, ProcessCollector.SelectTop(processes.AsSpan(..2), selected));
         Assert.Equal([2, 1], selected[..2].Select(i => processes[i].Pid));
     }

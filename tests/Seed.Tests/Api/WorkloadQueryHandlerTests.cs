@@ -54,6 +54,6 @@ public sealed class WorkloadQueryHandlerTests : AkkaTestKit
     private IActorRef CreateHandler(IActorRef nodes, IActorRef membership)
     {
         var boards = new ApplicationBoardService(_ => Task.FromResult(new PromQLResult()), TimeProvider.System);
-        return Sys.ActorOf(Props.Create(() => new WorkloadQueryHandler(nodes, membership, boards, "seed", TimeProvider.System)));
+        return Sys.ActorOf(Props.Create(() => new WorkloadQueryHandler(nodes, membership, null!, boards, "seed", TimeProvider.System)));
     }
 }

@@ -28,6 +28,23 @@ public sealed class ChangesReaderTests : ArchiveTestBase
         Assert.Empty(Warnings);
     }
 
+    [Theory]
+    [InlineData("system.memory.utilization", true)]
+    [InlineData("system.paging.operations", true)]
+    [InlineData("system.linux.memory.oom_kills", true)]
+    [InlineData("system.cpu.utilization", false)]
+    public async Task A_memory_alert_names_the_largest_process_after_it_has_exited(string metric, bool isNamed)
+    {
+        var samples = NodeTestData.CreateSamples(1, 10).Select((s, i) =>
+            s with { Processes = [i < 5 ? new(900, "report", 0, (i + 1) * (100L << 20), 1) : new(7, "db", 9, 200 << 20, 1)] });
+        Harness.ConnectAgent().Tell(NodeTestData.CreateBlock(7, 1, [.. samples]), Harness.Agent.Ref);
+        Harness.WaitForAck(1);
+
+        var changes = await ReadAsync(
+            new ChangesQuery { Node = "n1", AtMs = NodeTestData.T0 + 10_000, AlertSeries = new() { Metric = metric } });
+        Assert.Equal(isNamed, changes.Summary[0] == "peak memory: report 500 MiB (PID 900), db 200 MiB (PID 7)");
+    }
+
     [Fact]
     public async Task The_window_is_not_shortened_if_there_is_no_baseline()
     {

@@ -29,7 +29,7 @@ public sealed class NotificationChangesTests
     {
         var alerts = Enumerable.Range(0, 10_000).Select(CreateAlert).ToList();
         _cache.Prefetch(alerts);
-        Assert.Null(_cache.Find(alerts));
+        Assert.Null(await _cache.FindAsync(alerts));
 
         _result.SetResult(Found);
         await WaitForAsync(AlertChangesCache.MaxPendingReads - 1);
@@ -48,12 +48,26 @@ public sealed class NotificationChangesTests
     }
 
     [Fact]
+    public async Task A_memory_alert_waits_for_its_changes_until_the_timeout()
+    {
+        AlertInfo[] alerts = [new(CreateAlert(1)) { Metric = "system.memory.utilization" }];
+        _cache.Prefetch(alerts);
+        var timedOut = _cache.FindAsync(alerts);
+        _clock.Advance(AlertChangesCache.ConsumersTimeout);
+        Assert.Null(await timedOut);
+
+        var waiting = _cache.FindAsync(alerts);
+        _result.SetResult(Found);
+        Assert.Equal(Found, await waiting);
+    }
+
+    [Fact]
     public async Task A_failed_read_is_logged_and_does_not_block_the_next()
     {
         _result.SetException(new IOException("disk error"));
         _cache.Prefetch([CreateAlert(1), CreateAlert(2)]);
         await NodeRegistryHarness.WaitUntilAsync(() => _warnings.Count == 2);
-        Assert.Null(_cache.Find([CreateAlert(1)]));
+        Assert.Null(await _cache.FindAsync([CreateAlert(1)]));
     }
 
     [Fact]
@@ -72,5 +86,5 @@ public sealed class NotificationChangesTests
     private static AlertInfo CreateAlert(int number) => new() { Id = $"a{number}", NodeId = $"n{number}", FiredMs = 15 * 60_000 };
 
     private Task WaitForAsync(int number) =>
-        NodeRegistryHarness.WaitUntilAsync(() => _cache.Find([CreateAlert(number)]) is not null);
+        NodeRegistryHarness.WaitUntilAsync(() => _cache.FindAsync([CreateAlert(number)]) is { IsCompleted: true, Result: not null });
 }

@@ -18,6 +18,8 @@ public abstract class ArchiveTestBase : IDisposable
 
     protected List<string> Warnings { get; } = [];
 
+    protected MetricSchema CompactionSchema { get; set; } = NodeTestData.Schema;
+
     protected int MaxDecodedValues { get; set; } = SampleBlock.MaxValues;
 
     private protected SqlHistoryStore History => _history ??= Harness.OpenHistory(Warnings.Add);
@@ -50,7 +52,7 @@ public abstract class ArchiveTestBase : IDisposable
         long toSequenceNr, long boundaryMs, long nowMs = NodeTestData.T0 + 86_400_000 - 7_200_000)
     {
         using var session = History.Open();
-        var job = new CompactionJob("n1", toSequenceNr, SchemaLog.Create([NodeTestData.Schema]));
+        var job = new CompactionJob("n1", toSequenceNr, SchemaLog.Create([CompactionSchema]));
         return new NodeCompactor(session, job, Retention, Warnings.Add) { MaxDecodedValues = MaxDecodedValues }
             .CreateChange(boundaryMs, nowMs);
     }

@@ -22,13 +22,13 @@ internal sealed class CgroupFiles : IDisposable
         var memory = tree.GetDirectory(path, "memory");
         _throttlingFile = new CgroupFile($"{cpu}/cpu.stat");
         _memoryStatFile = new CgroupFile($"{memory}/memory.stat");
-        (_cpuFile, _memoryFile, _memoryLimitFile, _oomKillsFile, _ioFile) = _isV2
-            ? (_throttlingFile, CreateFile("memory.current"), CreateFile("memory.max"), CreateFile("memory.events"), CreateFile("io.stat"))
+        _ioFile = new CgroupFile(tree.GetIoStatPath(path));
+        (_cpuFile, _memoryFile, _memoryLimitFile, _oomKillsFile) = _isV2
+            ? (_throttlingFile, CreateFile("memory.current"), CreateFile("memory.max"), CreateFile("memory.events"))
             : (new CgroupFile($"{tree.GetDirectory(path, "cpuacct")}/cpuacct.usage"),
                 CreateFile("memory.usage_in_bytes"),
                 CreateFile("memory.limit_in_bytes"),
-                CreateFile("memory.oom_control"),
-                new CgroupFile($"{tree.GetDirectory(path, "blkio")}/blkio.throttle.io_service_bytes_recursive"));
+                CreateFile("memory.oom_control"));
 
         CgroupFile CreateFile(string name) => new($"{memory}/{name}");
     }

@@ -123,7 +123,7 @@ internal readonly record struct CgroupName(CgroupKind Kind, string Id, string Po
     private static bool IsHexadecimal(ReadOnlySpan<char> text) => !text.ContainsAnyExcept("0123456789abcdef");
 
     /// <summary>Decodes systemd escape sequences, such as \x2d for a dash. See systemd.unit(5).</summary>
-    private static string Unescape(ReadOnlySpan<char> name)
+    public static string Unescape(ReadOnlySpan<char> name)
     {
         if (!name.Contains("\\x", StringComparison.Ordinal))
         {

@@ -30,6 +30,9 @@ internal sealed class CgroupTree(string sysPath)
     public string GetDirectory(string path, string controller) =>
         IsV2 ? $"{_root}/{path}" : $"{_root}/{controller}/{path}";
 
+    public string GetIoStatPath(string path) =>
+        $"{GetDirectory(path, "blkio")}/{(IsV2 ? "io.stat" : "blkio.throttle.io_service_bytes_recursive")}";
+
     /// <summary>
     /// Returns all containers, or all system services if <paramref name="units"/> is true. User services and services inside containers are
     /// excluded.

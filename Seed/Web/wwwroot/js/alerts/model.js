@@ -24,6 +24,7 @@ import { matchesPattern } from '../lib/patterns.js';
  * @property {string} incident The ID of the alert group.
  * @property {boolean} flapping
  * @property {string[]} told The receivers that were notified.
+ * @property {string} metric
  * @property {Record<string, string>} attributes
  * @property {Record<string, string>} labels
  * @property {{ text: string }[]} actions

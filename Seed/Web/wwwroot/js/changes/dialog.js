@@ -1,8 +1,9 @@
-import { get, getErrorMessage } from '../lib/api.js';
+import { getErrorMessage } from '../lib/api.js';
 import { h, svg } from '../lib/dom.js';
 import { openDialog } from '../lib/form.js';
-import { HOUR, MINUTE, SECOND, formatDateTime, formatDuration, formatTime } from '../lib/time.js';
+import { SECOND, formatDateTime, formatDuration, formatTime } from '../lib/time.js';
 import { getPageUrl } from '../lib/url.js';
+import { createAlertQuery, loadChanges } from './query.js';
 
 /**
  * @typedef {object} MetricChange
@@ -27,14 +28,12 @@ import { getPageUrl } from '../lib/url.js';
  * @property {number} baseline_seconds
  * @property {string[]} summary
  * @property {string[]} notes
+ * @property {string[]} consumers
  * @property {ChangeEvent[]} events
  * @property {{ text: string }[]} workloads
  * @property {MetricChange[]} metrics
  */
 
-const MIN_WINDOW = 10 * SECOND;
-const DEFAULT_WINDOW = 10 * MINUTE;
-const MAX_WINDOW = 4 * HOUR;
 const CHART_HEIGHT = 30;
 
 /**
@@ -100,6 +99,7 @@ function renderChanges(changes) {
     h('p', { class: 'quiet' }, `${changes.node}, ${formatDateTime(changes.from, true)} – ${formatTime(changes.to)}`),
     h('ul', { class: 'stack tight summary' }, changes.summary.map(line => h('li', {}, line))),
     changes.notes.length > 0 && h('ul', { class: 'quiet' }, changes.notes.map(note => h('li', {}, note))),
+    renderSection('Top consumers', changes.consumers.filter(line => !changes.summary.includes(line)).map(line => h('li', {}, line))),
     renderSection('Events', renderEvents(changes.events)),
     renderSection('Processes and containers', changes.workloads.map(({ text }) => h('li', {}, text))),
     renderSection(`Metrics, compared with the previous ${formatDuration(changes.baseline_seconds * SECOND)}`,
@@ -111,27 +111,24 @@ function renderChanges(changes) {
  * @param {number | null} at The end of the window in Unix milliseconds, or null for now.
  * @param {number} [duration] The length of the window in milliseconds.
  */
-export async function openChangesDialog(node, at, duration = DEFAULT_WINDOW) {
+export function openChangesDialog(node, at, duration) {
+  return showChanges({ node, at, duration });
+}
+
+/** @param {import('./query.js').ChangesQuery} query */
+async function showChanges(query) {
   const controller = new AbortController();
 
   // The panel takes the initial focus, so that the dialog stays scrolled to the top and responds to the arrow keys.
   const panel = h('div', { class: 'changes', tabindex: 0, role: 'region', 'aria-label': 'Changes', 'aria-live': 'polite' }, 'Loading…');
-  const query = {
-    at: at === null ? null : new Date(at).toISOString(),
-    window: `${Math.round(Math.min(MAX_WINDOW, Math.max(MIN_WINDOW, duration)) / SECOND)}s`,
-  };
-  get(`nodes/${encodeURIComponent(node)}/changes`, query, controller.signal).then(
+  loadChanges(query, controller.signal).then(
     changes => panel.replaceChildren(renderChanges(changes)),
     error => panel.replaceChildren(h('p', { class: 'notice crit' }, getErrorMessage(error))));
   await openDialog({ title: 'What changed', content: [panel], wide: true });
   controller.abort();
 }
 
-/**
- * Uses the same window as the alert's notification, which includes the time that the alert was pending.
- * @param {import('../alerts/model.js').Alert} alert
- */
-export function openAlertChangesDialog({ node_id: nodeId, machine_id: machineId, since, fired }) {
-  const at = fired ? Date.parse(fired) : null;
-  return openChangesDialog(machineId ?? nodeId, at, DEFAULT_WINDOW + (at === null ? 0 : Math.max(0, at - Date.parse(since))));
+/** @param {import('../alerts/model.js').Alert} alert */
+export function openAlertChangesDialog(alert) {
+  return showChanges(createAlertQuery(alert));
 }

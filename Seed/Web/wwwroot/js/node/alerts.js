@@ -1,5 +1,5 @@
 import { renderTargetAlerts } from '../alerts/target-alerts.js';
-import { get } from '../lib/api.js';
+import { get, getErrorMessage } from '../lib/api.js';
 import { liveEvents } from '../lib/live.js';
 import { poll } from '../lib/poll.js';
 import { SECOND } from '../lib/time.js';
@@ -10,12 +10,43 @@ const POLL_INTERVAL_MS = 15 * SECOND;
 /** Throttles reloads, because in a large fleet the number of firing alerts can change every second. */
 const MIN_RELOAD_INTERVAL_MS = 3 * SECOND;
 
+/** Limits the load on the seed, because each request reads hours of history. */
+const MAX_CONSUMER_REQUESTS = 5;
+
+/**
+ * Loads the top consumers once per alert. A failed request is retried by the next poll.
+ * @param {import('../alerts/model.js').Alert[]} alerts
+ * @param {Map<string, string[]>} consumers
+ * @param {AbortSignal} signal
+ * @returns {Promise<Map<string, string[]>>} The lines to show for each alert.
+ */
+async function loadConsumers(alerts, consumers, signal) {
+  const errors = new Map();
+  for (const id of consumers.keys()) {
+    if (!alerts.some(alert => alert.id === id)) {
+      consumers.delete(id);
+    }
+  }
+  const missing = alerts.filter(alert => alert.metric.startsWith('system.') && !consumers.has(alert.id));
+  for (const alert of missing.slice(0, MAX_CONSUMER_REQUESTS)) {
+    const { createAlertQuery, loadChanges } = await import('../changes/query.js');
+    try {
+      consumers.set(alert.id, (await loadChanges(createAlertQuery(alert), signal)).consumers);
+    } catch (error) {
+      signal.throwIfAborted();
+      errors.set(alert.id, [`Failed to load the top consumers: ${getErrorMessage(error)}`]);
+    }
+  }
+  return new Map([...consumers, ...errors]);
+}
+
 /**
  * Shows the firing alerts of a node. Always shows current alerts, even when the page is pinned to a time.
  * @param {HTMLElement} parent
  * @param {string} nodeId
  */
 export function initAlerts(parent, nodeId) {
+  const consumers = new Map();
   let requestedAt = 0;
   /** @type {number | undefined} */
   let fleetCount;
@@ -25,7 +56,10 @@ export function initAlerts(parent, nodeId) {
     const firing = response.alerts.filter((/** @type {{ state: string }} */ alert) => alert.state === 'firing');
     fleetCount = response.firing;
     parent.hidden = firing.length === 0;
-    updateChildren(parent, firing.length ? [renderTargetAlerts(firing)] : []);
+    updateChildren(parent, firing.length ? [renderTargetAlerts(firing, consumers)] : []);
+    if (firing.length) {
+      updateChildren(parent, [renderTargetAlerts(firing, await loadConsumers(firing, consumers, signal))]);
+    }
   });
   liveEvents.addEventListener('message', event => {
     const { firing } = /** @type {CustomEvent} */ (event).detail;

@@ -1,0 +1,13 @@
+namespace ClusterMonitor.Tui.Views.NodeDetails;
+
+internal static class SampleAge
+{
+    /// <summary>Returns the time of the last sample if a live view shows a node that has stopped reporting, or null otherwise.</summary>
+    public static long? GetStaleTimeMs(FleetRow? row, AppState state) =>
+        !state.TimeTravel.IsActive && row is { HasCurrentMetrics: false, Metrics.TimeMs: > 0 } ? row.Metrics.TimeMs : null;
+
+    /// <summary>Returns text such as "3m ago", or null if the sample is not stale.</summary>
+    public static string? Format(FleetRow? row, AppState state) => row is not null && GetStaleTimeMs(row, state) is { } timeMs
+        ? $"{Durations.Say(Math.Max(0, state.Clock.SeedNowMs + row.Status.ClockSkewMs - timeMs))} ago"
+        : null;
+}
