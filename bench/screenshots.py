@@ -19,6 +19,7 @@ from cluster import ROOT, Cluster, free_port, program, publish, until
 
 IMAGES = Path(ROOT, "docs", "images")
 NODES = {"web": 8, "db": 3, "cache": 2}
+METRICS_FOR_8_CORES = 124
 # The sparklines cover one minute.
 WARMUP_SECONDS = 65
 COLUMNS, ROWS = 120, 30
@@ -130,18 +131,20 @@ def main() -> None:
         url = f"http://localhost:{port}/"
         config = Path(cluster.dir, "seed.conf")
         config.write_text(f"monitor.seed.web.port = {port}\nmonitor.agent.discovery = off", encoding="utf-8")
-        cluster.seed("--name", "mon-1", "--config", str(config))
+        cluster.seed("--no-agent", "--name", "mon-1", "--config", str(config))
         until("the seed to record its address", lambda: "Listening on" in Path(cluster.dir, "seed.log").read_text(encoding="utf-8"))
         for name in ("shop.example", "api.example"):
-            run("check", "add", url + "look.css", "from=mon-1", "--name", name)
-        run("check", "add", f"localhost:{free_port()}", "from=mon-1", "--name", "mail.example")
+            run("check", "add", url + "look.css", "from=web-0001", "--name", name)
+        run("check", "add", f"localhost:{free_port()}", "from=web-0001", "--name", "mail.example")
         run("rule", "add", "disk-filling", "metric=disk", "above=80%")
         webhook = HTTPServer(("127.0.0.1", 0), Webhook)
         threading.Thread(target=webhook.serve_forever, daemon=True).start()
         run("receiver", "add", "webhook", "--url", f"http://127.0.0.1:{webhook.server_port}/")
         for random_seed, (prefix, count) in enumerate(NODES.items()):
-            cluster.load("--nodes", str(count), "--prefix", prefix, "--random-seed", str(random_seed), "--backlog", "3600")
-        until("all nodes to be up", lambda: list(cluster.states().values()).count("up") > sum(NODES.values()), 120, 1)
+            cluster.load(
+                "--nodes", str(count), "--prefix", prefix, "--random-seed", str(random_seed), "--backlog", "3600",
+                "--metrics", str(METRICS_FOR_8_CORES))
+        until("all nodes to be up", lambda: list(cluster.states().values()).count("up") == sum(NODES.values()), 120, 1)
         run(
             "status-page", "add", "default", "title=Shop", "groups.Services.Website.check=shop.example",
             "groups.Services.API.check=api.example", "groups.Services.Orders.nodes=db")

@@ -6,9 +6,9 @@ namespace ClusterMonitor.Client.Dtos;
 /// <param name="Omitted">The number of panels that exceed the limit of a wall screen.</param>
 internal sealed record WallDto(
     string Title, IEnumerable<string> Variables, long FromMs, long ToMs, long StartMs, long StepMs, long RefreshMs,
-    IEnumerable<PanelDto> Panels, int Omitted)
+    IEnumerable<PanelDto> Panels, int Omitted, StatusLineDto Status)
 {
-    public static WallDto From(BoardFrame frame, IEnumerable<BoardPanel> panels, int omitted, BoardQuery query) => new(
+    public static WallDto From(BoardFrame frame, IEnumerable<BoardPanel> panels, int omitted, BoardQuery query, StatusLineDto status) => new(
         frame.Board.Title,
         frame.Variables.Where(v => v.Selected.Count > 0).Select(v => $"{v.Name}: {string.Join(", ", v.Selected)}"),
         query.FromMs,
@@ -18,7 +18,8 @@ internal sealed record WallDto(
         frame.RefreshMs,
         BoardDto.From(new BoardFrame { Board = frame.Board, Panels = { panels } }).Panels
             .Select(panel => panel with { Data = panel.Data is { } data ? Redact(data) : null }),
-        omitted);
+        omitted,
+        status);
 
     /// <summary>Errors and warnings can quote the query, and name series and nodes that the panel does not show.</summary>
     private static PanelDataDto Redact(PanelDataDto data) => data with

@@ -32,7 +32,7 @@ internal static partial class PanelBuilder
 
         var keysByQuery = items.GroupBy(item => item.QueryIndex).ToDictionary(query => query.Key, query => FindKeys([.. query]));
         var limit = panel.Type == BoardFormat.Bars ? MaxBars : panel.HasAllLines ? int.MaxValue : MaxLines;
-        var ranked = items.OrderByDescending(item => panel.IsLowerWorse ? -item.Mean : Math.Abs(item.Mean)).ToList();
+        var ranked = items.OrderByDescending(item => GetRank(panel, item.Values)).ToList();
         var shown = ranked.Take(limit).Select(item => (Item: item, Name: GetName(item, keysByQuery[item.QueryIndex], panel)));
 
         // Lines are ordered by name, so that they keep their colors when their values change.
@@ -57,6 +57,22 @@ internal static partial class PanelBuilder
         }
 
         return data;
+    }
+
+    /// <summary>Ranks a series by its extreme, so that a short spike is named. A stacked series is ranked by its area.</summary>
+    private static double GetRank(PanelDefinition panel, double[] values)
+    {
+        var rank = panel.IsStacked ? 0 : double.NegativeInfinity;
+        foreach (var value in values)
+        {
+            if (!double.IsNaN(value))
+            {
+                var score = panel.IsLowerWorse ? -value : Math.Abs(value);
+                rank = panel.IsStacked ? rank + score : Math.Max(rank, score);
+            }
+        }
+
+        return rank;
     }
 
     private static double[] GetValues(PromQLSeries series, QueryRange range)
@@ -162,20 +178,5 @@ internal static partial class PanelBuilder
     [GeneratedRegex(@"\{\{\s*(?<1>\w+)\s*\}\}|\{(?<1>\w+)\}")]
     private static partial Regex Placeholder();
 
-    private sealed record Item(int QueryIndex, PanelQuery Query, Dictionary<string, string> Labels, double[] Values)
-    {
-        public double Mean { get; } = GetMean(Values);
-
-        private static double GetMean(double[] values)
-        {
-            var (sum, count) = (0.0, 0);
-            foreach (var value in values)
-            {
-                sum += double.IsNaN(value) ? 0 : value;
-                count += double.IsNaN(value) ? 0 : 1;
-            }
-
-            return sum / count;
-        }
-    }
+    private sealed record Item(int QueryIndex, PanelQuery Query, Dictionary<string, string> Labels, double[] Values);
 }

@@ -40,7 +40,15 @@ internal static class BoardCommands
                 Points = BoardFormat.Points,
                 Variables = { BoardSelections.Parse(arguments.GetValue(variables) ?? []) },
             };
-            var frame = await LoadAsync(run, query, arguments.GetValue(all)).ConfigureAwait(false);
+            await using var link = SeedLink.Open(run);
+            var frame = await LoadAsync(link, query, arguments.GetValue(all)).ConfigureAwait(false);
+            if (!arguments.GetValue(json))
+            {
+                var fleet = new FleetState { IncludesStatus = true };
+                await link.UpdateFleetAsync(fleet).ConfigureAwait(false);
+                await run.Context.Out.WriteLineAsync($" Now: {StatusLineDto.From(fleet).Text}").ConfigureAwait(false);
+            }
+
             await run.Context.Out.WriteLineAsync(arguments.GetValue(json)
                 ? Json.Serialize(BoardDto.From(frame))
                 : Draw(run.Context, frame, TimeSpan.FromMilliseconds(toMs - fromMs), range.HasEnd(arguments))).ConfigureAwait(false);
@@ -57,9 +65,8 @@ internal static class BoardCommands
         }
     }
 
-    private static async Task<BoardFrame> LoadAsync(CommandInvocation run, BoardQuery query, bool unfold)
+    private static async Task<BoardFrame> LoadAsync(SeedLink link, BoardQuery query, bool unfold)
     {
-        await using var link = SeedLink.Open(run);
         var frame = await link.AskAsync<BoardFrame>(query, RequestTimeout).ConfigureAwait(false);
         foreach (var panel in frame.Panels)
         {

@@ -115,7 +115,7 @@ internal static class AreaChart
         return peak;
     }
 
-    /// <summary>Rounds up to 1, 2 or 5 times a power of ten. Returns 1000 if the value is not positive.</summary>
+    /// <summary>Rounds up to 1, 2, 3, 4, 5, 6 or 8 times a power of ten. Returns 1000 if the value is not positive.</summary>
     public static double RoundUpAxisMax(double value)
     {
         if (!(value > 0))
@@ -128,7 +128,11 @@ internal static class AreaChart
         {
             <= 1 => 1,
             <= 2 => 2,
+            <= 3 => 3,
+            <= 4 => 4,
             <= 5 => 5,
+            <= 6 => 6,
+            <= 8 => 8,
             _ => 10,
         };
     }

@@ -19,11 +19,6 @@ public sealed class GettingStartedTests
         var seed = fleet.Start("env", [$"MONITOR_SEED_PORT={fleet.Port}", $"MONITOR_SEED_WEB_PORT={webPort}", .. Next("seed run")]);
         await seed.WaitForOutputAsync("Listening on");
 
-        var invitation = Regex.Match(await RunAsync(Next("user invite")), $@"http://localhost:{webPort}/\S+");
-        Assert.True(invitation.Success);
-        using var http = new HttpClient();
-        Assert.Contains("password", await http.GetStringAsync(new Uri(invitation.Value)), StringComparison.OrdinalIgnoreCase);
-
         fleet.Start("env", Next("agent run", ("127.0.0.1:4053", fleet.Address)));
         await WaitForLineAsync(Next("node list"), "web-1", "up");
 
@@ -40,6 +35,11 @@ public sealed class GettingStartedTests
 
         await RunAsync(Next("rule remove"));
         await Wait.ForAsync("the alert ends", () => RunAsync(listAlerts), output => !HasLine(output, ["test-alert", "firing"]));
+
+        var invitation = Regex.Match(await RunAsync(Next("user invite")), $@"http://localhost:{webPort}/\S+");
+        Assert.True(invitation.Success);
+        using var http = new HttpClient();
+        Assert.Contains("password", await http.GetStringAsync(new Uri(invitation.Value)), StringComparison.OrdinalIgnoreCase);
         Assert.Empty(commands);
 
         // Returns the shell invocation for the next command in the guide.

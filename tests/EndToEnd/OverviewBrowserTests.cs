@@ -90,6 +90,10 @@ public sealed class OverviewBrowserTests : WebUiTestBase
         await SaveAsync();
         await WaitForExpressionAsync($"{Labels} === 'env=prod,team=shop,env=prod,team=shop'");
 
+        await ClickButtonAsync("Maintenance");
+        await SaveAsync();
+        await WaitForTextAsync("#details", "2 nodes in maintenance");
+
         await Page.TypeAsync(".filter input", "web-1 !version:99");
         await WaitForTextAsync("#selection", "1 node marked");
         await WaitForExpressionAsync("document.querySelector('#table td.version').checkVisibility()");

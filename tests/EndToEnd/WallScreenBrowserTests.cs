@@ -26,6 +26,7 @@ public sealed class WallScreenBrowserTests : WebUiTestBase
         await SignInAsync("operator");
         await ImportAsync();
 
+        await WaitForTextAsync("#status-line", " up");
         await ClickButtonAsync("Wall screen");
         await FillAsync(("$name", "lobby"), ("range", "5m"));
         await ClickButtonAsync("Create link");
@@ -37,6 +38,7 @@ public sealed class WallScreenBrowserTests : WebUiTestBase
         Page = await OpenPageAsync(FaultScript);
         await Page.GoToAsync(url);
         await WaitForTextAsync("#panels", "<b>all</b>");
+        await WaitForTextAsync("#status-line", " up");
         await WaitForTextAsync(".values", "42");
         Assert.True(await Page.EvaluateExpressionAsync<bool>("!document.querySelector('nav, a[href], #panels i, #panels b')"));
         await AssertNoOverflowAsync(360, 1920);

@@ -91,20 +91,21 @@ internal sealed class LoadGenerator(LoadOptions loadOptions, TimeProvider time, 
         // Node IDs are deterministic across runs, but each process gets a new incarnation.
         var identityRandom = new Random(unchecked((loadOptions.RandomSeed * 1_000_003) + number));
         var incarnationRandom = new Random(unchecked((int)time.GetUtcNow().Ticks ^ (number * 7919)));
+        var nodeId = AgentIdentity.NewNodeId(identityRandom);
+        var source = new SyntheticSampleSource(identityRandom.Next(), loadOptions.Metrics);
         var profile = new AgentProfile(
-            AgentIdentity.NewNodeId(identityRandom),
+            nodeId,
             name,
             AgentIdentity.NewIncarnation(incarnationRandom),
             time.GetUtcNow().ToUnixTimeMilliseconds(),
             ProgramContext.Version,
-            new MachineInfo("Load GNU/Linux 1", "6.1.0-load", 8, 16L << 30, 0),
+            source.Machine,
             ImmutableSortedDictionary<string, string>.Empty.Add("rack", "r" + (number % 20)));
-        ISampleSource source = new SyntheticSampleSource(identityRandom.Next(), loadOptions.Metrics);
         var recordingSource = samples is null && !isProbe ? null : new RecordingSampleSource(source, samples is null ? 0 : number, samples);
         var outbox = new Outbox(new OutboxLimits());
         await Task.Run(() => FillBacklog(outbox, source, number), cancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        var state = new AgentState(profile, recordingSource ?? source, outbox);
+        var state = new AgentState(profile, (ISampleSource?)recordingSource ?? source, outbox);
         recordingSource?.Attach(state);
         lock (_agents)
         {
@@ -169,7 +170,7 @@ internal sealed class LoadGenerator(LoadOptions loadOptions, TimeProvider time, 
         }
     }
 
-    private void FillBacklog(Outbox outbox, ISampleSource source, int number)
+    private void FillBacklog(Outbox outbox, SyntheticSampleSource source, int number)
     {
         if (loadOptions.Recording is var (recording, startSeconds))
         {

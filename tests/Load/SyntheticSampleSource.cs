@@ -65,6 +65,8 @@ internal sealed class SyntheticSampleSource : ISampleSource
                         1, 60)))];
     }
 
+    public MachineInfo Machine => new("Debian GNU/Linux 12 (bookworm)", "6.1.0-28-amd64", _cores, _totalMemoryBytes, 0);
+
     public IReadOnlyList<string> Failures => [];
 
     public CollectedValues Collect()

@@ -74,7 +74,9 @@ internal sealed class WallEndpoint(RequestAuthenticator authenticator, IActorRef
                 : throw new BadHttpRequestException("the board is being changed", StatusCodes.Status503ServiceUnavailable));
         }
 
-        return WallDto.From(frame, panels, open.Count - panels.Count, query);
+        var pull = new CallerRequest(link.ToCaller(), new FleetPull { IncludeStatus = true });
+        var fleet = FleetState.From(await router.AskAsync<FleetFrame>(pull, cancellationToken, QueryTimeout).ConfigureAwait(false));
+        return WallDto.From(frame, panels, open.Count - panels.Count, query, StatusLineDto.From(fleet));
 
         async Task<BoardFrame> AskAsync(int[] indexes)
         {

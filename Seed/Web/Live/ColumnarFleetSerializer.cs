@@ -115,6 +115,7 @@ internal sealed class ColumnarFleetSerializer
         }
 
         writer.WriteNumber("nodes_down", fleet.Counts.UnavailableCount);
+        Json.Write(writer, "status_line", StatusLineDto.From(fleet));
         if (fleet.Status is { } status)
         {
             writer.WriteNumber("checks_down", fleet.ChecksDown);

@@ -73,6 +73,8 @@ internal sealed class PanelRenderer(Screen screen, Theme theme, TimeSpan range, 
     private static string FormatValue(PanelSeries series) =>
         series.Text + series.Level switch { "critical" => " !", "warning" => " *", _ => "" };
 
+    private static double GetPeak(PanelSeries series) => series.Values.Select(Math.Abs).DefaultIfEmpty().Max();
+
     private static char GetLetter(int index) => index < LineChart.MaxLines ? LineChart.GetLineLabel(index) : OthersLetter;
 
     private uint GetColor(PanelSeries series, uint normal) =>
@@ -157,18 +159,18 @@ internal sealed class PanelRenderer(Screen screen, Theme theme, TimeSpan range, 
         return rows.Count;
     }
 
-    /// <summary>Draws the legend at the bottom and returns its height. Entries that do not fit are counted.</summary>
+    /// <summary>Draws the legend at the bottom, highest line first, and returns its height. Entries that do not fit are counted.</summary>
     private int DrawLegend(Rect inner, IReadOnlyList<PanelSeries> series, int maxLines)
     {
         const int MoreWidth = 3;
         var width = inner.Width - 2;
         List<(int Index, int X, int Line, string Text)> entries = [];
         var (x, line) = (0, 0);
-        foreach (var (index, item) in series.Index())
+        foreach (var (index, item) in series.Index().OrderBy(s => s.Index >= LineChart.MaxLines).ThenByDescending(s => GetPeak(s.Item)))
         {
             var text = $"{item.Name} {FormatValue(item)}".Trim();
             var length = 2 + DisplayWidth.GetTextWidth(text);
-            if (x > 0 && x + length > width - (line == maxLines - 1 && index < series.Count - 1 ? MoreWidth : 0))
+            if (x > 0 && x + length > width - (line == maxLines - 1 && entries.Count < series.Count - 1 ? MoreWidth : 0))
             {
                 if (line == maxLines - 1)
                 {

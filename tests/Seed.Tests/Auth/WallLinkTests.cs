@@ -88,6 +88,27 @@ public sealed class WallLinkTests : DataFolderTestBase
     });
 
     [Fact]
+    public Task The_status_line_counts_only_the_outages_in_the_scope_of_the_link() => RunAsync(async () =>
+    {
+        var scoped = TestAccounts.CreateToken(Folder, Role.Operator, new(["web-*"], []), name: "bob");
+        var lobby = await CreateAsync(_operator, "lobby", """{"board": "shop"}""");
+        var team = await CreateAsync(scoped, "team", """{"board": "shop"}""");
+        var check = await SendAsync(_operator, "PUT", "api/v1/config/checks/payroll", """{"push": true, "every": "1h"}""");
+        Assert.True(check.Status == 201, check.Body);
+        var pushUrl = JsonElement.Parse(check.Body).GetProperty("secret").GetString();
+
+        var wall = "";
+        await WaitUntilAsync(async () =>
+        {
+            await SendAsync("none", "POST", $"{pushUrl}?status=down");
+            wall = (await SendAsync(lobby, "GET", "wall/data")).Body;
+            return wall.Contains("1 check down, 1 open problem", StringComparison.Ordinal);
+        });
+        Assert.DoesNotContain("payroll", wall, StringComparison.Ordinal);
+        Assert.Contains("\"0 of 0 nodes up\"", (await SendAsync(team, "GET", "wall/data")).Body, StringComparison.Ordinal);
+    });
+
+    [Fact]
     public Task An_invalid_link_is_rejected_with_its_field() => RunAsync(async () =>
     {
         var viewer = TestAccounts.CreateToken(Folder, Role.Viewer, name: "bob");

@@ -59,6 +59,7 @@ const MIN_STALE_AGE_MS = 15 * SECOND;
  * @property {Node[]} [actions]
  * @property {boolean} [enlargeable] Whether a button lets the chart fill the window. Defaults to true.
  * @property {boolean} [legend] Defaults to true.
+ * @property {boolean} [highestFirst] Orders the legend by the peak of each series.
  * @property {boolean} [sharedCursor] Defaults to true.
  * @property {boolean} [pinnable] Whether clicking pins the page to the time under the pointer. Defaults to true.
  * @property {boolean} [zoomable] Whether dragging sets the page's time range. Defaults to true.
@@ -297,6 +298,15 @@ export function createChart(options) {
     legend.replaceChildren(...entries.map(entry => entry.button));
   }
 
+  /** @param {Series[]} series */
+  function sortLegend(series) {
+    const peaks = series.map(({ values, muted }) => muted ? -1 : Math.max(...Array.from(values, value => Math.abs(value || 0))));
+    const buttons = [...peaks.keys()].sort((first, second) => peaks[second] - peaks[first]).map(index => entries[index].button);
+    if (!legend.matches(':hover, :focus-within') && buttons.some((button, index) => button !== legend.children[index])) {
+      legend.replaceChildren(...buttons);
+    }
+  }
+
   function render() {
     if (data && size.width > 2 * MIN_VALUE_AXIS_PX) {
       layout = createLayout(data, options, hidden, size);
@@ -380,6 +390,9 @@ export function createChart(options) {
       setText(message, data.message ?? '');
       message.hidden = !data.message;
       renderLegend(data.series);
+      if (options.highestFirst) {
+        sortLegend(data.series);
+      }
       render();
     },
   };

@@ -41,6 +41,8 @@ export function initMarks(marked, updateTable) {
   find('[data-command=clear]', bar).addEventListener('click', () => mark([...marked], false));
   find('[data-command=action]', bar).addEventListener('click', () =>
     import('../actions/rollout.js').then(({ openRolloutDialog }) => openRolloutDialog(getNames())).catch(showErrorToast));
+  find('[data-command=maintenance]', bar).addEventListener('click', () =>
+    import('../alerts/maintenance.js').then(({ openMaintenanceDialog }) => openMaintenanceDialog(getNames(), true)).catch(showErrorToast));
   find('[data-command=labels]', bar).addEventListener('click', () =>
     import('./manage.js').then(({ openBulkLabelsDialog }) => openBulkLabelsDialog(getNames())).catch(showErrorToast));
   return names => {

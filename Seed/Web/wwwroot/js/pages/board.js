@@ -1,12 +1,14 @@
 import { confirmRemovePanel, movePanel, openBoardEditor, openPanelEditor } from '../boards/editor.js';
+import { renderStatusLine } from '../boards/status-line.js';
 import { getSelections, renderVariables } from '../boards/variables.js';
 import { createBoardView } from '../boards/view.js';
 import { createWallLink } from '../boards/wall-links.js';
 import { createRangePicker } from '../charts/range.js';
 import { find, h, setText } from '../lib/dom.js';
+import { liveEvents, subscribe } from '../lib/live.js';
 import { showErrorToast } from '../lib/notices.js';
 import { initShell, setTitle } from '../lib/shell.js';
-import { getPageUrl, getParam } from '../lib/url.js';
+import { getPageUrl, getParam, getPinnedTime } from '../lib/url.js';
 
 /** @typedef {import('../boards/model.js').Board} Board */
 
@@ -103,6 +105,8 @@ function render(current, isNewLayout) {
 }
 
 initShell('boards', { title: 'Board', pinnable: true });
+subscribe(() => 'time', message => renderStatusLine(getPinnedTime() === null ? message.status_line : undefined));
+liveEvents.addEventListener('disconnect', () => renderStatusLine());
 find('#range').append(createRangePicker());
 find('#wall').addEventListener('click', () => board && createWallLink(board));
 const reload = createBoardView(container, {

@@ -1,5 +1,6 @@
 // A wall screen. Nobody operates it, so it retries every failure and never navigates to a page that may fail to load.
 import { createPanel } from '../boards/panels.js';
+import { renderStatusLine } from '../boards/status-line.js';
 import { find, findAll, h, setText } from '../lib/dom.js';
 import { MINUTE, SECOND, formatDateTime, formatDuration, syncClock } from '../lib/time.js';
 
@@ -14,6 +15,7 @@ import { MINUTE, SECOND, formatDateTime, formatDuration, syncClock } from '../li
  * @property {number} refresh_ms
  * @property {import('../boards/model.js').Panel[]} panels
  * @property {number} omitted
+ * @property {import('../boards/status-line.js').StatusLine} [status]
  */
 
 const FORBIDDEN = 403;
@@ -87,12 +89,14 @@ function render(wall) {
   document.title = wall.title;
   setText(find('h1'), wall.title);
   setText(find('#selection'), [`Last ${formatDuration(wall.to_ms - wall.from_ms)}`, ...wall.variables, ...omitted].join(' · '));
+  renderStatusLine(wall.status);
   fitToScreen();
   lastUpdate = { seedTime: wall.to_ms, clockTime: Date.now(), monotonicTime: performance.now(), refreshMs: wall.refresh_ms };
 }
 
 function clear() {
   container.replaceChildren();
+  renderStatusLine();
   setText(find('h1'), 'ClusterMonitor');
   setText(find('#selection'), '');
   document.title = 'ClusterMonitor';

@@ -1,4 +1,4 @@
-// The search dialog (Ctrl+K) for nodes, checks, alert rules and pages.
+// The search dialog (Ctrl+K) for nodes, checks, applications, alert rules, pages and tasks.
 import { get, getErrorMessage } from '../lib/api.js';
 import { listEntries } from '../lib/config.js';
 import { find, findAll, h, setText } from '../lib/dom.js';
@@ -6,8 +6,10 @@ import { pluralize } from '../lib/format.js';
 import { createTextFilter } from '../lib/list.js';
 import { getPageUrl } from '../lib/url.js';
 import { currentUser } from '../lib/user.js';
+import { openShortcuts } from './shortcuts.js';
+import { TASKS } from './tasks.js';
 
-/** @typedef {{ name: string, kind: string, href: string, keywords?: string }} SearchItem */
+/** @typedef {{ name: string, kind: string, href: string, keywords?: string, open?: () => unknown }} SearchItem */
 
 const MAX_RESULTS = 10;
 
@@ -18,6 +20,10 @@ const SOURCES = [
   })),
   async () => (await get('checks')).services.map((/** @type {{ name: string, target: string }} */ { name, target }) =>
     ({ name, kind: 'Check', href: getPageUrl('checks', { name }, null), keywords: target })),
+  async () => (await get('applications')).applications.map((/** @type {Record<string, string>} */ { name, node, type }) => ({
+    name: `${name} on ${node}`, kind: 'Application', href: `${getPageUrl('node', { name: node, q: name }, null)}#applications`,
+    keywords: type,
+  })),
   async () => (await currentUser).scoped ? []
     : (await listEntries('rules')).map(({ name }) => ({ name, kind: 'Alert rule', href: getPageUrl('rule', { name }, null) })),
 ];
@@ -43,6 +49,8 @@ function search(items, query) {
 
 export function openSearch() {
   const items = getPages();
+  items.push({ name: 'Help', kind: 'Page', href: '#', keywords: 'keyboard shortcuts', open: openShortcuts });
+  items.push(...TASKS.map(task => ({ ...task, kind: 'Task' })));
   const input = h('input', {
     role: 'combobox', 'aria-label': 'Search', 'aria-controls': 'search-results', 'aria-autocomplete': 'list', autocomplete: 'off',
     spellcheck: 'false', placeholder: 'Search nodes, checks, rules and pages',
@@ -61,10 +69,21 @@ export function openSearch() {
     input.setAttribute('aria-activedescendant', list.children[selected]?.id ?? '');
   }
 
+  /** @param {SearchItem['open']} open */
+  function createClickHandler(open) {
+    return (/** @type {Event} */ event) => {
+      dialog.close();
+      if (open) {
+        event.preventDefault();
+        open();
+      }
+    };
+  }
+
   function render() {
     const results = search(items, input.value);
-    list.replaceChildren(...results.slice(0, MAX_RESULTS).map(({ name, kind, href }, index) =>
-      h('a', { class: 'item', id: `search-result-${index}`, role: 'option', tabindex: -1, href, onclick: () => dialog.close() },
+    list.replaceChildren(...results.slice(0, MAX_RESULTS).map(({ name, kind, href, open }, index) =>
+      h('a', { class: 'item', id: `search-result-${index}`, role: 'option', tabindex: -1, href, onclick: createClickHandler(open) },
         h('span', {}, name), h('span', { class: 'end quiet' }, kind))));
     list.hidden = results.length === 0;
     input.ariaExpanded = String(!list.hidden);

@@ -1,5 +1,6 @@
 import { h } from '../lib/dom.js';
 import { openDialog } from '../lib/form.js';
+import { TASKS } from './tasks.js';
 
 /** @type {Record<string, [keys: string[], action: string][]>} */
 const SHORTCUTS = {
@@ -34,11 +35,12 @@ const SHORTCUTS = {
 };
 
 export function openShortcuts() {
-  return openDialog({
-    title: 'Keyboard shortcuts',
-    content: Object.entries(SHORTCUTS).map(([title, shortcuts]) => h('section', { class: 'stack tight' },
-      h('h3', {}, title),
-      h('dl', { class: 'facts shortcuts' }, shortcuts.flatMap(([keys, action]) =>
-        [h('dt', {}, keys.flatMap(key => [h('kbd', {}, key), ' '])), h('dd', {}, action)])))),
-  });
+  const tasks = h('section', { class: 'stack tight' },
+    h('h3', {}, 'Common tasks'),
+    TASKS.map(({ name, href, hint }) => h('p', {}, h('a', { href }, name), h('span', { class: 'sub' }, hint))));
+  const keys = Object.entries(SHORTCUTS).map(([title, shortcuts]) => h('section', { class: 'stack tight' },
+    h('h3', {}, title),
+    h('dl', { class: 'facts shortcuts' }, shortcuts.flatMap(([names, action]) =>
+      [h('dt', {}, names.flatMap(key => [h('kbd', {}, key), ' '])), h('dd', {}, action)]))));
+  return openDialog({ title: 'Help', content: [tasks, ...keys] });
 }

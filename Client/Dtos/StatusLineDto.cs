@@ -1,0 +1,29 @@
+using ClusterMonitor.Client.Fleet;
+
+namespace ClusterMonitor.Client.Dtos;
+
+/// <summary>The status above a board. It has only counts, because a wall screen must not reveal names that its board omits.</summary>
+internal sealed record StatusLineDto(string Severity, string Text)
+{
+    public static StatusLineDto From(FleetState fleet)
+    {
+        var upCount = fleet.Counts.GetCount(AvailabilityState.AvailabilityUp);
+        List<string> clauses = [$"{upCount} of {Quantity.FormatCount(fleet.Rows.Count, "node")} up"];
+        if (fleet.Status is not { } status)
+        {
+            return new StatusLineDto("warning", $"{clauses[0]}, status of checks and alerts unknown");
+        }
+
+        if (fleet.ChecksDown > 0)
+        {
+            clauses.Add($"{Quantity.FormatCount(fleet.ChecksDown, "check")} down");
+        }
+
+        if (status.ProblemCount > 0)
+        {
+            clauses.Add(Quantity.FormatCount(status.ProblemCount, "open problem"));
+        }
+
+        return new StatusLineDto(new StatusDto(fleet, status).Severity, string.Join(", ", clauses));
+    }
+}

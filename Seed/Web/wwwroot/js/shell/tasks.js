@@ -1,0 +1,8 @@
+/** Common tasks, which the help and search dialogs link to. */
+export const TASKS = [
+  { name: 'Add a node', href: './', hint: 'On Nodes, select Add node.' },
+  { name: 'Monitor a website or cron job', href: 'checks', hint: 'On Checks, select Add check.' },
+  { name: 'Start maintenance', href: './', hint: 'On Nodes, mark the nodes and select Maintenance.' },
+  { name: 'Acknowledge or silence an alert', href: 'alerts', hint: 'On Alerts, use the buttons of the alert.' },
+  { name: 'Set up a wall screen', href: 'boards', hint: 'On Boards, select Wall screen.' },
+];
