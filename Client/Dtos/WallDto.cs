@@ -8,7 +8,8 @@ internal sealed record WallDto(
     string Title, IEnumerable<string> Variables, long FromMs, long ToMs, long StartMs, long StepMs, long RefreshMs,
     IEnumerable<PanelDto> Panels, int Omitted, StatusLineDto Status)
 {
-    public static WallDto From(BoardFrame frame, IEnumerable<BoardPanel> panels, int omitted, BoardQuery query, StatusLineDto status) => new(
+    public static WallDto From(
+        BoardFrame frame, IEnumerable<BoardPanel> panels, int omitted, BoardQuery query, StatusLineDto status) => new(
         frame.Board.Title,
         frame.Variables.Where(v => v.Selected.Count > 0).Select(v => $"{v.Name}: {string.Join(", ", v.Selected)}"),
         query.FromMs,

@@ -93,14 +93,14 @@ public sealed class WallLinkTests : DataFolderTestBase
         var scoped = TestAccounts.CreateToken(Folder, Role.Operator, new(["web-*"], []), name: "bob");
         var lobby = await CreateAsync(_operator, "lobby", """{"board": "shop"}""");
         var team = await CreateAsync(scoped, "team", """{"board": "shop"}""");
-        var check = await SendAsync(_operator, "PUT", "api/v1/config/checks/payroll", """{"push": true, "every": "1h"}""");
+        var check = await SendAsync(
+            _operator, "PUT", "api/v1/config/checks/payroll", """{"push": true, "every": "1h", "token": "KumaToken1"}""");
         Assert.True(check.Status == 201, check.Body);
-        var pushUrl = JsonElement.Parse(check.Body).GetProperty("secret").GetString();
 
         var wall = "";
         await WaitUntilAsync(async () =>
         {
-            await SendAsync("none", "POST", $"{pushUrl}?status=down");
+            await SendAsync("none", "POST", "api/push/KumaToken1?status=down");
             wall = (await SendAsync(lobby, "GET", "wall/data")).Body;
             return wall.Contains("1 check down, 1 open problem", StringComparison.Ordinal);
         });
