@@ -16,7 +16,7 @@ public static class AkkaClusterInternals
         cluster.System.ActorSelection("/system/cluster/core/daemon").Tell(initJoin, agent);
     }
 
-    /// <summary>Quarantines a removed member. The member must start a new actor system to reconnect.</summary>
+    /// <summary>Quarantines a downed member. The member must start a new actor system to reconnect.</summary>
     public static void Quarantine(ActorSystem system, UniqueAddress member)
     {
         ArgumentNullException.ThrowIfNull(member);

@@ -35,8 +35,9 @@ internal sealed class MemberListener : ReceiveActor
             return;
         }
 
-        if (memberEvent is ClusterEvent.MemberRemoved { PreviousStatus: MemberStatus.Down })
+        if (member.Status == MemberStatus.Down)
         {
+            // The quarantine makes a returning agent join as a new member. Removal needs convergence, which can take minutes.
             AkkaClusterInternals.Quarantine(Context.System, member.UniqueAddress);
         }
         else if (member.Status is MemberStatus.Joining or MemberStatus.WeaklyUp or MemberStatus.Up

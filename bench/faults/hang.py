@@ -77,8 +77,10 @@ def run(cluster: Cluster) -> bool:
     joined_seconds = time.time() - suspended
     until("nodes to go down", lambda: list(cluster.states().values()).count("down") == HUNG, 40, 2)
     until("downed members", lambda: all(m["status"] == "down" for m in get_members(cluster, "hung", "down")), 15, 2)
+    resumed = time.time()
     hung.send_signal(signal.SIGCONT)
     wait_until_joined(cluster, "", NODES + NEW)
+    rejoined_seconds = time.time() - resumed
 
     outages = [event for event in cluster.events() if event["to"] == "unreachable"]
     detected: dict[str, float] = {}
@@ -90,7 +92,8 @@ def run(cluster: Cluster) -> bool:
     false_outages = len(outages) - len(detected)
     print(json.dumps({
         "topology": TOPOLOGY, "nodes": NODES, "reported": len(detected), "first_s": min(detected.values()),
-        "last_s": max(detected.values()), "new_agents_joined_s": round(joined_seconds, 1), "false_outages": false_outages,
+        "last_s": max(detected.values()), "new_agents_joined_s": round(joined_seconds, 1), "rejoined_s": round(rejoined_seconds, 1),
+        "false_outages": false_outages,
     }))
     return len(detected) == HUNG and max(detected.values()) <= MAX_DETECTION_SECONDS[TOPOLOGY] and false_outages == 0
 

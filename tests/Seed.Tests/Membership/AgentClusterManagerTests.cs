@@ -31,7 +31,7 @@ public sealed class AgentClusterManagerTests
     }
 
     [Fact]
-    public async Task Limits_agents_per_cluster_and_notifies_a_removed_agent_of_its_quarantine()
+    public async Task Limits_agents_per_cluster_and_quarantines_a_downed_agent_without_convergence()
     {
         await using var seed = await TlsTestSeed.StartAsync();
         var (address, clusters) = (Cluster.Get(seed.System).SelfAddress, AgentClusterManager.Get(seed.System));
@@ -47,7 +47,13 @@ public sealed class AgentClusterManagerTests
         Assert.Equal([2, 2, 1], CountAgentsPerCluster());
         Assert.Equal("akka.ssl.tcp", address.Protocol);
 
-        var lastAgent = agents.Single(a => clusters.All.Last().State.Members.Any(m => m.Address == Cluster.Get(a).SelfAddress));
+        // An unreachable member prevents convergence, and therefore the removal of the downed member.
+        var cluster = clusters.All.ElementAt(1);
+        var members = agents.Where(a => cluster.State.Members.Any(m => m.Address == Cluster.Get(a).SelfAddress)).ToList();
+        await members[0].Terminate();
+        await TlsTestSeed.WaitAsync(() => cluster.State.Unreachable);
+
+        var lastAgent = members[1];
         var terminationReason = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
         Action<string> onTerminated = reason => terminationReason.TrySetResult(reason);
         lastAgent.ActorOf(Props.Create(() => new QuarantineWatcher(address, onTerminated)));
@@ -59,7 +65,10 @@ public sealed class AgentClusterManagerTests
             return new[] { terminationReason.Task }.Where(e => e.IsCompleted);
         });
         Assert.Contains("quarantined", await terminationReason.Task, StringComparison.Ordinal);
-        Assert.Equal([2, 2, 0], CountAgentsPerCluster());
+        Assert.Equal([2, 2, 1], CountAgentsPerCluster());
+
+        clusters.TryMarkDown(clusters.All.Last().State.Members.Single(m => m.HasRole(AkkaConfig.AgentRole)).Address);
+        await TlsTestSeed.WaitAsync(() => new[] { CountAgentsPerCluster() }.Where(counts => counts.SequenceEqual([2, 2, 0])));
 
         IEnumerable<int> CountAgentsPerCluster() =>
             clusters.All.Select(c => c.State.Members.Count(m => m.HasRole(AkkaConfig.AgentRole))).ToList();
