@@ -106,6 +106,7 @@ internal static class CommandDescriptions
         ListJoinTokens => new("join-token.list", ""),
         ListCertificates => new("certificate.list", ""),
         ListOutputs => new("output.list", ""),
+        RolloutRequest => new("rollout.read", ""),
         LogPoll => new("log.search", ""),
         AuditQuery => new("audit.read", ""),
         ActionsQuery or ActionNext or ActionStop => new("action.read", ""),

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using ClusterMonitor.Seed.Audit;
+using ClusterMonitor.Seed.Startup;
 using ClusterMonitor.Tui.Commands.Access;
 
 namespace ClusterMonitor.Seed.Cli;
@@ -17,6 +18,11 @@ internal static class AuditCommand
 
     private static async Task<int> RunAsync(CommandInvocation run, AuditQuery query, bool asJson)
     {
+        if (AuditActionFilter.GetError(query.Action) is { } error)
+        {
+            throw new UsageError(error);
+        }
+
         var database = run.OpenControlDatabase();
         if (!database.IsShared && !File.Exists(run.GetDataFolder().ConfigDatabaseFile))
         {

@@ -61,6 +61,11 @@ internal static class RequestServiceCollectionExtensions
             provider.GetLogger<AuditMaintenanceService>()))
         .AddRequestHandler<AuditQuery>(async (provider, query, caller) =>
         {
+            if (AuditActionFilter.GetError(query.Action) is { } error)
+            {
+                return new QueryRefused { Reason = QueryRefusal.BadRange, Text = error };
+            }
+
             if (query.Cursor.Length == 0 && query.Action.Split('.')[0] is "" or "action" or "alert" or "silence")
             {
                 await provider.GetRequiredService<AuditMaintenanceService>().RunOnceAsync().ConfigureAwait(false);

@@ -6,6 +6,7 @@ internal static class SharedKinds
     public const string Settings = "settings";
     public const string Outputs = "outputs";
     public const string StatusPages = "status-pages";
+    public const string Incidents = "incidents";
     public const string SeedSettings = "seed-settings";
 
     /// <summary>The name of the status page that <c>seed.conf</c> defines.</summary>

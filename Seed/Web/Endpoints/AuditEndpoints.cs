@@ -37,7 +37,7 @@ internal static class AuditEndpoints
             FromMs = from,
             ToMs = to + 1,
             User = request.GetQueryValue("user"),
-            Action = AuditActions.ParseFilter(request.GetQueryValue("action")),
+            Action = request.GetQueryValue("action"),
             Target = request.GetQueryValue("target"),
             Node = request.GetQueryValue("node"),
             Cursor = request.GetQueryValue("cursor"),

@@ -6,7 +6,7 @@ namespace ClusterMonitor.Seed.Web.StatusPage;
 /// <summary>Converts between incidents and config store entries. The entry name is the incident number.</summary>
 internal static class IncidentSerializer
 {
-    public const string Kind = "incidents";
+    public const string Kind = Configuration.Shared.SharedKinds.Incidents;
 
     public static string GetName(int id) => id.ToString(CultureInfo.InvariantCulture);
 

@@ -56,7 +56,7 @@ internal static class AuditCommands
                 FromMs = ParseTimeMs(run, since, "24h"),
                 ToMs = ParseTimeMs(run, until, "now") + 1,
                 User = run.Arguments.GetValue(user) ?? "",
-                Action = AuditActions.ParseFilter(run.Arguments.GetValue(action) ?? ""),
+                Action = run.Arguments.GetValue(action) ?? "",
                 Target = run.Arguments.GetValue(target) ?? "",
                 Node = run.Arguments.GetValue(node) ?? "",
             };

@@ -1,17 +1,25 @@
 using ClusterMonitor.Seed.Api;
 using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Startup;
 
 namespace ClusterMonitor.Seed.Tests.Api;
 
 public sealed class RequestCatalogTests
 {
     [Fact]
-    public void Every_audited_request_can_be_filtered_by_its_action() => Assert.All(RequestCatalog.All, definition =>
+    public void Every_released_audit_resource_is_a_valid_filter()
     {
-        var request = (Google.Protobuf.IMessage)Activator.CreateInstance(definition.Type)!;
-        var action = (definition.Describe(request) ?? CommandDescriptions.DescribeQuery(request)).Action;
-        Assert.Equal(action, Client.Dtos.AuditActions.ParseFilter(action));
-    });
+        string[] resources =
+        [
+            "access", "action", "alert", "audit", "board", "certificate", "check", "config", "event", "history", "incident", "invitation",
+            "job", "join-token", "listener", "log", "maintenance", "node", "node-label", "output", "password", "receiver", "report",
+            "request", "rollout", "route", "rule", "second-factor", "seed", "seed-setting", "session", "setting", "silence", "status-page",
+            "token", "user", "wall", "workload",
+        ];
+
+        Assert.All(resources, resource => Assert.Null(AuditActionFilter.GetError(resource)));
+        Assert.Null(AuditActionFilter.GetError("second-factor.delete"));
+    }
 
     [Fact]
     public void Every_declared_request_is_denied_to_a_caller_without_permissions() => Assert.All(RequestCatalog.All, definition =>

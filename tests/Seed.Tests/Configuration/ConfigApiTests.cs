@@ -20,11 +20,14 @@ public sealed class ConfigApiTests : DataFolderTestBase
         using var http = await CreateClientAsync("admin");
 
         var kinds = JsonElement.Parse(await http.GetStringAsync("../config")).EnumerateArray();
+        using var typo = await http.GetAsync("../audit?action=confg");
         await seed.StopAsync();
 
-        var resources = kinds.Select(kind => kind.GetProperty("name").GetString()!.TrimEnd('s')).ToList();
-        Assert.Contains("user", resources);
-        Assert.Equal(resources, resources.Select(Client.Dtos.AuditActions.ParseFilter));
+        Assert.Equal(
+            Seed.Configuration.ConfigKindCatalog.Names.Order(StringComparer.Ordinal),
+            kinds.Select(kind => kind.GetProperty("name").GetString()!));
+        Assert.Equal(400, (int)typo.StatusCode);
+        Assert.Contains("did you mean config?", await typo.Content.ReadAsStringAsync(), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,0 +1,18 @@
+using ClusterMonitor.Seed.Alerts.Rules;
+using ClusterMonitor.Seed.Auth.Accounts;
+using ClusterMonitor.Seed.Checks.Definitions;
+using ClusterMonitor.Seed.Configuration.Kinds;
+using ClusterMonitor.Seed.Configuration.Shared;
+
+namespace ClusterMonitor.Seed.Configuration;
+
+/// <summary>The names of all config kinds, for commands that run while the seed is stopped and therefore cannot create the kinds.</summary>
+internal static class ConfigKindCatalog
+{
+    public static readonly ImmutableArray<string> Names =
+    [
+        ApiToken.Kind, BoardFormat.Kind, ChecksFile.Kind, ListenersKind.Kind, NodeLabelsKind.Kind, RulesDocument.MaintenanceKey,
+        RulesDocument.ReceiversKey, RulesDocument.RoutesKey, RulesDocument.RulesKey, SecondFactor.Kind, SharedKinds.Incidents,
+        SharedKinds.Outputs, SharedKinds.SeedSettings, SharedKinds.Settings, SharedKinds.StatusPages, User.Kind, WallLink.Kind,
+    ];
+}
