@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using ClusterMonitor.Client.Formatting;
 
 namespace ClusterMonitor.Client.Dtos;
@@ -29,6 +30,10 @@ internal readonly struct AlertDto(AlertInfo alert)
     public string? MachineId => Json.NullIfEmpty(alert.MachineId);
 
     public string Text => alert.Text;
+
+    /// <summary>Gets the text with which the alert fired, if it has changed since.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? FiredText => Json.NullIfEmpty(alert.FiredText);
+
     public string Metric => alert.Metric;
     public double? Value => Json.FiniteOrNull(alert.Value);
     public string Unit => alert.Unit;

@@ -1,4 +1,5 @@
 using ClusterMonitor.Client.Dtos;
+using ClusterMonitor.Client.Formatting;
 
 namespace ClusterMonitor.Client.Fleet;
 
@@ -16,8 +17,7 @@ internal static class CheckFilter
     public static bool IsPaused(ServiceInfo check) => ReferenceEquals(check.Standing, PausedStatus);
 
     public static string FormatState(ServiceInfo check) => IsPaused(check) ? CheckDto.PausedState
-        : check.Standing.State == AvailabilityState.AvailabilityJoining ? "pending"
-        : check.Standing.State.Word();
+        : StateNames.Format(check.Standing.State, isCheck: true);
 
     /// <summary>Returns whether a check is up but fails at some locations.</summary>
     public static bool IsDegraded(ServiceInfo check) =>

@@ -1,14 +1,21 @@
+using ClusterMonitor.Client.Formatting;
+
 namespace ClusterMonitor.Client.Fleet;
 
-/// <summary>Holds state transitions, rejected registrations and node actions, newest first.</summary>
+/// <summary>Holds state transitions, alerts, rejected registrations and node actions, newest first.</summary>
 /// <param name="deduplicate">
 /// Whether to deduplicate the state changes of SNMP devices. The seed records each for both the device's check and its node.
 /// </param>
 internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
 {
+    /// <summary>Alert queries overlap by this duration, in case the seed's clock was set back.</summary>
+    private const long AlertOverlapMs = 60_000;
+
+    private readonly HashSet<(string Id, long FiredMs, bool IsResolved)> _alertKeys = [];
     private readonly HashSet<(string Name, AvailabilityState To, string Reason, bool IsCheck, long Second)> _changeKeys = [];
     private readonly HashSet<(long TimeMs, string Node, int To)> _eventKeys = [];
     private readonly Dictionary<ulong, MachineAction> _actions = [];
+    private long _latestAlertMs;
 
     public List<EventLine> Lines { get; } = [];
 
@@ -78,6 +85,43 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
         return Add(newLines);
     }
 
+    /// <summary>Creates a query for the alerts that may have fired or resolved since the last update.</summary>
+    public AlertsQuery CreateAlertsQuery(long fromMs, long toMs) =>
+        new() { FromMs = Math.Min(Math.Max(fromMs, _latestAlertMs - AlertOverlapMs), toMs), ToMs = toMs };
+
+    /// <summary>Adds an entry for each time that an alert fired or resolved within the range of the query.</summary>
+    /// <returns>The added entries, oldest first.</returns>
+    public IReadOnlyList<EventLine> AppendAlerts(AlertsQuery query, AlertsAnswer response)
+    {
+        var newLines = new List<EventLine>();
+        foreach (var alert in response.Alerts)
+        {
+            AddLine(alert, alert.FiredMs, AlertFormatter.GetFiredText(alert), isResolved: false);
+            if (alert.State == AlertState.Resolved)
+            {
+                AddLine(alert, alert.ResolvedMs, alert.Text, isResolved: true);
+            }
+        }
+
+        return Add(newLines);
+
+        void AddLine(AlertInfo alert, long timeMs, string text, bool isResolved)
+        {
+            if (timeMs < query.FromMs || timeMs >= query.ToMs || !_alertKeys.Add((alert.Id, alert.FiredMs, isResolved)))
+            {
+                return;
+            }
+
+            _latestAlertMs = Math.Max(_latestAlertMs, timeMs);
+            var summary = text.StartsWith($"{alert.Node}: ", StringComparison.Ordinal) ? text[(alert.Node.Length + 2)..] : text;
+            var isCheck = alert.NodeId.StartsWith("service:", StringComparison.Ordinal);
+            newLines.Add(new EventLine(timeMs, alert.NodeId, alert.Node, 0, 0, summary, IsRejected: false, isCheck)
+            {
+                Alert = (alert.Severity, isResolved),
+            });
+        }
+    }
+
     /// <summary>Records a change, and returns whether it was already recorded for the check or node of the same name.</summary>
     private bool IsDuplicate(EventLine line)
     {
@@ -118,7 +162,21 @@ internal sealed record EventLine(
     /// <summary>Gets the node action, or null if the event is not an action.</summary>
     public MachineAction? Action { get; init; }
 
-    public bool IsStateChange => !IsRejected && Action is null;
+    /// <summary>Gets the change of an alert, or null if the event is not about an alert.</summary>
+    public (Severity Severity, bool IsResolved)? Alert { get; init; }
+
+    public bool IsStateChange => !IsRejected && Action is null && Alert is null;
+
+    /// <summary>Gets the previous state for display, or an empty string if there is none.</summary>
+    public string FromLabel => From == AvailabilityState.AvailabilityUnspecified ? "" : StateNames.Format(From, IsCheck);
+
+    /// <summary>Gets the new state or the kind of the event for display. JSON uses <see cref="ToStateName"/>.</summary>
+    public string ToLabel => Alert switch
+    {
+        { IsResolved: true } => "resolved",
+        { Severity: var severity } => severity.Word(),
+        null => IsStateChange ? StateNames.FormatTransition(To, Reason, IsCheck) : ToStateName,
+    };
 
     public string ToStateName => IsStateChange ? To.Word() : IsRejected ? "refused" : "action";
 

@@ -1,3 +1,5 @@
+using ClusterMonitor.Client.Formatting;
+
 namespace ClusterMonitor.Client.Fleet;
 
 /// <summary>The latest identity, status and metrics that the seed has sent for a node.</summary>
@@ -34,7 +36,7 @@ internal sealed class FleetRow(string id)
     /// <summary>Gets the state to display, which is "expected off" for a node that is up during maintenance.</summary>
     public AvailabilityState DisplayState => IsUpInMaintenance ? AvailabilityState.AvailabilityExpectedOff : State;
 
-    public string DisplayStateName => IsUpInMaintenance ? "maintenance" : State.Word();
+    public string DisplayStateName => IsUpInMaintenance ? "maintenance" : StateNames.Format(State);
 
     public bool IsInMaintenance => Status.MaintenanceUntilMs > 0;
 

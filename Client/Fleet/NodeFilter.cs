@@ -18,7 +18,8 @@ internal sealed class NodeFilter
         Text = text;
         _terms = new FilterTerms<FleetRow>(
             text,
-            static (row, prefix) => row.State.Word().StartsWith(prefix, StringComparison.OrdinalIgnoreCase),
+            static (row, prefix) => row.State.Word().StartsWith(prefix, StringComparison.OrdinalIgnoreCase)
+                || row.DisplayStateName.StartsWith(prefix, StringComparison.OrdinalIgnoreCase),
             static (row, key) => row.Identity.Labels.TryGetValue(key, out var value) ? value : null,
             static (row, term) => Contains(row.Name, term) || Contains(row.Identity.Address, term) || Contains(row.Identity.Os, term),
             static term => TryParseVersion(term) ?? TryParseComparison(term));

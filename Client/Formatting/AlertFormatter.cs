@@ -47,6 +47,14 @@ internal static class AlertFormatter
         return counts;
     }
 
+    /// <summary>Returns the text with which an alert fired. Release 0.2.0 did not keep it for resolved alerts.</summary>
+    public static string GetFiredText(AlertInfo alert) => alert switch
+    {
+        { FiredText.Length: > 0 } => alert.FiredText,
+        { State: AlertState.Resolved } => alert.Rule,
+        _ => alert.Text,
+    };
+
     public static IEnumerable<string> FormatErrors(IEnumerable<ReceiverTrouble> receivers, string rulesError) =>
     [
         .. receivers.Select(r => $"receiver {r.Receiver} is unreachable: {r.Error}"),

@@ -11,6 +11,7 @@ internal static class CheckTableWriter
     {
         var buffer = new char[Quantity.BufferSize];
         var hasGroups = frame.Services.Concat(paused).Any(s => s.Group.Length > 0);
+        var hasTitles = frame.Services.Concat(paused).Any(s => s.Title.Length > 0);
         var rows = frame.Services
             .OrderBy(s => s.Standing.State == AvailabilityState.AvailabilityDown ? 0 : 1)
             .ThenBy(s => s.Group, NaturalOrder.Comparer)
@@ -22,18 +23,19 @@ internal static class CheckTableWriter
                 clock.FormatShortTime(s.Standing.SinceMs, buffer).ToString(),
                 Quantity.Availability(s.Standing.Availability24H, buffer).ToString(),
                 FormatLatency(GetMaxLatencyUs(s), buffer).ToString(),
+                .. GetTitleCell(s.Title),
                 .. GetGroupCell(s.Group),
                 FormatTarget(s),
                 s.Standing.Reason,
             ])
             .Concat(paused.Select(string[] (s) =>
-                [s.Name, CheckDto.PausedState, "", "", "", .. GetGroupCell(s.Group), FormatTarget(s), ""]))
+                [s.Name, CheckDto.PausedState, "", "", "", .. GetTitleCell(s.Title), .. GetGroupCell(s.Group), FormatTarget(s), ""]))
             .ToList();
         if (rows.Count > 0)
         {
             ReportTableWriter.Write(
                 context,
-                ["CHECK", "STATE", "SINCE", "24h", "LATENCY", .. GetGroupCell("GROUP"), "TARGET", "REASON"],
+                ["CHECK", "STATE", "SINCE", "24h", "LATENCY", .. GetTitleCell("TITLE"), .. GetGroupCell("GROUP"), "TARGET", "REASON"],
                 rows,
                 firstNumericColumn: 3,
                 lastNumericColumn: 4);
@@ -52,6 +54,8 @@ internal static class CheckTableWriter
         {
             context.Out.WriteLine(ControlCharEscaper.Escape(FormatConfigMismatch(frame.Differing)));
         }
+
+        string[] GetTitleCell(string text) => hasTitles ? [text] : [];
 
         string[] GetGroupCell(string text) => hasGroups ? [text] : [];
     }

@@ -121,8 +121,8 @@ internal static class ReportTableWriter
         {
             clock.FormatLongTime(l.TimeMs, buffer).ToString(),
             l.Name,
-            l.IsStateChange ? EventLine.FormatPreviousState(l.From) : "",
-            l.ToStateName,
+            l is { IsStateChange: true, FromLabel: "" } ? "none" : l.FromLabel,
+            l.ToLabel,
             ReasonFormatter.ShortenAddresses(l.Reason),
         }).ToList();
         Write(context, ["TIME", "NODE", "FROM", "TO", "REASON"], rows);
@@ -136,7 +136,7 @@ internal static class ReportTableWriter
         {
             context.Out.WriteLine(
                 ControlCharEscaper.Escape(
-                    $"{clock.FormatLongTime(line.TimeMs, buffer)}  {line.Name,-20}  {line.ToStateName,-12}  "
+                    $"{clock.FormatLongTime(line.TimeMs, buffer)}  {line.Name,-20}  {line.ToLabel,-12}  "
                     + ReasonFormatter.ShortenAddresses(line.Reason)));
         }
     }
@@ -170,7 +170,7 @@ internal static class ReportTableWriter
     {
         var counts = Enum.GetValues<AvailabilityState>()
             .Where(s => fleet.GetCount(s) > 0)
-            .Select(s => $"{fleet.GetCount(s)} {s.Word()}");
+            .Select(s => $"{fleet.GetCount(s)} {StateNames.Format(s)}");
         return ControlCharEscaper.Escape(fleet.Count == 0
             ? $"seed {fleet.Seed.Name}{timeSuffix}: no nodes"
             : $"seed {fleet.Seed.Name}{timeSuffix}: {string.Join(", ", counts)}");

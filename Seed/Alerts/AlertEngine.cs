@@ -16,8 +16,8 @@ namespace ClusterMonitor.Seed.Alerts;
 internal sealed class AlertEngine
 {
     // Each update is written to the journal, so the interval grows with the number of updates to stay below 50 per second on average.
-    private const long LogCountIntervalMs = 10_000;
-    private const long LogCountIntervalPerAlertMs = 20;
+    private const long TextIntervalMs = 5_000;
+    private const long TextIntervalPerAlertMs = 20;
 
     private readonly SortedDictionary<string, ReceiverTrouble> _receiverErrors = new(StringComparer.Ordinal);
     private readonly Dictionary<string, long> _staleSinceMsByAlertId = new(StringComparer.Ordinal);
@@ -26,7 +26,7 @@ internal sealed class AlertEngine
     private readonly string _localNodeName;
     private NotificationPlanner _planner = null!;
     private bool _hasChanges;
-    private long _nextLogCountUpdateMs;
+    private long _nextTextUpdateMs;
     private long _nextTimerCheckpointMs;
 
     /// <param name="localNodeName">The name of the node on the seed's host, or empty if there is none.</param>
@@ -64,6 +64,7 @@ internal sealed class AlertEngine
         Evaluator = new RuleEvaluator(key => state.Find(key) is { } open ? open.State != AlertState.Unknown : null, _localNodeName);
         Evaluator.RestoredTimers.Load(state.PendingTimers.GetElapsedMs(now.WallMs), now);
         Evaluator.SetRules(rules, now);
+        _nextTextUpdateMs = now.MonotonicMs + TextIntervalMs;
         RefreshSuppressions(now);
         _hasChanges = true;
     }
@@ -240,7 +241,7 @@ internal sealed class AlertEngine
                 && now.MonotonicMs - _staleSinceMsByAlertId[alert.Id] >= RuleEvaluator.StaleTimeoutMs)
             {
                 _staleSinceMsByAlertId.Remove(alert.Id);
-                Lifecycle.Resolve(alert, TransitionLog.DescribeEndedSeries(alert.Metric, alert.Instance), now);
+                Lifecycle.Resolve(alert, TransitionLog.DescribeEndedSeries(alert.Metric, alert.Attributes), now);
                 _hasChanges = true;
             }
         }
@@ -254,9 +255,9 @@ internal sealed class AlertEngine
     {
         Evaluator.Tick(now);
         ApplyResults(now);
-        if (now.MonotonicMs >= _nextLogCountUpdateMs)
+        if (now.MonotonicMs >= _nextTextUpdateMs)
         {
-            UpdateLogCounts(now);
+            UpdateTexts(now);
         }
 
         if (now.MonotonicMs >= _nextTimerCheckpointMs)
@@ -334,20 +335,13 @@ internal sealed class AlertEngine
         }
     }
 
-    /// <summary>A log alert fires as soon as its count exceeds the threshold, so the initial count can be far too low.</summary>
-    private void UpdateLogCounts(ClockReading now)
+    private void UpdateTexts(ClockReading now)
     {
-        _nextLogCountUpdateMs = now.MonotonicMs + LogCountIntervalMs;
-        foreach (var alert in State.OpenAlerts.Values.Where(a => a is { State: AlertState.Firing, Metric: LogRuleMetrics.Matches })
-            .ToList())
-        {
-            if (Evaluator.GetUpdate(AlertsState.GetKey(alert), alert) is var (text, value))
-            {
-                Lifecycle.Update(alert, text, value, now);
-                _nextLogCountUpdateMs += LogCountIntervalPerAlertMs;
-                _hasChanges = true;
-            }
-        }
+        var count = AlertTextUpdater.Update(State, Evaluator, Lifecycle, now);
+        _nextTextUpdateMs = now.MonotonicMs + TextIntervalMs + (count * TextIntervalPerAlertMs);
+
+        // Pending alerts are not stored, so their texts are rendered whenever they are published.
+        _hasChanges |= count > 0 || Suppressions.PendingAlerts.Count > 0;
     }
 
     private void RemoveNode(string nodeId, string reason, ClockReading now)

@@ -401,7 +401,10 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
         }
 
         _peers.Replicate(events);
-        _dependencies.Changes?.Prefetch(events.OfType<AlertFired>().Select(fired => fired.Alert));
+
+        // Changes on the node that probes a site do not explain an alert about the site.
+        _dependencies.Changes?.Prefetch(events.OfType<AlertFired>().Select(fired => fired.Alert)
+            .Where(alert => alert.CheckTitle.Length == 0 || alert.MachineId.Length > 0));
         var sequence = _postCommitQueue.Add(Dispatch, Now.MonotonicMs);
         Commit(events, () => _postCommitQueue.OnCommitted(sequence));
 

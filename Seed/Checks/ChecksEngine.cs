@@ -112,13 +112,13 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
                 service.LocationStates = [];
             }
 
-            service.Check = check;
-            if (check.IsDevice)
+            if (check.IsDevice || (check.Title, check.DisplayTarget) != (service.Check.Title, service.Check.DisplayTarget))
             {
-                // Publish the device's address and labels even if its state does not change.
+                // Publish a device's address and labels, and the subject of alerts, even if the state does not change.
                 _changedServices.Add(service);
             }
 
+            service.Check = check;
             IncrementVersion(service);
         }
 

@@ -13,4 +13,7 @@ internal static class AlertTargets
     /// <summary>Returns the check name of a check alert, or the node ID of any other alert. The other value is empty.</summary>
     public static (string Check, string NodeId) GetCheckOrNodeId(AlertInfo alert) =>
         alert.NodeId.StartsWith(CheckPrefix, StringComparison.Ordinal) ? (alert.NodeId[CheckPrefix.Length..], "") : ("", alert.NodeId);
+
+    /// <summary>Returns the title of the check that an alert is about, or otherwise the name of its node.</summary>
+    public static string GetTitle(AlertInfo alert) => alert.CheckTitle.Length > 0 ? alert.CheckTitle : alert.Node;
 }

@@ -205,6 +205,12 @@ internal sealed record CheckStatusChanged(string Name, IReadOnlyDictionary<strin
     /// </summary>
     public string? FlappingWarning { get; init; }
 
+    /// <summary>The title of the check, or its name if it has none.</summary>
+    public string Title { get; init; } = Name;
+
+    /// <summary>The URL or address without secrets. Empty for a push check.</summary>
+    public string Target { get; init; } = "";
+
     /// <summary>True if no agent can run the check. False if eligible agents are offline, which node rules already report.</summary>
     public bool IsUnassigned { get; init; }
 

@@ -84,13 +84,20 @@ internal static class StatusCalculator
             DescribeNodes(AvailabilityDown, "down"),
             DescribeNodes(AvailabilityUnreachable, "unreachable"),
             Describe(checks.Count, $"check {checks.FirstOrDefault()?.Name}", "check", "down"),
-            DescribeNodes(AvailabilityLeft, "off"),
+            DescribeNodes(AvailabilityLeft, "left"),
         ];
 
         string DescribeNodes(AvailabilityState state, string adjective)
         {
             var matches = problems.FindAll(problem => problem.Kind == ProblemKind.Node && problem.Cause == state.Word());
-            return Describe(matches.Sum(problem => problem.Count), matches.FirstOrDefault()?.Names[0], "node", adjective);
+            var count = matches.Sum(problem => problem.Count);
+            if (state == AvailabilityLeft)
+            {
+                var (singular, plural) = input.IsHistorical ? ("had", "had") : ("has", "have");
+                return count == 1 ? $"{matches[0].Names[0]} {singular} {adjective}" : Count(count, "node", $" {plural} {adjective}");
+            }
+
+            return Describe(count, matches.FirstOrDefault()?.Names[0], "node", adjective);
         }
 
         string Describe(int count, string? name, string noun, string adjective) =>

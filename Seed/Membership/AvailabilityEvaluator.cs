@@ -124,7 +124,7 @@ internal static class AvailabilityEvaluator
         {
             var deadlineMs = timing.DownAfterMs + (node.Member == MemberState.None ? 0 : FailureDetectionTimeouts.MemberEventTimeoutMs);
             return node.Member == MemberState.Removed || now.MonotonicMs - node.EvaluatedSinceMonotonicMs >= deadlineMs
-                ? (AvailabilityDown, $"no heartbeat for {Durations.Say(inactiveMs)}")
+                ? (AvailabilityDown, GetUnreachableReason(node, now, inactiveMs))
                 : (AvailabilityUnreachable, node.EvaluatedReason);
         }
 

@@ -44,6 +44,9 @@ internal sealed record Notification(
     /// <summary>The alert group ID, which can be used to acknowledge all alerts at once.</summary>
     public string GroupId { get; init; } = "";
 
+    /// <summary>Whether this resolved notification leaves other alerts of its group open.</summary>
+    public bool IsPartial { get; init; }
+
     /// <summary>The service's ID for the first message about the alert group, used to thread replies. May be empty.</summary>
     public string FirstMessageId { get; init; } = "";
 

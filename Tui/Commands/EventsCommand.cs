@@ -6,7 +6,7 @@ internal static class EventsCommand
 {
     public static void AddTo(ProgramCommand parent, string name)
     {
-        var command = parent.AddCommand(name, "List state changes and node actions in chronological order");
+        var command = parent.AddCommand(name, "List state changes, alerts and node actions in chronological order");
         var json = JsonLinesOutput.CreateOption();
         var rangeOptions = new TimeRangeOptions();
         var follow = new Option<bool>("--follow", "-f") { Description = "Follow new events" };
@@ -34,7 +34,16 @@ internal static class EventsCommand
                     run.Context.WriteError($"failed to load node actions: {refused.Text}");
                 }
 
-                return [.. log.Append(changes).Concat(log.Append(actions as AlertsAnswer ?? new())).OrderBy(l => l.TimeMs)];
+                List<EventLine> added = [.. log.Append(changes), .. log.Append(actions as AlertsAnswer ?? new())];
+
+                // Programs that read the JSON expect only states and actions.
+                if (!isJson && actions is AlertsAnswer)
+                {
+                    var alerts = log.CreateAlertsQuery(from, query.ToMs);
+                    added.AddRange(log.AppendAlerts(alerts, await link.AskAsync<AlertsAnswer>(alerts).ConfigureAwait(false)));
+                }
+
+                return [.. added.OrderBy(l => l.TimeMs)];
             }
 
             if (!isFollowing)
@@ -55,7 +64,7 @@ internal static class EventsCommand
             return await FollowModeRunner.RunAsync(run, async () =>
             {
                 var newEvents = await ReadEventsAsync().ConfigureAwait(false);
-                query.FromMs = log.Lines.Find(l => l.Action is null)?.TimeMs ?? query.FromMs;
+                query.FromMs = log.Lines.Find(l => l is { Action: null, Alert: null })?.TimeMs ?? query.FromMs;
                 if (isJson)
                 {
                     JsonLinesOutput.Write(run, newEvents.Select(line => new EventDto(line)));

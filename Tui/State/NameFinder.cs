@@ -29,7 +29,7 @@ internal sealed class NameFinder
 
     public IEnumerable<Suggestion> Find(AppState state, string text) => state.Fleet.Rows
         .Where(row => row.Name.Contains(text, StringComparison.OrdinalIgnoreCase))
-        .Select(row => new Suggestion(row.Name, $"node, {row.State.Word()}", current => OpenNode(current, row.Id)))
+        .Select(row => new Suggestion(row.Name, $"node, {StateNames.Format(row.State)}", current => OpenNode(current, row.Id)))
         .OrderBy(s => s.Text, NaturalOrder.Comparer)
         .Concat(_checks.Concat(_applications).Concat(_rules).Where(s => s.Matches(text)));
 
@@ -87,7 +87,8 @@ internal sealed class NameFinder
             _checks.AddRange(frame.Paused.Select(check => CreateSuggestion("checks", check.Name, "check, paused")));
         }
 
-        _checks.AddRange(frame.Services.Select(check => CreateSuggestion("checks", check.Name, $"check, {check.Standing.State.Word()}")));
+        _checks.AddRange(frame.Services.Select(
+            check => CreateSuggestion("checks", check.Name, $"check, {StateNames.Format(check.Standing.State, isCheck: true)}")));
     }
 
     private void LoadRules(ConfigList? list)

@@ -105,7 +105,7 @@ internal static class Header
                 x = screen.DrawText(x + Gap + 2, y, buffer[..length], style);
                 if (showLabels)
                 {
-                    x = screen.DrawText(x + 1, y, availability.Word(), style);
+                    x = screen.DrawText(x + 1, y, StateNames.Format(availability), style);
                 }
             }
         }
@@ -118,7 +118,7 @@ internal static class Header
         foreach (var availability in StatePriority.AsSpan(0, stateCount))
         {
             var count = state.Fleet.GetCount(availability);
-            sum += count > 0 ? Gap + 2 + CountDigits(count) + (showLabels ? 1 + availability.Word().Length : 0) : 0;
+            sum += count > 0 ? Gap + 2 + CountDigits(count) + (showLabels ? 1 + StateNames.Format(availability).Length : 0) : 0;
         }
 
         return sum;

@@ -89,7 +89,7 @@ internal static class ViewCatalog
             new("boards", "saved pages of charts", static () => new BoardsView()),
             new("walls", "links that show a board on a wall screen", static () => new WallsView()),
         ]),
-        new('7', "events", [new("events", "state changes and actions", static () => new EventsView())]),
+        new('7', "events", [new("events", "states, alerts, actions", static () => new EventsView())]),
         new('8', "logs",
         [
             new("logs", "search the logs of nodes", static () => new LogsView(), 'L') { IsAvailable = static state => state.IsOperator },

@@ -110,7 +110,8 @@ internal readonly record struct TableCell(
         DrawNumber(Buffer.AsSpan(0, length), style);
     }
 
-    public void DrawState(AvailabilityState state) => DrawLabel(Theme.GetStateGlyph(state), state.Word(), Theme.GetStateColor(state));
+    public void DrawState(AvailabilityState state) =>
+        DrawLabel(Theme.GetStateGlyph(state), StateNames.Format(state), Theme.GetStateColor(state));
 
     /// <summary>Draws a glyph followed by a label in the same color.</summary>
     public void DrawLabel(char glyph, ReadOnlySpan<char> text, uint color)

@@ -70,6 +70,7 @@ public sealed class AlertsPageTests : WebUiTestBase
         await WaitForTextAsync("#alerts tbody .name", "db");
 
         await NavigateAsync("events");
+        await WaitForTextAsync("tbody", "db is down");
         await WaitForTextAsync("h1", "2 checks were down");
         await WaitForTextAsync("tbody", "moving <b>the</b> rack");
         await AssertAccessibleAsync();

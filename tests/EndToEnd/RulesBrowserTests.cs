@@ -89,7 +89,7 @@ public sealed class RulesBrowserTests : WebUiTestBase
 
         await WaitForTextAsync("tbody", "sum(clustermonitor_node_up) < 3");
         await NavigateAsync("alerts");
-        await WaitForTextAsync("main", "nodes-up is 1 (threshold 3)");
+        await WaitForTextAsync("main", "number of nodes up is 1 (threshold 3)");
     }
 
     private Task WaitForSamplesAsync() => WaitForExpressionAsync("""

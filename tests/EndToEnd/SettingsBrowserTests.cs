@@ -30,13 +30,11 @@ public sealed class SettingsBrowserTests : WebUiTestBase
         await AssertAccessibleAsync();
 
         await ClickAsync("[href='#routes']");
-        await AddRouteAsync(("$name", "rest"));
-        await WaitForExpressionAsync($"{RouteNames} === 'rest'");
         await AddRouteAsync(("$name", "web"), ("match.node", "web-*"));
-        await WaitForExpressionAsync($"{RouteNames} === 'web,rest'");
-        await ClickAsync("[aria-label='More actions for rest']");
+        await WaitForExpressionAsync($"{RouteNames} === 'web,other-alerts'");
+        await ClickAsync("[aria-label='More actions for other-alerts']");
         await ClickAsync(".menu:popover-open .item");
-        await WaitForExpressionAsync($"{RouteNames} === 'rest,web'");
+        await WaitForExpressionAsync($"{RouteNames} === 'other-alerts,web'");
 
         await ClickAsync("[href='#users']");
         await ClickAsync("#users-tab header button");
@@ -90,6 +88,7 @@ public sealed class SettingsBrowserTests : WebUiTestBase
 
         await ClickAsync("#routes-tab header button");
         await ClickAsync("dialog summary");
+        await ClickAsync("dialog [value=catch-all]");
         await FillAsync(("$name", "office"), ("match.days", "monday to friday"), ("match.from", "09:00"), ("match.to", "17:00"));
         await ClickAsync("dialog [value=chat]");
         await AssertAccessibleAsync();

@@ -15,9 +15,9 @@ internal sealed record QueryCondition(PromQLQuery Query, ThresholdCondition? Thr
     private const int MaxLength = 16_384;
 
     public override string DefaultText =>
-        Threshold is null ? "{node}: {rule} {instance} (value {value})" : "{node}: {rule} {instance} is {value} (threshold {limit})";
+        Threshold is null ? "{node}: {series} (value {value})" : "{node}: {series} is {value} (threshold {limit})";
 
-    public override string DefaultResolvedText => "{node}: {rule} {instance} recovered";
+    public override string DefaultResolvedText => "{node}: {series} recovered";
 
     public override double? ThresholdValue => Threshold?.Threshold;
 

@@ -32,6 +32,11 @@ internal abstract record SeriesCondition(string Metric, KeyedPatterns Attributes
     /// </summary>
     public abstract bool? Evaluate(in SeriesReading reading);
 
+    /// <summary>The start of the default texts. The node of a check metric is only the location of the probe.</summary>
+    protected string SubjectTemplate => IsCheckMetric(Metric) ? "{series} from {node}" : "{node}: {series}";
+
+    public static bool IsCheckMetric(string metric) => metric.StartsWith("check.", StringComparison.Ordinal);
+
     /// <summary>Whether the rule sets no attributes, and therefore evaluates the sum of the metric's default states.</summary>
     public bool UsesDefaultStates => MetricStates.HasDefault(Metric) && !Attributes.Keys.Any();
 

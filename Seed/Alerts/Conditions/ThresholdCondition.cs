@@ -19,9 +19,9 @@ internal record ThresholdCondition(string Metric, KeyedPatterns Attributes, bool
     public long AverageMs { get; init; }
 
     public override string DefaultText =>
-        $"{{node}}: {Metric} {{instance}} {(AverageMs > 0 ? "averaged {value} over {window}" : "is {value}")} (threshold {{limit}})";
+        $"{SubjectTemplate} {(AverageMs > 0 ? "averaged {value} over {window}" : "is {value}")} (threshold {{limit}})";
 
-    public override string DefaultResolvedText => $"{{node}}: {Metric} {{instance}} recovered to {{value}}";
+    public override string DefaultResolvedText => $"{SubjectTemplate} recovered to {{value}}";
 
     public override double? ThresholdValue => Threshold;
 

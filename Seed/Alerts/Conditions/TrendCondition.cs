@@ -16,10 +16,10 @@ internal sealed record TrendCondition(string Metric, KeyedPatterns Attributes, d
     /// <summary>Extends the forecast horizon while the condition is true, so that noise does not cause flapping.</summary>
     private const double HysteresisFactor = 1.5;
 
-    public override string DefaultText => $"{{node}}: {Metric} {{instance}} is {{value}}, {{trend}}";
+    public override string DefaultText => $"{SubjectTemplate} is {{value}}, {{trend}}";
 
     public override string DefaultResolvedText =>
-        $"{{node}}: {Metric} {{instance}} is {{value}} and is not expected to reach {{limit}} soon";
+        $"{SubjectTemplate} is {{value}} and is not expected to reach {{limit}} soon";
 
     public override double? ThresholdValue => Target;
 

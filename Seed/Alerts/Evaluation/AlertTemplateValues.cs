@@ -26,7 +26,7 @@ internal static class AlertTemplateValues
         "rule" => state.Rule.Name,
         "severity" => state.Rule.Severity.Word(),
         "instance" => state.Key.Instance,
-        "state" => node.State.Word(),
+        "state" => StateNames.Format(node.State, node.Subject.IsCheck),
         "reason" when instance?.Target.Attributes is [{ Key: LogRuleMetrics.FailingRuleAttribute, Value: var rule }] =>
             node.LogRules?.GetError(rule),
         "reason" when instance?.Target.Attributes is [{ Key: QueryRuleStates.FailingRuleAttribute, Value: var rule }] =>
@@ -37,7 +37,7 @@ internal static class AlertTemplateValues
         "reason" when instance?.Target is { Rule.Metric: SeedMetrics.BackupMetric } => node.ConfigProblems?.Texts.Backup,
         "reason" when instance?.Target is { Rule.Metric: SeedMetrics.StorageMetric } => node.ConfigProblems?.Texts.Storage,
         "reason" when instance?.Target is { Rule.Metric: SeedMetrics.HistoryMetric } => node.ConfigProblems?.Texts.History,
-        "reason" => node.Reason,
+        "reason" => ReasonFormatter.FormatCurrent(node.Reason),
         "source" when instance?.Target is { Rule.Metric: ConfigProblemSeries.Metric } target => ConfigProblemSeries.GetSource(target),
         "warning" when node.Check is { IsUnassigned: true } => node.Reason,
         "warning" when state.Rule.Condition is ServiceWarningCondition { MatchesFlapping: true }
@@ -46,9 +46,11 @@ internal static class AlertTemplateValues
         "times" when state.Rule.Recurrence is { } recurrence => recurrence.Times.ToString(CultureInfo.InvariantCulture),
         "within" when state.Rule.Recurrence is { } recurrence => Durations.Say(recurrence.WithinMs),
         "window" when state.Rule.AverageMs > 0 => Durations.Say(state.Rule.AverageMs),
+        "standing" when node is { Subject.IsCheck: true, State: AvailabilityState.AvailabilityLeft } =>
+            StateNames.FormatTransition(node.State, node.Reason, isCheck: true),
         "standing" => node.State is AvailabilityState.AvailabilityUp || node.Reason.Length == 0
-            ? node.State.Word()
-            : $"{node.State.Word()}: {node.Reason}",
+            ? StateNames.Format(node.State, node.Subject.IsCheck)
+            : $"{StateNames.Format(node.State, node.Subject.IsCheck)}: {node.Reason}",
         "collectors" => string.Join(", ", node.FailedCollectors.Take(MaxListedCollectors)),
         "value" => Quantity.Say(state.Value, instance?.Target.FormatUnit ?? ""),
         "percent" when state.Rule.Condition is QueryCondition => Quantity.Say(state.Value, "1"),

@@ -20,6 +20,8 @@ internal sealed record ConditionResult(
     long SinceMonotonicMs,
     string Reason)
 {
+    public string CheckTitle { get; init; } = "";
+
     /// <summary>Creates an alert without an ID.</summary>
     /// <param name="sinceMs">The time at which the condition became true, in Unix milliseconds.</param>
     public AlertInfo ToAlert(AlertState state, long sinceMs) => new()
@@ -31,6 +33,7 @@ internal sealed record ConditionResult(
         Severity = Condition.Rule.Severity,
         State = state,
         Text = Text,
+        CheckTitle = CheckTitle,
         Unit = Unit,
         Metric = Condition.Rule.Metric,
         MachineId = Node.HostNodeId,

@@ -69,6 +69,7 @@ internal sealed class QueryResultEvaluator(IReadOnlyDictionary<string, NodeEvalu
             state.Rule = Resolve(rule, node)!;
             var condition = (QueryCondition)state.Rule.Condition;
             entry.Instance.Target = entry.Instance.Target with { Rule = state.Rule, Unit = condition.Unit };
+            entry.Instance.MissingNodes = node == Fleet ? MissingNodes.Format(result.Missing, entry.Instance.Target.Attributes) : "";
             var hasValue = values.TryGetValue(key, out var value);
             state.Value = hasValue ? value : double.NaN;
 
@@ -103,6 +104,10 @@ internal sealed class QueryResultEvaluator(IReadOnlyDictionary<string, NodeEvalu
                 && !(key.NodeId == AlertKey.SeedNode ? result.Gaps.Any(gap => gap.IsLoading) : gapsByNode.Value.Contains(key.NodeId)));
         }
     }
+
+    public AlertTextRenderer? GetRenderer(AlertKey key) => _entries.TryGetValue(key, out var entry) && FindNode(key.NodeId) is { } node
+        ? new AlertTextRenderer(nodes, node, entry.Instance, entry.Instance.State)
+        : null;
 
     public void RemoveWhere(Func<AlertKey, bool> predicate)
     {

@@ -27,24 +27,25 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
 
     private readonly Dictionary<string, NodeEvaluationState> _nodes = new(StringComparer.Ordinal);
     private readonly ConditionalWeakTable<MetricSchema, CompiledSchema> _schemaCache = [];
-    private readonly TransitionLog _transitions = new();
     private readonly SeedIsolationDetector _isolation = new();
     private readonly BackfillQueue _backfillQueue = new();
     private List<AlertSubject> _pausedChecks = [];
 
+    private TransitionLog Transitions => field ??= new TransitionLog(_nodes);
+
     private LogRuleCoverage LogRuleCoverage => field ??= new LogRuleCoverage(_nodes.Values);
 
-    public QueryRuleStates QueryRules => field ??= new QueryRuleStates(_nodes, _transitions);
+    public QueryRuleStates QueryRules => field ??= new QueryRuleStates(_nodes, Transitions);
 
     public RuleSet Rules { get; private set; } = RuleSet.Empty;
 
-    public IEnumerable<ConditionResult> PendingResults => _transitions.PendingResults;
+    public IEnumerable<ConditionResult> PendingResults => Transitions.PendingResults;
 
     public IReadOnlyCollection<NodeEvaluationState> Nodes => _nodes.Values;
 
-    public RestoredTimers RestoredTimers => _transitions.RestoredTimers;
+    public RestoredTimers RestoredTimers => Transitions.RestoredTimers;
 
-    public IEnumerable<KeyValuePair<AlertKey, long>> GetPendingTimers(ClockReading now) => _transitions.GetPendingTimers(now);
+    public IEnumerable<KeyValuePair<AlertKey, long>> GetPendingTimers(ClockReading now) => Transitions.GetPendingTimers(now);
 
     /// <summary>
     /// Returns whether an alert's condition is still evaluated, or null if there is no data to determine that.
@@ -92,24 +93,22 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
         Revision++;
     }
 
-    /// <summary>Returns the text and value of a firing alert for the latest sample, or null if the value has not changed.</summary>
-    public (string Text, double Value)? GetUpdate(AlertKey key, AlertInfo alert)
+    /// <summary>Returns null if the condition of the alert is not being evaluated.</summary>
+    public AlertTextRenderer? GetRenderer(AlertKey key)
     {
-        if (!_nodes.TryGetValue(key.NodeId, out var node)
-            || node.AgentMetricsEvaluator.Find(key) is not { State: { Phase: ConditionPhase.Firing } state } instance
-            || double.IsNaN(state.Value) || state.Value.Equals(alert.Value))
+        if (QueryRules.Find(key.Rule) is { } query)
+        {
+            return query.GetRenderer(key);
+        }
+
+        if (!_nodes.TryGetValue(key.NodeId, out var node))
         {
             return null;
         }
 
-        // Preserve the flapping and remediation notes that follow the rendered template.
-        var previous = Render(alert.Value);
-        var notes = alert.Text.StartsWith(previous, StringComparison.Ordinal) ? alert.Text[previous.Length..] : "";
-        return (Render(state.Value) + notes, state.Value);
-
-        string Render(double value) => state.Rule.Text.Render(name => name == "value"
-            ? Quantity.Say(value, instance.Target.FormatUnit)
-            : AlertTemplateValues.Resolve(name, node, instance, state));
+        var instance = node.AgentMetricsEvaluator.Find(key) ?? node.DerivedMetricsEvaluator.Find(key);
+        var state = node.StateConditions.Find(condition => condition.Key == key) ?? instance?.State;
+        return state is null ? null : new AlertTextRenderer(_nodes, node, instance, state);
     }
 
     /// <summary>Returns the name of a node, or null if its identity is unknown.</summary>
@@ -121,7 +120,7 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
 
     public bool IsInMaintenance(string nodeId, ClockReading now) => _nodes.GetValueOrDefault(nodeId)?.IsInMaintenance(now) ?? false;
 
-    public IReadOnlyList<ConditionResult> DrainResults() => _transitions.DrainResults();
+    public IReadOnlyList<ConditionResult> DrainResults() => Transitions.DrainResults();
 
     /// <summary>Replaces the rules. Rules that keep their name also keep their condition state.</summary>
     public void SetRules(RuleSet rules, ClockReading now)
@@ -187,7 +186,7 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
         {
             foreach (var ruleInstance in node.RuleInstances)
             {
-                _transitions.Record(node, ruleInstance, ruleInstance.State, ruleInstance.State.MarkUnknown(now.MonotonicMs));
+                Transitions.Record(node, ruleInstance, ruleInstance.State, ruleInstance.State.MarkUnknown(now.MonotonicMs));
             }
         }
 
@@ -231,7 +230,7 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
                 && instance.State.Rule.Metric is ConfigProblemSeries.Metric or SeedMetrics.BackupMetric or SeedMetrics.StorageMetric
                     or SeedMetrics.HistoryMetric)
             {
-                _transitions.Record(node, instance, instance.State, ConditionTransition.Confirmed);
+                Transitions.Record(node, instance, instance.State, ConditionTransition.Confirmed);
             }
         }
     }
@@ -245,12 +244,12 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
             QueryRules.RemoveNode(nodeId);
             foreach (var conditionState in node.RuleInstances.Select(s => s.State).Concat(node.StateConditions))
             {
-                _transitions.Unschedule(conditionState.Key);
+                Transitions.Unschedule(conditionState.Key);
             }
         }
     }
 
-    public void Tick(ClockReading now) => _transitions.Tick(now);
+    public void Tick(ClockReading now) => Transitions.Tick(now);
 
     /// <summary>Removes instances whose series have gone stale. Must be called periodically.</summary>
     public void RemoveStaleInstances(ClockReading now)
@@ -266,7 +265,7 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
                     .ToList())
                 {
                     source.Remove(ruleInstance.State.Key);
-                    _transitions.Record(node, ruleInstance, ruleInstance.State, ruleInstance.State.Remove(now.MonotonicMs));
+                    Transitions.Record(node, ruleInstance, ruleInstance.State, ruleInstance.State.Remove(now.MonotonicMs));
                 }
             }
         }
@@ -299,7 +298,7 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
             if (conditionState.Rule.Condition is ServiceWarningCondition warning)
             {
                 var hasWarning = warning.EvaluateWarning(node.Check, node.State, conditionState.IsFiring);
-                _transitions.Record(node, null, conditionState, conditionState.Observe(hasWarning, now.MonotonicMs));
+                Transitions.Record(node, null, conditionState, conditionState.Observe(hasWarning, now.MonotonicMs));
                 continue;
             }
 
@@ -312,7 +311,7 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
             }
 
             var isExpected = node.IsInMaintenance(now) || _isolation.IsIsolated;
-            _transitions.Record(node, null, conditionState, conditionState.Observe(isTrue, now.MonotonicMs, sinceMs, isExpected));
+            Transitions.Record(node, null, conditionState, conditionState.Observe(isTrue, now.MonotonicMs, sinceMs, isExpected));
         }
     }
 
@@ -337,7 +336,7 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
             Compile(node, source, schema, now);
         }
 
-        source.Evaluate(sample, node, now, (instance, step) => _transitions.Record(node, instance, instance.State, step));
+        source.Evaluate(sample, node, now, (instance, step) => Transitions.Record(node, instance, instance.State, step));
     }
 
     private void Recompile(NodeEvaluationState node, ClockReading now)
@@ -373,7 +372,7 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
 
         foreach (var removed in previousStates.Values)
         {
-            _transitions.Unschedule(removed.Key);
+            Transitions.Unschedule(removed.Key);
         }
     }
 
@@ -389,7 +388,7 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
         foreach (var ruleInstance in source.MissingInstances.ToList())
         {
             // A pending condition must not fire after its series has disappeared.
-            _transitions.Record(node, ruleInstance, ruleInstance.State, ruleInstance.State.MarkUnknown(now.MonotonicMs));
+            Transitions.Record(node, ruleInstance, ruleInstance.State, ruleInstance.State.MarkUnknown(now.MonotonicMs));
             if (Rules.Find(ruleInstance.State.Key.Rule)?.ResolveFor(node.Subject.Name, node.Subject.Labels) is null
                 or { Condition: QueryCondition })
             {

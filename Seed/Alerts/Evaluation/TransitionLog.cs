@@ -1,10 +1,11 @@
 using ClusterMonitor.Seed.Alerts.Conditions;
-using ClusterMonitor.Seed.Alerts.Rules;
+using ClusterMonitor.Seed.Changes;
 
 namespace ClusterMonitor.Seed.Alerts.Evaluation;
 
 /// <summary>Collects the transitions of all conditions, and advances the conditions that are waiting for a deadline.</summary>
-internal sealed class TransitionLog
+/// <param name="nodes">A live view of all nodes and checks, by ID.</param>
+internal sealed class TransitionLog(IReadOnlyDictionary<string, NodeEvaluationState> nodes)
 {
     private readonly Dictionary<AlertKey, (NodeEvaluationState Node, RuleInstance? Instance, ConditionState State)> _scheduled = [];
     private List<ConditionResult> _results = [];
@@ -16,11 +17,8 @@ internal sealed class TransitionLog
     public RestoredTimers RestoredTimers { get; } = new();
 
     /// <param name="metric">Empty for a rule without a metric, such as a query rule.</param>
-    public static string DescribeEndedSeries(string metric, string instance)
-    {
-        var series = $"{metric} {instance}".Trim();
-        return $"{(series.Length > 0 ? series : "the series")} is no longer reported";
-    }
+    public static string DescribeEndedSeries(string metric, IEnumerable<KeyValuePair<string, string>> attributes) =>
+        $"{SeriesLabel.Format(metric.Length > 0 ? metric : "the series", attributes)} is no longer reported";
 
     /// <summary>Returns how long each condition has been pending. Availability is omitted, because its start time is persisted.</summary>
     public IEnumerable<KeyValuePair<AlertKey, long>> GetPendingTimers(ClockReading now) => _scheduled.Values
@@ -78,21 +76,24 @@ internal sealed class TransitionLog
     {
         ConditionTransition.Cleared => "cleared",
         ConditionTransition.Removed when instance is { MissingSinceMs: null, Workload: { } workload } => $"{workload} is no longer running",
-        ConditionTransition.Removed => DescribeEndedSeries(state.Rule.Metric, state.Key.Instance),
+        ConditionTransition.Removed => DescribeEndedSeries(state.Rule.Metric, instance?.Target.Attributes ?? []),
         _ => "",
     };
 
-    private static ConditionResult CreateResult(
+    private ConditionResult CreateResult(
         NodeEvaluationState node, RuleInstance? instance, ConditionState state, ConditionTransition step, string reason)
     {
-        var template = step switch
+        var renderer = new AlertTextRenderer(nodes, node, instance, state);
+        var text = step switch
         {
-            ConditionTransition.BecamePending or ConditionTransition.Fired or ConditionTransition.Confirmed => state.Rule.Text,
-            ConditionTransition.Cleared => state.Rule.ResolvedText,
-            _ => TextTemplate.Empty,
+            ConditionTransition.BecamePending or ConditionTransition.Fired or ConditionTransition.Confirmed => renderer.RenderFiring(),
+            ConditionTransition.Cleared => renderer.RenderResolved(),
+            _ => "",
         };
-        var text = template.Render(name => AlertTemplateValues.Resolve(name, node, instance, state));
         return new ConditionResult(
-            state, step, node.Subject, instance?.Target.Attributes ?? [], instance?.Target.Unit ?? "", text, state.PhaseStartMs, reason);
+            state, step, node.Subject, instance?.Target.Attributes ?? [], instance?.Target.Unit ?? "", text, state.PhaseStartMs, reason)
+        {
+            CheckTitle = renderer.Check?.Title ?? "",
+        };
     }
 }

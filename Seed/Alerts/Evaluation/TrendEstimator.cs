@@ -14,6 +14,9 @@ internal sealed class TrendEstimator(long windowMs)
     // change by one unit.
     private const double MinSlope = 1e-8;
 
+    // Five times the resolution of a stored ratio.
+    private const double MinVisibleGrowth = 0.0005;
+
     private readonly float[] _bucketMeans = new float[MaxBuckets];
     private readonly long[] _bucketTimesMs = new long[MaxBuckets];
     private int _bucketCount;
@@ -23,6 +26,7 @@ internal sealed class TrendEstimator(long windowMs)
     private int _sampleCount;
     private int _firstIndex;
     private long _lastTimestampMs;
+    private RecentGrowth _recent;
 
     /// <summary>The time between the first and last bucket, in milliseconds.</summary>
     public long SpanMs => _bucketCount < 2 ? 0 : _bucketTimesMs[_bucketCount - 1] - _bucketTimesMs[_firstIndex];
@@ -57,6 +61,7 @@ internal sealed class TrendEstimator(long windowMs)
         }
 
         _lastTimestampMs = timeMs;
+        _recent.Add(timeMs, value);
 
         if (_sampleCount == 0)
         {
@@ -89,6 +94,11 @@ internal sealed class TrendEstimator(long windowMs)
     public string Format(double value, double target, string unit = "1")
     {
         var seconds = EstimateSecondsTo(target, value);
+        if (target == 1 && unit == "1" && FormatShortTerm(value, seconds) is { } shortTerm)
+        {
+            return shortTerm;
+        }
+
         if (double.IsNaN(seconds))
         {
             return "trend not available yet";
@@ -114,6 +124,26 @@ internal sealed class TrendEstimator(long windowMs)
         return Slope < 0 ? "falling" : value > target ? "rising" : "rising slowly";
     }
 
+    /// <summary>
+    /// Returns the forecast for the next hour if the last seconds contradict the regression, which averages a burst over its whole window.
+    /// </summary>
+    private string? FormatShortTerm(double ratio, double regressionSeconds)
+    {
+        if (ratio >= 1)
+        {
+            return Slope < 0 ? null : "no capacity left";
+        }
+
+        var seconds = (1 - ratio) / _recent.Slope;
+        if (seconds is > 0 and < TimeSpan.SecondsPerHour && (double.IsNaN(regressionSeconds) || seconds < regressionSeconds / 2))
+        {
+            return $"full in {Durations.Say((long)(seconds * 1000))} at the current rate";
+        }
+
+        var expectsGrowth = regressionSeconds < TimeSpan.SecondsPerHour && Slope * RecentGrowth.IntervalMs / 1000 > MinVisibleGrowth;
+        return expectsGrowth && _recent.HasStopped ? "not growing at the moment" : null;
+    }
+
     private void Reset()
     {
         _bucketCount = 0;
@@ -123,6 +153,7 @@ internal sealed class TrendEstimator(long windowMs)
         _bucketWidthMs = InitialBucketWidthMs;
         Slope = double.NaN;
         _lastTimestampMs = 0;
+        _recent = default;
     }
 
     private void AddBucket(long timeMs, float mean)

@@ -70,7 +70,22 @@ internal sealed class AlertGroup
         }
 
         HashSet<string> notifiedAlerts = previous is null ? [] : [.. previous.AlertIds];
-        notifiedAlerts.UnionWith(notification.Alerts);
+        if ((NotificationKind)notification.Kind == NotificationKind.Resolved)
+        {
+            notifiedAlerts.ExceptWith(notification.Alerts);
+        }
+        else
+        {
+            notifiedAlerts.UnionWith(notification.Alerts);
+        }
+
+        if (notification.IsPartial && previous is not null)
+        {
+            // Keep the time and the kind, so that the reminders for the remaining alerts are not postponed.
+            _lastNotifications[notification.Receiver] = previous with { AlertIds = notifiedAlerts, Count = previous.Count + 1 };
+            return;
+        }
+
         var severities = previous?.Severities ?? [];
         _lastNotifications[notification.Receiver] = new LastNotification(
             notification.TimeMs,
@@ -126,7 +141,7 @@ internal sealed class AlertGroup
     private static long ToMonotonic(long wallMs, ClockReading now) => now.MonotonicMs - Math.Max(0, now.WallMs - wallMs);
 }
 
-/// <param name="AlertIds">The IDs of all alerts sent to the receiver so far.</param>
+/// <param name="AlertIds">The IDs of the alerts that were sent to the receiver and not yet announced as resolved.</param>
 /// <param name="FirstMessageId">The ID that the receiver's service assigned to the first message, or an empty string.</param>
 /// <param name="Severities">The severity of the first notification and of each later notification that increased the severity.</param>
 internal sealed record LastNotification(

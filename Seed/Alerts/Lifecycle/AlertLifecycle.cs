@@ -13,6 +13,8 @@ internal sealed class AlertLifecycle(AlertsState state)
     /// <summary>The attribute that holds the receiver name on a receiver failure alert.</summary>
     public const string ReceiverAttribute = "receiver";
 
+    public const string FlappingPrefix = " (flapping: fired ";
+
     private List<IMessage> _events = [];
 
     /// <summary>Returns the events emitted since the previous call. They are already applied and must be journaled in order.</summary>
@@ -84,7 +86,9 @@ internal sealed class AlertLifecycle(AlertsState state)
     /// <param name="description">The text to display instead of the reason, or null to display the reason.</param>
     public void Resolve(AlertInfo alert, string reason, ClockReading now, string? description = null)
     {
-        var subject = alert.Attributes.TryGetValue(ReceiverAttribute, out var receiver) ? $"receiver {receiver}" : alert.Node;
+        var subject = alert.Attributes.TryGetValue(ReceiverAttribute, out var receiver)
+            ? $"receiver {receiver}"
+            : AlertTargets.GetTitle(alert);
         EmitChange(alert, now, AlertState.Resolved, $"{subject}: {description ?? reason}", alert.Value, reason);
     }
 
@@ -229,7 +233,7 @@ internal sealed class AlertLifecycle(AlertsState state)
         if (fireCount >= flapping.FireCountThreshold)
         {
             alert.Flapping = true;
-            alert.Text += $" (flapping: fired {fireCount} times in {Durations.Say(flapping.WindowMs)})";
+            alert.Text += $"{FlappingPrefix}{fireCount} times in {Durations.Say(flapping.WindowMs)})";
             conditionState.StableForMs = flapping.StableForMs;
         }
 

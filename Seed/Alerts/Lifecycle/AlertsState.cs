@@ -241,6 +241,12 @@ internal sealed class AlertsState : IEventSourcedState
         alert.Flapping = changed.Flapping;
         if (changed.Text.Length > 0)
         {
+            if (alert.FiredText.Length == 0)
+            {
+                alert.FiredText = alert.Text;
+            }
+
+            alert.UpdatedMs = changed.TimeMs;
             alert.Text = changed.Text;
             alert.Value = changed.Value;
         }

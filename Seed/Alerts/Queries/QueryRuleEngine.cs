@@ -141,6 +141,7 @@ internal sealed class QueryRuleEngine(Func<long> getMaxBytes)
                 Series = series,
                 TimeMs = _timeMs,
                 Gaps = gaps,
+                Missing = MissingNodes.Find(condition, data, gaps),
                 InputCount = data.Sum(set => set.Series.Count),
                 Warning = context.Warnings is [var first, ..] ? first : null,
             };

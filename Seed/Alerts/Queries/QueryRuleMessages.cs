@@ -38,6 +38,9 @@ internal sealed record QueryRuleResult(Rule Rule, IReadOnlyList<Series>? Series)
 
     public IReadOnlyList<InputGap> Gaps { get; init; } = [];
 
+    /// <summary>The labels of the series that are missing from a count.</summary>
+    public IReadOnlyList<LabelSet> Missing { get; init; } = [];
+
     /// <summary>The number of series that the expression has read.</summary>
     public int InputCount { get; init; }
 

@@ -24,7 +24,7 @@ internal static class NotificationBuilder
         }
 
         var rules = alerts.Select(a => a.Rule).Distinct(StringComparer.Ordinal).ToList();
-        var nodes = alerts.Select(a => a.Node).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal).ToList();
+        var nodes = alerts.Select(AlertTargets.GetTitle).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal).ToList();
         var nodeList = string.Join(", ", nodes.Take(MaxListedNodes))
             + (nodes.Count > MaxListedNodes ? $" and {nodes.Count - MaxListedNodes} more" : "");
         var summary = rules is [var rule] ? rule : $"{alerts.Count} alerts";
@@ -56,6 +56,7 @@ internal static class NotificationBuilder
         {
             TruncatedAlertCount = Math.Max(0, alerts.Count - Notification.MaxAlerts),
             GroupId = planned.Incident,
+            IsPartial = planned.IsPartial,
             FirstMessageId = planned.FirstMessage,
             PreviousSeverities = [.. planned.EarlierSeverities],
         };
@@ -67,7 +68,9 @@ internal static class NotificationBuilder
     /// <summary>Returns text such as "2 nodes" or "1 node and 3 checks". Devices count as nodes.</summary>
     private static string FormatSubjectCounts(IReadOnlyList<AlertInfo> alerts) => string.Join(
         " and ",
-        alerts.Select(a => (a.Node, IsCheck: a.NodeId.StartsWith(AlertSubject.CheckPrefix, StringComparison.Ordinal)))
+        alerts.Select(a => (
+                Title: AlertTargets.GetTitle(a),
+                IsCheck: a.CheckTitle.Length > 0 || a.NodeId.StartsWith(AlertSubject.CheckPrefix, StringComparison.Ordinal)))
             .Distinct()
             .CountBy(subject => subject.IsCheck)
             .OrderBy(count => count.Key)

@@ -10,6 +10,7 @@ namespace ClusterMonitor.Seed.Alerts.Routing;
 internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle lifecycle)
 {
     private const long QuietHoursRecheckMs = 15_000;
+    private const int MaxRecoveryWaitIntervals = 4;
 
     private readonly Dictionary<string, long> _groupWaitStartMs = new(StringComparer.Ordinal);
 
@@ -29,6 +30,7 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
         foreach (var alertGroup in state.Groups.Values.ToList())
         {
             PlanForGroup(alertGroup, suppressions, now);
+            PlanRecoveries(alertGroup, suppressions, now);
         }
 
         foreach (var receiver in state.DeferredAlerts.Keys.ToList())
@@ -232,6 +234,35 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
         }
     }
 
+    /// <summary>
+    /// Announces the resolved alerts of a group that stays open. Waiting for a quiet interval combines the recoveries of a rack in one
+    /// message. An on-call service has one incident per group, which must stay open as long as any of its alerts does.
+    /// </summary>
+    private void PlanRecoveries(AlertGroup alertGroup, AlertSuppressions suppressions, ClockReading now)
+    {
+        foreach (var (receiver, last) in alertGroup.LastNotifications.Where(r => r.Value.Kind != NotificationKind.Resolved).ToList())
+        {
+            var resolved = last.AlertIds.Select(state.Find).OfType<AlertInfo>().Where(a => a.State == AlertState.Resolved).ToList();
+            if (resolved.Count == 0 || !suppressions.Rules.Receivers.ContainsKey(receiver) || IsOnCallReceiver(receiver, suppressions))
+            {
+                continue;
+            }
+
+            // The absolute value limits the delay after the clock was set back.
+            var agesMs = resolved.ConvertAll(a => Math.Abs(now.WallMs - a.ResolvedMs));
+            var intervalMs = suppressions.Rules.Grouping.IntervalMs;
+            var waitMs = Math.Min(intervalMs - agesMs.Min(), (MaxRecoveryWaitIntervals * intervalMs) - agesMs.Max());
+            if (waitMs > 0)
+            {
+                ScheduleRunAt(now.MonotonicMs + waitMs);
+            }
+            else
+            {
+                Plan(alertGroup, receiver, NotificationKind.Resolved, last.Step, resolved, suppressions, now);
+            }
+        }
+    }
+
     private void PlanResolved(AlertGroup alertGroup, AlertSuppressions suppressions, ClockReading now)
     {
         foreach (var (receiver, lastNotification) in alertGroup.LastNotifications.Where(r => r.Value.Kind != NotificationKind.Resolved)
@@ -296,6 +327,13 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
             FirstMessage = alertGroup.LastNotifications.GetValueOrDefault(receiver)?.FirstMessageId ?? "",
             EarlierSeverities = { alertGroup.LastNotifications.GetValueOrDefault(receiver)?.Severities ?? [] },
         };
+        if (kind == NotificationKind.Resolved
+            && alertGroup.LastNotifications[receiver].AlertIds.Count(state.OpenAlerts.ContainsKey) is > 0 and var openCount)
+        {
+            notification.IsPartial = true;
+            notification.Title += $" ({Quantity.FormatCount(openCount, "other alert")} still open)";
+        }
+
         notification.Alerts.Add(alerts.Select(a => a.Id));
         lifecycle.Emit(notification, now);
     }

@@ -1,4 +1,6 @@
 using ClusterMonitor.Seed.Alerts.Conditions;
+using ClusterMonitor.Seed.PromQL;
+using ClusterMonitor.Seed.PromQL.Syntax;
 
 namespace ClusterMonitor.Seed.Alerts.Rules;
 
@@ -75,9 +77,32 @@ internal static class RuleLinter
         }
     }
 
-    /// <summary>Warns if a query ignores the states of the CPU, whose average is constant because it includes idle time.</summary>
+    /// <summary>Returns the counters whose totals are used as values. Like Prometheus, it recognizes a counter by its suffix.</summary>
+    private static IEnumerable<string> FindCounterTotals(Expression expression) => expression switch
+    {
+        SelectorExpression { RangeMs: 0 } selector => selector.Matchers
+            .Where(m => m is { Name: LabelSet.NameLabel, Operator: MatchOperator.Equal })
+            .Select(m => m.Value)
+            .Where(name => name.Split('_') is [_, .., "total" or "sum" or "bucket"]),
+        CallExpression { Name: "absent" or "timestamp" } or AggregateExpression { Operator: "count" or "group" } => [],
+        BinaryExpression { Operator: "and" or "unless" } => FindCounterTotals(expression.Children[0]),
+
+        // The difference of two totals is an increase or a backlog.
+        BinaryExpression { Operator: "-" } when expression.Children.All(child => child.Type == QueryResultType.Vector) => [],
+        _ => expression.Children.SelectMany(FindCounterTotals),
+    };
+
     private static IEnumerable<string> LintQuery(string path, HoconScalar text, QueryCondition condition)
     {
+        if (FindCounterTotals(condition.Query.Root).FirstOrDefault() is { } counter)
+        {
+            yield return FormatWarning(
+                text,
+                $"{path}: {counter} looks like a counter, so the rule tests its total since the last restart; "
+                    + $"use rate({counter}[5m]) for its current rate");
+        }
+
+        // The average over all states of the CPU is constant, because it includes idle time.
         if (condition.Selectors.Any(selector => selector.MetricName == "system_cpu_utilization")
             && !text.Text.Contains(MetricStates.Attribute, StringComparison.Ordinal))
         {

@@ -17,6 +17,9 @@ internal sealed class TextTemplate
 
     public bool RequiresTrend => _parts.Any(p => p is { IsName: true, Text: "trend" });
 
+    /// <summary>Whether the text contains a measurement, which becomes outdated.</summary>
+    public bool HasValue => _parts.Any(p => p is { IsName: true, Text: "value" or "percent" or "trend" });
+
     public static TextTemplate Parse(string text, out string? error)
     {
         var parts = ImmutableArray.CreateBuilder<(string, bool)>();

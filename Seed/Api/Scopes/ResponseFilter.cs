@@ -165,7 +165,8 @@ internal sealed class ResponseFilter(ScopeMatcher scope)
         Reason = Redact(change.Reason),
     };
 
-    private AlertInfo Filter(AlertInfo alert) => new(alert) { Text = Redact(alert.Text), Ended = Redact(alert.Ended) };
+    private AlertInfo Filter(AlertInfo alert) =>
+        new(alert) { Text = Redact(alert.Text), FiredText = Redact(alert.FiredText), Ended = Redact(alert.Ended) };
 
     private ServiceInfo Filter(ServiceInfo check) => new()
     {

@@ -137,6 +137,8 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
         IsDevice = Check.IsDevice,
         ExcludedMetricPrefixes = [.. SnmpMibs.GetExcludedPrefixes(Check), .. _removedMetricPrefixes],
         IsUnassigned = IsUnassigned,
+        Title = Check.Title.Length > 0 ? Check.Title : Check.Name,
+        Target = Check.Push is null ? Check.DisplayTarget : "",
     };
 
     public CheckState ToState() => new(

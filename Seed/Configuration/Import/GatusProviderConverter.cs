@@ -75,7 +75,7 @@ internal static partial class GatusProviderConverter
 
         var body = PlaceholderRegex().Replace(config["body"], match => match.Value switch
         {
-            "[ENDPOINT_NAME]" => "{{node}}",
+            "[ENDPOINT_NAME]" => "{{name}}",
             "[ALERT_TRIGGERED_OR_RESOLVED]" => "{{kind}}",
             "[ALERT_DESCRIPTION]" => "{{subject}}",
             "[RESULT_ERRORS]" or "[RESULT_CONDITIONS]" => "{{details}}",

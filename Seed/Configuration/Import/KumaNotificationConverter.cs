@@ -7,7 +7,7 @@ namespace ClusterMonitor.Seed.Configuration.Import;
 internal static partial class KumaNotificationConverter
 {
     private const string WebhookBody =
-        """{"msg": "{{message}}", "monitor": {"name": "{{node}}"}, "heartbeat": {"msg": "{{details}}", "time": "{{time}}"}}""";
+        """{"msg": "{{message}}", "monitor": {"name": "{{name}}"}, "heartbeat": {"msg": "{{details}}", "time": "{{time}}"}}""";
 
     public static void Convert(SourceRecord config, PlannedEntry receiver, ImportPlan plan)
     {
@@ -164,7 +164,7 @@ internal static partial class KumaNotificationConverter
         var body = LiquidOutputRegex().Replace(template, match => match.Groups[1].Value.Trim().Replace('"', '\'') switch
         {
             "msg" => "{{message}}",
-            "name" or "NAME" or "monitorJSON.name" or "monitorJSON['name']" => "{{node}}",
+            "name" or "NAME" or "monitorJSON.name" or "monitorJSON['name']" => "{{name}}",
             "heartbeatJSON.msg" or "heartbeatJSON['msg']" => "{{details}}",
             "heartbeatJSON.time" or "heartbeatJSON['time']" => "{{time}}",
             "status" or "STATUS" => "{{kind}}",

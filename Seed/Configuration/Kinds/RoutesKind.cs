@@ -12,6 +12,12 @@ internal sealed class RoutesKind(ConfigFileCache<RulesDocument> file, ChannelDep
 {
     public const string UnreachablePrefix = "this route is never reached";
 
+    /// <summary>Requests a catch-all route in the same change. The key is not stored.</summary>
+    private const string AddCatchAllKey = "add-catch-all";
+
+    private const string CatchAllName = "other-alerts";
+    private const int CatchAllOrder = 10_000;
+
     private readonly Lock _lock = new();
     private readonly ParsedEntryCache<StoredRoute> _stored = new(RulesDocument.RoutesKey, StoredRuleReader.ReadRouteOrder);
     private readonly ParsedEntryCache<StoredReceiver> _receivers =
@@ -42,6 +48,8 @@ internal sealed class RoutesKind(ConfigFileCache<RulesDocument> file, ChannelDep
                 body.Origin, $"route name must be {NodeName.ExpectedFormat}; {Route.FileRoutePrefix}NUMBER is reserved for the rules file");
         }
 
+        var addsCatchAll = new ConfigBlock(body, $"{Name}.{name}").GetBoolean(AddCatchAllKey, defaultValue: false);
+        body = new HoconObject([.. body.Fields.Where(field => field.Key != AddCatchAllKey)], body.Origin);
         var document = file.Get();
         var route = StoredRuleReader.ReadRouteOrder(name, body);
         var parsed = StoredRuleReader.ReadRoute(
@@ -56,6 +64,13 @@ internal sealed class RoutesKind(ConfigFileCache<RulesDocument> file, ChannelDep
             .LintRuleNames(new HoconObject([new(Name, route.Block)], body.Origin), RulesKind.GetRuleNames(document, snapshot))
             .Select(warning => warning.Replace($"{Name}[0].", "", StringComparison.Ordinal));
         var updated = snapshot.With(snapshot.CreateEntry(change.Changes[0], caller.Name, 0));
+        if (addsCatchAll && !GetRoutes(updated).Exists(r => r.Block.IsEnabled() && MatchesAllAlerts(r.Block)))
+        {
+            var catchAll = CreateCatchAll(updated).Changes[0];
+            change = change with { Changes = [.. change.Changes, catchAll] };
+            updated = updated.With(updated.CreateEntry(catchAll, caller.Name, 0));
+        }
+
         string[] escalation = parsed.IgnoresEscalation
             ? [$"route {name} has no receivers, so it drops its alerts and never escalates; add a receiver, or remove \"escalate\""]
             : [];
@@ -142,6 +157,26 @@ internal sealed class RoutesKind(ConfigFileCache<RulesDocument> file, ChannelDep
 
     private static bool Continues(HoconObject route) =>
         route.Find(["continue"]) is HoconScalar flag && HoconUnits.TryBoolean(flag.Text, out var isSet) && isSet;
+
+    /// <summary>Creates a last route to all receivers, which replaces the implicit route that the first route turns off.</summary>
+    private PreparedChange CreateCatchAll(ConfigSnapshot snapshot)
+    {
+        var name = CatchAllName;
+        for (var number = 2; snapshot.GetAll(Name).ContainsKey(name); number++)
+        {
+            name = $"{CatchAllName}-{number}";
+        }
+
+        var receivers = GetValidReceiverNames(snapshot).Order(StringComparer.Ordinal)
+            .Select(receiver => new HoconScalar(receiver, quoted: true, default));
+        var body = new HoconObject(
+            [
+                new(RulesDocument.ReceiversKey, new HoconArray([.. receivers], default)),
+                new("order", new HoconScalar($"{CatchAllOrder}", quoted: false, default)),
+            ],
+            default);
+        return KindHelpers.CreateChange(Name, name, body);
+    }
 
     private HashSet<string> GetValidReceiverNames(ConfigSnapshot snapshot)
     {

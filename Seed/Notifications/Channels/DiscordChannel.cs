@@ -36,7 +36,7 @@ internal sealed record DiscordChannel(EndpointUrl Address, TlsTrustOptions Tls, 
         // The URL may already have a query string, such as thread_id.
         var webhook = Address.Resolve(redactor);
         var separator = webhook.Query.Length == 0 ? "?" : "&";
-        if (notification is { Kind: NotificationKind.Resolved, FirstMessageId.Length: > 0 })
+        if (notification is { Kind: NotificationKind.Resolved, IsPartial: false, FirstMessageId.Length: > 0 })
         {
             var firstMessageUrl =
                 $"{webhook.GetLeftPart(UriPartial.Path)}/messages/{Uri.EscapeDataString(notification.FirstMessageId)}{webhook.Query}";

@@ -43,7 +43,7 @@ internal sealed record PushoverChannel(
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
         var apiToken = redactor.Resolve(Token);
-        if (UseEmergencyPriority && notification.Kind == NotificationKind.Resolved)
+        if (UseEmergencyPriority && notification is { Kind: NotificationKind.Resolved, IsPartial: false })
         {
             var cancelResult = await PostAsync($"receipts/cancel_by_tag/{notification.ThreadId}.json", []).ConfigureAwait(false);
             if (cancelResult.Outcome == DeliveryOutcome.Retry)

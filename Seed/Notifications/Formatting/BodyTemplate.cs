@@ -23,6 +23,7 @@ internal static partial class BodyTemplate
         ["kind"] = notification => NotificationJsonSerializer.FormatKind(notification.Kind),
         ["severity"] = notification => notification.Severity.Word(),
         ["node"] = notification => string.Join(", ", notification.Alerts.Select(NotificationTextFormatter.FormatNodeName).Distinct()),
+        ["name"] = notification => string.Join(", ", notification.Alerts.Select(NotificationTextFormatter.FormatDisplayName).Distinct()),
         ["rule"] = notification => string.Join(", ", notification.Alerts.Select(alert => alert.Rule).Distinct()),
         ["id"] = notification => notification.Id,
         ["key"] = notification => notification.Key,

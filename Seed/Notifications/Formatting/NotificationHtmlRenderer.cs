@@ -19,7 +19,7 @@ internal static class NotificationHtmlRenderer
         foreach (var alert in notification.Alerts.Take(maxAlerts))
         {
             html.Append("<tr style=\"border-top:1px solid #ddd;vertical-align:top\"><td><b>")
-                .Append(Encode(NotificationTextFormatter.FormatNodeName(alert)))
+                .Append(Encode(NotificationTextFormatter.FormatDisplayName(alert)))
                 .Append("</b></td><td>").Append(Encode(NotificationTextFormatter.FormatAlertLine(alert)))
                 .Append("<br><span style=\"color:#777;font-size:85%\">").Append(Encode(NotificationTextFormatter.FormatAlertDetails(alert)))
                 .Append("</span></td></tr>\n");

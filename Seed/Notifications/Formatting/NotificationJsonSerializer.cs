@@ -32,7 +32,9 @@ internal static class NotificationJsonSerializer
 
         json.WriteEndArray();
         json.WriteNumber("left_out", notification.TruncatedAlertCount);
-        json.WriteString("incident", notification.GroupId);
+
+        // Consumers close their ticket for a group when a resolved notification names it.
+        json.WriteString("incident", notification.IsPartial ? "" : notification.GroupId);
         json.WriteString("link", notification.Link);
         if (notification.Changes is { } changes)
         {

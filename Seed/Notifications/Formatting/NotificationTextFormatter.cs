@@ -96,7 +96,7 @@ internal static class NotificationTextFormatter
     public static string FormatAlertLine(AlertInfo alert)
     {
         var text = TextSanitizer.ToSingleLine(alert.Text, MaxTextLength);
-        var node = FormatNodeName(alert);
+        var node = FormatDisplayName(alert);
         var attributes = FormatPairs(alert.Attributes);
         return (node.Length == 0 || text.Contains(node, StringComparison.Ordinal) ? text : $"{node}: {text}")
             + (attributes.Length == 0 ? "" : $" ({attributes})");
@@ -148,6 +148,9 @@ internal static class NotificationTextFormatter
 
     public static string FormatNodeName(AlertInfo alert) =>
         alert.NodeId == AlertKey.SeedNode ? "" : TextSanitizer.ToSingleLine(alert.Node, MaxNameLength);
+
+    public static string FormatDisplayName(AlertInfo alert) =>
+        alert.CheckTitle.Length > 0 ? TextSanitizer.ToSingleLine(alert.CheckTitle, MaxSubjectLength) : FormatNodeName(alert);
 
     /// <summary>Returns the state name, such as <c>firing</c> or <c>resolved</c>, or <c>test</c> for a test notification.</summary>
     public static string FormatState(AlertInfo alert) => alert.State == AlertState.Unspecified ? "test" : alert.State.Word();

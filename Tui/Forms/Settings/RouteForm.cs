@@ -25,7 +25,8 @@ internal sealed class RouteForm : SettingsForm
 
     /// <param name="storedRoutes">The routes in the configuration store, in evaluation order.</param>
     /// <param name="localZone">The time zone that is suggested for a new schedule.</param>
-    public RouteForm(LoadedEntry? entry, List<LoadedEntry> storedRoutes, IEnumerable<string> receiverNames, string localZone)
+    /// <param name="isFirst">Whether no route is enabled yet, so that every receiver still gets every alert.</param>
+    public RouteForm(LoadedEntry? entry, List<LoadedEntry> storedRoutes, IEnumerable<string> receiverNames, string localZone, bool isFirst)
         : base(SettingsKinds.Routes, entry)
     {
         _storedRoutes = storedRoutes;
@@ -40,6 +41,12 @@ internal sealed class RouteForm : SettingsForm
         else if (receivers.Text is "")
         {
             receivers.Text = "nobody";
+        }
+
+        if (isFirst)
+        {
+            var catchAll = FormField.CreateCheckBox("Add catch-all", true, "Keep sending all other alerts to every receiver");
+            _settings.Add((catchAll, FormField.Off, ["add-catch-all"], SettingText.ToScalar));
         }
 
         AddList("Severities", ["match", "severity"], "any", string.Join(", ", Severities), text => ValidateChoices(text, Severities));

@@ -53,6 +53,16 @@ internal sealed class EventsView : IView
             }
         })
         { Interval = PollInterval, Timeout = RequestTimeout };
+
+        var alertsQuery = log.CreateAlertsQuery(nowMs - HistoryWindowMs, query.ToMs);
+        yield return new SeedRequest("alert events", alertsQuery, response =>
+        {
+            if (response is AlertsAnswer alerts)
+            {
+                log.AppendAlerts(alertsQuery, alerts);
+            }
+        })
+        { Interval = PollInterval, Timeout = RequestTimeout };
     }
 
     public KeyMap Keys { get; }
@@ -120,7 +130,7 @@ internal sealed class EventsView : IView
         // A node's first transition has no previous state.
         if (line.IsStateChange && line.From != AvailabilityUnspecified)
         {
-            cell.DrawLabel(cell.Theme.GetStateGlyph(line.From), line.From.Word(), cell.Theme.Muted);
+            cell.DrawLabel(cell.Theme.GetStateGlyph(line.From), line.FromLabel, cell.Theme.Muted);
         }
     }
 
@@ -128,15 +138,23 @@ internal sealed class EventsView : IView
     {
         if (line.IsStateChange)
         {
-            cell.DrawState(line.To);
+            cell.DrawLabel(cell.Theme.GetStateGlyph(line.To), line.ToLabel, cell.Theme.GetStateColor(line.To));
+        }
+        else if (line.Alert is { IsResolved: true })
+        {
+            cell.DrawLabel(cell.Theme.GetStateGlyph(AvailabilityUp), line.ToLabel, cell.Theme.Success);
+        }
+        else if (line.Alert is { Severity: not Severity.Critical and var severity })
+        {
+            cell.DrawLabel('*', line.ToLabel, severity == Severity.Warning ? cell.Theme.Warning : cell.Theme.Text);
         }
         else if (line.Action is { ExitCode: 0 })
         {
-            cell.DrawLabel('>', line.ToStateName, cell.Theme.Text);
+            cell.DrawLabel('>', line.ToLabel, cell.Theme.Text);
         }
         else
         {
-            cell.DrawLabel('!', line.ToStateName, cell.Theme.Error);
+            cell.DrawLabel('!', line.ToLabel, cell.Theme.Error);
         }
     }
 
@@ -147,7 +165,7 @@ internal sealed class EventsView : IView
     {
         return _filter.Length == 0
             ? state.Events.Lines
-            : [.. state.Events.Lines.Where(l => ContainsFilter(l.Name) || ContainsFilter(l.Reason) || ContainsFilter(l.ToStateName))];
+            : [.. state.Events.Lines.Where(l => ContainsFilter(l.Name) || ContainsFilter(l.Reason) || ContainsFilter(l.ToLabel))];
 
         bool ContainsFilter(string part) => part.Contains(_filter, StringComparison.OrdinalIgnoreCase);
     }

@@ -36,7 +36,8 @@ internal static class SymbolLegend
             default,
             new("states"),
             .. States.Select(s =>
-                new HelpLine($"{theme.GetStateGlyph(s.State)} {s.State.Word()}", s.Description, theme.GetStateColor(s.State))),
+                new HelpLine(
+                    $"{theme.GetStateGlyph(s.State)} {StateNames.Format(s.State)}", s.Description, theme.GetStateColor(s.State))),
             default,
             new("symbols"),
             new($"{critical}", "critical alert, or a failed action in events", theme.Error),

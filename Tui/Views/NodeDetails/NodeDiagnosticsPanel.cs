@@ -11,7 +11,8 @@ internal static class NodeDiagnosticsPanel
         var height = Math.Min(area.Height, lines.Count + 2);
         var box = new Rect(area.X + ((area.Width - width) / 2), area.Y + ((area.Height - height) / 2), width, height);
         screen.Fill(box, theme.IsMonochrome ? Rgb.Default : theme.Panel);
-        var inner = Panel.Draw(screen, box, theme, $"state details: {row.Name} is {row.State.Word()}", "e close", highlighted: true);
+        var inner = Panel.Draw(
+            screen, box, theme, $"state details: {row.Name} is {StateNames.Format(row.State)}", "e close", highlighted: true);
         for (var i = 0; i < lines.Count && i < inner.Height; i++)
         {
             var (label, text) = lines[i];
@@ -25,7 +26,7 @@ internal static class NodeDiagnosticsPanel
     {
         var lines = new List<(string, string)>
         {
-            ("state", $"{row.State.Word()} since {FormatTimestampWithAge(row.Status.SinceMs, state)}"),
+            ("state", $"{StateNames.Format(row.State)} since {FormatTimestampWithAge(row.Status.SinceMs, state)}"),
             ("reason", row.Status.Reason.Length > 0 ? ReasonFormatter.FormatCurrent(row.Status.Reason) : "-"),
         };
         if (state.Node.Detail is not { } detail)
@@ -65,7 +66,8 @@ internal static class NodeDiagnosticsPanel
         foreach (var transition in transitions.Take(8))
         {
             lines.Add(
-                (FormatTimestamp(transition.TimeMs, state), $"{transition.From.Word()} -> {transition.To.Word()}  {transition.Reason}"));
+                (FormatTimestamp(transition.TimeMs, state),
+                    $"{StateNames.Format(transition.From)} -> {StateNames.Format(transition.To)}  {transition.Reason}"));
         }
     }
 

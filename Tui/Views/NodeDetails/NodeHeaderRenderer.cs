@@ -58,7 +58,7 @@ internal static class NodeHeaderRenderer
         screen.Put(x, y, theme.GetStateGlyph(row.State), stateStyle);
         var nameWidth = Math.Min(DisplayWidth.GetTextWidth(row.Name), Math.Max(8, (right - x) / 2));
         x = screen.DrawField(x + 2, y, row.Name, nameWidth, new Style(theme.Text).Bold);
-        x = screen.DrawText(x + 2, y, row.State.Word(), stateStyle, right - x - 2);
+        x = screen.DrawText(x + 2, y, StateNames.Format(row.State), stateStyle, right - x - 2);
         if (row.Status.SinceMs > 0)
         {
             // Avoid "up since", because this timestamp is reset when the seed restarts and may not match the node's uptime.

@@ -200,7 +200,7 @@ internal sealed class NodeTables
                 + 2;
             var style = new Style(transition.TimeMs > state.Clock.ViewTimeMs ? theme.Faint : theme.GetStateColor(transition.To));
             screen.Put(x, y, theme.GetStateGlyph(transition.To), style);
-            x = screen.DrawText(x + 2, y, transition.To.Word(), style, inner.Right - x - 2) + 1;
+            x = screen.DrawText(x + 2, y, StateNames.Format(transition.To), style, inner.Right - x - 2) + 1;
             var endMs = i == 0 ? state.Clock.SeedNowMs : transitions[i - 1].TimeMs;
             var duration = Durations.Write(TimeSpan.FromMilliseconds(Math.Max(0, endMs - transition.TimeMs)), buffer);
             x = screen.DrawText(x, y, duration, new Style(theme.Muted), inner.Right - x) + 2;

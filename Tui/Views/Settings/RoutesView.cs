@@ -25,7 +25,7 @@ internal sealed class RoutesView : EntryListView<LoadedEntry>
         };
         var edit = CreateKey('E', "edit", 2, (state, row) =>
             ConfigEditor.Load(state, SettingsKinds.Routes, row.Name, item =>
-                new RouteForm(new(item), StoredRoutes, _receiverNames, state.Clock.Zone.Id)));
+                new RouteForm(new(item), StoredRoutes, _receiverNames, state.Clock.Zone.Id, isFirst: false)));
         Keys = new KeyMap
         {
             { "add a route", new KeyboardShortcut('N', "new", 1, Add) { RequiresOperator = true } },
@@ -113,7 +113,7 @@ internal sealed class RoutesView : EntryListView<LoadedEntry>
     }
 
     private void Add(AppState state) => state.Form = _receiverNames.Count > 0
-        ? new RouteForm(null, StoredRoutes, _receiverNames, state.Clock.Zone.Id)
+        ? new RouteForm(null, StoredRoutes, _receiverNames, state.Clock.Zone.Id, isFirst: !Entries.Any(route => route.IsEnabled))
         : new MessageForm("New route", "A route chooses which receivers get an alert. Add a receiver first.");
 
     private void Move(AppState state, LoadedEntry route, int offset)

@@ -17,6 +17,32 @@ public sealed class EventLogTests
     }
 
     [Fact]
+    public void An_alert_has_one_entry_for_firing_and_one_for_resolving()
+    {
+        var log = new EventLog();
+        var fired = new AlertInfo { Id = "a1", Node = "db", Severity = Severity.Critical, FiredMs = 5, Text = "db: full" };
+        var resolved = new AlertInfo(fired) { State = AlertState.Resolved, ResolvedMs = 9, Text = "db: free", FiredText = fired.Text };
+        foreach (var alert in new[] { fired, resolved, resolved })
+        {
+            log.AppendAlerts(log.CreateAlertsQuery(0, 100), new AlertsAnswer { Alerts = { alert } });
+        }
+
+        Assert.Equal([("resolved", "free"), ("critical", "full")], log.Lines.Select(line => (line.ToLabel, line.Reason)));
+    }
+
+    [Theory]
+    [InlineData(AvailabilityState.AvailabilityJoining, "waiting for first result", "pending", "joining")]
+    [InlineData(AvailabilityState.AvailabilityLeft, "check paused", "paused", "left")]
+    [InlineData(AvailabilityState.AvailabilityLeft, "check removed", "removed", "left")]
+    public void A_check_is_joining_or_left_only_in_JSON(AvailabilityState state, string reason, string label, string name)
+    {
+        var line = Assert.Single(
+            new EventLog().Append(new EventsAnswer { Services = { new StateChanged { To = state, Reason = reason } } }));
+
+        Assert.Equal((label, name), (line.ToLabel, line.ToStateName));
+    }
+
+    [Fact]
     public void The_result_of_an_action_replaces_its_start_entry_in_the_event_log()
     {
         var log = new EventLog();

@@ -26,7 +26,7 @@ public sealed class AlertResolutionTextTests
         scenario.SetNodeState("web-1", AvailabilityUp).SetDiskUsage("web-2", 0.4).Advance(40);
 
         Assert.Equal(
-            ["resolved: web-1 is up", "resolved: web-2: system.filesystem.utilization mountpoint=/ recovered to 40%"],
+            ["resolved: web-1 is up", "resolved: web-2: space used on / recovered to 40%"],
             GetResolvedTitles(scenario).Order());
         Assert.All(scenario.EngineState.ResolvedAlerts, a => Assert.Equal("cleared", a.Ended));
     }
@@ -39,7 +39,7 @@ public sealed class AlertResolutionTextTests
             ("mountpoint=/var", "system.filesystem.utilization"), (scenario.GetAlert("a1").Instance, scenario.GetAlert("a1").Metric));
 
         scenario.Unmount("web-1").Advance(100).Sweep();
-        Assert.Equal(["resolved: web-1: system.filesystem.utilization mountpoint=/var is no longer reported"], GetResolvedTitles(scenario));
+        Assert.Equal(["resolved: web-1: space used on /var is no longer reported"], GetResolvedTitles(scenario));
     }
 
     [Fact]

@@ -73,7 +73,7 @@ public sealed class AverageRuleTests
         scenario.AddNodes("a", "b").SetDiskUsage("a", 0.95).SetDiskUsage("b", 0.95).Advance(20);
 
         Assert.Equal(
-            "b: system.filesystem.utilization mountpoint=/ averaged 95% over 10s (threshold 90%)",
+            "b: space used on / averaged 95% over 10s (threshold 90%)",
             Assert.Single(scenario.EngineState.OpenAlerts.Values).Text);
     }
 

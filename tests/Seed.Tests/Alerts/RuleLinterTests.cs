@@ -49,6 +49,20 @@ public sealed class RuleLinterTests
     }
 
     [Theory]
+    [InlineData("errors_total / requests_total", true)]
+    [InlineData("sum(rate(errors_total[5m])) / sum(requests_total)", true)]
+    [InlineData("rate(errors_total[5m]) / rate(requests_total[5m])", false)]
+    [InlineData("errors_total - errors_total offset 1h", false)]
+    [InlineData("count(errors_total) or absent(errors_total)", false)]
+    [InlineData("system_processes_count", false)]
+    public void Warns_about_a_counter_without_rate(string query, bool isReported)
+    {
+        var warnings = Lint($"rules.x {{ query = \"{query}\", above = 1 }}");
+
+        Assert.Equal(isReported, warnings.Any(warning => warning.Contains("use rate(", StringComparison.Ordinal)));
+    }
+
+    [Theory]
     [InlineData(DiskMetric + ", above = 90%, clear = 0.85, for = 0, clear-for = 1500ms")]
     [InlineData("metric = system.cpu.utilization, sum = on, attributes { state = user }, above = 4")]
     [InlineData("metric = system.disk.io, above = 100MB")]

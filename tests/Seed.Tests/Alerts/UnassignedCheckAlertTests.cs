@@ -15,7 +15,8 @@ public sealed class UnassignedCheckAlertTests
         _alerts.Restart(TimeSpan.FromHours(1));
         var checks = new ChecksScenario(Shop, "a");
         Publish(checks);
-        Assert.Equal("warning: shop: no agent can run this check: a: not allowed", Assert.Single(_alerts.Notifications).Title);
+        Assert.Equal(
+            "warning: shop: no agent can run this check: a: not allowed (shop.example:80)", Assert.Single(_alerts.Notifications).Title);
 
         Publish(checks.ProbeSuccessfully());
         Assert.Empty(_alerts.EngineState.OpenAlerts);

@@ -22,6 +22,16 @@ public sealed class ConfigServiceTests : ConfigTestBase
         Assert.False(Put(kind, "it", body).Created);
     }
 
+    [Fact]
+    public void The_first_route_can_add_a_catch_all_route()
+    {
+        Put("receivers", "chat", Webhook);
+
+        Assert.Empty(Put("routes", "quiet", "match.severity = info, receivers = [], add-catch-all = on").Warnings);
+        Assert.Equal(["quiet", "other-alerts"], Service.List("routes").Items.Select(route => route.Name));
+        Assert.Contains("chat", Service.List("routes").Items[1].Body, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("checks", """http = "https://a.example/", every = often""", "every", "a duration such as")]
     [InlineData("checks", """http = "https://a.example/", evrey = 1m""", "evrey", "did you mean")]

@@ -37,7 +37,7 @@ public sealed class GatusImportTests : CheckImportTestBase
             """);
         AssertStored("checks", "backup", "push = true, every = 90m");
         AssertStored("receivers", "gatus-slack-core", "url = \"https://chat.example/core\"");
-        AssertStored("receivers", "gatus-custom", """body = "{\"text\": \"{{node}} costs $5\"}" """);
+        AssertStored("receivers", "gatus-custom", """body = "{\"text\": \"{{name}} costs $5\"}" """);
         AssertStored("maintenance", "gatus-maintenance", "days = [monday], for = 1h, nodes.labels.imported-from = gatus");
         var skipped = Assert.Single(report.Entries, entry => entry.Change.Length == 0);
         Assert.Contains("environment variable", skipped.Reason, StringComparison.Ordinal);

@@ -52,7 +52,7 @@ public sealed class StatusCalculatorTests
         AddAlert("n0", "cpu");
         AddAlert("n1", "disk", Severity.Critical).Acknowledged = new AlertWord { Who = "ann" };
         AddCheck("shop", "HTTP 502");
-        Assert.Equal(("check shop is down, n3 is off", "2 critical, 1 warning, 1 alert acknowledged"), (Current.Text, Current.Detail));
+        Assert.Equal(("check shop is down, n3 has left", "2 critical, 1 warning, 1 alert acknowledged"), (Current.Text, Current.Detail));
         Assert.Equal(["n3 left", "shop down", "n0 cpu", "n1 disk ann"], Describe(Current));
         Assert.Equal(["n3", "n0", "n1"], Current.Urgency.SelectMany(group => group.NodeIds));
         Assert.Equal([Severity.Critical, Severity.Warning, Severity.Unspecified], Current.Urgency.Select(group => group.AlertSeverity));

@@ -91,6 +91,17 @@ public sealed class SettingsTests : ViewTestBase
     }
 
     [Fact]
+    public void The_first_route_requests_a_catch_all_route()
+    {
+        Open("routes");
+        _state.View.GetRequests(_state).First().OnResponse(new ConfigList());
+        Type("N");
+        Set(("Name", "added"), ("Send to", "chat"), ("Severities", "critical"));
+
+        Assert.Contains("add-catch-all", Save<PutConfig>().Body, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_new_check_is_selected_and_pending()
     {
         Open("checks");

@@ -14,12 +14,24 @@ public sealed class QueryRuleTests
         scenario["web-2"].ErrorsPerSecond = 10;
         var alert = Assert.Single(scenario.Run(100).Alerts);
         Assert.Equal(("web-2", "web", "shop"), (alert.Node, alert.Labels["role"], alert.Attributes["application"]));
-        Assert.Matches(@"^web-2: x application=shop,job=shop is [\d.]+% \(threshold 5%\)$", alert.Text);
+        Assert.Matches(@"^web-2: ratio of errors to requests for application shop is 10% \(threshold 5%\)$", alert.Text);
 
         scenario["web-2"].ErrorsPerSecond = 3;
         Assert.Equal(AlertState.Firing, Assert.Single(scenario.Run(120).Alerts).State);
         scenario["web-2"].ErrorsPerSecond = 1;
         Assert.Empty(scenario.Run(80).Alerts);
+    }
+
+    [Theory]
+    [InlineData("sum(clustermonitor_node_up)", "number of nodes up")]
+    [InlineData("count(requests_total)", "x (requests_total)")]
+    public void A_count_names_only_the_selected_nodes_that_are_missing(string query, string subject)
+    {
+        var scenario = Create(query, "below = 3, nodes = \"role=web\"").AddNodes("db", "db-1").Run(90);
+        scenario.SetState("web-2", AvailabilityDown);
+        scenario.SetState("db-1", AvailabilityDown);
+
+        Assert.Equal($"fleet: {subject} is 2 (threshold 3); missing: web-2", Assert.Single(scenario.Run(400).Alerts).Text);
     }
 
     [Theory]
@@ -37,7 +49,8 @@ public sealed class QueryRuleTests
         }
 
         var alert = Assert.Single(scenario.Run(120).Alerts);
-        Assert.Equal(("fleet", AlertState.Firing, "fleet: x is 0 (threshold 3)"), (alert.Node, alert.State, alert.Text));
+        Assert.Equal(("fleet", AlertState.Firing), (alert.Node, alert.State));
+        Assert.EndsWith(" is 0 (threshold 3); missing: web-1, web-2, web-3", alert.Text, StringComparison.Ordinal);
 
         foreach (var name in new[] { "web-1", "web-2", "web-3" })
         {

@@ -1,14 +1,17 @@
+import { getSummary } from '../alerts/model.js';
 import { get, send, withQuery } from '../lib/api.js';
 import { pluralize } from '../lib/format.js';
 import { MINUTE, SECOND } from '../lib/time.js';
 
 /**
- * A state change, or an operator's action.
+ * A state change, an alert that fired or resolved, or an operator's action.
  * @typedef {object} LogEvent
  * @property {string} time
  * @property {string} node The node or check, or the operator's name.
  * @property {string} to The new state, or an empty string for an operator's action.
  * @property {string} reason
+ * @property {string} [alert] The ID of the alert. `to` is then its severity or "resolved".
+ * @property {boolean} [isFleet] True for an alert that has no node or check.
  * @property {boolean} [service] True for a check.
  * @property {{ id: string, ended: string | null } | null} [action]
  */
@@ -24,6 +27,17 @@ const LATE_EVENT_WINDOW_MS = MINUTE;
 async function loadPage(path, signal) {
   const { json, headers } = await send('GET', path, { signal });
   return { events: json, olderPath: /<(events\?[^>]*)>/.exec(headers.get('Link') ?? '')?.[1] };
+}
+
+/**
+ * @param {any} alert
+ * @returns {LogEvent[]}
+ */
+function getAlertEvents(alert) {
+  const subject = { alert: alert.id, node: alert.node, service: alert.node_id.startsWith('service:'), isFleet: alert.node_id === 'seed' };
+  const firedText = alert.fired_text ?? (alert.resolved ? alert.rule : alert.text);
+  const fired = { ...subject, time: alert.fired, to: alert.severity, reason: getSummary({ ...alert, text: firedText }) };
+  return alert.resolved ? [fired, { ...subject, time: alert.resolved, to: 'resolved', reason: getSummary(alert) }] : [fired];
 }
 
 /** The events of a time range. After the first page, only new events are requested. */
@@ -69,9 +83,10 @@ export class EventLog {
     const since = new Date(isFirst ? from : Math.max(from, this.#loadedUntil - LATE_EVENT_WINDOW_MS)).toISOString();
     const until = new Date(to).toISOString();
     const running = [...this.#events.values()].filter(({ action }) => action && !action.ended);
-    const [page, operations] = await Promise.all([
+    const [page, operations, alerts] = await Promise.all([
       loadPage(withQuery('events', { since, until }), signal),
       get('deeds', { since: [since, ...running.map(event => event.time)].sort()[0], until }, signal),
+      get('alerts/history', { since, until }, signal),
     ]);
     for (let path = isFirst ? undefined : page.olderPath; path;) {
       const older = await loadPage(path, signal);
@@ -82,7 +97,8 @@ export class EventLog {
       this.#olderPath = page.olderPath;
     }
     this.#loadedUntil = to;
-    return this.#add([...page.events, ...operations.map((/** @type {any} */ { time, who, what, why, action }) =>
+    const alertEvents = [...alerts].flatMap(getAlertEvents).filter(({ time }) => time >= since && time <= until);
+    return this.#add([...page.events, ...alertEvents, ...operations.map((/** @type {any} */ { time, who, what, why, action }) =>
       ({ time, node: who || 'unknown user', to: '', reason: why ? `${what}: ${why}` : what, action }))]) || isFirst;
   }
 

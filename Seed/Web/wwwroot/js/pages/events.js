@@ -1,3 +1,4 @@
+import { STATUSES } from '../checks/model.js';
 import { EventLog, summarizeOutages } from '../events/log.js';
 import { find, h, setText } from '../lib/dom.js';
 import { pluralize } from '../lib/format.js';
@@ -6,7 +7,7 @@ import { subscribe } from '../lib/live.js';
 import { showErrorToast } from '../lib/notices.js';
 import { poll } from '../lib/poll.js';
 import { initShell } from '../lib/shell.js';
-import { STATES, renderStatus } from '../lib/states.js';
+import { SEVERITIES, STATES, renderStatus } from '../lib/states.js';
 import { DAY, HOUR, formatDateTime, now } from '../lib/time.js';
 import { bindParam, getPageUrl, getParam, getPinnedTime, onUrlChange } from '../lib/url.js';
 
@@ -24,24 +25,39 @@ let log = new EventLog();
 let viewKey = getViewKey();
 
 /** @param {LogEvent} event */
-function renderEvent({ time, node, to, reason, service }) {
+function getStatus({ to, reason, service, alert }) {
+  if (alert) {
+    return SEVERITIES[to] ?? { label: 'Resolved', tone: 'ok' };
+  }
+  if (service && to === 'left') {
+    return reason === 'check paused' ? STATUSES.paused : { label: 'Removed', tone: 'off' };
+  }
+  return service && to === 'joining' ? STATUSES.joining : STATES[to] ?? { label: to, tone: 'off' };
+}
+
+/** @param {LogEvent} event */
+function renderEvent(event) {
+  const { time, node, to, reason, service, isFleet } = event;
   const href = service ? getPageUrl('checks', { name: node }, null) : getPageUrl('node', { name: node }, Date.parse(time));
   return h('tr', {},
     h('td', { class: 'fit quiet' }, h('time', { datetime: time }, formatDateTime(time, true))),
-    h('td', { class: 'wrap' }, to ? h('a', { class: 'name', href }, node) : node, h('span', { class: 'sub only-narrow' }, reason)),
-    h('td', { class: 'fit' }, to ? renderStatus(STATES[to] ?? { label: to, tone: 'off' }) : h('span', { class: 'badge' }, 'Operator')),
+    h('td', { class: 'wrap' }, to && !isFleet ? h('a', { class: 'name', href }, node) : node,
+      h('span', { class: 'sub only-narrow' }, reason)),
+    h('td', { class: 'fit' }, to ? renderStatus(getStatus(event)) : h('span', { class: 'badge' }, 'Operator')),
     h('td', { class: 'wrap p2' }, reason));
 }
 
 function render() {
   const events = log.getEvents();
-  const changes = events.filter(event => event.to);
+  const changes = events.filter(event => event.to && !event.alert);
+  const alertCount = new Set(events.map(event => event.alert).filter(Boolean)).size;
   const matches = createTextFilter(getParam('filter'));
-  const visible = events.filter(({ node, to, reason }) => matches(node, to, STATES[to]?.label, reason));
+  const visible = events.filter(event => matches(event.node, event.to, getStatus(event).label, event.reason));
   const oldest = changes.at(-1);
   updateRows(visible);
   setText(find('h1'), summarizeOutages(changes) + (log.hasOlder && oldest ? ` since ${formatDateTime(oldest.time)}` : ''));
-  setText(find('#summary'), `${log.hasOlder ? 'Showing the latest ' : ''}${pluralize(changes.length, 'state change')}`);
+  setText(find('#summary'), `${log.hasOlder ? 'Showing the latest ' : ''}${pluralize(changes.length, 'state change')}`
+    + (alertCount > 0 ? `, ${pluralize(alertCount, 'alert')}` : ''));
   setText(find('.empty'), events.length ? 'No events match the filter.' : 'No events in this time range.');
   find('table').hidden = visible.length === 0;
   find('.empty').hidden = visible.length > 0;

@@ -108,6 +108,9 @@ export async function openRouteEditor(routes, entry) {
     [OWNER, 'The receiver named in the "owner" label'],
     [NOBODY, 'Nobody (drop these alerts)'],
   ], entry && toList(body.receivers).length === 0 ? [NOBODY] : toList(body.receivers));
+  const isFirst = !entry && !routes.some(isEnabled);
+  const catchAll = createCheckboxes(
+    'add-catch-all', 'Other alerts', [['catch-all', 'Add a catch-all route that keeps sending them to every receiver']], ['catch-all']);
   const escalation = createRows({
     path: 'escalate',
     noun: 'escalation step',
@@ -134,6 +137,7 @@ export async function openRouteEditor(routes, entry) {
       renderField({ path: 'match.labels', label: 'Labels', type: 'map', hint: 'One name=value per line, such as "env=prod".' }, body),
       renderSchedule(body),
       recipients.element,
+      isFirst && catchAll.element,
       escalation.element,
       renderField(
         { path: 'repeat', label: 'Repeat until acknowledged', placeholder: 'Default', hint: 'For example, "30m". Use "0s" to disable.' },
@@ -160,6 +164,7 @@ export async function openRouteEditor(routes, entry) {
       setPath(values, 'match.severity', severities.read().length ? severities.read() : undefined);
       setPath(values, 'match.zone', hasSchedule(values) ? values.match.zone : undefined);
       setPath(values, 'escalate', steps);
+      setPath(values, 'add-catch-all', isFirst && catchAll.read().length > 0 ? true : undefined);
       setPath(values, 'order', entry ? values.order : getNewOrder(routes.filter(route => route.source === 'store'), values));
       return values;
     },

@@ -1,0 +1,17 @@
+namespace ClusterMonitor.Client.Formatting;
+
+/// <summary>The names of states for display. JSON, metrics and rules use those of <see cref="ContractWords"/>.</summary>
+internal static class StateNames
+{
+    public static string Format(AvailabilityState state, bool isCheck = false) => state switch
+    {
+        AvailabilityState.AvailabilityExpectedOff => "maintenance",
+        AvailabilityState.AvailabilityJoining when isCheck => "pending",
+        AvailabilityState.AvailabilityLeft when isCheck => "paused",
+        _ => state.Word(),
+    };
+
+    /// <summary>Only the reason of a transition tells a paused check from one that was deleted or renamed.</summary>
+    public static string FormatTransition(AvailabilityState to, string reason, bool isCheck) =>
+        isCheck && to == AvailabilityState.AvailabilityLeft && reason != "check paused" ? "removed" : Format(to, isCheck);
+}

@@ -1,0 +1,56 @@
+using ClusterMonitor.Seed.PromQL;
+using ClusterMonitor.Seed.PromQL.Syntax;
+
+namespace ClusterMonitor.Seed.Alerts.Conditions;
+
+/// <summary>Names the result of a query rule in plain words, such as <c>ratio of errors to requests</c>.</summary>
+internal static class QueryLabel
+{
+    public const string NodeUpMetric = "clustermonitor_node_up";
+
+    private const int MaxListedMetrics = 2;
+
+    /// <summary>An expression with label filters or arithmetic has no short description, so its rule and metrics name it.</summary>
+    public static string Format(string rule, QueryCondition condition)
+    {
+        if (Describe(condition.Query.Root) is { } description)
+        {
+            return description;
+        }
+
+        var metrics = condition.Selectors.Select(selector => selector.MetricName).OfType<string>().Distinct().ToList();
+        return metrics.Count is 0 or > MaxListedMetrics ? rule : $"{rule} ({string.Join(", ", metrics)})";
+    }
+
+    private static string? Describe(Expression expression) => expression switch
+    {
+        AggregateExpression { Operator: "sum", Children: [var inner] } when GetMetric(inner) == NodeUpMetric => "number of nodes up",
+        AggregateExpression { Operator: "avg", Children: [CallExpression { Name: "avg_over_time", Children: [var inner] }] }
+            when GetMetric(inner) is { } metric => $"average {ToWords(metric)}",
+        BinaryExpression { Operator: "/", Children: [var left, var right] }
+            when GetRateMetric(left) is { } part && GetRateMetric(right) is { } total && part != total =>
+            $"ratio of {ToWords(part)} to {ToWords(total)}",
+        _ => GetRateMetric(expression) is { } counter ? $"rate of {ToWords(counter)}" : null,
+    };
+
+    private static string? GetRateMetric(Expression expression) => expression switch
+    {
+        AggregateExpression { Operator: "sum", Children: [var inner] } => GetRateMetric(inner),
+        CallExpression { Name: "rate" or "irate", Children: [var inner] } => GetMetric(inner),
+        _ => null,
+    };
+
+    private static string? GetMetric(Expression expression) => expression switch
+    {
+        SelectorExpression { Modifiers.OffsetMs: 0, Matchers: [{ Name: LabelSet.NameLabel, Operator: MatchOperator.Equal } name] } =>
+            name.Value,
+        _ => null,
+    };
+
+    private static string ToWords(string metric) => metric switch
+    {
+        "system_cpu_utilization_ratio" => "CPU usage",
+        _ when metric.EndsWith("_total", StringComparison.Ordinal) => metric[..^"_total".Length].Replace('_', ' '),
+        _ => metric.Replace('_', ' '),
+    };
+}

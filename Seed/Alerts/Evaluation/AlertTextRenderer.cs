@@ -1,0 +1,114 @@
+using ClusterMonitor.Seed.Alerts.Conditions;
+using ClusterMonitor.Seed.Alerts.Rules;
+using ClusterMonitor.Seed.Changes;
+using ClusterMonitor.Seed.Metrics.Mapping;
+
+namespace ClusterMonitor.Seed.Alerts.Evaluation;
+
+/// <summary>Renders the texts of one alert from the current state of its condition.</summary>
+/// <param name="nodes">All nodes and checks, by ID.</param>
+internal sealed class AlertTextRenderer(
+    IReadOnlyDictionary<string, NodeEvaluationState> nodes, NodeEvaluationState node, RuleInstance? instance, ConditionState state)
+{
+    private const string CheckAttribute = "check";
+
+    /// <summary>The check that the alert is about, either directly or through a metric of its probes.</summary>
+    public CheckStatusChanged? Check
+    {
+        get
+        {
+            if (node.Subject.IsCheck)
+            {
+                return node.Check;
+            }
+
+            // The attributes of the alert decide who may see it, so a check that only the rule names is not looked up.
+            var isProbe = SeriesCondition.IsCheckMetric(state.Rule.Metric) || state.Rule.Condition is QueryCondition;
+            return isProbe && instance?.Target.Attributes.FirstOrDefault(a => a.Key == CheckAttribute).Value is { } name
+                ? nodes.GetValueOrDefault(AlertSubject.CheckPrefix + name)?.Check
+                : null;
+        }
+    }
+
+    public double Value => state.Value;
+
+    public string RenderFiring()
+    {
+        var text = Render(state.Rule.Text);
+        if (Check is { Target: var target } && !text.Contains(target, StringComparison.Ordinal))
+        {
+            text += $" ({FreeTextTruncator.Truncate(target)})";
+        }
+
+        return instance is { MissingNodes.Length: > 0 } ? $"{text}; missing: {instance.MissingNodes}" : text;
+    }
+
+    public string RenderResolved() => Render(state.Rule.ResolvedText);
+
+    /// <summary>Returns the text of an open alert, or null if the rule's text does not describe the present.</summary>
+    public string? RenderCurrent()
+    {
+        if (state.IsUnknown || (state.Rule.Text.HasValue && double.IsNaN(state.Value)))
+        {
+            return null;
+        }
+
+        if (state.Phase == ConditionPhase.Clearing)
+        {
+            // A threshold of 0 detects an event, whose text would become nonsense such as "failed with exit code 0".
+            return state.Rule is { Text.HasValue: true, Condition.ThresholdValue: not (null or 0) }
+                ? $"{RenderFiring()} (recovering)"
+                : null;
+        }
+
+        var isCurrent = state.Rule.Condition switch
+        {
+            ServiceWarningCondition warning => warning.EvaluateWarning(node.Check, node.State, isFiring: true) is true,
+            StateCondition condition => condition.States.Contains(node.State),
+            _ => !double.IsNaN(state.Value),
+        };
+        return isCurrent && state.IsFiring ? RenderFiring() : null;
+    }
+
+    private string Render(TextTemplate template) => template.Render(name => name switch
+    {
+        "node" when node is { Subject.IsCheck: true, Check: { } check } => check.Title,
+        _ => AlertTemplateValues.Resolve(name, node, instance, state) ?? ResolveSubject(name),
+    });
+
+    /// <summary>Resolves the placeholders that an attribute or label of the same name takes precedence over.</summary>
+    private string? ResolveSubject(string name) => name switch
+    {
+        "series" => FormatSeries(),
+        CheckAttribute => Check?.Name,
+        _ => null,
+    };
+
+    private string FormatSeries()
+    {
+        var attributes = (instance?.Target.Attributes ?? [])
+            .Select(a => a.Key == CheckAttribute && Check is { } check ? KeyValuePair.Create(a.Key, check.Title) : a)
+            .ToList();
+        if (state.Rule.Condition is QueryCondition query)
+        {
+            var application = attributes.Find(a => a.Key == "application").Value;
+            attributes.RemoveAll(a => a.Key == SeriesNames.JobLabel && (a.Value == SeriesNames.HostJob || a.Value == application));
+            return SeriesLabel.Qualify(QueryLabel.Format(state.Rule.Name, query), attributes);
+        }
+
+        if (state.Rule.Condition is SeriesCondition { Sum: true } sum)
+        {
+            // A sum has no attributes of its own, so the rule's patterns describe it.
+            attributes.AddRange(sum.Attributes.Keys.Select(key => KeyValuePair.Create(key, FormatPatterns(sum.Attributes.Find(key)))));
+            if (MetricStates.HasDefault(sum.Metric) && !sum.UsesDefaultStates && sum.Attributes.Find(MetricStates.Attribute) is null)
+            {
+                attributes.Add(KeyValuePair.Create(MetricStates.Attribute, "total"));
+            }
+        }
+
+        return SeriesLabel.Format(state.Rule.Metric, attributes);
+    }
+
+    private static string FormatPatterns(Patterns? patterns) =>
+        string.Join(" and ", (patterns?.All ?? []).Select(pattern => pattern.StartsWith('!') ? $"not {pattern[1..]}" : pattern));
+}
