@@ -31,10 +31,19 @@ public sealed class NodePageTests : ChromiumTestBase
         await VerifyMetricPickerAsync();
         await VerifyTimeTicksAsync();
         await VerifySeedClockAsync();
+        await VerifyTopConsumersAsync();
 
         await agent.KillAsync();
         await WaitForExpressionAsync("/stale, .* ago/.test(document.querySelector('#processes.stale header')?.textContent)");
         AssertNoBrowserErrors();
+    }
+
+    private async Task VerifyTopConsumersAsync()
+    {
+        await File.WriteAllTextAsync(
+            Path.Combine(Fleet.Data, "rules.conf"),
+            "rules.any-memory { metric = system.memory.utilization, attributes { state = used }, above = 0, for = 1s }");
+        await WaitForExpressionAsync("/^peak memory: .*PID/.test(document.querySelector('#alerts .consumers')?.textContent)");
     }
 
     private async Task VerifyZoomAsync()
