@@ -45,6 +45,7 @@ internal readonly struct NotificationWarningDto(NotificationWarning warning)
         NotificationWarningKind.Silenced => "silenced",
         NotificationWarningKind.EscalationIgnored => "escalation-ignored",
         NotificationWarningKind.OnCallGap => "on-call-gap",
+        NotificationWarningKind.RulePaused => "rule-paused",
         _ => "other",
     };
 

@@ -42,7 +42,12 @@ internal sealed class AlertTable(ulong seedIncarnation)
             _calendar = new OnCallCalendar(suppressions.Rules, nowMs);
         }
 
-        List<NotificationWarning> warnings = [.. NotificationWarnings.Find(view.Silences, nowMs), .. _calendar.Warnings];
+        List<NotificationWarning> warnings =
+        [
+            .. NotificationWarnings.Find(view.Silences, nowMs),
+            .. NotificationWarnings.FindPausedRules(_calendar.Rules),
+            .. _calendar.Warnings,
+        ];
         var summary = new AlertsFrame
         {
             RulesProblem = rulesError,

@@ -6,9 +6,12 @@ internal sealed record SeedIdentity(string Name, string Address, string Version,
     /// <summary>The URL of the web UI, or empty if the web UI is disabled.</summary>
     public Func<string> GetWebUrl { get; init; } = () => "";
 
+    public Func<bool> IsMeshEnabled { get; init; } = () => true;
+
     public SeedInfo ToInfo(int dashboardCount) => new()
     {
         SupportsConfig = true,
+        MeshDisabled = !IsMeshEnabled(),
         Name = Name,
         Address = Address,
         Version = Version,

@@ -7,6 +7,7 @@ namespace ClusterMonitor.Seed.Fleet;
 internal static partial class ProblemGrouper
 {
     private const int MaxNames = 5;
+    private const int MaxAlertIds = 200;
 
     /// <summary>Returns all problems, most urgent first.</summary>
     public static List<StatusProblem> Group(StatusInput input)
@@ -118,6 +119,7 @@ internal static partial class ProblemGrouper
             AcknowledgedBy = first.Alert?.Acknowledged?.Who ?? "",
             Silenced = first.Category == AlertCategory.Silenced,
             AlertId = first.Alert?.Id ?? "",
+            AlertIds = { failures.Select(failure => failure.Alert?.Id).OfType<string>().Take(MaxAlertIds) },
             NodeId = nodes.ContainsKey(first.NodeId) ? first.NodeId : "",
         };
     }

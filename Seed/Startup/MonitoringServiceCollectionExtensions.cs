@@ -40,10 +40,10 @@ internal static class MonitoringServiceCollectionExtensions
         .AddOutputs();
 
     private static IServiceCollection AddFleet(this IServiceCollection services) =>
-        services.AddActor(SeedPaths.Fleet, (_, options, context) =>
+        services.AddActor(SeedPaths.Fleet, (provider, options, context) =>
         {
             var membership = context.SelectActor(SeedPaths.Membership);
-            var identity = context.Identity;
+            var identity = context.Identity with { IsMeshEnabled = provider.WatchSetting(s => s.IsMeshEnabled) };
             var clock = options.Time;
             var history = context.History;
             var getMembers = context.GetClusterMembers;

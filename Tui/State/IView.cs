@@ -12,6 +12,9 @@ internal interface IView
     /// <summary>Gets whether selecting a node in this view also opens that node for the other views.</summary>
     bool SelectsNodes => false;
 
+    /// <summary>Returns the node of the highlighted row, or null if there is none.</summary>
+    string? GetSelectedNodeId(AppState state) => SelectsNodes ? state.Nodes.Selected?.Id : null;
+
     /// <summary>Gets whether the view needs data for nodes outside the visible part of the node list.</summary>
     bool ShowsAllNodes => false;
 
@@ -45,6 +48,11 @@ internal interface IView
 
     /// <summary>Selects an entry that the user has just added if this view lists it, so that the next key acts on that entry.</summary>
     void OnEntryAdded(AppState state, string kindName, string name)
+    {
+    }
+
+    /// <summary>Resets what the view was last opened for.</summary>
+    void OnTabOpened()
     {
     }
 

@@ -47,11 +47,20 @@ internal sealed class KeyMap : IEnumerable
     public KeyboardShortcut? FindDenied(AppState state, Key key) => _keys.Find(shortcut => !shortcut.IsAllowed(state)
         && shortcut.Bindings.Any(b => key.TypedRune is { } typed ? b.Key.TypedRune == typed : b.Key == key.WithoutModifiers));
 
+    public IRowList? FindList(AppState state) => _keys.Find(shortcut => shortcut.GetList is not null)?.GetList!(state);
+
     IEnumerator IEnumerable.GetEnumerator() => _keys.GetEnumerator();
 
     /// <summary>Invokes the action bound to the key. Returns false if the key is not bound.</summary>
     public bool TryHandle(AppState state, Key key)
     {
+        // Marked nodes are kept, because they are collected across filters and shared with the explorer.
+        if (key == Key.Esc && FindList(state) is { HasMarks: true } list and not NodeList)
+        {
+            list.ClearMarks();
+            return true;
+        }
+
         if (!TryFind(key, out var binding))
         {
             return false;

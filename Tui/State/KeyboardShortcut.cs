@@ -1,5 +1,4 @@
 using Terminal.Gui.Input;
-using Terminal.Gui.ViewBase;
 
 namespace ClusterMonitor.Tui.State;
 
@@ -32,6 +31,9 @@ internal sealed record KeyboardShortcut(string Name, string Label, int Position,
     /// <summary>Gets the label for narrow footers, or null to use <see cref="Label"/>.</summary>
     public string? ShortLabel { get; init; }
 
+    /// <summary>Gets the list in which these keys select rows, if any.</summary>
+    public Func<AppState, IRowList>? GetList { get; init; }
+
     /// <summary>The key that is sent when the hint is clicked, or null if the hint covers several keys.</summary>
     public Key? ClickKey => Bindings is [var (key, _)] ? key : null;
 
@@ -43,9 +45,17 @@ internal sealed record KeyboardShortcut(string Name, string Label, int Position,
 
     public bool IsAllowed(AppState state) => RequiresAdmin ? state.IsAdmin is true : state.IsOperator || !RequiresOperator;
 
-    /// <param name="getList">Returns the Terminal.Gui view that handles the navigation commands.</param>
-    public static KeyboardShortcut ForRowSelection(Func<AppState, View> getList, int position = 0) =>
-        new("↑↓", "select", position, CreateNavigationBindings(command => state => getList(state).InvokeCommand(command)));
+    /// <summary>Creates the keys that select and mark rows.</summary>
+    public static KeyboardShortcut ForRowSelection(Func<AppState, IRowList> getList, int position = 0) => new(
+        "↑↓",
+        "select",
+        position,
+        [
+            .. CreateNavigationBindings(command => state => getList(state).InvokeCommand(command)),
+            (Key.Space, state => getList(state).ToggleMark()),
+            ('A', state => getList(state).ToggleAllMarks()),
+        ])
+    { GetList = getList };
 
     /// <summary>Creates the navigation keys for a view that scrolls without a selection.</summary>
     /// <param name="scroll">Scrolls by the given number of lines, clamping at either end.</param>

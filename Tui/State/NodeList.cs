@@ -33,6 +33,8 @@ internal sealed class NodeList : RowList<FleetRow>
     /// <summary>The IDs of the marked nodes, in the order in which they were marked.</summary>
     public List<string> MarkedIds { get; } = [];
 
+    public override bool HasMarks => CountListedMarks() > 0;
+
     public NodeColumn SortColumn { get; private set; } = NodeColumn.State;
 
     public bool Descending { get; private set; }
@@ -58,8 +60,11 @@ internal sealed class NodeList : RowList<FleetRow>
         _needsSort = true;
     }
 
-    /// <summary>Toggles the mark on the selected node and selects the next node.</summary>
-    public void ToggleMark()
+    public override bool IsMarked(int index) => MarkedIds.Contains(Rows[index].Id);
+
+    public override void ClearMarks() => MarkedIds.Clear();
+
+    public override void ToggleMark()
     {
         if (Selected is { } selected)
         {
@@ -87,9 +92,9 @@ internal sealed class NodeList : RowList<FleetRow>
     }
 
     /// <summary>Marks all listed nodes, or clears all marks if any listed node is marked.</summary>
-    public void ToggleAllMarks()
+    public override void ToggleAllMarks()
     {
-        var hadMarks = CountListedMarks() > 0;
+        var hadMarks = HasMarks;
         MarkedIds.Clear();
         MarkedIds.AddRange(hadMarks ? [] : Rows.Select(row => row.Id));
     }

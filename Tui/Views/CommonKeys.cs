@@ -17,6 +17,9 @@ internal static class CommonKeys
     public static readonly KeyboardShortcut Filter = new('/', "filter", 0, static state => state.ShowPrompt(
         new Prompt("filter", "web  rack=a7  state:down  cpu>80  !db") { OnTextChanged = state.FilterNodes }, state.Nodes.FilterText));
 
+    /// <summary>The footer hint for marks. <see cref="KeyboardShortcut.ForRowSelection"/> binds the key.</summary>
+    public static readonly KeyboardShortcut Mark = new(Key.Space, "mark", 0);
+
     public static readonly KeyboardShortcut TimeNavigation = new("←→", "time", 0);
     public static readonly KeyboardShortcut Compare = new('v', "compare", 0, ExplorerView.Compare);
 
@@ -29,12 +32,12 @@ internal static class CommonKeys
 
     public static readonly KeyboardShortcut Processes = new('p', "processes", 0, static state =>
     {
-        if ((state.View is NodeView ? state.Node.Id : state.Nodes.Selected?.Id) is { } id)
+        if (Navigator.TrySelectNode(state))
         {
-            state.Node.Open(id);
             state.ShowView<ProcessesView>();
         }
-    });
+    })
+    { IsVisible = static state => Navigator.GetTargetNodeId(state) is not null };
 
     /// <summary>Creates the Esc key for a view that first dismisses something of its own, such as a filter, and then goes back.</summary>
     public static KeyboardShortcut CreateBackKey(Func<bool> canDismiss, Action dismiss) => new(Key.Esc, "back", 20, state =>

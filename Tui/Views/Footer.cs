@@ -65,8 +65,13 @@ internal static class Footer
             right = x - Gap;
         }
 
-        foreach (var shortcut in OperatorKeyFilter.GetAvailableKeys(state).Where(k => k.IsVisible(state)))
+        foreach (var shortcut in state.View.Keys.Hints)
         {
+            if (!shortcut.IsAllowed(state) || !shortcut.IsVisible(state))
+            {
+                continue;
+            }
+
             var key = width < MinWidthForFullLabels && shortcut.ShortLabel is { } label ? shortcut with { Label = label } : shortcut;
             if (left + MeasureWidth(key, theme) > right)
             {

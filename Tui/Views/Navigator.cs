@@ -1,3 +1,5 @@
+using ClusterMonitor.Tui.Views.Actions;
+using ClusterMonitor.Tui.Views.Explorer;
 using ClusterMonitor.Tui.Views.Help;
 using ClusterMonitor.Tui.Views.Logs;
 using ClusterMonitor.Tui.Views.NodeDetails;
@@ -18,6 +20,22 @@ internal static class Navigator
         }
 
         return view;
+    }
+
+    /// <summary>Returns the node that keys act on: that of the highlighted row in a list, and the open node elsewhere.</summary>
+    public static string? GetTargetNodeId(AppState state) =>
+        state.View is ExplorerView || ViewCatalog.FindTab(state.View.Name) is null ? state.Node.Id : state.View.GetSelectedNodeId(state);
+
+    /// <summary>Makes the target node the subject of the detail views. Returns false if there is none.</summary>
+    public static bool TrySelectNode(AppState state)
+    {
+        if (GetTargetNodeId(state) is not { } id)
+        {
+            return false;
+        }
+
+        state.Node.Open(id);
+        return true;
     }
 
     /// <summary>Opens a view as a tab if it has one, and otherwise as a detail of the current view.</summary>
@@ -42,7 +60,7 @@ internal static class Navigator
             view.ApplyArgument(state, "");
         }
 
-        (view as LogsView)?.ClearSelection();
+        view.OnTabOpened();
         state.SwitchTo(view);
     }
 
@@ -72,6 +90,9 @@ internal static class Navigator
             case WorkloadsView when state.View is NodeView:
                 view.ApplyArgument(state, state.Fleet.Find(state.Node.Id)?.Name ?? "");
                 state.Show(view);
+                break;
+            case ActionsView when !TrySelectNode(state):
+                state.Notice = ("select a node first", false);
                 break;
             case LogsView when LogsView.GetUnavailableReason(state) is { } reason:
                 state.Notice = (reason, false);

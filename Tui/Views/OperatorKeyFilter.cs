@@ -5,7 +5,7 @@ internal static class OperatorKeyFilter
 {
     public const string AccessDeniedMessage = "operator role required; run `clustermonitor join-token create --role operator` and rejoin";
 
-    private const string AdminRequiredMessage = "admin role required; run `clustermonitor join-token create --role admin` and rejoin";
+    public const string AdminRequiredMessage = "admin role required; run `clustermonitor join-token create --role admin` and rejoin";
 
     public static IReadOnlyList<KeyboardShortcut> GetAvailableKeys(AppState state) =>
         state is { IsOperator: true, IsAdmin: true } ? state.View.Keys.Hints : [.. state.View.Keys.Hints.Where(k => k.IsAllowed(state))];

@@ -47,6 +47,7 @@ internal static class StatusBanner
             : warnings[0].Kind is NotificationWarningKind.NoRoute or NotificationWarningKind.EscalationIgnored
                 or NotificationWarningKind.OnCallGap ? " (type :routes)"
             : warnings[0].Kind == NotificationWarningKind.Silenced ? " (type :unsilence)"
+            : warnings[0].Kind == NotificationWarningKind.RulePaused ? " (type :rules)"
             : " (type :receivers)";
         var text = warnings[0].Text;
         var width = Math.Min(DisplayWidth.GetTextWidth(text), screen.Width - 4 - moreLength - hint.Length);

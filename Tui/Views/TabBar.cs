@@ -7,14 +7,14 @@ namespace ClusterMonitor.Tui.Views;
 internal static class TabBar
 {
     /// <summary>The order in which tabs change to their short names if space is limited.</summary>
-    private const string ShortenOrder = "495";
+    private const string ShortenOrder = "49";
 
     /// <summary>The order in which inactive tabs drop their names, and then disappear, if space is limited.</summary>
     private const string ShrinkOrder = "765849123";
 
     private enum TabSize
     {
-        /// <summary>The number and the name, separated and surrounded by spaces. The smaller sizes have only a leading space.</summary>
+        /// <summary>Surrounded by spaces, with counts in the badges. The smaller sizes have a leading space and one glyph.</summary>
         Padded,
         Compact,
         Short,
@@ -107,13 +107,19 @@ internal static class TabBar
         _ => "",
     };
 
+    /// <summary>Reserves room for the badges, so that the tabs do not move when an alert fires.</summary>
     private static int Measure(ViewTab tab, TabSize size, AppState state)
     {
+        var badgeCount = tab.Name switch { "checks" => 1, "alerts" => 2, _ => 0 };
         var (down, critical, warning) = GetBadges(tab, state);
-        return size == TabSize.Hidden
-            ? 0
-            : (size == TabSize.Padded ? 4 : 2) + GetName(tab, size).Length
-                + MeasureBadge(down) + MeasureBadge(critical) + MeasureBadge(warning);
+        var countsWidth = MeasureBadge(down) + MeasureBadge(critical) + MeasureBadge(warning);
+        return size switch
+        {
+            TabSize.Hidden => 0,
+            TabSize.Number => 2 + Math.Min(badgeCount, 1),
+            TabSize.Padded => 4 + tab.Name.Length + Math.Max(2 * badgeCount, countsWidth),
+            _ => 3 + GetName(tab, size).Length + Math.Min(badgeCount, 1),
+        };
 
         static int MeasureBadge(int count) => count > 0 ? 1 + Header.CountDigits(count) : 0;
     }
@@ -121,25 +127,27 @@ internal static class TabBar
     private static int DrawTab(Screen screen, int x, ViewTab tab, TabSize size, bool isActive, AppState state, Theme theme)
     {
         var style = isActive ? GetActiveStyle(theme) : new Style(theme.Muted);
-        var padding = size == TabSize.Padded ? " " : "";
+        var end = x + Measure(tab, size, state);
         x = screen.DrawText(x, 0, " ", size == TabSize.Padded ? style : default);
         screen.Put(x++, 0, tab.Key, isActive ? style : new Style(theme.Accent).Bold);
-        x = screen.DrawText(screen.DrawText(x, 0, padding, style), 0, GetName(tab, size), style);
+        x = screen.DrawText(screen.DrawText(x, 0, size == TabSize.Number ? "" : " ", style), 0, GetName(tab, size), style);
 
         var (down, critical, warning) = GetBadges(tab, state);
         DrawBadge(theme.GetStateGlyph(AvailabilityDown), down, theme.Error);
         DrawBadge(AlertColors.GetGlyph(Severity.Critical), critical, theme.Error);
         DrawBadge(AlertColors.GetGlyph(Severity.Warning), warning, theme.Warning);
-        return screen.DrawText(x, 0, padding, style);
+        screen.DrawText(x, 0, size == TabSize.Padded ? " " : "", style);
+        return end;
 
         void DrawBadge(char glyph, int count, uint color)
         {
-            if (count > 0)
+            if (count > 0 && x < end)
             {
                 Span<char> buffer = stackalloc char[Quantity.BufferSize];
                 buffer[0] = glyph;
                 count.TryFormat(buffer[1..], out var length, default, CultureInfo.InvariantCulture);
-                x = screen.DrawText(x, 0, buffer[..(length + 1)], style.Bold with { Foreground = state.IsStale ? theme.Muted : color });
+                var badge = buffer[..(size == TabSize.Padded ? length + 1 : 1)];
+                x = screen.DrawText(x, 0, badge, style.Bold with { Foreground = state.IsStale ? theme.Muted : color });
             }
         }
     }

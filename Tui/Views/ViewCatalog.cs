@@ -29,7 +29,7 @@ internal sealed record ViewEntry(string Name, string Description, Func<IView> Cr
     /// <summary>Gets the name that the view had in an earlier release, which commands still accept.</summary>
     public string? Alias { get; init; }
 
-    /// <summary>Gets a predicate that hides the tab from roles that cannot use it. If opened by name, the view explains why.</summary>
+    /// <summary>Gets a predicate that hides the tab if it cannot be used. If opened by name, the view explains why.</summary>
     public Func<AppState, bool> IsAvailable { get; init; } = static _ => true;
 }
 
@@ -63,7 +63,10 @@ internal static class ViewCatalog
         [
             new("nodes", "all nodes", static () => new NodesView()) { Label = "list" },
             new("map", "one tile per node", static () => new MapView()),
-            new("mesh", "latency between agents", static () => new MeshView(), 'M'),
+            new("mesh", "latency between agents", static () => new MeshView(), 'M')
+            {
+                IsAvailable = static state => !state.LiveFleet.Seed.MeshDisabled,
+            },
         ]),
         new('2', "checks", [new("checks", "websites, ports and DNS", static () => new ChecksView())]),
         new('3', "alerts", [new("alerts", "active and past alerts", static () => new AlertsView())]),
@@ -74,7 +77,7 @@ internal static class ViewCatalog
             new("units", "systemd units and Windows services", static () => new UnitsView(), 'U'),
             new("jobs", "scheduled jobs", static () => new JobsView(), 'J'),
         ])
-        { ShortName = "work" },
+        { ShortName = "apps" },
         new('5', "metrics",
         [
             new("explorer", "chart any metric across nodes", static () => new ExplorerView(), 'v', IsKeyGlobal: false)
@@ -82,13 +85,8 @@ internal static class ViewCatalog
                 Alias = "compare",
             },
             new("top", "nodes ranked by a metric", static () => new TopView()),
-        ])
-        { ShortName = "metr" },
-        new('6', "boards",
-        [
-            new("boards", "saved pages of charts", static () => new BoardsView()),
-            new("walls", "links that show a board on a wall screen", static () => new WallsView()),
         ]),
+        new('6', "boards", [new("boards", "saved pages of charts", static () => new BoardsView())]),
         new('7', "events", [new("events", "states, alerts, actions", static () => new EventsView())]),
         new('8', "logs",
         [
@@ -103,7 +101,7 @@ internal static class ViewCatalog
             new("users", "users of the web UI", static () => new UsersView()) { IsAvailable = static state => state.IsAdmin is true },
             new("seeds", "seeds and their last backups", static () => new SeedsView()),
         ])
-        { ShortName = "sett" },
+        { ShortName = "config" },
     ];
 
     /// <summary>The views that have no tab and open on top of the current view.</summary>
@@ -111,6 +109,7 @@ internal static class ViewCatalog
     [
         new("node", "details of the selected node", static () => new NodeView()),
         new("board", "the panels of a board", static () => new BoardView()),
+        new("walls", "links that show a board on a wall screen", static () => new WallsView()),
         new("processes", "processes of the selected node", static () => new ProcessesView(), 'p', IsKeyGlobal: false),
         new("changes", "what changed on a node or before an alert", static () => new ChangesView(), 'W', IsKeyGlobal: false),
         new("actions", "actions allowed on the selected node", static () => new ActionsView(), 'X'),

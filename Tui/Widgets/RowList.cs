@@ -5,13 +5,14 @@ using Terminal.Gui.Views;
 namespace ClusterMonitor.Tui.Widgets;
 
 /// <summary>
-/// A list of rows with a single selection. The Terminal.Gui table handles selection and scrolling. Rows are drawn by
+/// A list of rows with a single selection and marks. The Terminal.Gui table handles selection and scrolling. Rows are drawn by
 /// <see cref="TableColumns"/>, which is about 20 times faster.
 /// </summary>
-internal class RowList<T> : TableView, ITableSource
+internal class RowList<T> : TableView, ITableSource, IRowList
     where T : class
 {
     private readonly Func<T, T, bool> _isSameItem;
+    private SortedDictionary<int, T> _markedByIndex = [];
     private T? _trackedItem;
     private bool _isUpdatingRows;
     private bool _isSelectionVisible;
@@ -40,6 +41,13 @@ internal class RowList<T> : TableView, ITableSource
     /// <summary>Gets whether a selection on the first row stays on the first row when the order changes.</summary>
     public bool PinsFirstRow { get; init; }
 
+    public virtual bool HasMarks => _markedByIndex.Count > 0;
+
+    /// <summary>Gets the marked rows in list order. A row that leaves the list loses its mark, so no key acts on a hidden row.</summary>
+    public IEnumerable<T> Marked => Rows.Where((_, index) => IsMarked(index));
+
+    public IEnumerable<T> MarkedOrSelected => HasMarks || Selected is null ? Marked : [Selected];
+
     int ITableSource.Rows => Rows.Count;
 
     int ITableSource.Columns => 1;
@@ -54,6 +62,7 @@ internal class RowList<T> : TableView, ITableSource
     public void SetRows(IReadOnlyList<T> rows)
     {
         Rows = rows;
+        RelocateMarks();
         var index = _trackedItem is null ? 0 : IndexOf(_trackedItem);
         _isUpdatingRows = true;
         SetSelection(0, index >= 0 ? index : SelectedIndex, extendExistingSelection: false);
@@ -89,6 +98,34 @@ internal class RowList<T> : TableView, ITableSource
     }
 
     public void MoveSelection(int offset) => Select((int)Math.Clamp((long)SelectedIndex + offset, 0, int.MaxValue));
+
+    public virtual bool IsMarked(int index) => _markedByIndex.ContainsKey(index);
+
+    public virtual void ToggleMark()
+    {
+        if (Selected is { } row && !_markedByIndex.Remove(SelectedIndex))
+        {
+            _markedByIndex.Add(SelectedIndex, row);
+        }
+
+        MoveSelection(1);
+    }
+
+    public virtual void ToggleAllMarks()
+    {
+        if (HasMarks)
+        {
+            ClearMarks();
+            return;
+        }
+
+        foreach (var (index, row) in Rows.Index())
+        {
+            _markedByIndex.Add(index, row);
+        }
+    }
+
+    public virtual void ClearMarks() => _markedByIndex.Clear();
 
     /// <summary>Sets the screen area of the rows and scrolls the selected row into view.</summary>
     public void SetBounds(Rect area)
@@ -140,13 +177,35 @@ internal class RowList<T> : TableView, ITableSource
 
     private void TrackSelection() => _trackedItem = PinsFirstRow && SelectedIndex == 0 ? null : Selected;
 
-    private int IndexOf(T item)
+    /// <summary>Each search starts at the previous match, which takes linear time in total if the order is unchanged.</summary>
+    private void RelocateMarks()
+    {
+        if (_markedByIndex.Count == 0)
+        {
+            return;
+        }
+
+        var items = _markedByIndex.Values;
+        _markedByIndex = [];
+        var start = 0;
+        foreach (var item in items)
+        {
+            if (IndexOf(item, start) is >= 0 and var index)
+            {
+                _markedByIndex[index] = Rows[index];
+                start = index;
+            }
+        }
+    }
+
+    private int IndexOf(T item, int start = 0)
     {
         for (var i = 0; i < Rows.Count; i++)
         {
-            if (_isSameItem(item, Rows[i]))
+            var index = (start + i) % Rows.Count;
+            if (_isSameItem(item, Rows[index]))
             {
-                return i;
+                return index;
             }
         }
 

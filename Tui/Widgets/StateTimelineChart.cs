@@ -22,10 +22,15 @@ internal static class StateTimelineChart
         {
             var intervalEndMs = nowMs - ((width - 1 - i) * stepMs);
             var state = GetWorstState(detail, currentState, intervalEndMs - stepMs, intervalEndMs);
-            var isKnown = state != AvailabilityUnspecified;
-            uint glyph = !isKnown ? theme.DotGlyph : state == AvailabilityUp ? theme.StateTimelineGlyph : theme.GetStateGlyph(state);
-            screen.Put(x + i, y, glyph, new Style(isKnown ? theme.GetStateColor(state) : theme.Faint));
+            DrawCell(screen, x + i, y, state, default, theme);
         }
+    }
+
+    public static void DrawCell(Screen screen, int x, int y, AvailabilityState state, Style style, Theme theme)
+    {
+        var isKnown = state != AvailabilityUnspecified;
+        uint glyph = !isKnown ? theme.DotGlyph : state == AvailabilityUp ? theme.StateTimelineGlyph : theme.GetStateGlyph(state);
+        screen.Put(x, y, glyph, style with { Foreground = isKnown ? theme.GetStateColor(state) : theme.Faint });
     }
 
     /// <summary>
@@ -60,6 +65,6 @@ internal static class StateTimelineChart
         return detail.Transitions.Count >= MaxTransitions ? worst : MaxBySeverity(worst, state);
     }
 
-    private static AvailabilityState MaxBySeverity(AvailabilityState a, AvailabilityState b) =>
+    public static AvailabilityState MaxBySeverity(AvailabilityState a, AvailabilityState b) =>
         Array.IndexOf(StatesBySeverity, b) > Array.IndexOf(StatesBySeverity, a) ? b : a;
 }

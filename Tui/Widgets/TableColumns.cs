@@ -52,7 +52,13 @@ internal sealed class TableColumns(params Column[] columns)
         var first = list.RowOffset;
         for (var i = 0; i < area.Height && first + i < list.Rows.Count; i++)
         {
-            yield return (BeginRow(screen, area, area.Y + i, hasFocus && first + i == list.SelectedIndex, theme), list.Rows[first + i]);
+            var row = BeginRow(screen, area, area.Y + i, hasFocus && first + i == list.SelectedIndex, theme);
+            if (list.IsMarked(first + i))
+            {
+                row.DrawMark(area.X);
+            }
+
+            yield return (row, list.Rows[first + i]);
         }
     }
 
@@ -103,6 +109,8 @@ internal readonly record struct TableCell(
             Screen.DrawTextRight(Position.Right, Y, text, style);
         }
     }
+
+    public void DrawMark(int x) => Screen.Put(x, Y, Theme.MarkGlyph, GetStyle(Theme.Accent).Bold);
 
     public void DrawNumber(int value, Style style)
     {

@@ -1,9 +1,11 @@
 namespace ClusterMonitor.Seed.Alerts.Rules;
 
-/// <summary>Finds the receivers, routes and silences that prevent notifications from being sent.</summary>
+/// <summary>Finds the rules, receivers, routes and silences that prevent notifications from being sent.</summary>
 internal static class NotificationWarnings
 {
     public const string Prefix = "nobody will be notified";
+
+    private static readonly string[] AvailabilityRules = ["node-unreachable", "service-down", "node-left"];
 
     /// <summary>Returns the warnings, most important first. <see cref="OnCallCalendar"/> finds those that depend on the time.</summary>
     public static List<NotificationWarning> Find(RuleSet rules)
@@ -43,6 +45,12 @@ internal static class NotificationWarnings
         where silence is { AlertId: "", Rule: "" or "*", Node: "" or "*", Labels.Count: 0 }
             && silence.FromMs <= nowMs && nowMs < silence.UntilMs
         select Create(NotificationWarningKind.Silenced, $"{Prefix}: silence {silence.Id} matches all alerts");
+
+    /// <summary>Returns a warning for each paused default rule that reports outages.</summary>
+    public static IEnumerable<NotificationWarning> FindPausedRules(RuleSet rules) =>
+        from name in AvailabilityRules
+        where rules.DeclaredRuleNames.Contains(name) && rules.Find(name) is null
+        select Create(NotificationWarningKind.RulePaused, $"rule {name} is paused: outages may be missed");
 
     private static string DescribePaused(ImmutableArray<string> receivers) =>
         receivers is [var name] ? $"receiver {name} is paused" : $"receivers {string.Join(", ", receivers)} are paused";

@@ -36,6 +36,9 @@ internal sealed record RuleSet(
     /// </summary>
     public ImmutableHashSet<string> PausedReceivers { get; init; } = [];
 
+    /// <summary>The names of the rules in the file and the defaults, including the paused ones.</summary>
+    public ImmutableHashSet<string> DeclaredRuleNames { get; init; } = [];
+
     public ReceiverSet Channels { get; init; } = ReceiverSet.Empty;
     public DeadMansSwitchConfig? Heartbeat { get; init; }
 

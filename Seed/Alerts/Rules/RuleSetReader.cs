@@ -42,6 +42,7 @@ internal static class RuleSetReader
             receivers,
             quiet)
         {
+            DeclaredRuleNames = [.. ruleNames],
             Reports = fields
                 .Where(r => r.Fields.Contains("report"))
                 .ToImmutableSortedDictionary(r => r.Name, r => ReadReport(r.Fields), StringComparer.Ordinal),

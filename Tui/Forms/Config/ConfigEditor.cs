@@ -28,7 +28,7 @@ internal static class ConfigEditor
         item.Source == ConfigItemSource.Default
             ? new MessageForm(
                 $"Built-in {kind.Noun}",
-                $"{name} is built in and cannot be deleted. To pause it, press Space.")
+                $"{name} is built in and cannot be deleted. To pause it, press z.")
             : new DeleteEntryForm(kind, item));
 
     /// <summary>Loads an entry that can be changed, and shows the form that the callback returns, if any.</summary>

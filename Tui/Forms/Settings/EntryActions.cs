@@ -1,4 +1,5 @@
 using ClusterMonitor.Tui.Forms.Config;
+using Google.Protobuf;
 using Hocon;
 
 namespace ClusterMonitor.Tui.Forms.Settings;
@@ -6,30 +7,35 @@ namespace ClusterMonitor.Tui.Forms.Settings;
 /// <summary>Makes changes to configuration entries that need no form.</summary>
 internal static class EntryActions
 {
-    /// <summary>Pauses an enabled entry, or resumes a paused one.</summary>
+    /// <summary>Pauses an enabled entry after a confirmation, or resumes a paused one.</summary>
     public static void TogglePause(AppState state, ConfigKind kind, string name) => ConfigEditor.Load(state, kind, name, item =>
     {
-        var entry = new LoadedEntry(item);
-        var enable = !entry.IsEnabled;
-        var flag = entry.Defaults.IsEnabled() == enable ? null : new HoconScalar(enable ? "true" : "false", quoted: false, default);
-        var body = entry.OwnSettings.WithValue([ConfigBody.EnabledKey], flag);
-        Replace(state, kind, item, body, $"{(enable ? "Resumed" : "Paused")} {kind.Noun} {name}");
-        return null;
+        if (!new LoadedEntry(item).IsEnabled)
+        {
+            Send(state, CreateEnableRequest(kind, item, enable: true), $"Resumed {kind.Noun} {name}");
+            return null;
+        }
+
+        return new ConfirmationForm($"Pause {kind.Noun}", $"Pause {kind.Noun} {name} until it is resumed?", "Pause", (_, _) =>
+        {
+            state.Form = null;
+            Send(state, CreateEnableRequest(kind, item, enable: false), $"Paused {kind.Noun} {name}");
+        });
     });
 
-    /// <param name="body">The new settings. If they are empty, a built-in entry is restored.</param>
-    public static void Replace(AppState state, ConfigKind kind, ConfigItem item, HoconObject body, string successText)
+    public static IMessage CreateEnableRequest(ConfigKind kind, ConfigItem item, bool enable)
     {
-        var precondition = new ConfigPrecondition { IfMatch = { item.Revision } };
-        var request = state.WithUser(body.Fields.Count == 0 && item.DefaultBody.Length > 0
-            ? new DeleteConfig { Kind = kind.Name, Name = item.Name, Precondition = precondition }
-            : new PutConfig { Kind = kind.Name, Name = item.Name, Body = ConfigJson.Serialize(body), Precondition = precondition });
-        state.Send(request, response => ShowResult(state, response is ConfigResult, successText, response switch
-        {
-            ConfigResult result => string.Join('\n', result.Warnings.Select(warning => $"Warning: {warning}")),
-            _ => GetError(response),
-        }));
+        var entry = new LoadedEntry(item);
+        var flag = entry.Defaults.IsEnabled() == enable ? null : new HoconScalar(enable ? "true" : "false", quoted: false, default);
+        return CreateReplaceRequest(kind, item, entry.OwnSettings.WithValue([ConfigBody.EnabledKey], flag));
     }
+
+    public static DeleteConfig CreateDeleteRequest(ConfigKind kind, ConfigItem item) =>
+        new() { Kind = kind.Name, Name = item.Name, Precondition = new ConfigPrecondition { IfMatch = { item.Revision } } };
+
+    /// <param name="body">The new settings. If they are empty, a built-in entry is restored.</param>
+    public static void Replace(AppState state, ConfigKind kind, ConfigItem item, HoconObject body, string successText) =>
+        Send(state, CreateReplaceRequest(kind, item, body), successText);
 
     public static void TestReceiver(AppState state, string name)
     {
@@ -52,6 +58,24 @@ internal static class EntryActions
     }
 
     public static string GetError(object response) => (response as QueryRefused)?.Text ?? AppState.UnknownOutcomeMessage;
+
+    private static IMessage CreateReplaceRequest(ConfigKind kind, ConfigItem item, HoconObject body)
+    {
+        if (body.Fields.Count == 0 && item.DefaultBody.Length > 0)
+        {
+            return CreateDeleteRequest(kind, item);
+        }
+
+        var precondition = new ConfigPrecondition { IfMatch = { item.Revision } };
+        return new PutConfig { Kind = kind.Name, Name = item.Name, Body = ConfigJson.Serialize(body), Precondition = precondition };
+    }
+
+    private static void Send(AppState state, IMessage request, string successText) =>
+        state.Send(state.WithUser(request), response => ShowResult(state, response is ConfigResult, successText, response switch
+        {
+            ConfigResult result => string.Join('\n', result.Warnings.Select(warning => $"Warning: {warning}")),
+            _ => GetError(response),
+        }));
 
     /// <summary>Shows details in a dialog, because the footer would truncate them. Never interrupts the user's input.</summary>
     private static void ShowResult(AppState state, bool succeeded, string title, string details)

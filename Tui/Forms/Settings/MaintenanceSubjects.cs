@@ -33,6 +33,32 @@ internal sealed class MaintenanceSubjects(string owner)
         }
     }
 
+    /// <summary>Loads all subjects once. A failure is shown as a notice.</summary>
+    public static void Load(AppState state, Action<List<MaintenanceSubject>> onLoaded)
+    {
+        List<ServiceInfo> checks = [];
+        LoadPage("");
+
+        void LoadPage(string after) => state.Send(new ChecksPull { After = after }, response =>
+        {
+            if (response is not ChecksFrame frame)
+            {
+                state.Notice = ((response as QueryRefused)?.Text ?? "no response from the seed", false);
+                return;
+            }
+
+            checks.AddRange(frame.Services);
+            if (frame.Next.Length > 0)
+            {
+                LoadPage(frame.Next);
+            }
+            else
+            {
+                onLoaded(MaintenanceSubject.GetAll(state.LiveFleet, checks));
+            }
+        });
+    }
+
     public static string FormatNames(List<MaintenanceSubject> subjects) =>
         string.Join(", ", subjects.Take(3).Select(s => s.Name)) + (subjects.Count > 3 ? $" and {subjects.Count - 3} more" : "");
 

@@ -11,7 +11,8 @@ internal enum AlertOrder
 /// <summary>A sorted, selectable list of the alerts in one category that match the filter.</summary>
 internal sealed class AlertList() : RowList<AlertInfo>(static (a, b) => AlertListState.GetKey(a) == AlertListState.GetKey(b))
 {
-    private (int Version, AlertCategory Category, AlertOrder Order, string Filter) _cacheKey = (-1, 0, 0, "");
+    private (int Version, AlertCategory Category, AlertOrder Order, string Filter, ulong? Status) _cacheKey = (-1, 0, 0, "", null);
+    private ILookup<string, int>? _problemIndexesByAlertId;
 
     public AlertCategory Category { get; private set; }
 
@@ -43,14 +44,17 @@ internal sealed class AlertList() : RowList<AlertInfo>(static (a, b) => AlertLis
     public void CycleSortOrder() => Order = (AlertOrder)(((int)Order + 1) % Enum.GetValues<AlertOrder>().Length);
 
     /// <summary>Rebuilds the list if the alerts, category, sort order or filter changed. The selection is preserved.</summary>
-    public void Refresh(AlertListState alertState)
+    public void Refresh(AlertListState alertState, StatusSummary? status)
     {
-        if (_cacheKey == (alertState.Version, Category, Order, Filter))
+        if (_cacheKey == (alertState.Version, Category, Order, Filter, status?.Version))
         {
             return;
         }
 
-        _cacheKey = (alertState.Version, Category, Order, Filter);
+        _cacheKey = (alertState.Version, Category, Order, Filter, status?.Version);
+        _problemIndexesByAlertId = status?.Problems
+            .SelectMany((problem, index) => problem.AlertIds.Select(id => (Id: id, Index: index)))
+            .ToLookup(entry => entry.Id, entry => entry.Index);
         var all = Category == AlertCategory.History && alertState.IsHistoryLoaded
             ? alertState.History
             : (IEnumerable<AlertInfo>)alertState.Alerts;
@@ -71,6 +75,9 @@ internal sealed class AlertList() : RowList<AlertInfo>(static (a, b) => AlertLis
 
     private bool ContainsFilter(string text) => text.Contains(Filter, StringComparison.OrdinalIgnoreCase);
 
+    /// <summary>Alerts of equal severity have the order of the problems on the first screen.</summary>
+    private int GetProblemIndex(AlertInfo alert) => _problemIndexesByAlertId?[alert.Id].FirstOrDefault(int.MaxValue) ?? int.MaxValue;
+
     private int Compare(AlertInfo a, AlertInfo b)
     {
         var byTime = GetStartMs(b).CompareTo(GetStartMs(a));
@@ -84,6 +91,11 @@ internal sealed class AlertList() : RowList<AlertInfo>(static (a, b) => AlertLis
             AlertOrder.Node => byNode,
             _ => string.CompareOrdinal(a.Rule, b.Rule),
         };
+        if (primary == 0 && Order == AlertOrder.Severity)
+        {
+            primary = GetProblemIndex(a).CompareTo(GetProblemIndex(b));
+        }
+
         var secondary = Order switch { AlertOrder.Severity => byTime, AlertOrder.Node => bySeverity, _ => byNode };
         return primary != 0
             ? primary

@@ -10,9 +10,6 @@ namespace ClusterMonitor.Tui.Views.Alerts;
 /// </summary>
 internal sealed class AlertsView : IView
 {
-    // For check alerts, the node ID consists of this prefix and the check name.
-    private const string CheckIdPrefix = "service:";
-
     private const int DetailHeight = 6;
     private const int MinHeightForDetail = 16;
 
@@ -35,43 +32,35 @@ internal sealed class AlertsView : IView
     public AlertsView()
     {
         _table = new AlertsTable(_list);
+        var alertKeys = new AlertKeys(_ => _list.MarkedOrSelected);
         Keys = new KeyMap
         {
-            { "add and test an alert receiver", NewReceiver },
-            { "", NewReceiver.CreateAlias('n') },
-            { "show what changed before the alert", ChangesView.CreateAlertKey(() => _list.Selected, 3) },
+            {
+                "open the node or check, live or at the alert time",
+                new(Key.Enter, "open", 1, state => OpenNode(state, atAlertTime: false)) { IsVisible = CanOpen },
+                new('t', "node history", 9, state => OpenNode(state, atAlertTime: true)) { IsVisible = CanOpen }
+            },
+            {
+                "show what changed before the alert",
+                ChangesView.CreateAlertKey(() => _list.Selected, 1) with { IsVisible = state => GetSelectedNodeId(state) is not null }
+            },
+            { "acknowledge or unacknowledge the alerts; their groups", alertKeys.Acknowledge, alertKeys.AcknowledgeGroup },
+            { "mute the alerts with a silence; remove the silence", alertKeys.Mute, alertKeys.Unmute },
             {
                 "switch list: firing, acknowledged, silenced, history",
                 new KeyboardShortcut(
                     "←→", "list", 4, (Key.CursorLeft, _ => _list.CycleCategory(-1)), (Key.CursorRight, _ => _list.CycleCategory(1)))
             },
             {
-                "acknowledge or unacknowledge",
-                new KeyboardShortcut('a', "acknowledge", 2, state => Acknowledge(state, includeGroup: false))
-                {
-                    RequiresOperator = true,
-                    ShortLabel = "ack",
-                }
-            },
-            {
-                "add or remove a silence",
-                new('m', "silence", 3, BeginSilence) { RequiresOperator = true },
-                new('u', "unsilence", 12, Unsilence) { RequiresOperator = true }
-            },
-            {
-                "open the node, live or at the alert time",
-                new(Key.Enter, "node", 5, state => OpenNode(state, atAlertTime: false)),
-                new('t', "node history", 9, state => OpenNode(state, atAlertTime: true))
-            },
-            {
                 "change the sort order; filter alerts",
                 new('s', "sort", 11, _ => _list.CycleSortOrder()),
                 new('/', "filter", 10, BeginFilter)
             },
-            { "", new KeyboardShortcut('A', "ack group", 8, state => Acknowledge(state, includeGroup: true)) { RequiresOperator = true } },
-            { "run an action; show the log", ActionKeys.CreateActionKey(GetActionTarget, 3), ActionKeys.CreateLogKey(GetActionTarget, 8) },
             { "search the logs around the alert", Logs.LogsView.CreateKey(3) },
-            { "", KeyboardShortcut.ForRowSelection(_ => _list) },
+            { "run an action; show the log", AlertKeys.CreateActionKeys(GetActionTarget) },
+            { "", KeyboardShortcut.ForRowSelection(_ => _list), CommonKeys.Mark.WithPosition(7), CommonKeys.Processes.WithPosition(9) },
+            { "add and test an alert receiver", NewReceiver },
+            { "", NewReceiver.CreateAlias('n') },
             { "open the alert rules", new KeyboardShortcut('R', "rules", 4, static state => state.Show(state.GetView("rules"))) },
             { "", CommonKeys.CreateBackKey(() => _list.Filter.Length > 0, () => _list.Filter = "") },
         };
@@ -80,6 +69,9 @@ internal sealed class AlertsView : IView
     public string Name => "alerts";
 
     public AlertInfo? SelectedAlert => _list.Selected;
+
+    public string? GetSelectedNodeId(AppState state) =>
+        _list.Selected is { } alert ? state.LiveFleet.Find(ChangesQueries.GetNodeId(alert))?.Id : null;
 
     public IEnumerable<SeedRequest> GetRequests(AppState state)
     {
@@ -121,13 +113,14 @@ internal sealed class AlertsView : IView
     /// <summary>Shows the view with an alert selected.</summary>
     public void Open(AppState state, AlertInfo alert, string filter)
     {
+        _list.ClearMarks();
         _list.Filter = filter;
         if (_list.Category != AlertListState.GetCategory(alert))
         {
             _list.SelectCategory(AlertListState.GetCategory(alert));
         }
 
-        _list.Refresh(state.Alerts);
+        _list.Refresh(state.Alerts, state.LiveFleet.Status);
         _list.TrySelect(alert);
         state.Show(this);
     }
@@ -136,14 +129,14 @@ internal sealed class AlertsView : IView
 
     public void OnKey(AppState state, Key key)
     {
-        _list.Refresh(state.Alerts);
+        _list.Refresh(state.Alerts, state.LiveFleet.Status);
         state.Notice = ("", true);
         Keys.TryHandle(state, key);
     }
 
     public void OnMouse(AppState state, Mouse mouse)
     {
-        _list.Refresh(state.Alerts);
+        _list.Refresh(state.Alerts, state.LiveFleet.Status);
         state.Notice = ("", true);
         if (_list.OnMouse(mouse))
         {
@@ -153,7 +146,7 @@ internal sealed class AlertsView : IView
 
     public void Draw(Screen screen, Rect area, AppState state, Theme theme)
     {
-        _list.Refresh(state.Alerts);
+        _list.Refresh(state.Alerts, state.LiveFleet.Status);
         Span<char> buffer = stackalloc char[Quantity.BufferSize];
         var length = 0;
         if (_list.Rows.Count > 0)
@@ -189,96 +182,14 @@ internal sealed class AlertsView : IView
         }
     }
 
-    /// <summary>Captures the target before prompting, because the selection can change while the user types.</summary>
-    private void BeginSilence(AppState state)
-    {
-        if (GetActiveSelection(state, "silence") is { } target)
-        {
-            state.ShowPrompt(
-                new Prompt("silence for", "duration and reason, such as \"2h rack maintenance\"")
-                {
-                    OnSubmit = text =>
-                    Silence(state, target.Id, text)
-                });
-        }
-    }
-
-    /// <param name="text">A duration, optionally followed by a reason.</param>
-    private static string? Silence(AppState state, string alertId, string text)
-    {
-        var parts = text.Split(' ', 2, StringSplitOptions.TrimEntries);
-        if (!Hocon.HoconUnits.TryDuration(parts[0], out var duration) || duration <= TimeSpan.Zero)
-        {
-            return "start with a duration, such as 30m or 2h";
-        }
-
-        if (OptionValidators.ValidateDurationUnit(parts[0]) is { } unitError)
-        {
-            return unitError;
-        }
-
-        state.SendCommand(
-            new SetSilence { AlertId = alertId, ForMs = (long)duration.TotalMilliseconds, Why = parts.ElementAtOrDefault(1) ?? "" });
-        return null;
-    }
-
     private void BeginFilter(AppState state) => state.ShowPrompt(
         new Prompt("filter", "search by node, rule, text or label (rack=a7)") { OnTextChanged = text => _list.Filter = text },
         _list.Filter);
 
-    /// <summary>Toggles the acknowledgment of the selected alert or of its entire alert group.</summary>
-    private void Acknowledge(AppState state, bool includeGroup)
-    {
-        if (GetActiveSelection(state, "acknowledge") is { } alert)
-        {
-            state.SendCommand(new AckAlert
-            {
-                Id = includeGroup && alert.Incident.Length > 0 ? alert.Incident : alert.Id,
-                Undo = alert.Acknowledged is not null,
-            });
-        }
-    }
+    private ActionTarget? GetActionTarget(AppState state) => _list.Selected is { } alert ? ActionTarget.From(alert, state) : null;
 
-    private void Unsilence(AppState state)
-    {
-        if (_list.Selected is { SilenceId.Length: > 0 } alert)
-        {
-            state.SendCommand(new EndSilence { Id = alert.SilenceId });
-        }
-        else
-        {
-            state.Notice = ("the alert is not silenced", false);
-        }
-    }
-
-    private AlertInfo? GetActiveSelection(AppState state, string operation)
-    {
-        var error = _list.Selected switch
-        {
-            null => "",
-            { State: AlertState.Resolved } => $"cannot {operation} a resolved alert",
-            { Id.Length: 0 } => $"cannot {operation} a pending alert",
-            _ => null,
-        };
-        if (error is null)
-        {
-            return _list.Selected;
-        }
-
-        state.Notice = (error, false);
-        return null;
-    }
-
-    private ActionTarget? GetActionTarget(AppState state)
-    {
-        var target = _list.Selected is { } alert ? ActionTarget.From(alert, state) : null;
-        if (target is null && _list.Selected is not null)
-        {
-            state.Notice = ("the node for this alert was not found", false);
-        }
-
-        return target;
-    }
+    private bool CanOpen(AppState state) =>
+        _list.Selected is { } alert && (state.Fleet.Find(alert.NodeId) is not null || AlertKeys.GetCheckName(alert) is not null);
 
     /// <summary>
     /// Opens the alert's node or check, optionally at the time the alert fired. For recent alerts, live data is shown because the charts
@@ -291,9 +202,9 @@ internal sealed class AlertsView : IView
             return;
         }
 
-        if (alert.NodeId == CheckIdPrefix + alert.Node)
+        if (AlertKeys.GetCheckName(alert) is { } check)
         {
-            state.OpenCheck(alert.Node);
+            state.OpenCheck(check);
         }
         else if (state.Fleet.Find(alert.NodeId) is not null)
         {

@@ -4,7 +4,7 @@ using ClusterMonitor.Tui.Forms.Config;
 namespace ClusterMonitor.Tui.Views.Boards;
 
 /// <summary>Lists the stored boards, and the built-in boards that have data.</summary>
-internal sealed class BoardsView : IView
+internal sealed class BoardsView : IView, IEntryList
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(30);
 
@@ -17,6 +17,8 @@ internal sealed class BoardsView : IView
         { new("", 8, 8, 400, 1), (cell, board, _) => cell.DrawText(board.IsBuiltIn ? "built in" : board.Problem, cell.MutedStyle) },
     };
 
+    private IReadOnlyList<BoardInfo> _boards = [];
+    private string _filter = "";
     private string? _error;
 
     public BoardsView() => Keys = new KeyMap
@@ -37,13 +39,19 @@ internal sealed class BoardsView : IView
         {
             "create a link that shows the board on a wall screen",
             ConfigKeys.Create('S', "wall screen", 5, () => _list.Selected?.Name, static (s, name) => s.Form = new WallLinkForm(name))
+                with { ShortLabel = "wall" }
         },
-        { "", KeyboardShortcut.ForRowSelection(_ => _list), CommonKeys.Back },
+        { "list or revoke the links of wall screens", new KeyboardShortcut('K', "wall links", 6, static s => s.ShowView<WallsView>()) },
+        { "", new('/', "filter", 2, BeginFilter), CommonKeys.Mark.WithPosition(7) },
+        { "", KeyboardShortcut.ForRowSelection(_ => _list), CommonKeys.CreateBackKey(() => _filter.Length > 0, () => SetFilter("")) },
     };
 
     public string Name => "boards";
 
     public KeyMap Keys { get; }
+
+    public IEnumerable<(string Name, bool IsEnabled)> MarkedEntries =>
+        _list.Marked.Where(board => !board.IsBuiltIn).Select(board => (board.Name, true));
 
     /// <summary>A seed that does not know the request does not respond.</summary>
     public static string GetError(object response) =>
@@ -56,7 +64,8 @@ internal sealed class BoardsView : IView
         new($"boards {state.CompletedCommandCount}", new BoardQuery(), response =>
         {
             _error = response is BoardFrame ? "" : GetError(response);
-            _list.SetRows((response as BoardFrame)?.Boards ?? _list.Rows);
+            _boards = (response as BoardFrame)?.Boards ?? _boards;
+            SetFilter(_filter);
         })
         { Interval = PollInterval, Timeout = TimeSpan.FromSeconds(10) },
     ];
@@ -71,15 +80,25 @@ internal sealed class BoardsView : IView
 
     public void Draw(Screen screen, Rect area, AppState state, Theme theme)
     {
-        var inner = Panel.Draw(screen, area, theme, Name);
+        var inner = Panel.Draw(screen, area, theme, _filter.Length > 0 ? $"{Name}: {_filter}" : Name);
         if (_list.Selected is null)
         {
-            Panel.DrawMessage(screen, inner, _error ?? $"loading {theme.Ellipsis}", theme);
+            var text = _boards.Count > 0 ? "no boards match the filter" : _error ?? $"loading {theme.Ellipsis}";
+            Panel.DrawMessage(screen, inner, text, theme);
             return;
         }
 
         _table.Draw(screen, inner, _list, state, theme);
         Panel.DrawFooter(screen, area, _error ?? "", theme.Warning, theme);
+    }
+
+    private void BeginFilter(AppState state) =>
+        state.ShowPrompt(new Prompt("filter", "search by title or name") { OnTextChanged = SetFilter }, _filter);
+
+    private void SetFilter(string text)
+    {
+        _filter = text;
+        _list.SetRows([.. _boards.Where(board => $"{board.Title} {board.Name}".Contains(text, StringComparison.OrdinalIgnoreCase))]);
     }
 
     private void Open(AppState state)

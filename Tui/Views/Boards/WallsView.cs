@@ -14,7 +14,7 @@ internal sealed class WallsView : EntryListView<WallsView.Row>
             "create a link that shows a board on a wall screen",
             new KeyboardShortcut('N', "new", 1, static state => state.Form = new WallLinkForm("fleet")) { RequiresOperator = true }
         },
-        { "revoke the link", CreateKey('D', "revoke", 2, static (state, row) => ConfigEditor.Delete(state, WallLinkForm.Kind, row.Name)) },
+        { "revoke the link", CreateKey('D', "revoke", 2, static (state, row) => ConfigKeys.Delete(state, WallLinkForm.Kind, row.Name)) },
         { "", ListKeys },
     };
 

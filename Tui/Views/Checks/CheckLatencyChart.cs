@@ -6,6 +6,7 @@ namespace ClusterMonitor.Tui.Views.Checks;
 internal sealed class CheckLatencyChart
 {
     private const int MinHeight = 7;
+    private const int MinListRows = 8;
     private static readonly TimeSpan OutagePollInterval = TimeSpan.FromSeconds(5);
 
     // Maps the values of the phase attribute of check.duration to chart titles.
@@ -17,10 +18,12 @@ internal sealed class CheckLatencyChart
     private int _phaseIndex;
 
     /// <summary>Splits the area between the list and the chart. The chart area is empty if there is not enough room for both.</summary>
-    public static (Rect List, Rect Chart) Split(Rect area, int rowCount)
+    /// <param name="isRequested">Whether the user has asked for the chart, so that the list may become short.</param>
+    public static (Rect List, Rect Chart) Split(Rect area, int rowCount, bool isRequested)
     {
-        var listHeight = Math.Min(rowCount + 3, area.Height - Math.Max(MinHeight, area.Height / 2));
-        return listHeight < 5 ? (area, default) : area.SplitTop(listHeight);
+        // The list needs three lines for its borders and headings.
+        var visibleRows = Math.Min(rowCount, area.Height - Math.Max(MinHeight, area.Height / (isRequested ? 2 : 4)) - 3);
+        return visibleRows < Math.Min(rowCount, isRequested ? 2 : MinListRows) ? (area, default) : area.SplitTop(visibleRows + 3);
     }
 
     public void CyclePhase(int offset) => _phaseIndex = (_phaseIndex + offset + Phases.Length) % Phases.Length;

@@ -26,11 +26,6 @@ internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.N
 
     public string Filter { get; private set; } = "";
 
-    public HashSet<string> MarkedNames { get; } = new(StringComparer.Ordinal);
-
-    /// <summary>Gets the marked checks that match the filter. A change never applies to a hidden check.</summary>
-    public List<ServiceInfo> Marked => [.. Rows.Where(check => MarkedNames.Contains(check.Name))];
-
     public bool HasGroupsOrLabels { get; private set; }
 
     /// <summary>Omits the labels that an import adds to every check, to leave room for user-defined labels.</summary>
@@ -79,25 +74,6 @@ internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.N
         ConfigMismatchWarning = frame.Differing.Count > 0 ? CheckTableWriter.FormatConfigMismatch(frame.Differing) : "";
         IsLoaded = true;
         UpdateRows();
-    }
-
-    /// <summary>Toggles the mark on the selected check and selects the next one.</summary>
-    public void ToggleMark()
-    {
-        if (Selected is { } check && !MarkedNames.Remove(check.Name))
-        {
-            MarkedNames.Add(check.Name);
-        }
-
-        MoveSelection(1);
-    }
-
-    /// <summary>Marks all listed checks, or clears the marks if they are all marked.</summary>
-    public void ToggleAllMarks()
-    {
-        var wereAllMarked = Rows.All(check => MarkedNames.Contains(check.Name));
-        MarkedNames.Clear();
-        MarkedNames.UnionWith(wereAllMarked ? [] : Rows.Select(check => check.Name));
     }
 
     public void SetPaused(ConfigList list)

@@ -1,56 +1,67 @@
+using ClusterMonitor.Tui.Fleet;
 using ClusterMonitor.Tui.Forms;
 using ClusterMonitor.Tui.Forms.Config;
 using ClusterMonitor.Tui.Forms.Settings;
 
 namespace ClusterMonitor.Tui.Views.Checks;
 
-internal sealed class ChecksView : IView
+internal sealed class ChecksView : IView, IEntryList
 {
     private const int MinHeightForLocations = 16;
     private const int MaxWaitMs = 1000;
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan PausedPollInterval = TimeSpan.FromSeconds(30);
 
-    private readonly CheckRowList _list = new();
+    private readonly CheckRowList _list = new() { PinsFirstRow = true };
+    private readonly CheckHistoryBars _history = new();
     private readonly CheckLatencyChart _chart = new();
     private readonly LocationsTable _locations = new();
     private ViewTable<ServiceInfo>? _table;
     private ViewTable<ServiceInfo>? _tableWithGroups;
     private string _addedName = "";
+    private bool _isChartRequested;
 
     public ChecksView() => Keys = new KeyMap
     {
         {
             "add a check",
             new KeyboardShortcut(
-                'N', "new check", 1, static state => ConfigEditor.Add(state, ConfigKind.Checks)) { RequiresOperator = true }
+                'N', "new check", 1, static state => ConfigEditor.Add(state, ConfigKind.Checks))
+            { RequiresOperator = true, ShortLabel = "new" }
         },
         { "edit the check", ConfigKeys.CreateEditKey(ConfigKind.Checks, () => _list.Selected?.Name, 2) },
-        { "delete the selected or marked checks", ConfigKeys.Create('D', "delete", 3, () => _list.Selected?.Name, Delete) },
-        { "pause or resume the selected or marked checks", ConfigKeys.Create(Key.Space, "pause", 3, () => _list.Selected?.Name, Pause) },
+        { "delete the selected or marked checks", ConfigKeys.CreateDeleteKey(ConfigKind.Checks, () => _list.Selected?.Name, 5) },
+        { "pause or resume the selected or marked checks", ConfigKeys.CreatePauseKey(ConfigKind.Checks, () => _list.Selected?.Name, 3) },
         { "run the check now", ConfigKeys.Create('t', "test", 2, () => GetSelectedName(isPush: false), EntryActions.TestCheck) },
         { "show or replace the URL of a push check", ConfigKeys.Create('u', "URL", 2, () => GetSelectedName(isPush: true), ShowPushUrl) },
-        { "clone the check", ConfigKeys.Create('c', "clone", 8, () => _list.Selected?.Name, Copy) },
+        { "copy the check", ConfigKeys.Create('c', "copy", 8, () => _list.Selected?.Name, Copy) },
+        { "mute the selected or marked checks: start maintenance", ConfigKeys.Create('m', "mute", 5, () => _list.Selected?.Name, Mute) },
         {
-            "mark the check; mark all listed checks",
-            ConfigKeys.Create('x', "mark", 5, () => _list.Selected?.Name, (_, _) => _list.ToggleMark()),
-            ConfigKeys.Create('A', "", 0, () => _list.Selected?.Name, (_, _) => _list.ToggleAllMarks())
+            "create an alert rule for the response time",
+            ConfigKeys.Create('w', "new alert", 5, () => GetSelectedName(isPush: false), CreateRule)
         },
+        { "give the chart or the list more room", new KeyboardShortcut('v', "chart", 3, _ => _isChartRequested = !_isChartRequested) },
         { "label or group the selected or marked checks", ConfigKeys.Create('T', "label", 8, () => _list.Selected?.Name, Label) },
-        { "open the node that hosts the check", new KeyboardShortcut(Key.Enter, "node", 5, OpenNode) },
+        {
+            "open the node that hosts the check",
+            new KeyboardShortcut(Key.Enter, "node", 5, OpenNode) { IsVisible = state => GetSelectedNodeId(state) is not null }
+        },
         {
             "chart the next or previous phase",
             new('s', "phase", 6, _ => _chart.CyclePhase(1)),
             new('S', "", 0, _ => _chart.CyclePhase(-1))
         },
         { "", KeyboardShortcut.ForZoom(static (state, offset) => state.Node.Zoom(offset), 7), new('/', "filter", 4, BeginFilter) },
-        { "", CommonKeys.CreateBackKey(() => _list.Filter.Length + _list.MarkedNames.Count > 0, ClearMarksOrFilter) },
+        { "", CommonKeys.CreateBackKey(() => _list.Filter.Length > 0, () => _list.SetFilter("")), CommonKeys.Mark.WithPosition(4) },
         { "", KeyboardShortcut.ForRowSelection(_ => _list, 9) },
     };
 
     public string Name => "checks";
     public string ArgumentName => "CHECK";
     public KeyMap Keys { get; }
+
+    public IEnumerable<(string Name, bool IsEnabled)> MarkedEntries =>
+        _list.Marked.Select(check => (check.Name, !CheckFilter.IsPaused(check)));
 
     private ServiceInfo? ActiveCheck => _list.Selected is { } check && !CheckFilter.IsPaused(check) ? check : null;
 
@@ -62,7 +73,21 @@ internal sealed class ChecksView : IView
             ? null
             : $"unknown check \"{argument}\"{SpellingSuggester.FormatHint(argument, _list.Rows.Select(s => s.Name))}";
 
-    public void ShowItem(AppState state, string name) => _list.Reveal(name);
+    public string? GetSelectedNodeId(AppState state) => state.Fleet.FindByName(_list.Selected?.Machine ?? "")?.Id;
+
+    public void ShowItem(AppState state, string name)
+    {
+        _isChartRequested = true;
+        _list.ClearMarks();
+        _list.Reveal(name);
+    }
+
+    /// <summary>Returns to the top, where the failing checks are.</summary>
+    public void OnTabOpened()
+    {
+        _isChartRequested = false;
+        _list.Select(0);
+    }
 
     public void OnEntryAdded(AppState state, string kindName, string name)
     {
@@ -103,6 +128,11 @@ internal sealed class ChecksView : IView
             { Interval = PausedPollInterval };
         }
 
+        if (_history.IsVisible)
+        {
+            yield return _history.CreateRequest(_list, state.Clock.SeedNowMs);
+        }
+
         if (ActiveCheck is { } check)
         {
             foreach (var request in _chart.GetRequests(check, state))
@@ -122,14 +152,15 @@ internal sealed class ChecksView : IView
 
     public void Draw(Screen screen, Rect area, AppState state, Theme theme)
     {
+        _history.IsVisible = false;
         var (upper, lower) = area.Height >= MinHeightForLocations && ActiveCheck is { } current
-            ? area.SplitTop(area.Height - Math.Min(area.Height / 2, 4 + Math.Max(1, current.Places.Count)))
+            ? area.SplitTop(area.Height - 4 - Math.Clamp(LocationsTable.GetListed(current).Count, 1, area.Height / 5))
             : (area, default);
         (upper, var chart) = lower.Height > 0 && ActiveCheck is { Kind: not CheckKind.Push }
-            ? CheckLatencyChart.Split(upper, _list.Rows.Count)
+            ? CheckLatencyChart.Split(upper, _list.Rows.Count, _isChartRequested)
             : (upper, default);
         var title = _list.Filter.Length > 0 ? $"checks: {_list.Filter}" : "checks";
-        var marked = _list.MarkedNames.Count > 0 ? $"{_list.Marked.Count} marked of " : "";
+        var marked = _list.HasMarks ? $"{_list.Marked.Count()} marked of " : "";
         var count = _list.IsLoaded ? $"{marked}{_list.Rows.Count}" : "";
         var inner = Panel.Draw(screen, upper, theme, title, _list.ConfigError.Length > 0 ? "invalid checks.conf" : count);
         Panel.DrawFooter(screen, upper, _list.ConfigMismatchWarning, theme.Warning, theme);
@@ -212,6 +243,7 @@ internal sealed class ChecksView : IView
                     CheckFilter.IsPaused(check) ? "" : Durations.Write(state.Clock.GetAge(check.Standing.SinceMs), cell.Buffer),
                     cell.MutedStyle)
             },
+            { CheckHistoryBars.Layout, (cell, check, _) => _history.Draw(cell, check) },
             {
                 new("24h", 6, 7, 8, 2, RightAligned: true),
                 (cell, check, _) => cell.DrawNumber(Quantity.Availability(check.Standing.Availability24H, cell.Buffer), cell.MutedStyle)
@@ -234,58 +266,25 @@ internal sealed class ChecksView : IView
         return table;
     }
 
-    private void DrawName(TableCell cell, ServiceInfo check)
-    {
+    private static void DrawName(TableCell cell, ServiceInfo check) =>
         cell.DrawText(check.Title.Length > 0 ? check.Title : check.Name, cell.DefaultStyle.Bold);
-        if (_list.MarkedNames.Contains(check.Name))
-        {
-            cell.Screen.Put(cell.Position.X - 1, cell.Y, cell.Theme.MarkGlyph, cell.GetStyle(cell.Theme.Accent).Bold);
-        }
-    }
 
     private string? GetSelectedName(bool isPush) =>
         _list.Selected is { } check && (check.Kind == CheckKind.Push) == isPush ? check.Name : null;
 
-    private void Delete(AppState state, string name)
-    {
-        if (!TryChangeMarked(state, "Delete", CheckChange.Remove))
-        {
-            ConfigEditor.Delete(state, ConfigKind.Checks, name);
-        }
-    }
+    private void Label(AppState state, string _) =>
+        state.Form = EntrySelectionForm.ForCheckLabels([.. _list.MarkedOrSelected.Select(check => check.Name)]);
 
-    private void Pause(AppState state, string name)
-    {
-        var resumes = _list.Marked.TrueForAll(CheckFilter.IsPaused);
-        if (!TryChangeMarked(state, resumes ? "Resume" : "Pause", resumes ? CheckChange.Resume : CheckChange.Pause))
-        {
-            EntryActions.TogglePause(state, ConfigKind.Checks, name);
-        }
-    }
+    private void Mute(AppState state, string _) =>
+        state.Form = new MaintenanceForm(state, nodes: string.Join(", ", _list.MarkedOrSelected.Select(check => check.Name)));
 
-    private void Label(AppState state, string name)
+    private void CreateRule(AppState state, string name)
     {
-        if (!TryChangeMarked(state, "Label", change: null))
-        {
-            state.Form = new CheckSelectionForm([name], "Label", change: null, _list.MarkedNames.Clear);
-        }
-    }
-
-    private bool TryChangeMarked(AppState state, string verb, CheckChange? change)
-    {
-        var names = _list.Marked.ConvertAll(check => check.Name);
-        if (names.Count > 0)
-        {
-            state.Form = new CheckSelectionForm(names, verb, change, _list.MarkedNames.Clear);
-        }
-
-        return names.Count > 0;
-    }
-
-    private void ClearMarksOrFilter()
-    {
-        _list.SetFilter(_list.MarkedNames.Count > 0 ? _list.Filter : "");
-        _list.MarkedNames.Clear();
+        // The suggested threshold is twice this value. A threshold of a few milliseconds would fire on jitter.
+        const double MinSeconds = 0.5;
+        var seconds = Math.Max(MinSeconds, CheckTableWriter.GetMaxLatencyUs(_list.Selected!) / 1e6);
+        var metric = $"check.duration{{check={name},phase=all}}";
+        state.Form = new RuleForm(new MetricSelection(metric, metric, null), seconds, "s");
     }
 
     private void BeginFilter(AppState state) =>
@@ -293,9 +292,9 @@ internal sealed class ChecksView : IView
 
     private void OpenNode(AppState state)
     {
-        if (_list.Selected is { } check && state.Fleet.FindByName(check.Machine) is { } node)
+        if (GetSelectedNodeId(state) is { } id)
         {
-            state.OpenNode(node.Id);
+            state.OpenNode(id);
         }
     }
 }

@@ -21,6 +21,18 @@ internal sealed class LocationsTable
         },
     };
 
+    /// <summary>Returns the locations, failing ones first. Skipped locations are listed only if they explain why nothing runs.</summary>
+    public static List<PlaceSeen> GetListed(ServiceInfo check)
+    {
+        var hasResults = check.Places.Any(location => location.Says != PlaceSays.NotDone);
+        return
+        [
+            .. check.Places
+                .Where(location => !hasResults || location.Says != PlaceSays.NotDone)
+                .OrderBy(location => location.Says switch { PlaceSays.Bad or PlaceSays.Slow => 0, PlaceSays.Good => 2, _ => 1 }),
+        ];
+    }
+
     public void Draw(Screen screen, Rect area, ServiceInfo check, AppState state, Theme theme)
     {
         var title = check.Machine.Length > 0 ? $"{check.Name} on {check.Machine}" : check.Name;
@@ -38,7 +50,12 @@ internal sealed class LocationsTable
         }
         else
         {
-            _table.Draw(screen, inner.SplitTop(1).Below, check.Places, state, theme);
+            var locations = GetListed(check);
+            _table.Draw(screen, inner.SplitTop(1).Below, locations, state, theme);
+            var hiddenCount = locations.Count - (inner.Height - 2);
+            var skippedCount = check.Places.Count - locations.Count;
+            var note = (hiddenCount > 0 ? $" {hiddenCount} more " : "") + (skippedCount > 0 ? $" {skippedCount} skipped " : "");
+            screen.DrawTextRight(area.Right - 2, area.Bottom - 1, note, new Style(theme.Muted));
         }
     }
 

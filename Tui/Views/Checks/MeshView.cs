@@ -34,6 +34,8 @@ internal sealed class MeshView : IView
     public string Name => "mesh";
     public KeyMap Keys { get; }
 
+    public string? GetSelectedNodeId(AppState state) => state.Fleet.FindByName(_pairs.Selected?.From ?? "")?.Id;
+
     public bool IsReady(AppState state) => _isLoaded;
 
     public IEnumerable<SeedRequest> GetRequests(AppState state)
@@ -63,7 +65,7 @@ internal sealed class MeshView : IView
         if (_pairs.Rows.Count == 0)
         {
             var text = _isLoaded ? "no measurements yet; agents start probing within 10s" : $"loading {theme.Ellipsis}";
-            Panel.DrawMessage(screen, inner, text, theme);
+            Panel.DrawMessage(screen, inner, state.LiveFleet.Seed.MeshDisabled ? "the mesh setting is off" : text, theme);
             return;
         }
 

@@ -1,6 +1,7 @@
 using ClusterMonitor.Tui.Fleet;
 using ClusterMonitor.Tui.Forms;
 using ClusterMonitor.Tui.Forms.Config;
+using ClusterMonitor.Tui.Forms.Settings;
 using ClusterMonitor.Tui.Views.Settings;
 using ClusterMonitor.Tui.Views.Top;
 
@@ -35,7 +36,7 @@ internal static class PaletteCommands
         },
         new("unack", "ALERT", "unacknowledge an alert", (state, text) =>
             Acknowledge(state, text, undo: true)) { GetCompletions = GetAlertIds },
-        new("silence", "TARGET DURATION REASON", "silence by node, rule, alert ID or label (rack=a7)", SilencePaletteCommand.Run)
+        new("silence", "TARGET DURATION REASON", "silence by node, check, rule, alert ID or label", SilencePaletteCommand.Run)
         {
             GetCompletions = SilencePaletteCommand.GetCompletions,
         },
@@ -45,7 +46,7 @@ internal static class PaletteCommands
         },
         new(
             "maintenance",
-            "NODE DURATION REASON",
+            "NODES DURATION REASON",
             $"start maintenance (off to end); recurring: {MaintenanceDraft.Example}",
             RunMaintenance)
         {
@@ -96,6 +97,11 @@ internal static class PaletteCommands
     private static PaletteCommand CreateViewCommand(string name, string description, IView view) =>
         new(name, view.ArgumentName, description, (state, argument) =>
         {
+            if (argument.Length == 0)
+            {
+                Navigator.TrySelectNode(state);
+            }
+
             var error = argument.Length == 0 && !view.ShowsAllByDefault ? null : view.ApplyArgument(state, argument);
             if (error is null)
             {
@@ -222,11 +228,9 @@ internal static class PaletteCommands
             return error;
         }
 
-        if (parts.Length < 2 || state.LiveFleet.FindByName(parts[0]) is not { } node)
+        if (parts.Length < 2 || FieldText.SplitTerms(parts[0]) is not [_, ..] terms)
         {
-            return parts.Length < 2
-                ? "expected a node, duration and reason, such as \"web-3 2h disk swap\""
-                : $"unknown node \"{parts[0]}\"";
+            return "expected nodes or checks, a duration and a reason, such as \"web-*,role=db 2h patching\"";
         }
 
         var duration = TimeSpan.Zero;
@@ -240,8 +244,22 @@ internal static class PaletteCommands
             return $"duration {parts[1]} {unitError}";
         }
 
-        state.SendCommand(
-            new SetMaintenance { Node = node.Id, ForMs = (long)duration.TotalMilliseconds, Why = parts.Length > 2 ? parts[2] : "" });
+        var reason = parts.Length > 2 ? parts[2] : "";
+        MaintenanceSubjects.Load(state, subjects => SetMaintenance(state, subjects, terms, (long)duration.TotalMilliseconds, reason));
         return null;
+    }
+
+    private static void SetMaintenance(AppState state, List<MaintenanceSubject> subjects, string[] terms, long durationMs, string reason)
+    {
+        var (matches, problem) = MaintenanceSubject.Select(subjects, terms);
+        var targets = matches.FindAll(subject => durationMs > 0 || subject.UntilMs > state.Clock.SeedNowMs);
+        if (problem is not null || targets.Count == 0)
+        {
+            state.Notice = (problem ?? $"no active maintenance for {string.Join(',', terms)}", false);
+            return;
+        }
+
+        var result = $"{(durationMs > 0 ? "Started" : "Ended")} maintenance for {MaintenanceSubjects.FormatNames(targets)}";
+        MaintenanceSubjects.SetMaintenance(state, targets, durationMs, reason, error => state.Notice = (error ?? result, error is null));
     }
 }

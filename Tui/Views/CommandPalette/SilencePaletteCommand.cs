@@ -3,6 +3,8 @@ namespace ClusterMonitor.Tui.Views.CommandPalette;
 /// <summary>Implements <c>:silence TARGET DURATION REASON</c>, for example <c>:silence web-3 2h rack maintenance</c>.</summary>
 internal static class SilencePaletteCommand
 {
+    private const string AlertIdKey = "alert ID";
+
     public static IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) => completedArgs.Length switch
     {
         0 =>
@@ -34,41 +36,54 @@ internal static class SilencePaletteCommand
         }
 
         var silence = new SetSilence { ForMs = (long)duration.TotalMilliseconds, Why = parts.Length > 2 ? parts[2] : "" };
-        if (!TrySetTarget(state, parts[0], silence))
+        Dictionary<string, string> matchers = [];
+        foreach (var term in parts[0].Split(','))
         {
-            return $"no node, rule or alert matches \"{parts[0]}\"; to match a label, use key=value";
+            if (Resolve(state, term) is not var (key, value))
+            {
+                return $"no node, rule or alert matches \"{term}\"; use node=PATTERN, rule=PATTERN or LABEL=PATTERN";
+            }
+
+            if (!matchers.TryAdd(key, value))
+            {
+                return $"a silence takes only one {key}; use a pattern, or add a silence for each";
+            }
         }
 
+        silence.AlertId = matchers.Remove(AlertIdKey, out var id) ? id : "";
+        silence.Node = matchers.Remove("node", out var node) ? node : "";
+        silence.Rule = matchers.Remove("rule", out var rule) ? rule : "";
+        silence.Labels.Add(matchers);
         state.SendCommand(silence);
         return null;
     }
 
     private static IEnumerable<AlertInfo> GetActiveAlerts(AppState state) => state.Alerts.Alerts.Where(a => a.State != AlertState.Resolved);
 
-    /// <summary>Resolves the target as a label, alert ID, node or rule, in that order. Node and rule names can be patterns.</summary>
-    private static bool TrySetTarget(AppState state, string target, SetSilence silence)
+    /// <summary>Resolves a term as a matcher, alert ID, node or check, or rule, in that order. Names can be patterns.</summary>
+    private static (string Key, string Value)? Resolve(AppState state, string term)
     {
-        if (target.Split('=', 2) is [{ Length: > 0 } key, { Length: > 0 } value])
+        if (term.Split('=', 2) is [{ Length: > 0 } key, { Length: > 0 } value])
         {
-            silence.Labels[key] = value;
-        }
-        else if (state.Alerts.Alerts.Any(a => a.Id == target))
-        {
-            silence.AlertId = target;
-        }
-        else if (state.LiveFleet.Rows.Any(r => NamePattern.MatchesHost(target, r.Name)))
-        {
-            silence.Node = target;
-        }
-        else if (state.Alerts.Alerts.Any(a => NamePattern.Matches(target, a.Rule)))
-        {
-            silence.Rule = target;
-        }
-        else
-        {
-            return false;
+            return (key, value);
         }
 
-        return true;
+        if (term.Length == 0)
+        {
+            return null;
+        }
+
+        if (state.Alerts.Alerts.Any(a => a.Id == term))
+        {
+            return (AlertIdKey, term);
+        }
+
+        var names = state.LiveFleet.Rows.Select(r => r.Name).Concat(state.Alerts.Alerts.Select(a => a.Node));
+        if (names.Any(name => NamePattern.MatchesHost(term, name)))
+        {
+            return ("node", term);
+        }
+
+        return state.Alerts.Alerts.Any(a => NamePattern.Matches(term, a.Rule)) ? ("rule", term) : null;
     }
 }

@@ -28,11 +28,12 @@ internal sealed class ExplorerView : IView
     {
         {
             "choose a metric, or step through the common ones",
-            new KeyboardShortcut('m', "metric", 20, EditMetric),
+            new KeyboardShortcut('y', "metric", 20, EditMetric),
             new KeyboardShortcut("s S", "", 0, ('s', _ => CycleMetric(1)), ('S', _ => CycleMetric(-1)))
         },
         { "choose nodes by pattern or label", new KeyboardShortcut('/', "nodes", 21, EditNodes) },
-        { "combine the series", new KeyboardShortcut('a', "combine", 22, EditCombination) },
+        { "combine the series", new KeyboardShortcut('g', "combine", 22, EditCombination) },
+        { "", new('m', "", 0, EditMetric), new('a', "", 0, EditCombination) }, // The keys of version 0.2.
         { "compare with a day or a week earlier", new KeyboardShortcut('o', "earlier", 23, _ => CycleOffset()) },
         { "edit the query", new KeyboardShortcut('e', "edit query", 24, EditQuery) },
         {
@@ -45,7 +46,7 @@ internal sealed class ExplorerView : IView
             new KeyboardShortcut('w', "new alert", 2, CreateRule) { RequiresOperator = true, ShortLabel = "alert" },
             new KeyboardShortcut('b', "add to board", 3, AddToBoard) { RequiresOperator = true, ShortLabel = "board" }
         },
-        { "export all series as CSV", new KeyboardShortcut('c', "export CSV", 4, Export) { ShortLabel = "CSV" } },
+        { "copy or save all series as CSV", new KeyboardShortcut('c', "export CSV", 4, Export) { ShortLabel = "copy CSV" } },
         { "", KeyboardShortcut.ForZoom(static (state, offset) => state.Node.Zoom(offset), 5), CommonKeys.TimeNavigation.WithPosition(6) },
         { "", CommonKeys.CreateBackKey(() => _isEnlarged, () => _isEnlarged = false), CommonKeys.Processes },
         {
@@ -183,9 +184,9 @@ internal sealed class ExplorerView : IView
         var width = Math.Max(1, area.Width - 4);
         (char Key, string Label, string Value)[] fields =
         [
-            ('m', "metric", isEdited ? "-" : MetricName),
+            ('y', "metric", isEdited ? "-" : MetricName),
             ('/', "nodes", isEdited ? "-" : _choices.Nodes.Length > 0 ? _choices.Nodes : "all"),
-            ('a', "combine", isEdited ? "-" : _choices.Combine.Length > 0 ? _choices.Combine : "each"),
+            ('g', "combine", isEdited ? "-" : _choices.Combine.Length > 0 ? _choices.Combine : "each"),
             ('o', "earlier", _choices.OffsetMs switch { 0 => "off", TimeSpan.MillisecondsPerDay => "1 day", _ => "1 week" }),
         ];
         var perLine = fields.Sum(f => f.Label.Length + DisplayWidth.GetTextWidth(f.Value) + 6) - 3 <= width ? fields.Length : 2;

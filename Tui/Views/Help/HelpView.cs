@@ -1,3 +1,4 @@
+using ClusterMonitor.Tui.Views.Nodes;
 using ClusterMonitor.Tui.Views.Workloads;
 
 namespace ClusterMonitor.Tui.Views.Help;
@@ -31,7 +32,7 @@ internal sealed class HelpView : IView
 
         _subject = subject;
         var (left, right) = area.Inner.SplitLeft(area.Width >= MinWidthForTwoColumns ? area.Inner.Width / 2 : area.Width);
-        var keys = CreateSection($"keys in {subject.Name}", subject.Keys, state, theme);
+        var keys = CreateSections(subject.Name, subject, state, theme);
         var navigation = CreateNavigationLines(state, theme);
         List<HelpLine> symbols = [.. SymbolLegend.Create(theme), default];
         var reference = CreateReferenceLines(state, theme);
@@ -87,7 +88,8 @@ internal sealed class HelpView : IView
             tab.Views is [var only] ? Describe(only, state) : string.Join(", ", tab.Views.Select(v => v.Label)))),
         default,
         .. CreateSection("global keys", InputDispatcher.GlobalKeys, state, theme).SkipLast(1),
-        new("Esc  Backspace", "clear the filter, or go back"),
+        new("Esc  Backspace", "clear the marks or the filter, or go back"),
+        new("Space  A", "mark a row; mark all or none"),
         new(theme.UpDownKeysLabel, "select or scroll (also j k, PgUp PgDn, Home End)"),
         default,
         new("views"),
@@ -96,7 +98,9 @@ internal sealed class HelpView : IView
     ];
 
     private static string Describe(ViewEntry entry, AppState state) =>
-        entry.IsAvailable(state) ? entry.Description : $"{entry.Description} (not available to your role)";
+        entry.IsAvailable(state)
+            ? entry.Description
+            : $"{entry.Description} ({(entry.Name == "mesh" ? "off" : "not available to your role")})";
 
     private static List<HelpLine> CreateReferenceLines(AppState state, Theme theme) =>
     [
@@ -122,13 +126,26 @@ internal sealed class HelpView : IView
     private static IEnumerable<HelpLine> CreateOtherViewLines(IView subject, AppState state, Theme theme) => state.Views
         .Where(v => v is not HelpView && v != subject)
         .GroupBy(v => v is WorkloadsView and not ApplicationsView ? "containers, units, jobs" : v.Name)
-        .SelectMany(views => CreateSection($"keys in {views.Key}", views.First().Keys, state, theme));
+        .SelectMany(views => CreateSections(views.Key, views.First(), state, theme));
+
+    /// <summary>The first screen has two lists. The one with the selection comes first.</summary>
+    private static IEnumerable<HelpLine> CreateSections(string name, IView view, AppState state, Theme theme)
+    {
+        if (view is not NodesView nodes)
+        {
+            return CreateSection($"keys in {name}", view.Keys, state, theme);
+        }
+
+        var nodeLines = CreateSection($"keys in {name}", nodes.NodeListKeys, state, theme);
+        var problemLines = CreateSection("keys in problems", nodes.ProblemListKeys, state, theme);
+        return nodes.SelectedProblem is null ? nodeLines.Concat(problemLines) : problemLines.Concat(nodeLines);
+    }
 
     /// <summary>Lists the keys that have a description, followed by the remaining footer keys with their labels.</summary>
     private static IEnumerable<HelpLine> CreateSection(string heading, KeyMap keys, AppState state, Theme theme) => keys.HelpEntries
         .Concat(keys.Hints
             .Except(keys.HelpEntries.SelectMany(entry => entry.Keys))
-            .Where(k => k.Name is not ("Esc" or "↑↓"))
+            .Where(k => k.Name is not ("Esc" or "↑↓" or "Space"))
             .Select(k => (Keys: new[] { k }, Text: k.Label)))
         .Where(line => Array.Exists(line.Keys, k => k.IsAllowed(state)))
         .Select(line =>

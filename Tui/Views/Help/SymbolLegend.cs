@@ -27,7 +27,7 @@ internal static class SymbolLegend
         return
         [
             new("header"),
-            new($"checks{down}5", "5 checks are down", theme.Error),
+            new($"checks{down}5", "5 checks are down; narrow screens omit the counts", theme.Error),
             new($"alerts{critical}2{warning}1", "2 critical alerts and 1 warning are firing and unacknowledged", theme.Error),
             new($"{up} 19  {down} 1", "number of nodes in each state", theme.Success),
             new("live 18:04:02", "the data is current; time on the seed", theme.Success),
@@ -47,7 +47,7 @@ internal static class SymbolLegend
             new("ack: ann", "in problems: acknowledged by ann"),
             new($"{critical} {warning} {theme.ResolvedGlyph}", $"below a chart: an alert fired or resolved ({theme.ResolvedGlyph})"),
             new(theme.SparklineGlyphs, "in a sparkline: lowest to highest"),
-            new($"{theme.MarkGlyph}", "marked node"),
+            new($"{theme.MarkGlyph}", "marked row"),
             new($"{theme.SortAscendingGlyph} {theme.SortDescendingGlyph}", "beside a heading: sort order"),
             new($"{theme.StateTimelineGlyph}", "in the 24h timeline: up; outages use the state symbols", theme.Success),
             new($"{theme.DotGlyph} -", "no data"),

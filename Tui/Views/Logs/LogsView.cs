@@ -54,18 +54,24 @@ internal sealed class LogsView : IView
     }
 
     public static KeyboardShortcut CreateKey(int position) =>
-        new('L', "logs", position) { RequiresOperator = true, IsVisible = static state => GetUnavailableReason(state) is null };
+        new('L', "logs", position)
+        {
+            RequiresOperator = true,
+            IsVisible = static state => GetUnavailableReason(state) is null && GetSelection(state).Node is not { HasCurrentMetrics: false },
+        };
 
     /// <summary>Returns the reason that log search is unavailable for the selected alert or open node, or null.</summary>
     public static string? GetUnavailableReason(AppState state) => GetSelection(state) switch
     {
         (_, { Identity.IsDevice: true }) => "log search is not available for SNMP devices",
         ({ NodeId: not "seed" }, null) => "this alert does not belong to a monitored node; press 8 to search all logs",
+        (null, null) when state.View is Nodes.NodesView { SelectedProblem: not null } =>
+            "this problem does not belong to a monitored node; press 8 to search all logs",
         _ => null,
     };
 
     /// <summary>Discards the filters and time range of an earlier alert or node, because they would hide matches.</summary>
-    public void ClearSelection()
+    public void OnTabOpened()
     {
         if (_isForSelection)
         {

@@ -34,8 +34,7 @@ internal sealed class MapView : IView, IMetricView
             CommonKeys.NewAlert,
             CommonKeys.Processes,
             CommonKeys.Compare,
-            CommonKeys.AddNode,
-            CommonKeys.AddNode.CreateAlias('a')
+            CommonKeys.AddNode
         },
         { "", new(Key.Esc, "", 0, CommonKeys.ClearFilterOrReturnToLive), KeyboardShortcut.ForZoom(_preview.Zoom) },
         {

@@ -33,7 +33,7 @@ internal sealed class NodeView : IView
             "open the board of an SNMP device",
             new KeyboardShortcut(Key.Enter, "board", 2, OpenBoard) { IsVisible = static state => FindDevice(state) is not null }
         },
-        { "start maintenance", Settings.NodeKeys.Maintenance.WithPosition(5) },
+        { "mute the node: start maintenance", Settings.NodeKeys.Maintenance.WithPosition(5) },
         { "edit the node's labels", Settings.NodeKeys.Labels.WithPosition(6) },
         { "remove a stopped node", Settings.NodeKeys.Remove.WithPosition(1) },
         { "search the node's logs", Logs.LogsView.CreateKey(4) },

@@ -10,6 +10,8 @@ namespace ClusterMonitor.Tui.Views.Nodes;
 /// </summary>
 internal sealed class NodesView : IView
 {
+    private const int MinWidthForAllColumns = 90;
+
     private readonly NodePreview _preview = new();
     private readonly ProblemsPanel _problems = new();
     private readonly ColumnChooser _columnChooser = new();
@@ -19,51 +21,48 @@ internal sealed class NodesView : IView
     private TableColumns _table = new();
     private (int Count, string Keys, string Text) _marks = (0, "", "");
 
-    public NodesView() => Keys = new KeyMap
+    public NodesView()
     {
+        NodeListKeys = new KeyMap
         {
-            "select a node (also Home, End, mouse wheel)",
-            KeyboardShortcut.ForRowSelection(static state => state.Nodes),
-            new("PgUp PgDn", "", 0)
-        },
-        { "open the node (or double-click)", new KeyboardShortcut(Key.Enter, "open", 1, CommonKeys.OpenSelected) },
-        { "select a problem; then Enter, W or L", new KeyboardShortcut('!', "", 0, _ => _problems.Select(0)) },
-        {
+            {
+                "select a node (also Home, End, mouse wheel)",
+                KeyboardShortcut.ForRowSelection(static state => state.Nodes),
+                new("PgUp PgDn", "", 0)
+            },
+            { "open the node (or double-click)", new KeyboardShortcut(Key.Enter, "open", 1, CommonKeys.OpenSelected) },
+            {
+                "mark a node; mark all or none; compare marked nodes",
+                CommonKeys.Mark.WithPosition(8),
+                new('A', "", 0),
+                CommonKeys.Compare.WithPosition(9)
+            },
+            { "show the node's processes", CommonKeys.Processes.WithPosition(10) },
+            { "show what changed on the node", ChangesView.CreateNodeKey(16) },
+            { "mute the selected or marked nodes: start maintenance", Settings.NodeKeys.Maintenance.WithPosition(12) },
+            { "run an action on the selected or marked nodes", Settings.NodeKeys.Action.WithPosition(15) },
+            { "edit the labels of the selected or marked nodes", Settings.NodeKeys.Labels.WithPosition(13) },
+            { "remove a stopped node", Settings.NodeKeys.Remove.WithPosition(2) },
+        };
+        ProblemListKeys = new ProblemKeys(_problems).CreateMap();
+        AddSharedKeys("select the first problem", new KeyboardShortcut('!', "", 0, _ => _problems.Select(0)));
+        AddSharedKeys("filter nodes; Esc to clear", CommonKeys.Filter.WithPosition(2));
+        AddSharedKeys(
             "sort by the next or previous column, or click a heading",
             new('s', "sort", 3, static state => CycleSortColumn(state, 1)),
-            new('S', "", 0, static state => CycleSortColumn(state, -1))
-        },
+            new('S', "", 0, static state => CycleSortColumn(state, -1)));
+        AddSharedKeys("reverse the sort order", new KeyboardShortcut('r', "reverse", 14, static state =>
         {
-            "reverse the sort order", new KeyboardShortcut('r', "reverse", 14, static state =>
-            {
-                state.Nodes.Reverse();
-                state.Nodes.Refresh(state.Fleet);
-            })
-        },
-        { "filter nodes; Esc to clear", CommonKeys.Filter.WithPosition(2) },
-        { "select and reorder columns", new KeyboardShortcut('c', "columns", 11, state => _columnChooser.Open(state.Nodes)) },
-        {
-            "mark a node; mark all or none; compare marked nodes",
-            new(Key.Space, "mark", 8, static state => state.Nodes.ToggleMark()),
-            new('A', "", 0, static state => state.Nodes.ToggleAllMarks()),
-            CommonKeys.Compare.WithPosition(9)
-        },
-        { "show the node's processes", CommonKeys.Processes.WithPosition(10) },
-        { "show what changed on the node", ChangesView.CreateNodeKey(1) with { IsVisible = _ => _problems.HasFocus } },
-        { "", Logs.LogsView.CreateKey(1) with { IsVisible = _ => _problems.HasFocus } },
-        { "create an alert rule for the current metric", CommonKeys.NewAlert.WithPosition(4) },
-        { "add a node (create a join command)", CommonKeys.AddNode.WithPosition(5) },
-        { "", CommonKeys.AddNode.CreateAlias('a') },
-        { "start maintenance for the selected or marked nodes", Settings.NodeKeys.Maintenance.WithPosition(12) },
-        { "run an action on the selected or marked nodes", Settings.NodeKeys.Action.WithPosition(15) },
-        { "edit the labels of the selected or marked nodes", Settings.NodeKeys.Labels.WithPosition(13) },
-        { "remove a stopped node", Settings.NodeKeys.Remove.WithPosition(2) },
-        {
-            "",
-            CommonKeys.TimeNavigation.WithPosition(7)
-        },
-        { "", new(Key.Esc, "", 0, CommonKeys.ClearFilterOrReturnToLive), KeyboardShortcut.ForZoom(_preview.Zoom) },
-    };
+            state.Nodes.Reverse();
+            state.Nodes.Refresh(state.Fleet);
+        }));
+        var columns = new KeyboardShortcut('C', "columns", 11, state => _columnChooser.Open(state.Nodes));
+        AddSharedKeys("select and reorder columns", columns);
+        AddSharedKeys("create an alert rule for the current metric", CommonKeys.NewAlert.WithPosition(4));
+        AddSharedKeys("add a node (create a join command)", CommonKeys.AddNode.WithPosition(5));
+        AddSharedKeys("", columns.CreateAlias('c'), CommonKeys.TimeNavigation.WithPosition(7), KeyboardShortcut.ForZoom(_preview.Zoom));
+        AddSharedKeys("", new KeyboardShortcut(Key.Esc, "", 0, CommonKeys.ClearFilterOrReturnToLive));
+    }
 
     public string Name => "nodes";
 
@@ -78,7 +77,12 @@ internal sealed class NodesView : IView
 
     public long? GetArrowStepMs(AppState state) => 1000;
 
-    public KeyMap Keys { get; }
+    public string? GetSelectedNodeId(AppState state) =>
+        _problems.Selected is { } problem ? state.Fleet.Find(problem.NodeId)?.Id : state.Nodes.Selected?.Id;
+
+    public KeyMap NodeListKeys { get; }
+    public KeyMap ProblemListKeys { get; }
+    public KeyMap Keys => _problems.HasFocus ? ProblemListKeys : NodeListKeys;
     public bool CapturesAllKeys => _columnChooser.IsOpen;
     public string ArgumentName => "FILTER";
 
@@ -97,7 +101,7 @@ internal sealed class NodesView : IView
         {
             _columnChooser.OnKey(state, key);
         }
-        else if (!_problems.OnKey(state, key))
+        else if (!_problems.TryMoveSelection(state, key))
         {
             Keys.TryHandle(state, key);
         }
@@ -177,11 +181,27 @@ internal sealed class NodesView : IView
         }
     }
 
+    /// <summary>Adds keys that act on no row. On a problem, they move the selection to the node list.</summary>
+    private void AddSharedKeys(string helpText, params KeyboardShortcut[] keys)
+    {
+        const int PositionOffset = 3;
+        NodeListKeys.Add(helpText, keys);
+        Action<AppState> leaveProblems = _ => _problems.HasFocus = false;
+        foreach (var key in keys)
+        {
+            ProblemListKeys.Add("", key with
+            {
+                Position = key.Position > 0 ? key.Position + PositionOffset : 0,
+                Bindings = [.. key.Bindings.Select(binding => binding with { Handler = leaveProblems + binding.Handler })],
+            });
+        }
+    }
+
     /// <summary>Lists the keys for marked nodes, because the footer has no room for them in a narrow terminal.</summary>
     private string DescribeMarks(AppState state)
     {
-        var count = state.Nodes.CountListedMarks();
-        var keys = state.IsAdmin is true ? "x action  E labels  m maintenance  " : state.IsOperator ? "x action  m maintenance  " : "";
+        var count = _problems.HasFocus ? 0 : state.Nodes.CountListedMarks();
+        var keys = state.IsAdmin is true ? "x action  E labels  m mute  " : state.IsOperator ? "x action  m mute  " : "";
         if (count != _marks.Count || keys != _marks.Keys)
         {
             _marks = (count, keys, count == 0 ? "" : $"{count} marked: {keys}v compare  A clear");
@@ -198,7 +218,7 @@ internal sealed class NodesView : IView
             // The state glyph and the node name are always the first two columns.
             _configuredColumns = list.Columns;
             _columns = [NodeColumn.Name, .. _configuredColumns];
-            _table = new TableColumns([new Column("", 1, 1, 1, 0), .. _columns.Select(c => c.Layout)]);
+            _table = new TableColumns([new Column("", 1, 1, 1, 0), .. _columns.Select(GetLayout)]);
         }
 
         var sortColumn = Array.IndexOf(_columns, list.SortColumn) + 1;
@@ -220,14 +240,15 @@ internal sealed class NodesView : IView
         }
     }
 
+    /// <summary>In a narrow list, the sparkline takes precedence over the default columns for traffic, swap and load.</summary>
+    private Column GetLayout(NodeColumn column) =>
+        column is { Summary.ListRank: not null, Key: not ("cpu" or "mem" or "disk") } && _columns.Contains(NodeColumn.CpuSparkline)
+            ? column.Layout with { MinTableWidth = MinWidthForAllColumns }
+            : column.Layout;
+
     private void DrawRow(TableCell line, Rect inner, FleetRow row, FleetFreshness freshness, AppState state)
     {
         var theme = line.Theme;
-        if (state.Nodes.MarkedIds.Contains(row.Id))
-        {
-            line.Screen.Put(inner.X, line.Y, theme.MarkGlyph, line.GetStyle(theme.Accent).Bold);
-        }
-
         var color = freshness.GetColor(theme.GetStateColor(row.DisplayState), theme);
         line.Screen.Put(_table[0].X, line.Y, theme.GetStateGlyph(row.DisplayState), line.GetStyle(color));
         if (state.Fleet.GetUrgency(row).AlertSeverity is var severity and not Severity.Unspecified)

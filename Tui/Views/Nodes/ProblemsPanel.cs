@@ -1,5 +1,4 @@
 using ClusterMonitor.Tui.Views.Alerts;
-using ClusterMonitor.Tui.Views.Changes;
 
 namespace ClusterMonitor.Tui.Views.Nodes;
 
@@ -9,7 +8,7 @@ internal sealed class ProblemsPanel
     private const int MinAreaHeight = 12;
     private const int MaxRows = 8;
 
-    private readonly RowList<Row> _list = new(static (a, b) => a.Key == b.Key) { PinsFirstRow = true };
+    private readonly RowList<Row> _list = new(static (a, b) => a.Key == b.Key);
     private TableColumns _table = new();
     private (StatusSummary? Status, int Width) _source;
     private Rect _area;
@@ -22,12 +21,16 @@ internal sealed class ProblemsPanel
 
     public StatusProblem? Selected => HasFocus ? _list.Selected?.Problem : null;
 
+    public IRowList List => _list;
+
+    public IEnumerable<StatusProblem> MarkedOrSelected => _list.MarkedOrSelected.Select(row => row.Problem);
+
     /// <summary>Returns the alert of a problem, or null if it has none or the alert is no longer listed.</summary>
     public static AlertInfo? FindAlert(StatusProblem problem, AppState state) =>
         problem.AlertId.Length == 0 || state.TimeTravel.IsActive ? null : state.Alerts.Find(problem.AlertId);
 
-    /// <summary>Moves the selection between the problems and the first node. Returns false if the node list must handle the key.</summary>
-    public bool OnKey(AppState state, Key key)
+    /// <summary>Moves the selection between the problems and the first node. Returns false if the key is not handled.</summary>
+    public bool TryMoveSelection(AppState state, Key key)
     {
         if (key == Key.CursorUp || key == 'k')
         {
@@ -39,38 +42,21 @@ internal sealed class ProblemsPanel
             return HasFocus;
         }
 
-        if (Selected is not { } problem)
-        {
-            return false;
-        }
-
-        if (key == Key.CursorDown || key == 'j')
+        if (HasFocus && (key == Key.CursorDown || key == 'j'))
         {
             HasFocus = _list.SelectedIndex < _list.Rows.Count - 1;
             _list.MoveSelection(1);
             state.Nodes.Select(0);
+            return true;
         }
-        else if (key == Key.Enter)
+
+        // These keys continue in the node list.
+        if (key == Key.End || key == Key.PageDown || key == Key.Home || key.TypedRune?.Value is 'g' or 'G')
         {
-            Open(problem, state);
-        }
-        else if (key.TypedRune?.Value == 'W')
-        {
-            ShowChanges(problem, state);
-        }
-        else
-        {
-            // The other keys act on a node, so continue with the problem's node.
             HasFocus = false;
-            if (key.TypedRune?.Value is 'p' or ' ')
-            {
-                state.Nodes.Select(problem.NodeId);
-            }
-
-            return false;
         }
 
-        return true;
+        return false;
     }
 
     public void Select(int index)
@@ -86,7 +72,7 @@ internal sealed class ProblemsPanel
         HasFocus = _area.Contains(mouse.ScreenPosition.X, mouse.ScreenPosition.Y);
         if (HasFocus && _list.OnMouse(mouse) && hadFocus)
         {
-            Open(Selected!, state);
+            ProblemKeys.Open(Selected!, state);
         }
 
         return HasFocus;
@@ -125,42 +111,16 @@ internal sealed class ProblemsPanel
         var (first, selected) = (_list.RowOffset, HasFocus ? _list.SelectedIndex : -1);
         for (var i = first; i < Math.Min(first + rows.Height, _list.Rows.Count); i++)
         {
-            DrawRow(_table.BeginRow(screen, rows, rows.Y + i - first, i == selected, theme), _list.Rows[i], state);
+            var line = _table.BeginRow(screen, rows, rows.Y + i - first, i == selected, theme);
+            DrawRow(line, _list.Rows[i], state);
+            if (_list.IsMarked(i))
+            {
+                line.DrawMark(rows.X);
+            }
         }
 
         DrawFooter(screen, status!.ProblemCount - first - rows.Height, theme);
         return below;
-    }
-
-    private static void Open(StatusProblem problem, AppState state)
-    {
-        if (problem.Kind == ProblemKind.Check)
-        {
-            state.OpenCheck(problem.Names[0]);
-        }
-        else if (problem.Kind == ProblemKind.Alert && FindAlert(problem, state) is { } alert)
-        {
-            state.Views.OfType<AlertsView>().First().Open(state, alert, filter: problem.Count > 1 ? problem.Cause : "");
-        }
-        else if (state.Fleet.Find(problem.NodeId) is not null)
-        {
-            state.OpenNode(problem.NodeId);
-        }
-        else
-        {
-            state.ShowView<AlertsView>();
-        }
-    }
-
-    private static void ShowChanges(StatusProblem problem, AppState state)
-    {
-        if (state.LiveFleet.Find(problem.NodeId) is null)
-        {
-            state.Notice = ($"{problem.Names[0]} does not belong to a monitored node", false);
-            return;
-        }
-
-        ChangesView.Open(state, problem.NodeId, FindAlert(problem, state));
     }
 
     /// <summary>Lists as many names as fit, followed by the number of omitted names.</summary>

@@ -3,7 +3,7 @@ using ClusterMonitor.Tui.Forms.Config;
 namespace ClusterMonitor.Tui.Views.Settings;
 
 /// <summary>Lists the configuration entries of one kind, with the details of the selected entry below.</summary>
-internal abstract class EntryListView<TRow>(ConfigKind kind) : IView
+internal abstract class EntryListView<TRow>(ConfigKind kind) : IView, IEntryList
     where TRow : LoadedEntry
 {
     private const int DetailHeight = 8;
@@ -23,6 +23,12 @@ internal abstract class EntryListView<TRow>(ConfigKind kind) : IView
     public string ArgumentName => "FILTER";
 
     public abstract KeyMap Keys { get; }
+
+    /// <summary>Gets the marked rows, except those that the view has added and that therefore have no source.</summary>
+    public IEnumerable<(string Name, bool IsEnabled)> MarkedEntries =>
+        _list.Marked.Where(row => row.Item.Source != ConfigItemSource.Unspecified).Select(row => (row.Name, row.IsEnabled));
+
+    protected IEnumerable<TRow> MarkedOrSelected => _list.MarkedOrSelected;
 
     protected abstract ViewTable<TRow> Table { get; }
 
@@ -50,6 +56,7 @@ internal abstract class EntryListView<TRow>(ConfigKind kind) : IView
 
             SetFilter(state, "");
         }),
+        CommonKeys.Mark.WithPosition(10),
         KeyboardShortcut.ForRowSelection(_ => _list),
     ];
 

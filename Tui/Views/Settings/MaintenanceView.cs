@@ -108,18 +108,20 @@ internal sealed class MaintenanceView : EntryListView<LoadedEntry>
         }
     }
 
-    private static void Delete(AppState state, LoadedEntry row)
+    /// <summary>If both windows and schedules are marked, ends the windows and leaves the schedules marked.</summary>
+    private void Delete(AppState state, LoadedEntry row)
     {
-        if (row is ActiveWindow window)
+        var subjects = MarkedOrSelected.OfType<ActiveWindow>().SelectMany(window => window.Subjects).ToList();
+        if (subjects.Count == 0)
         {
-            state.Form = new ConfirmationForm("End maintenance", $"End maintenance for {row.Name} now?", "End", (current, complete) =>
-                MaintenanceSubjects.SetMaintenance(
-                    current, window.Subjects, 0, "", error => complete(error ?? $"Ended maintenance for {row.Name}", error is null)));
+            ConfigKeys.Delete(state, SettingsKinds.Maintenance, row.Name);
+            return;
         }
-        else
-        {
-            ConfigEditor.Delete(state, SettingsKinds.Maintenance, row.Name);
-        }
+
+        var names = MaintenanceSubjects.FormatNames(subjects);
+        state.Form = new ConfirmationForm("End maintenance", $"End maintenance for {names} now?", "End", (current, complete) =>
+            MaintenanceSubjects.SetMaintenance(
+                current, subjects, 0, "", error => complete(error ?? $"Ended maintenance for {names}", error is null)));
     }
 
     private static void DrawState(TableCell cell, LoadedEntry row, AppState state)

@@ -7,7 +7,7 @@ namespace ClusterMonitor.Tui.Views.Settings;
 /// <summary>The keys that manage the selected or open node.</summary>
 internal static class NodeKeys
 {
-    public static readonly KeyboardShortcut Maintenance = Create('m', "maintenance", static (state, node) =>
+    public static readonly KeyboardShortcut Maintenance = Create('m', "mute", static (state, node) =>
         state.Form = new MaintenanceForm(state, nodes: string.Join(", ", GetMarked(state, node).Select(row => row.Name))));
 
     public static readonly KeyboardShortcut Action = Create('x', "action", static (state, node) =>
@@ -43,7 +43,7 @@ internal static class NodeKeys
     /// <summary>Returns the marked nodes that match the filter, or the selected node if there are none.</summary>
     private static List<FleetRow> GetMarked(AppState state, FleetRow selected) =>
     [
-        .. (state.View.SelectsNodes ? state.Nodes.MarkedIds : [])
+        .. (state.View.Keys.FindList(state) == state.Nodes ? state.Nodes.MarkedIds : [])
             .Where(id => state.Nodes.FindListed(id) is not null)
             .Select(state.LiveFleet.Find)
             .OfType<FleetRow>()
@@ -51,7 +51,7 @@ internal static class NodeKeys
     ];
 
     private static FleetRow? GetNode(AppState state) =>
-        state.LiveFleet.Find(state.View.SelectsNodes ? state.Nodes.Selected?.Id : state.Node.Id);
+        state.LiveFleet.Find(Navigator.GetTargetNodeId(state));
 
     private static KeyboardShortcut Create(char key, string label, Action<AppState, FleetRow> run) => new(key, label, 0, state =>
     {

@@ -44,6 +44,8 @@ internal sealed class TopView : IView
 
     public string Name => "top";
 
+    public string? GetSelectedNodeId(AppState state) => state.Top.Entries.Selected?.NodeId;
+
     public IEnumerable<SeedRequest> GetRequests(AppState state) =>
         [state.Top.CreateRequest(state.TimeTravel.SelectedTimeMs, state.Clock.SeedNowMs)];
 

@@ -56,6 +56,8 @@ internal abstract class WorkloadsView : IView
 
     protected WorkloadRowList Rows { get; } = new();
 
+    public string? GetSelectedNodeId(AppState state) => state.Fleet.FindByName(Rows.Selected?.Node ?? NodeName)?.Id;
+
     public IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) =>
         completedArgs.Length == 0 ? PaletteCommands.GetNodeNames(state) : [];
 

@@ -64,6 +64,16 @@ public sealed class RouteCoverageAnalyzerTests
     public void Reports_a_silence_that_matches_all_alerts(string rule, string node, long nowMs, bool isReported) =>
         Assert.Equal(isReported, NotificationWarnings.Find([new SilenceInfo { Rule = rule, Node = node, UntilMs = 10 }], nowMs).Any());
 
+    [Theory]
+    [InlineData("node-unreachable", "off", true)]
+    [InlineData("node-unreachable", "on", false)]
+    [InlineData("other", "off", false)]
+    public void Reports_a_paused_availability_rule(string name, string enabled, bool isReported)
+    {
+        var rules = AlertScenario.ParseRules($"rules.{name} {{ state = down, enabled = {enabled} }}");
+        Assert.Equal(isReported, NotificationWarnings.FindPausedRules(rules).Any());
+    }
+
     private static IEnumerable<string> GetWarnings(string routes) =>
         RouteCoverageAnalyzer.GetWarnings(AlertScenario.ParseRules($"{Rules}routes = [ {routes} ]"));
 }

@@ -85,6 +85,7 @@ internal static class SampleSettings
                 """),
         ],
         "users" => [Create("ann", """{"role":"operator","password-hash":"<secret>","two-factor":"totp","nodes":["web-*"]}""")],
+        "walls" => [Create("lobby", """{"board":"fleet","range":"1h"}"""), Create("office", """{"board":"web","range":"6h"}""")],
         "checks" => [Create("legacy", """{"http":"https://legacy.example/","enabled":false}""")],
         _ => [],
     };

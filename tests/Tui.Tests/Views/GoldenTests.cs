@@ -77,10 +77,11 @@ public sealed class GoldenTests
         ("seeds", [Type(":seeds\n"), SampleSettings.Load]),
         ("boards", [Type("6"), SampleBoard.Load]),
         ("board", [Type(":board web\n"), SampleBoard.Load]),
+        ("walls", [Type("6K"), SampleSettings.Load]),
         ("mesh", [Show<MeshView>, SampleViews.LoadMesh]),
         ("help", [Show<HelpView>]),
         ("command", [Type(":sile")]),
-        ("nodes-columns", [Type("c")]),
+        ("nodes-columns", [Type("C")]),
         ("explorer", [Type("   v:compare nginx.requests\noo"), SampleBoard.LoadExplorer]),
         ("applications", [Type("P"), SampleViews.LoadApplications]),
         ("containers", [Type("d"), SampleViews.LoadContainers]),
@@ -166,7 +167,7 @@ public sealed class GoldenTests
 
     private static Action<AppState> Type(string keys) => state => SampleViews.Type(state, keys);
 
-    private static Screen Draw(string scene, int width, int height, Theme theme)
+    internal static AppState CreateState(string scene, Theme theme)
     {
         var time = new ManualTimeProvider(SampleFleet.Now);
         var state = scene switch
@@ -184,8 +185,13 @@ public sealed class GoldenTests
 
         state.Nodes.Refresh(state.Fleet);
         time.Advance(scene == "nodes-stale" ? TimeSpan.FromSeconds(95) : TimeSpan.Zero);
+        return state;
+    }
+
+    private static Screen Draw(string scene, int width, int height, Theme theme)
+    {
         var screen = new Screen(width, height);
-        DashboardRenderer.Draw(screen, state);
+        DashboardRenderer.Draw(screen, CreateState(scene, theme));
         return screen;
     }
 

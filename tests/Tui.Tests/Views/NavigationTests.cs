@@ -78,10 +78,10 @@ public sealed class NavigationTests : ViewTestBase
     }
 
     [Theory]
-    [InlineData(100, " 1 nodes  2 checks  3 alerts  4 workloads  5 metrics  6 boards  7 events  8 logs  9 settings")]
-    [InlineData(80, " 1nodes 2checks 3alerts 4workloads 5metrics 6boards 7events 8logs 9settings")]
-    [InlineData(66, " 1nodes 2checks 3alerts 4work 5metrics 6boards 7events 8logs 9sett")]
-    [InlineData(24, " 1nodes 2 3 4 5 6 7 8 9")]
+    [InlineData(100, " 1 nodes  2 checks    3 alerts      4 workloads  5 metrics  6 boards  7 events  8 logs  9 settings")]
+    [InlineData(80, " 1 nodes 2 checks  3 alerts  4 apps 5 metrics 6 boards 7 events 8 logs 9 config")]
+    [InlineData(66, " 1 nodes 2 checks  3 alerts  4 apps 5 metrics 6 7 8 logs 9 config")]
+    [InlineData(26, " 1 nodes 2  3  4 5 6 7 8 9")]
     public void Tabs_drop_their_names_before_they_disappear(int width, string expected) =>
         Assert.StartsWith(expected, Draw(width, 24)[0], StringComparison.Ordinal);
 
@@ -162,8 +162,38 @@ public sealed class NavigationTests : ViewTestBase
     }
 
     [Theory]
+    [InlineData(80)]
+    [InlineData(120)]
+    public void Tabs_do_not_move_when_problems_appear(int width)
+    {
+        var before = Draw(width, 24)[0];
+        SampleStatus.ApplyProblems(_state);
+        var after = Draw(width, 24)[0];
+        Assert.NotEqual(before, after);
+        Assert.Equal(before.IndexOf(" 4 ", StringComparison.Ordinal), after.IndexOf(" 4 ", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void The_mesh_has_no_tab_when_it_is_off()
+    {
+        Assert.Contains("mesh", ScreenText, StringComparison.Ordinal);
+        _state.LiveFleet.Seed.MeshDisabled = true;
+        Assert.DoesNotContain("mesh", ScreenText, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_list_of_boards_can_be_filtered()
+    {
+        Type("6");
+        SampleBoard.Load(_state);
+        Type("/SERV");
+        Assert.Contains("Web servers", ScreenText, StringComparison.Ordinal);
+        Type("x");
+        Assert.Contains("no boards match", ScreenText, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("1N", "Add node")]
-    [InlineData("1a", "Add node")]
     [InlineData("3N", "New receiver")]
     [InlineData("3n", "New receiver")]
     [InlineData("9N", "New alert rule")]
@@ -192,7 +222,7 @@ public sealed class NavigationTests : ViewTestBase
     [InlineData(60)]
     [InlineData(80)]
     [InlineData(110)]
-    public void The_header_keeps_the_nodes_that_are_off_and_the_alert_counts_in_every_view(int width)
+    public void The_header_keeps_the_nodes_that_are_off_and_the_alert_badge_in_every_view(int width)
     {
         _state.Alerts.Apply(SampleAlerts.CreateFrame());
         Assert.All(_state.Views, view =>
@@ -201,7 +231,7 @@ public sealed class NavigationTests : ViewTestBase
             var header = string.Concat(Draw(width, 24)[..2]);
             Assert.Contains($"{_state.Theme.GetStateGlyph(AvailabilityDown)} 1", header, StringComparison.Ordinal);
             Assert.Contains($"{_state.Theme.GetStateGlyph(AvailabilityLeft)} 1", header, StringComparison.Ordinal);
-            Assert.Contains("!2*1", header, StringComparison.Ordinal);
+            Assert.Matches(width > 100 ? @"alerts!2\*1" : "3( alerts)?!", header);
         });
     }
 

@@ -15,7 +15,7 @@ public sealed class SettingsTests : ViewTestBase
         var keyBefore = _state.View.GetRequests(_state).First().Key;
         Assert.Matches(@"(?s)chat +slack +failing since.*ops +email +paused.*HTTP 404", ScreenText);
 
-        Type("j ");
+        Type("jz");
         Respond<GetConfig>(SampleSettings.Find("receivers", "ops"));
         var put = Respond<PutConfig>(new ConfigResult());
 
@@ -28,8 +28,10 @@ public sealed class SettingsTests : ViewTestBase
     public void A_warning_about_a_paused_receiver_is_shown_in_full()
     {
         Open("receivers");
-        Type(" ");
+        Type("z");
         Respond<GetConfig>(SampleSettings.Find("receivers", "chat"));
+        Assert.Empty(_state.PendingCommands);
+        _state.Form!.Actions[1].Run(_state);
         Respond<PutConfig>(new ConfigResult { Warnings = { "all receivers of route rest are paused" } });
 
         Assert.Equal("Warning: all receivers of route rest are paused", _state.Form!.Message.Text);
@@ -40,7 +42,7 @@ public sealed class SettingsTests : ViewTestBase
     {
         Type(":rules node-left\n");
         SampleConfig.LoadRules(_state);
-        Type(" ");
+        Type("z");
         Respond<GetConfig>(new ConfigItem
         {
             Name = "node-left",
@@ -56,7 +58,7 @@ public sealed class SettingsTests : ViewTestBase
     public void Marked_checks_are_changed_one_by_one_and_failures_are_listed()
     {
         Open("checks");
-        Type("xx ");
+        Type("  z");
         _state.Form!.Actions[1].Run(_state);
         Respond<GetConfig>(new ConfigItem { Name = "api", Revision = "3", Source = ConfigItemSource.Store, Body = """{"ping":"a"}""" });
         AssertBody("ping = a, enabled = false", Respond<PutConfig>(new ConfigResult()));
@@ -72,7 +74,7 @@ public sealed class SettingsTests : ViewTestBase
         Type("G");
         Assert.Matches("legacy +paused", ScreenText);
 
-        Type(" ");
+        Type("z");
         Respond<GetConfig>(SampleSettings.Find("checks", "legacy"));
         AssertBody("http = \"https://legacy.example/\"", Respond<PutConfig>(new ConfigResult()));
     }

@@ -114,10 +114,11 @@ public sealed class LogsViewTests() : WindowTestBase(80, 24)
     }
 
     [Theory]
-    [InlineData("3", "a ack  W changes  m silence  x action  L logs")]
+    [InlineData("3j", "open  W changes  a ack  m mute  L logs")]
     [InlineData("\r", "P apps  p procs  W changes  w new alert")]
     public void The_footer_fits_the_investigation_keys_in_80_columns(string keys, string expected)
     {
+        _state.Alerts.Apply(SampleAlerts.CreateFrame());
         Type(keys);
         Assert.Contains(expected, ScreenText);
     }

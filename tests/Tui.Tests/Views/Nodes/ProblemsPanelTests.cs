@@ -33,6 +33,7 @@ public sealed class ProblemsPanelTests : ViewTestBase
 
     [Theory]
     [InlineData("\n", "node", "id-5")]
+    [InlineData("jjj\n", "node", "id-2")]
     [InlineData("jp", "processes", "id-12")]
     [InlineData("W", "changes", "id-5")]
     [InlineData("jjjW", "changes", "id-2")]
@@ -46,9 +47,59 @@ public sealed class ProblemsPanelTests : ViewTestBase
     }
 
     [Fact]
-    public void An_acknowledged_alert_is_opened_in_its_own_list()
+    public void Acknowledging_a_problem_acknowledges_all_of_its_alerts()
     {
         ShowProblems();
+        _state.Fleet.Status!.Problems[3].AlertIds.Add(["a17", "a12"]);
+        Type("jjja");
+        Assert.Equal(["a17", "a12"], AnswerCommands<AckAlert>().Select(ack => ack.Id));
+    }
+
+    [Fact]
+    public void Muting_applies_to_the_marked_problems_instead_of_the_highlighted_one()
+    {
+        ShowProblems();
+        Type("j j m2h\n");
+        Assert.Equal(["a18", "a17"], AnswerCommands<SetSilence>().Select(silence => silence.AlertId));
+    }
+
+    [Fact]
+    public void A_problem_without_an_alert_is_muted_with_maintenance()
+    {
+        ShowProblems();
+        Type("m");
+        Assert.Equal("gpu-a005.hall1", _state.Form?.Fields[0].Text);
+    }
+
+    [Fact]
+    public void An_alert_on_the_response_time_opens_the_check_instead_of_the_probing_node()
+    {
+        ShowProblems();
+        var alert = _state.Alerts.Find("a17")!;
+        alert.Metric = "check.duration";
+        alert.Attributes["check"] = "shop";
+        Type("jjj\n");
+        SampleViews.LoadChecks(_state);
+        Assert.Contains("https://shop.example/", ScreenText, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("", "Enter W m")]
+    [InlineData("jj", "Enter m")]
+    [InlineData("jjj", "Enter W a m L x")]
+    public void The_footer_offers_only_the_keys_that_apply_to_the_problem(string keys, string expected)
+    {
+        ShowProblems();
+        Type(keys);
+        var hints = _state.View.Keys.Hints.Where(key => key.IsVisible(_state)).Select(key => key.Name).TakeWhile(name => name != "/");
+        Assert.Equal(expected, string.Join(' ', hints));
+    }
+
+    [Fact]
+    public void Several_acknowledged_alerts_are_opened_in_their_own_list()
+    {
+        ShowProblems();
+        _state.Fleet.Status!.Problems[5].Count = 2;
         Type("jjjjj\n");
         Assert.Equal("a9", Assert.IsType<AlertsView>(_state.View).SelectedAlert?.Id);
     }
@@ -86,6 +137,15 @@ public sealed class ProblemsPanelTests : ViewTestBase
         DashboardRenderer.Draw(screen, state);
         Assert.Contains("upgrade the seed", screen.Dump(), StringComparison.Ordinal);
         Assert.True(state.Nodes.Rows[0].IsUnavailable);
+    }
+
+    private IEnumerable<T> AnswerCommands<T>()
+    {
+        while (_state.PendingCommands.TryDequeue(out var command))
+        {
+            command.OnResponse(new OperatorDone());
+            yield return Assert.IsType<T>(command.Request);
+        }
     }
 
     private void ShowProblems()

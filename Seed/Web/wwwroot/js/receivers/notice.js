@@ -8,16 +8,26 @@ async function addReceiver() {
   await (await import('./editor.js')).openReceiverEditor();
 }
 
+/** @param {string} kind */
+function renderRemedy(kind) {
+  if (kind === 'no-receivers' || kind === 'receivers-paused') {
+    return h('button', { class: 'btn sm', 'data-needs': 'configure', onclick: () => addReceiver().catch(showErrorToast) }, 'Add receiver');
+  }
+  if (kind === 'silenced') {
+    return h('a', { class: 'btn sm', href: 'alerts' }, 'Show alerts');
+  }
+  if (kind === 'rule-paused') {
+    return h('a', { class: 'btn sm', href: 'rules' }, 'Show rules');
+  }
+  return h('a', { class: 'btn sm', href: 'settings#routes' }, 'Show routes');
+}
+
 /** @param {NotificationWarning[]} warnings */
 function renderNotice(warnings) {
   const content = new DocumentFragment();
   content.append(
     h('div', { class: 'grow' }, ...warnings.map(({ text }) => h('div', {}, `${text[0].toUpperCase()}${text.slice(1)}.`))),
-    warnings[0].kind === 'no-receivers' || warnings[0].kind === 'receivers-paused'
-      ? h('button', { class: 'btn sm', 'data-needs': 'configure', onclick: () => addReceiver().catch(showErrorToast) }, 'Add receiver')
-      : warnings[0].kind === 'silenced'
-        ? h('a', { class: 'btn sm', href: 'alerts' }, 'Show alerts')
-        : h('a', { class: 'btn sm', href: 'settings#routes' }, 'Show routes'));
+    renderRemedy(warnings[0].kind));
   return content;
 }
 

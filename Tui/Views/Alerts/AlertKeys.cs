@@ -1,0 +1,177 @@
+using ClusterMonitor.Tui.Views.Actions;
+
+namespace ClusterMonitor.Tui.Views.Alerts;
+
+/// <summary>The keys that alerts and problems share. The footer offers a key only if it applies to the selection.</summary>
+/// <param name="getTargets">Returns the alerts of the marked rows, or of the highlighted row if none is marked.</param>
+internal sealed class AlertKeys(Func<AppState, IEnumerable<AlertInfo>> getTargets)
+{
+    // For check alerts, the node ID consists of this prefix and the check name.
+    private const string CheckIdPrefix = "service:";
+
+    public KeyboardShortcut Acknowledge => new('a', "acknowledge", 2, state => ToggleAcknowledgment(state, includeGroup: false))
+    {
+        RequiresOperator = true,
+        ShortLabel = "ack",
+        IsVisible = HasActiveTarget,
+    };
+
+    public KeyboardShortcut AcknowledgeGroup =>
+        new('I', "ack group", 8, state => ToggleAcknowledgment(state, includeGroup: true))
+        {
+            RequiresOperator = true,
+            IsVisible = HasActiveTarget,
+        };
+
+    public KeyboardShortcut Mute => new('m', "mute", 2, BeginSilence) { RequiresOperator = true, IsVisible = HasActiveTarget };
+
+    public KeyboardShortcut Unmute => new('u', "unmute", 2, Unsilence)
+    {
+        RequiresOperator = true,
+        IsVisible = state => getTargets(state).Any(static alert => alert.SilenceId.Length > 0),
+    };
+
+    /// <summary>Returns the check that an alert is about, or null. The metrics of a check belong to the node that runs it.</summary>
+    public static string? GetCheckName(AlertInfo alert)
+    {
+        if (alert.NodeId.StartsWith(CheckIdPrefix, StringComparison.Ordinal))
+        {
+            return alert.NodeId[CheckIdPrefix.Length..];
+        }
+
+        return alert.Metric.StartsWith("check.", StringComparison.Ordinal) ? alert.Attributes.GetValueOrDefault("check") : null;
+    }
+
+    /// <summary>Creates the keys that run an action and show a log. They need an agent that is connected.</summary>
+    public static KeyboardShortcut[] CreateActionKeys(Func<AppState, ActionTarget?> getTarget)
+    {
+        return
+        [
+            ActionKeys.CreateActionKey(GetTargetOrExplain, 3) with { IsVisible = IsAvailable },
+            ActionKeys.CreateLogKey(GetTargetOrExplain, 8) with { IsVisible = IsAvailable },
+        ];
+
+        bool IsAvailable(AppState state) =>
+            state.LiveFleet.Find(state.View.GetSelectedNodeId(state)) is { HasCurrentMetrics: true, Identity.IsDevice: false }
+            && getTarget(state) is not null;
+
+        ActionTarget? GetTargetOrExplain(AppState state)
+        {
+            var target = getTarget(state);
+            if (target is null)
+            {
+                state.Notice = ("the selection does not belong to a single node", false);
+            }
+
+            return target;
+        }
+    }
+
+    /// <summary>Captures the targets before prompting, because the selection can change while the user types.</summary>
+    public void BeginSilence(AppState state)
+    {
+        if (GetActiveTargets(state, "silence") is [_, ..] alerts)
+        {
+            var label = alerts.Count == 1 ? "silence for" : $"silence {alerts.Count} alerts for";
+            state.ShowPrompt(new Prompt(label, "duration and reason, such as \"2h rack maintenance\"")
+            {
+                OnSubmit = text => Silence(state, alerts, text),
+            });
+        }
+    }
+
+    private static bool IsActive(AlertInfo alert) => alert is { State: not AlertState.Resolved, Id.Length: > 0 };
+
+    /// <param name="text">A duration, optionally followed by a reason.</param>
+    private static string? Silence(AppState state, List<AlertInfo> alerts, string text)
+    {
+        var parts = text.Split(' ', 2, StringSplitOptions.TrimEntries);
+        if (!Hocon.HoconUnits.TryDuration(parts[0], out var duration) || duration <= TimeSpan.Zero)
+        {
+            return "start with a duration, such as 30m or 2h";
+        }
+
+        if (OptionValidators.ValidateDurationUnit(parts[0]) is { } unitError)
+        {
+            return unitError;
+        }
+
+        var durationMs = (long)duration.TotalMilliseconds;
+        var reason = parts.ElementAtOrDefault(1) ?? "";
+        Send(state, [.. alerts.Select(alert => new SetSilence { AlertId = alert.Id, ForMs = durationMs, Why = reason })]);
+        return null;
+    }
+
+    /// <summary>Sends one command at a time, and reports the first error or else the last result.</summary>
+    private static void Send(AppState state, List<Google.Protobuf.IMessage> commands)
+    {
+        state.View.Keys.FindList(state)?.ClearMarks();
+        string? error = null;
+        var doneCount = 0;
+        SendAt(0);
+
+        void SendAt(int index) => state.SendCommand(commands[index], (text, succeeded) =>
+        {
+            if (succeeded)
+            {
+                doneCount++;
+            }
+            else
+            {
+                error ??= text;
+            }
+
+            var progress = commands.Count > 1 ? $"{doneCount} of {commands.Count} done: " : "";
+            state.Notice = (progress + (error ?? text), error is null);
+            if (index + 1 < commands.Count)
+            {
+                SendAt(index + 1);
+            }
+        });
+    }
+
+    private bool HasActiveTarget(AppState state) => getTargets(state).Any(IsActive);
+
+    /// <summary>Acknowledges the alerts, or removes the acknowledgments if all of them have one.</summary>
+    private void ToggleAcknowledgment(AppState state, bool includeGroup)
+    {
+        if (GetActiveTargets(state, "acknowledge") is [_, ..] alerts)
+        {
+            var undo = alerts.TrueForAll(alert => alert.Acknowledged is not null);
+            var ids = alerts
+                .Where(alert => undo || alert.Acknowledged is null)
+                .Select(alert => includeGroup && alert.Incident.Length > 0 ? alert.Incident : alert.Id);
+            Send(state, [.. ids.Distinct().Select(id => new AckAlert { Id = id, Undo = undo })]);
+        }
+    }
+
+    private void Unsilence(AppState state)
+    {
+        var ids = getTargets(state).Select(alert => alert.SilenceId).Where(id => id.Length > 0).Distinct().ToList();
+        if (ids.Count == 0)
+        {
+            state.Notice = ("the alert is not silenced", false);
+            return;
+        }
+
+        Send(state, [.. ids.Select(id => new EndSilence { Id = id })]);
+    }
+
+    private List<AlertInfo> GetActiveTargets(AppState state, string operation)
+    {
+        var alerts = getTargets(state).ToList();
+        var active = alerts.FindAll(IsActive);
+        if (active.Count == 0)
+        {
+            var error = alerts switch
+            {
+                [] => $"there is no alert to {operation}",
+                [{ State: AlertState.Resolved }, ..] => $"cannot {operation} a resolved alert",
+                _ => $"cannot {operation} a pending alert",
+            };
+            state.Notice = (error, false);
+        }
+
+        return active;
+    }
+}

@@ -1,0 +1,186 @@
+using ClusterMonitor.Tui.Forms.Config;
+using ClusterMonitor.Tui.Forms.Settings;
+using ClusterMonitor.Tui.Views.Actions;
+using ClusterMonitor.Tui.Views.Alerts;
+using ClusterMonitor.Tui.Views.Changes;
+using ClusterMonitor.Tui.Views.Settings;
+
+namespace ClusterMonitor.Tui.Views.Nodes;
+
+/// <summary>The keys that act on the highlighted or marked problems.</summary>
+internal sealed class ProblemKeys(ProblemsPanel panel)
+{
+    private (StatusProblem? Problem, int Version, List<AlertInfo> Alerts) _cache = (null, -1, []);
+
+    /// <summary>Opens the view that explains a problem: its check, its node, or its alerts if there are several.</summary>
+    public static void Open(StatusProblem problem, AppState state)
+    {
+        var alert = ProblemsPanel.FindAlert(problem, state);
+        var hasNode = state.Fleet.Find(problem.NodeId) is not null;
+        if (GetCheckName(problem, state) is { } check)
+        {
+            state.OpenCheck(check);
+        }
+        else if (problem.Kind == ProblemKind.Alert && alert is not null && (problem.Count > 1 || !hasNode))
+        {
+            state.Views.OfType<AlertsView>().First().Open(state, alert, filter: problem.Count > 1 ? problem.Cause : "");
+        }
+        else if (hasNode)
+        {
+            state.OpenNode(problem.NodeId);
+        }
+        else
+        {
+            state.ShowView<AlertsView>();
+        }
+    }
+
+    public KeyMap CreateMap()
+    {
+        var alertKeys = new AlertKeys(GetAlerts);
+        return new KeyMap
+        {
+            { "open the node, check or alerts", new KeyboardShortcut(Key.Enter, "open", 1, state => Open(panel.Selected!, state)) },
+            {
+                "show what changed before the problem",
+                ChangesView.CreateNodeKey(1) with
+                {
+                    Bindings = [('W', ShowChanges)],
+                    IsVisible = state => state.LiveFleet.Find(panel.Selected?.NodeId) is not null,
+                }
+            },
+            { "acknowledge or unacknowledge the alerts; their groups", alertKeys.Acknowledge, alertKeys.AcknowledgeGroup },
+            {
+                "mute with a silence, or with maintenance if no alert has fired; remove the silence",
+                alertKeys.Mute with
+                {
+                    Bindings = [('m', state => Mute(state, alertKeys))],
+                    IsVisible = static state => !state.TimeTravel.IsActive,
+                },
+                alertKeys.Unmute
+            },
+            { "search the logs around the problem", Logs.LogsView.CreateKey(3) },
+            { "run an action; show the log", AlertKeys.CreateActionKeys(GetActionTarget) },
+            {
+                "show the node's processes",
+                CommonKeys.Processes with
+                {
+                    Position = 6,
+                    IsVisible = state => state.Fleet.Find(panel.Selected?.NodeId) is { HasCurrentMetrics: true },
+                }
+            },
+            { "edit the check, or the node's labels", new KeyboardShortcut('E', "", 0, Edit) { RequiresOperator = true } },
+            {
+                "remove a stopped node",
+                NodeKeys.Remove with
+                {
+                    Position = 9,
+                    Bindings = [('D', state => RunForNode(state, NodeKeys.Remove))],
+                    IsVisible = state => IsSingleNode(state) && NodeKeys.Remove.IsVisible(state),
+                }
+            },
+            { "", KeyboardShortcut.ForRowSelection(_ => panel.List), CommonKeys.Mark.WithPosition(7) },
+        };
+    }
+
+    private static string? GetCheckName(StatusProblem problem, AppState state)
+    {
+        if (ProblemsPanel.FindAlert(problem, state) is { } alert)
+        {
+            return AlertKeys.GetCheckName(alert);
+        }
+
+        return problem.Kind == ProblemKind.Check ? problem.Names[0] : null;
+    }
+
+    private IEnumerable<AlertInfo> GetAlerts(AppState state)
+    {
+        if (state.TimeTravel.IsActive)
+        {
+            return [];
+        }
+
+        if (panel.List.HasMarks)
+        {
+            return FindAlerts(state);
+        }
+
+        // The footer needs the alerts in every frame.
+        if (!ReferenceEquals(_cache.Problem, panel.Selected) || _cache.Version != state.Alerts.Version)
+        {
+            _cache = (panel.Selected, state.Alerts.Version, [.. FindAlerts(state)]);
+        }
+
+        return _cache.Alerts;
+    }
+
+    /// <summary>Seeds before version 0.3 send only the first alert of a problem.</summary>
+    private IEnumerable<AlertInfo> FindAlerts(AppState state) => panel.MarkedOrSelected
+        .SelectMany(problem => problem.AlertIds.DefaultIfEmpty(problem.AlertId))
+        .Select(state.Alerts.Find)
+        .OfType<AlertInfo>();
+
+    private bool IsSingleNode(AppState state) =>
+        panel.Selected is { Count: 1, NodeId.Length: > 0 } problem && GetCheckName(problem, state) is null;
+
+    private ActionTarget? GetActionTarget(AppState state)
+    {
+        if (panel.Selected is not { Count: 1 } problem || state.LiveFleet.Find(problem.NodeId) is not { } node)
+        {
+            return null;
+        }
+
+        return ProblemsPanel.FindAlert(problem, state) is { } alert ? ActionTarget.From(alert, state) : new ActionTarget(node, "");
+    }
+
+    private void Mute(AppState state, AlertKeys alertKeys)
+    {
+        if (state.TimeTravel.IsActive || GetAlerts(state).Any())
+        {
+            alertKeys.BeginSilence(state);
+            return;
+        }
+
+        state.Form = new MaintenanceForm(state, nodes: string.Join(", ", panel.MarkedOrSelected.SelectMany(problem => problem.Names)));
+    }
+
+    private void Edit(AppState state)
+    {
+        if (GetCheckName(panel.Selected!, state) is { } check)
+        {
+            ConfigEditor.Edit(state, ConfigKind.Checks, check);
+        }
+        else if (NodeKeys.Labels.IsAllowed(state))
+        {
+            RunForNode(state, NodeKeys.Labels);
+        }
+        else
+        {
+            state.Notice = (OperatorKeyFilter.AdminRequiredMessage, false);
+        }
+    }
+
+    private void RunForNode(AppState state, KeyboardShortcut key)
+    {
+        if (IsSingleNode(state))
+        {
+            key.Bindings[0].Handler!(state);
+        }
+        else
+        {
+            state.Notice = ("this problem is not about a single node", false);
+        }
+    }
+
+    private void ShowChanges(AppState state)
+    {
+        var problem = panel.Selected!;
+        if (state.LiveFleet.Find(problem.NodeId) is null)
+        {
+            state.Notice = ($"{problem.Names[0]} does not belong to a monitored node", false);
+            return;
+        }
+
+        ChangesView.Open(state, problem.NodeId, ProblemsPanel.FindAlert(problem, state));
+    }
+}

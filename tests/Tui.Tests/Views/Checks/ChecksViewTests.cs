@@ -1,0 +1,71 @@
+using ClusterMonitor.Tui.Views;
+
+namespace ClusterMonitor.Tui.Tests.Views.Checks;
+
+public sealed class ChecksViewTests : ViewTestBase
+{
+    public ChecksViewTests()
+    {
+        var frame = new ChecksFrame { Full = true };
+        for (var i = 0; i < 55; i++)
+        {
+            frame.Services.Add(new ServiceInfo
+            {
+                Name = $"site-{i}",
+                Kind = CheckKind.Http,
+                Standing = new NodeStanding { State = i == 30 ? AvailabilityDown : AvailabilityUp },
+                Places =
+                {
+                    Enumerable.Range(0, 6).Select(n => new PlaceSeen { Node = $"db-{n}", Says = PlaceSays.NotDone }),
+                    new PlaceSeen { Node = "oslo", Says = PlaceSays.Good },
+                    new PlaceSeen { Node = "tokyo", Says = PlaceSays.Bad },
+                },
+            });
+        }
+
+        Type("2");
+        _state.View.GetRequests(_state).First().OnResponse(frame);
+    }
+
+    [Theory]
+    [InlineData(80, 24, 12)]
+    [InlineData(160, 45, 24)]
+    public void Skipped_locations_take_no_rows_from_the_list(int width, int height, int rowCount)
+    {
+        var screen = new Screen(width, height);
+        DashboardRenderer.Draw(screen, _state);
+        Assert.Equal(rowCount, screen.Dump().Split('\n').Count(line => line.StartsWith("| site-", StringComparison.Ordinal)));
+        Assert.Matches(@"\| tokyo .*\n\| oslo .*\n.* 6 skipped", screen.Dump());
+    }
+
+    [Fact]
+    public void The_tab_opens_at_the_failing_check()
+    {
+        Press(Key.End);
+        Assert.DoesNotContain("site-30", ScreenText, StringComparison.Ordinal);
+        Type("12");
+        Assert.Contains("site-30", ScreenText, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_short_outage_marks_its_hour_in_the_history()
+    {
+        Assert.Contains("LAST 24 h", ScreenText, StringComparison.Ordinal);
+        var request = _state.View.GetRequests(_state).Single(r => r.Request is CheckTimelinesQuery);
+        var nowMs = _state.Clock.SeedNowMs;
+        var up = new CheckPeriod { State = AvailabilityUp, FromMs = nowMs - 7_200_000, ToMs = nowMs - 1000 };
+        var down = new CheckPeriod { State = AvailabilityDown, FromMs = up.ToMs, ToMs = nowMs };
+        request.OnResponse(new CheckTimelines { Checks = { new CheckTimeline { Check = "site-30", Periods = { up, down } } } });
+        var theme = _state.Theme;
+        var expected = $" {new string(theme.DotGlyph, 22)}{theme.StateTimelineGlyph}{theme.GetStateGlyph(AvailabilityDown)} ";
+        Assert.Contains(expected, ScreenText, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_new_alert_rule_starts_from_the_response_time_of_the_check()
+    {
+        Type("w");
+        Assert.Contains(_state.Form!.Fields, field => field.Text == "check.duration{check=site-30,phase=all}");
+        Assert.Contains(_state.Form.Fields, field => field.Text == "1s");
+    }
+}
