@@ -75,6 +75,10 @@ internal sealed record CheckType(
         {
             Type = FieldType.Locations, IsOptional = !IsPerNode, DefaultDescription = IsPerNode ? "" : "any node",
         },
+        Duration(CheckCatalog.SlowWarningKey, "Warn if slower than", "", "such as 800ms or 2s. The check stays up") with
+        {
+            IsAdvanced = false, Unit = "ms", DefaultDescription = "no warning",
+        },
         Duration("timeout", "Timeout", $"{DefaultTimeoutMs / 1000}s", "must not exceed the interval"),
         Duration("slower-than", "Fail if slower than", "", "such as 800ms or 2s") with { Unit = "ms", DefaultDescription = "no limit" },
         Advanced("locations", "Number of locations", "the number of agents that run the check, or all") with
@@ -92,6 +96,8 @@ internal sealed record CheckType(
 internal static class CheckCatalog
 {
     public const int DefaultDomainExpiryDays = 30;
+
+    public const string SlowWarningKey = "warn-slower-than";
 
     private const string SnmpVersionKey = "snmp-version";
 

@@ -6,7 +6,7 @@ internal static class EntryTypes
     /// <summary>Returns the types that the configuration store accepts for a kind, or none if the kind has no catalog.</summary>
     public static IEnumerable<ReceiverTypeInfo> Describe(string kind) => kind switch
     {
-        "checks" => CheckCatalog.Types.Select(type => Describe(type.Key, type.Label, type.Fields)),
+        "checks" => CheckCatalog.Types.Select(type => Describe(type.Key, type.Label, CheckSections.Arrange(type.Fields))),
         "rules" => RuleCatalog.Types.Select(type => Describe(type.Key, type.Label, type.Fields)),
         "receivers" => ChannelCatalog.Types
             .Where(type => !type.Value.AccessesSeedHost)
@@ -42,6 +42,7 @@ internal static class EntryTypes
         WhenValues = { field.Condition?.Values ?? [] },
         Destination = field.IsDestination,
         Overridable = field.IsOverridable,
+        Section = field.Section,
     };
 
     private static ReceiverTypeInfo Describe(

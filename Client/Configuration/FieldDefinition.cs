@@ -58,6 +58,9 @@ internal sealed record FieldDefinition(string Key, string Label, string Hint = "
     /// </summary>
     public bool IsAdvanced { get; init; }
 
+    /// <summary>The heading under which forms show an advanced setting, or an empty string.</summary>
+    public string Section { get; init; } = "";
+
     /// <summary>The value to use if the key is not set, or an empty string if there is no default.</summary>
     public string Default { get; init; } = "";
 

@@ -37,7 +37,7 @@ internal static class RuleCatalog
             "metric",
             "Metric",
             [
-                new("metric", "Metric", "a metric name, or one of cpu, mem, disk, rx, tx and load"),
+                new("metric", "Metric", "cpu, mem, swap, disk, rx, tx, read, write, load, or the name of any metric"),
                 Comparison(("above", "above"), ("below", "below"), ("reaches", "forecast reaches"), ("absent", "missing")),
                 Threshold("above"),
                 Threshold("below"),
@@ -66,8 +66,7 @@ internal static class RuleCatalog
                     TemplateKey,
                     "Start from",
                     Template("Nodes up", "sum(clustermonitor_node_up)", "below", "3"),
-                    Template(
-                        "Error ratio", "sum by (node) (rate(errors_total[5m])) / sum by (node) (rate(requests_total[5m]))", "above", "5%"),
+                    Template(ErrorRatio.TemplateName, ErrorRatio.CreateQuery("", ""), "above", "5%"),
                     Template("Fleet average", "avg(avg_over_time(system_cpu_utilization_ratio[5m]))", "above", "80%")),
                 new("query", "Query", "a PromQL expression over the selected nodes. Each returned series has its own alert"),
                 Comparison(("above", "above"), ("below", "below"), ("any", "any result")) with { Default = "any" },
@@ -116,7 +115,7 @@ internal static class RuleCatalog
             "service-warning",
             "Check warning",
             [
-                new("service-warning", "Warnings", "any of certificate, domain, version, flapping and unassigned")
+                new("service-warning", "Warnings", "any of certificate, domain, version, slow, flapping and unassigned")
                 {
                     Type = FieldType.List,
                 },

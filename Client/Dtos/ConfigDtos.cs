@@ -7,7 +7,7 @@ internal sealed record ConfigKindDto(string Name, bool Writable);
 
 /// <param name="State"><c>ok</c>, <c>waiting</c> or <c>no-data</c>.</param>
 /// <param name="Warning">The reason why a custom rule matches no series.</param>
-internal sealed record RuleStatusDto(string State, int Series, string? Warning);
+internal sealed record RuleStatusDto(string State, int Series, string? Warning, bool Unused);
 
 /// <param name="Body">The entry, with a placeholder for each secret.</param>
 /// <param name="Source"><c>store</c>, <c>file</c> or <c>default</c>.</param>
@@ -42,7 +42,9 @@ internal sealed record ConfigItemDto(
         item.DefaultBody.Length > 0 ? JsonElement.Parse(item.DefaultBody) : null,
         Json.NullIfEmpty(item.Problem))
     {
-        Status = item.RuleStatus is { } status ? new RuleStatusDto(status.State, status.Series, Json.NullIfEmpty(status.Warning)) : null,
+        Status = item.RuleStatus is { } status
+            ? new RuleStatusDto(status.State, status.Series, Json.NullIfEmpty(status.Warning), status.Unused)
+            : null,
     };
 
     public static string GetSourceName(ConfigItemSource source) => source switch

@@ -43,6 +43,9 @@ internal sealed record FieldDto(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Overridable { get; init; }
 
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Section { get; init; }
+
     public static FieldDto From(ReceiverFieldInfo field) => new(
         field.Key,
         field.Label,
@@ -59,6 +62,7 @@ internal sealed record FieldDto(
         When = field.WhenKey.Length > 0 ? new FieldConditionDto(field.WhenKey, field.WhenValues) : null,
         Destination = field.Destination,
         Overridable = field.Overridable,
+        Section = Json.NullIfEmpty(field.Section),
     };
 }
 

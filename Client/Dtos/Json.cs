@@ -56,6 +56,8 @@ internal static class Json
 [JsonSerializable(typeof(BoardDto))]
 [JsonSerializable(typeof(IEnumerable<BoardInfoDto>))]
 [JsonSerializable(typeof(ExplorerDto))]
+[JsonSerializable(typeof(MutesDto))]
+[JsonSerializable(typeof(IEnumerable<MetricShorthandDto>))]
 [JsonSerializable(typeof(CompletionsDto))]
 [JsonSerializable(typeof(CsvDto))]
 [JsonSerializable(typeof(NodeDetailDto))]

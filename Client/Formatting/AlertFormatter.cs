@@ -6,7 +6,8 @@ namespace ClusterMonitor.Client.Formatting;
 internal static class AlertFormatter
 {
     /// <summary>Returns the tab title for a category.</summary>
-    public static string Format(AlertCategory category) => category.ToString().ToLowerInvariant();
+    public static string Format(AlertCategory category) =>
+        category == AlertCategory.Silenced ? "muted" : category.ToString().ToLowerInvariant();
 
     /// <summary>Returns the number of unacknowledged critical and warning alerts, as displayed in menus.</summary>
     public static int CountFiring(AlertCounts counts) => counts.Critical + counts.Warning;

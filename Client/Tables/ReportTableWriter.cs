@@ -154,7 +154,7 @@ internal static class ReportTableWriter
         {
             var omitted = problem.Count > problem.Names.Count ? $" and {problem.Count - problem.Names.Count} more" : "";
             var note = problem.AcknowledgedBy.Length > 0 ? $" (acknowledged by {problem.AcknowledgedBy})"
-                : problem.Silenced ? " (silenced)"
+                : problem.Silenced ? " (muted)"
                 : "";
             yield return $"  {problem.Severity.Word()}: {string.Join(", ", problem.Names)}{omitted}: {problem.Cause} since "
                 + $"{clock.FormatShortTime(problem.SinceMs, buffer)}: {problem.Text}{note}";

@@ -12,6 +12,11 @@ internal static class RuleStatusReader
             return new RuleStatusList { OnCall = { new OnCallCalendar(evaluator.Rules, nowMs).Shifts } };
         }
 
+        if (query.Mutes)
+        {
+            return new MuteList { Mutes = { DeliveryMutes.Find(evaluator.Rules, nowMs) } };
+        }
+
         var coverage = new RuleCoverage(evaluator.Nodes, evaluator.QueryRules);
         if (query.Drafts.Count == 0)
         {

@@ -97,7 +97,7 @@ internal static class CommandDescriptions
         HistoryQuery or HistoryOpen or HistoryNext or HistoryStop or TopQuery or ReplayQuery => new("history.read", ""),
         EventsQuery => new("event.list", ""),
         WorkloadsQuery => new("workload.list", ""),
-        AlertsPull or AlertsQuery => new("alert.list", ""),
+        AlertsPull or AlertsQuery or MutesQuery => new("alert.list", ""),
         MaintenanceQuery => new("maintenance.list", ""),
         ChecksPull or MeshPull or PushUrlQuery => new("check.list", ""),
         ReportQuery or RenderReport or ServicesQuery => new("report.read", ""),

@@ -45,6 +45,9 @@ internal static class RequestCatalog
         Query<ListIncidents>(Read, RequestTarget.Local),
         Query<AuditQuery>(Read, RequestTarget.Local, AuditScopeRules.ApplyAsync),
 
+        // The handler sends its own requests as the caller, which applies the scope.
+        Query<MutesQuery>(Read, RequestTarget.Local, (query, context) => context.SendAsync(query)),
+
         // Job reports are not audited because they are monitoring data, like samples.
         Query<ReportJob>(ReportJobs, RequestTarget.Workloads, NodeScopeRules.ApplyAsync),
 
@@ -65,6 +68,8 @@ internal static class RequestCatalog
         Query<LogPoll>(RunActions, RequestTarget.Actions, NodeScopeRules.ApplyAsync),
 
         Command<TryCheck>(Configure, RequestTarget.Checks, r => new("check.test", r.Check) { Check = r.Check }, NodeScopeRules.ApplyAsync),
+        Command<TestCheckDraft>(
+            Configure, RequestTarget.Local, r => new("check.test", r.Name, "draft") { Check = r.Name }, ConfigScopeRules.ApplyAsync),
         Command<PushUrlQuery>(
             r => r.Replace ? Configure : Read,
             RequestTarget.Local,

@@ -50,6 +50,13 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
         Receive<DashboardHello>(HandleHello);
         Receive<SeedsKnown>(known => _seeds = known);
         Receive<ScopeQuery>(q => ScopeResolver.ResolveAsync(q, dependencies.Fleet, dependencies.Checks).PipeTo(Sender, Self));
+        Receive<TestCheckDraft>(draft => dependencies.Checks.Tell(draft, Sender));
+        Receive<WorkloadsQuery>(q => q.Kind == WorkloadKind.WorkloadJobs, q =>
+        {
+            RecordViewerActivity();
+            JobListReader.ReadAsync(q, workloads, dependencies.Checks)
+                .PipeTo(Sender, Self, failure: e => ReadFailure.ToRefusal("failed to list jobs", e));
+        });
         Receive<NodeQuery>(HandleNodeQuery);
         Receive<EventsQuery>(q => q.Node.Length == 0, HandleAllEventsQuery);
         RouteByNode<EventsQuery>(q => q.Node, (q, id) => q.Node = id, membership, dependencies.Checks);

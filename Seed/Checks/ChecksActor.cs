@@ -1,4 +1,6 @@
+using ClusterMonitor.Seed.Checks.Definitions;
 using ClusterMonitor.Seed.Checks.Mesh;
+using ClusterMonitor.Seed.Checks.Placement;
 using ClusterMonitor.Seed.Checks.Push;
 using ClusterMonitor.Seed.Checks.Quorum;
 using ClusterMonitor.Seed.Membership;
@@ -89,7 +91,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
             _pushes?.Apply(elected);
         }
         else if (message is ChecksPull or MeshPull or TryCheck or SetMaintenance or EventsQuery or FleetStatusQuery or StateTimelinesQuery
-            or ScopeMatchQuery or CheckTimelinesQuery or CheckStatesQuery)
+            or ScopeMatchQuery or CheckTimelinesQuery or CheckStatesQuery or TestCheckDraft or WorkloadsQuery)
         {
             Sender.Tell(new QueryRefused
             {
@@ -178,7 +180,10 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
         Receive<StateTimelinesQuery>(query => Sender.Tell(State.GetTimelines(query) with { PausedNames = _dependencies.File.PausedNames }));
         Receive<CheckTimelinesQuery>(query => Sender.Tell(State.GetTimelines(query)));
         Receive<LongPollExpired>(expired => _subscribers.Respond(expired.Subscriber));
-        Receive<TryCheck>(request => WithService(request.Check, service => StartOnDemandCheck(service, Sender)));
+        Receive<TryCheck>(request => WithService(
+            request.Check, service => StartOnDemandCheck(service.Check, _engine.GetLocations(service.Check), service.Reason)));
+        Receive<TestCheckDraft>(TestDraft);
+        Receive<WorkloadsQuery>(query => Sender.Tell(PushJobList.Create(query, _engine.Services.Values, Now.WallMs)));
         Receive<SetMaintenance>(request => WithService(
             request.Node,
             service => HandleSetMaintenance(service, request),
@@ -373,19 +378,30 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
         }
     }
 
-    private void StartOnDemandCheck(MonitoredService service, IActorRef replyTo)
+    private void TestDraft(TestCheckDraft draft)
     {
-        var locations = _engine.GetLocations(service.Check);
+        try
+        {
+            var body = HoconReader.Read(draft.Body, draft.Name).WithValue([ConfigBody.EnabledKey], null);
+            var check = CheckReader.Read(draft.Name, body)! with { IsDraft = true };
+            StartOnDemandCheck(check, _engine.PlanLocations(check, Now), "no connected agent matches \"from\" and can run the check");
+        }
+        catch (HoconException e)
+        {
+            Sender.Tell(new QueryRefused { Text = e.Problem });
+        }
+    }
+
+    private void StartOnDemandCheck(Check check, IReadOnlyList<ProbeLocation> locations, string noLocationReason)
+    {
+        var replyTo = Sender;
         if (locations.Count == 0)
         {
-            var text = service.Check.Push is null
-                ? $"no location is available to run {service.Check.Name}: {service.Reason}"
-                : $"{service.Check.Name} is a push check; to test it, call its URL";
-            replyTo.Tell(new QueryRefused { Text = text });
+            replyTo.Tell(OnDemandCheckTracker.CreateNoLocationError(check, noLocationReason));
             return;
         }
 
-        _onDemandChecks.Start(service.Check, locations, result => replyTo.Tell(result), Now);
+        _onDemandChecks.Start(check, locations, result => replyTo.Tell(result), Now);
         PublishAssignments();
     }
 

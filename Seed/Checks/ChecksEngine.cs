@@ -270,6 +270,9 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
     public IReadOnlyList<ProbeLocation> GetLocations(Check check) =>
         [.. _assignments.GetValueOrDefault(check.Name, []), .. GetRetryingLocations(check)];
 
+    public IReadOnlyList<ProbeLocation> PlanLocations(Check draft, ClockReading now) =>
+        CheckAssignmentPlanner.Create([draft], GetAvailableLocations(), (check, at) => _locations.CanRun(check, at, now))[draft.Name];
+
     /// <summary>Returns the events raised since the last call, in the order in which they must be persisted.</summary>
     public IReadOnlyList<IMessage> DrainEvents()
     {
@@ -400,7 +403,8 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
     private void Evaluate(MonitoredService service, ClockReading now)
     {
         var flapping = QuorumResult.GetFlappingWarning(service);
-        var result = QuorumResult.Evaluate(service, _locations, now.WallMs).WithFlappingWarning(flapping);
+        var slow = QuorumResult.GetSlowWarning(service);
+        var result = QuorumResult.Evaluate(service, _locations, now.WallMs).WithWarning(slow).WithWarning(flapping);
         var warning = QuorumResult.GetWarning(service);
         if (result.State != service.History.State)
         {
@@ -409,7 +413,7 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
                     v => $"{v.Location.Name}: {(v.IsFailing ? v.GetFailureReason(service.Check) : v.Status.Word())}"));
             RecordTransition(service.Check.Name, result.State, result.Reason, evidence, now.WallMs);
         }
-        else if (result.Reason == service.Reason && Equals(warning, service.Warning) && flapping == service.FlappingWarning)
+        else if ((result.Reason, warning, flapping, slow).Equals(service.Details))
         {
             return;
         }
@@ -417,6 +421,7 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
         service.Reason = result.Reason;
         service.Warning = warning;
         service.FlappingWarning = flapping;
+        service.SlowWarning = slow;
         service.IsUnassigned = service is { LocationStates: [], Check.Push: null }
             && result.Reason != ProbeLocationRegistry.AgentsOfflineReason;
         _changedServices.Add(service);

@@ -19,6 +19,13 @@ internal sealed class OnDemandCheckTracker
     /// <summary>Gets the pending tasks and the locations that run them.</summary>
     public IEnumerable<(CheckTask Task, IReadOnlyList<ProbeLocation> Locations)> Tasks => _runs.Values.Select(t => (t.Task, t.Locations));
 
+    public static QueryRefused CreateNoLocationError(Check check, string reason) => new()
+    {
+        Text = check.Push is null
+            ? $"no location is available to run {check.Name}: {reason}"
+            : $"{check.Name} is a push check; to test it, {(check.IsDraft ? "save it and " : "")}call its URL",
+    };
+
     public void Start(Check check, IReadOnlyList<ProbeLocation> locations, Action<CheckTried> onCompleted, ClockReading now)
     {
         // Check names cannot contain '?', so this name is unique.
@@ -63,10 +70,32 @@ internal sealed class OnDemandCheckTracker
                     _ => PlaceSays.Nothing,
                 },
             });
-            trial.OnCompleted(new CheckTried { Places = { locations } });
+            trial.OnCompleted(new CheckTried { Places = { locations.Select(location => ApplyThresholds(location, trial.Check)) } });
         }
 
         return completed.Count > 0;
+    }
+
+    private static PlaceSeen ApplyThresholds(PlaceSeen location, Check check)
+    {
+        if (location.Says != PlaceSays.Good)
+        {
+            return location;
+        }
+
+        var failure = LocationState.DescribeSlowResponse(location.Last, check.MaxResponseTimeMs);
+        if ((failure ?? LocationState.DescribeSlowResponse(location.Last, check.SlowWarningMs)) is { } reason)
+        {
+            location.Last = new CheckResult(location.Last) { Reason = reason };
+        }
+
+        // For compatibility, a slow response does not change the exit code of `check test`.
+        if (failure is not null && check.IsDraft)
+        {
+            location.Says = PlaceSays.Slow;
+        }
+
+        return location;
     }
 
     private sealed record OnDemandRun(

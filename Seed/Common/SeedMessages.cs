@@ -211,6 +211,9 @@ internal sealed record CheckStatusChanged(string Name, IReadOnlyDictionary<strin
     /// <summary>The URL or address without secrets. Empty for a push check.</summary>
     public string Target { get; init; } = "";
 
+    /// <summary>Describes a response time above the warning threshold. Empty if there is none, and null if unknown.</summary>
+    public string? SlowWarning { get; init; }
+
     /// <summary>True if no agent can run the check. False if eligible agents are offline, which node rules already report.</summary>
     public bool IsUnassigned { get; init; }
 

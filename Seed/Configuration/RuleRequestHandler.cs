@@ -43,7 +43,7 @@ internal sealed class RuleRequestHandler(ICanTell router)
             Items =
             {
                 list.Items.Select(item =>
-                    new ConfigItem(AdjustDefaults(request.Kind, item)) { RuleStatus = statuses?.GetValueOrDefault(item.Name) }),
+                    new ConfigItem(AdjustDefaults(request.Kind, item)) { RuleStatus = GetStatus(item, statuses) }),
             },
         };
     }
@@ -69,6 +69,19 @@ internal sealed class RuleRequestHandler(ICanTell router)
     public Task<IMessage> ValidateAsync(IReadOnlyDictionary<string, HoconObject> rules) => rules.Count == 0
         ? Task.FromResult<IMessage>(new RuleStatusList())
         : AskAsync(new RuleStatusQuery { Drafts = { rules.ToDictionary(rule => rule.Key, rule => ConfigJson.Serialize(rule.Value)) } });
+
+    private static RuleStatus? GetStatus(ConfigItem item, IReadOnlyDictionary<string, RuleStatus>? statuses)
+    {
+        var status = statuses?.GetValueOrDefault(item.Name);
+        if (status is not { State: "no-data", Warning: "" } || item.Source != ConfigItemSource.Default
+            || DefaultRules.Document.Find([RulesDocument.RulesKey, item.Name, "metric"]) is not HoconScalar metric)
+        {
+            return status;
+        }
+
+        // Missing metrics of the host or of the monitor itself do not indicate absent software.
+        return new RuleStatus(status) { Unused = metric.Text.Split('.')[0] is not ("system" or "monitor") };
+    }
 
     /// <summary>Returns a warning if no node reports the metric of a valid rule.</summary>
     private async Task<IEnumerable<string>> GetWarningsAsync(string name, string body)

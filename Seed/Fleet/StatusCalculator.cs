@@ -65,7 +65,7 @@ internal static class StatusCalculator
         status.Detail = Join(
             leadsWithOutages ? Join(counts.Critical > 0 ? $"{counts.Critical} critical" : "", Count(counts.Warning, "warning")) : "",
             Count(counts.Acknowledged, "alert", " acknowledged"),
-            Count(counts.Silenced, "alert", " silenced"),
+            Count(counts.Silenced, "alert", " muted"),
             Count(counts.Unknown, "alert", " without data"),
             Count(status.NodesInMaintenance, "node", " in maintenance"),
             mismatchCount switch { 0 => "", 1 => "1 agent version mismatch", _ => $"{mismatchCount} agent version mismatches" });

@@ -4,6 +4,7 @@ using ClusterMonitor.Seed.Audit;
 using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Certificates;
 using ClusterMonitor.Seed.Certificates.Enrollment;
+using ClusterMonitor.Seed.Checks.Definitions;
 using ClusterMonitor.Seed.Configuration;
 using ClusterMonitor.Seed.Configuration.Shared;
 using ClusterMonitor.Seed.Configuration.Store;
@@ -17,6 +18,7 @@ namespace ClusterMonitor.Seed.Startup;
 internal static class RequestServiceCollectionExtensions
 {
     private static readonly TimeSpan SeedListTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan CheckTestTimeout = TimeSpan.FromMinutes(3);
     private static readonly TimeSpan JournalTimeout = TimeSpan.FromSeconds(3);
 
     /// <summary>Registers a handler for a request type that the catalog routes to <see cref="RequestTarget.Local"/>.</summary>
@@ -33,6 +35,15 @@ internal static class RequestServiceCollectionExtensions
         .AddRequestHandler<LabelNodes>((provider, request, caller) => new LabelNodesHandler(
             provider.GetRequiredService<ConfigService>(),
             provider.GetRequiredService<ActorSystem>().SelectTopLevelActor(SeedPaths.Router)).HandleAsync(request, caller))
+        .AddRequestHandler<MutesQuery>((provider, _, caller) =>
+            new MuteListReader(provider.GetRequiredService<ActorSystem>().SelectTopLevelActor(SeedPaths.Dashboards), caller).ReadAsync())
+        .AddRequestHandler<TestCheckDraft>((provider, request, caller) =>
+        {
+            // The preview enforces the same permissions as saving does, and restores the stored secrets.
+            var body = provider.GetRequiredService<ConfigService>().Preview(ChecksFile.Kind, request.Name, request.Body, caller);
+            return provider.GetRequiredService<ActorSystem>().SelectTopLevelActor(SeedPaths.Router)
+                .Ask<IMessage>(new TestCheckDraft(request) { Body = ConfigJson.Serialize(body) }, CheckTestTimeout);
+        })
         .AddRequestHandler<SeedListQuery>((provider, query, _) =>
             provider.GetRequiredService<ActorSystem>().SelectTopLevelActor(SeedPaths.Peers).Ask<IMessage>(query, SeedListTimeout))
         .AddRequestHandler<MakeToken>((provider, request, caller) =>

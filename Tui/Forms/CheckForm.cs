@@ -43,6 +43,18 @@ internal sealed class CheckForm : EntryForm
         static bool HasPlaceholder(string text) => text.Contains(ConfigFields.SecretPlaceholder, StringComparison.Ordinal);
     }
 
+    public override IReadOnlyList<FormAction> Actions => Item is null && _original is null
+        ? [.. base.Actions, new("Test", Test), new("Import from Uptime Kuma", static state => state.Form = new KumaImportForm())]
+        : [.. base.Actions, new("Test", Test)];
+
+    /// <summary>Opens a check with the focus on its response time threshold.</summary>
+    public static void EditSlowWarning(AppState state, string name) => ConfigEditor.Load(state, ConfigKind.Checks, name, item =>
+    {
+        var form = new CheckForm(item);
+        form.FieldToFocus = form.Settings.Find(CheckCatalog.SlowWarningKey)?.Field;
+        return form;
+    });
+
     protected override EntryForm Recreate(ConfigItem? item, IReadOnlyList<ReceiverTypeInfo> catalog) =>
         new CheckForm(item, catalog, _original);
 
@@ -60,4 +72,39 @@ internal sealed class CheckForm : EntryForm
 
     protected override IEnumerable<string> GetWarnings(AppState state) =>
         FindUnmatchedNodes(state, FieldText.SplitTerms($"{Settings.GetText("from")} {Settings.GetText("runs-on")}").Except(["all"]));
+
+    private static FormMessage Describe(CheckTried result)
+    {
+        var passed = result.Places.Count(location => location.Says == PlaceSays.Good);
+        var summary = $"Passed from {passed} of {Quantity.Say(result.Places.Count, "{location}")}. Not saved yet.";
+        var lines = result.Places.OrderBy(location => location.Says == PlaceSays.Good).Select(location =>
+        {
+            var duration = location.Last?.Phases is { AllUs: > 0 } phases ? $" in {Quantity.Say(phases.AllUs / 1e6, "s")}" : "";
+            var details = string.Join("  ", new[] { location.Last?.Reason, location.Last?.Warning?.Text }.Distinct()).Trim();
+            return $"{location.Node}: {CheckTableWriter.FormatResult(location.Says)}{duration}  {details}";
+        });
+
+        // A successful result is neutral, because a success would move the focus to the next button.
+        return new FormMessage(string.Join('\n', lines.Prepend(summary)), passed == result.Places.Count ? null : false);
+    }
+
+    private void Test(AppState state)
+    {
+        if (!Validate(state))
+        {
+            return;
+        }
+
+        Message = new FormMessage("running the check from each location");
+        state.Send(new TestCheckDraft { Name = Name, Body = ConfigJson.Serialize(CreateBody(_ => false)) }, response =>
+        {
+            Message = response is CheckTried result
+                ? Describe(result)
+                : new FormMessage((response as QueryRefused)?.Text ?? "no response from the seed", false);
+            if (response is QueryRefused rejection)
+            {
+                OnRejected(state, rejection);
+            }
+        });
+    }
 }

@@ -21,8 +21,8 @@ internal sealed class FormView : View
     private readonly Dictionary<FormField, View> _controls = [];
     private readonly List<Button> _buttons = [];
 
-    /// <summary>The lines of the scrolling area. Each field has one line, followed by the lines of its error.</summary>
-    private readonly List<(FormField Field, string? Error)> _lines = [];
+    /// <summary>The lines of the scrolling area. Each field has an optional heading, its control and the lines of its error.</summary>
+    private readonly List<Line> _lines = [];
     private Button? _pressedButton;
     private int _labelWidth = MinLabelWidth;
     private int _firstLine;
@@ -87,8 +87,13 @@ internal sealed class FormView : View
         _lines.Clear();
         foreach (var field in fields)
         {
-            _lines.Add((field, null));
-            _lines.AddRange(TextWrapper.Wrap(field.Error, valueWidth - 2).Take(MaxErrorLines).Select(line => (field, (string?)line)));
+            if (field.Section.Length > 0 && field.Section != _lines.LastOrDefault()?.Field.Section)
+            {
+                _lines.Add(new Line(field, IsHeading: true));
+            }
+
+            _lines.Add(new Line(field));
+            _lines.AddRange(TextWrapper.Wrap(field.Error, valueWidth - 2).Take(MaxErrorLines).Select(line => new Line(field, line)));
         }
 
         // The border and the buttons take 3 rows. The preview is clipped first. The message leaves half of the rest to the fields.
@@ -233,12 +238,17 @@ internal sealed class FormView : View
         {
             // Also show the error of the focused field and the line after it.
             var last = _lines.FindLastIndex(line => line.Field == target) + 1;
+            if (_fieldRows == 1 && _lines[first].IsHeading)
+            {
+                first++;
+            }
+
             _firstLine = Math.Min(first, Math.Max(_firstLine, last - _fieldRows + 1));
         }
 
         _firstLine = Math.Clamp(_firstLine, 0, _lines.Count - _fieldRows);
         var shown = new HashSet<View>();
-        foreach (var (row, (field, _)) in _lines.Skip(_firstLine).Take(_fieldRows).Index().Where(line => line.Item.Error is null))
+        foreach (var (row, (field, _, _)) in _lines.Skip(_firstLine).Take(_fieldRows).Index().Where(line => line.Item.IsControl))
         {
             var control = GetControl(field);
             (control as FormTextField)?.LoadText();
@@ -295,9 +305,13 @@ internal sealed class FormView : View
         var focused = FocusedField;
         for (var row = 0; row < _fieldRows; row++)
         {
-            var (field, error) = _lines[_firstLine + row];
+            var (field, error, isHeading) = _lines[_firstLine + row];
             var (x, y) = (inner.X + 1, inner.Y + row);
-            if (error is null)
+            if (isHeading)
+            {
+                screen.DrawField(x, y, field.Section.ToUpperInvariant(), inner.Width - 2, new Style(_theme.Text).Bold);
+            }
+            else if (error is null)
             {
                 var style = new Style(field.Error.Length > 0 ? _theme.Error : field == focused ? _theme.Accent : _theme.Muted);
                 screen.DrawField(x, y, field.Label, _labelWidth - 1, field == focused ? style.Bold : style);
@@ -318,5 +332,10 @@ internal sealed class FormView : View
         {
             screen.Put(inner.Right, inner.Y + _fieldRows - 1, _theme.SortDescendingGlyph, new Style(_theme.Accent));
         }
+    }
+
+    private sealed record Line(FormField Field, string? Error = null, bool IsHeading = false)
+    {
+        public bool IsControl => Error is null && !IsHeading;
     }
 }

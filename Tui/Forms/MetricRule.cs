@@ -7,22 +7,20 @@ namespace ClusterMonitor.Tui.Forms;
 /// <summary>Derives the settings of a rule from a metric on the screen.</summary>
 internal static class MetricRule
 {
-    private static readonly string[] ExcludedFilesystems =
-        ["!squashfs", "!iso9660", "!erofs", "!udf", "!cramfs", "!nfs*", "!cifs", "!smb*", "!9p", "!ceph", "!fuse.sshfs"];
-
     /// <summary>Returns the keys that select the metric: <c>metric</c>, and <c>attributes</c> and <c>sum</c> if they are needed.</summary>
     public static List<KeyValuePair<string, HoconValue>> GetMetricFields(MetricSelection metric)
     {
-        var fields = new List<KeyValuePair<string, HoconValue>> { Create("metric", metric.GetSelector().Metric) };
-        var (attributes, isSum) = GetSeriesFilter(metric);
-        if (attributes.Count > 0)
+        if (metric.Column is { } column)
         {
-            fields.Add(new("attributes", new HoconObject(attributes, default)));
+            return MetricShorthands.GetRuleFields(column);
         }
 
-        if (isSum)
+        var selector = metric.GetSelector();
+        List<KeyValuePair<string, HoconValue>> fields = [Create("metric", selector.Metric)];
+        if (selector.Attributes.Count > 0)
         {
-            fields.Add(Create("sum", "on"));
+            var attributes = selector.Attributes.OrderBy(a => a.Key, StringComparer.Ordinal).Select(a => Create(a.Key, a.Value));
+            fields.Add(new("attributes", new HoconObject([.. attributes], default)));
         }
 
         return fields;
@@ -52,19 +50,6 @@ internal static class MetricRule
         var rounded = double.Parse(value.ToString("0.0e0", CultureInfo.InvariantCulture), CultureInfo.InvariantCulture);
         return rounded.ToString("0.############", CultureInfo.InvariantCulture);
     }
-
-    /// <summary>Selects the same series as the summary column so that the rule evaluates the value shown on screen.</summary>
-    private static (List<KeyValuePair<string, HoconValue>> Attributes, bool IsSum) GetSeriesFilter(MetricSelection metric) =>
-        metric.Column?.FilterWord switch
-        {
-            null => (
-                [.. metric.GetSelector().Attributes.OrderBy(a => a.Key, StringComparer.Ordinal).Select(a => Create(a.Key, a.Value))],
-                false),
-            "disk" => ([new("type", new HoconArray([.. ExcludedFilesystems.Select(FieldText.Quote)], default))], false),
-            "rx" or "tx" => ([Create("direction", metric.Column!.Attribute!.Value.Value), Create("device", "!lo")], true),
-            "read" or "write" => ([Create("direction", metric.Column!.Attribute!.Value.Value)], true),
-            _ => ([], false),
-        };
 
     private static KeyValuePair<string, HoconValue> Create(string key, string text) => new(key, FieldText.Quote(text));
 }

@@ -14,6 +14,16 @@ internal sealed class RuleForm : EntryForm
     private const string SuggestedDuration = "1m";
 
     private readonly List<RuleOverrideFields> _overrides = [];
+    private readonly FormField _requests = new("All requests", "", "A counter, such as http_requests_total")
+    {
+        Default = ErrorRatio.DefaultRequests,
+    };
+
+    private readonly FormField _errors = new("Failed requests", "", "Another counter, or a label of the same counter, such as status=5*")
+    {
+        Default = ErrorRatio.DefaultErrors,
+    };
+
     private ReplayAnswer? _replay;
     private bool _isDurationEdited;
     private string? _chartTitle;
@@ -61,11 +71,32 @@ internal sealed class RuleForm : EntryForm
     public override int PreviewHeight => _replay?.Series is [{ Values.TimeMs.Count: > 0 }, ..] ? BacktestChart.Height : 0;
 
     /// <summary>Gets the fields. A query from a chart does not start from a template.</summary>
-    public override IReadOnlyList<FormField> Fields => _chartTitle is null
-        ? base.Fields
-        : [.. base.Fields.Where(other => other != Settings.Find(RuleCatalog.TemplateKey)?.Field)];
+    public override IReadOnlyList<FormField> Fields
+    {
+        get
+        {
+            var fields = base.Fields.ToList();
+            if (Settings.Find(RuleCatalog.TemplateKey)?.Field is not { } template)
+            {
+                return fields;
+            }
+
+            if (_chartTitle is not null)
+            {
+                fields.Remove(template);
+            }
+            else if (template.Text == ErrorRatio.TemplateName)
+            {
+                fields.InsertRange(fields.IndexOf(template) + 1, [_requests, _errors]);
+            }
+
+            return fields;
+        }
+    }
 
     protected override IEnumerable<FormField> ExtraFields => _overrides.SelectMany(row => row.Fields);
+
+    private string ErrorRatioQuery => ErrorRatio.CreateQuery(_requests.Text.Trim(), _errors.Text.Trim());
 
     private string Comparison => Settings.GetText(RuleCatalog.ComparisonKey);
 
@@ -134,6 +165,7 @@ internal sealed class RuleForm : EntryForm
         return (subject.Length == 0 ? "" : TypeField.Text switch
         {
             MetricKey => $"{subject.Split('{')[0].Replace("system.", "", StringComparison.Ordinal)} {Comparison} {GetThreshold()}",
+            "query" when subject == ErrorRatioQuery => ErrorRatio.TemplateName,
             "query" => template?.Label ?? _chartTitle ?? "query",
             var type => $"{type} {subject}",
         }).Replace('.', '-').ToLowerInvariant();
@@ -231,6 +263,7 @@ internal sealed class RuleForm : EntryForm
             };
         }
 
+        _requests.OnEdited = _errors.OnEdited = () => Settings.Find("query")?.Field.Edit(ErrorRatioQuery);
         TypeField.OnEdited = () =>
         {
             _replay = null;
@@ -260,6 +293,7 @@ internal sealed class RuleForm : EntryForm
 
     private void ApplyTemplate()
     {
+        _requests.Text = _errors.Text = "";
         var template = Settings.Find(RuleCatalog.TemplateKey);
         foreach (var (key, text) in template?.Info.Choices.First(choice => choice.Value == template.Field.Text).Presets ?? [])
         {

@@ -32,6 +32,9 @@ internal sealed class FormField(string label, string text, string hint)
     /// <summary>Gets whether pasted text keeps its line breaks. It is then shown as a quoted string.</summary>
     public bool IsMultiline { get; init; }
 
+    /// <summary>Gets the heading that is shown above the first visible field of a section, or an empty string.</summary>
+    public string Section { get; init; } = "";
+
     public bool IsRequired { get; init; }
 
     /// <summary>Gets or sets the unit that is shown after a bare number.</summary>

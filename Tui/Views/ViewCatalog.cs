@@ -69,7 +69,11 @@ internal static class ViewCatalog
             },
         ]),
         new('2', "checks", [new("checks", "websites, ports and DNS", static () => new ChecksView())]),
-        new('3', "alerts", [new("alerts", "active and past alerts", static () => new AlertsView())]),
+        new('3', "alerts",
+        [
+            new("alerts", "active and past alerts", static () => new AlertsView()),
+            new("muted", "everything that is muted, and until when", static () => new MutedView()),
+        ]),
         new('4', "workloads",
         [
             new("applications", "databases, web servers and exporters", static () => new ApplicationsView(), 'P'),

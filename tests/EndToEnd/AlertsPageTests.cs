@@ -32,11 +32,11 @@ public sealed class AlertsPageTests : WebUiTestBase
         await WaitForTextAsync("dialog .error", "Enter a duration such as 30m or 2h.");
         await FillAsync(("for", "3d"));
         await SaveAsync();
-        await WaitForTextAsync("#silences", "ann: moving <b>the</b> rack");
+        await WaitForTextAsync("#silences", "moving <b>the</b> rack (ann)");
         await WaitForTextAsync("#alerts", "Silenced until");
         await AssertNoOverflowAsync(360, 640, 800, 1100);
-        await ClickButtonAsync("Expire");
-        await WaitForTextAsync("#silences", "No active silences");
+        await ClickAsync("#silences [aria-label^='Edit silence'] + button");
+        await WaitForExpressionAsync("!document.querySelector('#silences').innerText.includes('rack')");
 
         await ClickButtonAsync("New silence");
         await FillAsync(("node", "typo"));

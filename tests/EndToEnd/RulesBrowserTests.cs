@@ -15,7 +15,7 @@ public sealed class RulesBrowserTests : WebUiTestBase
         await WaitForExpressionAsync("document.querySelector('.override [name$=clear]').placeholder === '92%'");
         await SaveRuleAsync();
         Assert.Equal("""{"overrides":{"db-1.example":{"above":"95%"}}}""", await GetRuleAsync("filesystem-nearly-full"));
-        await WaitForTextAsync("tbody", "Default Edited");
+        await WaitForTextAsync("tbody", "Default Modified");
         await AssertAccessibleAsync();
 
         await NavigateAsync("rule?metric=system.memory.utilization");
@@ -32,9 +32,12 @@ public sealed class RulesBrowserTests : WebUiTestBase
         await WaitForTextAsync(".field:has([name=clear]) .error", "Resolve below must be at or below the threshold");
         await FillAsync(("clear", "0"));
         await FillAsync(("for", "60"));
+        await FillAsync(("metric", "no_such_metric"));
         await Page.ClickAsync("#save");
-        await WaitForTextAsync("#warnings", "interpreted as milliseconds");
+        await WaitForTextAsync("#warnings", "has not been saved yet");
+        await FillAsync(("metric", "cpu"));
         await SaveRuleAsync();
+        Assert.Matches(@"system\.cpu\.utilization.*""60s""", await GetRuleAsync("memory"));
 
         await NavigateAsync("rules?source=store");
         await ClickAsync("[aria-label='Enable memory']");

@@ -11,13 +11,14 @@ internal sealed record ServiceWarningCondition(ImmutableArray<CheckWarningKind> 
 
     private const string Unassigned = "unassigned";
     private const string Flapping = "flapping";
+    private const string Slow = "slow";
 
-    // The seed detects flapping and unassigned checks itself, so these warnings have no kind in the agent protocol.
+    // The seed detects slow, flapping and unassigned checks itself, so these warnings have no kind in the agent protocol.
     private static readonly SortedDictionary<string, (string Name, CheckWarningKind? Kind)> WarningsByName = new(
         new (string Name, CheckWarningKind? Kind)[]
         {
             ("certificate", CheckWarningKind.Certificate), ("version", CheckWarningKind.Version), (Flapping, null), (Unassigned, null),
-            ("domain", CheckWarningKind.Domain),
+            ("domain", CheckWarningKind.Domain), (Slow, null),
         }.ToDictionary(warning => warning.Name),
         StringComparer.Ordinal);
 
@@ -26,6 +27,9 @@ internal sealed record ServiceWarningCondition(ImmutableArray<CheckWarningKind> 
 
     /// <summary>Whether the condition is true for a check or device whose probes fail intermittently.</summary>
     public bool MatchesFlapping { get; private init; }
+
+    /// <summary>Whether the condition is true for a check or device that exceeds its <c>warn-slower-than</c> threshold.</summary>
+    public bool MatchesSlow { get; private init; }
 
     public override bool AppliesToChecks => true;
     public override string DefaultText => "{node}: {warning}";
@@ -38,22 +42,26 @@ internal sealed record ServiceWarningCondition(ImmutableArray<CheckWarningKind> 
         {
             MatchesUnassigned = warnings.Any(warning => warning.Name == Unassigned),
             MatchesFlapping = warnings.Any(warning => warning.Name == Flapping),
+            MatchesSlow = warnings.Any(warning => warning.Name == Slow),
         };
     }
 
-    public override bool AppliesTo(bool isCheck, bool isDevice) => isCheck || (isDevice && (MatchesUnassigned || MatchesFlapping));
+    public override bool AppliesTo(bool isCheck, bool isDevice) =>
+        isCheck || (isDevice && (MatchesUnassigned || MatchesFlapping || MatchesSlow));
 
     /// <summary>Returns the result of the condition, or null if unknown.</summary>
     public bool? EvaluateWarning(CheckStatusChanged? check, AvailabilityState state, bool isFiring)
     {
         var hasKind = Kinds.IsEmpty ? false : check?.Warning is { } warning ? Kinds.Contains(warning.Kind) : (bool?)null;
-        var isFlapping = !MatchesFlapping ? false : check?.FlappingWarning is { } text ? text.Length > 0 : (bool?)null;
+        var isDegraded = (MatchesFlapping & HasText(check?.FlappingWarning)) | (MatchesSlow & HasText(check?.SlowWarning));
         if (!MatchesUnassigned || hasKind is true || check is { IsUnassigned: true })
         {
-            return MatchesUnassigned ? true : hasKind | isFlapping;
+            return MatchesUnassigned ? true : hasKind | isDegraded;
         }
 
         // A rejected check is reassigned every hour and after a restart, so only a probe result resolves the alert.
-        return isFiring && state is not (AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilityDown) ? null : isFlapping;
+        return isFiring && state is not (AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilityDown) ? null : isDegraded;
     }
+
+    private static bool? HasText(string? warning) => warning is null ? null : warning.Length > 0;
 }

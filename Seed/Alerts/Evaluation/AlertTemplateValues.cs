@@ -42,6 +42,8 @@ internal static class AlertTemplateValues
         "warning" when node.Check is { IsUnassigned: true } => node.Reason,
         "warning" when state.Rule.Condition is ServiceWarningCondition { MatchesFlapping: true }
             && node.Check?.FlappingWarning is { Length: > 0 } flapping => flapping,
+        "warning" when state.Rule.Condition is ServiceWarningCondition { MatchesSlow: true }
+            && node.Check?.SlowWarning is { Length: > 0 } slow => slow,
         "warning" when node.Check?.Warning is { Text.Length: > 0 } warning => warning.Text,
         "times" when state.Rule.Recurrence is { } recurrence => recurrence.Times.ToString(CultureInfo.InvariantCulture),
         "within" when state.Rule.Recurrence is { } recurrence => Durations.Say(recurrence.WithinMs),

@@ -69,6 +69,14 @@ internal static class ConfigScopeRules
                 ?? await ChangeAsync(scoped, context).ConfigureAwait(false);
         });
 
+    /// <summary>A caller can test only a check that it could save.</summary>
+    public static async Task<IMessage> ApplyAsync(TestCheckDraft request, ScopeContext context)
+    {
+        var dryRun = new PutConfig { Kind = Kind, Name = request.Name, Body = request.Body, DryRun = true };
+        return await ApplyAsync(dryRun, context).ConfigureAwait(false) as QueryRefused
+            ?? await context.SendAsync<CheckTried>(request, context.Responses.Filter).ConfigureAwait(false);
+    }
+
     /// <summary>Removes the hidden nodes from the JSON body of a check. Returns null if the check is out of scope.</summary>
     /// <exception cref="HoconException">The body is malformed.</exception>
     public static string? FilterIfInScope(string name, string body, ScopeContext context) =>

@@ -16,6 +16,12 @@ internal sealed record Check(string Name, CheckTask Task)
     /// <summary>The response time above which a probe counts as failed, or 0 for no limit.</summary>
     public int MaxResponseTimeMs { get; init; }
 
+    /// <summary>The response time above which the check has a warning but stays up, or 0 for no limit.</summary>
+    public int SlowWarningMs { get; init; }
+
+    /// <summary>Whether the check is being tested before it is saved.</summary>
+    public bool IsDraft { get; init; }
+
     /// <summary>The configured name of the node that hosts the target, or empty to infer the node from the target address.</summary>
     public string HostNodeName { get; init; } = "";
 

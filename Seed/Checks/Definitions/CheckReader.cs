@@ -126,6 +126,9 @@ internal static class CheckReader
             LocationCount = locationCount,
             Quorum = fields.GetInt32("quorum", type.DefaultQuorum ?? locationCount, min: 1),
             MaxResponseTimeMs = fields.Contains("slower-than") ? ReadDurationMs(fields, "slower-than", 0, 1, task.TimeoutMs) : 0,
+            SlowWarningMs = fields.Contains(CheckCatalog.SlowWarningKey)
+                ? ReadDurationMs(fields, CheckCatalog.SlowWarningKey, 0, 1, task.TimeoutMs)
+                : 0,
             Host = target.Host,
             IsProfileDisabled = task.Snmp is not null && SnmpProfileSettings.IsProfileDisabled(fields),
             CustomMetricPrefixes = task.Snmp is { Profiles.Length: > 0 } ? SnmpProfileSettings.GetMetricPrefixes(fields) : [],

@@ -13,6 +13,9 @@ internal sealed record PushEvaluation(AvailabilityState State, string Reason, Pu
     /// <summary>The start and the result of a short run can reach seeds whose clocks differ.</summary>
     private const long MaxClockSkewMs = 1_000;
 
+    /// <summary>Gets whether the last run failed. The check stays up until its retries are exhausted.</summary>
+    public bool HasLastRunFailed { get; private init; }
+
     /// <param name="sinceMs">The time at which the check was added or resumed. Earlier reports are ignored.</param>
     /// <param name="outages">The outages of the seeds, in chronological order.</param>
     public static PushEvaluation Create(
@@ -60,7 +63,10 @@ internal sealed record PushEvaluation(AvailabilityState State, string Reason, Pu
         }
 
         var status = new PushStatus { LastMs = result?.TimeMs ?? 0, DeadlineMs = deadlineMs, DurationMs = result?.DurationMs ?? 0 };
-        return new PushEvaluation(state, check.IsInverted ? $"inverted check; {reason}" : reason, status);
+        return new PushEvaluation(state, check.IsInverted ? $"inverted check; {reason}" : reason, status)
+        {
+            HasLastRunFailed = result is { Failures: > 0 },
+        };
     }
 
     /// <summary>Includes the runs that were missed since the last success, up to the number at which the check is down.</summary>

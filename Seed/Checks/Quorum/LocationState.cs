@@ -26,6 +26,9 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
 
     public ProbeHistory RecentProbes { get; } = new();
 
+    /// <summary>The number of consecutive successful probes that exceeded <see cref="Check.SlowWarningMs"/>.</summary>
+    public int ConsecutiveSlowProbes { get; private set; }
+
     public bool IsFailing => Status is PlaceSays.Bad or PlaceSays.Slow;
 
     /// <summary>Gets a value indicating whether the location has no result yet or has an unconfirmed failure.</summary>
@@ -43,6 +46,11 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
 
         LastResult = Redact(result, check.Task.Kind);
         _probeStartMonotonicMs = currentTime.MonotonicMs - GetDurationMs(result);
+        if (result.Outcome == CheckOutcome.Good)
+        {
+            ConsecutiveSlowProbes = check.SlowWarningMs > 0 && GetDurationMs(result) > check.SlowWarningMs ? ConsecutiveSlowProbes + 1 : 0;
+        }
+
         var isSlow = result.Outcome == CheckOutcome.Good && check.MaxResponseTimeMs > 0 && GetDurationMs(result) > check.MaxResponseTimeMs;
         _consecutiveFailures = isSlow
             ? _consecutiveFailures + 1
@@ -97,9 +105,14 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
     };
 
     public string GetFailureReason(Check check) => Status != PlaceSays.Good && LastResult is { Outcome: CheckOutcome.Good }
-        ? $"response time {Quantity.Say(GetDurationMs(LastResult!) / 1000.0, "s")} exceeds the threshold of "
-            + $"{Quantity.Say(check.MaxResponseTimeMs / 1000.0, "s")}"
+        ? FormatSlowResponse(LastResult, check.MaxResponseTimeMs)
         : LastResult is { Reason.Length: > 0 } last ? last.Reason : "unknown error";
+
+    /// <summary>Returns null if the threshold is 0, or if the probe failed or was fast enough.</summary>
+    public static string? DescribeSlowResponse(CheckResult? result, int thresholdMs) =>
+        thresholdMs > 0 && result is { Outcome: CheckOutcome.Good } && GetDurationMs(result) > thresholdMs
+            ? FormatSlowResponse(result, thresholdMs)
+            : null;
 
     public PlaceSeen ToProto() => new()
     {
@@ -111,6 +124,10 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
         RecentProbes = RecentProbes.Count,
         RecentFailures = RecentProbes.FailureCount,
     };
+
+    private static string FormatSlowResponse(CheckResult result, int thresholdMs) =>
+        $"response time {Quantity.Say(GetDurationMs(result) / 1000.0, "s")} exceeds the threshold of "
+            + Quantity.Say(thresholdMs / 1000.0, "s");
 
     private static long GetDurationMs(CheckResult result) => (result.Phases?.AllUs ?? 0) / 1_000;
 }

@@ -45,6 +45,13 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
     /// <inheritdoc cref="CheckStatusChanged.FlappingWarning"/>
     public string? FlappingWarning { get; set; }
 
+    /// <inheritdoc cref="CheckStatusChanged.SlowWarning"/>
+    public string? SlowWarning { get; set; }
+
+    /// <summary>The values whose changes are published even without a state transition.</summary>
+    public (string Reason, CheckWarning? Warning, string? Flapping, string? Slow) Details =>
+        (Reason, Warning, FlappingWarning, SlowWarning);
+
     /// <inheritdoc cref="CheckStatusChanged.IsUnassigned"/>
     public bool IsUnassigned { get; set; }
 
@@ -134,6 +141,7 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
     {
         Warning = Warning,
         FlappingWarning = FlappingWarning,
+        SlowWarning = SlowWarning,
         IsDevice = Check.IsDevice,
         ExcludedMetricPrefixes = [.. SnmpMibs.GetExcludedPrefixes(Check), .. _removedMetricPrefixes],
         IsUnassigned = IsUnassigned,

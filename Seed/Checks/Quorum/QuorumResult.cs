@@ -100,8 +100,31 @@ internal readonly record struct QuorumResult(AvailabilityState State, string Rea
         return $"{share * 100:0}% of recent probes failed: {example.LastFailureReason}";
     }
 
-    /// <summary>Replaces the reason of a check that is up with the description of its intermittent failures, if it has any.</summary>
-    public QuorumResult WithFlappingWarning(string? warning) =>
+    /// <summary>Returns the value for <see cref="MonitoredService.SlowWarning"/>. Retries and the quorum apply as for failures.</summary>
+    public static string? GetSlowWarning(MonitoredService service)
+    {
+        var check = service.Check;
+        if (check.SlowWarningMs == 0)
+        {
+            return "";
+        }
+
+        var reporting = service.LocationStates.FindAll(v => v.Status != PlaceSays.NotDone);
+        var quorum = Math.Max(1, Math.Min(check.Quorum, reporting.Count));
+        var reasons = reporting.Where(v => v.ConsecutiveSlowProbes > check.Retries)
+            .Select(v => LocationState.DescribeSlowResponse(v.LastResult, check.SlowWarningMs))
+            .OfType<string>()
+            .ToList();
+        if (reasons.Count >= quorum)
+        {
+            return reasons[0];
+        }
+
+        return reporting.Count == 0 || reporting.Count(v => v.LastResult is null || v.ConsecutiveSlowProbes > 0) >= quorum ? null : "";
+    }
+
+    /// <summary>Replaces the reason of a check that is up with a warning, unless the warning is empty.</summary>
+    public QuorumResult WithWarning(string? warning) =>
         State == AvailabilityUp && warning is { Length: > 0 } ? this with { Reason = warning } : this;
 
     private static CheckWarning? FindFirstWarning(List<LocationState> states) =>

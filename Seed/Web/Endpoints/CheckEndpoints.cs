@@ -1,3 +1,4 @@
+using System.Text.Json;
 using ClusterMonitor.Seed.Auth;
 
 namespace ClusterMonitor.Seed.Web.Endpoints;
@@ -26,6 +27,8 @@ internal static class CheckEndpoints
             async (request, _) =>
                 (await request.AskAsync<CheckTried>(new TryCheck { Check = request.Name }, TestTimeout).ConfigureAwait(false)).Places
                     .Select(location => new LocationResultDto(location)));
+        routes.Post<JsonElement, IEnumerable<LocationResultDto>>(
+            Permission.Configure, "/checks/{name}/test-draft", "Run the check in the request body once, without saving it", TestDraftAsync);
         routes.Get(
             Permission.Read,
             "/check-states",
@@ -34,6 +37,13 @@ internal static class CheckEndpoints
             ("check", "Check name. Can be repeated up to 100 times"),
             ("since", "Start of the time range, as an absolute time or a duration before now. Defaults to 24h"),
             ("until", "End of the time range"));
+    }
+
+    private static async Task<IEnumerable<LocationResultDto>> TestDraftAsync(ApiRequest request, JsonElement body)
+    {
+        var draft = new TestCheckDraft { Name = request.Name, Body = ConfigJson.Serialize(ReceiverEndpoints.ParseEntry(body)) };
+        var result = await request.AskAsync<CheckTried>(draft, TestTimeout).ConfigureAwait(false);
+        return result.Places.Select(location => new LocationResultDto(location));
     }
 
     private static async Task<CheckDto> GetAsync(ApiRequest request)

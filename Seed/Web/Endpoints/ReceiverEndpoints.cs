@@ -28,7 +28,7 @@ internal static class ReceiverEndpoints
 
     private static async Task<CommandResultDto> TestAsync(ApiRequest request, JsonElement body)
     {
-        var block = ParseReceiver(body);
+        var block = ParseEntry(body);
         var test = new TestReceiver
         {
             Name = request.Name,
@@ -45,7 +45,7 @@ internal static class ReceiverEndpoints
         }
     }
 
-    private static HoconObject ParseReceiver(JsonElement body)
+    public static HoconObject ParseEntry(JsonElement body)
     {
         const string Expected = "the request body must be a JSON object with unique keys and valid Unicode strings";
         try

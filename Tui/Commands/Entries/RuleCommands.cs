@@ -56,7 +56,7 @@ internal static class RuleCommands
     private static string FormatSeriesCount(RuleRow rule) =>
         rule.Item.RuleStatus is { State: not "ok" } ? rule.IdleState : rule.SeriesCount;
 
-    private static IEnumerable<EntryChange> ExpandMetric(EntryChange change)
+    public static IEnumerable<EntryChange> ExpandMetric(EntryChange change)
     {
         if (change is not { Path: ["metric"], Value: HoconScalar metric } || MetricSelection.Parse(metric.Text, out _) is not { } selection)
         {

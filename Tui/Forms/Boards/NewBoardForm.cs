@@ -12,7 +12,7 @@ internal sealed class NewBoardForm : SettingsForm
     private readonly FormField _name = new("Name", "", "Used in links and commands, such as web-servers")
     {
         IsRequired = true,
-        Validate = OptionValidators.ValidateNodeName,
+        Validate = text => OptionValidators.ValidateNodeName(FieldText.ToEntryName(text)),
     };
 
     private readonly FormField _title = new("Title", "", "Shown in the list of boards") { Default = "the name" };
@@ -36,7 +36,8 @@ internal sealed class NewBoardForm : SettingsForm
             {
                 if (ValidateFields())
                 {
-                    Put(state, _name.Text.Trim(), ConfigJson.Serialize(body.WithValue(["title"], SettingText.ToScalar(_title.Text))));
+                    var board = body.WithValue(["title"], SettingText.ToScalar(_title.Text));
+                    Put(state, FieldText.ToEntryName(_name.Text), ConfigJson.Serialize(board));
                 }
             }),
         ];

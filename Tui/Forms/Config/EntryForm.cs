@@ -101,7 +101,7 @@ internal abstract partial class EntryForm : ConfigChangeForm
     protected virtual IEnumerable<FormField> ExtraFields => [];
 
     protected string Name => Item?.Name
-        ?? (_name.Text.Trim() is { Length: > 0 } typed ? SpacesRegex().Replace(typed, "-") : GenerateName());
+        ?? (_name.Text.Trim() is { Length: > 0 } typed ? FieldText.ToEntryName(typed) : GenerateName());
 
     private bool IsNameGenerated => Item is null && _name.Text.Trim().Length == 0;
 
@@ -302,9 +302,6 @@ internal abstract partial class EntryForm : ConfigChangeForm
         state.Form = form;
         return (form, form.CopyChanges(this));
     }
-
-    [GeneratedRegex(@"\s+")]
-    private static partial Regex SpacesRegex();
 
     [GeneratedRegex("[^A-Za-z0-9._]+")]
     private static partial Regex InvalidNameRegex();

@@ -60,6 +60,7 @@ internal sealed class FieldGroup
                 OptionLabels = choices.ConvertAll(choice => choice.Label),
                 IsCheckBox = info.Type == "boolean",
                 IsRequired = info.Required,
+                Section = info.Section,
 
                 // URLs are not masked, so that users can check them for typos.
                 IsMasked = info is { Secret: true, Type: "text", Key: not "url" } or { Secret: true, Key: "tls-key" },

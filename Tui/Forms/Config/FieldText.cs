@@ -12,6 +12,9 @@ internal static partial class FieldText
 
     public static HoconScalar Quote(string text) => new(text, quoted: true, default);
 
+    /// <summary>Replaces the spaces in a name with hyphens.</summary>
+    public static string ToEntryName(string text) => string.Join('-', text.Split(default(char[]), StringSplitOptions.RemoveEmptyEntries));
+
     /// <summary>Returns false if the text of the field could not represent the value without loss.</summary>
     public static bool CanEdit(ReceiverFieldInfo info, HoconValue? value) => info.Type != "block"
         && !(info.Type == "map" && value is HoconObject map && map.Fields.Any(field => field.Value is HoconObject));

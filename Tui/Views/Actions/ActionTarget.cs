@@ -29,7 +29,7 @@ internal sealed record ActionTarget(FleetRow Node, string Target)
     {
         "systemd" => workload.Name,
         "" when workload.Application is { Container.Length: > 0 } application => FormatContainerTarget(application.Container),
-        "" => "", // Jobs and other applications have no target.
+        "" or "push" => "", // Jobs and other applications have no target.
         _ => FormatContainerTarget(workload.Name),
     };
 

@@ -6,7 +6,7 @@ using Terminal.Gui.Drawing;
 namespace ClusterMonitor.Tui.Views.Alerts;
 
 /// <summary>
-/// Lists firing, acknowledged, silenced and resolved alerts. Users can acknowledge or silence an alert and navigate to its node.
+/// Lists firing, acknowledged, muted and resolved alerts. Users can acknowledge or silence an alert and navigate to its node.
 /// </summary>
 internal sealed class AlertsView : IView
 {
@@ -47,7 +47,7 @@ internal sealed class AlertsView : IView
             { "acknowledge or unacknowledge the alerts; their groups", alertKeys.Acknowledge, alertKeys.AcknowledgeGroup },
             { "mute the alerts with a silence; remove the silence", alertKeys.Mute, alertKeys.Unmute },
             {
-                "switch list: firing, acknowledged, silenced, history",
+                "switch list: firing, acknowledged, muted, history",
                 new KeyboardShortcut(
                     "←→", "list", 4, (Key.CursorLeft, _ => _list.CycleCategory(-1)), (Key.CursorRight, _ => _list.CycleCategory(1)))
             },
@@ -288,7 +288,7 @@ internal sealed class AlertsView : IView
             {
                 AlertCategory.Firing => "no active alerts",
                 AlertCategory.Acknowledged => "no acknowledged alerts",
-                AlertCategory.Silenced => "no silenced alerts",
+                AlertCategory.Silenced => "no muted alerts",
                 _ => "no alerts in the last 7 days",
             };
         Panel.DrawMessage(screen, body, text, theme);

@@ -1,4 +1,3 @@
-using ClusterMonitor.Tui.Fleet;
 using ClusterMonitor.Tui.Forms;
 using ClusterMonitor.Tui.Forms.Config;
 using ClusterMonitor.Tui.Forms.Settings;
@@ -37,8 +36,8 @@ internal sealed class ChecksView : IView, IEntryList
         { "copy the check", ConfigKeys.Create('c', "copy", 8, () => _list.Selected?.Name, Copy) },
         { "mute the selected or marked checks: start maintenance", ConfigKeys.Create('m', "mute", 5, () => _list.Selected?.Name, Mute) },
         {
-            "create an alert rule for the response time",
-            ConfigKeys.Create('w', "new alert", 5, () => GetSelectedName(isPush: false), CreateRule)
+            "warn if the check is slow",
+            ConfigKeys.Create('w', "warn if slow", 5, () => GetSelectedName(isPush: false), CheckForm.EditSlowWarning)
         },
         { "give the chart or the list more room", new KeyboardShortcut('v', "chart", 3, _ => _isChartRequested = !_isChartRequested) },
         { "label or group the selected or marked checks", ConfigKeys.Create('T', "label", 8, () => _list.Selected?.Name, Label) },
@@ -277,15 +276,6 @@ internal sealed class ChecksView : IView, IEntryList
 
     private void Mute(AppState state, string _) =>
         state.Form = new MaintenanceForm(state, nodes: string.Join(", ", _list.MarkedOrSelected.Select(check => check.Name)));
-
-    private void CreateRule(AppState state, string name)
-    {
-        // The suggested threshold is twice this value. A threshold of a few milliseconds would fire on jitter.
-        const double MinSeconds = 0.5;
-        var seconds = Math.Max(MinSeconds, CheckTableWriter.GetMaxLatencyUs(_list.Selected!) / 1e6);
-        var metric = $"check.duration{{check={name},phase=all}}";
-        state.Form = new RuleForm(new MetricSelection(metric, metric, null), seconds, "s");
-    }
 
     private void BeginFilter(AppState state) =>
         state.ShowPrompt(new Prompt("filter", CheckFilter.Hint) { OnTextChanged = _list.SetFilter }, _list.Filter);

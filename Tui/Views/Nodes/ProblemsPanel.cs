@@ -204,6 +204,6 @@ internal sealed class ProblemsPanel
         public (ProblemKind, string, string) Key => (Problem.Kind, Problem.Cause, Problem.Names[0]);
 
         public string Note { get; } =
-            Problem.AcknowledgedBy.Length > 0 ? $"ack: {Problem.AcknowledgedBy}" : Problem.Silenced ? "silenced" : "";
+            Problem.AcknowledgedBy.Length > 0 ? $"ack: {Problem.AcknowledgedBy}" : Problem.Silenced ? "muted" : "";
     }
 }

@@ -17,6 +17,11 @@ internal sealed class RuleRow(ConfigItem item) : LoadedEntry(item)
         "attributes", "average", "times",
     ];
 
+    /// <summary>Gets the names of the unused rules that this row stands for. Empty if the row is a rule.</summary>
+    public IReadOnlyList<string> FoldedNames { get; init; } = [];
+
+    public bool IsFold => FoldedNames.Count > 0;
+
     public string Severity => Format("severity") is { Length: > 0 } severity ? severity : "warning";
 
     public string Duration => Format("for");
@@ -28,7 +33,7 @@ internal sealed class RuleRow(ConfigItem item) : LoadedEntry(item)
     public string SeriesCount => Item.RuleStatus?.Series.ToString(CultureInfo.InvariantCulture) ?? "";
 
     /// <summary>Gets the state of an enabled rule that has no alerts.</summary>
-    public string IdleState => Item.RuleStatus?.State.Replace('-', ' ') ?? "inactive";
+    public string IdleState => IsFold ? "no data" : Item.RuleStatus?.State.Replace('-', ' ') ?? "inactive";
 
     /// <summary>Gets the expression of a query rule on one line, or an empty string for other rules.</summary>
     private string Query => Settings.Find(["query"]) is HoconScalar { IsNull: false } query
@@ -53,7 +58,8 @@ internal sealed class RuleRow(ConfigItem item) : LoadedEntry(item)
 
     private string FormatSeries(string metric)
     {
-        var name = metric.StartsWith("system.", StringComparison.Ordinal) ? metric["system.".Length..] : metric;
+        var name = MetricShorthands.FindName(metric)
+            ?? (metric.StartsWith("system.", StringComparison.Ordinal) ? metric["system.".Length..] : metric);
         var attributes = (Settings.Find(["attributes"]) as HoconObject)?.Fields.Select(f => $"{f.Key}={ConfigValueText.Format(f.Value)}");
         var average = Format("average") is "" or "off" or "0" or "0s" or "false" or "no" ? "" : $", avg {Format("average")}";
         return name + average + (attributes is null ? "" : $" {{{string.Join(", ", attributes)}}}");

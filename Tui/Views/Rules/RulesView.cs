@@ -10,6 +10,7 @@ namespace ClusterMonitor.Tui.Views.Rules;
 internal sealed class RulesView : EntryListView<RuleRow>
 {
     private HashSet<string> _firingRules = [];
+    private bool _showsUnused;
 
     public RulesView()
         : base(ConfigKind.Rules) => Keys = new KeyMap
@@ -25,10 +26,10 @@ internal sealed class RulesView : EntryListView<RuleRow>
             { RequiresOperator = true, ShortLabel = "new query" }
         },
         { "create a log rule", new KeyboardShortcut('T', "new log rule", 9, ConfigEditor.AddLogRule) { RequiresOperator = true } },
-        { "edit the rule, or override it for some nodes", ConfigKeys.CreateEditKey(ConfigKind.Rules, () => Selected?.Name, 2) },
-        { "pause or resume the rule", ConfigKeys.CreatePauseKey(ConfigKind.Rules, () => Selected?.Name, 4) },
-        { "delete the rule, or reset a built-in rule", ConfigKeys.CreateDeleteKey(ConfigKind.Rules, () => Selected?.Name, 5) },
-        { "show the rule's alerts", new KeyboardShortcut(Key.Enter, "alerts", 6, ShowAlerts) },
+        { "edit the rule, or override it for some nodes", ConfigKeys.CreateEditKey(ConfigKind.Rules, () => SelectedName, 2) },
+        { "pause or resume the rule", ConfigKeys.CreatePauseKey(ConfigKind.Rules, () => SelectedName, 4) },
+        { "delete the rule, or reset a built-in rule", ConfigKeys.CreateDeleteKey(ConfigKind.Rules, () => SelectedName, 5) },
+        { "show the rule's alerts, or the unused rules", new KeyboardShortcut(Key.Enter, "alerts", 6, ShowAlerts) },
         { "", [.. ListKeys, CommonKeys.NewAlert] },
     };
 
@@ -39,14 +40,16 @@ internal sealed class RulesView : EntryListView<RuleRow>
         { new("RULE", 23, 24, 40, 0), DrawName },
         { new("STATE", 9, 9, 11, 1), DrawState },
         { new("SERIES", 6, 6, 7, 4, RightAligned: true), (cell, rule, _) => cell.DrawNumber(rule.SeriesCount, cell.MutedStyle) },
-        { new("SEVERITY", 8, 8, 8, 5, MinTableWidth: 96), (cell, rule, _) => cell.DrawText(rule.Severity, cell.MutedStyle) },
-        { new("CONDITION", 16, 40, 400, 3), (cell, rule, _) => cell.DrawText(rule.Condition, cell.DefaultStyle) },
+        { new("SEVERITY", 8, 8, 8, 5, MinTableWidth: 96), (cell, r, _) => cell.DrawText(r.IsFold ? "" : r.Severity, cell.MutedStyle) },
+        { new("CONDITION", 16, 40, 400, 3), (cell, rule, _) => cell.DrawText(FormatCondition(rule), cell.DefaultStyle) },
         { new("THRESHOLD", 9, 9, 12, 2), (cell, rule, _) => cell.DrawText(rule.Threshold, cell.DefaultStyle) },
         { new("FOR", 4, 4, 6, 6, MinTableWidth: 96), (cell, rule, _) => cell.DrawText(rule.Duration, cell.MutedStyle) },
-        { new("SOURCE", 8, 8, 8, 2), (cell, rule, _) => cell.DrawText(rule.SourceKind, cell.MutedStyle) },
+        { new("SOURCE", 8, 8, 8, 2), (cell, rule, _) => cell.DrawText(rule.IsFold ? "default" : rule.SourceKind, cell.MutedStyle) },
     };
 
     protected override string EmptyText => "no rule";
+
+    private string? SelectedName => Selected is { IsFold: false } rule ? rule.Name : null;
 
     public override void Draw(Screen screen, Rect area, AppState state, Theme theme)
     {
@@ -62,13 +65,41 @@ internal sealed class RulesView : EntryListView<RuleRow>
 
     protected override RuleRow CreateRow(ConfigItem item) => new(item);
 
-    protected override IEnumerable<RuleRow> GetRows(AppState state) =>
-        Entries.OrderByDescending(rule => _firingRules.Contains(rule.Name)).ThenBy(rule => rule.Item.Source == ConfigItemSource.Default);
+    protected override IEnumerable<RuleRow> GetRows(AppState state)
+    {
+        var rules = Entries.OrderByDescending(rule => _firingRules.Contains(rule.Name))
+            .ThenBy(rule => rule.Item.Source == ConfigItemSource.Default)
+            .ToList();
+        var unused = rules.FindAll(rule => rule.Item.RuleStatus is { Unused: true } && state.Alerts.Alerts.All(a => a.Rule != rule.Name));
+        if (IsFiltered || unused.Count < 2)
+        {
+            return rules;
+        }
+
+        var fold = new RuleRow(new ConfigItem { Name = $"{unused.Count} unused rules" })
+        {
+            FoldedNames = unused.ConvertAll(rule => rule.Name),
+        };
+        var folded = rules.Except(unused).Append(fold);
+        return _showsUnused ? folded.Concat(unused) : folded;
+    }
 
     protected override string GetWarning(AppState state) =>
         state.Alerts.RulesError.Length > 0 ? $"failed to load rules: {state.Alerts.RulesError}" : "";
 
     protected override IEnumerable<(string Label, string Text)> GetDetails(RuleRow row, AppState state) =>
+        row.IsFold ? GetFoldDetails(row) : GetRuleDetails(row, state);
+
+    private static string FormatCondition(RuleRow row) =>
+        row.IsFold ? string.Join(", ", row.FoldedNames.Select(name => name.Split('-')[0]).Distinct()) : row.Condition;
+
+    private static (string Label, string Text)[] GetFoldDetails(RuleRow row) =>
+    [
+        ("Rules for", FormatCondition(row)),
+        ("State", "These rules apply as soon as a node reports their metrics. Press Enter to show or hide them."),
+    ];
+
+    private static (string Label, string Text)[] GetRuleDetails(RuleRow row, AppState state) =>
     [
         ("Warning", GetLogRuleFailures(row, state).FirstOrDefault()?.Text ?? row.Item.RuleStatus?.Warning ?? ""),
         ("Fires when", $"{row.Condition} {row.Threshold}".TrimEnd() + (row.Duration is "" ? "" : $" for {row.Duration}")),
@@ -99,7 +130,12 @@ internal sealed class RulesView : EntryListView<RuleRow>
 
     private void ShowAlerts(AppState state)
     {
-        if (Selected is { } rule)
+        if (Selected is { IsFold: true })
+        {
+            _showsUnused = !_showsUnused;
+            Refresh(state);
+        }
+        else if (Selected is { } rule)
         {
             state.ShowView<AlertsView>();
             state.View.ApplyArgument(state, rule.Name);

@@ -38,6 +38,8 @@ internal abstract class EntryListView<TRow>(ConfigKind kind) : IView, IEntryList
     /// <summary>Gets the entries in the order in which the seed lists them.</summary>
     protected IReadOnlyList<TRow> Entries => _entries ?? [];
 
+    protected bool IsFiltered => _filter.Length > 0;
+
     protected ConfigList? List { get; private set; }
 
     protected TRow? Selected => _list.Selected;

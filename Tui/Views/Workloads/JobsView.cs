@@ -14,10 +14,21 @@ internal sealed class JobsView() : WorkloadsView("jobs", WorkloadKind.WorkloadJo
         Panel.DrawFooter(screen, area, IsReady(state) ? Rows.Selected?.Output ?? "" : "", theme.Text, theme);
     }
 
+    protected override void Open(AppState state)
+    {
+        if (Rows.Selected is { } job && job.Engine == CheckKind.Push.Word())
+        {
+            state.OpenCheck(job.Name);
+            return;
+        }
+
+        OpenNode(state);
+    }
+
     private static ViewTable<WorkloadLine> CreateTable() => new()
     {
         { new("NAME", 10, 24, 48, 0), (cell, job, _) => cell.DrawText(job.Name, cell.NameStyle) },
-        { new("NODE", 8, 14, 24, 1), (cell, job, _) => cell.DrawText(job.Node, cell.DefaultStyle) },
+        { new("NODE", 8, 14, 24, 1), (cell, job, _) => cell.DrawText(job.Node.Length > 0 ? job.Node : "(push)", cell.DefaultStyle) },
         {
             new("STATE", 12, 12, 14, 0),
             (cell, job, _) => cell.DrawText(WorkloadRowList.FormatState(job), cell.GetStyle(GetStateColor(job.State, cell.Theme)))

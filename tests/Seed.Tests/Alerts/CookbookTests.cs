@@ -18,12 +18,6 @@ public sealed class CookbookTests
     /// <summary>The series of each node. Series that keep their value are those that the rule must combine or ignore.</summary>
     private static readonly Dictionary<string, Series[]> Situations = new()
     {
-        ["high-cpu"] =
-        [
-            Gauge("system.cpu.utilization", "1", "state=user", 0.05, 0.6),
-            Gauge("system.cpu.utilization", "1", "state=system", 0.05, 0.3),
-            Gauge("system.cpu.utilization", "1", "state=idle", 0.9, 0.1),
-        ],
         ["high-load"] =
         [
             Gauge("system.cpu.load_average.5m", "{thread}", "", 3, 5),
@@ -69,11 +63,6 @@ public sealed class CookbookTests
                     new() { Rule = "upstream-timeouts", Pattern = "upstream timed out", Source = "nginx.service", WindowSeconds = 300 }),
                 10,
                 11),
-        ],
-        ["slow-shop"] =
-        [
-            Gauge("check.duration", "s", "check=shop.example phase=all", 0.3, 1.5),
-            Gauge("check.duration", "s", "check=reports.example phase=all", 3, 3),
         ],
         ["web-degraded"] = [Gauge("system.uptime", "s", "", 1, 1)],
         ["mail-backlog"] =
@@ -134,7 +123,9 @@ public sealed class CookbookTests
         .Select(line => ArgumentRegex.Matches(line).Select(match => match.Groups["text"].Value).ToList())
         .ToDictionary(
             words => words is ["clustermonitor", "rule", "add", var name, ..] ? name : throw new FormatException("Not a recipe."),
-            words => EntryChange.ApplyAll(words.Skip(4).Select((text, i) => EntryChange.Parse(text, i + 1, "")), HoconObject.Empty));
+            words => EntryChange.ApplyAll(
+                words.Skip(4).Select((text, i) => EntryChange.Parse(text, i + 1, "")).SelectMany(RuleCommands.ExpandMetric),
+                HoconObject.Empty));
 
     private static Series Gauge(string name, string unit, string attributes, double healthy, double problem) =>
         new(Describe(name, unit, MetricKind.Gauge, attributes), healthy, problem);

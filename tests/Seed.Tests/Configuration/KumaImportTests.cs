@@ -3,7 +3,6 @@ using System.Text.RegularExpressions;
 using ClusterMonitor.Client.Configuration;
 using ClusterMonitor.Seed.Pushes;
 using ClusterMonitor.Seed.Tests.Web;
-using ClusterMonitor.Tui.Commands.Entries;
 using Microsoft.Data.Sqlite;
 
 namespace ClusterMonitor.Seed.Tests.Configuration;

@@ -24,7 +24,7 @@ public sealed class StatusCalculatorTests
         _nodes[2].Status.MaintenanceUntilMs = 1;
         _nodes[3].Identity.AgentVersion = "0.1.0";
         Assert.Equal(
-            ("all 4 nodes are up", "1 alert silenced, 1 node in maintenance, 1 agent version mismatch"), (Current.Text, Current.Detail));
+            ("all 4 nodes are up", "1 alert muted, 1 node in maintenance, 1 agent version mismatch"), (Current.Text, Current.Detail));
         Assert.Empty(Current.Problems);
     }
 

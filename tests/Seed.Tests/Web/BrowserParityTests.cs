@@ -1,3 +1,4 @@
+using ClusterMonitor.Client.Configuration;
 using ClusterMonitor.Seed.Alerts.Lifecycle;
 using ClusterMonitor.Tui.Forms;
 
@@ -11,6 +12,7 @@ public sealed class BrowserParityTests
     [InlineData(0.92, "1", "95%")]
     [InlineData(0.0213, "s", "0.043s")]
     [InlineData(62.5, "{thread}", "130")]
+    [InlineData(double.NaN, "s", "")]
     [InlineData(-4, "Cel", "0")]
     [InlineData(100, "By/s", "1MiB")]
     [InlineData(7e8, "By", "1.3GiB")]
@@ -20,6 +22,21 @@ public sealed class BrowserParityTests
         Assert.Equal(expected, EmbeddedModuleLoader.Evaluate($$"""
             import { suggestThreshold } from './js/rules/catalog.js';
             export const result = suggestThreshold({{value}}, '{{unit}}');
+            """));
+    }
+
+    [Theory]
+    [InlineData("all", "failed", "failed")]
+    [InlineData("all", "status = 5*, 429", "all{status=~\"5.*|429\"}")]
+    [InlineData("all{app=\"a\"}", "host=a.b", "all{app=\"a\",host=~\"a[.]b\"}")]
+    public void Error_ratio_queries_agree(string requests, string errors, string failed)
+    {
+        var expected = $"sum by (node) (rate({failed}[5m])) / sum by (node) (rate({requests}[5m]))";
+
+        Assert.Equal(expected, ErrorRatio.CreateQuery(requests, errors));
+        Assert.Equal(expected, EmbeddedModuleLoader.Evaluate($$"""
+            import { createErrorRatioQuery } from './js/rules/catalog.js';
+            export const result = createErrorRatioQuery('{{requests}}', '{{errors}}');
             """));
     }
 

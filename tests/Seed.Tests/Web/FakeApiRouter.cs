@@ -354,6 +354,8 @@ internal sealed partial class FakeApiRouter : ReceiveActor
             },
         });
         ReplyTo<PushUrlQuery>(new PushUrl { Url = "https://monitor.example/api/push/token" });
+        ReplyTo<TestCheckDraft>(new CheckTried { Places = { new PlaceSeen { Node = "oslo", Last = checkResult } } });
+        ReplyTo<MutesQuery>(new MuteList { Total = 1, Mutes = { new Mute { Kind = "maintenance", Reason = "upgrade", UntilMs = 1 } } });
         ReplyTo<TryCheck>(new CheckTried { Places = { new PlaceSeen { Node = "oslo", Last = checkResult }, new PlaceSeen() } });
         var outage = new CheckPeriod { State = AvailabilityState.AvailabilityDown, FromMs = NowMs - 1, ToMs = NowMs, Reason = "timed out" };
         ReplyTo<CheckTimelinesQuery>(new CheckTimelines { Checks = { new CheckTimeline { Check = "shop", Periods = { outage } } } });

@@ -141,8 +141,9 @@ public sealed class FormTests : WindowTestBase
         Assert.Matches(@"Interval +\(default: 10s\)", ScreenText);
         Assert.DoesNotContain("Timeout", ScreenText);
 
-        Type("\t\tsoon\t\t\t ");
+        Type("\t\tsoon\t\t\t\t ");
         Assert.Matches(@"More options +\[x\]", ScreenText);
+        Assert.Matches(@"EXPECTED RESPONSE.*\n.*Expected status codes", ScreenText);
         Assert.DoesNotContain("Labels", ScreenText);
         Type(new string('\t', _state.Form.Fields.Count(field => field.IsVisible) - 7) + "team");
         Assert.Matches("Labels +team", ScreenText);

@@ -27,6 +27,23 @@ internal static class SampleSettings
                 new OnCallShift { FromText = "Sat 9 Jan 00:00 Europe/Berlin", Receivers = "nobody", IsGap = true },
             },
         },
+        MutesQuery => new MuteList
+        {
+            Total = 2,
+            Mutes =
+            {
+                new Mute
+                {
+                    Kind = "maintenance", TargetType = "node", Target = "db-1", Subject = "node db-1", Reason = "new disk",
+                    UntilMs = NowMs + 3_600_000,
+                },
+                new Mute
+                {
+                    Kind = "paused", TargetType = "rule", Target = "cpu-busy", Subject = "rule cpu-busy", Reason = "last changed by ann",
+                    EndCondition = "when resumed",
+                },
+            },
+        },
         SeedListQuery => new SeedList
         {
             Seeds =

@@ -74,6 +74,7 @@ public sealed class GoldenTests
         ("routes", [Type(":routes\n"), SampleSettings.Load]),
         ("maintenance", [Type(":maintenance\n"), SampleSettings.Load]),
         ("users", [Type(":users\n"), SampleSettings.Load]),
+        ("muted", [Type(":muted\n"), SampleSettings.Load]),
         ("seeds", [Type(":seeds\n"), SampleSettings.Load]),
         ("boards", [Type("6"), SampleBoard.Load]),
         ("board", [Type(":board web\n"), SampleBoard.Load]),

@@ -26,7 +26,7 @@ public sealed class InputDispatcherTests : ViewTestBase
         Assert.Empty(
             from view in ViewCatalog.Create()
             let text = GetSections("Global keys", "Time travel", "Forms", view is MeshView ? "checks" : view.Name)
-                + (ViewCatalog.FindTab(view.Name)?.Name == "settings" ? Read("dashboard-settings") : "")
+                + (ViewCatalog.FindTab(view.Name)?.Name == "settings" || view.Name == "muted" ? Read("dashboard-settings") : "")
                 + (view.Name is "boards" or "board" or "walls" ? Read("boards") + Read("wall-screens") : "")
             from name in view.Keys.Hints.Concat(view.Keys.HelpEntries.SelectMany(line => line.Keys)).SelectMany(k => k.Name.Split(' '))
                 .Distinct()

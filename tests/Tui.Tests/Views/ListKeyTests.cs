@@ -111,6 +111,7 @@ public sealed partial class ListKeyTests
         LoadedEntry entry => entry.Name,
         ServiceInfo check => check.Name,
         WorkloadLine workload => workload.Name,
+        Mute mute => mute.Target,
         BoardInfo board => board.Name,
         AllowedAction action => action.Target,
         ProcessRow process => $"{process.Process.Pid}",

@@ -7,6 +7,24 @@ namespace ClusterMonitor.Tui.Tests.Views;
 public sealed class RuleListTests() : WindowTestBase(80, 24)
 {
     [Fact]
+    public void Unused_rules_are_folded_into_a_row_that_cannot_be_edited()
+    {
+        _state.LiveFleet.Seed.SupportsConfig = true;
+        Type("9");
+        var apache = new ConfigItem { Name = "apache-busy", Source = ConfigItemSource.Default, RuleStatus = new() { Unused = true } };
+        _state.View.GetRequests(_state).Single()
+            .OnResponse(new ConfigList { Items = { apache, new ConfigItem(apache) { Name = "redis-full" }, SampleConfig.FileRule } });
+
+        Type("GE");
+        Assert.Matches(@"cpu-busy .*\n.*2 unused rules .*apache, redis", ScreenText);
+        Assert.DoesNotContain("apache-busy", ScreenText);
+        Assert.Empty(_state.PendingCommands);
+
+        Type("\r");
+        Assert.Contains("apache-busy", ScreenText);
+    }
+
+    [Fact]
     public void Firing_rules_are_listed_first()
     {
         _state.LiveFleet.Seed.SupportsConfig = true;

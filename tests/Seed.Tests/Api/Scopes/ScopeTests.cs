@@ -23,6 +23,7 @@ public sealed class ScopeTests : DataFolderTestBase
     private const string Checks = """
         apple-shop { http = "http://shop.invalid/", from = all, runs-on = zebra-1, labels.team = apple }
         zebra-shop { http = "http://zebra.invalid/", from = all, runs-on = apple-1, labels.team = zebra }
+        zebra-job { push = on, every = 1d, runs-on = apple-1, labels.team = zebra }
         """;
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
@@ -84,7 +85,7 @@ public sealed class ScopeTests : DataFolderTestBase
             new HashSet<string>(
             [
                 "/nodes", "/nodes/{name}", "/top", "/events", "/alerts", "/alerts/history", "/checks", "/check-states", "/jobs",
-                "/applications", "/maintenance", "/metrics", "/report", "/audit", "/config/{kind}", "/status",
+                "/applications", "/maintenance", "/metrics", "/report", "/audit", "/config/{kind}", "/status", "/muted",
             ]),
             revealing);
         Assert.Equal(2, (await GetAsync(_scopedViewer, "nodes"))["nodes"]!.AsArray().Count);
@@ -165,6 +166,10 @@ public sealed class ScopeTests : DataFolderTestBase
         {
             var body = $$"""{"http": "http://shop.invalid/", "from": "{{from}}", "labels": {"team": "{{team}}"} }""";
             Assert.Equal(expected, (await SendAsync(_scopedOperator, HttpMethod.Put, $"config/{path}", body)).Status);
+            if (expected == 403 && path.StartsWith("checks/", StringComparison.Ordinal))
+            {
+                await PostAsync(_scopedOperator, $"{path}/test-draft", body, expected);
+            }
         }
 
         foreach (var (settings, expected) in new[]

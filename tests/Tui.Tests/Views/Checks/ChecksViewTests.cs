@@ -62,10 +62,11 @@ public sealed class ChecksViewTests : ViewTestBase
     }
 
     [Fact]
-    public void A_new_alert_rule_starts_from_the_response_time_of_the_check()
+    public void The_alert_key_edits_the_slow_response_warning()
     {
+        _state.LiveFleet.Seed.SupportsConfig = true;
         Type("w");
-        Assert.Contains(_state.Form!.Fields, field => field.Text == "check.duration{check=site-30,phase=all}");
-        Assert.Contains(_state.Form.Fields, field => field.Text == "1s");
+        _state.PendingCommands.Dequeue().OnResponse(new ConfigItem { Name = "site-30", Source = ConfigItemSource.Store, Body = "ping=a" });
+        Assert.Equal("Warn if slower than", _state.Form?.FieldToFocus?.Label);
     }
 }

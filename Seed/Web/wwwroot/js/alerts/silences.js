@@ -4,7 +4,7 @@ import { FieldError, readFields, renderField } from '../lib/fields.js';
 import { openDialog, showFormNotice } from '../lib/form.js';
 import { pluralize } from '../lib/format.js';
 import { showErrorToast, showToast } from '../lib/notices.js';
-import { MINUTE, formatDateTime, now } from '../lib/time.js';
+import { MINUTE, now } from '../lib/time.js';
 import { currentUser } from '../lib/user.js';
 import { describeAlerts, sendCommand } from './commands.js';
 import { renderDurationField } from './duration-field.js';
@@ -12,7 +12,6 @@ import { getCommonMatchers, matchesSilence } from './model.js';
 
 /** @typedef {import('./model.js').Alert} Alert */
 /** @typedef {import('./model.js').Silence} Silence */
-/** @typedef {{ silence: Silence, subject: string }} SilenceRow `subject` describes the alert of a silence that has no matchers. */
 
 const MAX_PREVIEW_TARGETS = 5;
 
@@ -109,24 +108,4 @@ export async function openSilenceDialog({ active, silence, selected = active.fil
     submitLabel: 'Save silence',
     submit,
   });
-}
-
-/**
- * @param {SilenceRow} row
- * @param {() => Alert[]} getActive
- */
-export function renderSilenceRow({ silence, subject }, getActive) {
-  const { id, alert, rule, node, labels = {}, until, who, why } = silence;
-  const tags = [['alert', alert], ['rule', rule], ['node', node], ...Object.entries(labels)].filter(([, value]) => value);
-  const edit = () => openSilenceDialog({ active: getActive(), silence });
-  return h('tr', {},
-    h('td', { class: 'wrap' },
-      tags.flatMap(([key, value]) => [h('span', { class: 'tag' }, `${key}=`, h('b', {}, value)), ' ']),
-      subject,
-      h('span', { class: 'sub' }, `${id} by ${who ?? 'unknown user'}${why ? `: ${why}` : ''}`)),
-    h('td', { class: 'wrap' }, formatDateTime(until)),
-    h('td', { class: 'num fit' }, h('span', { 'data-needs': 'operate' },
-      h('button', { class: 'btn sm ghost', 'aria-label': `Edit silence ${id}`, onclick: edit }, 'Edit'), ' ',
-      h('button', { class: 'btn sm', 'aria-label': `Expire silence ${id}`, onclick: () => expire(silence).catch(showErrorToast) },
-        'Expire'))));
 }

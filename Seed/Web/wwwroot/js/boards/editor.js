@@ -2,7 +2,7 @@
 import { ApiError, get, send } from '../lib/api.js';
 import { putEntry } from '../lib/config.js';
 import { findAll, h } from '../lib/dom.js';
-import { openEditor } from '../lib/editor.js';
+import { openEditor, toEntryName } from '../lib/editor.js';
 import { FieldError, readFields, renderField } from '../lib/fields.js';
 import { openDialog } from '../lib/form.js';
 import { showToast } from '../lib/notices.js';
@@ -158,7 +158,7 @@ export async function openAddToBoard(panel, hasEarlier) {
       const values = readFields(form, { title: panel.title, board: options[0][0] });
       const added = { ...panel, title: values.title };
       const board = boards.find(other => other.name === values.board);
-      name = board?.name ?? values.name;
+      name = board?.name ?? toEntryName(values.name);
       if (board) {
         const entry = await loadEntry(board);
         await savePanels(entry, [...entry.body.panels ?? [], added]);

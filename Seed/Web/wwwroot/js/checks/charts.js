@@ -3,8 +3,12 @@ import { formatSelector, loadHistory } from '../charts/history.js';
 import { getRange } from '../charts/range.js';
 import { h } from '../lib/dom.js';
 import { getPageUrl } from '../lib/url.js';
+import { suggestThreshold } from '../rules/catalog.js';
 
 const MAX_LOCATIONS = 8;
+
+/** Twice the response time of a fast site would be within its normal variation. */
+const MIN_BASELINE_SECONDS = 0.25;
 
 /** @type {Record<string, string>} */
 const PHASES = { dns: 'DNS', connect: 'Connect', tls: 'TLS', first_byte: 'First byte' };
@@ -41,6 +45,8 @@ export function createResponseCharts(name) {
      * @param {AbortSignal} signal
      */
     async load(locations, periods, signal) {
+      const baseline = Math.max(MIN_BASELINE_SECONDS, ...locations.map(({ ms }) => (ms.all ?? 0) / 1000));
+      ruleLink.href = getPageUrl('rule', { metric: getSelector('all'), above: suggestThreshold(baseline, 's') }, null);
       const shown = locations.slice(0, MAX_LOCATIONS);
       const phases = Object.keys(PHASES).filter(phase => shown.some(({ ms }) => ms[/** @type {keyof typeof ms} */ (phase)] !== null));
       const range = getRange();

@@ -1,13 +1,19 @@
+import { post } from '../lib/api.js';
 import { SECRET_PLACEHOLDER, toFieldSpec } from '../lib/catalog.js';
 import { h } from '../lib/dom.js';
 import { NAME_FIELD, openEditor } from '../lib/editor.js';
 import { FieldError, getPath, renderField, setPath } from '../lib/fields.js';
+import { runFormAction, showFormNotice } from '../lib/form.js';
+import { getFormatter, pluralize } from '../lib/format.js';
 import { renderSelectorField } from '../lib/selector-field.js';
 import { CHECK_TYPES, findType, getType } from './catalog.js';
-import { suggestName } from './model.js';
+import { RESULTS, suggestName } from './model.js';
 
 /** @typedef {import('../lib/catalog.js').CatalogField} CatalogField */
 /** @typedef {import('../lib/config.js').ConfigEntry} ConfigEntry */
+
+/** @type {Record<string, string>} Browsers display URLs without the scheme. */
+const DEFAULT_SCHEMES = { http: 'https://', version: 'https://', websocket: 'wss://' };
 
 /**
  * `from` is a list of names or an object of labels. The form edits both as a list, such as `web-*` or `site=fra`.
@@ -48,6 +54,20 @@ function renderCheckField(field, values, isCopy) {
 }
 
 /**
+ * @param {HTMLFormElement} form
+ * @param {{ name: string, body: object }} draft
+ */
+async function testDraft(form, { name, body }) {
+  /** @type {import('./model.js').Location[]} */
+  const locations = await post(`checks/${encodeURIComponent(name)}/test-draft`, body);
+  const passed = locations.filter(({ says }) => says === 'good').length;
+  showFormNotice(form, passed === locations.length ? 'info' : 'warn', h('ul', {},
+    h('li', {}, h('b', {}, `Passed from ${passed} of ${pluralize(locations.length, 'location')}. Not saved yet.`)),
+    locations.map(({ node, says, reason, warning, ms }) => h('li', {}, `${node}: `,
+      [...new Set([RESULTS[says].label, ms.all && getFormatter('s')(ms.all / 1000), reason, warning])].filter(Boolean).join(', ')))));
+}
+
+/**
  * Opens the dialog that adds or edits a check.
  * @param {ConfigEntry} [entry]
  * @param {ConfigEntry} [template] The check to copy. It keeps the placeholders of secrets, so that the seed asks for their values.
@@ -65,7 +85,7 @@ export function openCheckEditor(entry, template) {
     h('option', { value: type.name, selected: type === initialType }, type.description)));
   const getFields = () => (getType(typeSelect.value) ?? initialType).fields;
   const main = h('div', { class: 'stack' });
-  const advanced = h('div', { class: 'halves' });
+  const advanced = h('div', { class: 'stack' });
 
   /** @type {Map<string, HTMLElement>} Types share the elements of identical fields, so that input survives a change of the type. */
   const elements = new Map();
@@ -86,7 +106,11 @@ export function openCheckEditor(entry, template) {
     const fields = getFields().filter(field => field.key !== 'push' && isEditable(field, values));
     const isAdvanced = (/** @type {CatalogField} */ field) => field.advanced && !(template && hasSavedSecret(field, values));
     main.replaceChildren(...fields.filter(field => !isAdvanced(field)).map(getElement));
-    advanced.replaceChildren(...fields.filter(isAdvanced).map(getElement));
+    const sections = new Set(fields.filter(isAdvanced).map(field => field.section));
+    advanced.replaceChildren(...[...sections].flatMap(section => [
+      h('h3', {}, section),
+      h('div', { class: 'halves' }, fields.filter(field => isAdvanced(field) && field.section === section).map(getElement)),
+    ]));
     showApplicableFields();
   };
   typeSelect.addEventListener('change', showType);
@@ -107,14 +131,22 @@ export function openCheckEditor(entry, template) {
     noun: 'check',
     entry,
     defaultName: template && `${template.name}-copy`,
-    nameHint: 'Letters, digits, dots, hyphens and underscores',
+    nameHint: 'Letters, digits, dots, hyphens and underscores. Spaces become hyphens',
     wide: true,
     content: [
       h('label', { class: 'field' }, 'Type', typeSelect),
       main,
       h('details', {}, h('summary', {}, 'Advanced options'), advanced),
     ],
+    actions: (form, read) => [
+      entry?.source !== 'file'
+        && h('button', { type: 'button', class: 'btn', onclick: () => runFormAction(form, () => testDraft(form, read())) }, 'Test'),
+    ],
     transform(body) {
+      const target = body[typeSelect.value];
+      if (typeSelect.value in DEFAULT_SCHEMES && target !== SECRET_PLACEHOLDER && !target.includes('://')) {
+        body[typeSelect.value] = DEFAULT_SCHEMES[typeSelect.value] + target;
+      }
       const partial = getFields().find(({ key, secret }) =>
         secret && typeof body[key] === 'string' && body[key] !== SECRET_PLACEHOLDER && body[key].includes(SECRET_PLACEHOLDER));
       if (partial) {

@@ -16,6 +16,7 @@ import { toBoolean } from './fields.js';
  * @property {string | null} default
  * @property {{ value: string, label: string, presets?: Record<string, string> }[]} choices
  * @property {string} [unit] The unit of a bare number.
+ * @property {string} [section] The heading of an advanced field.
  * @property {string} [default_description]
  * @property {{ key: string, values: string[] }} [when] The field applies only while another field has one of the values.
  */

@@ -16,12 +16,20 @@ export const NAME_FIELD = '$name';
 
 const PRECONDITION_FAILED = 412;
 
+const HYPHENATED_KINDS = ['checks', 'receivers', 'boards'];
+
+/**
+ * Replaces the spaces in a name with hyphens.
+ * @param {string} text
+ */
+export const toEntryName = text => text.trim().replace(/\s+/g, '-');
+
 /** @param {ConfigEntry} entry */
 export function renderSource({ source, file, line, author }) {
   return source === 'file'
     ? h('span', { class: 'badge file', title: `${file}:${line}` }, `${file?.split(/[\\/]/).at(-1)}:${line}`)
     : h('span', { class: source === 'store' ? 'badge info' : 'badge', title: author && `Last changed by ${author}` },
-      source === 'store' ? 'UI' : 'Default');
+      source === 'store' ? 'Store' : 'Default');
 }
 
 /** @param {ConfigEntry} entry */
@@ -109,7 +117,7 @@ export async function openEditor({ kind, noun, title, entry, content, defaultNam
   const save = createSaver(kind, entry);
   const read = (/** @type {HTMLFormElement} */ form) => {
     const { [NAME_FIELD]: name = entry?.name, ...body } = readFields(form, entry?.body);
-    return { name, body: transform(body, form) };
+    return { name: !entry && HYPHENATED_KINDS.includes(kind) ? toEntryName(name) : name, body: transform(body, form) };
   };
   /** @type {ConfigEntry | null} */
   let saved = null;

@@ -1,6 +1,37 @@
 import { get } from './api.js';
 
 /**
+ * An item of /api/v1/metric-shorthands.
+ * @typedef {{ name: string, title: string, unit: string, rule: { metric: string, attributes?: Record<string, any> } }} Shorthand
+ */
+
+/** @type {Shorthand[] | undefined} */
+let cachedShorthands;
+
+/** @returns {Promise<Shorthand[]>} */
+export async function loadShorthands() {
+  return cachedShorthands ??= await get('metric-shorthands');
+}
+
+/**
+ * @param {Shorthand[]} shorthands
+ * @param {string} text
+ */
+export function findShorthand(shorthands, text) {
+  return shorthands.find(({ name, title }) => [name, title].includes(text.trim().toLowerCase()));
+}
+
+/**
+ * Returns the full name if the metric has no short name, or one for each direction.
+ * @param {Shorthand[]} shorthands
+ * @param {string} metric
+ */
+export function getShortName(shorthands, metric) {
+  const matches = shorthands.filter(({ rule }) => rule.metric === metric);
+  return matches.length === 1 ? matches[0].name : metric;
+}
+
+/**
  * Returns the names of the metrics that any node has reported recently.
  * @returns {Promise<string[]>}
  */

@@ -1,6 +1,7 @@
 import { h, icon, setText } from '../lib/dom.js';
 import { getFormatter, pluralize } from '../lib/format.js';
 import { createList, createTextFilter } from '../lib/list.js';
+import { findShorthand, loadShorthands } from '../lib/metric-names.js';
 import { compareNames, formatAttributes, getDisplayUnit, getSelector } from './metrics.js';
 
 /** @typedef {{ selector: string, label: string, detail: string, isSeries: boolean }} Option */
@@ -30,7 +31,8 @@ function getOptions(index, filter) {
  * @param {import('./metrics.js').MetricIndex} index
  * @returns {Promise<string>} The chosen selector, or an empty string if the dialog was canceled.
  */
-export function openMetricPicker(index) {
+export async function openMetricPicker(index) {
+  const shorthands = await loadShorthands();
   const input = h('input', { type: 'search', 'aria-label': 'Filter metrics', placeholder: 'Filter by name or attribute', autofocus: true });
   const list = h('ul');
   const status = h('span', { role: 'status' });
@@ -43,7 +45,10 @@ export function openMetricPicker(index) {
     h('li', {}, h('button', { class: isSeries ? 'item series' : 'item', value: selector },
       label, ' ', h('span', { class: 'end' }, detail))));
   const update = () => {
-    const options = getOptions(index, input.value);
+    // The metric of a short name comes first, so that Enter selects it.
+    const rule = findShorthand(shorthands, input.value)?.rule;
+    const preferred = rule ? getOptions(index, `${rule.metric} ${rule.attributes?.direction ?? ''}`) : [];
+    const options = [...new Map([...preferred, ...getOptions(index, input.value)].map(option => [option.selector, option])).values()];
     updateList(options);
     setText(status, options.length ? pluralize(options.filter(option => !option.isSeries).length, 'metric') : 'No metrics match');
   };

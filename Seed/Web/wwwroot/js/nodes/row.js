@@ -20,7 +20,7 @@ function renderAlert(alert) {
   const href = getPageUrl('alerts', { id: alert.id }, null);
   const badge = alert.status === 'firing'
     ? h('a', { href, class: `badge status ${SEVERITIES[alert.severity].tone}`, title: `${alert.rule} (${alert.severity})` }, alert.rule)
-    : h('a', { href, class: 'badge', title: alert.rule }, alert.status === 'silenced' ? 'Silenced' : 'Acknowledged');
+    : h('a', { href, class: 'badge', title: alert.rule }, alert.status === 'silenced' ? 'Muted' : 'Acknowledged');
   return alert.count > 1 ? [badge, h('span', { class: 'badge p2' }, `+${alert.count - 1}`)] : [badge];
 }
 

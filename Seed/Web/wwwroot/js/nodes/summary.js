@@ -24,7 +24,7 @@ function renderProblem({ kind, severity, cause, names, count, since, text, ackno
   const href = kind === 'node' ? getPageUrl('node', { name: names[0] })
     : kind === 'check' ? getPageUrl('checks', { name: names[0] }, null)
     : getPageUrl('alerts', count > 1 ? { filter: cause } : { id: alert ?? '' }, null);
-  const note = user ? `Acknowledged by ${user}` : silenced ? 'Silenced' : '';
+  const note = user ? `Acknowledged by ${user}` : silenced ? 'Muted' : '';
   return h('li', {},
     h('span', { class: `status ${note ? 'off' : SEVERITIES[severity].tone}` }, cause),
     h('a', { href }, names.join(', '), count > names.length ? ` and ${count - names.length} more` : ''),
@@ -101,7 +101,7 @@ export function renderSummary(fleet) {
     { count: alerts?.critical, text: 'critical', tone: 'crit' },
     { count: alerts?.warning, text: 'warning', tone: 'warn' },
     { count: alerts?.acknowledged, text: 'acknowledged', tone: 'off' },
-    { count: alerts?.silenced, text: 'silenced', tone: 'off' },
+    { count: alerts?.silenced, text: 'muted', tone: 'off' },
   ]);
   const checkCount = Object.values(checks ?? {}).reduce((sum, count) => sum + count, 0);
   renderStat('checks', checks ? checks.up ?? 0 : NO_DATA, !checks ? unavailable : checkCount ? `of ${checkCount} up` : 'active', [

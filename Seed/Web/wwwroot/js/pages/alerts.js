@@ -1,12 +1,13 @@
 import { acknowledge, openAcknowledgeDialog, openIncidentDialog, sendCommand } from '../alerts/commands.js';
-import { compareAlerts, getAlertKey, getCategory, getSummary, groupAlerts, isCheckAlert } from '../alerts/model.js';
+import { compareAlerts, getAlertKey, getCategory, groupAlerts, isCheckAlert } from '../alerts/model.js';
+import { initMuted } from '../alerts/muted.js';
 import { initSchedules } from '../alerts/schedules.js';
-import { openSilenceDialog, renderSilenceRow } from '../alerts/silences.js';
+import { openSilenceDialog } from '../alerts/silences.js';
 import { AlertTable } from '../alerts/table.js';
 import { get } from '../lib/api.js';
 import { find, findAll, isReservedKey, setText } from '../lib/dom.js';
 import { pluralize } from '../lib/format.js';
-import { createList, createOrderLock, createTextFilter } from '../lib/list.js';
+import { createOrderLock, createTextFilter } from '../lib/list.js';
 import { subscribe } from '../lib/live.js';
 import { showErrorToast, showPageNotice } from '../lib/notices.js';
 import { poll } from '../lib/poll.js';
@@ -31,8 +32,9 @@ let pastAlerts = null;
 const table = new AlertTable(find('#alerts table'), renderBulkBar, alert => COMMANDS.silence.run([alert]).catch(showErrorToast));
 const lockOrder = createOrderLock(find('#alerts tbody'), getAlertKey);
 const getActive = () => (live.alerts ?? []).filter(alert => alert.state !== 'resolved');
-const updateSilences = createList(find('#silences tbody'), row => row.silence.id,
-  (/** @type {import('../alerts/silences.js').SilenceRow} */ row) => renderSilenceRow(row, getActive));
+const reloadMuted = initMuted(find('#silences'),
+  id => openSilenceDialog({ active: getActive(), silence: live.silences.find(silence => silence.id === id) }));
+const getMutedIds = () => [...live.silences, ...getActive().filter(alert => alert.acknowledged)].map(({ id }) => id).join();
 const getHistoryKey = () => getParam('id') ? '365d' : getParam('state') === 'resolved' ? getParam('range', DEFAULT_HISTORY_RANGE) : '';
 
 /** @type {Record<string, { appliesTo: (selected: Alert[]) => boolean, run: (selected: Alert[]) => Promise<unknown> }>} */
@@ -70,7 +72,7 @@ function renderHeading(alerts) {
   const silenced = alerts.filter(alert => getCategory(alert) === 'silenced').length;
   setText(find('h1'), firing.length
     ? `${pluralize(firing.length, 'alert')} firing${unacknowledged < firing.length ? `, ${unacknowledged} unacknowledged` : ''}`
-    : silenced ? `${pluralize(silenced, 'alert')} silenced` : 'No active alerts');
+    : silenced ? `${pluralize(silenced, 'alert')} muted` : 'No active alerts');
 }
 
 /**
@@ -113,20 +115,13 @@ function render() {
   find('#alerts table').hidden = visible.length === 0;
   find('#alerts .empty').hidden = visible.length > 0;
   setText(find('#alerts .empty'),
-    isHistory && !pastAlerts ? 'Loading…' : filter.trim() ? 'No alerts match the filter.' : `No ${category} alerts`);
+    isHistory && !pastAlerts ? 'Loading…' : filter.trim() ? 'No alerts match the filter.'
+      : `No ${category === 'silenced' ? 'muted' : category} alerts`);
   find('#alerts footer').hidden = !isHistory || pastAlerts?.length !== MAX_HISTORY_ALERTS;
   setText(find('#alerts footer'), `Only the latest ${pluralize(MAX_HISTORY_ALERTS, 'alert')} of this time range were loaded.`);
   if (linked.length === 1 && !linked[0].resolved && table.getSelection().length === 0) {
     table.select(linked, true);
   }
-
-  const activeById = new Map(getActive().map(alert => [alert.id, alert]));
-  updateSilences(live.silences.toReversed().map(silence => {
-    const alert = activeById.get(silence.alert);
-    return { silence, subject: !silence.alert ? '' : alert ? `${alert.node}: ${getSummary(alert)}` : 'The alert is resolved.' };
-  }));
-  find('#silences table').hidden = live.silences.length === 0;
-  find('#silences .empty').hidden = live.silences.length > 0;
 }
 
 /** @param {KeyboardEvent} event */
@@ -170,7 +165,11 @@ subscribe(isFirst => `alerts ${isFirst ? 0 : live.frame}`, ({ alerts, silences, 
   if (troubles) {
     showPageNotice('troubles', troubles.join('; ') || null, 'warn');
   }
+  const previousIds = getMutedIds();
   Object.assign(live, { alerts: alerts ?? live.alerts, silences: silences ?? live.silences, frame: error ? 0 : frame });
+  if (getMutedIds() !== previousIds) {
+    reloadMuted();
+  }
   if (alerts || silences) {
     render();
   }

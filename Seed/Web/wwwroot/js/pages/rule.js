@@ -266,9 +266,12 @@ async function init() {
   }
 
   const catalog = { ...suggestions, rules: entries.map(getEffectiveRule) };
-  const fromChart = getParam('query') ? { query: getParam('query'), above: getParam('above') || undefined } : {};
+  const fromChart = getParam('query') ? { query: getParam('query') } : {};
   const { builtIn, changes } = entry ? splitEntry(entry)
     : { builtIn: null, changes: metricSelector ? createRuleForMetric(catalog, metricSelector, nodeName) : { ...fromChart, for: '5m' } };
+  if (!entry && getParam('above')) {
+    changes.above = getParam('above');
+  }
   const existingNames = entries.map(({ name }) => name);
   const fields = new RuleForm(form, { name: ruleName, builtIn, changes, catalog, existingNames });
   const read = () => {

@@ -5,6 +5,7 @@ import { find, h, setText } from '../lib/dom.js';
 import { pluralize } from '../lib/format.js';
 import { createList, createOrderLock, createTextFilter } from '../lib/list.js';
 import { subscribe } from '../lib/live.js';
+import { getShortName, loadShorthands } from '../lib/metric-names.js';
 import { showErrorToast, showPageNotice, showToast } from '../lib/notices.js';
 import { poll } from '../lib/poll.js';
 import { initShell } from '../lib/shell.js';
@@ -16,7 +17,7 @@ import { showReceiverNotice } from '../receivers/notice.js';
 import { KIND, checkAccess, renderRuleSource, showResultMessage } from '../rules/entries.js';
 import { appliesToChecks, describeCondition, getEffectiveRule, groupBy, isEnabled, splitEntry } from '../rules/model.js';
 
-/** @typedef {{ state: 'ok' | 'waiting' | 'no-data', series: number, warning: string | null }} RuleStatus */
+/** @typedef {{ state: 'ok' | 'waiting' | 'no-data', series: number, warning: string | null, unused: boolean }} RuleStatus */
 /** @typedef {import('../lib/config.js').ConfigEntry & { status?: RuleStatus }} ConfigEntry */
 /** @typedef {import('../alerts/model.js').Alert} Alert */
 /** @typedef {{ firing: number, silenced: number, pending: number, unknown: number }} AlertCounts */
@@ -39,6 +40,8 @@ let reloadRules = async () => {};
 initShell('rules');
 const canConfigure = (await currentUser).permissions.includes('configure');
 const updateList = createList(find('tbody'), row => row.entry.name, renderRow);
+const updateUnused = createList(find('#unused .row'), name => name,
+  (/** @type {string} */ name) => h('a', { class: 'btn sm', href: withQuery('rule', { name }) }, name));
 const lockOrder = createOrderLock(find('tbody'), (/** @type {Row} */ row) => row.entry.name);
 
 /**
@@ -83,7 +86,7 @@ function renderState({ entry, rule, counts }) {
   if (!state) {
     return isEnabled(rule) ? renderIdleState(entry.status) : h('span', { class: 'quiet' }, 'Disabled');
   }
-  const label = `${counts[state].toLocaleString('en')} ${state}`;
+  const label = `${counts[state].toLocaleString('en')} ${state === 'silenced' ? 'muted' : state}`;
   return h('a', { href: withQuery('alerts', { filter: entry.name, state: state === 'firing' ? null : state }) },
     renderStatus({ label, tone: state === 'firing' ? SEVERITIES[rule.severity ?? 'warning']?.tone : 'off' }));
 }
@@ -136,7 +139,16 @@ function createRuleFilter() {
   return (/** @type {ListedRule} */ { entry, rule, condition }) =>
     (source === 'all' || source === entry.source || (source === 'default' && Boolean(entry.default)))
     && (severity === '' || severity === (rule.severity ?? 'warning'))
-    && matchesText(entry.name, condition, ...getNodeTerms(rule), ...Object.keys(rule.overrides ?? {}), isEnabled(rule) ? '' : 'disabled');
+    && matchesText(entry.name, condition, rule.metric, ...getNodeTerms(rule), ...Object.keys(rule.overrides ?? {}),
+      isEnabled(rule) ? '' : 'disabled');
+}
+
+/** @param {string[]} names The default rules for software and hardware that no node reports. */
+function renderUnused(names) {
+  const subjects = new Set(names.map(name => name.split('-')[0]));
+  find('#unused').hidden = names.length === 0;
+  setText(find('#unused summary'), `${pluralize(names.length, 'unused rule')}: ${[...subjects].join(', ')}`);
+  updateUnused(names);
 }
 
 function render() {
@@ -151,7 +163,10 @@ function render() {
     const fired = pastAlerts ? `${past.get(listed.entry.name)?.length ?? 0}${pastAlerts.length < MAX_HISTORY_ALERTS ? '' : '+'}` : '';
     return { ...listed, counts: { firing, silenced, pending, unknown: logRuleFailures.get(listed.entry.name)?.length ?? 0 }, fired };
   });
-  updateList(lockOrder(rows.sort((first, second) => Math.sign(second.counts.firing) - Math.sign(first.counts.firing))));
+  const unused = rows.filter(({ entry }) => entry.status?.unused && !active.has(entry.name) && !getParam('filter'));
+  const shown = rows.filter(row => !unused.includes(row));
+  renderUnused(unused.map(row => row.entry.name));
+  updateList(lockOrder(shown.sort((first, second) => Math.sign(second.counts.firing) - Math.sign(first.counts.firing))));
   find('table').hidden = rows.length === 0;
   find('.empty').hidden = rows.length > 0;
   setText(find('.empty'), 'No rules match the filter.');
@@ -168,9 +183,10 @@ if (await checkAccess()) {
   showResultMessage();
   showReceiverNotice();
   reloadRules = poll(15 * SECOND, async () => {
+    const shorthands = await loadShorthands();
     rules = (await listEntries(KIND)).map(entry => {
       const rule = getEffectiveRule(entry);
-      return { entry, rule, condition: describeCondition(rule) };
+      return { entry, rule, condition: describeCondition({ ...rule, metric: rule.metric && getShortName(shorthands, rule.metric) }) };
     });
     render();
   });

@@ -2,14 +2,17 @@
 import { parseSelector } from '../charts/history.js';
 import { get } from '../lib/api.js';
 import { FLAG_METRICS, getFormatUnit } from '../lib/format.js';
-import { loadMetricNames } from '../lib/metric-names.js';
+import { findShorthand, loadMetricNames, loadShorthands } from '../lib/metric-names.js';
 import { isReporting } from '../lib/states.js';
 import { formatQuantity, getThresholdKey, groupBy } from './model.js';
 
 /** @typedef {import('./model.js').Rule} Rule */
 /** @typedef {import('../lib/catalog.js').EntryType} EntryType */
 /** @typedef {import('../node/metrics.js').Metric} Metric */
-/** @typedef {{ metricNames: string[], metrics: Metric[], targets: string[], rules: Rule[], types: EntryType[] }} Catalog */
+/**
+ * @typedef {{ metricNames: string[], metrics: Metric[], targets: string[], rules: Rule[], types: EntryType[],
+ *   shorthands: import('../lib/metric-names.js').Shorthand[] }} Catalog
+ */
 
 const MAX_TARGET_SUGGESTIONS = 1000;
 const MAX_NAME_LENGTH = 64;
@@ -27,6 +30,7 @@ export async function loadCatalog(preferredNode) {
   const labels = new Set(nodes.flatMap(node => Object.entries(node.labels).map(pair => pair.join('='))));
   return {
     types,
+    shorthands: await loadShorthands(),
 
     // The names are only suggestions, and rules must stay editable while the history is unavailable.
     metricNames: await loadMetricNames().catch(() => []),
@@ -51,12 +55,41 @@ export function getMetricNames({ metricNames, metrics, rules }) {
 }
 
 /**
+ * Returns the rule keys for a short name such as `cpu`, or for a selector such as `system.disk.io{direction=read}`.
+ * @param {Catalog} catalog
+ * @param {string} text
+ * @returns {Rule}
+ */
+export function expandMetric({ shorthands }, text) {
+  const { name, attributes } = parseSelector(text);
+  return findShorthand(shorthands, text)?.rule ?? { metric: name, ...Object.keys(attributes).length > 0 && { attributes } };
+}
+
+/**
+ * Builds the query of the error ratio template. BrowserParityTests compares it with the dashboard.
+ * @param {string} requests The counter of all requests.
+ * @param {string} errors The counter of failed requests, or a label of `requests` such as `status=5*`.
+ */
+export function createErrorRatioQuery(requests, errors) {
+  const total = requests || 'requests_total';
+  let failed = errors || 'errors_total';
+  const label = /^(\w+) *= *([\w*., /-]+)$/.exec(errors);
+  if (label) {
+    const pattern = label[2].split(',').map(value => value.trim()).join('|').replaceAll('.', '[.]').replaceAll('*', '.*');
+    const prefix = total.endsWith('}') ? `${total.slice(0, -1)},` : `${total}{`;
+    failed = `${prefix}${label[1]}=~"${pattern}"}`;
+  }
+  return `sum by (node) (rate(${failed}[5m])) / sum by (node) (rate(${total}[5m]))`;
+}
+
+/**
  * Returns the UCUM unit of a metric, or an empty string if it is unknown or the metric is a flag.
  * @param {Catalog} catalog
  * @param {string} name
  */
-export function getMetricUnit({ metrics, rules }, name) {
+export function getMetricUnit({ metrics, rules, shorthands }, name) {
   return getFormatUnit(name, metrics.find(metric => metric.name === name)?.unit
+    ?? shorthands.find(({ rule }) => rule.metric === name)?.unit
     ?? (rules.some(rule => rule.metric === name && String(rule[getThresholdKey(rule)]).endsWith('%')) ? '1' : ''));
 }
 
@@ -72,19 +105,19 @@ export function getAttributeValues({ metrics }, name) {
 
 /**
  * Suggests about twice the current value, like MetricRule.SuggestThreshold in the dashboard.
- * @param {number} value
+ * @param {number} value The current value, or NaN if it is unknown.
  * @param {string} unit
  */
 export function suggestThreshold(value, unit) {
   if (unit === '1') {
     return value < 0.85 ? '90%' : '95%';
   }
-  const threshold = 2 * Math.max(0, value);
+  const threshold = 2 * Math.max(0, value || 0);
   if (unit.startsWith('By')) {
     const [suffix, factor] = threshold < 2 ** 30 ? ['MiB', 2 ** 20] : ['GiB', 2 ** 30];
     return `${Number(Math.max(1, threshold / factor).toPrecision(2))}${suffix}`;
   }
-  return formatQuantity(Number(threshold.toPrecision(2)), unit === 's' ? 's' : '');
+  return Number.isNaN(value) ? '' : formatQuantity(Number(threshold.toPrecision(2)), unit === 's' ? 's' : '');
 }
 
 /**
@@ -99,10 +132,11 @@ export function createRuleForMetric(catalog, selector, node) {
   const rule = { metric: name, attributes, nodes: node || undefined };
   const series = catalog.metrics.filter(metric => metric.name === name && ('state' in attributes || !metric.requires_state)
     && Object.entries(attributes).every(([key, value]) => (metric.attributes[key] ?? '') === value));
-  const highest = Math.max(0, ...series.map(metric => metric.value ?? 0));
+  const values = series.flatMap(metric => metric.value ?? []);
+  const highest = values.length > 0 ? Math.max(...values) : NaN;
   return FLAG_METRICS.has(name)
     ? { ...rule, above: '0', for: '5m' }
-    : { ...rule, above: suggestThreshold(highest, getMetricUnit(catalog, name)), average: '5m' };
+    : { ...rule, above: suggestThreshold(highest, getMetricUnit(catalog, name)) || undefined, average: '5m' };
 }
 
 /**

@@ -15,7 +15,7 @@ export function renderRuleSource(entry) {
     return [renderSource(entry)];
   }
   const title = `Last changed by ${entry.author}`;
-  return [h('span', { class: 'badge' }, 'Default'), ' ', h('span', { class: 'badge info', title }, 'Edited')];
+  return [h('span', { class: 'badge' }, 'Default'), ' ', h('span', { class: 'badge info', title }, 'Modified')];
 }
 
 /**

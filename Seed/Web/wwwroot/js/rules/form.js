@@ -1,10 +1,12 @@
 // The fields of the rule page.
 import { toFieldSpec } from '../lib/catalog.js';
 import { find, findAll, h, icon, setText } from '../lib/dom.js';
-import { NAME_FIELD } from '../lib/editor.js';
+import { NAME_FIELD, toEntryName } from '../lib/editor.js';
 import { FieldError, readFields, renderField } from '../lib/fields.js';
 import { SEVERITIES } from '../lib/states.js';
-import { getAttributeValues, getField, getMetricNames, getMetricUnit, suggestName } from './catalog.js';
+import {
+  createErrorRatioQuery, expandMetric, getAttributeValues, getField, getMetricNames, getMetricUnit, suggestName,
+} from './catalog.js';
 import { DraftError, addPercentSign, getBaseline, getFieldName, getSelectedThresholdKey, toChanges, toFormValues } from './draft.js';
 import { deriveClear, getThresholdKey, mergeRule } from './model.js';
 
@@ -14,6 +16,7 @@ import { deriveClear, getThresholdKey, mergeRule } from './model.js';
 /** @typedef {import('../lib/fields.js').FieldSpec} FieldSpec */
 
 const MAX_ATTRIBUTE_EXAMPLES = 4;
+const DURATION_PATH = /(^|\.)(for|clear-for|average|within|over)$/;
 
 /** @type {Record<string, string>} */
 const UNIT_HINTS = {
@@ -26,7 +29,7 @@ const UNIT_HINTS = {
  * @param {FormValues} values
  */
 function renderConditional({ when, ...spec }, values) {
-  const element = renderField(spec, values);
+  const element = renderField(DURATION_PATH.test(spec.path) ? { ...spec, unit: 's' } : spec, values);
   if (when) {
     element.dataset.when = when;
   }
@@ -45,16 +48,22 @@ function renderCondition(values, catalog) {
     path,
     options: getField(catalog, type, key).choices.map(({ value, label }) => /** @type {[string, string]} */ ([value, label])),
   });
+  const counters = getMetricNames(catalog).filter(name => /^\w+_(total|count)$/.test(name));
   const template = select('query', '$template');
   return [
     h('div', { class: 'fields condition' },
       field({ path: '$type', label: 'Type', type: 'select', options: catalog.types.map(type => [type.name, type.description]) }),
       field({ ...template, options: [['', 'Select a template'], ...template.options] }),
-      field({ ...describe('metric'), options: getMetricNames(catalog), placeholder: 'Type to search', hint: undefined }),
+      field({ ...describe('metric'), options: [...catalog.shorthands.map(({ name }) => name), ...getMetricNames(catalog)],
+        placeholder: 'cpu, mem, disk or any metric', hint: undefined }),
       field({ ...describe('state'), options: ['unreachable, down', 'down', 'left'] }),
       field({ ...describe('service'), options: ['down'] }),
       ['service-warning', 'process', 'log', 'unit'].map(type => field(describe(type)))),
     field(describe('log', 'in')),
+    h('div', { class: 'fields', 'data-when': 'error-ratio' },
+      field({ path: '$requests', label: 'All requests', options: counters, placeholder: 'requests_total', hint: 'A counter.' }),
+      field({ path: '$errors', label: 'Failed requests', options: counters, placeholder: 'errors_total',
+        hint: 'Another counter, or a label of the same counter, such as status=5*.' })),
     field({ ...describe('query'), type: 'textarea' }),
     h('div', { class: 'fields' },
       field(select('query', '$comparison', '$queryComparison')),
@@ -208,7 +217,15 @@ export class RuleForm {
     }
     try {
       const context = { baseline: this.#baseline, original: this.#original, wasRatio: this.#wasRatio, isRatio: this.#getUnit() === '1' };
-      return { name, body: toChanges(values, context) };
+      const body = toChanges(values, context);
+      if (values.$type !== 'metric' || values.metric === this.#original.metric) {
+        return { name, body };
+      }
+      const { metric, attributes, sum } = this.#expandMetric();
+      return {
+        name,
+        body: { ...sum && { sum }, ...body, metric, ...attributes && { attributes: { ...attributes, ...body.attributes } } },
+      };
     } catch (error) {
       throw error instanceof DraftError ? new FieldError(error.field, error.message) : error;
     }
@@ -245,7 +262,8 @@ export class RuleForm {
 
   /** @returns {FormValues} */
   #readValues() {
-    return { ...readFields(this.#form, this.#values), severity: this.#getSeverity() };
+    const values = readFields(this.#form, this.#values);
+    return { ...values, [NAME_FIELD]: values[NAME_FIELD] && toEntryName(values[NAME_FIELD]), severity: this.#getSeverity() };
   }
 
   #getSeverity() {
@@ -263,9 +281,14 @@ export class RuleForm {
     return isSupported && (this.#getControl('times').value.trim() !== '' || document.activeElement === this.#getControl('times'));
   }
 
+  /** The stored name is not expanded, because a custom metric can have the same name as a shorthand. */
+  #expandMetric() {
+    const { metric } = this.#getSelection();
+    return metric === this.#original.metric ? { metric } : expandMetric(this.#options.catalog, metric);
+  }
+
   #getUnit() {
-    const { $type: type, metric } = this.#getSelection();
-    return type === 'metric' ? getMetricUnit(this.#options.catalog, metric) : '';
+    return this.#getSelection().$type === 'metric' ? getMetricUnit(this.#options.catalog, this.#expandMetric().metric) : '';
   }
 
   /** @param {string} name */
@@ -303,10 +326,15 @@ export class RuleForm {
     if (control.name === '$template') {
       const presets = getField(this.#options.catalog, 'query', '$template').choices.find(({ value }) => value === control.value)?.presets;
       if (presets) {
+        this.#getControl('$requests').value = this.#getControl('$errors').value = '';
         this.#getControl('query').value = presets.query;
         this.#getControl('$queryComparison').value = presets.$comparison;
         this.#getControl('$threshold').value = presets[presets.$comparison];
       }
+    }
+    if (control.name === '$requests' || control.name === '$errors') {
+      const [requests, errors] = ['$requests', '$errors'].map(name => this.#getControl(name).value.trim());
+      this.#getControl('query').value = createErrorRatioQuery(requests, errors);
     }
     this.#followers.delete(control);
     for (const [clear, reference] of this.#followers) {
@@ -343,6 +371,7 @@ export class RuleForm {
     const selection = this.#getSelection();
     const key = getSelectedThresholdKey(selection);
     const features = [selection.$type, key, key && 'threshold', this.#isRecurring() && 'recurring',
+      selection.$type === 'query' && this.#getControl('$template').value === 'Error ratio' && 'error-ratio',
       selection.$type === 'metric' && ['above', 'below'].includes(key) && 'averaged'];
     findAll('[data-when]', this.#form)
       .forEach(element => element.hidden = !element.dataset.when?.split(' ').some(word => features.includes(word)));
@@ -364,7 +393,7 @@ export class RuleForm {
     find('#unit-hint').classList.toggle('tone', isFraction);
     find('#unit-hint').classList.toggle('warn', isFraction);
     find('#unit-hint').hidden = key === '' || hint === '';
-    const examples = [...getAttributeValues(this.#options.catalog, selection.metric)].map(([name, values]) =>
+    const examples = [...getAttributeValues(this.#options.catalog, this.#expandMetric().metric)].map(([name, values]) =>
       `${name} = ${values.slice(0, MAX_ATTRIBUTE_EXAMPLES).join(', ')}${values.length > MAX_ATTRIBUTE_EXAMPLES ? ', …' : ''}`);
     this.setHint('attributes',
       `One per line. * matches anything and ! excludes.${examples.length ? ` Values: ${examples.join('; ')}` : ''}`);

@@ -74,6 +74,13 @@ function renderBoardLink({ node, name }) {
   return h('a', { class: 'name', href: `${getPageUrl('node', { name: node, q: name }, null)}#applications` }, name);
 }
 
+/** @param {Workload} workload */
+function renderName({ name, engine }) {
+  return engine === 'push'
+    ? [h('a', { class: 'name', href: getPageUrl('checks', { name }, null) }, name), ' ', h('span', { class: 'badge' }, 'Push')]
+    : h('span', { class: 'name' }, name);
+}
+
 /** @param {Workload} application */
 function renderDetails({ address, message, setup, figures = [] }) {
   return h('div', { class: 'stack tight' },
@@ -126,14 +133,14 @@ const COLUMNS = {
  */
 export function createWorkloadTable(kind, { showNode = false } = {}) {
   const renderNodeLink = (/** @type {Workload} */ { node }) =>
-    h('a', { href: `${getPageUrl('node', { name: node }, null)}#${kind}` }, node);
+    node && h('a', { href: `${getPageUrl('node', { name: node }, null)}#${kind}` }, node);
   /** @type {Column[]} */
   const columns = [
     {
       title: 'Name',
       className: 'wrap',
       render: workload => h('div', {},
-        kind === 'applications' ? renderBoardLink(workload) : h('span', { class: 'name' }, workload.name),
+        kind === 'applications' ? renderBoardLink(workload) : renderName(workload),
         showNode && h('span', { class: 'sub only-narrow' }, renderNodeLink(workload))),
     },
     ...showNode ? [{ title: 'Node', className: 'p2', render: renderNodeLink }] : [],

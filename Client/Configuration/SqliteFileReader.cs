@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
+using System.Text;
 
-namespace ClusterMonitor.Tui.Commands.Entries;
+namespace ClusterMonitor.Client.Configuration;
 
 /// <summary>
 /// Reads the tables of an SQLite database (sqlite.org/fileformat2.html), including the committed transactions in its write-ahead log.

@@ -1,7 +1,9 @@
+using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using ClusterMonitor.Client.Dtos;
 
-namespace ClusterMonitor.Tui.Commands.Entries;
+namespace ClusterMonitor.Client.Configuration;
 
 /// <summary>
 /// Reduces a database or JSON export of Uptime Kuma to the JSON text that the seed converts. Heartbeats, users and API keys are not read.

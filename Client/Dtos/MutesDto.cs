@@ -1,0 +1,31 @@
+namespace ClusterMonitor.Client.Dtos;
+
+/// <summary>The values of <see cref="Mute.Kind"/>.</summary>
+internal static class MuteKinds
+{
+    public const string Silenced = "silenced";
+    public const string Acknowledged = "acknowledged";
+    public const string Inhibited = "inhibited";
+    public const string Maintenance = "maintenance";
+    public const string Paused = "paused";
+    public const string Overridden = "overridden";
+    public const string QuietHours = "quiet hours";
+    public const string NotRouted = "not routed";
+    public const string MayBeOff = "may be off";
+}
+
+internal sealed record MutesDto(int Total, IEnumerable<MuteDto> Mutes)
+{
+    public static MutesDto From(MuteList list) => new(list.Total, list.Mutes.Select(mute => new MuteDto(mute)));
+}
+
+internal readonly struct MuteDto(Mute mute)
+{
+    public string Kind => mute.Kind;
+    public string TargetType => mute.TargetType;
+    public string Target => mute.Target;
+    public string Subject => mute.Subject;
+    public string? Reason => Json.NullIfEmpty(mute.Reason);
+    public DateTimeOffset? Until => Json.ToTimestamp(mute.UntilMs);
+    public string? EndCondition => Json.NullIfEmpty(mute.EndCondition);
+}

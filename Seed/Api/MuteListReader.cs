@@ -1,0 +1,128 @@
+using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Metrics.Query;
+
+namespace ClusterMonitor.Seed.Api;
+
+/// <summary>Collects everything that withholds notifications. Each request passes the pipeline, which applies the caller's scope.</summary>
+internal sealed class MuteListReader(ICanTell pipeline, Caller caller)
+{
+    /// <summary>The limit applies to each kind, so that the maintenance of a large fleet does not hide a paused rule.</summary>
+    private const int MaxMutesPerKind = 500;
+
+    private const string MayBeOffLabel = "may-be-off";
+
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
+
+    public async Task<IMessage> ReadAsync()
+    {
+        var alerts = await AskAsync<AlertsFrame>(new AlertsPull()).ConfigureAwait(false);
+        var fleet = await AskAsync<FleetFrame>(new FleetPull()).ConfigureAwait(false);
+        var checks = await CheckListReader.ReadAsync(new ChecksPull(), AskAsync<ChecksFrame>).ConfigureAwait(false);
+        var subjects = MaintenanceSubject.GetAll(FleetState.From(fleet), checks.Services);
+        List<Mute> mutes = [.. FindSilences(alerts), .. FindMutedAlerts(alerts), .. FindMaintenance(subjects, fleet.TimeMs)];
+
+        // Rules, receivers and routes are hidden from callers with a scope.
+        string[] types = caller.Scope is null ? ["rule", "receiver", "route", "check"] : ["check"];
+        foreach (var type in types)
+        {
+            var request = new ListConfig { Kind = type + "s", DisabledOnly = type != "rule" };
+            var entries = await AskAsync<ConfigList>(request).ConfigureAwait(false);
+            mutes.AddRange(entries.Items.Where(item => item.Source != ConfigItemSource.Default).SelectMany(item => FindPaused(type, item)));
+        }
+
+        if (caller.Scope is null)
+        {
+            mutes.AddRange((await AskAsync<MuteList>(new RuleStatusQuery { Mutes = true }).ConfigureAwait(false)).Mutes);
+        }
+
+        mutes.AddRange(FindOptionalNodes(subjects));
+        return new MuteList { Total = mutes.Count, Mutes = { mutes.GroupBy(m => m.Kind).SelectMany(kind => kind.Take(MaxMutesPerKind)) } };
+    }
+
+    private static IEnumerable<Mute> FindSilences(AlertsFrame frame)
+    {
+        var alertsById = frame.Alerts.Where(alert => alert.Id.Length > 0).ToLookup(alert => alert.Id);
+        foreach (var silence in frame.Silences.OrderBy(silence => silence.UntilMs))
+        {
+            var mute = Create(MuteKinds.Silenced, "silence", silence.Id, FormatComment(silence.Set));
+            mute.Subject = alertsById[silence.AlertId].FirstOrDefault()?.Text ?? AlertFormatter.Format(silence);
+            mute.UntilMs = silence.UntilMs;
+            yield return mute;
+        }
+    }
+
+    private static IEnumerable<Mute> FindMutedAlerts(AlertsFrame frame)
+    {
+        var active = frame.Alerts.Where(alert => alert.State is not (AlertState.Resolved or AlertState.Pending));
+        foreach (var alert in active.OrderBy(alert => alert.Id, NaturalOrder.Comparer))
+        {
+            if (alert.Acknowledged is { } comment)
+            {
+                var mute = Create(MuteKinds.Acknowledged, "alert", alert.Id, FormatComment(comment), "when resolved");
+                mute.Subject = alert.Text;
+                yield return mute;
+            }
+
+            if (alert.Cause.Length > 0)
+            {
+                var mute = Create(MuteKinds.Inhibited, "alert", alert.Id, $"caused by {alert.Cause}", "with its cause");
+                mute.Subject = alert.Text;
+                yield return mute;
+            }
+        }
+    }
+
+    private static IEnumerable<Mute> FindMaintenance(List<MaintenanceSubject> subjects, long nowMs)
+    {
+        foreach (var subject in subjects.Where(s => s.UntilMs > nowMs).OrderBy(s => s.Name, NaturalOrder.Comparer))
+        {
+            var mute = Create(MuteKinds.Maintenance, subject.IsCheck ? "check" : "node", subject.Name, subject.Status.MaintenanceReason);
+            mute.UntilMs = subject.UntilMs;
+            yield return mute;
+        }
+    }
+
+    private static IEnumerable<Mute> FindPaused(string type, ConfigItem item)
+    {
+        var body = HoconReader.Read(item.Body, item.Name);
+        var origin = item.Source == ConfigItemSource.File ? $"set in {Path.GetFileName(item.File)}" : $"last changed by {item.Author}";
+        if (!body.IsEnabled())
+        {
+            yield return Create(MuteKinds.Paused, type, item.Name, origin, "when resumed");
+            yield break;
+        }
+
+        var overrides = (body.Find(["overrides"]) as HoconObject)?.Fields ?? [];
+        var excluded = overrides.Where(entry => entry.Value is HoconObject block && !block.IsEnabled()).Select(entry => entry.Key).ToList();
+        if (excluded.Count > 0)
+        {
+            yield return Create(MuteKinds.Overridden, type, item.Name, $"off for {string.Join(", ", excluded)}", "when edited");
+        }
+    }
+
+    private static IEnumerable<Mute> FindOptionalNodes(List<MaintenanceSubject> subjects) => subjects
+        .Where(s => !s.IsCheck && s.Labels.GetValueOrDefault(MayBeOffLabel)?.ToLowerInvariant() is "true" or "yes" or "on")
+        .OrderBy(node => node.Name, NaturalOrder.Comparer)
+        .Select(node => Create(MuteKinds.MayBeOff, "node", node.Name, $"has the label {MayBeOffLabel}", "when relabeled"));
+
+    private static string FormatComment(AlertWord? comment) =>
+        comment is { Why.Length: > 0 } ? $"{comment.Why} ({comment.Who})" : $"by {comment?.Who}";
+
+    private static Mute Create(string kind, string targetType, string target, string reason, string endCondition = "") => new()
+    {
+        Kind = kind,
+        TargetType = targetType,
+        Target = target,
+        Subject = $"{targetType} {target}",
+        Reason = reason,
+        EndCondition = endCondition,
+    };
+
+    private async Task<T> AskAsync<T>(IMessage request) =>
+        await pipeline.Ask<IMessage>(new CallerRequest(caller, request), RequestTimeout).ConfigureAwait(false) switch
+        {
+            T response => response,
+            QueryRefused error => throw new QueryRefusedException(error),
+            _ => throw new UserError("another seed is too old to list what is muted; upgrade all seeds"),
+        };
+}

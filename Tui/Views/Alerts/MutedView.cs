@@ -1,0 +1,159 @@
+using ClusterMonitor.Tui.Forms;
+using ClusterMonitor.Tui.Forms.Config;
+using ClusterMonitor.Tui.Forms.Settings;
+
+namespace ClusterMonitor.Tui.Views.Alerts;
+
+/// <summary>Lists everything that withholds notifications, with the reason and the end.</summary>
+internal sealed class MutedView : IView
+{
+    private const int DetailHeight = 5;
+    private const int MinHeightForDetail = 14;
+
+    private readonly RowList<Mute> _list = new(static (a, b) =>
+        (a.Kind, a.TargetType, a.Target, a.UntilMs) == (b.Kind, b.TargetType, b.Target, b.UntilMs));
+
+    private readonly ViewTable<Mute> _table = new()
+    {
+        { new("SUBJECT", 14, 24, 70, 0), (cell, mute, _) => cell.DrawText(mute.Subject, cell.NameStyle) },
+        { new("STATE", 12, 12, 12, 1), (cell, mute, _) => cell.DrawText(mute.Kind, cell.DefaultStyle) },
+        { new("ENDS", 14, 14, 14, 2), (cell, mute, state) => cell.DrawText(FormatEnd(mute, state), cell.DefaultStyle) },
+        { new("REASON", 10, 20, 400, 3), (cell, mute, _) => cell.DrawText(mute.Reason, cell.MutedStyle) },
+    };
+
+    private MuteList _mutes = new();
+    private string _filter = "";
+    private string? _error;
+
+    public MutedView() => Keys = new KeyMap
+    {
+        { "unmute or resume", new KeyboardShortcut('u', "unmute", 1, ConfirmUnmute) { RequiresOperator = true } },
+        { "open what is muted", new KeyboardShortcut(Key.Enter, "open", 2, Open) },
+        { "", new KeyboardShortcut('/', "filter", 3, BeginFilter), KeyboardShortcut.ForRowSelection(_ => _list) },
+        { "", CommonKeys.CreateBackKey(() => _filter.Length > 0, () => SetFilter("")) },
+    };
+
+    public string Name => "muted";
+
+    public KeyMap Keys { get; }
+
+    public bool IsReady(AppState state) => _error is not null;
+
+    public IEnumerable<SeedRequest> GetRequests(AppState state) =>
+    [
+        new($"{Name} {state.CompletedCommandCount}", new MutesQuery(), response =>
+        {
+            _error = response is MuteList ? "" : (response as QueryRefused)?.Text ?? "no response from the seed";
+            _mutes = response as MuteList ?? new MuteList();
+            SetFilter(_filter);
+        })
+        { Interval = TimeSpan.FromSeconds(5) },
+    ];
+
+    public void OnMouse(AppState state, Mouse mouse)
+    {
+        if (_list.OnMouse(mouse))
+        {
+            Open(state);
+        }
+    }
+
+    public void Draw(Screen screen, Rect area, AppState state, Theme theme)
+    {
+        var hasDetails = _list.Selected is not null && area.Height >= MinHeightForDetail;
+        var (upper, lower) = area.SplitTop(area.Height - (hasDetails ? DetailHeight : 0));
+        var count = _list.Rows.Count == _mutes.Total ? $"{_mutes.Total}" : $"{_list.Rows.Count} of {_mutes.Total}";
+        var inner = Panel.Draw(screen, upper, theme, _filter.Length > 0 ? $"{Name}: {_filter}" : Name, _mutes.Total > 0 ? count : "");
+        if (_list.Selected is not { } selected)
+        {
+            var emptyText = _filter.Length > 0 ? "nothing matches the filter" : "nothing is muted";
+            Panel.DrawMessage(screen, inner, _error is "" ? emptyText : _error ?? $"loading {theme.Ellipsis}", theme);
+            return;
+        }
+
+        _table.Draw(screen, inner, _list, state, theme);
+        if (hasDetails)
+        {
+            var details = Panel.Draw(screen, lower, theme, $"{selected.TargetType} {selected.Target}");
+            var lines = TextWrapper.Wrap(selected.Subject, details.Width - 2).Concat(TextWrapper.Wrap(selected.Reason, details.Width - 2));
+            foreach (var (i, line) in lines.Take(details.Height).Index())
+            {
+                screen.DrawText(details.X + 1, details.Y + i, line, new Style(theme.Text), details.Width - 2);
+            }
+        }
+    }
+
+    private static string FormatEnd(Mute mute, AppState state) => mute.UntilMs > 0
+        ? state.Clock.FormatShortTime(mute.UntilMs, stackalloc char[Quantity.BufferSize]).ToString()
+        : mute.EndCondition;
+
+    private static void Unmute(AppState state, Mute mute)
+    {
+        switch (mute.Kind)
+        {
+            case MuteKinds.Silenced:
+                state.SendCommand(new EndSilence { Id = mute.Target });
+                break;
+            case MuteKinds.Acknowledged:
+                state.SendCommand(new AckAlert { Id = mute.Target, Undo = true });
+                break;
+            case MuteKinds.Maintenance:
+                state.SendCommand(new SetMaintenance { Node = mute.Target, IsCheck = mute.TargetType == "check" });
+                break;
+            default:
+                EntryActions.TogglePause(state, new ConfigKind(mute.TargetType + "s", mute.TargetType), mute.Target);
+                break;
+        }
+    }
+
+    private void ConfirmUnmute(AppState state)
+    {
+        List<Mute> mutes = [.. _list.MarkedOrSelected];
+        if (mutes.Find(m => m.Kind is not (MuteKinds.Silenced or MuteKinds.Acknowledged or MuteKinds.Maintenance or MuteKinds.Paused))
+            is { } other)
+        {
+            state.Notice = ($"\"{other.Kind}\" cannot be ended here; press Enter to open the {other.TargetType}", false);
+        }
+        else if (mutes.Count > 0)
+        {
+            var subject = mutes is [var only] ? only.Subject : $"{mutes.Count} marked entries";
+            state.Form = new ConfirmationForm("Unmute", $"Unmute {subject}?", "Unmute", (current, complete) =>
+            {
+                complete("", true);
+                foreach (var mute in mutes)
+                {
+                    Unmute(current, mute);
+                }
+            });
+        }
+    }
+
+    private void Open(AppState state)
+    {
+        switch (_list.Selected)
+        {
+            case { TargetType: "node" } mute when state.Fleet.FindByName(mute.Target) is { } node:
+                state.OpenNode(node.Id);
+                break;
+            case { TargetType: "check" or "rule" or "receiver" or "route" } mute:
+                state.Show(state.GetView(mute.TargetType + "s"));
+                state.View.ShowItem(state, mute.Target);
+                break;
+            case { } mute when state.Alerts.Alerts.FirstOrDefault(a => a.Id == mute.Target || a.SilenceId == mute.Target) is { } alert:
+                ((AlertsView)state.GetView("alerts")).Open(state, alert, filter: "");
+                break;
+            case not null:
+                state.Notice = ("no current alert matches", false);
+                break;
+        }
+    }
+
+    private void BeginFilter(AppState state) =>
+        state.ShowPrompt(new Prompt("filter", "search by subject, state or reason") { OnTextChanged = SetFilter }, _filter);
+
+    private void SetFilter(string text)
+    {
+        _filter = text;
+        _list.SetRows([.. _mutes.Mutes.Where(m => $"{m.Subject} {m.Kind} {m.Reason}".Contains(text, StringComparison.OrdinalIgnoreCase))]);
+    }
+}

@@ -1,0 +1,56 @@
+using ClusterMonitor.Tui.Forms;
+
+namespace ClusterMonitor.Tui.Tests.Forms;
+
+public sealed class GuidedFormTests : EntryFormTestBase
+{
+    [Fact]
+    public void A_check_is_tested_without_being_saved()
+    {
+        _state.Form = new CheckForm(item: null);
+        Set("URL", "shop.example");
+        Set("Warn if slower than", "800");
+        var failure = new PlaceSeen { Node = "oslo", Says = PlaceSays.Bad, Last = new CheckResult { Reason = "HTTP 502" } };
+
+        var draft = Run<TestCheckDraft>("Test", new CheckTried { Places = { failure } });
+
+        AssertBody("http = \"https://shop.example\", warn-slower-than = 800ms", new PutConfig { Body = draft.Body });
+        Assert.Matches("Passed from 0 of 1 location.*\noslo.*HTTP 502", _state.Form.Message.Text);
+        Assert.Empty(_state.PendingCommands);
+    }
+
+    [Fact]
+    public void The_error_ratio_template_writes_the_query()
+    {
+        _state.Form = RuleForm.CreateForType("query");
+        Set("Start from", "Error ratio");
+        Set("All requests", "hits_total");
+        Set("Failed requests", "code=5*");
+
+        Assert.Equal(
+            "sum by (node) (rate(hits_total{code=~\"5.*\"}[5m])) / sum by (node) (rate(hits_total[5m]))", GetField("Query").Text);
+        Assert.Equal("error-ratio", Save().Name);
+    }
+
+    [Fact]
+    public void An_Uptime_Kuma_export_is_previewed_and_imported()
+    {
+        var path = Path.GetTempFileName();
+        try
+        {
+            _state.Form = new KumaImportForm();
+            Set("File", path);
+            _state.Form.Actions[0].Run(_state);
+            Assert.Contains("is empty", GetField("File").Error, StringComparison.Ordinal);
+
+            File.WriteAllText(path, """{ "monitorList": [] }""");
+            Assert.True(Run<ImportConfig>("Preview", new ImportReport()).DryRun);
+            var import = Run<ImportConfig>("Import", new ImportReport());
+            Assert.Equal((false, """{"monitorList":[]}"""), (import.DryRun, import.Files[0].Text));
+        }
+        finally
+        {
+            File.Delete(path);
+        }
+    }
+}
