@@ -67,7 +67,7 @@ internal sealed class StaleApplicationReader(INodeHistory history)
                 Type = metric.Attribute("type") ?? "",
                 State = ApplicationState.ApplicationStale,
                 SinceMs = lastSeenMs,
-                Message = $"last seen {Durations.Say(nowMs - lastSeenMs)} ago (node {state.Word()})",
+                Message = $"last seen {Durations.Say(nowMs - lastSeenMs)} ago (node {StateNames.Format(state)})",
             },
         });
         return new WorkloadList { TimeMs = nowMs, Total = sample.Applications.Count, Workloads = { lines } };
