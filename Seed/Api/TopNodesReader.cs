@@ -32,11 +32,14 @@ internal sealed class TopNodesReader(INodeHistory history)
         var parallelOptions = new ParallelOptions { MaxDegreeOfParallelism = MaxParallelism, CancellationToken = cancellationToken };
         await Parallel.ForEachAsync(nodes, parallelOptions, async (node, token) =>
         {
-            var (entries, unit, rejection) = await ReadNodeAsync(query, node.NodeId, step, token).ConfigureAwait(false);
+            var (entries, unit, rejection, isIncomplete) = await ReadNodeAsync(query, node.NodeId, step, token).ConfigureAwait(false);
             lock (allEntries)
             {
                 switch (rejection?.Reason)
                 {
+                    case null when entries.Count == 0 && isIncomplete:
+                        response.NodesFailed++;
+                        break;
                     case null when entries.Count == 0:
                         response.NodesWithout++;
                         break;
@@ -48,6 +51,7 @@ internal sealed class TopNodesReader(INodeHistory history)
 
                         allEntries.AddRange(entries);
                         response.Unit = unit;
+                        response.NodesFailed += isIncomplete ? 1 : 0;
                         break;
                     case QueryRefusal.UnknownMetric:
                         unknownMetricError = rejection;
@@ -117,9 +121,9 @@ internal sealed class TopNodesReader(INodeHistory history)
         refinedQuery.Selector.Attributes.Add(entry.Attributes);
         if (step > MinStepMs)
         {
-            var (refinedEntries, _, _) = await ReadAsync(refinedQuery, [refinedQuery.Selector], entry.NodeId, MinStepMs, cancellationToken)
+            var refined = await ReadAsync(refinedQuery, [refinedQuery.Selector], entry.NodeId, MinStepMs, cancellationToken)
                 .ConfigureAwait(false);
-            if (refinedEntries is [var refinedEntry])
+            if (refined.Entries is [var refinedEntry])
             {
                 entry.MaxMs = refinedEntry.MaxMs;
             }
@@ -129,7 +133,7 @@ internal sealed class TopNodesReader(INodeHistory history)
     /// <summary>
     /// Returns one entry for the node, or one entry per instance if the selector matches multiple series that cannot be summed.
     /// </summary>
-    private async Task<(List<TopEntry> Entries, string Unit, QueryRefused? Rejection)> ReadNodeAsync(
+    private async Task<ReadResult> ReadNodeAsync(
         TopQuery query, string nodeId, long step, CancellationToken cancellationToken)
     {
         var response = await ReadAsync(query, [query.Selector], nodeId, step, cancellationToken).ConfigureAwait(false);
@@ -139,6 +143,7 @@ internal sealed class TopNodesReader(INodeHistory history)
         }
 
         var allEntries = new List<TopEntry>();
+        var isIncomplete = false;
         foreach (var batch in GetInstanceSelectors(rejection.Choices).Chunk(HistoryRange.MaxSeries))
         {
             response = await ReadAsync(query, batch, nodeId, step, cancellationToken).ConfigureAwait(false);
@@ -148,9 +153,10 @@ internal sealed class TopNodesReader(INodeHistory history)
             }
 
             allEntries.AddRange(response.Entries);
+            isIncomplete |= response.IsIncomplete;
         }
 
-        return response with { Entries = allEntries };
+        return response with { Entries = allEntries, IsIncomplete = isIncomplete };
     }
 
     /// <summary>Removes the direction attribute so that the read and write series of an instance are combined.</summary>
@@ -163,17 +169,19 @@ internal sealed class TopNodesReader(INodeHistory history)
         })
         .Distinct();
 
-    private async Task<(List<TopEntry> Entries, string Unit, QueryRefused? Rejection)> ReadAsync(
+    private async Task<ReadResult> ReadAsync(
         TopQuery query, IReadOnlyList<MetricSelector> selectors, string nodeId, long step, CancellationToken cancellationToken)
     {
         var historyQuery = new HistoryQuery { Node = nodeId, FromMs = query.FromMs, ToMs = query.ToMs, StepMs = step };
         historyQuery.Selectors.Add(selectors);
         var accumulators = selectors.Select(_ => new RankingAccumulator()).ToList();
         var unit = "";
+        var isIncomplete = false;
         try
         {
             await foreach (var part in history.ReadAsync(historyQuery, cancellationToken).ConfigureAwait(false))
             {
+                isIncomplete |= part.Warnings.Count > 0;
                 foreach (var (series, accumulator) in part.Series.Zip(accumulators))
                 {
                     unit = series.Unit;
@@ -183,7 +191,7 @@ internal sealed class TopNodesReader(INodeHistory history)
         }
         catch (QueryRefusedException e)
         {
-            return ([], "", e.Refusal);
+            return new ReadResult([], "", e.Refusal, IsIncomplete: true);
         }
 
         var entries = new List<TopEntry>();
@@ -196,8 +204,10 @@ internal sealed class TopNodesReader(INodeHistory history)
             }
         }
 
-        return (entries, unit, null);
+        return new ReadResult(entries, unit, null, isIncomplete);
     }
+
+    private sealed record ReadResult(List<TopEntry> Entries, string Unit, QueryRefused? Rejection, bool IsIncomplete);
 }
 
 /// <summary>Aggregates the points of a time range into a single ranking entry.</summary>

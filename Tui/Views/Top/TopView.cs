@@ -107,7 +107,8 @@ internal sealed class TopView : IView
 
         var loadingPrefix = state.Top.ResponseSelection == state.Top.GetSelection(state.TimeTravel.SelectedTimeMs) ? "" : "loading, ";
         var noDataSuffix = response.NodesWithout > 0 ? $", {response.NodesWithout} without data" : "";
-        return $"{loadingPrefix}{Quantity.Say(response.Nodes, "{node}")}{noDataSuffix}";
+        var failedSuffix = response.NodesFailed > 0 ? $", {response.NodesFailed} could not be read" : "";
+        return $"{loadingPrefix}{Quantity.Say(response.Nodes, "{node}")}{noDataSuffix}{failedSuffix}";
     }
 
     private static double GetRankedValue(TopEntry entry, TopBy aggregation) => aggregation switch

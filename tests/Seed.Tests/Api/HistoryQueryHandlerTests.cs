@@ -99,6 +99,17 @@ public sealed class HistoryQueryHandlerTests : AkkaTestKit
     }
 
     [Fact]
+    public void Top_query_counts_a_node_with_corrupt_data_as_failed_and_ranks_its_remaining_data()
+    {
+        _history.Points["a"] = [[0.5, 0.5, 0.5]];
+        _history.Warnings.Add("corrupt data was skipped");
+
+        var response = QueryTop<TopAnswer>(new TopQuery { FromMs = 1, ToMs = BaseTimeMs, Selector = CpuSelector });
+
+        Assert.Equal(("a", 1), (Assert.Single(response.Entries).Node, response.NodesFailed));
+    }
+
+    [Fact]
     public void Top_query_reports_the_time_of_the_maximum_with_one_second_resolution()
     {
         _history.Points["a"] = [[0.5, 0.5, 0.9]];
@@ -303,6 +314,7 @@ public sealed class HistoryQueryHandlerTests : AkkaTestKit
         /// <summary>The offset that is added to point timestamps in queries with one-second resolution.</summary>
         public long PeakOffsetMs { get; set; }
 
+        public List<string> Warnings { get; } = [];
         public QueryRefused? Refusal { get; set; }
         public int PartsProduced { get; private set; }
         public TaskCompletionSource? ReadGate { get; set; }
@@ -335,7 +347,7 @@ public sealed class HistoryQueryHandlerTests : AkkaTestKit
                     PartsProduced++;
                     var series = new HistorySeries { Unit = "1" };
                     series.Add(query.FromMs + PartsProduced + (query.StepMs == 1000 ? PeakOffsetMs : 0), point[0], point[1], point[2]);
-                    var response = new HistoryAnswer { Node = query.Node };
+                    var response = new HistoryAnswer { Node = query.Node, Warnings = { Warnings } };
                     response.Series.Add(series);
                     yield return response;
                 }
