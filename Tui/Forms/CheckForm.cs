@@ -11,6 +11,10 @@ internal sealed class CheckForm : EntryForm
         : base(ConfigKind.Checks, item, catalog, original is null ? null : CheckChange.Copy(original.Settings))
     {
         _original = original;
+        if (item is null && Settings.Find(TypeField.Text) is { IsFlag: false } initialTarget)
+        {
+            FieldToFocus = initialTarget.Field;
+        }
 
         // The seed reads the target first and stops at an error, so the target is validated here.
         foreach (var target in AllSettings.Where(entry => entry.Info is { Required: true, Destination: true }))

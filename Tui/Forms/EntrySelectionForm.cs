@@ -23,7 +23,7 @@ internal sealed class EntrySelectionForm : Form
         _change = change;
         Title = $"{change.Verb} {Quantity.FormatCount(names.Count, kind.Noun)}";
         Fields = fields;
-        Message = new FormMessage(FormatList(names, ", ") + (fields.Length > 0 ? "" : $"\n{change.Verb} them? (y/n)"));
+        Message = new FormMessage(FormatList(names, ", ") + (fields.Length > 0 ? "" : $"\n{Title}? (y/n)"));
         var apply = new FormAction(fields.Length > 0 ? "Save" : change.Verb, state =>
         {
             if (!_isRunning && ValidateFields())

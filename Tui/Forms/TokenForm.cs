@@ -37,6 +37,7 @@ internal sealed class TokenForm : Form
             IsApplicable = () => _isLocalOnly && GetRemoteAccessBlocker(state) is null,
         };
         Fields = [_role, _lifetime, _namePattern, _allowLogs, _address];
+        FieldToFocus = _address.IsApplicable() ? _address : null;
         Actions = [new FormAction("Create join command", CreateToken), new FormAction("Copy", CopyJoinCommand)];
         Message = CreateInitialMessage(state);
     }

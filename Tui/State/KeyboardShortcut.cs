@@ -31,6 +31,9 @@ internal sealed record KeyboardShortcut(string Name, string Label, int Position,
     /// <summary>Gets the label for narrow footers, or null to use <see cref="Label"/>.</summary>
     public string? ShortLabel { get; init; }
 
+    /// <summary>Gets a function that returns the footer label, for a key whose effect depends on the selection.</summary>
+    public Func<string>? GetLabel { get; init; }
+
     /// <summary>Gets the list in which these keys select rows, if any.</summary>
     public Func<AppState, IRowList>? GetList { get; init; }
 

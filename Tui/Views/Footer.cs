@@ -72,7 +72,8 @@ internal static class Footer
                 continue;
             }
 
-            var key = width < MinWidthForFullLabels && shortcut.ShortLabel is { } label ? shortcut with { Label = label } : shortcut;
+            var label = shortcut.GetLabel?.Invoke() ?? (width < MinWidthForFullLabels ? shortcut.ShortLabel : null);
+            var key = label is null ? shortcut : shortcut with { Label = label };
             if (left + MeasureWidth(key, theme) > right)
             {
                 break;

@@ -27,8 +27,15 @@ internal sealed class MutedView : IView
 
     public MutedView() => Keys = new KeyMap
     {
-        { "unmute or resume", new KeyboardShortcut('u', "unmute", 1, ConfirmUnmute) { RequiresOperator = true } },
-        { "open what is muted", new KeyboardShortcut(Key.Enter, "open", 2, Open) },
+        {
+            "unmute or resume",
+            new KeyboardShortcut('u', "unmute", 1, ConfirmUnmute)
+            {
+                RequiresOperator = true,
+                IsVisible = _ => _list.Selected is not null && _list.MarkedOrSelected.All(CanUnmute),
+            }
+        },
+        { "open what is muted", new KeyboardShortcut(Key.Enter, "open", 2, Open) { IsVisible = _ => _list.Selected is not null } },
         { "", new KeyboardShortcut('/', "filter", 3, BeginFilter), KeyboardShortcut.ForRowSelection(_ => _list) },
         { "", CommonKeys.CreateBackKey(() => _filter.Length > 0, () => SetFilter("")) },
     };
@@ -87,6 +94,9 @@ internal sealed class MutedView : IView
         ? state.Clock.FormatShortTime(mute.UntilMs, stackalloc char[Quantity.BufferSize]).ToString()
         : mute.EndCondition;
 
+    private static bool CanUnmute(Mute mute) =>
+        mute.Kind is MuteKinds.Silenced or MuteKinds.Acknowledged or MuteKinds.Maintenance or MuteKinds.Paused;
+
     private static void Unmute(AppState state, Mute mute)
     {
         switch (mute.Kind)
@@ -109,8 +119,7 @@ internal sealed class MutedView : IView
     private void ConfirmUnmute(AppState state)
     {
         List<Mute> mutes = [.. _list.MarkedOrSelected];
-        if (mutes.Find(m => m.Kind is not (MuteKinds.Silenced or MuteKinds.Acknowledged or MuteKinds.Maintenance or MuteKinds.Paused))
-            is { } other)
+        if (mutes.Find(m => !CanUnmute(m)) is { } other)
         {
             state.Notice = ($"\"{other.Kind}\" cannot be ended here; press Enter to open the {other.TargetType}", false);
         }

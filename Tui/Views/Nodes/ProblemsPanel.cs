@@ -51,7 +51,7 @@ internal sealed class ProblemsPanel
         }
 
         // These keys continue in the node list.
-        if (key == Key.End || key == Key.PageDown || key == Key.Home || key.TypedRune?.Value is 'g' or 'G')
+        if (key == Key.End || key == Key.PageDown || key.TypedRune?.Value is 'G')
         {
             HasFocus = false;
         }

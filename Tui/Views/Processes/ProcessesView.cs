@@ -38,7 +38,7 @@ internal sealed class ProcessesView : IView
             },
             { "", new('T', "tree", 2, _ => _rows.ToggleTree()), new('v', "", 0, _ => _rows.ToggleTree()) },
             { "", new KeyboardShortcut('/', "filter", 3, BeginFilter) },
-            { "", ActionKeys.CreateActionKey(GetSelectedTarget, 4) },
+            { "", ActionKeys.CreateActionKey(GetSelectedTarget, 4) with { IsVisible = CanRunAction } },
             { "", CommonKeys.CreateBackKey(() => _rows.Filter.Length > 0, () => _rows.SetFilter("")) },
             {
                 "",
@@ -197,6 +197,9 @@ internal sealed class ProcessesView : IView
         var indent = Math.Min(2 * row.Depth, Math.Max(0, cell.Position.Width - 12));
         cell.Screen.DrawField(cell.Position.X + indent, cell.Y, row.Process.Name, cell.Position.Width - indent, cell.NameStyle);
     }
+
+    private static bool CanRunAction(AppState state) =>
+        !state.TimeTravel.IsActive && state.LiveFleet.Find(state.Node.Id) is { HasCurrentMetrics: true };
 
     private ActionTarget? GetSelectedTarget(AppState state)
     {

@@ -29,7 +29,10 @@ internal sealed class RulesView : EntryListView<RuleRow>
         { "edit the rule, or override it for some nodes", ConfigKeys.CreateEditKey(ConfigKind.Rules, () => SelectedName, 2) },
         { "pause or resume the rule", ConfigKeys.CreatePauseKey(ConfigKind.Rules, () => SelectedName, 4) },
         { "delete the rule, or reset a built-in rule", ConfigKeys.CreateDeleteKey(ConfigKind.Rules, () => SelectedName, 5) },
-        { "show the rule's alerts, or the unused rules", new KeyboardShortcut(Key.Enter, "alerts", 6, ShowAlerts) },
+        {
+            "show the rule's alerts, or the unused rules",
+            new KeyboardShortcut(Key.Enter, "alerts", 6, ShowAlerts) { GetLabel = GetOpenLabel, IsVisible = _ => Selected is not null }
+        },
         { "", [.. ListKeys, CommonKeys.NewAlert] },
     };
 
@@ -128,12 +131,21 @@ internal sealed class RulesView : EntryListView<RuleRow>
     private static IEnumerable<AlertInfo> GetLogRuleFailures(RuleRow rule, AppState state) => state.Alerts.Alerts
         .Where(a => a.ResolvedMs == 0 && a.Attributes.GetValueOrDefault(LogRuleMetrics.FailingRuleAttribute) == rule.Name);
 
+    private string GetOpenLabel() => Selected switch
+    {
+        { IsFold: true } => _showsUnused ? "collapse" : "expand",
+        _ => "alerts",
+    };
+
     private void ShowAlerts(AppState state)
     {
-        if (Selected is { IsFold: true })
+        if (Selected is { IsFold: true } fold)
         {
             _showsUnused = !_showsUnused;
-            Refresh(state);
+
+            // The folded row is the last one, so the expanded rules may have to be scrolled into view.
+            var name = _showsUnused ? fold.FoldedNames[0] : fold.Name;
+            SelectWhenListed(state, row => row.Name == name);
         }
         else if (Selected is { } rule)
         {

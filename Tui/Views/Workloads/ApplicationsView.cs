@@ -23,12 +23,14 @@ internal sealed class ApplicationsView : WorkloadsView
     public ApplicationsView()
         : base("applications", WorkloadKind.WorkloadApplications, CreateTable(), SortOrders)
     {
-        Keys.Add("open the node", new KeyboardShortcut('o', "node", 2, OpenNode));
+        Keys.Add("open the node", new KeyboardShortcut('o', "node", 2, OpenNode) { IsVisible = _ => Rows.Selected is not null });
         Keys.Add("copy the setup snippet of an application", new KeyboardShortcut('c', "copy setup", 1, CopySetup)
         {
             IsVisible = _ => Rows.Selected?.Application is { Setup.Length: > 0 },
         });
     }
+
+    protected override string OpenLabel => Rows.Selected is { Board.Length: > 0 } ? "board" : base.OpenLabel;
 
     public override bool IsReady(AppState state) => base.IsReady(state) && (!_showsBoard || _board.IsReady(state));
 

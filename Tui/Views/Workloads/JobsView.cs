@@ -6,6 +6,10 @@ internal sealed class JobsView() : WorkloadsView("jobs", WorkloadKind.WorkloadJo
     private static readonly WorkloadOrder?[] SortOrders =
         [WorkloadOrder.Name, WorkloadOrder.Node, WorkloadOrder.State, WorkloadOrder.Age, null, null, null];
 
+    protected override string OpenLabel => SelectedPushCheck is null ? base.OpenLabel : "check";
+
+    private string? SelectedPushCheck => Rows.Selected is { } job && job.Engine == CheckKind.Push.Word() ? job.Name : null;
+
     public override void Draw(Screen screen, Rect area, AppState state, Theme theme)
     {
         base.Draw(screen, area, state, theme);
@@ -16,9 +20,9 @@ internal sealed class JobsView() : WorkloadsView("jobs", WorkloadKind.WorkloadJo
 
     protected override void Open(AppState state)
     {
-        if (Rows.Selected is { } job && job.Engine == CheckKind.Push.Word())
+        if (SelectedPushCheck is { } check)
         {
-            state.OpenCheck(job.Name);
+            state.OpenCheck(check);
             return;
         }
 
@@ -42,7 +46,7 @@ internal sealed class JobsView() : WorkloadsView("jobs", WorkloadKind.WorkloadJo
     private static uint GetStateColor(string state, Theme theme) => state switch
     {
         "good" or "running" => theme.Success,
-        "waiting" => theme.Muted,
+        "waiting" or "paused" or "stale" => theme.Muted,
         _ => theme.Error,
     };
 

@@ -26,10 +26,14 @@ internal abstract class WorkloadsView : IView
         _kind = kind;
         _table = table;
         _sortOrders = sortOrders;
-        var openLabel = kind == WorkloadKind.WorkloadApplications ? "board" : "node";
+        var open = new KeyboardShortcut(Key.Enter, kind == WorkloadKind.WorkloadApplications ? "board" : "node", 1, Open)
+        {
+            GetLabel = () => OpenLabel,
+            IsVisible = _ => Rows.Selected is not null,
+        };
         Keys = new KeyMap
         {
-            { "", KeyboardShortcut.ForRowSelection(_ => Rows), new(Key.Enter, openLabel, 1, Open) },
+            { "", KeyboardShortcut.ForRowSelection(_ => Rows), open },
             {
                 "",
                 new('s', "sort", 4, _ => Rows.CycleSortOrder(1, sortOrders)),
@@ -37,8 +41,8 @@ internal abstract class WorkloadsView : IView
                 new('r', "", 0, _ => Rows.Reverse())
             },
             { "", new KeyboardShortcut('/', "filter", 2, BeginFilter) },
-            { "run an action", ActionKeys.CreateActionKey(GetSelectedTarget, 3) },
-            { "follow the log", ActionKeys.CreateLogKey(GetSelectedTarget, 3) },
+            { "run an action", ActionKeys.CreateActionKey(GetSelectedTarget, 3) with { IsVisible = IsNodeReporting } },
+            { "follow the log", ActionKeys.CreateLogKey(GetSelectedTarget, 3) with { IsVisible = IsNodeReporting } },
             { "", CommonKeys.CreateBackKey(() => Rows.Filter.Length > 0, () => Rows.SetFilter("")) },
         };
     }
@@ -55,6 +59,8 @@ internal abstract class WorkloadsView : IView
     public KeyMap Keys { get; }
 
     protected WorkloadRowList Rows { get; } = new();
+
+    protected virtual string OpenLabel => "node";
 
     public string? GetSelectedNodeId(AppState state) => state.Fleet.FindByName(Rows.Selected?.Node ?? NodeName)?.Id;
 
@@ -152,6 +158,9 @@ internal abstract class WorkloadsView : IView
         };
         Rows.Update(_list);
     }
+
+    private bool IsNodeReporting(AppState state) =>
+        Rows.Selected is { } workload && state.LiveFleet.FindByName(workload.Node) is { HasCurrentMetrics: true };
 
     private ActionTarget? GetSelectedTarget(AppState state) => Rows.Selected is { } workload ? ActionTarget.From(workload, state) : null;
 

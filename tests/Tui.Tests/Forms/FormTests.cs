@@ -141,7 +141,7 @@ public sealed class FormTests : WindowTestBase
         Assert.Matches(@"Interval +\(default: 10s\)", ScreenText);
         Assert.DoesNotContain("Timeout", ScreenText);
 
-        Type("\t\tsoon\t\t\t\t ");
+        Type("\tsoon\t\t\t\t ");
         Assert.Matches(@"More options +\[x\]", ScreenText);
         Assert.Matches(@"EXPECTED RESPONSE.*\n.*Expected status codes", ScreenText);
         Assert.DoesNotContain("Labels", ScreenText);
@@ -189,7 +189,7 @@ public sealed class FormTests : WindowTestBase
     public void The_token_form_allows_remote_agents_before_it_creates_the_token()
     {
         (_state.LiveFleet.Seed.Address, _state.LiveFleet.Seed.SupportsConfig) = ("127.0.0.1:4053", true);
-        Type("N\t\t\t\tseed.example" + CtrlS);
+        Type("Nseed.example" + CtrlS);
         var put = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<PutConfig>().Single();
         Assert.Equal(("listeners", "remote-agents", """{"address":"seed.example"}"""), (put.Kind, put.Name, put.Body));
         Assert.Empty(_sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<MakeToken>());

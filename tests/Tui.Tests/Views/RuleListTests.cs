@@ -20,8 +20,11 @@ public sealed class RuleListTests() : WindowTestBase(80, 24)
         Assert.DoesNotContain("apache-busy", ScreenText);
         Assert.Empty(_state.PendingCommands);
 
+        Assert.Contains(" expand ", ScreenText);
         Type("\r");
-        Assert.Contains("apache-busy", ScreenText);
+        Assert.Contains("─ apache-busy ─", ScreenText);
+        Type("k");
+        Assert.Contains(" collapse ", ScreenText);
     }
 
     [Fact]

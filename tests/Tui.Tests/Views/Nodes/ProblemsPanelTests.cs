@@ -17,6 +17,8 @@ public sealed class ProblemsPanelTests : ViewTestBase
         Assert.Equal((null, 0), (SelectedProblem, _state.Nodes.SelectedIndex));
         Press(Key.CursorUp);
         Assert.Equal("memory-pressure", SelectedProblem?.Cause);
+        Press(Key.Home);
+        Assert.Equal("id-5", SelectedProblem?.NodeId);
         Press(Key.End);
         Assert.Null(SelectedProblem);
         Type("!");
