@@ -99,9 +99,10 @@ internal static partial class ProblemGrouper
         }
         else if (targets.Count == 1)
         {
-            if (text.StartsWith($"{first.Name}: ", StringComparison.Ordinal))
+            string[] prefixes = [$"{first.Name}: ", $"{first.Name} is "];
+            if (Array.Find(prefixes, candidate => text.StartsWith(candidate, StringComparison.Ordinal)) is { } prefix)
             {
-                text = text[(first.Name.Length + 2)..];
+                text = text[prefix.Length..];
             }
 
             text += failures.Count > 1 ? $" (+{failures.Count - 1} more)" : "";

@@ -1,4 +1,5 @@
 using ClusterMonitor.Seed.Alerts.Routing;
+using ClusterMonitor.Seed.Alerts.Rules;
 using ClusterMonitor.Seed.Notifications.Formatting;
 using ClusterMonitor.Seed.Tests.Notifications;
 
@@ -61,6 +62,18 @@ public sealed class AlertTextTests
         alert = scenario.SetDiskUsage("a", 0.35).Advance(7).GetAlert("a1");
         Assert.Equal("a: space used on / is 35% (threshold 90%) (recovering)", alert.Text);
         Assert.Single(scenario.Notifications);
+    }
+
+    [Fact]
+    public void Emptying_a_full_disk_sends_no_warning_that_it_is_nearly_full()
+    {
+        var rules = AlertScenario.ParseRules(AlertScenario.Receivers + AlertScenario.Routes) with { Rules = DefaultRules.RuleSet.Rules };
+        var scenario = new AlertScenario(rules).AddNodes("a").SetDiskUsage("a", 1).Advance(120);
+        Assert.Equal(2, scenario.EngineState.OpenAlerts.Count);
+
+        scenario.SetDiskUsage("a", 0.1).Advance(120);
+
+        Assert.Equal(["critical", "resolved"], scenario.Notifications.Select(n => n.Title.Split(':')[0]).Distinct());
     }
 
     [Fact]

@@ -21,7 +21,9 @@ public sealed class AverageRuleTests
             scenario.AddNetworkErrors("web-1", 500).Advance(5);
         }
 
-        Assert.Equal("interface-errors", Assert.Single(scenario.EngineState.OpenAlerts.Values).Rule);
+        var alert = Assert.Single(scenario.EngineState.OpenAlerts.Values);
+        Assert.Equal("interface-errors", alert.Rule);
+        Assert.Contains(" over 1m", alert.Text, StringComparison.Ordinal);
     }
 
     [Fact]

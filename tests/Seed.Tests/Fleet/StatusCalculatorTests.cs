@@ -173,6 +173,15 @@ public sealed class StatusCalculatorTests
         Assert.Equal("1 critical alert, check shop is down", Current.Text);
     }
 
+    [Theory]
+    [InlineData("n1: disk is full", "disk is full")]
+    [InlineData("n1 is swapping heavily", "swapping heavily")]
+    public void A_problem_does_not_repeat_its_subject(string text, string expected)
+    {
+        AddAlert("n1", "rule").Text = text;
+        Assert.Equal(expected, Assert.Single(Current.Problems).Text);
+    }
+
     private static string[] Describe(StatusSummary status) =>
         [.. status.Problems.Select(problem => $"{string.Join(',', problem.Names)} {problem.Cause} {problem.AcknowledgedBy}".TrimEnd())];
 
