@@ -30,12 +30,16 @@ internal static class TopConsumers
     /// <param name="device">The device of a file system or disk, or null for all devices.</param>
     public static string? DescribeWrites(ChangeWindow window, string? device)
     {
+        // Each value covers the preceding minutes, so the first values of the window include writes from before it.
+        var periodMs = RecentWritesMetric.WindowMinutes * TimeSpan.MillisecondsPerMinute;
+        var fromMs = Math.Min(window.FromMs + periodMs, window.History.EndMs - 1);
+        var firstStep = window.History.GetStep(Math.Max(window.FromMs, fromMs));
         var writers = window.History.Series
             .Where(series => series.Metric.Name == RecentWritesMetric.Name)
             .Select(series => new Writer(
                 series.Metric.Attribute("unit") ?? $"container {series.Metric.Attribute("container")}",
                 series.Metric.Attribute("device") ?? "",
-                series.Max.Skip(window.FirstStep).Aggregate(0.0, double.MaxNumber)))
+                series.Max.Skip(firstStep).Aggregate(0.0, double.MaxNumber)))
             .Where(writer => writer.Bytes > 0)
             .OrderByDescending(writer => writer.Bytes)
             .ToList();

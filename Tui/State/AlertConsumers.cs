@@ -11,7 +11,7 @@ internal sealed class AlertConsumers
 
     public string? Find(AlertInfo alert) => _responsesByAlert.GetValueOrDefault(alert.Id) switch
     {
-        NodeChanges changes => changes.Consumers.FirstOrDefault(),
+        NodeChanges { Consumers: [var line, ..] } => $"when it fired, {line}",
         QueryRefused error => $"failed to load the top consumers: {error.Text}",
         _ => null,
     };

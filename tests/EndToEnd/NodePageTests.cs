@@ -43,7 +43,8 @@ public sealed class NodePageTests : ChromiumTestBase
         await File.WriteAllTextAsync(
             Path.Combine(Fleet.Data, "rules.conf"),
             "rules.any-memory { metric = system.memory.utilization, attributes { state = used }, above = 0, for = 1s }");
-        await WaitForExpressionAsync("/^peak memory: .*PID/.test(document.querySelector('#alerts .consumers')?.textContent)");
+        await WaitForExpressionAsync(
+            "/^when it fired, peak memory: .*PID/.test(document.querySelector('#alerts .consumers')?.textContent)");
     }
 
     private async Task VerifyZoomAsync()

@@ -28,6 +28,23 @@ public sealed class TopConsumersTests
         Assert.Equal(expected, analysis.ToMessage("db-1", [], alert).Summary.SingleOrDefault());
     }
 
+    [Theory]
+    [InlineData(5, null)]
+    [InlineData(10, null)]
+    [InlineData(20, "most written to sda in 10m: export.service 700 MiB")]
+    public void A_write_14_minutes_ago_is_named_only_if_the_window_includes_it(int windowMinutes, string? expected)
+    {
+        var range = new HistoryRange(0, 30 * 60_000, 60_000);
+        var series = new SeriesExtrema(CreateSeries("unit", "export.service", "sda", 0).Metric, range);
+        for (var minute = 0; minute < 30; minute++)
+        {
+            series.Min[minute] = series.Max[minute] = minute is >= 16 and < 26 ? 700 << 20 : 0;
+        }
+
+        var window = new ChangeWindow(new NodeExtrema(range, [series], IsTruncated: false), range.ToMs - (windowMinutes * 60_000));
+        Assert.Equal(expected, TopConsumers.DescribeWrites(window, "/dev/sda1"));
+    }
+
     private static SeriesExtrema CreateSeries(string kind, string name, string device, long mebibytes)
     {
         var metric = MetricDescriptor.Of(RecentWritesMetric.Name, "By", MetricKind.Gauge, 0, (kind, name), ("device", device));

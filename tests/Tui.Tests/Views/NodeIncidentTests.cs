@@ -13,7 +13,7 @@ public sealed class NodeIncidentTests : ViewTestBase
 
         var request = _state.View.GetRequests(_state).Single(r => r.Request is ChangesQuery);
         request.OnResponse(new NodeChanges { Consumers = { "peak memory: report" } });
-        Assert.Matches(" a1 .*\n +peak memory: report\n", ScreenText);
+        Assert.Matches(" a1 .*\n +when it fired, peak memory: report\n", ScreenText);
         Assert.Contains("by memory", ScreenText, StringComparison.Ordinal);
         Assert.DoesNotContain(_state.View.GetRequests(_state), r => r.Request is ChangesQuery);
     }

@@ -31,7 +31,8 @@ async function loadConsumers(alerts, consumers, signal) {
   for (const alert of missing.slice(0, MAX_CONSUMER_REQUESTS)) {
     const { createAlertQuery, loadChanges } = await import('../changes/query.js');
     try {
-      consumers.set(alert.id, (await loadChanges(createAlertQuery(alert), signal)).consumers);
+      const changes = await loadChanges(createAlertQuery(alert), signal);
+      consumers.set(alert.id, changes.consumers.map((/** @type {string} */ line) => `when it fired, ${line}`));
     } catch (error) {
       signal.throwIfAborted();
       errors.set(alert.id, [`Failed to load the top consumers: ${getErrorMessage(error)}`]);
