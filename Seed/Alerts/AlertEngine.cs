@@ -25,6 +25,7 @@ internal sealed class AlertEngine
     private readonly LagTracker _lag = new();
     private readonly string _localNodeName;
     private NotificationPlanner _planner = null!;
+    private InhibitionExtender _inhibitions = null!;
     private bool _hasChanges;
     private long _nextTextUpdateMs;
     private long _nextTimerCheckpointMs;
@@ -62,6 +63,7 @@ internal sealed class AlertEngine
         Lifecycle = new AlertLifecycle(state);
         _planner = new NotificationPlanner(state, Lifecycle);
         Evaluator = new RuleEvaluator(key => state.Find(key) is { } open ? open.State != AlertState.Unknown : null, _localNodeName);
+        _inhibitions = new InhibitionExtender(state, alert => Evaluator.GetRenderer(AlertsState.GetKey(alert))?.RecoveryStartMs);
         Evaluator.RestoredTimers.Load(state.PendingTimers.GetElapsedMs(now.WallMs), now);
         Evaluator.SetRules(rules, now);
         _nextTextUpdateMs = now.MonotonicMs + TextIntervalMs;
@@ -224,6 +226,7 @@ internal sealed class AlertEngine
     {
         _hasChanges |= Evaluator.HasActiveMaintenance;
         Evaluator.RemoveStaleInstances(now);
+        _inhibitions.RemoveResolvedAlerts();
         foreach (var alert in State.OpenAlerts.Values.Where(a => a.Rule != Rule.ReceiverFailureRuleName).ToList())
         {
             var isEvaluated = Evaluator.IsEvaluated(AlertsState.GetKey(alert));
@@ -266,6 +269,7 @@ internal sealed class AlertEngine
         }
 
         _hasChanges |= Lifecycle.Tick(now);
+        _hasChanges |= _inhibitions.ExpireExtensions();
         return _hasChanges || now.MonotonicMs >= _planner.NextRunMs;
     }
 
@@ -297,7 +301,8 @@ internal sealed class AlertEngine
         [.. Evaluator.PendingResults.Select(f => (f.ToAlert(AlertState.Pending, now.ToWallMs(f.SinceMonotonicMs)), f.Condition.DueMs))],
         id => Evaluator.IsInMaintenance(id, now),
         _bootTimes,
-        now);
+        now,
+        _inhibitions);
 
     /// <summary>Returns the events produced since the previous call, in the order in which they must be journaled.</summary>
     public IReadOnlyList<IMessage> DrainEvents() => Lifecycle.DrainEvents();

@@ -32,6 +32,13 @@ internal sealed class AlertTextRenderer(
 
     public double Value => state.Value;
 
+    /// <summary>
+    /// The monotonic time at which the value returned to normal, or null. A threshold of 0 detects an event, such as a failed job, which
+    /// has no value that recovers.
+    /// </summary>
+    public long? RecoveryStartMs =>
+        state is { Phase: ConditionPhase.Clearing, Rule.Condition.ThresholdValue: not (null or 0) } ? state.PhaseStartMs : null;
+
     public string RenderFiring()
     {
         var text = Render(state.Rule.Text);
@@ -55,10 +62,7 @@ internal sealed class AlertTextRenderer(
 
         if (state.Phase == ConditionPhase.Clearing)
         {
-            // A threshold of 0 detects an event, whose text would become nonsense such as "failed with exit code 0".
-            return state.Rule is { Text.HasValue: true, Condition.ThresholdValue: not (null or 0) }
-                ? $"{RenderFiring()} (recovering)"
-                : null;
+            return state.Rule.Text.HasValue && RecoveryStartMs is not null ? $"{RenderFiring()} (recovering)" : null;
         }
 
         var isCurrent = state.Rule.Condition switch

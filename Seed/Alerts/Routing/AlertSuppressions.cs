@@ -29,7 +29,8 @@ internal sealed class AlertSuppressions
         IReadOnlyList<(AlertInfo Alert, long DueMs)> pending,
         Func<string, bool> isInMaintenance,
         IReadOnlyDictionary<string, long> bootTimes,
-        ClockReading now)
+        ClockReading now,
+        InhibitionExtender? extender = null)
     {
         BootTimes = bootTimes;
         State = state;
@@ -42,13 +43,14 @@ internal sealed class AlertSuppressions
         foreach (var alert in state.OpenAlerts.Values)
         {
             var silence = silences.Find(s => s.Matches(alert));
+            var inhibitedBy = inhibitor.FindInhibitingAlert(alert);
             _suppressions.Add(
                 alert.Id,
                 new Suppression(
                     silence?.Info.Id ?? "",
                     silence?.Info.UntilMs ?? 0,
                     isInMaintenance(alert.NodeId) || (alert.MachineId.Length > 0 && isInMaintenance(alert.MachineId)),
-                    inhibitor.FindInhibitingAlert(alert),
+                    extender?.Apply(alert, inhibitedBy) ?? inhibitedBy,
                     AutoRemediation.GetRemainingWaitMs(alert, this, now)));
         }
     }

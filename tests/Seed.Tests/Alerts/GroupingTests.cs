@@ -167,6 +167,30 @@ public sealed class GroupingTests
             p.Alerts.Any(a => scenario.GetAlert(a).Rule == "nearly" && scenario.GetAlert(a).Attributes["mountpoint"] == "/"));
     }
 
+    [Theory]
+    [InlineData("0s", 0, "full")]
+    [InlineData("0s", 1, "full nearly")]
+    [InlineData("0s", 60, "full nearly")]
+    [InlineData("1m", 0, "nearly")]
+    public void Recovering_alert_is_sent_only_if_it_returns_or_its_inhibitor_never_fired(string delay, int returnSeconds, string expected)
+    {
+        var scenario = AlertScenario.WithOpsRoute($$"""
+            rules.full { metric = system.filesystem.utilization, above = 97%, for = {{delay}}, inhibits { rules = nearly, same = [node] } }
+            rules.nearly { metric = system.filesystem.utilization, above = 90%, clear-for = 5m, text = "nearly full" }
+            """).AddNodes("x").SetDiskUsage("x", 0.99).Advance(10).SetDiskUsage("x", 0.1).Advance(120);
+        Assert.Equal("nearly", Assert.Single(scenario.EngineState.OpenAlerts.Values).Rule);
+        if (returnSeconds > 0)
+        {
+            scenario.SetDiskUsage("x", 0.93).Advance(returnSeconds).SetDiskUsage("x", 0.1);
+        }
+
+        scenario.Advance(400);
+
+        Assert.Empty(scenario.EngineState.OpenAlerts);
+        Assert.Equal(
+            expected.Split(' '), scenario.Notifications.SelectMany(n => n.Alerts).Select(a => scenario.GetAlert(a).Rule).Distinct());
+    }
+
     [Fact]
     public void Receiver_failure_is_sent_only_to_the_other_receivers()
     {
