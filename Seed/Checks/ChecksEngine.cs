@@ -404,7 +404,9 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
     {
         var flapping = QuorumResult.GetFlappingWarning(service);
         var slow = QuorumResult.GetSlowWarning(service);
-        var result = QuorumResult.Evaluate(service, _locations, now.WallMs).WithWarning(slow).WithWarning(flapping);
+        var result = QuorumResult.Evaluate(service, _locations, now.WallMs)
+            .WithWarning(slow ?? QuorumResult.GetUnconfirmedSlowReason(service))
+            .WithWarning(flapping);
         var warning = QuorumResult.GetWarning(service);
         if (result.State != service.History.State)
         {

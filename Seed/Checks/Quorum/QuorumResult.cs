@@ -123,6 +123,13 @@ internal readonly record struct QuorumResult(AvailabilityState State, string Rea
         return reporting.Count == 0 || reporting.Count(v => v.LastResult is null || v.ConsecutiveSlowProbes > 0) >= quorum ? null : "";
     }
 
+    /// <summary>Describes a slow response that retries have not confirmed yet, as after a restart. Failures take precedence.</summary>
+    public static string? GetUnconfirmedSlowReason(MonitoredService service) => service.LocationStates.Exists(v => v.IsFailing)
+        ? null
+        : service.LocationStates
+            .Select(v => LocationState.DescribeSlowResponse(v.LastResult, service.Check.SlowWarningMs))
+            .FirstOrDefault(reason => reason is not null);
+
     /// <summary>Replaces the reason of a check that is up with a warning, unless the warning is empty.</summary>
     public QuorumResult WithWarning(string? warning) =>
         State == AvailabilityUp && warning is { Length: > 0 } ? this with { Reason = warning } : this;

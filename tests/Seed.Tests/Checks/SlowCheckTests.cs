@@ -13,6 +13,16 @@ public sealed class SlowCheckTests
     private ChecksScenario _checks = new(Definition, "a", "b", "c");
 
     [Fact]
+    public void The_first_slow_response_after_startup_is_not_described_as_OK()
+    {
+        _checks.Probe(_ => null, 1500);
+
+        var service = Assert.Single(_checks.Engine.DrainChangedServices());
+        Assert.StartsWith("response time 1.5s", service.Reason, StringComparison.Ordinal);
+        Assert.Null(service.SlowWarning);
+    }
+
+    [Fact]
     public void A_slow_check_stays_up_and_warns_after_its_retries()
     {
         Probe(1, 1500);
