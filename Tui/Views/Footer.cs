@@ -108,7 +108,10 @@ internal static class Footer
 
     private static void DrawPrompt(Screen screen, int y, Prompt prompt, Theme theme)
     {
-        var x = screen.DrawText(1, y, prompt.Label, new Style(theme.Accent).Bold) + 1;
+        const int MinInputWidth = 12;
+        var labelWidth = Math.Clamp(screen.Width - MinInputWidth, 0, DisplayWidth.GetTextWidth(prompt.Label));
+        screen.DrawField(1, y, prompt.Label, labelWidth, new Style(theme.Accent).Bold);
+        var x = labelWidth + 2;
 
         x = InputLineRenderer.Draw(screen, new Rect(x, y, screen.Width - x - 1, 1), prompt.Text, prompt.Cursor, theme);
         if (prompt.Error.Length > 0 && DisplayWidth.GetTextWidth(prompt.Error) > screen.Width - x - 2)

@@ -72,12 +72,23 @@ internal sealed class AlertKeys(Func<AppState, IEnumerable<AlertInfo>> getTarget
     {
         if (GetActiveTargets(state, "silence") is [_, ..] alerts)
         {
-            var label = alerts.Count == 1 ? "silence for" : $"silence {alerts.Count} alerts for";
-            state.ShowPrompt(new Prompt(label, "duration and reason, such as \"2h rack maintenance\"")
+            state.ShowPrompt(new Prompt($"silence {Describe(alerts)} for", "duration and reason, such as \"2h rack maintenance\"")
             {
                 OnSubmit = text => Silence(state, alerts, text),
             });
         }
+    }
+
+    private static string Describe(List<AlertInfo> alerts)
+    {
+        var subject = alerts is [var alert] ? alert.Rule : $"{alerts.Count} alerts";
+        var targets = alerts.Select(a => a.CheckTitle.Length > 0 ? a.CheckTitle : a.Node);
+        return targets.Where(title => title.Length > 0).Distinct().ToList() switch
+        {
+            [] => subject,
+            [var title] => $"{subject} on {title}",
+            var titles => $"{subject} on {titles[0]} and {titles.Count - 1} more",
+        };
     }
 
     private static bool IsActive(AlertInfo alert) => alert is { State: not AlertState.Resolved, Id.Length: > 0 };

@@ -11,6 +11,17 @@ public sealed class AlertsViewTests : ViewTestBase
         _state.ShowView<AlertsView>();
     }
 
+    [Theory]
+    [InlineData(1, "silence disk-full on n for 2h")]
+    [InlineData(300, "silence disk-full on n+.* 2h")]
+    public void The_silence_prompt_names_its_subject_and_leaves_room_for_input(int nameLength, string expected)
+    {
+        var alert = new AlertInfo { Id = "a1", Rule = "disk-full", Node = new string('n', nameLength), State = AlertState.Firing };
+        new Tui.Views.Alerts.AlertKeys(_ => [alert]).BeginSilence(_state);
+        Type("2h");
+        Assert.Matches(expected, ScreenText);
+    }
+
     [Fact]
     public void Each_alert_belongs_to_exactly_one_category()
     {
