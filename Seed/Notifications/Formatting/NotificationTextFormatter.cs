@@ -90,14 +90,14 @@ internal static class NotificationTextFormatter
     }
 
     /// <summary>
-    /// Formats an alert as one line, such as <c>web-1: /var is 93% full (mountpoint=/var)</c>. The node prefix is omitted if the alert text
-    /// already contains the node name.
+    /// Formats an alert as one line, such as <c>web-1: disk is full (mountpoint=/var)</c>. The node and attributes are added only if the
+    /// alert text does not name them.
     /// </summary>
     public static string FormatAlertLine(AlertInfo alert)
     {
         var text = TextSanitizer.ToSingleLine(alert.Text, MaxTextLength);
         var node = FormatDisplayName(alert);
-        var attributes = FormatPairs(alert.Attributes);
+        var attributes = FormatPairs(alert.Attributes.Where(a => !IsImplied(alert, a.Key, a.Value) && !ContainsWord(text, a.Value)));
         return (node.Length == 0 || text.Contains(node, StringComparison.Ordinal) ? text : $"{node}: {text}")
             + (attributes.Length == 0 ? "" : $" ({attributes})");
     }
@@ -164,6 +164,23 @@ internal static class NotificationTextFormatter
                 .OrderBy(p => p.Key, StringComparer.Ordinal)
                 .Select(p => $"{TextSanitizer.ToSingleLine(p.Key, MaxNameLength)}={TextSanitizer.ToSingleLine(p.Value, MaxNameLength)}")),
             MaxTextLength);
+
+    /// <summary>Returns true for a default value, or for an attribute that follows from the mount point or the check title.</summary>
+    private static bool IsImplied(AlertInfo alert, string key, string value) => (key, value) switch
+    {
+        (_, "") or ("state", "used") or ("phase", "all") => true,
+        ("device" or "type", _) => alert.Attributes.ContainsKey("mountpoint"),
+        ("check", _) => alert.CheckTitle.Length > 0,
+        _ => false,
+    };
+
+    /// <summary>A substring match would find <c>/var</c> in <c>/var/log</c>, and <c>web</c> in the node name <c>web-1</c>.</summary>
+    private static bool ContainsWord(string text, string word)
+    {
+        return Normalize(text).Contains(Normalize(word), StringComparison.Ordinal);
+
+        static string Normalize(string value) => $" {string.Join(' ', value.Split(' ', ',', ':', ';', '(', ')', '"', '='))} ";
+    }
 
     private static string FormatSeverity(Severity severity) => severity.Word().ToUpperInvariant();
 }

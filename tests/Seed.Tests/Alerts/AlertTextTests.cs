@@ -24,6 +24,19 @@ public sealed class AlertTextTests
         Assert.Equal(("db-1: space free on /srv is 0 B (threshold 20.0 GiB)", ""), (alert.Text, alert.Instance));
     }
 
+    [Theory]
+    [InlineData("web-1: memory usage is 97%", "state=used", "")]
+    [InlineData("web-1: /srv is 97% full (/dev/sda1)", "mountpoint=/srv device=/dev/sda1 type=ext4", "")]
+    [InlineData("web-1: disk fills at 5 MB/s", "mountpoint=/ device=/dev/sda1 state=used", " (mountpoint=/)")]
+    [InlineData("web-1: eth0 has errors", "device=eth0 direction=receive", " (direction=receive)")]
+    [InlineData("web-1: container stopped", "container=web", " (container=web)")]
+    public void A_notification_appends_only_the_attributes_that_the_text_lacks(string text, string attributes, string suffix)
+    {
+        var pairs = attributes.Split(' ').Select(pair => pair.Split('=')).ToDictionary(pair => pair[0], pair => pair[1]);
+        var alert = new AlertInfo { Node = "web-1", Text = text, Attributes = { pairs } };
+        Assert.Equal(text + suffix, NotificationTextFormatter.FormatAlertLine(alert));
+    }
+
     [Fact]
     public void An_outage_names_the_title_and_the_URL_of_its_check()
     {

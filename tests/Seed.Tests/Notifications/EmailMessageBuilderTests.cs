@@ -17,7 +17,7 @@ public sealed class EmailMessageBuilderTests
         Assert.Equal("Sat, 21 Nov 2026 20:15:00 +0000", mail.GetHeader("Date"));
         Assert.Matches("^<[0-9a-f]{32}@example.org>$", mail.GetHeader("Message-ID"));
         Assert.Contains(
-            "web-1: /var is 93 % full, and full in 3 h at this pace (mountpoint=/var)\n", mail.TextBody, StringComparison.Ordinal);
+            "web-1: /var is 93 % full, and full in 3 h at this pace\n", mail.TextBody, StringComparison.Ordinal);
         Assert.Contains(
             "firing since 2026-11-21 20:10:00 UTC, rule filesystem-full, alert a1, rack=b4", mail.TextBody, StringComparison.Ordinal);
         Assert.Contains("clustermonitor alert ack a1", mail.TextBody, StringComparison.Ordinal);

@@ -187,7 +187,7 @@ public sealed class HttpChannelTests
         var json = request.Json;
         Assert.Equal(("ops", 5), (json.GetProperty("topic").GetString(), json.GetProperty("priority").GetInt32()));
         Assert.Equal("CRITICAL: web-1: /var is 93 % full", json.GetProperty("title").GetString());
-        Assert.Contains("mountpoint=/var", json.GetProperty("message").GetString(), StringComparison.Ordinal);
+        Assert.Contains("/var is 93 % full", json.GetProperty("message").GetString(), StringComparison.Ordinal);
         Assert.Equal("rotating_light", json.GetProperty("tags")[0].GetString());
     }
 
