@@ -15,7 +15,8 @@ internal sealed class WorkloadQueryHandler : ReceiveActor
 
     private readonly IActorRef _nodes;
     private readonly IActorRef _membership;
-    private readonly StaleApplicationReader _staleApplications;
+    private readonly StaleWorkloadReader _staleApplications;
+    private readonly StaleWorkloadReader _staleJobs;
     private readonly ApplicationBoardService _boards;
     private readonly TimeProvider _clock;
 
@@ -30,7 +31,8 @@ internal sealed class WorkloadQueryHandler : ReceiveActor
     {
         _nodes = nodes;
         _membership = membership;
-        _staleApplications = new StaleApplicationReader(history);
+        _staleApplications = new StaleWorkloadReader(history, WorkloadKind.WorkloadApplications);
+        _staleJobs = new StaleWorkloadReader(history, WorkloadKind.WorkloadJobs);
         _boards = boards;
         _clock = clock;
         Receive<ReportJob>(report => ReportJobAsync(report, localNodeName).PipeTo(
@@ -80,11 +82,22 @@ internal sealed class WorkloadQueryHandler : ReceiveActor
     private async Task<IMessage> ListAsync(WorkloadsQuery query)
     {
         var allNodes = new ScopeMatcher(query.Scope).Filter(await GetNodesAsync().ConfigureAwait(false));
+        var staleReader = query.Kind == WorkloadKind.WorkloadJobs ? _staleJobs : _staleApplications;
         if (query.Node.Length == 0)
         {
             var live = Task.WhenAll(allNodes.Where(n => HasAgent(n) && IsReporting(n)).Select(n => QueryNodeAsync(n, query.Kind)));
-            var stale = await _staleApplications.ReadAsync([.. allNodes.Where(IsStale)], NowMs).ConfigureAwait(false);
-            return MergeResponses([.. await live.ConfigureAwait(false), .. stale], query.Kind);
+            var staleNodes = allNodes.Where(IsStale).ToList();
+            var stale = await staleReader.ReadAsync(staleNodes, NowMs).ConfigureAwait(false);
+            var list = MergeResponses([.. await live.ConfigureAwait(false), .. stale], query.Kind);
+
+            // Only applications are complete in a sample. For example, a healthy timer has no series.
+            if (query.Kind != WorkloadKind.WorkloadApplications)
+            {
+                var counted = staleNodes.Where((_, i) => stale[i] is not WorkloadList);
+                list.Silent += allNodes.Where(HasAgent).Count(IsDown) - counted.Count(IsDown);
+            }
+
+            return list;
         }
 
         if (FindNode(allNodes, query.Node) is not { } node)
@@ -93,16 +106,20 @@ internal sealed class WorkloadQueryHandler : ReceiveActor
         }
 
         return IsStale(node)
-            ? (await _staleApplications.ReadAsync([node], NowMs).ConfigureAwait(false))[0]
+            ? (await staleReader.ReadAsync([node], NowMs).ConfigureAwait(false))[0]
             : await QueryNodeAsync(node, query.Kind).ConfigureAwait(false);
 
-        bool IsStale(FleetNode n) => query.Kind == WorkloadKind.WorkloadApplications && HasAgent(n) && !IsReporting(n);
+        bool IsStale(FleetNode n) =>
+            query.Kind is WorkloadKind.WorkloadApplications or WorkloadKind.WorkloadJobs && HasAgent(n) && !IsReporting(n);
     }
 
     private static bool HasAgent(FleetNode node) => !DeviceNode.IsDeviceId(node.NodeId);
 
     private static bool IsReporting(FleetNode node) =>
         node.Standing.State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect;
+
+    private static bool IsDown(FleetNode node) =>
+        node.Standing.State is AvailabilityState.AvailabilityDown or AvailabilityState.AvailabilityUnreachable;
 
     private static string GetNodeName(FleetNode node) => node.Identity?.Name ?? node.NodeId;
 

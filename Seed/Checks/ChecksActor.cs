@@ -183,7 +183,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
         Receive<TryCheck>(request => WithService(
             request.Check, service => StartOnDemandCheck(service.Check, _engine.GetLocations(service.Check), service.Reason)));
         Receive<TestCheckDraft>(TestDraft);
-        Receive<WorkloadsQuery>(query => Sender.Tell(PushJobList.Create(query, _engine.Services.Values, Now.WallMs)));
+        Receive<WorkloadsQuery>(q => Sender.Tell(PushJobList.Create(q, _engine.Services.Values, _dependencies.File.Paused, Now.WallMs)));
         Receive<SetMaintenance>(request => WithService(
             request.Node,
             service => HandleSetMaintenance(service, request),

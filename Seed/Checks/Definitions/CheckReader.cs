@@ -88,7 +88,7 @@ internal static class CheckReader
     /// <summary>Reads the labels of a disabled check. A disabled check is not validated, so invalid labels are ignored.</summary>
     public static PausedCheck ReadPaused(string name, HoconObject block)
     {
-        var check = new PausedCheck { Name = name };
+        var check = new PausedCheck { Name = name, IsPush = block.Find(["push"]) is HoconScalar { IsNull: false } };
         foreach (var (key, value) in (block.Find(["labels"]) as HoconObject)?.Fields ?? [])
         {
             if (value is HoconScalar { IsNull: false } label)

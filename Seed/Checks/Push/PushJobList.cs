@@ -8,7 +8,8 @@ internal static class PushJobList
     /// <summary>Together with the jobs of agents, the list must fit in one message. Failing jobs are kept first.</summary>
     private const int MaxJobs = 2_000;
 
-    public static WorkloadList Create(WorkloadsQuery query, IEnumerable<MonitoredService> services, long nowMs)
+    public static WorkloadList Create(
+        WorkloadsQuery query, IEnumerable<MonitoredService> services, IEnumerable<PausedCheck> paused, long nowMs)
     {
         var scope = new ScopeMatcher(query.Scope);
         List<WorkloadLine> jobs = [];
@@ -21,6 +22,11 @@ internal static class PushJobList
             }
         }
 
+        if (query.Node.Length == 0)
+        {
+            jobs.AddRange(paused.Where(c => c.IsPush && scope.ContainsCheck(c.Name)).Select(c => CreateLine(c.Name, "", "paused")));
+        }
+
         return new WorkloadList
         {
             Total = jobs.Count,
@@ -28,19 +34,21 @@ internal static class PushJobList
         };
     }
 
+    private static WorkloadLine CreateLine(string name, string node, string state) => new()
+    {
+        Name = name,
+        Node = node,
+        Engine = CheckKind.Push.Word(),
+        State = state,
+        MemoryBytes = -1,
+        MemoryLimitBytes = -1,
+        ReadBytesPerS = -1,
+        WriteBytesPerS = -1,
+    };
+
     private static WorkloadLine CreateJob(MonitoredService service, string node, long nowMs)
     {
-        var job = new WorkloadLine
-        {
-            Name = service.Check.Name,
-            Node = node,
-            Engine = CheckKind.Push.Word(),
-            State = "waiting",
-            MemoryBytes = -1,
-            MemoryLimitBytes = -1,
-            ReadBytesPerS = -1,
-            WriteBytesPerS = -1,
-        };
+        var job = CreateLine(service.Check.Name, node, "waiting");
         if (service.Push is not { } push)
         {
             return job;

@@ -3,8 +3,8 @@ using ClusterMonitor.Seed.Metrics.Query;
 
 namespace ClusterMonitor.Seed.Api;
 
-/// <summary>Lists the applications of nodes that are not reporting, from their last stored sample. This type is thread-safe.</summary>
-internal sealed class StaleApplicationReader(INodeHistory history)
+/// <summary>Lists the applications or jobs of nodes that are not reporting, from their last sample. This type is thread-safe.</summary>
+internal sealed class StaleWorkloadReader(INodeHistory history, WorkloadKind kind)
 {
     /// <summary>Lists are polled every 2 s, but the last sample changes only if the node reports again, which changes its state.</summary>
     private const long CacheLifetimeMs = 10 * 60_000;
@@ -41,9 +41,10 @@ internal sealed class StaleApplicationReader(INodeHistory history)
             return;
         }
 
+        var metric = kind == WorkloadKind.WorkloadJobs ? "job.exit_code" : "application.up";
         var samples = await history.ReadManyAsync([.. nodes.Select(n => n.NodeId)], 0, long.MaxValue, reader =>
         {
-            var (timeMs, series) = reader.GetLastSeries("application.up", CancellationToken.None);
+            var (timeMs, series) = reader.GetLastSeries(metric, CancellationToken.None);
             return new LastSample(timeMs, series, nowMs);
         }).ConfigureAwait(false);
         foreach (var node in nodes.Where(n => samples.ContainsKey(n.NodeId)))
@@ -52,26 +53,45 @@ internal sealed class StaleApplicationReader(INodeHistory history)
         }
     }
 
-    private static WorkloadList CreateList(FleetNode node, LastSample sample, long nowMs)
+    private WorkloadList CreateList(FleetNode node, LastSample sample, long nowMs)
     {
         var state = node.Standing.State;
         var lastSeenMs = Math.Min(nowMs, sample.TimeMs - node.Standing.ClockSkewMs);
-        var lines = sample.Applications.Select(metric => new WorkloadLine
+        var message = $"last seen {Durations.Say(nowMs - lastSeenMs)} ago (node {StateNames.Format(state)})";
+        var list = new WorkloadList { TimeMs = nowMs, Total = sample.Series.Count };
+        foreach (var metric in sample.Series)
         {
-            Node = node.Identity?.Name ?? node.NodeId,
-            Name = metric.Attribute("application") ?? "",
-            State = "stale",
-            InTrouble = state is AvailabilityState.AvailabilityDown or AvailabilityState.AvailabilityUnreachable,
-            Application = new ApplicationInfo
-            {
-                Type = metric.Attribute("type") ?? "",
-                State = ApplicationState.ApplicationStale,
-                SinceMs = lastSeenMs,
-                Message = $"last seen {Durations.Say(nowMs - lastSeenMs)} ago (node {StateNames.Format(state)})",
-            },
-        });
-        return new WorkloadList { TimeMs = nowMs, Total = sample.Applications.Count, Workloads = { lines } };
+            var line = kind == WorkloadKind.WorkloadJobs ? CreateJob(metric, message) : CreateApplication(metric, message, lastSeenMs);
+            line.Node = node.Identity?.Name ?? node.NodeId;
+            line.State = "stale";
+            line.InTrouble = state is AvailabilityState.AvailabilityDown or AvailabilityState.AvailabilityUnreachable;
+            list.Workloads.Add(line);
+        }
+
+        return list;
     }
 
-    private sealed record LastSample(long TimeMs, IReadOnlyList<MetricDescriptor> Applications, long ReadAtMs);
+    private static WorkloadLine CreateJob(MetricDescriptor metric, string message) => new()
+    {
+        Name = metric.Attribute("job") ?? "",
+        Output = message,
+        MemoryBytes = -1,
+        MemoryLimitBytes = -1,
+        ReadBytesPerS = -1,
+        WriteBytesPerS = -1,
+    };
+
+    private static WorkloadLine CreateApplication(MetricDescriptor metric, string message, long lastSeenMs) => new()
+    {
+        Name = metric.Attribute("application") ?? "",
+        Application = new ApplicationInfo
+        {
+            Type = metric.Attribute("type") ?? "",
+            State = ApplicationState.ApplicationStale,
+            SinceMs = lastSeenMs,
+            Message = message,
+        },
+    };
+
+    private sealed record LastSample(long TimeMs, IReadOnlyList<MetricDescriptor> Series, long ReadAtMs);
 }
