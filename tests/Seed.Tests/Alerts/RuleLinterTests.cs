@@ -49,6 +49,20 @@ public sealed class RuleLinterTests
     }
 
     [Theory]
+    [InlineData("sum(rate(errors_total[5m])) / sum(rate(requests_total[5m]))", "10", true)]
+    [InlineData("rate(requests_total{status=~'5.*'}[5m]) / rate(requests_total[5m])", "1", true)]
+    [InlineData("rate(errors_total[5m]) / rate(requests_total[5m])", "10%", false)]
+    [InlineData("100 * rate(errors_total[5m]) / rate(requests_total[5m])", "10", false)]
+    [InlineData("rate(errors_total[5m]) / rate(errors_total[5m] offset 1h)", "2", false)]
+    [InlineData("rate(duration_sum[5m]) / rate(duration_count[5m])", "2", false)]
+    public void Warns_about_an_error_ratio_that_cannot_exceed_its_threshold(string query, string above, bool isReported)
+    {
+        var warnings = Lint($"rules.x {{ query = \"{query}\", above = {above} }}");
+
+        Assert.Equal(isReported, warnings.Any(warning => warning.Contains($"did you mean {above}%?", StringComparison.Ordinal)));
+    }
+
+    [Theory]
     [InlineData("errors_total / requests_total", true)]
     [InlineData("sum(rate(errors_total[5m])) / sum(requests_total)", true)]
     [InlineData("rate(errors_total[5m]) / rate(requests_total[5m])", false)]
