@@ -11,4 +11,7 @@ internal sealed record CheckStates(IReadOnlyList<CheckState> Checks);
 internal sealed record CheckStatesQuery(long TimeMs);
 
 /// <param name="HostNodeId">The ID of the node that hosts the target, or empty if unknown.</param>
-internal sealed record CheckState(string Name, AvailabilityState State, long SinceMs, string Reason, string HostNodeId, bool IsDevice);
+internal sealed record CheckState(string Name, AvailabilityState State, long SinceMs, string Reason, string HostNodeId, bool IsDevice)
+{
+    public string Title { get; init; } = "";
+}

@@ -43,7 +43,8 @@ internal static partial class ProblemGrouper
             }
 
             var cause = new Cause(ProblemKind.Check, Severity.Critical, check.State.Word(), LocationsRegex().Replace(check.Reason, ""));
-            failures.Add(new Failure(cause, check.Name, GetOutageStart(check.SinceMs, alert), check.Reason, check.HostNodeId, alert));
+            var sinceMs = GetOutageStart(check.SinceMs, alert);
+            failures.Add(new Failure(cause, check.Name, sinceMs, check.Reason, check.HostNodeId, alert) { Title = check.Title });
         }
 
         failures.AddRange(
@@ -105,6 +106,12 @@ internal static partial class ProblemGrouper
                 text = text[prefix.Length..];
             }
 
+            // Omit a title that only repeats the name, to leave room for the reason.
+            if (first.Title.Length > 0 && !first.Title.Replace(' ', '-').Equals(first.Name, StringComparison.OrdinalIgnoreCase))
+            {
+                text = $"{first.Title}: {text}";
+            }
+
             text += failures.Count > 1 ? $" (+{failures.Count - 1} more)" : "";
         }
 
@@ -150,6 +157,8 @@ internal static partial class ProblemGrouper
 
     private sealed record Failure(Cause Cause, string Name, long SinceMs, string Text, string NodeId, AlertInfo? Alert)
     {
+        public string Title { get; init; } = "";
+
         public AlertCategory Category => Alert is null ? AlertCategory.Firing : AlertListState.GetCategory(Alert);
     }
 }

@@ -150,7 +150,10 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
     };
 
     public CheckState ToState() => new(
-        Check.Name, history.State, history.Transitions.LastOrDefault()?.TimeMs ?? 0, Reason, HostNode?.NodeId ?? "", Check.IsDevice);
+        Check.Name, history.State, history.Transitions.LastOrDefault()?.TimeMs ?? 0, Reason, HostNode?.NodeId ?? "", Check.IsDevice)
+    {
+        Title = Check.Title,
+    };
 
     public CheckState ToStateAt(long timeMs) => history.GetTransitionAt(timeMs) is { } change
         ? ToState() with { State = change.To, SinceMs = change.TimeMs, Reason = change.Reason }

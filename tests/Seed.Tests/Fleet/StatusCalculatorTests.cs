@@ -69,6 +69,16 @@ public sealed class StatusCalculatorTests
         Assert.Equal(("all in rack a0; no heartbeat; 1 check down", outage.Id, 2), (problem.Text, problem.AlertId, problem.Count));
     }
 
+    [Theory]
+    [InlineData("Магазин", "Магазин: HTTP 502")]
+    [InlineData("Shop search", "HTTP 502")]
+    public void A_problem_includes_a_check_title_that_differs_from_the_name(string title, string expected)
+    {
+        _checks.Add(new CheckState("shop-search", AvailabilityDown, SinceMs, "HTTP 502", "", IsDevice: false) { Title = title });
+
+        Assert.Equal(expected, Assert.Single(Current.Problems).Text);
+    }
+
     [Fact]
     public void Checks_are_grouped_by_reason_and_a_device_is_counted_as_a_node()
     {
