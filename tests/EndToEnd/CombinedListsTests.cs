@@ -30,14 +30,52 @@ public sealed class CombinedListsTests : WebUiTestBase
         await FillAsync(("$name", "Shop search"), ("http", "127.0.0.1:1"));
         await ClickButtonAsync("Test");
         await WaitForTextAsync("dialog .form-notice", "Passed from 0 of");
+        await FillAsync(("http", "127.0.0.1:1/search"));
+        await WaitForExpressionAsync("!document.querySelector('dialog .form-notice')");
         await SaveAsync();
         await WaitForTextAsync("main", "Shop-search");
 
         await NavigateAsync("containers?kind=jobs");
         await WaitForTextAsync("#workloads", "backup Push");
+        await SendAsync("PUT", "config/checks/export", """{"push": true, "every": "1d", "enabled": false}""");
+        await WaitForTextAsync("#workloads", "Paused");
 
         await NavigateAsync("rules");
         await WaitForTextAsync("#unused summary", "printer");
+        AssertNoBrowserErrors();
+    }
+
+    [FactRequires("chromium")]
+    public async Task A_check_is_found_by_title_and_muted_independently_of_a_node_with_the_same_name()
+    {
+        await StartAsync($"port = {MonitoredFleet.GetFreePort()}");
+        await SignInAsync("operator");
+        var token = await Fleet.CreateTokenAsync("agent");
+        var agent = Fleet.Start(
+            Programs.NodeAgent, "join", Fleet.Address, "--token", token, "--data", Path.Combine(Fleet.Folder, "db"), "--name", "db");
+        await SendAsync("PUT", "config/checks/db", """{"push": true, "every": "1d", "title": "Nightly dump"}""");
+        await Fleet.WaitForStateAsync("db", "up");
+
+        await NavigateAsync("checks?name=db");
+        await ClickButtonAsync("Maintenance");
+        await SaveAsync();
+        await SendAsync("POST", "nodes/db/maintenance", """{"for": "2h"}""");
+        await NavigateAsync("alerts");
+        await ClickAsync("[aria-label='Unmute check db']");
+        await WaitForExpressionAsync("!document.querySelector('#silences').innerText.includes('check db')");
+        await ClickAsync("[aria-label='Unmute node db']");
+        await WaitForTextAsync("#silences", "Nothing is muted");
+
+        await Page.EvaluateExpressionAsync("document.querySelector('#open-search').click()");
+        await WaitForExpressionAsync("document.querySelector('dialog.search')");
+        await Page.Keyboard.TypeAsync("nightly dump");
+        await WaitForExpressionAsync("document.querySelector('#search-result-0')?.getAttribute('href') === 'checks?name=db'");
+
+        await agent.KillAsync();
+        await NavigateAsync("./");
+        await WaitForExpressionAsync("document.querySelector('[data-count=nodes_down]').textContent === '1 down'");
+        await NavigateAsync("containers?kind=jobs");
+        await WaitForTextAsync("#summary", "1 node did not respond");
         AssertNoBrowserErrors();
     }
 }

@@ -53,6 +53,7 @@ public sealed class OverviewBrowserTests : WebUiTestBase
         await WaitForExpressionAsync(
             $"{Names}[0] === 'b' && document.querySelector('tr.down .badge') && /^b is (unreachable|down)/.test(document.title)");
         await WaitForExpressionAsync("document.querySelector('[data-count=nodes_down]').textContent === '1 down'");
+        Assert.DoesNotMatch(@" for \d", await Page.EvaluateExpressionAsync<string>("document.querySelector('tr.down .why').title"));
 
         // This event triggers every poll. The outage bars and the alert timeline must not reuse the data from before the outage.
         await Page.EvaluateExpressionAsync("setInterval(() => dispatchEvent(new Event('clockjump')), 2000)");

@@ -137,8 +137,12 @@ internal sealed class WebApi(IActorRef router, AccountEndpoints accounts, TimePr
             Permission.Operate,
             "/nodes/{name}/maintenance",
             "Start maintenance on a node. A duration of 0s ends maintenance",
-            (name, body, userName) =>
-                new SetMaintenance { Node = name, ForMs = ApiRequest.ParseWindowMs(body.For), Why = body.Why ?? "", Who = userName });
+            CreateMaintenanceCommand);
+        routes.PostCommand<DurationRequest>(
+            Permission.Operate,
+            "/checks/{name}/maintenance",
+            "Start or end maintenance on a check",
+            (name, body, userName) => new SetMaintenance(CreateMaintenanceCommand(name, body, userName)) { IsCheck = true });
         routes.Get(Permission.Read, "/maintenance", "List recurring maintenance schedules and their next windows", async request =>
             (await request.AskAsync<PlannedMaintenances>(new MaintenanceQuery()).ConfigureAwait(false)).Plans
                 .Select(p => new MaintenanceDto(p)));
@@ -234,4 +238,7 @@ internal sealed class WebApi(IActorRef router, AccountEndpoints accounts, TimePr
         await new CompressedResponse($"{contentType}; charset=utf-8", Encoding.UTF8.GetBytes(text)).SendAsync(context)
             .ConfigureAwait(false);
     }
+
+    private static SetMaintenance CreateMaintenanceCommand(string name, DurationRequest body, string userName) =>
+        new() { Node = name, ForMs = ApiRequest.ParseWindowMs(body.For), Why = body.Why ?? "", Who = userName };
 }

@@ -6,6 +6,7 @@ import { SEVERITIES } from '../lib/states.js';
 import { formatDateTime, formatDuration, now } from '../lib/time.js';
 import { getPageUrl } from '../lib/url.js';
 import { currentUser } from '../lib/user.js';
+import { renderLogsLink } from '../logs/alert-link.js';
 import { getStartTime, getSummary, isCheckAlert } from './model.js';
 
 /** @typedef {import('./model.js').Alert} Alert */
@@ -79,6 +80,8 @@ export function renderSummary(alert) {
     getSummary(alert),
     ...badges.filter(Boolean).flatMap(text => [' ', h('span', { class: 'badge' }, text)]),
     ...renderChangesButton(alert),
+    ' ',
+    renderLogsLink(alert),
     ...notes.filter(Boolean).map(note => h('span', { class: 'sub' }, note)),
   ];
 }

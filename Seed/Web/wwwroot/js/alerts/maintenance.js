@@ -10,15 +10,16 @@ import { renderDurationField } from './duration-field.js';
  * Opens the dialog that starts, changes or ends a maintenance window for nodes or checks.
  * @param {string | string[]} targets
  * @param {boolean} isActive Whether a target may currently be in maintenance.
+ * @param {'node' | 'check'} [type] A check can have the same name as a node.
  * @returns {Promise<boolean>} True if anything changed.
  */
-export function openMaintenanceDialog(targets, isActive) {
+export function openMaintenanceDialog(targets, isActive, type = 'node') {
   const names = [targets].flat();
-  const subject = names.length === 1 ? names[0] : pluralize(names.length, 'node');
+  const subject = names.length === 1 ? names[0] : pluralize(names.length, type);
   const send = async (/** @type {object} */ body) => {
     let result = '';
     for (const [index, name] of names.entries()) {
-      result = (await post(`nodes/${encodeURIComponent(name)}/maintenance`, body).catch(error => {
+      result = (await post(`${type}s/${encodeURIComponent(name)}/maintenance`, body).catch(error => {
         throw index === 0 ? error : new Error(`Updated ${index} of ${subject}, and stopped at ${name}: ${getErrorMessage(error)}`);
       })).done;
     }

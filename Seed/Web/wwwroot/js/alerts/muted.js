@@ -28,7 +28,7 @@ async function resume({ target_type: type, target }) {
 const UNMUTE = {
   silenced: ({ target }) => post(`silences/${encodeURIComponent(target)}/end`),
   acknowledged: ({ target }) => post(`alerts/${encodeURIComponent(target)}/unacknowledge`),
-  maintenance: ({ target }) => post(`nodes/${encodeURIComponent(target)}/maintenance`, { for: '0s' }),
+  maintenance: ({ target_type: type, target }) => post(`${type}s/${encodeURIComponent(target)}/maintenance`, { for: '0s' }),
   paused: resume,
 };
 
@@ -53,10 +53,12 @@ export function initMuted(card, editSilence) {
   function renderRow(mute) {
     const { kind, target, subject } = mute;
     const unmute = () => UNMUTE[kind](mute).then(reload, showErrorToast);
+    const end = mute.until ? formatDateTime(mute.until) : mute.end_condition;
     return h('tr', {},
-      h('td', { class: 'wrap' }, h('a', { class: 'name', href: getUrl(mute) }, subject), h('span', { class: 'sub' }, kind)),
-      h('td', { class: 'wrap' }, mute.reason),
-      h('td', { class: 'wrap' }, mute.until ? formatDateTime(mute.until) : mute.end_condition),
+      h('td', { class: 'wrap' }, h('a', { class: 'name', href: getUrl(mute) }, subject), h('span', { class: 'sub' }, kind),
+        h('span', { class: 'sub only-narrow' }, [mute.reason, end && `ends ${end}`].filter(Boolean).join(' · '))),
+      h('td', { class: 'wrap p2' }, mute.reason),
+      h('td', { class: 'wrap p2' }, end),
       h('td', { class: 'num wrap' }, h('span', { 'data-needs': kind === 'paused' ? 'configure' : 'operate' },
         kind === 'silenced'
           && h('button', { class: 'btn sm ghost', 'aria-label': `Edit silence ${target}`, onclick: () => editSilence(target) }, 'Edit'),

@@ -3,7 +3,6 @@ import { pluralize } from '../lib/format.js';
 import { createList } from '../lib/list.js';
 import { showErrorToast } from '../lib/notices.js';
 import { getPageUrl } from '../lib/url.js';
-import { renderLogsLink } from '../logs/alert-link.js';
 import { renderCompactDetails, renderDuration, renderRule, renderSeverity, renderSummary, renderTarget } from './cells.js';
 import { acknowledge, sendCommand } from './commands.js';
 import { getAlertKey } from './model.js';
@@ -138,7 +137,7 @@ export class AlertTable {
       h('td', { class: 'fit' }, renderSeverity(alert)),
       h('td', { class: 'p2' }, renderTarget(alert)),
       h('td', { class: 'wrap' }, h('div', { class: 'only-narrow' }, renderTarget(alert)),
-        renderSummary(alert), ' ', renderLogsLink(alert), renderCompactDetails(alert)),
+        renderSummary(alert), renderCompactDetails(alert)),
       h('td', { class: 'p3' }, renderRule(alert)),
       h('td', { class: 'num' }, renderDuration(alert)),
       h('td', { class: 'quiet p3' }, alert.told.join(', ') || '–'),

@@ -1,6 +1,5 @@
 import { h } from '../lib/dom.js';
 import { getPageUrl } from '../lib/url.js';
-import { renderLogsLink } from '../logs/alert-link.js';
 import { renderCompactDetails, renderDuration, renderRule, renderSeverity, renderSummary } from './cells.js';
 import { compareAlerts } from './model.js';
 
@@ -16,7 +15,7 @@ export function renderTargetAlerts(alerts, consumers) {
   return h('section', { class: isCritical ? 'card firing' : 'card firing minor', 'aria-label': 'Active alerts' },
     h('table', {}, h('tbody', {}, alerts.toSorted(compareAlerts).slice(0, MAX_ROWS).map(alert => h('tr', {},
       h('td', { class: 'fit' }, renderSeverity(alert)),
-      h('td', { class: 'wrap' }, renderSummary(alert), ' ', renderLogsLink(alert),
+      h('td', { class: 'wrap' }, renderSummary(alert),
         consumers?.get(alert.id)?.map(line => h('p', { class: 'consumers' }, line)), renderCompactDetails(alert)),
       h('td', { class: 'p3' }, renderRule(alert)),
       h('td', { class: 'num p2' }, renderDuration(alert)),

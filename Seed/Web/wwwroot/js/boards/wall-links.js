@@ -3,7 +3,7 @@ import { ApiError } from '../lib/api.js';
 import { deleteEntry, putEntry } from '../lib/config.js';
 import { renderCopyable } from '../lib/copy.js';
 import { h } from '../lib/dom.js';
-import { NAME_FIELD } from '../lib/editor.js';
+import { NAME_FIELD, toEntryName } from '../lib/editor.js';
 import { FieldError, readFields, renderField } from '../lib/fields.js';
 import { openDialog } from '../lib/form.js';
 import { getParam } from '../lib/url.js';
@@ -50,7 +50,7 @@ export async function createWallLink({ board, variables }) {
     ],
     submit: async form => {
       const { [NAME_FIELD]: name, range } = readFields(form);
-      const result = await putEntry(WALLS_KIND, name, { board: board.name, range, variables: terms }).catch(error => {
+      const result = await putEntry(WALLS_KIND, toEntryName(name), { board: board.name, range, variables: terms }).catch(error => {
         throw error instanceof ApiError && error.status === PRECONDITION_FAILED
           ? new FieldError(NAME_FIELD, `"${name}" already exists. Choose another name.`) : error;
       });

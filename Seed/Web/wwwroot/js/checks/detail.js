@@ -216,7 +216,7 @@ export function showCheck(name) {
       return added && location.assign(getPageUrl('checks', { name: added.name }, null));
     };
     const openMaintenance = async () => (await import('../alerts/maintenance.js'))
-      .openMaintenanceDialog(name, Date.parse(running?.maintenance_until ?? '') > now());
+      .openMaintenanceDialog(name, Date.parse(running?.maintenance_until ?? '') > now(), 'check');
     const isRunning = Boolean(running) && !isPaused();
     return [
       isRunning && (running?.kind === 'push'

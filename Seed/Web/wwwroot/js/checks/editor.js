@@ -3,7 +3,7 @@ import { SECRET_PLACEHOLDER, toFieldSpec } from '../lib/catalog.js';
 import { h } from '../lib/dom.js';
 import { NAME_FIELD, openEditor } from '../lib/editor.js';
 import { FieldError, getPath, renderField, setPath } from '../lib/fields.js';
-import { runFormAction, showFormNotice } from '../lib/form.js';
+import { runFormAction, showTestResult } from '../lib/form.js';
 import { getFormatter, pluralize } from '../lib/format.js';
 import { renderSelectorField } from '../lib/selector-field.js';
 import { CHECK_TYPES, findType, getType } from './catalog.js';
@@ -61,7 +61,7 @@ async function testDraft(form, { name, body }) {
   /** @type {import('./model.js').Location[]} */
   const locations = await post(`checks/${encodeURIComponent(name)}/test-draft`, body);
   const passed = locations.filter(({ says }) => says === 'good').length;
-  showFormNotice(form, passed === locations.length ? 'info' : 'warn', h('ul', {},
+  showTestResult(form, passed === locations.length && !locations.some(({ warning }) => warning) ? 'info' : 'warn', h('ul', {},
     h('li', {}, h('b', {}, `Passed from ${passed} of ${pluralize(locations.length, 'location')}. Not saved yet.`)),
     locations.map(({ node, says, reason, warning, ms }) => h('li', {}, `${node}: `,
       [...new Set([RESULTS[says].label, ms.all && getFormatter('s')(ms.all / 1000), reason, warning])].filter(Boolean).join(', ')))));

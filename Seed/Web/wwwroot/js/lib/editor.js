@@ -16,8 +16,6 @@ export const NAME_FIELD = '$name';
 
 const PRECONDITION_FAILED = 412;
 
-const HYPHENATED_KINDS = ['checks', 'receivers', 'boards'];
-
 /**
  * Replaces the spaces in a name with hyphens.
  * @param {string} text
@@ -117,7 +115,7 @@ export async function openEditor({ kind, noun, title, entry, content, defaultNam
   const save = createSaver(kind, entry);
   const read = (/** @type {HTMLFormElement} */ form) => {
     const { [NAME_FIELD]: name = entry?.name, ...body } = readFields(form, entry?.body);
-    return { name: !entry && HYPHENATED_KINDS.includes(kind) ? toEntryName(name) : name, body: transform(body, form) };
+    return { name: entry || kind === 'users' ? name : toEntryName(name), body: transform(body, form) };
   };
   /** @type {ConfigEntry | null} */
   let saved = null;

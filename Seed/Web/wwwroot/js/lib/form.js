@@ -46,6 +46,16 @@ export function showFormNotice(form, tone, ...content) {
 }
 
 /**
+ * Shows a notice until the form is edited, because a result applies only to the values that were tested.
+ * @type {typeof showFormNotice}
+ */
+export function showTestResult(form, tone, ...content) {
+  showFormNotice(form, tone, ...content);
+  const notice = form.querySelector('.form-notice');
+  form.addEventListener('input', () => notice?.remove(), { once: true });
+}
+
+/**
  * Shows an error next to the invalid field, or as a notice if no field matches.
  * @param {HTMLFormElement} form
  * @param {unknown} error

@@ -32,6 +32,7 @@ export function initBoard(nodeName, isDevice, getTab) {
     },
   });
   return application => {
+    section.classList.toggle('stale', application?.state === 'stale');
     const next = application?.board
       ? { name: application.board, selections: [`node=${nodeName}`, `application=${application.name}`] }
       : null;

@@ -1,7 +1,7 @@
 // A row of the node table. Cells are updated in place, so that live updates do not interrupt clicks or reset focus.
 import { h, setText } from '../lib/dom.js';
 import { NO_DATA, formatPercent, formatRate } from '../lib/format.js';
-import { SEVERITIES, STATES, getUsageTone, isReporting, renderStatus } from '../lib/states.js';
+import { SEVERITIES, STATES, formatCurrentReason, getUsageTone, isReporting, renderStatus } from '../lib/states.js';
 import { formatDateTime, formatDuration } from '../lib/time.js';
 import { getPageUrl } from '../lib/url.js';
 import { getLabelTerm } from './filter.js';
@@ -115,7 +115,7 @@ export function createNodeRow(name, marked) {
     reason.hidden = hasValues;
     cpu.element.hidden = memory.element.hidden = disk.element.hidden = !hasValues;
     if (!hasValues) {
-      const details = fleet.reason[index] && `: ${fleet.reason[index]}`;
+      const details = fleet.reason[index] && `: ${formatCurrentReason(fleet.reason[index])}`;
       reason.title = `${STATES[state].label} since ${formatDateTime(fleet.since[index])}${details}`;
       setText(reason, reason.title);
       numbers.forEach(cell => setText(cell, ''));

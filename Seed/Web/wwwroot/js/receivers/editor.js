@@ -1,9 +1,9 @@
 import { get, getErrorMessage, post } from '../lib/api.js';
 import { SECRET_PLACEHOLDER, toFieldSpec } from '../lib/catalog.js';
 import { find, h, setText } from '../lib/dom.js';
-import { NAME_FIELD, openEditor } from '../lib/editor.js';
+import { NAME_FIELD, openEditor, toEntryName } from '../lib/editor.js';
 import { FieldError, renderField, setPath } from '../lib/fields.js';
-import { runFormAction, showFormNotice } from '../lib/form.js';
+import { runFormAction, showTestResult } from '../lib/form.js';
 import { showToast } from '../lib/notices.js';
 import { createRows } from '../lib/rows.js';
 import { currentUser } from '../lib/user.js';
@@ -32,7 +32,7 @@ export async function testReceiver(name, body) {
  */
 export function validateName(form) {
   const input = form.elements.namedItem(NAME_FIELD);
-  if (input instanceof HTMLInputElement && !/^[a-z\d][\w.-]{0,62}$/i.test(input.value.trim())) {
+  if (input instanceof HTMLInputElement && !/^[a-z\d][\w.-]{0,62}$/i.test(toEntryName(input.value))) {
     throw new FieldError(NAME_FIELD, 'Use up to 63 letters, digits, dots, hyphens or underscores, starting with a letter or digit.');
   }
 }
@@ -133,7 +133,7 @@ function renderTestButton(form, sendTest) {
   button.addEventListener('click', () => runFormAction(form, async () => {
     setText(button, 'Sending…');
     try {
-      showFormNotice(form, 'ok', await sendTest());
+      showTestResult(form, 'ok', await sendTest());
     } catch (error) {
       throw toChoiceError(form, error) ?? error;
     } finally {

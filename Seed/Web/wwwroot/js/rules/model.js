@@ -204,9 +204,9 @@ export function describeCondition(rule) {
   const key = getThresholdKey(rule);
   const value = [rule[type]].flat().join(' or ');
   const condition = {
-    state: `Node is ${value}`,
+    state: value === 'left' ? 'Node has left' : `Node is ${value}`,
     service: `Check is ${value}`,
-    'service-warning': value === 'unassigned' ? 'No agent can run the check' : `Check has a ${value} warning`,
+    'service-warning': { unassigned: 'No agent can run the check', slow: 'Check is slow' }[value] ?? `Check has a ${value} warning`,
     process: `Processes matching "${value}" ${OPERATORS[key]} ${rule[key] ?? 1}`,
     unit: `${value} is not running`,
     query: key === '' ? value : `${value} ${OPERATORS[key]} ${rule[key]}`,

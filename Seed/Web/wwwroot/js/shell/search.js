@@ -12,14 +12,15 @@ import { TASKS } from './tasks.js';
 /** @typedef {{ name: string, kind: string, href: string, keywords?: string, open?: () => unknown }} SearchItem */
 
 const MAX_RESULTS = 10;
+const WORKLOAD_PAGES = ['Applications', 'Containers', 'Units', 'Jobs'];
 
 /** @type {(() => Promise<SearchItem[]>)[]} */
 const SOURCES = [
   async () => (await get('nodes')).nodes.map((/** @type {{ name: string, labels: Record<string, string> }} */ { name, labels }) => ({
     name, kind: 'Node', href: getPageUrl('node', { name }), keywords: Object.entries(labels).map(label => label.join('=')).join(' '),
   })),
-  async () => (await get('checks')).services.map((/** @type {{ name: string, target: string }} */ { name, target }) =>
-    ({ name, kind: 'Check', href: getPageUrl('checks', { name }, null), keywords: target })),
+  async () => (await get('checks')).services.map((/** @type {Record<string, string>} */ { name, title, target }) =>
+    ({ name, kind: 'Check', href: getPageUrl('checks', { name }, null), keywords: [title, target].join(' ') })),
   async () => (await get('applications')).applications.map((/** @type {Record<string, string>} */ { name, node, type }) => ({
     name: `${name} on ${node}`, kind: 'Application', href: `${getPageUrl('node', { name: node, q: name }, null)}#applications`,
     keywords: type,
@@ -50,6 +51,7 @@ function search(items, query) {
 export function openSearch() {
   const items = getPages();
   items.push({ name: 'Help', kind: 'Page', href: '#', keywords: 'keyboard shortcuts', open: openShortcuts });
+  items.push(...WORKLOAD_PAGES.map(name => ({ name, kind: 'Page', href: `containers?kind=${name.toLowerCase()}` })));
   items.push(...TASKS.map(task => ({ ...task, kind: 'Task' })));
   const input = h('input', {
     role: 'combobox', 'aria-label': 'Search', 'aria-controls': 'search-results', 'aria-autocomplete': 'list', autocomplete: 'off',
