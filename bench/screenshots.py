@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """Regenerates the screenshots in docs/images from a real seed with simulated agents. Takes about two minutes.
+Run it on an idle machine, because the seed's own agent is real.
 
 Requires the Debian packages chromium, tmux, pngquant, fonts-inter and fonts-dejavu-core.
 
@@ -18,7 +19,7 @@ from browser import OVERVIEW_READY, Page
 from cluster import ROOT, Cluster, free_port, program, publish, until
 
 IMAGES = Path(ROOT, "docs", "images")
-NODES = {"web": 8, "db": 3, "cache": 2}
+NODES = {"web": 10, "db": 3, "cache": 2}
 METRICS_FOR_8_CORES = 124
 # The sparklines cover one minute.
 WARMUP_SECONDS = 65
@@ -114,8 +115,9 @@ def save_dashboard(cluster: Cluster, page: Page) -> None:
         "MONITOR_DASHBOARD_REMEMBER=off", program("Seed"), "--unified-cli", "--data", cluster.data)
     try:
         capture("dashboard", r"web-0001.*%")
-        tmux("send-keys", ":node web-0001", "Enter")
-        capture("dashboard-node", "[\u2801-\u28ff]{10}")
+        tmux("send-keys", ":node web-0001", "Enter", ":zoom 1h", "Enter")
+        # Swap is the last chart to load.
+        capture("dashboard-node", "(?s)last 1h.*swap.*[\u2801-\u28ff]{20}[^\n]+│[\u2801-\u28ff]{20}")
     finally:
         tmux("kill-server")
 
@@ -131,11 +133,11 @@ def main() -> None:
         url = f"http://localhost:{port}/"
         config = Path(cluster.dir, "seed.conf")
         config.write_text(f"monitor.seed.web.port = {port}\nmonitor.agent.discovery = off", encoding="utf-8")
-        cluster.seed("--no-agent", "--name", "mon-1", "--config", str(config))
+        cluster.seed("--name", "mon-1", "--config", str(config))
         until("the seed to record its address", lambda: "Listening on" in Path(cluster.dir, "seed.log").read_text(encoding="utf-8"))
         for name in ("shop.example", "api.example"):
-            run("check", "add", url + "look.css", "from=web-0001", "--name", name)
-        run("check", "add", f"localhost:{free_port()}", "from=web-0001", "--name", "mail.example")
+            run("check", "add", url + "look.css", "from=mon-1", "--name", name)
+        run("check", "add", f"localhost:{free_port()}", "from=mon-1", "--name", "mail.example")
         run("rule", "add", "disk-filling", "metric=disk", "above=80%")
         webhook = HTTPServer(("127.0.0.1", 0), Webhook)
         threading.Thread(target=webhook.serve_forever, daemon=True).start()
@@ -144,7 +146,7 @@ def main() -> None:
             cluster.load(
                 "--nodes", str(count), "--prefix", prefix, "--random-seed", str(random_seed), "--backlog", "3600",
                 "--metrics", str(METRICS_FOR_8_CORES))
-        until("all nodes to be up", lambda: list(cluster.states().values()).count("up") == sum(NODES.values()), 120, 1)
+        until("all nodes to be up", lambda: list(cluster.states().values()).count("up") > sum(NODES.values()), 120, 1)
         run(
             "status-page", "add", "default", "title=Shop", "groups.Services.Website.check=shop.example",
             "groups.Services.API.check=api.example", "groups.Services.Orders.nodes=db")
@@ -154,7 +156,7 @@ def main() -> None:
         page = Page(cluster)
         page.send("Emulation.setScrollbarsHidden", hidden=True)
         page.sign_in(re.findall(r"http\S+", run("user", "invite", "ann", "--role", "admin"))[0])
-        save(page, "overview", url, OVERVIEW_READY, (1440, 790))
+        save(page, "overview", url, OVERVIEW_READY, (1520, 860))
         save(page, "status-page", url + "status", "document.body?.innerText.includes('Orders')", (1000, 640))
         save_dashboard(cluster, page)
 
