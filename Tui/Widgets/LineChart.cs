@@ -41,7 +41,8 @@ internal static class LineChart
         TimeSpan range,
         ReadOnlySpan<char> endLabel)
     {
-        var peak = lines.Select(l => AreaChart.GetMax(l.Values.Span)).DefaultIfEmpty().Max();
+        // The axis includes zero even if all values are negative.
+        var peak = lines.Select(l => AreaChart.GetMax(l.Values.Span)).Append(-style.AxisOffset).Max();
         var scale = style.Unit == ChartUnit.Percent && peak <= 1.0001 ? 1 : AreaChart.RoundUpAxisMax(peak);
         DrawPlot(screen, Panel.Draw(screen, area, theme, style.Title), theme, style, lines, scale, range, endLabel);
     }

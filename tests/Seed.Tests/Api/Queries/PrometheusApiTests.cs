@@ -165,7 +165,7 @@ public sealed class PrometheusApiTests : UnifiedCliTestBase
         Assert.Matches(
             @"^time_ms,team,value\r\n\d+,zebra,0\.5\r\n$", await RunSuccessfullyAsync("query", $"sum by (team) ({Cpu}) > 0.3", "--csv"));
         var chart = await RunSuccessfullyAsync("query", "vector(-3)", "--since", "1h");
-        Assert.Matches(@"(?s)a{40}.* -5(\.0+)?\|.*LINE  MIN  MEAN  MAX  LAST\s+a +-3 ", chart);
+        Assert.Matches(@"(?s) 0(\.0+)?\|.* -3(\.0+)?\|a{40}.*LINE  MIN  MEAN  MAX  LAST\s+a +-3 ", chart);
 
         // 24 series of 11,000 points do not fit in one message.
         var expression = string.Join(" or ", Enumerable.Range(0, 24).Select(i => $"label_replace(vector({i}), 'i', '{i}', '', '')"));
