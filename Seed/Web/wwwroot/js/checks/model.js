@@ -69,12 +69,18 @@ export function getStatus({ state, places }) {
   return /** @type {keyof typeof STATUSES} */ (isDegraded ? 'degraded' : state in STATUSES ? state : 'unknown');
 }
 
+/** @param {Check} check */
+function hasWarning({ places }) {
+  return places.some(({ warning }) => warning);
+}
+
 /**
  * @param {Check} first
  * @param {Check} second
  */
 export function compareChecks(first, second) {
   return STATUS_ORDER.indexOf(getStatus(first)) - STATUS_ORDER.indexOf(getStatus(second))
+    || Number(hasWarning(second)) - Number(hasWarning(first))
     || collator.compare(first.group ?? '', second.group ?? '') || collator.compare(first.name, second.name);
 }
 
