@@ -114,7 +114,7 @@ def save_dashboard(cluster: Cluster, page: Page) -> None:
         "new-session", "-d", "-x", str(COLUMNS), "-y", str(ROWS), "env", "-u", "NO_COLOR", "LANG=C.UTF-8", "COLORTERM=truecolor",
         "MONITOR_DASHBOARD_REMEMBER=off", program("Seed"), "--unified-cli", "--data", cluster.data)
     try:
-        capture("dashboard", r"web-0001.*%")
+        capture("dashboard", r"mon-1 +up\D+1?\d%")
         tmux("send-keys", ":node web-0001", "Enter", ":zoom 1h", "Enter")
         # Swap is the last chart to load.
         capture("dashboard-node", "(?s)last 1h.*swap.*[\u2801-\u28ff]{20}[^\n]+│[\u2801-\u28ff]{20}")
@@ -151,11 +151,12 @@ def main() -> None:
             "status-page", "add", "default", "title=Shop", "groups.Services.Website.check=shop.example",
             "groups.Services.API.check=api.example", "groups.Services.Orders.nodes=db")
         run("maintenance", "start", "cache-0002", "--for", "1h", "--reason", "kernel update")
-        time.sleep(WARMUP_SECONDS)
 
+        # Starting the browser or the dashboard briefly uses all cores, which would be shown as the seed's CPU usage.
         page = Page(cluster)
         page.send("Emulation.setScrollbarsHidden", hidden=True)
         page.sign_in(re.findall(r"http\S+", run("user", "invite", "ann", "--role", "admin"))[0])
+        time.sleep(WARMUP_SECONDS)
         save(page, "overview", url, OVERVIEW_READY, (1520, 860))
         save(page, "status-page", url + "status", "document.body?.innerText.includes('Orders')", (1000, 640))
         save_dashboard(cluster, page)
