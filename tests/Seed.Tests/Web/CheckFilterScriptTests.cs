@@ -8,9 +8,10 @@ namespace ClusterMonitor.Seed.Tests.Web;
 public sealed class CheckFilterScriptTests : IDisposable
 {
     private const string TestModule = """
-        import { parseCheckFilter } from './js/checks/model.js';
+        import { compareChecks, parseCheckFilter } from './js/checks/model.js';
         export { getLabelTerm } from '../nodes/filter.js';
         export const names = (checks, text) => JSON.parse(checks).filter(parseCheckFilter(text)).map(check => check.name).join(' ');
+        export const compare = (...reasons) => compareChecks(...reasons.map(reason => ({ state: 'up', reason, places: [{}] })));
         """;
 
     private static readonly ServiceInfo[] Checks =
@@ -70,6 +71,10 @@ public sealed class CheckFilterScriptTests : IDisposable
     [InlineData("19\" rack", "c3")]
     public void The_button_of_a_group_selects_only_that_group(string group, string expected) =>
         AssertMatches(_engine.Invoke(_engine.Modules.Import("caller").Get("getLabelTerm"), "group", group).AsString(), expected);
+
+    [Fact]
+    public void A_slow_check_is_listed_above_a_healthy_one() => Assert.Equal(
+        -1, _engine.Invoke(_engine.Modules.Import("caller").Get("compare"), "response time 2s", "OK from 1 location").AsNumber());
 
     private void AssertMatches(string filter, string expected)
     {

@@ -69,9 +69,12 @@ export function getStatus({ state, places }) {
   return /** @type {keyof typeof STATUSES} */ (isDegraded ? 'degraded' : state in STATUSES ? state : 'unknown');
 }
 
-/** @param {Check} check */
-function hasWarning({ places }) {
-  return places.some(({ warning }) => warning);
+/**
+ * A slow or flapping check stays up, and the warning replaces "OK from ..." as its reason.
+ * @param {Check} check
+ */
+function hasWarning({ state, reason, places }) {
+  return state === 'up' && places.some(({ warning }) => warning || (reason && !reason.startsWith('OK')));
 }
 
 /**

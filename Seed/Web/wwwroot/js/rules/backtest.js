@@ -79,7 +79,8 @@ function renderAlertList(series, noun) {
 function renderChart(series, values, result) {
   const { node, instance, threshold, clear } = series;
   const unit = getFormatUnit(series.metrics[0]?.name, series.unit);
-  const chart = createChart({ title: node, subtitle: instance.replace(/(^|,)[^=,]+=/g, '$1 ').trim(), unit, legend: false,
+  const subtitle = [...new Set(instance.split(/(?:^|,)[^=,]+=/).filter(Boolean))].join(', ');
+  const chart = createChart({ title: node, subtitle, unit, legend: false,
     pinnable: false, zoomable: false, max: unit === '1' && Number(threshold) >= 0.5 ? 1 : undefined, actions: renderBadges(series) });
   chart.element.classList.remove('card');
   chart.update({
