@@ -360,6 +360,11 @@ internal sealed class AlertEngine
     private void ResolveAfterRuleChange(AlertInfo alert, ClockReading now)
     {
         var change = Evaluator.Rules.Find(alert.Rule) is null ? "removed" : "no longer applies";
+        if (Evaluator.Rules.IsPaused(alert.Rule))
+        {
+            change = "paused";
+        }
+
         Lifecycle.Resolve(alert, $"rule {change}", now, $"rule {alert.Rule} {change}");
         _hasChanges = true;
     }

@@ -60,6 +60,12 @@ internal sealed class AlertTextRenderer(
             return null;
         }
 
+        // A query has a result for as long as its range contains samples.
+        if (state.Rule.Condition is QueryCondition && !node.IsReporting)
+        {
+            return null;
+        }
+
         if (state.Phase == ConditionPhase.Clearing)
         {
             return state.Rule.Text.HasValue && RecoveryStartMs is not null ? $"{RenderFiring()} (recovering)" : null;

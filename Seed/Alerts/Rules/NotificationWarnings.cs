@@ -49,7 +49,7 @@ internal static class NotificationWarnings
     /// <summary>Returns a warning for each paused default rule that reports outages.</summary>
     public static IEnumerable<NotificationWarning> FindPausedRules(RuleSet rules) =>
         from name in AvailabilityRules
-        where rules.DeclaredRuleNames.Contains(name) && rules.Find(name) is null
+        where rules.IsPaused(name)
         select Create(NotificationWarningKind.RulePaused, $"rule {name} is paused: outages may be missed");
 
     private static string DescribePaused(ImmutableArray<string> receivers) =>

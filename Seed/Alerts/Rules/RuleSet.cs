@@ -36,7 +36,7 @@ internal sealed record RuleSet(
     /// </summary>
     public ImmutableHashSet<string> PausedReceivers { get; init; } = [];
 
-    /// <summary>The names of the rules in the file and the defaults, including the paused ones.</summary>
+    /// <summary>The names of all rules, including the paused ones.</summary>
     public ImmutableHashSet<string> DeclaredRuleNames { get; init; } = [];
 
     public ReceiverSet Channels { get; init; } = ReceiverSet.Empty;
@@ -57,6 +57,8 @@ internal sealed record RuleSet(
         HasSchedules ? this with { Routes = Routes.RemoveAll(route => route.Schedule?.AppliesAt(timeMs) == false) } : this;
 
     public Rule? Find(string name) => Rules.FirstOrDefault(r => r.Name == name);
+
+    public bool IsPaused(string name) => DeclaredRuleNames.Contains(name) && Find(name) is null;
 
     /// <summary>Returns the active maintenance windows, followed by upcoming windows that may extend them.</summary>
     public IEnumerable<MaintenanceDue> GetDueMaintenance(long nowMs) =>

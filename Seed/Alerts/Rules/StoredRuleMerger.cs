@@ -48,6 +48,7 @@ internal sealed class StoredRuleMerger(ChannelDependencies channels)
                     .Concat(rules.Select(rule => rule.Value.Rule).OfType<Rule>())
                     .OrderBy(rule => rule.Name, StringComparer.Ordinal),
             ],
+            DeclaredRuleNames = fileRules.DeclaredRuleNames.Union(overridden),
             Routes = [.. fileRules.Routes.Where(route => !route.IsDefault), .. routes],
             MaintenanceSchedules = [.. fileRules.MaintenanceSchedules.Concat(schedules).OrderBy(s => s.Name, StringComparer.Ordinal)],
             Warnings = [.. warnings],

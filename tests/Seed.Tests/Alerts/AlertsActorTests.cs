@@ -80,6 +80,20 @@ public sealed class AlertsActorTests : AlertsActorTestBase
     }
 
     [Fact]
+    public void Pausing_a_rule_is_not_reported_as_its_removal()
+    {
+        var kit = Start();
+        kit.RegisterNode();
+        kit.SendSample(0.95);
+        Assert.NotNull(kit.ExpectNotification());
+
+        kit.File.Text += "\nrules.disk.enabled = off";
+
+        WaitUntil(() => kit.GetAllAlerts().Single().Ended.Length > 0);
+        Assert.EndsWith(": rule disk paused", kit.GetAllAlerts().Single().Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Invalid_rules_file_keeps_the_previous_rules_and_reports_the_error_position()
     {
         var kit = Start();

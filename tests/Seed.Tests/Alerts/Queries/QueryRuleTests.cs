@@ -125,6 +125,18 @@ public sealed class QueryRuleTests
     }
 
     [Fact]
+    public void The_value_of_a_node_that_is_down_has_its_time_while_the_range_still_has_samples()
+    {
+        var scenario = Create("rate(errors_total[10m])", "above = 0.1");
+        scenario["web-1"].ErrorsPerSecond = 20;
+        Assert.DoesNotContain("(as of ", Assert.Single(scenario.Run(700).Alerts).Text, StringComparison.Ordinal);
+
+        scenario.SetState("web-1", AvailabilityDown);
+
+        Assert.Contains("(as of ", Assert.Single(scenario.Run(20).Alerts).Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_node_that_was_already_down_does_not_keep_a_fleet_alert_open()
     {
         var scenario = Create(FleetRatio, "above = 1%").Run(90);
