@@ -14,4 +14,5 @@ internal sealed record CheckStatesQuery(long TimeMs);
 internal sealed record CheckState(string Name, AvailabilityState State, long SinceMs, string Reason, string HostNodeId, bool IsDevice)
 {
     public string Title { get; init; } = "";
+    public string Target { get; init; } = "";
 }

@@ -44,7 +44,11 @@ internal static partial class ProblemGrouper
 
             var cause = new Cause(ProblemKind.Check, Severity.Critical, check.State.Word(), LocationsRegex().Replace(check.Reason, ""));
             var sinceMs = GetOutageStart(check.SinceMs, alert);
-            failures.Add(new Failure(cause, check.Name, sinceMs, check.Reason, check.HostNodeId, alert) { Title = check.Title });
+            failures.Add(new Failure(cause, check.Name, sinceMs, check.Reason, check.HostNodeId, alert)
+            {
+                Title = check.Title,
+                Target = check.Target,
+            });
         }
 
         failures.AddRange(
@@ -112,6 +116,11 @@ internal static partial class ProblemGrouper
                 text = $"{first.Title}: {text}";
             }
 
+            if (first.Target.Contains("://", StringComparison.Ordinal))
+            {
+                text += $" ({FreeTextTruncator.Truncate(first.Target)})";
+            }
+
             text += failures.Count > 1 ? $" (+{failures.Count - 1} more)" : "";
         }
 
@@ -158,6 +167,7 @@ internal static partial class ProblemGrouper
     private sealed record Failure(Cause Cause, string Name, long SinceMs, string Text, string NodeId, AlertInfo? Alert)
     {
         public string Title { get; init; } = "";
+        public string Target { get; init; } = "";
 
         public AlertCategory Category => Alert is null ? AlertCategory.Firing : AlertListState.GetCategory(Alert);
     }

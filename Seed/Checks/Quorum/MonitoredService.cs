@@ -153,6 +153,7 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
         Check.Name, history.State, history.Transitions.LastOrDefault()?.TimeMs ?? 0, Reason, HostNode?.NodeId ?? "", Check.IsDevice)
     {
         Title = Check.Title,
+        Target = Check.Push is null ? Check.DisplayTarget : "",
     };
 
     public CheckState ToStateAt(long timeMs) => history.GetTransitionAt(timeMs) is { } change

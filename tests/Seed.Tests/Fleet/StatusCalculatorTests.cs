@@ -80,6 +80,14 @@ public sealed class StatusCalculatorTests
     }
 
     [Fact]
+    public void A_problem_of_one_site_includes_its_URL()
+    {
+        _checks.Add(new CheckState("shop", AvailabilityDown, SinceMs, "HTTP 502", "", IsDevice: false) { Target = "https://a.example/" });
+
+        Assert.Equal("HTTP 502 (https://a.example/)", Assert.Single(Current.Problems).Text);
+    }
+
+    [Fact]
     public void Checks_are_grouped_by_reason_and_a_device_is_counted_as_a_node()
     {
         AddCheck("shop", "HTTP 502 (from n0, n1)");
