@@ -8,7 +8,7 @@ internal static class MetricShorthands
     private static readonly string[] ExcludedFilesystems =
         ["!squashfs", "!iso9660", "!erofs", "!udf", "!cramfs", "!nfs*", "!cifs", "!smb*", "!9p", "!ceph", "!fuse.sshfs"];
 
-    /// <summary>Returns null if the metric has no short name, or one for each direction.</summary>
+    /// <summary>Returns null if the metric has no short name or has a separate short name for each direction.</summary>
     public static string? FindName(string metric) =>
         SummaryColumn.All.Where(column => column.Metric == metric).ToList() is [var only] ? only.FilterWord : null;
 

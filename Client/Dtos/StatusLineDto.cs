@@ -2,7 +2,7 @@ using ClusterMonitor.Client.Fleet;
 
 namespace ClusterMonitor.Client.Dtos;
 
-/// <summary>The status above a board. It has only counts, because a wall screen must not reveal names that its board omits.</summary>
+/// <summary>The status line of a board. Contains only counts so that a wall screen does not expose names outside its board.</summary>
 internal sealed record StatusLineDto(string Severity, string Text)
 {
     public static StatusLineDto From(FleetState fleet)

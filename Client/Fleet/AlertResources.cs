@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Client.Fleet;
 
-/// <summary>A resource whose top consumers are named with an alert.</summary>
+/// <summary>A resource whose top consumers are listed with an alert.</summary>
 internal enum AlertResource
 {
     None,

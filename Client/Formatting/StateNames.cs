@@ -11,7 +11,7 @@ internal static class StateNames
         _ => state.Word(),
     };
 
-    /// <summary>Only the reason of a transition tells a paused check from one that was deleted or renamed.</summary>
+    /// <summary>Only the transition reason distinguishes a paused check from a deleted or renamed one.</summary>
     public static string FormatTransition(AvailabilityState to, string reason, bool isCheck) =>
         isCheck && to == AvailabilityState.AvailabilityLeft && reason != "check paused" ? "removed" : Format(to, isCheck);
 }

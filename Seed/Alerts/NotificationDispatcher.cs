@@ -39,7 +39,7 @@ internal sealed class NotificationDispatcher(AlertEngine engine, AlertSettings s
         }
     }
 
-    /// <summary>A recovery must not overtake a notification for the same alert that is still waiting for its changes.</summary>
+    /// <summary>A recovery must not be sent before a notification for the same alert that is waiting for change analysis.</summary>
     private void SendInOrder(Notification notification)
     {
         _delayed.RemoveAll(entry => entry.Sent.IsCompleted);

@@ -45,7 +45,7 @@ internal static class RequestCatalog
         Query<ListIncidents>(Read, RequestTarget.Local),
         Query<AuditQuery>(Read, RequestTarget.Local, AuditScopeRules.ApplyAsync),
 
-        // The handler sends its own requests as the caller, which applies the scope.
+        // The handler sends its requests on behalf of the caller, so the caller's scope applies.
         Query<MutesQuery>(Read, RequestTarget.Local, (query, context) => context.SendAsync(query)),
 
         // Job reports are not audited because they are monitoring data, like samples.

@@ -90,7 +90,7 @@ internal sealed class WorkloadQueryHandler : ReceiveActor
             var stale = await staleReader.ReadAsync(staleNodes, NowMs).ConfigureAwait(false);
             var list = MergeResponses([.. await live.ConfigureAwait(false), .. stale], query.Kind);
 
-            // Only applications are complete in a sample. For example, a healthy timer has no series.
+            // A sample contains all applications but not all jobs. For example, a healthy timer has no series.
             if (query.Kind != WorkloadKind.WorkloadApplications)
             {
                 var counted = staleNodes.Where((_, i) => stale[i] is not WorkloadList);

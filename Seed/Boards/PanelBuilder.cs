@@ -59,7 +59,7 @@ internal static partial class PanelBuilder
         return data;
     }
 
-    /// <summary>Ranks a series by its extreme, so that a short spike is named. A stacked series is ranked by its area.</summary>
+    /// <summary>Ranks a series by its extreme value so that short spikes rank high. Stacked series are ranked by area.</summary>
     private static double GetRank(PanelDefinition panel, double[] values)
     {
         var rank = panel.IsStacked ? 0 : double.NegativeInfinity;

@@ -55,7 +55,7 @@ internal sealed class ChangeAnalysis
 
     /// <summary>Creates the response. Its summary is empty if there are no findings.</summary>
     /// <param name="reported">The events from the seed and the agent.</param>
-    /// <param name="alertSeries">The series of the alert whose top consumers lead the summary.</param>
+    /// <param name="alertSeries">The alert's series, which determines the top consumers listed first in the summary.</param>
     public NodeChanges ToMessage(string node, IEnumerable<ChangeEvent> reported, MetricSelector? alertSeries = null)
     {
         var events = ChangeEvents.Merge(_events, reported, _eventsFromMs, _atMs);

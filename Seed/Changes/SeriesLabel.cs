@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Seed.Changes;
 
-/// <summary>Names a series in plain words, such as <c>space free on /srv</c>, for alerts and for "what changed".</summary>
+/// <summary>Builds a display name for a series, such as <c>space free on /srv</c>, for alerts and change analysis.</summary>
 internal static class SeriesLabel
 {
     /// <param name="attributes">Any attribute can be missing, as it is for a sum.</param>

@@ -2,7 +2,7 @@ using ClusterMonitor.Seed.Metrics.Query;
 
 namespace ClusterMonitor.Seed.Changes;
 
-/// <summary>Names the workloads that used the most of a resource. There is no baseline, because a slow leak is never unusual.</summary>
+/// <summary>Finds the workloads that used the most of a resource. No baseline is used, because it would hide a slow leak.</summary>
 internal static class TopConsumers
 {
     private const int MaxNames = 3;

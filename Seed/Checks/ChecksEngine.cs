@@ -114,7 +114,7 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
 
             if (check.IsDevice || (check.Title, check.DisplayTarget) != (service.Check.Title, service.Check.DisplayTarget))
             {
-                // Publish a device's address and labels, and the subject of alerts, even if the state does not change.
+                // Publish even without a state change: a device's address or labels, or the title or target in alerts, may have changed.
                 _changedServices.Add(service);
             }
 

@@ -88,7 +88,7 @@ internal sealed class CheckForm : EntryForm
             return $"{location.Node}: {CheckTableWriter.FormatResult(location.Says)}{duration}  {details}";
         });
 
-        // A successful result is neutral, because a success would move the focus to the next button.
+        // Report success as a neutral result, because a success result moves the focus to the next button.
         return new FormMessage(string.Join('\n', lines.Prepend(summary)), passed == result.Places.Count ? null : false);
     }
 

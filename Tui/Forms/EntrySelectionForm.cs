@@ -4,7 +4,7 @@ using Google.Protobuf;
 
 namespace ClusterMonitor.Tui.Forms;
 
-/// <summary>Confirms a change to several entries, applies it to one after the other, and lists those that could not be changed.</summary>
+/// <summary>Confirms a change to multiple entries, applies it sequentially, and lists the entries that failed.</summary>
 internal sealed class EntrySelectionForm : Form
 {
     private const int MaxListed = 8;

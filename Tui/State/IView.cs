@@ -51,7 +51,7 @@ internal interface IView
     {
     }
 
-    /// <summary>Resets what the view was last opened for.</summary>
+    /// <summary>Resets the context that the view was last opened with.</summary>
     void OnTabOpened()
     {
     }

@@ -40,7 +40,7 @@ internal sealed class NodeViewState
 
     public IReadOnlyList<ProcessEntry> Processes => _clock.SelectedTimeMs is null ? Detail?.Processes ?? [] : _historicalProcesses;
 
-    /// <summary>The length of the longest process list so far. The length varies between samples, which must not move the layout.</summary>
+    /// <summary>The maximum process count seen so far. Keeps the layout stable when the count varies between samples.</summary>
     public int MaxProcessCount => Math.Max(_maxLiveProcessCount, Processes.Count);
 
     public AlertConsumers Consumers { get; } = new();

@@ -22,7 +22,7 @@ internal static class Navigator
         return view;
     }
 
-    /// <summary>Returns the node that keys act on: that of the highlighted row in a list, and the open node elsewhere.</summary>
+    /// <summary>Returns the target node for shortcuts: the highlighted row's node in a list, or otherwise the open node.</summary>
     public static string? GetTargetNodeId(AppState state) =>
         state.View is ExplorerView || ViewCatalog.FindTab(state.View.Name) is null ? state.Node.Id : state.View.GetSelectedNodeId(state);
 

@@ -2,7 +2,7 @@ using Terminal.Gui.Input;
 
 namespace ClusterMonitor.Tui.Widgets;
 
-/// <summary>The operations that the keys of every list share.</summary>
+/// <summary>The list operations used by shared keyboard shortcuts.</summary>
 internal interface IRowList
 {
     bool HasMarks { get; }

@@ -3,14 +3,14 @@ using ClusterMonitor.Seed.PromQL.Syntax;
 
 namespace ClusterMonitor.Seed.Alerts.Conditions;
 
-/// <summary>Names the result of a query rule in plain words, such as <c>ratio of errors to requests</c>.</summary>
+/// <summary>Builds a display name for the result of a query rule, such as <c>ratio of errors to requests</c>.</summary>
 internal static class QueryLabel
 {
     public const string NodeUpMetric = "clustermonitor_node_up";
 
     private const int MaxListedMetrics = 2;
 
-    /// <summary>An expression with label filters or arithmetic has no short description, so its rule and metrics name it.</summary>
+    /// <summary>Uses the rule and metric names for expressions with label filters or arithmetic, which have no short description.</summary>
     public static string Format(string rule, QueryCondition condition)
     {
         if (Describe(condition.Query.Root) is { } description)

@@ -32,7 +32,7 @@ internal abstract record SeriesCondition(string Metric, KeyedPatterns Attributes
     /// </summary>
     public abstract bool? Evaluate(in SeriesReading reading);
 
-    /// <summary>The start of the default texts. The node of a check metric is only the location of the probe.</summary>
+    /// <summary>The prefix of the default alert texts. For a check metric, the node is only the probe location.</summary>
     protected string SubjectTemplate => IsCheckMetric(Metric) ? "{series} from {node}" : "{node}: {series}";
 
     public static bool IsCheckMetric(string metric) => metric.StartsWith("check.", StringComparison.Ordinal);

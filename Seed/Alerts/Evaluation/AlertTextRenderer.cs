@@ -22,7 +22,7 @@ internal sealed class AlertTextRenderer(
                 return node.Check;
             }
 
-            // The attributes of the alert decide who may see it, so a check that only the rule names is not looked up.
+            // Access to an alert depends on its attributes, so do not look up a check that is referenced only by the rule.
             var isProbe = SeriesCondition.IsCheckMetric(state.Rule.Metric) || state.Rule.Condition is QueryCondition;
             return isProbe && instance?.Target.Attributes.FirstOrDefault(a => a.Key == CheckAttribute).Value is { } name
                 ? nodes.GetValueOrDefault(AlertSubject.CheckPrefix + name)?.Check
@@ -52,7 +52,7 @@ internal sealed class AlertTextRenderer(
 
     public string RenderResolved() => Render(state.Rule.ResolvedText);
 
-    /// <summary>Returns the text of an open alert, or null if the rule's text does not describe the present.</summary>
+    /// <summary>Renders the text of an open alert. Returns null if the data is missing or stale, or the text no longer applies.</summary>
     public string? RenderCurrent()
     {
         if (state.IsUnknown || (state.Rule.Text.HasValue && double.IsNaN(state.Value)))
@@ -60,7 +60,7 @@ internal sealed class AlertTextRenderer(
             return null;
         }
 
-        // A query has a result for as long as its range contains samples.
+        // A range query keeps returning results from old samples after the node stops reporting.
         if (state.Rule.Condition is QueryCondition && !node.IsReporting)
         {
             return null;
@@ -86,7 +86,7 @@ internal sealed class AlertTextRenderer(
         _ => AlertTemplateValues.Resolve(name, node, instance, state) ?? ResolveSubject(name),
     });
 
-    /// <summary>Resolves the placeholders that an attribute or label of the same name takes precedence over.</summary>
+    /// <summary>Resolves fallback placeholders. An attribute or label with the same name takes precedence.</summary>
     private string? ResolveSubject(string name) => name switch
     {
         "series" => FormatSeries(),

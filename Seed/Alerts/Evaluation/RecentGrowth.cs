@@ -3,7 +3,7 @@ namespace ClusterMonitor.Seed.Alerts.Evaluation;
 /// <summary>Measures the slope of a value in two consecutive intervals that end with its latest sample.</summary>
 internal struct RecentGrowth
 {
-    /// <summary>The minimum length of an interval, which must include a new reading of a file system.</summary>
+    /// <summary>The minimum interval length. It must be long enough to include a new file system reading.</summary>
     public const long IntervalMs = 10_000;
 
     private (long TimeMs, double Value) _start;
@@ -12,7 +12,9 @@ internal struct RecentGrowth
     private (long TimeMs, double Value) _latest;
     private int _count;
 
-    /// <summary>The smaller slope in units per second, so that a single step does not count, or NaN without enough samples.</summary>
+    /// <summary>
+    /// The smaller of the two slopes in units per second, or NaN with too few samples. Using the minimum filters out a one-time jump.
+    /// </summary>
     public readonly double Slope => _count < 3 ? double.NaN : Math.Min(GetSlope(_start, _middle), GetSlope(_middle, _latest));
 
     public readonly bool HasStopped => _count == 3 && _latest.Value <= _middle.Value;

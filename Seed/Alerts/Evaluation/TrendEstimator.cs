@@ -125,7 +125,7 @@ internal sealed class TrendEstimator(long windowMs)
     }
 
     /// <summary>
-    /// Returns the forecast for the next hour if the last seconds contradict the regression, which averages a burst over its whole window.
+    /// Returns a one-hour forecast if the latest samples diverge from the regression, which averages a burst over its whole window.
     /// </summary>
     private string? FormatShortTerm(double ratio, double regressionSeconds)
     {

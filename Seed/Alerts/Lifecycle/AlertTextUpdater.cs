@@ -31,7 +31,7 @@ internal static class AlertTextUpdater
                 text = text.Insert(notesIndex, $"{MeasuredPrefix}{TimestampFormat.Format(Math.Max(alert.FiredMs, alert.UpdatedMs))} UTC)");
             }
 
-            // The quotation of a note in a reason must not be mistaken for a note, which would be appended again with every update.
+            // A note quoted in a reason must not be parsed as a real note, or it would be appended again on every update.
             if (text != alert.Text && text.Length - FindNotes(text, rule) == alert.Text.Length - notesIndex)
             {
                 lifecycle.Update(alert, text, value, now);

@@ -158,7 +158,7 @@ internal sealed class RoutesKind(ConfigFileCache<RulesDocument> file, ChannelDep
     private static bool Continues(HoconObject route) =>
         route.Find(["continue"]) is HoconScalar flag && HoconUnits.TryBoolean(flag.Text, out var isSet) && isSet;
 
-    /// <summary>Creates a last route to all receivers, which replaces the implicit route that the first route turns off.</summary>
+    /// <summary>Creates a catch-all route to all receivers, because adding the first route disables the implicit route.</summary>
     private PreparedChange CreateCatchAll(ConfigSnapshot snapshot)
     {
         var name = CatchAllName;

@@ -75,7 +75,7 @@ internal sealed class AlertList() : RowList<AlertInfo>(static (a, b) => AlertLis
 
     private bool ContainsFilter(string text) => text.Contains(Filter, StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>Alerts of equal severity have the order of the problems on the first screen.</summary>
+    /// <summary>Alerts of equal severity are sorted in the same order as in the problems panel.</summary>
     private int GetProblemIndex(AlertInfo alert) => _problemIndexesByAlertId?[alert.Id].FirstOrDefault(int.MaxValue) ?? int.MaxValue;
 
     private int Compare(AlertInfo a, AlertInfo b)

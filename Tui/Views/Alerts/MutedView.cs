@@ -4,7 +4,7 @@ using ClusterMonitor.Tui.Forms.Settings;
 
 namespace ClusterMonitor.Tui.Views.Alerts;
 
-/// <summary>Lists everything that withholds notifications, with the reason and the end.</summary>
+/// <summary>Lists everything that suppresses notifications, with the reason and the end time or condition.</summary>
 internal sealed class MutedView : IView
 {
     private const int DetailHeight = 5;

@@ -18,7 +18,7 @@ internal sealed class CheckLatencyChart
     private int _phaseIndex;
 
     /// <summary>Splits the area between the list and the chart. The chart area is empty if there is not enough room for both.</summary>
-    /// <param name="isRequested">Whether the user has asked for the chart, so that the list may become short.</param>
+    /// <param name="isRequested">Whether the user requested the chart, in which case the list can shrink to make room.</param>
     public static (Rect List, Rect Chart) Split(Rect area, int rowCount, bool isRequested)
     {
         // The list needs three lines for its borders and headings.

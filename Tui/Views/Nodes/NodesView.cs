@@ -181,7 +181,7 @@ internal sealed class NodesView : IView
         }
     }
 
-    /// <summary>Adds keys that act on no row. On a problem, they move the selection to the node list.</summary>
+    /// <summary>Adds shortcuts that are not row-specific. If a problem is selected, they move the selection to the node list.</summary>
     private void AddSharedKeys(string helpText, params KeyboardShortcut[] keys)
     {
         const int PositionOffset = 3;

@@ -50,7 +50,7 @@ internal sealed class ProblemsPanel
             return true;
         }
 
-        // These keys continue in the node list.
+        // The node list handles these keys.
         if (key == Key.End || key == Key.PageDown || key.TypedRune?.Value is 'G')
         {
             HasFocus = false;

@@ -7,7 +7,7 @@ using ClusterMonitor.Tui.Widgets;
 
 namespace ClusterMonitor.Tui.Tests.Views;
 
-/// <summary>Presses every key in every list, confirms what it asks, and looks for the names of other rows in the result.</summary>
+/// <summary>Presses every key in every list, accepts any prompt, and verifies that the result mentions no unselected rows.</summary>
 public sealed partial class ListKeyTests
 {
     private const string ProblemsScene = "nodes-alerts";
@@ -118,7 +118,7 @@ public sealed partial class ListKeyTests
         _ => "",
     };
 
-    /// <summary>Describes the commands, the form and the view that a key has led to.</summary>
+    /// <summary>Describes the commands, form and view that result from a key press.</summary>
     private static string GetEffects(AppState state, IView list, bool mayChangeConfig)
     {
         List<object?> effects = [];

@@ -13,7 +13,7 @@ internal sealed class RecentWrites
 
     private const int TopWritersPerDevice = 3;
 
-    /// <summary>Keeps the series of a daily job, because every change of the series list is stored.</summary>
+    /// <summary>Long enough to retain the series of a daily job, because every change to the series list is stored.</summary>
     private static readonly TimeSpan SeriesRetention = TimeSpan.FromHours(25);
 
     private readonly Queue<WriteEntry> _entries = new();

@@ -7,7 +7,7 @@ import { suggestThreshold } from '../rules/catalog.js';
 
 const MAX_LOCATIONS = 8;
 
-/** Twice the response time of a fast site would be within its normal variation. */
+/** A lower bound is needed because the response time of a fast site can double through normal variation. */
 const MIN_BASELINE_SECONDS = 0.25;
 
 /** @type {Record<string, string>} */

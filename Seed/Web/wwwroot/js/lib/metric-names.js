@@ -22,7 +22,7 @@ export function findShorthand(shorthands, text) {
 }
 
 /**
- * Returns the full name if the metric has no short name, or one for each direction.
+ * Returns the full name if the metric has no short name or has a separate short name for each direction.
  * @param {Shorthand[]} shorthands
  * @param {string} metric
  */

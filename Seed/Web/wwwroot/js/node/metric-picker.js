@@ -45,7 +45,7 @@ export async function openMetricPicker(index) {
     h('li', {}, h('button', { class: isSeries ? 'item series' : 'item', value: selector },
       label, ' ', h('span', { class: 'end' }, detail))));
   const update = () => {
-    // The metric of a short name comes first, so that Enter selects it.
+    // List the metric that matches a short name first so that Enter selects it.
     const rule = findShorthand(shorthands, input.value)?.rule;
     const preferred = rule ? getOptions(index, `${rule.metric} ${rule.attributes?.direction ?? ''}`) : [];
     const options = [...new Map([...preferred, ...getOptions(index, input.value)].map(option => [option.selector, option])).values()];
