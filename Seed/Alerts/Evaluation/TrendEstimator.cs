@@ -141,7 +141,7 @@ internal sealed class TrendEstimator(long windowMs)
         }
 
         var expectsGrowth = regressionSeconds < TimeSpan.SecondsPerHour && Slope * RecentGrowth.IntervalMs / 1000 > MinVisibleGrowth;
-        return expectsGrowth && _recent.HasStopped ? "not growing at the moment" : null;
+        return expectsGrowth && _recent.HasStopped ? "not currently growing" : null;
     }
 
     private void Reset()

@@ -45,7 +45,7 @@ internal sealed class AlertsView : IView
                 ChangesView.CreateAlertKey(() => _list.Selected, 1) with { IsVisible = state => GetSelectedNodeId(state) is not null }
             },
             { "acknowledge or unacknowledge the alerts; their groups", alertKeys.Acknowledge, alertKeys.AcknowledgeGroup },
-            { "mute the alerts with a silence; remove the silence", alertKeys.Mute, alertKeys.Unmute },
+            { "silence the alerts; remove the silence", alertKeys.Mute, alertKeys.Unmute },
             {
                 "switch list: firing, acknowledged, muted, history",
                 new KeyboardShortcut(

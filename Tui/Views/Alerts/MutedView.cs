@@ -35,7 +35,7 @@ internal sealed class MutedView : IView
                 IsVisible = _ => _list.Selected is not null && _list.MarkedOrSelected.All(CanUnmute),
             }
         },
-        { "open what is muted", new KeyboardShortcut(Key.Enter, "open", 2, Open) { IsVisible = _ => _list.Selected is not null } },
+        { "open the muted item", new KeyboardShortcut(Key.Enter, "open", 2, Open) { IsVisible = _ => _list.Selected is not null } },
         { "", new KeyboardShortcut('/', "filter", 3, BeginFilter), KeyboardShortcut.ForRowSelection(_ => _list) },
         { "", CommonKeys.CreateBackKey(() => _filter.Length > 0, () => SetFilter("")) },
     };

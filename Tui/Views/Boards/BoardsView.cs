@@ -41,7 +41,7 @@ internal sealed class BoardsView : IView, IEntryList
             ConfigKeys.Create('S', "wall screen", 5, () => _list.Selected?.Name, static (s, name) => s.Form = new WallLinkForm(name))
                 with { ShortLabel = "wall" }
         },
-        { "list or revoke the links of wall screens", new KeyboardShortcut('K', "wall links", 6, static s => s.ShowView<WallsView>()) },
+        { "list or revoke wall screen links", new KeyboardShortcut('K', "wall links", 6, static s => s.ShowView<WallsView>()) },
         { "", new('/', "filter", 2, BeginFilter), CommonKeys.Mark.WithPosition(7) },
         { "", KeyboardShortcut.ForRowSelection(_ => _list), CommonKeys.CreateBackKey(() => _filter.Length > 0, () => SetFilter("")) },
     };

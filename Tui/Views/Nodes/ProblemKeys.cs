@@ -168,7 +168,7 @@ internal sealed class ProblemKeys(ProblemsPanel panel)
         }
         else
         {
-            state.Notice = ("this problem is not about a single node", false);
+            state.Notice = ("this problem is not specific to one node", false);
         }
     }
 
