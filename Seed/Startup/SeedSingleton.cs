@@ -84,7 +84,7 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
             var isConclusive = membershipEvent switch
             {
                 MemberEvent memberEvent => _linkEvidence.RecordMemberEvent(memberEvent, Sender.Path.Address),
-                LinkStateChanged { IsOpen: false, IsGraceful: false } disconnect => _linkEvidence.RecordLinkFailure(disconnect.Address),
+                LinkStateChanged linkEvent => _linkEvidence.RecordLinkEvent(linkEvent, Sender.Path.Address),
                 _ => true,
             };
             if (isConclusive)

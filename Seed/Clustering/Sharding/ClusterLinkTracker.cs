@@ -67,7 +67,7 @@ internal sealed class ClusterLinkTracker(TimeProvider clock) : IPeerActivityProv
     /// <returns>False if the event is about an earlier member, because an agent on another seed now has its address.</returns>
     public bool RecordMemberEvent(MemberEvent memberEvent, Address seed)
     {
-        if (_links.TryGetValue(memberEvent.Address, out var link) && !link.Seed.Equals(seed))
+        if (IsLinkedToOtherSeed(memberEvent.Address, seed))
         {
             return false;
         }
@@ -87,6 +87,18 @@ internal sealed class ClusterLinkTracker(TimeProvider clock) : IPeerActivityProv
         }
 
         return true;
+    }
+
+    /// <summary>Records that a link to a seed opened or closed.</summary>
+    /// <returns>False if the event is inconclusive, or if an agent on another seed now has the address.</returns>
+    public bool RecordLinkEvent(LinkStateChanged change, Address seed)
+    {
+        if (IsLinkedToOtherSeed(change.Address, seed))
+        {
+            return false;
+        }
+
+        return change.IsOpen || change.IsGraceful || RecordLinkFailure(change.Address);
     }
 
     /// <summary>Records that an agent link closed without a goodbye message.</summary>
@@ -156,6 +168,8 @@ internal sealed class ClusterLinkTracker(TimeProvider clock) : IPeerActivityProv
         long? silenceMs = reportedMs < long.MaxValue ? reportedMs + GetEffectiveSilenceMs(clock.GetElapsedTime(report.ReceivedAt)) : null;
         return IsInGracePeriod(address, report) ? Math.Min(silenceMs ?? long.MaxValue, (long)ReportTimeout.TotalMilliseconds) : silenceMs;
     }
+
+    private bool IsLinkedToOtherSeed(Address agent, Address seed) => _links.TryGetValue(agent, out var link) && !link.Seed.Equals(seed);
 
     private SeedReportState? GetReportForAgent(Address agent) =>
         _links.TryGetValue(agent, out var link) ? _seeds.GetValueOrDefault(link.Seed) : null;

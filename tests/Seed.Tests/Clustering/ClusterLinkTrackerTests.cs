@@ -212,6 +212,22 @@ public sealed class ClusterLinkTrackerTests : IDisposable
     }
 
     [Fact]
+    public void Ignores_the_quarantine_of_an_earlier_member_whose_address_is_reused_on_another_seed()
+    {
+        var other = new RemoteActorRefStub().Path.Address;
+        _evidence.RecordLink("web", AgentAddress, other);
+        _evidence.RecordLink("db", AgentAddress, LocalSeedAddress);
+        ReceiveLocalReport();
+        var quarantine = new LinkStateChanged(AgentAddress, IsOpen: false, "quarantined");
+
+        Assert.False(_evidence.RecordLinkEvent(quarantine, other));
+        Assert.Equal(0, _evidence.GetIdleMs(AgentAddress));
+
+        Assert.True(_evidence.RecordLinkEvent(quarantine, LocalSeedAddress));
+        Assert.Null(_evidence.GetIdleMs(AgentAddress));
+    }
+
+    [Fact]
     public void Combines_warnings_and_history_sizes_of_all_seeds()
     {
         _evidence.RecordReport(_localReporter, new SeedSight { Address = "a:1", HistoryBytes = 100, HistoryExpectedBytes = 300 });
