@@ -107,8 +107,13 @@ public static class Quantity
 
     private static string FormatNumber(double value, string format) => value.ToString(format, CultureInfo.InvariantCulture);
 
-    private static string Pluralize(string noun, double value) =>
-        noun.Length == 0 || value == 1 ? noun : noun.EndsWith('s') ? noun + "es" : noun + "s";
+    private static string Pluralize(string noun, double value) => noun switch
+    {
+        _ when value == 1 || noun.Length == 0 || noun.EndsWith("series", StringComparison.Ordinal) => noun,
+        [.., 's' or 'x'] or [.., 'c' or 's', 'h'] => noun + "es",
+        [.., not ('a' or 'e' or 'o' or 'u'), 'y'] => noun[..^1] + "ies",
+        _ => noun + "s",
+    };
 
     private static ReadOnlySpan<char> WriteScaled(double value, double unitBase, string[] units, Span<char> buffer)
     {
