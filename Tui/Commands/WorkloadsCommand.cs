@@ -1,4 +1,5 @@
 using System.CommandLine;
+using ClusterMonitor.Tui.Views.Workloads;
 
 namespace ClusterMonitor.Tui.Commands;
 
@@ -108,7 +109,7 @@ internal static class WorkloadsCommand
             lastNumericColumn: 7);
     }
 
-    private static void WriteJobTable(ProgramContext context, WorkloadList list)
+    internal static void WriteJobTable(ProgramContext context, WorkloadList list)
     {
         var buffer = new char[Quantity.BufferSize];
         var clock = new Clock(context.Time);
@@ -116,7 +117,7 @@ internal static class WorkloadsCommand
         {
             workload.Node,
             workload.Name,
-            workload.State,
+            WorkloadRowList.FormatState(workload),
             workload.StartedMs == 0 ? "" : clock.FormatLongTime(workload.StartedMs, buffer).ToString(),
             workload.DurationMs == 0 ? "" : Durations.Write(TimeSpan.FromMilliseconds(workload.DurationMs), buffer).ToString(),
             workload.NextMs == 0 ? "" : clock.FormatLongTime(workload.NextMs, buffer).ToString(),

@@ -28,8 +28,13 @@ internal sealed class WorkloadRowList : RowList<WorkloadLine>
 
     public string Filter { get; private set; } = "";
 
-    /// <summary>Returns the state text used for display, filtering and sorting. Only jobs have the state <c>good</c>.</summary>
-    public static string FormatState(WorkloadLine workload) => workload.State == "good" ? "succeeded" : workload.State;
+    /// <summary>Returns the state text used for display, filtering and sorting. Only job states are renamed.</summary>
+    public static string FormatState(WorkloadLine workload) => workload.State switch
+    {
+        "good" => "succeeded",
+        "waiting" => "pending",
+        _ => workload.State,
+    };
 
     public void Update(WorkloadList? list)
     {

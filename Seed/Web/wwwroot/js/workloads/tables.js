@@ -40,6 +40,7 @@ import { getPageUrl } from '../lib/url.js';
 
 /** @typedef {{ title: string, className?: string, render: (workload: Workload) => import('../lib/dom.js').Child }} Column */
 
+const STATE_LABELS = new Map([['good', 'Succeeded'], ['ok', 'OK'], ['waiting', 'Pending']]);
 const HEALTHY_STATES = ['running', 'healthy', 'good', 'ok'];
 
 /**
@@ -59,7 +60,7 @@ const formatOptionalTime = time => time && formatDateTime(time);
 /** @param {Workload} workload */
 export function getStateLabel({ state, health }) {
   const word = state === 'running' && health ? health : state;
-  return word === 'good' || word === 'ok' ? 'OK' : word.charAt(0).toUpperCase() + word.slice(1);
+  return STATE_LABELS.get(word) ?? word.charAt(0).toUpperCase() + word.slice(1);
 }
 
 /** @param {Workload} workload */
