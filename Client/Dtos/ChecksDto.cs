@@ -23,6 +23,7 @@ internal readonly struct CheckDto(ServiceInfo check, bool includeHistory = false
     public string State => isPaused ? PausedState : _status.State.Word();
     public DateTimeOffset? Since => Json.ToTimestamp(_status.SinceMs);
     public string Reason => _status.Reason;
+    public bool HasWarning => check.HasWarning;
     public DateTimeOffset? MaintenanceUntil => Json.ToTimestamp(_status.MaintenanceUntilMs);
     public string? Machine => Json.NullIfEmpty(check.Machine);
     public double IntervalS => check.IntervalMs / 1000.0;

@@ -14,6 +14,7 @@ internal static class CheckTableWriter
         var hasTitles = frame.Services.Concat(paused).Any(s => s.Title.Length > 0);
         var rows = frame.Services
             .OrderBy(s => s.Standing.State == AvailabilityState.AvailabilityDown ? 0 : 1)
+            .ThenByDescending(s => s.HasWarning || CheckFilter.IsDegraded(s))
             .ThenBy(s => s.Group, NaturalOrder.Comparer)
             .ThenBy(s => s.Name, NaturalOrder.Comparer)
             .Select(string[] (s) =>

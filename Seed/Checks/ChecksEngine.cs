@@ -404,9 +404,8 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
     {
         var flapping = QuorumResult.GetFlappingWarning(service);
         var slow = QuorumResult.GetSlowWarning(service);
-        var result = QuorumResult.Evaluate(service, _locations, now.WallMs)
-            .WithWarning(slow ?? QuorumResult.GetUnconfirmedSlowReason(service))
-            .WithWarning(flapping);
+        var slowReason = slow ?? QuorumResult.GetUnconfirmedSlowReason(service);
+        var result = QuorumResult.Evaluate(service, _locations, now.WallMs).WithWarning(slowReason).WithWarning(flapping);
         var warning = QuorumResult.GetWarning(service);
         if (result.State != service.History.State)
         {
@@ -424,6 +423,7 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
         service.Warning = warning;
         service.FlappingWarning = flapping;
         service.SlowWarning = slow;
+        service.HasWarning = !string.IsNullOrEmpty(slowReason) || !string.IsNullOrEmpty(flapping) || !string.IsNullOrEmpty(warning?.Text);
         service.IsUnassigned = service is { LocationStates: [], Check.Push: null }
             && result.Reason != ProbeLocationRegistry.AgentsOfflineReason;
         _changedServices.Add(service);

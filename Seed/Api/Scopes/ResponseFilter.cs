@@ -183,6 +183,7 @@ internal sealed class ResponseFilter(ScopeMatcher scope)
         Description = check.Description,
         Group = check.Group,
         Push = check.Push,
+        HasWarning = check.HasWarning,
         Machine = scope.ContainsNodeName(check.Machine) ? check.Machine : "",
         Transitions = { check.Transitions.Select(Filter) },
         Outages = { check.Outages.Select(Filter) },

@@ -48,6 +48,9 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
     /// <inheritdoc cref="CheckStatusChanged.SlowWarning"/>
     public string? SlowWarning { get; set; }
 
+    /// <summary>Whether any warning applies, including a slow response that retries have not confirmed yet.</summary>
+    public bool HasWarning { get; set; }
+
     /// <summary>The values whose changes are published even without a state transition.</summary>
     public (string Reason, CheckWarning? Warning, string? Flapping, string? Slow) Details =>
         (Reason, Warning, FlappingWarning, SlowWarning);
@@ -187,6 +190,7 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
             Description = Check.Description,
             Group = Check.Group,
             Push = Check.Push is null ? null : Push?.Status,
+            HasWarning = HasWarning && history.State == AvailabilityState.AvailabilityUp,
             Labels = { Check.Labels },
             Places = { LocationStates.Select(v => v.ToProto()).Concat(excludedLocations).OrderBy(p => p.Node, StringComparer.Ordinal) },
             Transitions = { includeHistory ? history.Transitions.Reverse().Take(MaxHistoryEntries) : [] },

@@ -1,5 +1,4 @@
 using ClusterMonitor.Tui.Forms.Config;
-using ClusterMonitor.Tui.Views.Alerts;
 
 namespace ClusterMonitor.Tui.Views.Checks;
 
@@ -10,8 +9,6 @@ internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.N
 
     private readonly Dictionary<string, ServiceInfo> _byName = new(StringComparer.Ordinal);
     private List<ServiceInfo> _paused = [];
-    private HashSet<string> _alertingNames = [];
-    private int _alertsVersion = -1;
     private ulong _incarnation;
     private long _version;
     private string _nextPage = "";
@@ -85,26 +82,6 @@ internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.N
         UpdateRows();
     }
 
-    /// <summary>A slow check stays up, so only its alert distinguishes it from a healthy one.</summary>
-    public void SetAlerts(IEnumerable<AlertInfo> alerts, int version)
-    {
-        if (version == _alertsVersion)
-        {
-            return;
-        }
-
-        _alertsVersion = version;
-        var names = alerts.Where(alert => alert.State is AlertState.Firing or AlertState.Unknown)
-            .Select(AlertKeys.GetCheckName)
-            .OfType<string>()
-            .ToHashSet(StringComparer.Ordinal);
-        if (!names.SetEquals(_alertingNames))
-        {
-            _alertingNames = names;
-            UpdateRows();
-        }
-    }
-
     public void SetFilter(string text)
     {
         Filter = text;
@@ -140,11 +117,11 @@ internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.N
         }
     }
 
-    private int GetSortRank(ServiceInfo check) => check.Standing.State switch
+    private static int GetSortRank(ServiceInfo check) => check.Standing.State switch
     {
         _ when CheckFilter.IsPaused(check) => 4,
         AvailabilityDown => 0,
-        _ when CheckFilter.IsDegraded(check) || _alertingNames.Contains(check.Name) => 1,
+        _ when CheckFilter.IsDegraded(check) || check.HasWarning => 1,
         AvailabilityUp => 3,
         _ => 2,
     };

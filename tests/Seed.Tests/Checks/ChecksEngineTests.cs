@@ -128,6 +128,7 @@ public sealed class ChecksEngineTests
 
         Assert.Equal((AvailabilityUp, "OK from 2 locations; expires soon"), (scenario.State, scenario.Shop.Reason));
         Assert.Equal(report.Results[0].Warning, scenario.Shop.Warning);
+        Assert.True(scenario.Shop.HasWarning);
         Assert.Null(scenario.Probe(_ => "connection refused").Shop.Warning);
         Assert.Equal(new CheckWarning(), scenario.ProbeSuccessfully().Shop.Warning);
     }

@@ -36,6 +36,18 @@ public sealed class SlowCheckTests
         Assert.Empty(_alerts.EngineState.OpenAlerts);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(4)]
+    public void The_warning_flag_is_set_until_a_slow_check_recovers(int slowProbes)
+    {
+        Probe(slowProbes, 1500);
+        Assert.True(_checks.Shop.ToInfo(_checks.Now.WallMs, [], includeHistory: false).HasWarning);
+
+        Probe(1, 50);
+        Assert.False(_checks.Shop.ToInfo(_checks.Now.WallMs, [], includeHistory: false).HasWarning);
+    }
+
     [Fact]
     public void A_seed_restart_neither_resolves_nor_repeats_the_warning()
     {

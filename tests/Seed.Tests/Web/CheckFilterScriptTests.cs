@@ -11,7 +11,7 @@ public sealed class CheckFilterScriptTests : IDisposable
         import { compareChecks, parseCheckFilter } from './js/checks/model.js';
         export { getLabelTerm } from '../nodes/filter.js';
         export const names = (checks, text) => JSON.parse(checks).filter(parseCheckFilter(text)).map(check => check.name).join(' ');
-        export const compare = (...reasons) => compareChecks(...reasons.map(reason => ({ state: 'up', reason, places: [{}] })));
+        export const compare = (...flags) => compareChecks(...flags.map(flag => ({ state: 'up', has_warning: flag, places: [] })));
         """;
 
     private static readonly ServiceInfo[] Checks =
@@ -74,7 +74,7 @@ public sealed class CheckFilterScriptTests : IDisposable
 
     [Fact]
     public void A_slow_check_is_listed_above_a_healthy_one() => Assert.Equal(
-        -1, _engine.Invoke(_engine.Modules.Import("caller").Get("compare"), "response time 2s", "OK from 1 location").AsNumber());
+        -1, _engine.Invoke(_engine.Modules.Import("caller").Get("compare"), true, false).AsNumber());
 
     private void AssertMatches(string filter, string expected)
     {

@@ -29,6 +29,7 @@ import { findType } from './catalog.js';
  * @property {string} state A node state, or `paused` for a check that is configured but disabled.
  * @property {string | null} since
  * @property {string} reason
+ * @property {boolean} has_warning
  * @property {string | null} [maintenance_until]
  * @property {number} [interval_s]
  * @property {number} [quorum]
@@ -70,20 +71,12 @@ export function getStatus({ state, places }) {
 }
 
 /**
- * A slow or flapping check stays up, and the warning replaces "OK from ..." as its reason.
- * @param {Check} check
- */
-function hasWarning({ state, reason, places }) {
-  return state === 'up' && places.some(({ warning }) => warning || (reason && !reason.startsWith('OK')));
-}
-
-/**
  * @param {Check} first
  * @param {Check} second
  */
 export function compareChecks(first, second) {
   return STATUS_ORDER.indexOf(getStatus(first)) - STATUS_ORDER.indexOf(getStatus(second))
-    || Number(hasWarning(second)) - Number(hasWarning(first))
+    || Number(second.has_warning) - Number(first.has_warning)
     || collator.compare(first.group ?? '', second.group ?? '') || collator.compare(first.name, second.name);
 }
 
@@ -158,7 +151,7 @@ export function createIdleCheck({ name, body }, isEnabled) {
   const kind = findType(body)?.name ?? '';
   return {
     name, kind, target: kind === 'push' ? '' : String(body[kind] ?? ''), state: isEnabled ? 'joining' : 'paused', since: null, reason: '',
-    availability: {}, places: [], title: body.title ?? null, description: body.description ?? null,
+    has_warning: false, availability: {}, places: [], title: body.title ?? null, description: body.description ?? null,
     group: body.group == null ? null : String(body.group),
     labels: Object.fromEntries(Object.entries(body.labels ?? {}).map(([key, value]) => [key, String(value)])),
   };
