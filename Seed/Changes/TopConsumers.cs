@@ -46,11 +46,11 @@ internal static class TopConsumers
         var period = $"in {RecentWritesMetric.WindowMinutes}m";
         if (device is not null && writers.FindAll(writer => IsOnDisk(Path.GetFileName(device), writer.Disk)) is [var top, ..] matches)
         {
-            return Format($"most written to {top.Disk} {period}", matches.Select(writer => writer.Text));
+            return Format($"top writers to {top.Disk} {period}", matches.Select(writer => writer.Text));
         }
 
         // Names such as /dev/root do not identify a disk. Totals are not summed, because stacked devices count the same writes.
-        return Format($"most written to any disk {period}", writers.DistinctBy(w => w.Name).Select(w => $"{w.Text} ({w.Disk})"));
+        return Format($"top writers across all disks {period}", writers.DistinctBy(w => w.Name).Select(w => $"{w.Text} ({w.Disk})"));
     }
 
     /// <summary>The kernel counts writes per disk. Partitions are named sda1, or nvme0n1p1 if the disk name ends in a digit.</summary>

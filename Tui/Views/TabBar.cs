@@ -14,7 +14,7 @@ internal static class TabBar
 
     private enum TabSize
     {
-        /// <summary>Surrounded by spaces, with counts in the badges. The smaller sizes have a leading space and one glyph.</summary>
+        /// <summary>The full name with padding on both sides. Only this size shows badge counts.</summary>
         Padded,
         Compact,
         Short,

@@ -33,8 +33,8 @@ internal sealed class AlertTextRenderer(
     public double Value => state.Value;
 
     /// <summary>
-    /// The monotonic time at which the value returned to normal, or null. A threshold of 0 detects an event, such as a failed job, which
-    /// has no value that recovers.
+    /// The monotonic time at which the value returned to normal, or null if the alert is not clearing. Always null for a threshold of 0,
+    /// because such rules detect events, such as a failed job.
     /// </summary>
     public long? RecoveryStartMs =>
         state is { Phase: ConditionPhase.Clearing, Rule.Condition.ThresholdValue: not (null or 0) } ? state.PhaseStartMs : null;

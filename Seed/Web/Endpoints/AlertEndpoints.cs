@@ -18,7 +18,7 @@ internal static class AlertEndpoints
             ("until", "End of the time range"),
             node,
             ("id", "Filter by alert ID"));
-        routes.Get(Permission.Read, "/muted", "List everything that is muted, with the reason and the end", async request =>
+        routes.Get(Permission.Read, "/muted", "List everything that is muted, including why and until when", async request =>
             MutesDto.From(await request.AskAsync<MuteList>(new MutesQuery()).ConfigureAwait(false)));
         routes.Get(Permission.Read, "/on-call", "List who is notified now and during the next two weeks", async request =>
             OnCallShiftDto.From(await request.AskAsync<ConfigList>(new ListConfig { Kind = "routes" }).ConfigureAwait(false)));

@@ -9,7 +9,7 @@ internal static class CatalogEndpoints
     {
         routes.Get(Permission.Read, "/check-types", "List the check types with their fields", _ => DescribeAsync("checks"));
         routes.Get(Permission.Read, "/rule-types", "List the rule conditions with their fields", _ => DescribeAsync("rules"));
-        routes.Get(Permission.Read, "/metric-shorthands", "List the short metric names with the rule keys that they stand for", _ =>
+        routes.Get(Permission.Read, "/metric-shorthands", "List the short metric names and their equivalent rule settings", _ =>
             Task.FromResult(SummaryColumn.All.Select(MetricShorthandDto.From)));
     }
 

@@ -66,7 +66,7 @@ internal sealed class WebApi(IActorRef router, AccountEndpoints accounts, TimePr
             GetChangesAsync,
             at,
             ("window", "Length of the period that ends at that time, from 10s to 4h. Defaults to 10m"),
-            ("alert_series", "The metric of an alert, with optional attributes in braces. Its top consumers lead the summary"));
+            ("alert_series", "The metric of an alert, with optional attributes in braces. The summary lists its top consumers first"));
         routes.Get(
             Permission.ReadMetrics,
             "/top",

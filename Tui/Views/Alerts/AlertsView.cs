@@ -44,7 +44,7 @@ internal sealed class AlertsView : IView
                 "show what changed before the alert",
                 ChangesView.CreateAlertKey(() => _list.Selected, 1) with { IsVisible = state => GetSelectedNodeId(state) is not null }
             },
-            { "acknowledge or unacknowledge the alerts; their groups", alertKeys.Acknowledge, alertKeys.AcknowledgeGroup },
+            { "toggle acknowledgment of the alerts or their groups", alertKeys.Acknowledge, alertKeys.AcknowledgeGroup },
             { "silence the alerts; remove the silence", alertKeys.Mute, alertKeys.Unmute },
             {
                 "switch list: firing, acknowledged, muted, history",

@@ -4,7 +4,7 @@ using ClusterMonitor.Tui.Forms.Settings;
 
 namespace ClusterMonitor.Tui.Views.Alerts;
 
-/// <summary>Lists everything that suppresses notifications, with the reason and the end time or condition.</summary>
+/// <summary>Lists everything that suppresses notifications, including why and until when.</summary>
 internal sealed class MutedView : IView
 {
     private const int DetailHeight = 5;

@@ -49,7 +49,7 @@ internal sealed class ProblemKeys(ProblemsPanel panel)
                     IsVisible = state => state.LiveFleet.Find(panel.Selected?.NodeId) is not null,
                 }
             },
-            { "acknowledge or unacknowledge the alerts; their groups", alertKeys.Acknowledge, alertKeys.AcknowledgeGroup },
+            { "toggle acknowledgment of the alerts or their groups", alertKeys.Acknowledge, alertKeys.AcknowledgeGroup },
             {
                 "mute with a silence, or with maintenance if no alert has fired; remove the silence",
                 alertKeys.Mute with

@@ -8,12 +8,12 @@ public sealed class TopConsumersTests
     private static readonly HistoryRange Range = new(0, 120_000, 60_000);
 
     [Theory]
-    [InlineData("/dev/sda2", "most written to sda in 10m: export.service 700 MiB, container web 300 MiB")]
-    [InlineData("/dev/nvme0n1p3", "most written to nvme0n1 in 10m: db.service 900 MiB")]
-    [InlineData("/dev/mapper/vg-data", "most written to vg-data in 10m: db.service 800 MiB")]
+    [InlineData("/dev/sda2", "top writers to sda in 10m: export.service 700 MiB, container web 300 MiB")]
+    [InlineData("/dev/nvme0n1p3", "top writers to nvme0n1 in 10m: db.service 900 MiB")]
+    [InlineData("/dev/mapper/vg-data", "top writers to vg-data in 10m: db.service 800 MiB")]
     [InlineData(
         "/dev/nvme0n12",
-        "most written to any disk in 10m: db.service 900 MiB (nvme0n1), export.service 700 MiB (sda), container web 300 MiB (sda)")]
+        "top writers across all disks in 10m: db.service 900 MiB (nvme0n1), export.service 700 MiB (sda), container web 300 MiB (sda)")]
     [InlineData("tmpfs", null)]
     public void A_disk_alert_names_the_writers_of_its_disk(string device, string? expected)
     {
@@ -31,7 +31,7 @@ public sealed class TopConsumersTests
     [Theory]
     [InlineData(5, null)]
     [InlineData(10, null)]
-    [InlineData(20, "most written to sda in 10m: export.service 700 MiB")]
+    [InlineData(20, "top writers to sda in 10m: export.service 700 MiB")]
     public void A_write_14_minutes_ago_is_named_only_if_the_window_includes_it(int windowMinutes, string? expected)
     {
         var range = new HistoryRange(0, 30 * 60_000, 60_000);
