@@ -97,4 +97,7 @@ public sealed class LinkException(string message, Exception? inner = null) : Exc
 {
     /// <summary>The text that precedes the reason when a seed rejects the client during the handshake.</summary>
     public const string RejectionPrefix = "rejected by the seed: ";
+
+    /// <summary>The rejection reason that tells an agent to enroll again. Agents match this text, so it must not change.</summary>
+    public const string RetiredReason = "this host was retired or replaced";
 }

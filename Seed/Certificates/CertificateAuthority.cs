@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using ClusterMonitor.Hosting.Enrollment;
@@ -19,6 +20,9 @@ internal sealed class CertificateAuthority(X509Certificate2 certificate, TimePro
     public static readonly TimeSpan ClockSkewAllowance = TimeSpan.FromDays(1);
 
     private const string Organization = "ClusterMonitor";
+
+    private readonly byte[] _serialPrefix = RandomNumberGenerator.GetBytes(12);
+    private uint _serialCounter;
 
     public X509Certificate2 Certificate => certificate;
 
@@ -138,10 +142,17 @@ internal sealed class CertificateAuthority(X509Certificate2 certificate, TimePro
 
     private static DateTimeOffset Max(DateTimeOffset a, DateTimeOffset b) => a > b ? a : b;
 
-    private static byte[] GenerateSerialNumber()
+    /// <summary>
+    /// Serial numbers are consecutive so that retired certificates can be stored as ranges. The random prefix keeps them unique across
+    /// restarts and restores.
+    /// </summary>
+    private byte[] GenerateSerialNumber()
     {
+        var serial = new byte[_serialPrefix.Length + sizeof(uint)];
+        _serialPrefix.CopyTo(serial, 0);
+        BinaryPrimitives.WriteUInt32BigEndian(serial.AsSpan(_serialPrefix.Length), Interlocked.Increment(ref _serialCounter));
+
         // Clear the top bit to keep the serial number positive, and set the next bit to keep its length fixed (RFC 5280, section 4.1.2.2).
-        var serial = RandomNumberGenerator.GetBytes(16);
         serial[0] = (byte)((serial[0] & 0x7F) | 0x40);
         return serial;
     }

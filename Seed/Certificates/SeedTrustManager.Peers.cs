@@ -28,6 +28,7 @@ internal sealed partial class SeedTrustManager : ICanTell
                 break;
             case PeerConnected peer:
                 Tell(_registry.Certificates.Values, peer.Name);
+                SendRetired(_registry.Retired.Ranges, peer.Name);
                 break;
             case PeerMessage { Message: CertificatesNoted update }:
                 _ = MergeFromPeerAsync(update);
@@ -41,9 +42,11 @@ internal sealed partial class SeedTrustManager : ICanTell
         {
             // Most updates contain no changes, so check before acquiring the lock.
             var entries = update.Certificates.Where(c => c.ExpiresMs > _time.GetUtcNow().ToUnixTimeMilliseconds()).Select(ToEntry).ToList();
-            if (!ReferenceEquals(_registry.Merge(entries), _registry))
+            var retired = update.Retired.Select(r => new SerialRange(r.First, r.Last, DateTimeOffset.FromUnixTimeMilliseconds(r.ExpiresMs)))
+                .ToList();
+            if (!ReferenceEquals(_registry.Merge(entries).MergeRetired(retired), _registry))
             {
-                await _store.UpdateAsync(registry => (registry.Merge(entries), true)).ConfigureAwait(false);
+                await _store.UpdateAsync(registry => (registry.Merge(entries).MergeRetired(retired), true)).ConfigureAwait(false);
             }
         }
         catch (UserError e)
@@ -55,6 +58,7 @@ internal sealed partial class SeedTrustManager : ICanTell
     private void PublishChanges(EnrollmentRegistry previous)
     {
         Tell(_registry.Certificates.Values.Where(c => previous.Certificates.GetValueOrDefault(c.Serial) != c), peerName: null);
+        SendRetired(_registry.Retired.Ranges.Except(previous.Retired.Ranges), peerName: null);
         if (!previous.RevokedSeedNames.SequenceEqual(_registry.RevokedSeedNames))
         {
             Peers.Tell(new RevokedSeeds([.. _registry.RevokedSeedNames.Where(s => s != _seedName)]), ActorRefs.NoSender);
@@ -78,7 +82,20 @@ internal sealed partial class SeedTrustManager : ICanTell
                 IssuedMs = c.Issued.ToUnixTimeMilliseconds(),
                 ExpiresMs = c.Expires.ToUnixTimeMilliseconds(),
                 RevokedMs = c.Revoked?.ToUnixTimeMilliseconds() ?? 0,
+                FleetPattern = c.Fleet?.Pattern ?? "",
+                Ephemeral = c.Fleet?.IsEphemeral ?? false,
             }));
+            Peers.Tell(new SendToPeers(update, peerName), ActorRefs.NoSender);
+        }
+    }
+
+    private void SendRetired(IEnumerable<SerialRange> ranges, string? peerName)
+    {
+        foreach (var batch in ranges.Chunk(BatchSize))
+        {
+            var update = new CertificatesNoted();
+            update.Retired.Add(batch.Select(
+                r => new RetiredSerialRange { First = r.First, Last = r.Last, ExpiresMs = r.Expires.ToUnixTimeMilliseconds() }));
             Peers.Tell(new SendToPeers(update, peerName), ActorRefs.NoSender);
         }
     }
@@ -91,5 +108,6 @@ internal sealed partial class SeedTrustManager : ICanTell
         DateTimeOffset.FromUnixTimeMilliseconds(c.IssuedMs),
         DateTimeOffset.FromUnixTimeMilliseconds(c.ExpiresMs),
         c.RevokedMs == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(c.RevokedMs),
-        c.NodeId);
+        c.NodeId,
+        c.FleetPattern.Length > 0 ? new FleetGrant(c.FleetPattern, c.Ephemeral) : null);
 }

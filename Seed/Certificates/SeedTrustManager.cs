@@ -33,6 +33,7 @@ internal sealed partial class SeedTrustManager : IDisposable
     private readonly ITimer _renewalTimer;
     private bool _isRenewing;
     private volatile EnrollmentRegistry _registry;
+    private volatile HashSet<string> _ephemeralNodeIds;
     private FileStamp _registryFileStamp;
     private string _lastError = "";
     private (string Name, string NodeId)? _embeddedAgent;
@@ -59,6 +60,7 @@ internal sealed partial class SeedTrustManager : IDisposable
         _store = new EnrollmentStore(folder, time);
         _registryFileStamp = _store.Stamp;
         _registry = _store.Read();
+        _ephemeralNodeIds = [.. _registry.EphemeralNodeIds];
         _localAddresses = new LocalAddressCache(time);
         _rejectionReporter = new RejectionReporter(time, refused => membership.Tell(refused, ActorRefs.NoSender));
         _issuingSeed = new IssuingSeedClient(system, folder);
@@ -105,6 +107,12 @@ internal sealed partial class SeedTrustManager : IDisposable
         return newEntries.Count > 0;
     }
 
+    public bool IsEphemeral(string nodeId) => _ephemeralNodeIds.Contains(nodeId);
+
+    /// <summary>Invalidates the certificates of the nodes on all seeds. An agent with a fleet token enrolls again if it returns.</summary>
+    /// <exception cref="UserError">The registry cannot be written.</exception>
+    public Task RetireAsync(IEnumerable<string> nodeIds) => _store.UpdateAsync(registry => (registry.Retire(nodeIds), true));
+
     public void Dispose()
     {
         _pollTimer.Cancel();
@@ -150,13 +158,23 @@ internal sealed partial class SeedTrustManager : IDisposable
     /// </summary>
     private string? GetRejectionReason(PeerIdentity peer)
     {
-        var reason = _registry.Certificates.GetValueOrDefault(peer.Serial) is { Revoked: { } revoked } entry
-            ? $"the certificate of {peer.Name} was revoked at {revoked.UtcDateTime:u}; "
-                + (entry.Token.Length == 0 ? "restart the seed to reissue it" : "rejoin with a new token from this seed")
-            : peer is { Role: PeerRoles.Agent, NodeId.Length: 0, Address: { } remoteAddress } && !_localAddresses.Contains(remoteAddress)
-                ? "this certificate is only valid for agents on the seed host; run `clustermonitor agent join` on this host with a token "
-                    + "from `clustermonitor join-token create`"
-                : null;
+        var registry = _registry;
+        string? reason = null;
+        if (registry.Certificates.GetValueOrDefault(peer.Serial) is { Revoked: { } revoked } entry)
+        {
+            reason = $"the certificate of {peer.Name} was revoked at {revoked.UtcDateTime:u}; "
+                + (entry.Token.Length == 0 ? "restart the seed to reissue it" : "rejoin with a new token from this seed");
+        }
+        else if (registry.Retired.Contains(peer.Serial))
+        {
+            reason = $"{LinkException.RetiredReason}; unless it has a fleet token, rejoin with a token from `clustermonitor node add`";
+        }
+        else if (peer is { Role: PeerRoles.Agent, NodeId.Length: 0, Address: { } address } && !_localAddresses.Contains(address))
+        {
+            reason = "this certificate is only valid for agents on the seed host; run `clustermonitor agent join` on this host with a "
+                + "token from `clustermonitor join-token create`";
+        }
+
         if (reason is not null)
         {
             _rejectionReporter.Add(peer.Name, peer.Description, reason);
@@ -239,6 +257,7 @@ internal sealed partial class SeedTrustManager : IDisposable
         {
             var previous = _registry;
             _registry = _store.Read();
+            _ephemeralNodeIds = [.. _registry.EphemeralNodeIds];
             _registryFileStamp = stamp;
             _lastError = "";
             var revoked = _registry.Certificates.Values
@@ -248,6 +267,10 @@ internal sealed partial class SeedTrustManager : IDisposable
             {
                 _logger.LogInformation(
                     "Revoked certificates: {Names}", string.Join(", ", revoked.Select(c => $"{c.Name} ({c.Role})").Distinct()));
+            }
+
+            if (revoked.Count > 0 || !_registry.Retired.Ranges.SequenceEqual(previous.Retired.Ranges))
+            {
                 PeerLinkManager.Get(_system).ReauthorizeLinks();
             }
 

@@ -13,6 +13,12 @@ internal sealed record EnrollmentRegistry(
         ImmutableSortedDictionary.Create<string, TokenEntry>(StringComparer.Ordinal),
         ImmutableSortedDictionary.Create<string, CertificateEntry>(StringComparer.Ordinal));
 
+    /// <summary>Gets the serial numbers of the certificates of retired and replaced hosts, which are allowed to enroll again.</summary>
+    public SerialRangeSet Retired { get; init; } = SerialRangeSet.Empty;
+
+    public IEnumerable<string> EphemeralNodeIds =>
+        Certificates.Values.Where(c => c is { Fleet.IsEphemeral: true, Revoked: null }).Select(c => c.NodeId);
+
     /// <param name="pattern">The allowed names, where <c>*</c> matches any characters and <c>?</c> matches one character.</param>
     public EnrollmentRegistry AddToken(JoinToken token, string role, string pattern, int maxUses, TimeSpan lifetime, DateTimeOffset now)
     {
@@ -128,12 +134,36 @@ internal sealed record EnrollmentRegistry(
     public EnrollmentRegistry Merge(IEnumerable<CertificateEntry> entries)
     {
         var changes = entries
-            .Select(
-                c => Certificates.TryGetValue(c.Serial, out var existing) ? existing with { Revoked = existing.Revoked ?? c.Revoked } : c)
+            .Where(c => c.Revoked is not null || !Retired.Contains(c.Serial))
+            .Select(c => Certificates.TryGetValue(c.Serial, out var existing)
+                ? existing with { Revoked = existing.Revoked ?? c.Revoked, Fleet = existing.Fleet ?? c.Fleet }
+                : c)
             .Where(c => Certificates.GetValueOrDefault(c.Serial) != c)
             .Select(c => KeyValuePair.Create(c.Serial, c))
             .ToList();
         return changes.Count == 0 ? this : this with { Certificates = Certificates.SetItems(changes) };
+    }
+
+    /// <summary>Invalidates the certificates of the specified nodes and releases their names.</summary>
+    public EnrollmentRegistry Retire(IEnumerable<string> nodeIds)
+    {
+        var ids = nodeIds.ToHashSet();
+        return MergeRetired(Certificates.Values
+            .Where(c => c.Role == PeerRoles.Agent && ids.Contains(c.NodeId))
+            .Select(c => new SerialRange(c.Serial, c.Serial, c.Expires)));
+    }
+
+    /// <summary>Adds retired certificates. Revoked entries are kept, because a revocation takes precedence.</summary>
+    public EnrollmentRegistry MergeRetired(IEnumerable<SerialRange> ranges)
+    {
+        var retired = Retired.Union(ranges);
+        if (retired == Retired)
+        {
+            return this;
+        }
+
+        var serials = Certificates.Values.Where(c => c.Revoked is null && retired.Contains(c.Serial)).Select(c => c.Serial);
+        return this with { Retired = retired, Certificates = Certificates.RemoveRange(serials) };
     }
 
     public IEnumerable<string> RevokedSeedNames => Certificates.Values
@@ -143,14 +173,16 @@ internal sealed record EnrollmentRegistry(
         .Select(seed => seed.Key);
 
     /// <summary>
-    /// Returns true if the certificate has been revoked. Unknown certificates are not considered revoked and are validated by the CA
-    /// signature alone.
+    /// Returns true if the certificate has been revoked or retired. Unknown certificates are validated by the CA signature alone.
     /// </summary>
-    public bool IsRevoked(string serial) => Certificates.TryGetValue(serial, out var entry) && entry.Revoked is not null;
+    public bool IsRevoked(string serial) => Certificates.GetValueOrDefault(serial)?.Revoked is not null || Retired.Contains(serial);
 
     public EnrollmentRegistry Prune(DateTimeOffset now, TimeSpan retention) => new(
         Tokens.RemoveRange(Tokens.Values.Where(t => t.Expires < now - retention).Select(t => t.Id)),
-        Certificates.RemoveRange(Certificates.Values.Where(c => c.Expires < now - retention).Select(c => c.Serial)));
+        Certificates.RemoveRange(Certificates.Values.Where(c => c.Expires < now - retention).Select(c => c.Serial)))
+    {
+        Retired = Retired.RemoveExpired(now - retention),
+    };
 }
 
 /// <param name="SecretHash">The hex-encoded SHA-256 hash of the token secret.</param>
@@ -179,11 +211,16 @@ internal sealed record CertificateEntry(
     DateTimeOffset Issued,
     DateTimeOffset Expires,
     DateTimeOffset? Revoked,
-    string NodeId = "")
+    string NodeId = "",
+    FleetGrant? Fleet = null)
 {
     /// <summary>Compares the certificate name case-insensitively, like a host name.</summary>
     public bool HasName(string name) => Name.Equals(name, StringComparison.OrdinalIgnoreCase);
 }
+
+/// <summary>Marks a fleet token and the certificates issued for it, including renewals.</summary>
+/// <param name="Pattern">The name pattern of the token. Tokens with the same pattern belong to the same fleet.</param>
+internal sealed record FleetGrant(string Pattern, bool IsEphemeral);
 
 internal enum TokenRejectionReason
 {

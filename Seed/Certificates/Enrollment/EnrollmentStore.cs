@@ -52,16 +52,20 @@ internal sealed class EnrollmentStore(DataFolder folder, TimeProvider time)
     }
 }
 
-internal sealed record EnrollmentDocument(int Version, IReadOnlyList<TokenEntry> Tokens, IReadOnlyList<CertificateEntry> Certificates)
+internal sealed record EnrollmentDocument(
+    int Version, IReadOnlyList<TokenEntry> Tokens, IReadOnlyList<CertificateEntry> Certificates, IReadOnlyList<SerialRange>? Retired = null)
     : IVersionedDocument
 {
     [JsonIgnore]
     public EnrollmentRegistry Registry => field ??= new EnrollmentRegistry(
         EnrollmentRegistry.Empty.Tokens.SetItems(Tokens.Select(t => KeyValuePair.Create(t.Id, t))),
-        EnrollmentRegistry.Empty.Certificates.SetItems(Certificates.Select(c => KeyValuePair.Create(c.Serial, c))));
+        EnrollmentRegistry.Empty.Certificates.SetItems(Certificates.Select(c => KeyValuePair.Create(c.Serial, c))))
+    {
+        Retired = SerialRangeSet.Empty.Union(Retired ?? []),
+    };
 
     public static EnrollmentDocument FromRegistry(EnrollmentRegistry registry) =>
-        new(1, [.. registry.Tokens.Values], [.. registry.Certificates.Values]);
+        new(1, [.. registry.Tokens.Values], [.. registry.Certificates.Values], registry.Retired.Ranges);
 }
 
 [JsonSourceGenerationOptions(
