@@ -57,6 +57,7 @@ internal readonly struct ProcessDto(ProcessEntry process)
 {
     public int Pid => process.Pid;
     public string Name => process.Name;
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Script => Json.NullIfEmpty(process.Script);
 
     /// <summary>Gets the CPU usage, in cores.</summary>
     public double Cpu => process.CpuPermyriad / 10_000.0;

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Text;
+using System.Text.Unicode;
 
 namespace ClusterMonitor.Messages.Metrics;
 
@@ -7,13 +8,16 @@ namespace ClusterMonitor.Messages.Metrics;
 /// Stores the top processes of a set of samples in columnar form. The same processes recur across samples, so each name is stored once.
 /// </summary>
 /// <param name="Counts">The number of entries in each sample.</param>
-/// <param name="Names">The distinct process names, encoded as UTF-8.</param>
+/// <param name="Names">The distinct process names in UTF-8, each optionally followed by a separator and a script name.</param>
 internal sealed record ProcessColumns(long[] Counts, byte[][] Names)
 {
     public const int MaxPerSample = 8;
 
     /// <summary>The maximum length of a process name, in UTF-8 bytes.</summary>
     public const int MaxNameBytes = 255;
+
+    // This byte never occurs in UTF-8, so it cannot be part of a name.
+    private const byte ScriptSeparator = 0xFF;
 
     /// <summary>Gets the PID of each distinct process.</summary>
     public required long[] Pids { get; init; }
@@ -44,12 +48,12 @@ internal sealed record ProcessColumns(long[] Counts, byte[][] Names)
         }
 
         var entries = samples.Where(s => !s.IsDefault).SelectMany(s => s).ToArray();
-        var names = new Dictionary<string, int>(StringComparer.Ordinal);
+        var names = new Dictionary<(string Name, string Script), int>();
         var processes = new Dictionary<(int Pid, int Name), int>();
         var processIndexes = new long[entries.Length];
         for (var i = 0; i < entries.Length; i++)
         {
-            ref var name = ref CollectionsMarshal.GetValueRefOrAddDefault(names, entries[i].Name, out var exists);
+            ref var name = ref CollectionsMarshal.GetValueRefOrAddDefault(names, (entries[i].Name, entries[i].Script), out var exists);
             if (!exists)
             {
                 name = names.Count - 1;
@@ -64,7 +68,7 @@ internal sealed record ProcessColumns(long[] Counts, byte[][] Names)
             processIndexes[i] = process;
         }
 
-        var bytes = names.Keys.Select(Encoding.UTF8.GetBytes).ToArray();
+        var bytes = names.Keys.Select(key => EncodeName(key.Name, key.Script)).ToArray();
         if (Array.Find(bytes, b => b.Length > MaxNameBytes) is { } tooLong)
         {
             throw new ArgumentException($"process name is {tooLong.Length} bytes long; the maximum is {MaxNameBytes}", nameof(samples));
@@ -105,7 +109,7 @@ internal sealed record ProcessColumns(long[] Counts, byte[][] Names)
     /// <exception cref="InvalidDataException">A column contains an out-of-range value.</exception>
     public ImmutableArray<ImmutableArray<ProcessSample>> ToProcesses()
     {
-        var names = Names.Select(Encoding.UTF8.GetString).ToArray();
+        var names = Names.Select(DecodeName).ToArray();
         var entries = new ProcessSample[ProcessIndexes.Length];
         foreach (var id in ProcessIndexes)
         {
@@ -116,12 +120,16 @@ internal sealed record ProcessColumns(long[] Counts, byte[][] Names)
         for (var k = 0; k < byProcess.Length; k++)
         {
             var process = ProcessIndexes[byProcess[k]];
+            var (name, script) = names[CheckRange(NameIndexes[process], 0, names.Length - 1)];
             entries[byProcess[k]] = new ProcessSample(
                 CheckRange(Pids[process], int.MinValue, int.MaxValue),
-                names[CheckRange(NameIndexes[process], 0, names.Length - 1)],
+                name,
                 CheckRange(Cpu[k], int.MinValue, int.MaxValue),
                 ResidentBytes[k],
-                CheckRange(ThreadCounts[k], int.MinValue, int.MaxValue));
+                CheckRange(ThreadCounts[k], int.MinValue, int.MaxValue))
+            {
+                Script = script,
+            };
         }
 
         var result = ImmutableArray.CreateBuilder<ImmutableArray<ProcessSample>>(Counts.Length);
@@ -133,6 +141,23 @@ internal sealed record ProcessColumns(long[] Counts, byte[][] Names)
         }
 
         return result.MoveToImmutable();
+    }
+
+    // A script name is truncated to the remaining space, so that it cannot cause a block to be rejected.
+    private static byte[] EncodeName(string name, string script)
+    {
+        var nameBytes = Encoding.UTF8.GetBytes(name);
+        Span<byte> scriptBytes = stackalloc byte[Math.Max(0, MaxNameBytes - nameBytes.Length - 1)];
+        Utf8.FromUtf16(script, scriptBytes, out _, out var length);
+        return length == 0 ? nameBytes : [.. nameBytes, ScriptSeparator, .. scriptBytes[..length]];
+    }
+
+    private static (string Name, string Script) DecodeName(byte[] bytes)
+    {
+        var separator = Array.IndexOf(bytes, ScriptSeparator);
+        return separator < 0
+            ? (Encoding.UTF8.GetString(bytes), "")
+            : (Encoding.UTF8.GetString(bytes.AsSpan(0, separator)), Encoding.UTF8.GetString(bytes.AsSpan(separator + 1)));
     }
 
     // Returns the entry indexes grouped by process, using a stable counting sort.

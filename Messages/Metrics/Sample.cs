@@ -22,7 +22,21 @@ public enum SampleFlags : byte
 /// <param name="CpuPermyriad">The CPU usage since the previous sample, in units of 1/10000 of a core.</param>
 /// <param name="ResidentBytes">The resident set size, in bytes.</param>
 /// <param name="Threads">The number of threads.</param>
-public readonly record struct ProcessSample(int Pid, string Name, int CpuPermyriad, long ResidentBytes, int Threads);
+public readonly record struct ProcessSample(int Pid, string Name, int CpuPermyriad, long ResidentBytes, int Threads)
+{
+    // Null if empty, so that equality does not depend on whether the property was set.
+    private readonly string? _script;
+
+    /// <summary>Gets the script that an interpreter runs, or an empty string. Treat it as untrusted input.</summary>
+    public string Script
+    {
+        get => _script ?? "";
+        init => _script = string.IsNullOrEmpty(value) ? null : value;
+    }
+
+    /// <summary>Returns the name of a process followed by its script, if any.</summary>
+    public static string FormatName(string name, string script) => string.IsNullOrEmpty(script) ? name : $"{name} {script}";
+}
 
 /// <summary>Represents the metric values of a node for one second.</summary>
 /// <param name="TimeMs">The timestamp in Unix milliseconds, according to the agent's clock.</param>

@@ -6,6 +6,8 @@ namespace ClusterMonitor.NodeAgent.Collectors;
 /// </summary>
 internal sealed class ProcessCommandLine
 {
+    private const int MaxScriptLength = 60;
+
     private readonly string _text;
     private readonly List<int> _nameOffsets = [];
     private readonly bool _isWindows;
@@ -17,6 +19,8 @@ internal sealed class ProcessCommandLine
     /// ambiguous command lines, because other arguments can contain secrets.
     /// </summary>
     public string Script { get; private set; } = "";
+
+    public string SanitizedScript => NameSanitizer.Sanitize(Script, MaxScriptLength);
 
     /// <summary>
     /// Parses /proc/PID/cmdline, which contains NUL-terminated arguments or a custom process title. See proc_pid_cmdline(5).

@@ -197,6 +197,7 @@ internal sealed class AgentState(AgentProfile profile, ISampleSource source, Out
             {
                 Pid = p.Pid,
                 Name = p.Name,
+                Script = p.Script,
                 CpuPermyriad = p.CpuPermyriad,
                 ResidentBytes = p.ResidentBytes,
                 Threads = p.Threads,

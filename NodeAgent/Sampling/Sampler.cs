@@ -49,6 +49,12 @@ internal sealed class Sampler(AgentState state, TimeProvider time)
         state.LastSampleTimeMs = step.SampleTimeMs;
         state.LastSampleTimestamp = time.GetTimestamp();
         var collected = state.ChurnGuard.Apply(state.Source.Collect(), state.Outbox.HasLegacySeed);
+        if (state.Outbox.HasLegacySeed && !collected.Processes.IsDefaultOrEmpty)
+        {
+            // Seeds up to data format 3 would read a stored script as part of the process name.
+            collected = collected with { Processes = [.. collected.Processes.Select(p => p with { Script = "" })] };
+        }
+
         var sample = new CollectedSample(
             collected.Schema, new Sample(step.SampleTimeMs, collected.Values, collected.Processes, step.Flags));
         state.LatestSample = sample;

@@ -20,6 +20,7 @@ internal static class BusyProcessDetector
         const int WindowStart = (int)(BaselineMs / StepMs);
         var sampleCounts = new int[WindowStart + ((toMs - fromMs) / StepMs) + 1];
         var usageByName = new Dictionary<string, Dictionary<int, double>>(StringComparer.Ordinal);
+        var scriptUsage = new Dictionary<(string Name, string Script), long>();
         foreach (var (timeMs, processes) in runs.SelectMany(run => run.Times.Zip(run.Processes)))
         {
             var step = (int)((timeMs - fromMs + BaselineMs) / StepMs);
@@ -32,6 +33,11 @@ internal static class BusyProcessDetector
                 }
 
                 usage[step] = usage.GetValueOrDefault(step) + (process.CpuPermyriad / 10_000.0);
+                if (step >= WindowStart)
+                {
+                    var key = (process.Name, process.Script);
+                    scriptUsage[key] = scriptUsage.GetValueOrDefault(key) + process.CpuPermyriad;
+                }
             }
         }
 
@@ -45,8 +51,14 @@ internal static class BusyProcessDetector
             .. usageByName.Select(pair => (Name: pair.Key, Score: Score(pair.Value)))
                 .Where(p => p.Score.IsIncrease && p.Score.IsSignificant(MinChangeInCores / Math.Clamp(loadPerCore, 1, MaxLoadPerCore)))
                 .OrderByDescending(p => p.Score.Value)
-                .Select(p => new BusyWorkload { Kind = "process", Name = p.Name, Text = Format(p.Name, p.Score) }),
+                .Select(p => new BusyWorkload { Kind = "process", Name = p.Name, Text = Format(p.Name, p.Score) + DescribeScript(p.Name) }),
         ];
+
+        string DescribeScript(string name)
+        {
+            var busiest = scriptUsage.Where(pair => pair.Key.Name == name).OrderByDescending(pair => pair.Value).FirstOrDefault();
+            return string.IsNullOrEmpty(busiest.Key.Script) ? "" : $" (busiest script: {busiest.Key.Script})";
+        }
 
         ChangeScore Score(Dictionary<int, double> usage)
         {

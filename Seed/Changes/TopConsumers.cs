@@ -15,15 +15,16 @@ internal static class TopConsumers
         {
             foreach (var process in processes)
             {
-                if (process.ResidentBytes > peaksByName.GetValueOrDefault(process.Name).ResidentBytes)
+                var name = ProcessSample.FormatName(process.Name, process.Script);
+                if (process.ResidentBytes > peaksByName.GetValueOrDefault(name).ResidentBytes)
                 {
-                    peaksByName[process.Name] = process;
+                    peaksByName[name] = process;
                 }
             }
         }
 
-        var largest = peaksByName.Values.OrderByDescending(p => p.ResidentBytes);
-        return Format("peak memory", largest.Select(p => $"{p.Name} {Quantity.Say(p.ResidentBytes, "By")} (PID {p.Pid})"));
+        var largest = peaksByName.OrderByDescending(p => p.Value.ResidentBytes);
+        return Format("peak memory", largest.Select(p => $"{p.Key} {Quantity.Say(p.Value.ResidentBytes, "By")} (PID {p.Value.Pid})"));
     }
 
     /// <summary>Returns the units and containers that wrote the most, or null if no writes were recorded.</summary>

@@ -125,6 +125,7 @@ internal sealed class LiveSampleBuffer
             {
                 Pid = p.Pid,
                 Name = p.Name,
+                Script = p.Script,
                 CpuPermyriad = p.CpuPermyriad,
                 ResidentBytes = p.ResidentBytes,
                 Threads = p.Threads,
@@ -139,16 +140,22 @@ internal sealed class LiveSampleBuffer
         for (var i = 0; i < processes.Length; i++)
         {
             var p = live.Processes[i];
-            var name = live.Processes[i].Name;
+            var name = p.Name;
+            var script = p.Script;
             foreach (var previousProcess in LatestSample?.Processes ?? [])
             {
                 if (previousProcess.Name == name)
                 {
                     name = previousProcess.Name;
                 }
+
+                if (previousProcess.Script == script)
+                {
+                    script = previousProcess.Script;
+                }
             }
 
-            processes[i] = new ProcessSample(p.Pid, name, p.CpuPermyriad, p.ResidentBytes, p.Threads);
+            processes[i] = new ProcessSample(p.Pid, name, p.CpuPermyriad, p.ResidentBytes, p.Threads) { Script = script };
         }
 
         return ImmutableCollectionsMarshal.AsImmutableArray(processes);

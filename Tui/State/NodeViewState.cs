@@ -229,6 +229,7 @@ internal sealed class NodeViewState
                 {
                     Pid = p.Pid,
                     Name = p.Name,
+                    Script = p.Script,
                     CpuPermyriad = p.CpuPermyriad,
                     ResidentBytes = p.ResidentBytes,
                     Threads = p.Threads,

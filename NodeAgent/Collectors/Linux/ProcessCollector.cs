@@ -83,6 +83,7 @@ internal sealed class ProcessCollector(string procPath) : ICollector, IProcessSo
         {
             ref var process = ref processes[i];
             process.CachedName ??= process.Name.ToString();
+            process.CachedScript ??= _scanner.ReadScript(process);
 
             // The scanner skips sleeping processes, so one that was swapped out would otherwise remain among the largest.
             process.ResidentPages = _scanner.ReadResidentPages(process);
@@ -91,7 +92,10 @@ internal sealed class ProcessCollector(string procPath) : ICollector, IProcessSo
                 process.CachedName,
                 ToCpuPermyriad(process.CpuDelta, _lastScanInterval),
                 process.ResidentPages * PageSizeBytes,
-                process.Threads));
+                process.Threads)
+            {
+                Script = process.CachedScript,
+            });
         }
 
         return samples.MoveToImmutable();

@@ -13,7 +13,7 @@ internal sealed class ProcessScanner(string procPath, int maxOpenFiles = 2048) :
     private readonly KernelFile _loadavgFile = new($"{procPath}/loadavg");
     private readonly byte[] _procPathBytes = Encoding.UTF8.GetBytes(procPath + "\0");
     private readonly byte[] _direntBuffer = new byte[32 * 1024];
-    private readonly byte[] _readBuffer = new byte[1024];
+    private readonly byte[] _readBuffer = new byte[16 * 1024];
     private readonly byte[] _pathBuffer = new byte[32];
     private ProcessSlot[] _current = new ProcessSlot[256];
     private ProcessSlot[] _previous = new ProcessSlot[256];
@@ -61,6 +61,18 @@ internal sealed class ProcessScanner(string procPath, int maxOpenFiles = 2048) :
         var reader = new KernelTextReader(_readBuffer.AsSpan(0, Math.Max(0, bytesRead)));
         reader.Skip(1);
         return bytesRead > 0 ? Math.Min(reader.ReadInt64(), 1L << 42) : process.ResidentPages;
+    }
+
+    /// <summary>Returns the script that a process runs, or an empty string if it is not an interpreter or has exited.</summary>
+    public string ReadScript(in ProcessSlot process)
+    {
+        var fd = -1;
+        var bytesRead = ReadFile(process.Pid, ref fd, "cmdline"u8);
+        CloseFile(ref fd);
+
+        // The last argument is incomplete if the command line exceeds the buffer.
+        var commandLine = _readBuffer.AsSpan(0, Math.Max(0, bytesRead));
+        return ProcessCommandLine.Parse(commandLine[..(commandLine.LastIndexOf((byte)0) + 1)]).SanitizedScript;
     }
 
     /// <summary>Closes all file descriptors and resets the state. The scanner can be reused afterward.</summary>
@@ -223,12 +235,14 @@ internal sealed class ProcessScanner(string procPath, int maxOpenFiles = 2048) :
             // If the process started after the last scan, all of its CPU time belongs to this interval.
             slot.CpuDelta = stat.StartTicks >= _maxStartTicks ? stat.CpuTicks : 0;
             slot.RunTimeNs = 0;
+            slot.CachedScript = null;
         }
 
         if (slot.Name != stat.Name)
         {
             slot.Name = stat.Name;
             slot.CachedName = null;
+            slot.CachedScript = null;
         }
 
         slot.IsInitialized = true;
@@ -316,4 +330,5 @@ internal struct ProcessSlot
     public long ResidentPages;
     public ProcessName Name;
     public string? CachedName;
+    public string? CachedScript;
 }

@@ -61,7 +61,10 @@ internal sealed class WindowsProcessCollector(IWindowsApi windows, WatchList wat
                 .ThenByDescending(p => p.ResidentBytes)
                 .Take(IProcessSource.TopByCpu)
                 .UnionBy(largest.OrderByDescending(p => p.RecentUsage.CpuTicks), p => p.Id)
-                .Select(p => new ProcessSample(p.Id, p.Name, p.RecentUsage.GetCpuPermyriad(_elapsed), p.ResidentBytes, p.Threads)),
+                .Select(p => new ProcessSample(p.Id, p.Name, p.RecentUsage.GetCpuPermyriad(_elapsed), p.ResidentBytes, p.Threads)
+                {
+                    Script = p.GetCommandLine(windows).SanitizedScript,
+                }),
         ];
     }
 }

@@ -122,6 +122,7 @@ internal static class NodeMessageMapper
             {
                 Pid = process.Pid,
                 Name = process.Name,
+                Script = process.Script,
                 CpuPermyriad = process.CpuPermyriad,
                 ResidentBytes = process.ResidentBytes,
                 Threads = process.Threads,
@@ -135,7 +136,7 @@ internal static class NodeMessageMapper
         liveSample.TimeMs,
         [.. liveSample.Values],
         ImmutableCollectionsMarshal.AsImmutableArray(liveSample.Processes
-            .Select(process => new ProcessSample(process.Pid, process.Name, process.CpuPermyriad, process.ResidentBytes, process.Threads))
+            .Select(p => new ProcessSample(p.Pid, p.Name, p.CpuPermyriad, p.ResidentBytes, p.Threads) { Script = p.Script })
             .ToArray()),
         (SampleFlags)liveSample.Flags);
 }

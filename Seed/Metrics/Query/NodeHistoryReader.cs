@@ -81,6 +81,7 @@ internal sealed class NodeHistoryReader(IHistorySession session, HistoryContext 
         {
             Pid = p.Pid,
             Name = p.Name,
+            Script = p.Script,
             CpuPermyriad = p.CpuPermyriad,
             ResidentBytes = p.ResidentBytes,
             Threads = p.Threads,

@@ -38,6 +38,7 @@ internal static class HistoricalNodeReader
             {
                 Pid = p.Pid,
                 Name = p.Name,
+                Script = p.Script,
                 CpuPermyriad = p.CpuPermyriad,
                 ResidentBytes = p.ResidentBytes,
                 Threads = p.Threads,

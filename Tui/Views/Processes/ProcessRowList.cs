@@ -1,3 +1,5 @@
+using ClusterMonitor.Messages.Metrics;
+
 namespace ClusterMonitor.Tui.Views.Processes;
 
 internal enum ProcessOrder
@@ -64,10 +66,13 @@ internal sealed class ProcessRowList : RowList<ProcessRow>
 
     private void UpdateRows()
     {
-        var processes = (_list?.Processes ?? []).Where(MatchesFilter).ToList();
+        var processes = (_list?.Processes ?? []).Select(WithScriptInName).Where(MatchesFilter).ToList();
         processes.Sort(Compare);
         SetRows(IsTree ? BuildTree(processes) : [.. processes.Select(p => new ProcessRow(p, 0))]);
     }
+
+    private static ProcessLine WithScriptInName(ProcessLine process) =>
+        process.Script.Length == 0 ? process : new(process) { Name = ProcessSample.FormatName(process.Name, process.Script) };
 
     private bool MatchesFilter(ProcessLine process) => Filter.Length == 0
         || process.Name.Contains(Filter, StringComparison.OrdinalIgnoreCase)

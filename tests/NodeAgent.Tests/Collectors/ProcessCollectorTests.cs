@@ -82,6 +82,22 @@ public sealed class ProcessCollectorTests
             collector.GetTopProcesses().Select(p => p.ResidentBytes));
     }
 
+    [Theory]
+    [InlineData("python3|-u|/opt/report.py|--password=secret|", "report.py")]
+    [InlineData("python3|-c|secret|", "")]
+    [InlineData("python3|/opt/trunc", "")]
+    public void Records_the_script_of_an_interpreter_but_no_other_arguments(string commandLine, string script)
+    {
+        using var tree = new KernelTree()
+            .WithFile("proc/loadavg", "0 0 0 1/1 8\n")
+            .WithFile("proc/7/stat", "7 (python3) S 1 7 7 0 -1 4194560 1 2 3 4 700 300 5 6 20 0 9 0 98765 123456789 4242 0\n")
+            .WithFile("proc/7/cmdline", commandLine.Replace('|', '\0'));
+        using var collector = new ProcessCollector(tree.Proc);
+        collector.Read(new CollectorTick(0, TimeSpan.Zero));
+        var process = Assert.Single(collector.GetTopProcesses());
+        Assert.Equal(("python3", script), (process.Name, process.Script));
+    }
+
     [Fact]
     public void Scan_adds_new_processes_and_removes_exited_ones()
     {

@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Changes;
 using ClusterMonitor.Seed.Metrics.Query;
 using ClusterMonitor.Seed.Tests.Nodes;
 
@@ -5,6 +6,8 @@ namespace ClusterMonitor.Seed.Tests.Metrics;
 
 public sealed class ProcessHistoryTests : ArchiveTestBase
 {
+    private static readonly ProcessSample Script = new(9, "python3", 0, 1 << 30, 1) { Script = "report.py" };
+
     [Fact]
     public async Task Reads_the_top_processes_at_an_instant_before_and_after_compaction()
     {
@@ -12,7 +15,7 @@ public sealed class ProcessHistoryTests : ArchiveTestBase
         for (var block = 0; block < 6; block++)
         {
             var samples = NodeTestData.CreateSamples((block * 10) + 1, 10)
-                .Select(s => s with { Processes = [new ProcessSample(PidAt(s.TimeMs), "postgres", 5000, 1 << 20, 3)] });
+                .Select(s => s with { Processes = [new ProcessSample(PidAt(s.TimeMs), "postgres", 5000, 1 << 20, 3), Script] });
             aggregate.Tell(NodeTestData.CreateBlock(7, block + 1, [.. samples]), Harness.Agent.Ref);
         }
 
@@ -21,6 +24,15 @@ public sealed class ProcessHistoryTests : ArchiveTestBase
         Assert.True(Compact(NextDayMs) > 0);
         await AssertProcessesAsync();
         Assert.Empty(Warnings);
+    }
+
+    [Fact]
+    public void Peak_memory_lists_the_scripts_of_one_interpreter_separately()
+    {
+        Sample sample = new(0, [], [Script with { ResidentBytes = 500 << 20 }, new(7, "python3", 0, 200 << 20, 1) { Script = "api.py" }]);
+        Assert.Equal(
+            "peak memory: python3 report.py 500 MiB (PID 9), python3 api.py 200 MiB (PID 7)",
+            TopConsumers.DescribeMemory([SampleColumns.Of(Array.Empty<int>(), [sample])]));
     }
 
     private static int PidAt(long timeMs) => (int)(timeMs / 1000 % 100_000);
@@ -34,6 +46,7 @@ public sealed class ProcessHistoryTests : ArchiveTestBase
             Assert.Equal(
                 (sampleTimeMs, PidAt(sampleTimeMs), "postgres", 5000, true),
                 (list.TimeMs, list.Processes[0].Pid, list.Processes[0].Name, list.Processes[0].CpuPermyriad, list.BusiestOnly));
+            Assert.Equal([("postgres", ""), ("python3", "report.py")], list.Processes.Select(p => (p.Name, p.Script)));
         }
 
         Assert.Null(await GetProcessesAtAsync(NodeTestData.T0 - 1));
