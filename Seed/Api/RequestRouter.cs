@@ -32,12 +32,14 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
     private readonly RequestRouterDependencies _dependencies;
+    private readonly StaleNodeReader _staleNodes;
     private readonly ViewerTracker _viewers = new();
     private SeedsKnown _seeds = new();
 
     public RequestRouter(RequestRouterDependencies dependencies)
     {
         _dependencies = dependencies;
+        _staleNodes = new StaleNodeReader(dependencies.History);
         var nodes = dependencies.Nodes;
         var membership = dependencies.Membership;
         var history = dependencies.History;
@@ -213,11 +215,11 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
     private void HandleNodeQuery(NodeQuery query)
     {
         RecordViewerActivity();
-        GetNodeDetailAsync(query.Node, _dependencies).PipeTo(
+        GetNodeDetailAsync(query.Node, _dependencies, _staleNodes).PipeTo(
             Sender, Self, failure: e => ReadFailure.ToRefusal($"failed to read data for node {query.Node}", e));
     }
 
-    private static async Task<object> GetNodeDetailAsync(string node, RequestRouterDependencies dependencies)
+    private static async Task<object> GetNodeDetailAsync(string node, RequestRouterDependencies dependencies, StaleNodeReader staleNodes)
     {
         var lookupResult = await dependencies.Fleet.Ask<object>(new FleetNodeQuery(node), RequestTimeout).ConfigureAwait(false);
         if (lookupResult is not FleetNode fleetNode)
@@ -241,6 +243,7 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
         detail.Transitions.Add(availability.Transitions);
         detail.Maintenance.Add(availability.Maintenance);
         detail.Outages.Add(availability.Outages.Select(o => new OutageSpan { FromMs = o.FromMs, ToMs = o.ToMs, Reason = o.Reason }));
+        await staleNodes.PopulateAsync(detail).ConfigureAwait(false);
         return detail;
     }
 

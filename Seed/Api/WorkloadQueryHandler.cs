@@ -5,20 +5,26 @@ using ClusterMonitor.Seed.Nodes;
 namespace ClusterMonitor.Seed.Api;
 
 /// <summary>Lists the workloads of one node or all nodes by querying their agents.</summary>
-internal sealed class WorkloadQueryHandler : ReceiveActor
+internal sealed class WorkloadQueryHandler : ReceiveActor, IWithTimers
 {
     /// <summary>Limits the response to about 1 MB. Failed and unhealthy workloads are kept first, followed by the busiest.</summary>
     private const int MaxWorkloads = 5000;
+
+    /// <summary>Covers 10,000 nodes in 25 minutes.</summary>
+    private const int MaxNodesPerRefresh = 400;
+    private const long RefreshIntervalMs = 10 * 60_000;
+
+    private static readonly TimeSpan RefreshTickInterval = TimeSpan.FromMinutes(1);
 
     /// <summary>The timeout must be long enough for the first request, for which the agent takes two samples 500 ms apart.</summary>
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(4);
 
     private readonly IActorRef _nodes;
     private readonly IActorRef _membership;
-    private readonly StaleWorkloadReader _staleApplications;
-    private readonly StaleWorkloadReader _staleJobs;
+    private readonly Dictionary<WorkloadKind, StaleWorkloadReader> _staleReaders;
     private readonly ApplicationBoardService _boards;
     private readonly TimeProvider _clock;
+    private Dictionary<string, long> _refreshTimesMs = [];
 
     /// <param name="localNodeName">The name of the seed's own node, used for job reports that do not specify a node.</param>
     public WorkloadQueryHandler(
@@ -31,17 +37,43 @@ internal sealed class WorkloadQueryHandler : ReceiveActor
     {
         _nodes = nodes;
         _membership = membership;
-        _staleApplications = new StaleWorkloadReader(history, WorkloadKind.WorkloadApplications);
-        _staleJobs = new StaleWorkloadReader(history, WorkloadKind.WorkloadJobs);
+        _staleReaders = Enum.GetValues<WorkloadKind>().ToDictionary(kind => kind, kind => new StaleWorkloadReader(history, kind));
         _boards = boards;
         _clock = clock;
         Receive<ReportJob>(report => ReportJobAsync(report, localNodeName).PipeTo(
             Sender, Self, failure: e => new QueryRefused { Text = $"failed to report the job: {e.Message}" }));
         Receive<WorkloadsQuery>(query => HandleQueryAsync(query).PipeTo(
             Sender, Self, failure: e => new QueryRefused { Text = $"failed to list workloads: {e.Message}" }));
+        Receive<RefreshTick>(_ => membership.Tell(new FleetStatusQuery(NowMs), Self));
+        Receive<FleetStatus>(fleet => RefreshLists(fleet.Nodes));
     }
 
+    public ITimerScheduler Timers { get; set; } = null!;
+
     private long NowMs => _clock.GetUtcNow().ToUnixTimeMilliseconds();
+
+    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(RefreshTick), new RefreshTick(), RefreshTickInterval);
+
+    /// <summary>Requests units and jobs in the background, so that they can be listed after their node stops reporting.</summary>
+    private void RefreshLists(IReadOnlyList<FleetNode> nodes)
+    {
+        foreach (var reader in _staleReaders.Values)
+        {
+            reader.RemoveListsExcept(nodes.Select(n => n.NodeId));
+        }
+
+        var nowMs = NowMs;
+        var reporting = nodes.Where(n => HasAgent(n) && IsReporting(n)).ToList();
+        _refreshTimesMs = reporting.ToDictionary(n => n.NodeId, n => _refreshTimesMs.GetValueOrDefault(n.NodeId));
+        var due = reporting.FindAll(n => Math.Abs(nowMs - _refreshTimesMs[n.NodeId]) >= RefreshIntervalMs);
+        foreach (var node in due.OrderBy(n => _refreshTimesMs[n.NodeId]).Take(MaxNodesPerRefresh))
+        {
+            // If a request fails, the previous list is kept until the next refresh.
+            _refreshTimesMs[node.NodeId] = nowMs;
+            _ = QueryNodeAsync(node, WorkloadKind.WorkloadUnits);
+            _ = QueryNodeAsync(node, WorkloadKind.WorkloadJobs);
+        }
+    }
 
     private static FleetNode? FindNode(IEnumerable<FleetNode> nodes, string nameOrId) =>
         nodes.FirstOrDefault(n => n.NodeId == nameOrId)
@@ -82,7 +114,11 @@ internal sealed class WorkloadQueryHandler : ReceiveActor
     private async Task<IMessage> ListAsync(WorkloadsQuery query)
     {
         var allNodes = new ScopeMatcher(query.Scope).Filter(await GetNodesAsync().ConfigureAwait(false));
-        var staleReader = query.Kind == WorkloadKind.WorkloadJobs ? _staleJobs : _staleApplications;
+        if (!_staleReaders.TryGetValue(query.Kind, out var staleReader))
+        {
+            return new QueryRefused { Text = $"unknown workload kind {query.Kind}" };
+        }
+
         if (query.Node.Length == 0)
         {
             var live = Task.WhenAll(allNodes.Where(n => HasAgent(n) && IsReporting(n)).Select(n => QueryNodeAsync(n, query.Kind)));
@@ -90,7 +126,7 @@ internal sealed class WorkloadQueryHandler : ReceiveActor
             var stale = await staleReader.ReadAsync(staleNodes, NowMs).ConfigureAwait(false);
             var list = MergeResponses([.. await live.ConfigureAwait(false), .. stale], query.Kind);
 
-            // A sample contains all applications but not all jobs. For example, a healthy timer has no series.
+            // A sample contains all applications but not all other workloads, so their stale lists can be incomplete.
             if (query.Kind != WorkloadKind.WorkloadApplications)
             {
                 var counted = staleNodes.Where((_, i) => stale[i] is not WorkloadList);
@@ -109,8 +145,7 @@ internal sealed class WorkloadQueryHandler : ReceiveActor
             ? (await staleReader.ReadAsync([node], NowMs).ConfigureAwait(false))[0]
             : await QueryNodeAsync(node, query.Kind).ConfigureAwait(false);
 
-        bool IsStale(FleetNode n) =>
-            query.Kind is WorkloadKind.WorkloadApplications or WorkloadKind.WorkloadJobs && HasAgent(n) && !IsReporting(n);
+        static bool IsStale(FleetNode n) => HasAgent(n) && !IsReporting(n);
     }
 
     private static bool HasAgent(FleetNode node) => !DeviceNode.IsDeviceId(node.NodeId);
@@ -154,6 +189,8 @@ internal sealed class WorkloadQueryHandler : ReceiveActor
             return response;
         }
 
+        _staleReaders[kind].RecordList(node.NodeId, received, NowMs);
+
         // Clone the response because an in-process sender still owns the original.
         var list = received.Clone();
         list.Total = Math.Max(list.Total, list.Workloads.Count); // Older agents omit the total.
@@ -180,4 +217,6 @@ internal sealed class WorkloadQueryHandler : ReceiveActor
             return new QueryRefused { Text = "the agent did not respond" };
         }
     }
+
+    private sealed record RefreshTick;
 }

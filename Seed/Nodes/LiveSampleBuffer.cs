@@ -106,7 +106,12 @@ internal sealed class LiveSampleBuffer
             return;
         }
 
-        var previous = GetPreviousSample();
+        PopulateDetail(detail, schema, latest, GetPreviousSample());
+        detail.Counters = Counters;
+    }
+
+    public static void PopulateDetail(NodeDetail detail, MetricSchema schema, Sample latest, Sample? previous)
+    {
         for (var i = 0; i < schema.Count; i++)
         {
             if (schema.IsHidden(i))
@@ -130,7 +135,6 @@ internal sealed class LiveSampleBuffer
                 ResidentBytes = p.ResidentBytes,
                 Threads = p.Threads,
             }));
-        detail.Counters = Counters;
     }
 
     /// <summary>Converts the top processes, reusing name strings from the previous sample to reduce retained memory.</summary>

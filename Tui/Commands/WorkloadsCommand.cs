@@ -92,8 +92,8 @@ internal static class WorkloadsCommand
             workload.Node,
             workload.Name,
             workload.State,
-            workload.Health,
-            Quantity.Percent(workload.CpuPermyriad / 10_000.0, buffer).ToString(),
+            workload.State == "stale" ? workload.Output : workload.Health,
+            workload.State == "stale" ? "" : Quantity.Percent(workload.CpuPermyriad / 10_000.0, buffer).ToString(),
             workload.MemoryBytes < 0 ? "" : Quantity.Size(workload.MemoryBytes, buffer).ToString(),
             workload.MemoryLimitBytes < 0 ? "" : Quantity.Size(workload.MemoryLimitBytes, buffer).ToString(),
             workload.StartedMs == 0

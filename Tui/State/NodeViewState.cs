@@ -60,9 +60,7 @@ internal sealed class NodeViewState
             yield break;
         }
 
-        yield return new SeedRequest(
-            $"node {id}", new NodeQuery { Node = id }, response => HandleDetailResponse(id, response))
-        { Interval = DetailPollInterval };
+        yield return CreateDetailRequest(id);
         var range = Range;
         var atMs = _clock.SelectedTimeMs;
         foreach (var (i, chart) in Charts.Index())
@@ -109,6 +107,9 @@ internal sealed class NodeViewState
             { Timeout = HistoryTimeout, QueueName = "values" };
         }
     }
+
+    public SeedRequest CreateDetailRequest(string id) =>
+        new($"node {id}", new NodeQuery { Node = id }, response => HandleDetailResponse(id, response)) { Interval = DetailPollInterval };
 
     public void Open(string id)
     {

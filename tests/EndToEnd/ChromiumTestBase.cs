@@ -11,6 +11,7 @@ public abstract class ChromiumTestBase : IAsyncLifetime
 {
     private string _configPath = "";
     private IBrowser? _browser;
+    private RunningProgram? _seed;
 
     private protected MonitoredFleet Fleet { get; } = new();
 
@@ -38,13 +39,23 @@ public abstract class ChromiumTestBase : IAsyncLifetime
             monitor.seed.web { {{webConfig}}, public { enabled = on, groups { Shop { Website = "rack=a5" } } } }
             {{otherConfig}}
             """);
-        var seed = await Fleet.StartSeedAsync("--config", _configPath);
-        await seed.WaitForOutputAsync("Web UI at");
+        await StartOrRestartSeedAsync();
 
         // The URL is wider than any viewport, which exercises text wrapping.
         var address = $"http://127.0.0.1:{MonitoredFleet.GetFreePort()}/{new string('x', 250)}";
         await File.WriteAllTextAsync(Path.Combine(Fleet.Data, "checks.conf"), $$"""shop { http = "{{address}}", every = 1s }""");
         await LaunchBrowserAsync();
+    }
+
+    protected async Task StartOrRestartSeedAsync()
+    {
+        if (_seed is not null)
+        {
+            await _seed.StopAsync();
+        }
+
+        _seed = await Fleet.StartSeedAsync("--config", _configPath);
+        await _seed.WaitForOutputAsync("Web UI at");
     }
 
     protected async Task LaunchBrowserAsync()

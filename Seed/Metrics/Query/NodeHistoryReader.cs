@@ -91,8 +91,9 @@ internal sealed class NodeHistoryReader(IHistorySession session, HistoryContext 
         return list;
     }
 
-    /// <summary>Returns the time of the last raw sample, and the series of a metric that had a value in it.</summary>
-    public (long TimeMs, IReadOnlyList<MetricDescriptor> Series) GetLastSeries(string metric, CancellationToken cancellationToken)
+    /// <summary>Returns the time of the last raw sample, and the matching series that had a value in it.</summary>
+    public (long TimeMs, IReadOnlyList<MetricDescriptor> Series) GetLastSeries(
+        Func<MetricDescriptor, bool> include, CancellationToken cancellationToken)
     {
         var fromMs = Math.Max(context.NewestTimestampMs, session.GetTimeRange(NodeId, ArchiveTier.RawDetail)?.Last ?? 0);
         var runs = new SampleReader(session, context, logWarning, SelectColumns)
@@ -105,7 +106,16 @@ internal sealed class NodeHistoryReader(IHistorySession session, HistoryContext 
         var columns = SelectColumns(last.Schema).Where((_, i) => last.Samples.Values[i][^1] != MetricValue.Missing);
         return (last.LastTimestampMs, [.. columns.Select(column => last.Schema.Descriptors[column])]);
 
-        int[] SelectColumns(MetricSchema schema) => [.. Enumerable.Range(0, schema.Count).Where(i => schema.Descriptors[i].Name == metric)];
+        int[] SelectColumns(MetricSchema schema) => [.. Enumerable.Range(0, schema.Count).Where(i => include(schema.Descriptors[i]))];
+    }
+
+    /// <summary>Returns the last raw samples with all columns and processes, or null if no raw samples are stored.</summary>
+    public SampleRun? GetLastRun(CancellationToken cancellationToken)
+    {
+        var (timeMs, _) = GetLastSeries(_ => false, cancellationToken);
+        return new SampleReader(session, context, logWarning, schema => [.. Enumerable.Range(0, schema.Count)], withProcesses: true)
+            .Read(timeMs - PointInTimeReader.MaxSampleAgeMs, timeMs + 1, cancellationToken)
+            .MaxBy(run => run.LastTimestampMs);
     }
 
     /// <summary>Reads the top processes of each sample in the range [<paramref name="fromMs"/>, <paramref name="toMs"/>).</summary>

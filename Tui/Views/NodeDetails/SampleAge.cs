@@ -3,8 +3,21 @@ namespace ClusterMonitor.Tui.Views.NodeDetails;
 internal static class SampleAge
 {
     /// <summary>Returns the time of the last sample if a live view shows a node that has stopped reporting, or null otherwise.</summary>
-    public static long? GetStaleTimeMs(FleetRow? row, AppState state) =>
-        !state.TimeTravel.IsActive && row is { HasCurrentMetrics: false, Metrics.TimeMs: > 0 } ? row.Metrics.TimeMs : null;
+    public static long? GetStaleTimeMs(FleetRow? row, AppState state)
+    {
+        if (state.TimeTravel.IsActive || row is not { HasCurrentMetrics: false })
+        {
+            return null;
+        }
+
+        if (row.Metrics.TimeMs > 0)
+        {
+            return row.Metrics.TimeMs;
+        }
+
+        // After a seed restart, only the node details contain the last sample.
+        return state.Node.Id == row.Id && state.Node.Detail?.Node.Vitals is { TimeMs: > 0 } vitals ? vitals.TimeMs : null;
+    }
 
     /// <summary>Returns text such as "3m ago", or null if the sample is not stale.</summary>
     public static string? Format(FleetRow? row, AppState state) => row is not null && GetStaleTimeMs(row, state) is { } timeMs

@@ -108,6 +108,12 @@ internal sealed class ProcessesView : IView
             Timeout = RequestTimeout,
             QueueName = "processes",
         };
+
+        // The details provide the time of the last sample.
+        if (atMs is null && state.Fleet.Find(id) is { HasCurrentMetrics: false })
+        {
+            yield return state.Node.CreateDetailRequest(id);
+        }
     }
 
     public void OnMouse(AppState state, Mouse mouse)

@@ -20,7 +20,7 @@ internal static class WorkloadColumns
         { new("NAME", 10, 36, 48, 0), (cell, workload, _) => cell.DrawText(workload.Name, cell.NameStyle) },
         { new("NODE", 8, 14, 24, 1), (cell, workload, _) => cell.DrawText(workload.Node, cell.DefaultStyle) },
         { new("STATE", 12, 12, 14, 2), (cell, workload, _) => DrawState(cell, workload) },
-        { new("CPU", 5, 5, 6, 0, RightAligned: true), (cell, workload, _) => DrawCpu(cell, workload.CpuPermyriad / 10_000.0) },
+        { new("CPU", 5, 5, 6, 0, RightAligned: true), (cell, workload, _) => DrawCpu(cell, workload) },
         { new("MEM", 8, 8, 9, 0, RightAligned: true), (cell, workload, _) => DrawSize(cell, workload.MemoryBytes) },
         { new("LIMIT", 8, 8, 9, 5, RightAligned: true, MinTableWidth: 96), (cell, workload, _) => DrawLimit(cell, workload) },
         {
@@ -53,9 +53,13 @@ internal static class WorkloadColumns
         cell.DrawText(text, cell.GetStyle(color));
     }
 
-    private static void DrawCpu(TableCell cell, double fraction) => cell.DrawNumber(
-        Quantity.Percent(fraction, cell.Buffer),
-        cell.GetStyle(fraction > 0.005 ? cell.Theme.GetHeatColor(Math.Min(1, fraction)) : cell.Theme.Muted));
+    private static void DrawCpu(TableCell cell, WorkloadLine workload)
+    {
+        var fraction = workload.CpuPermyriad / 10_000.0;
+        cell.DrawNumber(
+            workload.State == "stale" ? "-" : Quantity.Percent(fraction, cell.Buffer),
+            cell.GetStyle(fraction > 0.005 ? cell.Theme.GetHeatColor(Math.Min(1, fraction)) : cell.Theme.Muted));
+    }
 
     private static void DrawSize(TableCell cell, long bytes) =>
         cell.DrawNumber(bytes < 0 ? "-" : Quantity.Size(bytes, cell.Buffer), cell.GetStyle(cell.Theme.Mauve));

@@ -10,14 +10,6 @@ internal sealed class JobsView() : WorkloadsView("jobs", WorkloadKind.WorkloadJo
 
     private string? SelectedPushCheck => Rows.Selected is { } job && job.Engine == CheckKind.Push.Word() ? job.Name : null;
 
-    public override void Draw(Screen screen, Rect area, AppState state, Theme theme)
-    {
-        base.Draw(screen, area, state, theme);
-
-        // The output explains a failure, and its column is hidden or truncated on most screens.
-        Panel.DrawFooter(screen, area, IsReady(state) ? Rows.Selected?.Output ?? "" : "", theme.Text, theme);
-    }
-
     protected override void Open(AppState state)
     {
         if (SelectedPushCheck is { } check)

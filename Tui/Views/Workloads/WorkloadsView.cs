@@ -130,6 +130,9 @@ internal abstract class WorkloadsView : IView
 
         var sortIndicator = Rows.IsDescending ? theme.SortDescendingGlyph : theme.SortAscendingGlyph;
         _table.Draw(screen, inner, Rows, state, theme, Array.IndexOf(_sortOrders, Rows.Order), sortIndicator);
+
+        // The output explains a failure or gives the age of a stale row, and most screens have no room for it in a column.
+        Panel.DrawFooter(screen, area, Rows.Selected?.Output ?? "", theme.Text, theme);
     }
 
     protected virtual void Open(AppState state) => OpenNode(state);

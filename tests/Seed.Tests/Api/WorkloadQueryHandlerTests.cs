@@ -49,6 +49,15 @@ public sealed class WorkloadQueryHandlerTests : AkkaTestKit
         Assert.Equal(["down", "ok"], ExpectMsg<WorkloadList>().Workloads.Select(w => w.Name));
     }
 
+    [Fact]
+    public void Background_refresh_skips_nodes_that_were_recently_refreshed()
+    {
+        var handler = CreateHandler(TestActor, ActorRefs.Nobody);
+        handler.Tell(new FleetStatus([CreateNode("a")]), TestActor);
+        handler.Tell(new FleetStatus([CreateNode("a"), CreateNode("b")]), TestActor);
+        Assert.Equal(["a", "a", "b", "b"], ReceiveN(4).Cast<AgentRequest>().Select(request => request.NodeId));
+    }
+
     private static FleetNode CreateNode(string id) => new() { NodeId = id, Standing = new NodeStanding { State = AvailabilityUp } };
 
     private IActorRef CreateHandler(IActorRef nodes, IActorRef membership)

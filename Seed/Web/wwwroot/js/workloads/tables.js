@@ -103,7 +103,7 @@ function renderActionsButton({ node, engine, name }) {
 
 /** @type {Column[]} */
 const RESOURCE_COLUMNS = [
-  { title: 'CPU', className: 'num', render: ({ cpu }) => formatPercent(cpu === null ? null : cpu * 100) },
+  { title: 'CPU', className: 'num', render: ({ cpu, state }) => formatPercent(cpu === null || state === 'stale' ? null : cpu * 100) },
   { title: 'Memory', className: 'num p2', render: workload => formatSize(workload.memory_bytes) },
   { title: 'Limit', className: 'num p3', render: ({ memory_limit_bytes: limit }) => limit !== null && formatSize(limit) },
   { title: 'Started', className: 'p3', render: workload => formatOptionalTime(workload.started) },
@@ -133,6 +133,7 @@ const COLUMNS = {
  * @returns {{ element: HTMLElement, update: (workloads: Workload[], emptyText?: string) => void }}
  */
 export function createWorkloadTable(kind, { showNode = false } = {}) {
+  const hasActions = kind === 'containers' || kind === 'units';
   const renderNodeLink = (/** @type {Workload} */ { node }) =>
     node && h('a', { href: `${getPageUrl('node', { name: node }, null)}#${kind}` }, node);
   /** @type {Column[]} */
@@ -142,13 +143,13 @@ export function createWorkloadTable(kind, { showNode = false } = {}) {
       className: 'wrap',
       render: workload => h('div', {},
         kind === 'applications' ? renderBoardLink(workload) : renderName(workload),
+        hasActions && workload.state === 'stale' && h('span', { class: 'sub' }, workload.output),
         showNode && h('span', { class: 'sub only-narrow' }, renderNodeLink(workload))),
     },
     ...showNode ? [{ title: 'Node', className: 'p2', render: renderNodeLink }] : [],
     { title: 'Status', render: renderState },
     ...COLUMNS[kind],
   ];
-  const hasActions = kind === 'containers' || kind === 'units';
   const body = h('tbody');
   const empty = h('p', { class: 'empty' }, 'Loading…');
   const table = h('table', { class: `workloads ${kind}`, hidden: true },
@@ -160,7 +161,7 @@ export function createWorkloadTable(kind, { showNode = false } = {}) {
   const getKey = (/** @type {Workload} */ { node, name, id }) => JSON.stringify([node, name, id]);
   const updateRows = createList(body, getKey, workload => h('tr', {},
     columns.map(({ className, render }) => h('td', { class: className }, render(workload))),
-    hasActions && h('td', { class: 'fit' }, renderActionsButton(workload))));
+    hasActions && h('td', { class: 'fit' }, workload.state !== 'stale' && renderActionsButton(workload))));
   const lockOrder = createOrderLock(body, getKey);
   return {
     element: h('section', { class: 'card' }, table, empty),
