@@ -16,7 +16,7 @@ internal sealed class AuditMaintenanceService(
     private static readonly TimeSpan ImportInterval = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan CleanupInterval = TimeSpan.FromHours(1);
 
-    private long _nextCleanupMs;
+    private long _lastCleanupMs;
     private TimeSpan _appliedRetention;
     private string _lastError = "";
 
@@ -30,11 +30,12 @@ internal sealed class AuditMaintenanceService(
         {
             await importer.ImportAsync().ConfigureAwait(false);
             var retention = getRetention();
-            if (getPurgeTimeMs() is { } nowMs && (nowMs >= _nextCleanupMs || retention != _appliedRetention))
+            if (getPurgeTimeMs() is { } nowMs
+                && (Math.Abs(nowMs - _lastCleanupMs) >= CleanupInterval.TotalMilliseconds || retention != _appliedRetention))
             {
                 store.DeleteOlderThan(nowMs - (long)retention.TotalMilliseconds, DateTimeOffset.FromUnixTimeMilliseconds(nowMs));
                 _appliedRetention = retention;
-                _nextCleanupMs = nowMs + (long)CleanupInterval.TotalMilliseconds;
+                _lastCleanupMs = nowMs;
             }
 
             _lastError = "";

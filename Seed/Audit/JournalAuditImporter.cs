@@ -27,7 +27,7 @@ internal sealed class JournalAuditImporter(
         // Limit restricts only the number of alerts. Alerts are needed only to look up the node for each imported command.
         var query = new AlertsQuery
         {
-            FromMs = Math.Max(0, time.GetUtcNow().ToUnixTimeMilliseconds() - (long)getRetention().TotalMilliseconds),
+            FromMs = Math.Max(0, ClockMonitor.From(time).GetRetentionTimeMs() - (long)getRetention().TotalMilliseconds),
             ToMs = long.MaxValue,
             Limit = includeCommands ? 0 : 1,
         };

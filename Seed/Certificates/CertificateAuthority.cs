@@ -97,8 +97,9 @@ internal sealed class CertificateAuthority(X509Certificate2 certificate, TimePro
 
         request.CertificateExtensions.Add(sanBuilder.Build());
 
+        // After a clock jump, the certificate must be valid whether or not the jump is corrected.
         var now = time.GetUtcNow();
-        var notBefore = Max(now - ClockSkewAllowance, Certificate.NotBefore);
+        var notBefore = Max(ClockMonitor.From(time).GetRetentionTime() - ClockSkewAllowance, Certificate.NotBefore);
         var notAfter = now + lifetime < Certificate.NotAfter ? now + lifetime : Certificate.NotAfter;
         return request.Create(Certificate, notBefore, notAfter, GenerateSerialNumber());
     }

@@ -155,13 +155,14 @@ internal static class LocalCertificateManager
         private string? GetRenewalReason(X509Certificate2 existing, string role)
         {
             var now = Time.GetUtcNow();
+            var earliest = ClockMonitor.From(Time).GetRetentionTime();
             return existing switch
             {
                 _ when !CertificateNames.IsIssuedBy(existing, Authority) => "certificate was not issued by the cluster CA",
                 _ when PeerRoles.FromCertificate(existing) != role =>
                     $"certificate has role {PeerRoles.FromCertificate(existing) ?? "none"}, expected {role}",
                 _ when IsRevoked(existing.SerialNumber) => "certificate has been revoked",
-                _ when now < existing.NotBefore => "certificate is not yet valid",
+                _ when earliest < existing.NotBefore && earliest >= Authority.NotBefore => "certificate is not yet valid",
                 _ when existing.NotAfter - now < RenewalWindow => $"certificate expires at {existing.NotAfter.ToUniversalTime():u}",
                 _ => null,
             };

@@ -40,8 +40,10 @@ internal sealed partial class SeedTrustManager : ICanTell
     {
         try
         {
+            var retentionMs = ClockMonitor.From(_time).GetRetentionTimeMs();
+
             // Most updates contain no changes, so check before acquiring the lock.
-            var entries = update.Certificates.Where(c => c.ExpiresMs > _time.GetUtcNow().ToUnixTimeMilliseconds()).Select(ToEntry).ToList();
+            var entries = update.Certificates.Where(c => c.ExpiresMs > retentionMs).Select(ToEntry).ToList();
             var retired = update.Retired.Select(r => new SerialRange(r.First, r.Last, DateTimeOffset.FromUnixTimeMilliseconds(r.ExpiresMs)))
                 .ToList();
             if (!ReferenceEquals(_registry.Merge(entries).MergeRetired(retired), _registry))

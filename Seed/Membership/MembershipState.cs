@@ -83,7 +83,7 @@ internal sealed class MembershipState : IEventSourcedState
 
     void IEventSourcedState.Load(IMessage snapshot, ClockReading now) => Load((MembershipSnapshot)snapshot);
 
-    IMessage IEventSourcedState.ToSnapshot(ClockReading now) => ToSnapshot(now.WallMs);
+    IMessage IEventSourcedState.ToSnapshot(ClockReading now) => ToSnapshot(now.RetentionTimeMs);
 
     /// <summary>Applies a journal event. Throws for unknown event types, which indicate data written by a newer version.</summary>
     public void Apply(IMessage e)

@@ -40,6 +40,10 @@ internal sealed record NodeRegistrySettings(string SeedName, ulong SeedIncarnati
 
     /// <summary>The maximum delay before a failed journal is reopened.</summary>
     public TimeSpan MaxRetryDelay { get; init; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>Returns the time before which received blocks are deleted from the journal, even if they are not archived.</summary>
+    public long GetJournalCutoffMs(TimeProvider clock) =>
+        ClockMonitor.From(clock).GetRetentionTimeMs() - (long)(GetRawRetention() + MaxArchiveLag).TotalMilliseconds;
 }
 
 /// <summary>The dependencies of the node registry.</summary>

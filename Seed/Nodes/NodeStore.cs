@@ -431,7 +431,7 @@ internal sealed class NodeStore(
         if (dependencies.Clock.GetElapsedTime(_recoveredTimestamp!.Value) >= settings.MaxArchiveLag)
         {
             // Expiration is delayed after startup so that blocks buffered during a seed outage are archived first.
-            _nodeState.Expire(NowMs - (long)(settings.GetRawRetention() + settings.MaxArchiveLag).TotalMilliseconds);
+            _nodeState.Expire(settings.GetJournalCutoffMs(dependencies.Clock));
         }
 
         Schemas.RemoveUnused(_nodeState.DeletedToSequenceNr);

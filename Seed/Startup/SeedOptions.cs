@@ -13,7 +13,7 @@ using ClusterMonitor.Seed.Web.StatusPage;
 namespace ClusterMonitor.Seed.Startup;
 
 /// <param name="Random">Generates the seed's incarnation and initializes other random number generators.</param>
-internal sealed record SeedOptions(MonitorSettings Settings, DataFolder Folder, string Name, TimeProvider Time, Random Random)
+internal sealed record SeedOptions(MonitorSettings Settings, DataFolder Folder, string Name, ClockMonitor Time, Random Random)
 {
     public required Func<string, string?> GetEnvironmentVariable { get; init; }
 
@@ -54,7 +54,8 @@ internal sealed record SeedOptions(MonitorSettings Settings, DataFolder Folder, 
                 "monitor.seed.storage.provider", "SQLite.MS unless monitor.seed.storage.connection-string is set");
         }
 
-        return new SeedOptions(settings, folder, settings.GetNodeName("monitor.name", hostName), context.Time, context.Random)
+        var clock = ClockFile.Load(folder, context.Time);
+        return new SeedOptions(settings, folder, settings.GetNodeName("monitor.name", hostName), clock, context.Random)
         {
             GetEnvironmentVariable = context.Environment.GetValueOrDefault,
             GetDiskUsage = DataDiskUsage.CreateUsageProvider(folder),
@@ -64,13 +65,12 @@ internal sealed record SeedOptions(MonitorSettings Settings, DataFolder Folder, 
         };
     }
 
-    public ArchiveSettings CreateArchiveSettings(SharedSettingsSource shared, ClockMonitor clock)
+    public ArchiveSettings CreateArchiveSettings(SharedSettingsSource shared)
     {
         var compactionInterval = Settings.GetDuration("monitor.seed.history.compact-every", TimeSpan.FromSeconds(1));
         var settings = new ArchiveSettings(() => GetRetention(shared.Current))
         {
             CompactionInterval = compactionInterval,
-            GetClockLeadMs = clock.GetLeadMs,
             GracePeriod = Settings.GetDuration("monitor.seed.history.compact-after", TimeSpan.Zero),
         };
         return settings with

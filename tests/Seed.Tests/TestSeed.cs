@@ -9,7 +9,7 @@ internal static class TestSeed
 
     /// <summary>Creates options for a seed that has no web server or outputs and does not depend on the host's environment.</summary>
     public static SeedOptions CreateOptions(MonitorSettings settings, DataFolder folder, string name, TimeProvider time, Random random) =>
-        new(settings, folder, name, time, random)
+        new(settings, folder, name, new ClockMonitor(time), random)
         {
             GetEnvironmentVariable = _ => null,
             GetDiskUsage = () => double.NaN,

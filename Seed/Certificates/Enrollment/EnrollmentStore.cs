@@ -42,7 +42,7 @@ internal sealed class EnrollmentStore(DataFolder folder, TimeProvider time)
                 var (updated, result) = update(content.Registry);
                 return (ReferenceEquals(updated, content.Registry)
                     ? content
-                    : EnrollmentDocument.FromRegistry(updated.Prune(time.GetUtcNow(), ExpiredEntryRetention)), result);
+                    : EnrollmentDocument.FromRegistry(updated.Prune(GetRetentionTime(), ExpiredEntryRetention)), result);
             });
         }
         finally
@@ -50,6 +50,9 @@ internal sealed class EnrollmentStore(DataFolder folder, TimeProvider time)
             _updateLock.Release();
         }
     }
+
+    // A command that runs without the seed reads the state of the seed's clock.
+    private DateTimeOffset GetRetentionTime() => (time as ClockMonitor ?? ClockFile.Load(folder, time)).GetRetentionTime();
 }
 
 internal sealed record EnrollmentDocument(

@@ -123,9 +123,9 @@ internal sealed class ChecksState : IEventSourcedState
         var snapshot = new ChecksSnapshot { LastWatchedMs = LastActiveMs };
         foreach (var (name, history) in _services.ToList())
         {
-            history.Compact(now.WallMs);
+            history.Compact(now.RetentionTimeMs);
             if (history.Transitions is [{ To: AvailabilityState.AvailabilityLeft, TimeMs: var removedAtMs }]
-                && removedAtMs < now.WallMs - AvailabilityHistory.RetentionMs)
+                && removedAtMs < now.RetentionTimeMs - AvailabilityHistory.RetentionMs)
             {
                 // The check was removed before the start of the retention period.
                 _services.Remove(name);

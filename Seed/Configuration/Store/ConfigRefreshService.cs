@@ -21,11 +21,13 @@ internal sealed class ConfigRefreshService(
     public static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
 
     private static readonly TimeSpan FinalFlushTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ClockSaveInterval = TimeSpan.FromSeconds(20);
 
     private readonly AlertingConfigCache _cache = new(folder);
     private readonly PendingDeletionFile _deletions = new(folder);
     private readonly Dictionary<string, string> _warnings = new(StringComparer.Ordinal);
     private bool _wasDeleted;
+    private long _clockSavedTimestamp;
 
     public override Task StartAsync(CancellationToken cancellationToken)
     {
@@ -38,12 +40,14 @@ internal sealed class ConfigRefreshService(
             logger.LogWarning("Failed to restore the sign-outs from the last database outage: {Error}", e.Message);
         }
 
+        SaveClock();
         return base.StartAsync(cancellationToken);
     }
 
     public override async Task StopAsync(CancellationToken cancellationToken)
     {
         await base.StopAsync(cancellationToken).ConfigureAwait(false);
+        SaveClock();
         try
         {
             await Task.Run(Save, cancellationToken).WaitAsync(FinalFlushTimeout, time, cancellationToken).ConfigureAwait(false);
@@ -76,6 +80,11 @@ internal sealed class ConfigRefreshService(
             if (error != lastError && !store.IsShared)
             {
                 warn(new WarningRaised("settings database", error));
+            }
+
+            if (time.GetElapsedTime(_clockSavedTimestamp) >= ClockSaveInterval)
+            {
+                SaveClock();
             }
 
             lastError = error;
@@ -152,6 +161,20 @@ internal sealed class ConfigRefreshService(
         catch (UserError e)
         {
             return $"a restart would undo recent sign-outs: {e.Message}";
+        }
+    }
+
+    private void SaveClock()
+    {
+        _clockSavedTimestamp = time.GetTimestamp();
+        try
+        {
+            ClockFile.Save(folder, store.Clock);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // An outdated file delays retention after the next start. A full disk is reported separately.
+            logger.LogDebug("Failed to save the clock state: {Error}", e.Message);
         }
     }
 

@@ -46,7 +46,7 @@ internal sealed class ConfigStore(ControlDatabase database, TimeProvider time) :
     /// <summary>Gets or sets a warning that a connected seed ignores stored entries. Empty if there is no such seed.</summary>
     public string PeerWarning { get; set; } = "";
 
-    public ClockMonitor Clock { get; } = new(time);
+    public ClockMonitor Clock { get; } = ClockMonitor.From(time);
 
     /// <summary>Gets the number of times that entries have expired early because the wall clock was ahead.</summary>
     public int ClockCorrectionCount { get; private set; }
@@ -82,7 +82,7 @@ internal sealed class ConfigStore(ControlDatabase database, TimeProvider time) :
     /// <exception cref="DatabaseUnavailableError">The database cannot be read.</exception>
     public long? GetPurgeTimeMs()
     {
-        var nowMs = NowMs;
+        var nowMs = Clock.GetRetentionTimeMs();
         return CanPurge ? Math.Min(nowMs, database.GetServerTimeMs() ?? nowMs) : null;
     }
 

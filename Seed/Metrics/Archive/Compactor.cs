@@ -19,9 +19,6 @@ internal sealed record ArchiveSettings(Func<ArchiveRetention> GetRetention)
     /// <summary>The minimum interval between compactions of a node that keeps sending late blocks.</summary>
     public TimeSpan MinRecompactionInterval { get; init; } = TimeSpan.FromMinutes(10);
 
-    /// <summary>Returns the maximum amount by which the wall clock may be ahead. Retention is extended by this amount.</summary>
-    public Func<long> GetClockLeadMs { get; init; } = () => 0;
-
     /// <summary>The maximum fraction of one CPU core that compaction may use.</summary>
     public double MaxCpuFraction { get; init; } = 0.25;
 }
@@ -103,6 +100,10 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
             : InitialPollDelay, _settings.PollInterval);
     }
 
+    // A time in the future was recorded while the clock was ahead.
+    private bool IsRecent(Dictionary<string, long> timesMs, string nodeId, TimeSpan maxAge) =>
+        timesMs.TryGetValue(nodeId, out var timeMs) && Math.Abs(NowMs - timeMs) < maxAge.TotalMilliseconds;
+
     private void ScheduleUrgentCompaction(string nodeId)
     {
         if (!_urgentNodeIds.Contains(nodeId))
@@ -124,8 +125,7 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
             return;
         }
 
-        var cutoffMs = NowMs - (long)_settings.MinRecompactionInterval.TotalMilliseconds;
-        foreach (var id in ids.Where(id => _lastCompactedMs.GetValueOrDefault(id, long.MinValue) <= cutoffMs))
+        foreach (var id in ids.Where(id => !IsRecent(_lastCompactedMs, id, _settings.MinRecompactionInterval)))
         {
             _pendingNodeIds.Enqueue(id);
         }
@@ -208,19 +208,19 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
 
         Timers.Cancel(nameof(RequestTimedOut));
         var boundaryMs = CompactionBoundaryMs;
-        if (limit.ToSequenceNr == 0 && _lastExpirationMs.GetValueOrDefault(limit.NodeId, long.MinValue) > NowMs - ArchiveIntervals.HourMs)
+        if (limit.ToSequenceNr == 0 && IsRecent(_lastExpirationMs, limit.NodeId, TimeSpan.FromHours(1)))
         {
             OnCompactionFinished(new CompactionResult(limit.NodeId, boundaryMs, 0, false, TimeSpan.Zero, null));
             return;
         }
 
         _lastExpirationMs[limit.NodeId] = NowMs;
-        var nowMs = NowMs - _settings.GetClockLeadMs();
-        CompactAsync(new CompactionJob(limit.NodeId, limit.ToSequenceNr, limit.Schemas), boundaryMs, nowMs, _log)
+        var retentionMs = ClockMonitor.From(_clock).GetRetentionTimeMs();
+        CompactAsync(new CompactionJob(limit.NodeId, limit.ToSequenceNr, limit.Schemas), boundaryMs, retentionMs, _log)
             .PipeTo(Self, Self, null, e => new CompactionResult(limit.NodeId, boundaryMs, 0, false, TimeSpan.Zero, e));
     }
 
-    private async Task<CompactionResult> CompactAsync(CompactionJob job, long boundaryMs, long nowMs, ILoggingAdapter log)
+    private async Task<CompactionResult> CompactAsync(CompactionJob job, long boundaryMs, long retentionMs, ILoggingAdapter log)
     {
         var blocksBeforeMs = _isUrgent ? long.MaxValue : boundaryMs;
         var startTimestamp = _clock.GetTimestamp();
@@ -234,7 +234,7 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
                 hasSkippedData = true;
                 log.Warning("{Text}", text);
             });
-            var result = compaction.CreateChange(blocksBeforeMs, nowMs);
+            var result = compaction.CreateChange(blocksBeforeMs, NowMs, retentionMs);
             if (hasSkippedData || session.CorruptBlockCount > corruptBlocks)
             {
                 _nodeRegistry.Tell(new NodeHistoryFailed(job.NodeId, "compaction skipped some data; see the seed log"), ActorRefs.NoSender);
@@ -243,7 +243,7 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
             return (result, compaction.HasMore, session.GetCompactedSequenceNr(job.NodeId));
         }).ConfigureAwait(false);
 
-        _writer.Write(change ?? NodeCompactor.CreateExpirationChange(job.NodeId, _settings.GetRetention(), nowMs));
+        _writer.Write(change ?? NodeCompactor.CreateExpirationChange(job.NodeId, _settings.GetRetention(), retentionMs));
         _writer.MigrateSchemas(job.NodeId, _history);
         _writer.ReclaimSpace(maxPages: 256);
         return new CompactionResult(

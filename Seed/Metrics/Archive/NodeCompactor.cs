@@ -63,7 +63,8 @@ internal sealed class NodeCompactor(IHistorySession session, CompactionJob job, 
 
     /// <summary>Returns the change to write, or null if there is nothing to compact.</summary>
     /// <param name="boundaryMs">The start of the current hour. Blocks from this hour remain in the journal.</param>
-    public ArchiveChange? CreateChange(long boundaryMs, long nowMs)
+    /// <param name="retentionMs">The time from which retention is measured, if it differs from the current time.</param>
+    public ArchiveChange? CreateChange(long boundaryMs, long nowMs, long? retentionMs = null)
     {
         var from = session.GetCompactedSequenceNr(job.NodeId);
         var (blocks, to) = ReadBlocks(from, boundaryMs, nowMs);
@@ -72,12 +73,12 @@ internal sealed class NodeCompactor(IHistorySession session, CompactionJob job, 
             return null;
         }
 
-        var change = CreateExpirationChange(job.NodeId, retention, nowMs) with
+        var change = CreateExpirationChange(job.NodeId, retention, retentionMs ?? nowMs) with
         {
             CompactedToSequenceNr = to,
             CompactedFromSequenceNr = from,
         };
-        var rawCutoffMs = retention.GetRawCutoffMs(nowMs);
+        var rawCutoffMs = retention.GetRawCutoffMs(retentionMs ?? nowMs);
         var hours = blocks
             .SelectMany(block => CountByHour(block.Times).Select(hour => (HourMs: hour.Key, Count: hour.Value, block.Run)))
             .ToLookup(h => h.HourMs);

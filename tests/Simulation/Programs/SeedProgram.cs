@@ -86,7 +86,7 @@ internal sealed class SeedProgram : ILinkEndpoint
     /// <summary>Uses the production registrations and replaces only the settings and the services that access files.</summary>
     private ServiceProvider CreateServices(ulong incarnation, Random random)
     {
-        var options = new SeedOptions(DefaultSettings, new DataFolder(AppContext.BaseDirectory), Host, Process, random)
+        var options = new SeedOptions(DefaultSettings, new DataFolder(AppContext.BaseDirectory), Host, new ClockMonitor(Process), random)
         {
             GetEnvironmentVariable = _ => null,
             GetDiskUsage = () => double.NaN,

@@ -1,5 +1,4 @@
 using ClusterMonitor.Seed.Configuration.Store;
-using ClusterMonitor.Seed.Storage;
 
 namespace ClusterMonitor.Seed.Tests.Configuration.Store;
 
@@ -20,7 +19,7 @@ public sealed class ClockJumpTests
         store.Flush();
         store.Update("ann", _ => []);
         Assert.Null(store.GetPurgeTimeMs());
-        Assert.Equal((long)Jump.TotalMilliseconds, store.Clock.GetLeadMs());
+        Assert.Equal((long)Jump.TotalMilliseconds, database.NowMs - store.Clock.GetRetentionTimeMs());
         Assert.Contains("jumped forward", store.Clock.GetWarning(), StringComparison.Ordinal);
 
         database.Time.AdjustWallClock(-Jump);
@@ -60,7 +59,7 @@ public sealed class ClockJumpTests
         var time = new ManualTimeProvider(DateTimeOffset.UtcNow);
         var clock = new ClockMonitor(time);
         time.AdjustWallClock(-Jump);
-        Assert.Empty(clock.GetWarning());
+        Assert.Contains("jumped back", clock.GetWarning(), StringComparison.Ordinal);
         time.AdjustWallClock(Jump);
         Assert.Empty(clock.GetWarning());
     }

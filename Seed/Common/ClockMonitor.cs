@@ -1,0 +1,234 @@
+namespace ClusterMonitor.Seed.Common;
+
+/// <summary>The state of a <see cref="ClockMonitor"/> that survives a restart.</summary>
+/// <param name="TrustedMs">The last accepted system time, advanced by the time that the seed has run since then.</param>
+/// <param name="PendingJumpMs">The jump that is waiting to be accepted, which is negative if backward, or 0 if there is none.</param>
+/// <param name="WaitedMs">How long the seed has run since that jump.</param>
+/// <param name="JumpStartMs">The trusted time at the last forward jump.</param>
+/// <param name="AcceptedJumpsMs">The most recently accepted forward jumps.</param>
+internal sealed record ClockState(long TrustedMs, long PendingJumpMs, long WaitedMs, long JumpStartMs, long[] AcceptedJumpsMs);
+
+/// <summary>
+/// The seed's clock. Compares the system clock with the monotonic clock and the previous run. If they disagree, <see cref="GetUtcNow"/>
+/// returns the later time, so that nothing expired becomes valid again, and <see cref="GetRetentionTime"/> returns the earlier time, so
+/// that nothing is deleted early. Thread-safe. See docs/dev/time.md.
+/// </summary>
+internal sealed class ClockMonitor : TimeProvider
+{
+    public static readonly TimeSpan MaxSkew = TimeSpan.FromMinutes(5);
+
+    /// <summary>Allows time for NTP to correct the clock and for other seeds to connect.</summary>
+    public static readonly TimeSpan StartupDelay = TimeSpan.FromMinutes(5);
+
+    /// <summary>The run time after which a forward clock jump is accepted as correct, for example because the host was off.</summary>
+    public static readonly TimeSpan JumpTimeout = TimeSpan.FromDays(1);
+
+    private const int MaxAcceptedJumps = 16;
+
+    private static readonly TimeSpan PeerTimeout = TimeSpan.FromHours(1);
+
+    private readonly Lock _lock = new();
+    private readonly TimeProvider _system;
+    private readonly long _startTimestamp;
+    private readonly Dictionary<string, (DateTimeOffset Time, long Timestamp)> _peers = new(StringComparer.Ordinal);
+    private TimeSpan[] _acceptedJumps = [];
+    private DateTimeOffset _trusted;
+    private TimeSpan _uptime;
+    private TimeSpan _pendingJump;
+    private TimeSpan _waited;
+    private long _jumpStartMs;
+
+    /// <summary>The part of the system clock's lead that already existed at startup.</summary>
+    private TimeSpan _downtime;
+
+    /// <param name="saved">The state of the previous run, or null to trust the system clock.</param>
+    public ClockMonitor(TimeProvider system, ClockState? saved = null)
+    {
+        _system = system;
+        _startTimestamp = system.GetTimestamp();
+        _trusted = system.GetUtcNow();
+        if (saved is not null)
+        {
+            var trusted = DateTimeOffset.FromUnixTimeMilliseconds(saved.TrustedMs);
+            _downtime = _trusted > trusted ? _trusted - trusted : TimeSpan.Zero;
+            _trusted = trusted;
+            _pendingJump = TimeSpan.FromMilliseconds(saved.PendingJumpMs);
+            _waited = TimeSpan.FromMilliseconds(saved.WaitedMs);
+            _jumpStartMs = saved.JumpStartMs;
+            _acceptedJumps = [.. saved.AcceptedJumpsMs.Select(ms => TimeSpan.FromMilliseconds(ms))];
+            Update();
+        }
+    }
+
+    public bool IsStarting => GetElapsedTime(_startTimestamp) < StartupDelay;
+
+    public override TimeZoneInfo LocalTimeZone => _system.LocalTimeZone;
+
+    public override long TimestampFrequency => _system.TimestampFrequency;
+
+    /// <summary>Returns <paramref name="time"/> if it is the seed's clock; otherwise, a monitor that starts now.</summary>
+    public static ClockMonitor From(TimeProvider time) => time as ClockMonitor ?? new ClockMonitor(time);
+
+    public override long GetTimestamp() => _system.GetTimestamp();
+
+    public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+        _system.CreateTimer(callback, state, dueTime, period);
+
+    /// <summary>Returns the system time, ignoring a backward jump that has not been accepted.</summary>
+    public override DateTimeOffset GetUtcNow()
+    {
+        lock (_lock)
+        {
+            var now = Update();
+            return now < _trusted ? _trusted + _downtime : now;
+        }
+    }
+
+    /// <summary>Returns the earliest time that may be correct. Data may be deleted only if it has expired by this time.</summary>
+    public DateTimeOffset GetRetentionTime()
+    {
+        lock (_lock)
+        {
+            var now = Update();
+            var earliest = now < _trusted ? now : _trusted;
+            return FindPeerBehind(earliest)?.Time ?? earliest;
+        }
+    }
+
+    public long GetRetentionTimeMs() => GetRetentionTime().ToUnixTimeMilliseconds();
+
+    public void RecordPeerTime(string name, long timeMs)
+    {
+        lock (_lock)
+        {
+            _peers[name] = (DateTimeOffset.FromUnixTimeMilliseconds(timeMs), GetTimestamp());
+        }
+    }
+
+    public ClockState GetState()
+    {
+        lock (_lock)
+        {
+            Update();
+            return new ClockState(
+                _trusted.ToUnixTimeMilliseconds(), ToMs(_pendingJump), ToMs(_waited), _jumpStartMs, [.. _acceptedJumps.Select(ToMs)]);
+        }
+    }
+
+    /// <summary>Returns a warning if the system clock is unreliable; otherwise, an empty string.</summary>
+    public string GetWarning()
+    {
+        lock (_lock)
+        {
+            var now = Update();
+            var lead = now - _trusted;
+            if (lead < -MaxSkew)
+            {
+                return $"the system clock jumped back by {Durations.Say(-ToMs(_pendingJump))}, and the seed is ignoring the jump; correct "
+                    + "the clock or, if it is correct, stop the seed and delete seed/clock.json in the data directory";
+            }
+
+            var remaining = Quantity.FormatCount((int)Math.Ceiling((JumpTimeout - _waited).TotalHours), "more hour");
+            if (lead - _downtime > MaxSkew)
+            {
+                return $"the system clock jumped forward by more than {MaxSkew.TotalMinutes} minutes; expired data is kept until the "
+                    + $"clock is corrected or the seed has run for {remaining}";
+            }
+
+            // A shorter downtime also delays retention, but is too common for a warning.
+            if (lead > JumpTimeout)
+            {
+                return $"the seed was offline for {Quantity.FormatCount((int)Math.Round(lead.TotalDays), "day")}, or the system clock is "
+                    + $"ahead; expired data is kept until the clock is corrected or the seed has run for {remaining}";
+            }
+
+            return FindPeerBehind(now) is { } peer
+                ? $"the system clock is more than {MaxSkew.TotalMinutes} minutes ahead of seed {peer.Name}; "
+                    + "expired data is kept until the clocks are synchronized"
+                : "";
+        }
+    }
+
+    private static long ToMs(TimeSpan duration) => (long)duration.TotalMilliseconds;
+
+    private static TimeSpan Min(TimeSpan a, TimeSpan b) => a < b ? a : b;
+
+    /// <summary>Advances the trusted time, and returns the system time.</summary>
+    private DateTimeOffset Update()
+    {
+        var now = _system.GetUtcNow();
+        var elapsed = GetElapsedTime(_startTimestamp) - _uptime;
+        _uptime += elapsed;
+        _trusted += elapsed;
+        _waited += elapsed;
+        var lead = now - _trusted;
+        if (lead.Duration() <= MaxSkew)
+        {
+            Accept(now);
+            return now;
+        }
+
+        if (Math.Sign(lead.Ticks) != Math.Sign(_pendingJump.Ticks))
+        {
+            _pendingJump = lead;
+            _waited = TimeSpan.Zero;
+            _jumpStartMs = lead > TimeSpan.Zero ? _trusted.ToUnixTimeMilliseconds() : 0;
+        }
+
+        if (lead > TimeSpan.Zero)
+        {
+            UpdateForwardJump(lead);
+        }
+        else if (-lead <= Min(_waited, JumpTimeout) || RevertsAcceptedJump(-lead))
+        {
+            Accept(now);
+        }
+
+        return now;
+    }
+
+    private void UpdateForwardJump(TimeSpan lead)
+    {
+        _pendingJump = Min(_pendingJump, lead);
+        _downtime = Min(_downtime, lead);
+        if (_waited < JumpTimeout)
+        {
+            return;
+        }
+
+        // A further jump during the wait is not accepted yet.
+        _trusted += _pendingJump;
+        _downtime -= Min(_downtime, _pendingJump);
+        _acceptedJumps = [.. _acceptedJumps.TakeLast(MaxAcceptedJumps - 1), _pendingJump];
+        _pendingJump = TimeSpan.Zero;
+        _waited = TimeSpan.Zero;
+    }
+
+    // A jump at boot includes the real downtime, so its correction can be smaller.
+    private bool RevertsAcceptedJump(TimeSpan backwardJump) =>
+        Array.Exists(_acceptedJumps, jump => backwardJump <= jump + MaxSkew && backwardJump >= jump * 0.9);
+
+    private void Accept(DateTimeOffset now)
+    {
+        _trusted = now;
+        _pendingJump = TimeSpan.Zero;
+        _downtime = TimeSpan.Zero;
+        _waited = TimeSpan.Zero;
+    }
+
+    /// <summary>Returns the seed whose clock is furthest behind, or null if none exceeds <see cref="MaxSkew"/>.</summary>
+    private (string Name, DateTimeOffset Time)? FindPeerBehind(DateTimeOffset now)
+    {
+        (string Name, DateTimeOffset Time)? earliest = null;
+        foreach (var (name, (time, timestamp)) in _peers)
+        {
+            var age = GetElapsedTime(timestamp);
+            if (age < PeerTimeout && time + age < (earliest?.Time ?? now - MaxSkew))
+            {
+                earliest = (name, time + age);
+            }
+        }
+
+        return earliest;
+    }
+}

@@ -1,0 +1,42 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace ClusterMonitor.Seed.Storage;
+
+/// <summary>Persists the state of the <see cref="ClockMonitor"/> in <c>DATA/seed/clock.json</c>.</summary>
+internal static class ClockFile
+{
+    /// <summary>Creates a monitor that continues from the seed's previous run. Must be called before the databases are written.</summary>
+    public static ClockMonitor Load(DataFolder folder, TimeProvider time)
+    {
+        try
+        {
+            return new ClockMonitor(time, JsonSerializer.Deserialize(File.ReadAllBytes(GetPath(folder)), ClockJson.Default.ClockState));
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException or ArgumentOutOfRangeException)
+        {
+            // Releases before 0.3.0 did not write the file. The journal's modification time is a substitute, also for a corrupt file.
+            var journal = new FileInfo(folder.SeedDatabaseFile);
+            if (!journal.Exists || journal.LastWriteTimeUtc > time.GetUtcNow())
+            {
+                return new ClockMonitor(time);
+            }
+
+            var modifiedMs = new DateTimeOffset(journal.LastWriteTimeUtc).ToUnixTimeMilliseconds();
+            return new ClockMonitor(time, new ClockState(modifiedMs, 0, 0, 0, []));
+        }
+    }
+
+    /// <exception cref="IOException">The file cannot be written.</exception>
+    public static void Save(DataFolder folder, ClockMonitor clock) => FileModes.WriteAtomically(
+        GetPath(folder), JsonSerializer.SerializeToUtf8Bytes(clock.GetState(), ClockJson.Default.ClockState), FileModes.OwnerFile);
+
+    private static string GetPath(DataFolder folder) => Path.Combine(folder.SeedDirectory, "clock.json");
+}
+
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower,
+    RespectNullableAnnotations = true,
+    RespectRequiredConstructorParameters = true)]
+[JsonSerializable(typeof(ClockState))]
+internal sealed partial class ClockJson : JsonSerializerContext;
