@@ -213,6 +213,7 @@ internal sealed record KnownMetric(string Name, string Description, string Unit,
         new("monitor.seed.database.up", "1 if the seed reaches its database", "{database}"),
         new("monitor.seed.config.failing", "Seeds whose configuration cannot be loaded", "{seed}", "source"),
         new("monitor.seed.backup.failing", "Scheduled backups that have failed or are overdue", "{backup}"),
+        new("monitor.seed.credentials.expiring", "Certificates and API tokens that are about to expire", "{credential}"),
         new("monitor.seed.storage.failing", "Nodes whose samples are not being stored", "{node}"),
         new("monitor.seed.history.failing", "Nodes whose history could not be read recently", "{node}"),
     ]).ToFrozenDictionary(m => m.Name, StringComparer.Ordinal);

@@ -22,8 +22,8 @@ public sealed record RenewalOptions(CertificateFiles Files, UnixFileMode Mode, I
 }
 
 /// <summary>
-/// Renews the certificate when a third of its lifetime remains. Renewal uses a new key and the existing link. The actor system keeps using
-/// the old certificate until it is restarted.
+/// Renews the certificate when a third of its lifetime remains. Renewal uses a new key and the existing link. Open links keep using the
+/// old certificate.
 /// </summary>
 public sealed class CertificateRenewalActor : ReceiveActor, IWithTimers
 {

@@ -200,14 +200,15 @@ public static class EnrollmentClient
                     + $"the seed address and that the token was created on that seed"));
         }
 
-        var caCertificate = X509CertificateLoader.LoadCertificate(greeting.Authority.Span);
+        using var caCertificate = X509CertificateLoader.LoadCertificate(greeting.Authority.Span);
         using var leaf = X509CertificateLoader.LoadCertificate(seedCertificateData);
         if (options.CryptoProvider.IsIssuedBy(leaf, caCertificate) && CertificateNames.GetRole(leaf) == AkkaConfig.SeedRole)
         {
-            return caCertificate;
+            // The peer is authenticated at this point, so the current CA certificate that it sent can be trusted.
+            var current = greeting.CurrentAuthority.IsEmpty ? greeting.Authority : greeting.CurrentAuthority;
+            return X509CertificateLoader.LoadCertificate(current.Span);
         }
 
-        caCertificate.Dispose();
         throw new InvalidDataException(
             "the server presented the cluster CA without a valid seed certificate: possible man-in-the-middle attack; "
                 + "the token was not sent");

@@ -16,13 +16,22 @@ public static class LocalCertificateFile
     {
         try
         {
-            var caPem = Encoding.ASCII.GetBytes(caCertificate.ExportCertificatePem() + "\n");
-            FileModes.WriteAtomically(files.CaCertificate, caPem, FileModes.GroupFile);
+            WriteCaCertificate(files.CaCertificate, caCertificate);
             FileModes.WriteAtomically(files.Certificate, key.ExportPkcs12(certificate), mode);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw DataFolder.CreateIOError(Path.GetDirectoryName(files.Certificate)!, "write to", e);
+        }
+    }
+
+    /// <summary>Writes a CA certificate in PEM format, unless the file already contains it.</summary>
+    public static void WriteCaCertificate(string path, X509Certificate2 caCertificate)
+    {
+        var pem = Encoding.ASCII.GetBytes(caCertificate.ExportCertificatePem() + "\n");
+        if (!File.Exists(path) || !File.ReadAllBytes(path).AsSpan().SequenceEqual(pem))
+        {
+            FileModes.WriteAtomically(path, pem, FileModes.GroupFile);
         }
     }
 
@@ -53,7 +62,7 @@ public static class LocalCertificateFile
         try
         {
             using var caCertificate = X509CertificateLoader.LoadCertificateFromFile(files.CaCertificate);
-            return fingerprint.SequenceEqual(caCertificate.GetCertHash(HashAlgorithmName.SHA256))
+            return fingerprint.SequenceEqual(CaIdentity.GetFingerprint(caCertificate))
                 && CertificateNames.IsIssuedBy(certificate, caCertificate);
         }
         catch (Exception e) when (e is CryptographicException or IOException or UnauthorizedAccessException)

@@ -14,15 +14,20 @@ internal sealed class LinkTlsAuthenticator
     private readonly X509Certificate2Collection _caCertificates;
     private readonly TlsClient _client;
 
-    private LinkTlsAuthenticator(TlsClient client, X509Certificate2Collection caCertificates)
+    private LinkTlsAuthenticator(TlsClient client, X509Certificate2Collection caCertificates, FileStamp fileStamp)
     {
         _caCertificates = caCertificates;
         _client = client;
+        FileStamp = fileStamp;
     }
+
+    /// <summary>Gets the state of the certificate file at the time it was loaded.</summary>
+    public FileStamp FileStamp { get; }
 
     /// <exception cref="UserError">A certificate file is missing or invalid.</exception>
     public static LinkTlsAuthenticator Load(CertificateFiles files, LinkCryptoProvider? security = null)
     {
+        var fileStamp = FileStamp.FromPath(files.Certificate);
         var pkcs12 = ReadFile(files.Certificate, File.ReadAllBytes);
         var caCertificates = ReadFile(files.CaCertificate, path =>
         {
@@ -32,7 +37,8 @@ internal sealed class LinkTlsAuthenticator
         });
         return new LinkTlsAuthenticator(
             ReadFile(files.Certificate, _ => (security ?? LinkCryptoProvider.Default).CreateClient(pkcs12, caCertificates)),
-            caCertificates);
+            caCertificates,
+            fileStamp);
     }
 
     /// <summary>

@@ -298,7 +298,7 @@ public sealed partial class PeerLinkManager : Setup, IExtension, ILinkOwner
 
     private async Task<Link> CreateOutboundLinkAsync(HostPort seed)
     {
-        var (stream, peer, address, reader) = await _dialer.DialAsync(_tls, LocalAddress, seed, CancellationToken.None)
+        var (stream, peer, address, reader) = await _dialer.DialAsync(GetDialAuthenticator(), LocalAddress, seed, CancellationToken.None)
             .ConfigureAwait(false);
         if (address == LocalAddress || _closed)
         {
@@ -321,6 +321,24 @@ public sealed partial class PeerLinkManager : Setup, IExtension, ILinkOwner
         _system.EventStream.Publish(new LinkEstablished(link.Address, peer));
         ReauthorizeLinks(); // The certificate may have been revoked during the handshake.
         return link;
+    }
+
+    /// <summary>Reloads a renewed client certificate, because a dashboard can run for longer than its certificate is valid.</summary>
+    private LinkTlsAuthenticator GetDialAuthenticator()
+    {
+        if (!Settings.IsListener && _tls.FileStamp != FileStamp.FromPath(Settings.Certificate.Certificate))
+        {
+            try
+            {
+                ReloadCertificate();
+            }
+            catch (UserError e)
+            {
+                throw new LinkException(e.Message);
+            }
+        }
+
+        return _tls;
     }
 
     /// <summary>Sends a heartbeat on each outbound link that has been idle for the heartbeat interval.</summary>

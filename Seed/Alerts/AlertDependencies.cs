@@ -30,6 +30,8 @@ internal sealed record AlertDependencies(
     /// <summary>Describes the scheduled backups that have failed or are overdue on any seed.</summary>
     public Func<IReadOnlyList<string>> GetBackupProblems { get; init; } = () => [];
 
+    public Func<IReadOnlyList<string>> GetExpiryWarnings { get; init; } = () => [];
+
     /// <summary>The actor that generates scheduled reports.</summary>
     public required ICanTell Reports { get; init; }
 

@@ -20,6 +20,7 @@ internal sealed class SeedMonitor(AlertEngine engine, AlertDependencies dependen
         var problems = new ConfigProblemReport(dependencies.GetConfigProblems(), dependencies.RulesFile.Problems, CheckProblems)
         {
             Backups = dependencies.GetBackupProblems(),
+            ExpiryWarnings = dependencies.GetExpiryWarnings(),
         };
         if (dependencies.Journal.IsFailing)
         {

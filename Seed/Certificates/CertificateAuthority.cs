@@ -21,26 +21,39 @@ internal sealed class CertificateAuthority(X509Certificate2 certificate, TimePro
 
     private const string Organization = "ClusterMonitor";
 
+    /// <summary>Peers receive the renewed CA certificate with their next certificate, so this must exceed the leaf lifetime.</summary>
+    private static readonly TimeSpan RenewalWindow = 3 * LeafLifetime;
+
+    private readonly Lock _lock = new();
     private readonly byte[] _serialPrefix = RandomNumberGenerator.GetBytes(12);
+    private X509Certificate2 _certificate = certificate;
     private uint _serialCounter;
 
-    public X509Certificate2 Certificate => certificate;
+    /// <summary>Gets the CA certificate, renewing it first if it is due.</summary>
+    public X509Certificate2 Certificate
+    {
+        get
+        {
+            lock (_lock)
+            {
+                if (_certificate.NotAfter - time.GetUtcNow() < RenewalWindow)
+                {
+                    // The previous certificate is not disposed, because another thread may be signing with it.
+                    _certificate = Renew(_certificate);
+                }
 
-    /// <summary>
-    /// Gets the SHA-256 hash of the CA certificate. Join tokens include this hash so that a client can verify the seed on first contact.
-    /// </summary>
-    public byte[] Fingerprint => Certificate.GetCertHash(HashAlgorithmName.SHA256);
+                return _certificate;
+            }
+        }
+    }
+
+    /// <summary>Gets the hash that join tokens include, so that a client can verify the seed on first contact.</summary>
+    public byte[] Fingerprint => CaIdentity.GetFingerprint(Certificate);
 
     public static CertificateAuthority Create(ECDsa key, TimeProvider time)
     {
         var keyId = Convert.ToHexStringLower(SHA256.HashData(key.ExportSubjectPublicKeyInfo()).AsSpan(0, 4));
-        var request = new CertificateRequest(
-            BuildSubjectName($"ClusterMonitor CA {keyId}", organizationalUnit: null), key, HashAlgorithmName.SHA256);
-        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(
-            certificateAuthority: true, hasPathLengthConstraint: true, 0, critical: true));
-        request.CertificateExtensions.Add(new X509KeyUsageExtension(
-            X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign, critical: true));
-        request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
+        var request = CreateCaRequest(BuildSubjectName($"ClusterMonitor CA {keyId}", organizationalUnit: null), key);
         var now = time.GetUtcNow();
         return new CertificateAuthority(request.CreateSelfSigned(now - ClockSkewAllowance, now + Lifetime), time);
     }
@@ -126,7 +139,30 @@ internal sealed class CertificateAuthority(X509Certificate2 certificate, TimePro
     /// <summary>Returns true if this CA issued the certificate. The validity period is not checked.</summary>
     public bool IsIssuerOf(X509Certificate2 certificate) => CertificateNames.IsIssuedBy(certificate, Certificate);
 
-    public void Dispose() => Certificate.Dispose();
+    public void Dispose() => _certificate.Dispose();
+
+    /// <summary>
+    /// Extends the validity period. The key and subject are kept so that issued certificates stay valid. The start date is kept so that a
+    /// renewal is harmless if the clock is ahead.
+    /// </summary>
+    private X509Certificate2 Renew(X509Certificate2 current)
+    {
+        using var key = current.GetECDsaPrivateKey()!;
+        var request = CreateCaRequest(current.SubjectName, key);
+        request.CertificateExtensions.Add(CaIdentity.CreateExtension(current));
+        return request.CreateSelfSigned(current.NotBefore, time.GetUtcNow() + Lifetime);
+    }
+
+    private static CertificateRequest CreateCaRequest(X500DistinguishedName subject, ECDsa key)
+    {
+        var request = new CertificateRequest(subject, key, HashAlgorithmName.SHA256);
+        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(
+            certificateAuthority: true, hasPathLengthConstraint: true, 0, critical: true));
+        request.CertificateExtensions.Add(new X509KeyUsageExtension(
+            X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign, critical: true));
+        request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
+        return request;
+    }
 
     private static X500DistinguishedName BuildSubjectName(string name, string? organizationalUnit)
     {

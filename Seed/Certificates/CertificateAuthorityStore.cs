@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using ClusterMonitor.Hosting.Enrollment;
 
 namespace ClusterMonitor.Seed.Certificates;
 
@@ -9,7 +10,7 @@ namespace ClusterMonitor.Seed.Certificates;
 /// </summary>
 internal static class CertificateAuthorityStore
 {
-    /// <exception cref="UserError">The files are corrupt or incomplete, or the certificate is outside its validity period.</exception>
+    /// <exception cref="UserError">The files are corrupt or incomplete, or the certificate is not yet valid.</exception>
     public static CertificateAuthority LoadOrCreate(DataFolder folder, TimeProvider time, Action<string> log)
     {
         folder.CreateSubdirectory(folder.CaDirectory);
@@ -38,13 +39,20 @@ internal static class CertificateAuthorityStore
         if (!File.Exists(certificateFile))
         {
             using var newAuthority = CertificateAuthority.Create(key, time);
-            FileModes.WriteAtomically(
-                certificateFile, Encoding.ASCII.GetBytes(newAuthority.Certificate.ExportCertificatePem() + "\n"), FileModes.GroupFile);
+            LocalCertificateFile.WriteCaCertificate(certificateFile, newAuthority.Certificate);
             log($"Created the cluster CA with fingerprint {Convert.ToHexStringLower(newAuthority.Fingerprint)}");
         }
 
-        var authority = KeyFileHelper.Read(certificateFile, "restore it from a backup", path =>
-            CertificateAuthority.FromCertificate(X509Certificate2.CreateFromPem(File.ReadAllText(path)), key, time));
+        using var stored = KeyFileHelper.Read(
+            certificateFile, "restore it from a backup", path => X509Certificate2.CreateFromPem(File.ReadAllText(path)));
+        var authority = KeyFileHelper.Read(
+            certificateFile, "restore it from a backup", _ => CertificateAuthority.FromCertificate(stored, key, time));
+        if (authority.Certificate.NotAfter > stored.NotAfter)
+        {
+            LocalCertificateFile.WriteCaCertificate(certificateFile, authority.Certificate);
+            log($"Renewed the CA certificate; valid until {authority.Certificate.NotAfter.ToUniversalTime():u}");
+        }
+
         EnsureValidAt(authority, certificateFile, time.GetUtcNow());
         return authority;
     }
@@ -56,13 +64,6 @@ internal static class CertificateAuthorityStore
             throw new UserError(
                 $"{file} is not valid before {authority.Certificate.NotBefore.ToUniversalTime():u}, but the current time is {now:u}; "
                     + "check the system clock");
-        }
-
-        if (now > authority.Certificate.NotAfter)
-        {
-            throw new UserError(
-                $"{file} expired at {authority.Certificate.NotAfter.ToUniversalTime():u}; check the system clock, or remove "
-                    + $"{Path.GetDirectoryName(file)} to create a new cluster (all nodes must then rejoin)");
         }
     }
 }

@@ -88,6 +88,8 @@ internal static class LocalCertificateManager
                 }
 
                 using var issued = X509CertificateLoader.LoadCertificate(response.Certificate.Span);
+                using var currentAuthority = X509CertificateLoader.LoadCertificate(response.Authority.Span);
+                LocalCertificateFile.WriteCaCertificate(program.Files.CaCertificate, currentAuthority);
                 KeyFileHelper.WritePfx(program.Files.Certificate, issued, key, program.Mode);
             }
 
@@ -130,12 +132,7 @@ internal static class LocalCertificateManager
         {
             Folder.CreateSubdirectory(program.Folder);
             var files = program.Files;
-            var caPem = Encoding.ASCII.GetBytes(Authority.ExportCertificatePem() + "\n");
-            if (!File.Exists(files.CaCertificate) || !File.ReadAllBytes(files.CaCertificate).AsSpan().SequenceEqual(caPem))
-            {
-                FileModes.WriteAtomically(files.CaCertificate, caPem, FileModes.GroupFile);
-            }
-
+            LocalCertificateFile.WriteCaCertificate(files.CaCertificate, Authority);
             if (!File.Exists(files.Certificate))
             {
                 return true;

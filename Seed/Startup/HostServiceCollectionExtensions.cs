@@ -66,6 +66,17 @@ internal static class HostServiceCollectionExtensions
             options.Time,
             provider.GetLogger<ConfigRefreshService>()));
 
+    public static IServiceCollection AddExpiryMonitor(this IServiceCollection services, SeedOptions options) => services
+        .AddSingleton(provider => new ExpiryMonitor(
+            () => provider.GetRequiredService<SeedTrustManager>().Certificates,
+            provider.GetRequiredService<AccountStore>(),
+            provider.GetRequiredService<ConfigStore>(),
+            options.Name,
+            options.Web?.Certificate?.Certificate,
+            options.Time,
+            provider.GetLogger<ExpiryMonitor>()))
+        .AddSingleton<IHostedService>(provider => provider.GetRequiredService<ExpiryMonitor>());
+
     public static IServiceCollection AddCertificates(this IServiceCollection services) => services.AddSingleton(provider =>
     {
         var options = provider.GetRequiredService<SeedOptions>();

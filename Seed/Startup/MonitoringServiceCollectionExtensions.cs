@@ -1,6 +1,7 @@
 using ClusterMonitor.Seed.Alerts;
 using ClusterMonitor.Seed.Alerts.Rules;
 using ClusterMonitor.Seed.Api;
+using ClusterMonitor.Seed.Certificates;
 using ClusterMonitor.Seed.Changes;
 using ClusterMonitor.Seed.Checks;
 using ClusterMonitor.Seed.Checks.Definitions;
@@ -85,6 +86,7 @@ internal static class MonitoringServiceCollectionExtensions
                 Journal = provider.GetRequiredService<JournalHealth>(),
                 GetConfigProblems = () => !options.HasPeers ? [] : ConfigProblems.GetAll(
                     provider.GetRequiredService<IConfigSource>().Current, options.Time.GetUtcNow().ToUnixTimeMilliseconds()),
+                GetExpiryWarnings = () => provider.GetService<ExpiryMonitor>()?.Warnings ?? [],
                 GetBackupProblems = () => BackupStatus.GetProblems(
                     provider.GetRequiredService<IConfigSource>().Current,
                     name => name == options.Name || options.Seeds.Current.Seeds.Any(seed => seed.Name == name),

@@ -78,6 +78,7 @@ internal sealed class SeedHost : IAsyncDisposable
             .AddEmbeddedAgent(options)
             .AddStartupCallback(events.OnReady)
             .AddAccounts(options)
+            .AddExpiryMonitor(options)
             .AddStatusPage(options)
             .AddWebServer(options)
             .AddFirstAdminLink(options)

@@ -163,7 +163,7 @@ internal sealed class WebServer : IAsyncDisposable
         var options = new ForwardedHeadersOptions { ForwardedHeaders = ForwardedHeaders.XForwardedProto | ForwardedHeaders.XForwardedHost };
         foreach (var proxy in settings.TrustedProxies)
         {
-            options.KnownProxies.Add(proxy);
+            options.KnownIPNetworks.Add(proxy);
         }
 
         return options;

@@ -4,12 +4,12 @@ namespace ClusterMonitor.Seed.Web;
 
 /// <summary>The web server settings from <c>monitor.seed.web</c>.</summary>
 /// <param name="Port">The port to listen on, or 0 to use any free port.</param>
-/// <param name="TrustedProxies">The addresses that can connect without TLS, in addition to loopback.</param>
+/// <param name="TrustedProxies">The networks that can connect without TLS, in addition to loopback.</param>
 internal sealed record WebSettings(
     IPAddress Host,
     int Port,
     (string Certificate, string Key)? Certificate,
-    IReadOnlyList<IPAddress> TrustedProxies)
+    IReadOnlyList<IPNetwork> TrustedProxies)
 {
     /// <summary>Gets a function that returns the shared settings, which are used for values that are not set locally.</summary>
     public Func<SharedWebSettings> GetShared { get; init; } = () => SharedWebSettings.Empty;
@@ -30,7 +30,7 @@ internal sealed record WebSettings(
     /// </summary>
     public bool IsTrustedProxy(IPAddress remoteAddress) =>
         (remoteAddress.IsIPv4MappedToIPv6 ? remoteAddress.MapToIPv4() : remoteAddress) is var address
-            && (IPAddress.IsLoopback(address) || TrustedProxies.Contains(address));
+            && (IPAddress.IsLoopback(address) || TrustedProxies.Any(network => network.Contains(address)));
 
     /// <summary>Returns the base URL of the web UI, or null if the web UI is disabled or its port is assigned dynamically.</summary>
     public static string? GetBaseUrl(MonitorSettings settings)
@@ -69,11 +69,7 @@ internal sealed record WebSettings(
             throw new UserError($"monitor.seed.web.certificate and monitor.seed.web.key must be set together");
         }
 
-        var proxies = settings.GetStrings("monitor.seed.web.proxies")
-            .Select(p => IPAddress.TryParse(p, out var proxy)
-                ? proxy
-                : throw new UserError($"invalid entry \"{p}\" in monitor.seed.web.proxies: must be an IP address such as 10.0.0.2"))
-            .ToList();
+        var proxies = settings.GetStrings("monitor.seed.web.proxies").Select(ParseProxy).ToList();
         return IPAddress.IsLoopback(host) || certificate is not null || proxies.Count > 0
             ? new WebSettings(host, settings.GetPort("monitor.seed.web.port"), certificate is null ? null : (certificate, key!), proxies)
             {
@@ -83,6 +79,28 @@ internal sealed record WebSettings(
             : throw new UserError(
                 "monitor.seed.web.host would expose the web UI without TLS; set monitor.seed.web.certificate and "
                     + "monitor.seed.web.key, or list a TLS-terminating proxy in monitor.seed.web.proxies");
+    }
+
+    /// <summary>Parses an IP address or a network in CIDR notation.</summary>
+    public static IPNetwork ParseProxy(string text)
+    {
+        // IPAddress also accepts abbreviated IPv4 addresses, and would read 10.1/16 as 10.0.0.1/16.
+        if (text.Contains(':') || text.Count(c => c == '.') == 3)
+        {
+            if (IPNetwork.TryParse(text, out var network))
+            {
+                return network;
+            }
+
+            if (IPAddress.TryParse(text, out var address))
+            {
+                return new IPNetwork(address, address.GetAddressBytes().Length * 8);
+            }
+        }
+
+        throw new UserError(
+            $"invalid entry \"{text}\" in monitor.seed.web.proxies: must be an IP address such as 10.0.0.2 "
+                + "or a network such as 10.0.0.0/24");
     }
 
     private static string? FormatBaseUrl(string? publicUrl, bool usesTls, int port) =>

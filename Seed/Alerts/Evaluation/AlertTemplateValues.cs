@@ -35,6 +35,7 @@ internal static class AlertTemplateValues
             ApplicationErrorMetric.Format(node.AgentMetricsEvaluator.GetLatestValue(ApplicationErrorMetric.Name, attributes)),
         "reason" when instance?.Target is { Rule.Metric: ConfigProblemSeries.Metric } target => node.ConfigProblems?.GetReason(target),
         "reason" when instance?.Target is { Rule.Metric: SeedMetrics.BackupMetric } => node.ConfigProblems?.Texts.Backup,
+        "reason" when instance?.Target is { Rule.Metric: SeedMetrics.ExpiryMetric } => node.ConfigProblems?.Texts.Expiry,
         "reason" when instance?.Target is { Rule.Metric: SeedMetrics.StorageMetric } => node.ConfigProblems?.Texts.Storage,
         "reason" when instance?.Target is { Rule.Metric: SeedMetrics.HistoryMetric } => node.ConfigProblems?.Texts.History,
         "reason" => ReasonFormatter.FormatCurrent(node.Reason),

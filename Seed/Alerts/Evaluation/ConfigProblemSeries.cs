@@ -10,6 +10,7 @@ internal sealed class ConfigProblemSeries
 {
     public const string Metric = "monitor.seed.config.failing";
     private const string SourceAttribute = "source";
+    private const int MaxListedWarnings = 3;
 
     /// <summary>The value of <c>{source}</c> for the series without attributes.</summary>
     private const string SeedsSource = "the files of the seeds";
@@ -20,7 +21,7 @@ internal sealed class ConfigProblemSeries
     private (MetricSchema Base, MetricSchema Extended)? _schemas;
 
     /// <summary>Gets the descriptions of the problems that have a single series each.</summary>
-    public (string? Backup, string? Storage, string? History) Texts { get; private set; }
+    public (string? Backup, string? Storage, string? History, string? Expiry) Texts { get; private set; }
 
     /// <param name="openAlerts">The open alerts. A source keeps its series until its alert has resolved.</param>
     /// <returns>True if the text of any problem has changed.</returns>
@@ -46,7 +47,7 @@ internal sealed class ConfigProblemSeries
         }
 
         var previousTexts = Texts;
-        Texts = (string.Join("; ", report.Backups), report.WriteFailures?.Text, report.ReadFailures?.Text);
+        Texts = (string.Join("; ", report.Backups), report.WriteFailures?.Text, report.ReadFailures?.Text, Summarize(report.ExpiryWarnings));
         return _reasons.Except(previous).Any() || Texts != previousTexts;
     }
 
@@ -67,5 +68,11 @@ internal sealed class ConfigProblemSeries
 
         var values = _sources.Select(source => _reasons.ContainsKey(source) ? 1 : _isComplete ? 0 : MetricValue.Missing);
         return (_schemas!.Value.Extended, new Sample(sample.TimeMs, [.. sample.Values, .. values], []));
+    }
+
+    private static string Summarize(IReadOnlyList<string> warnings)
+    {
+        var text = string.Join("; ", warnings.Take(MaxListedWarnings));
+        return warnings.Count > MaxListedWarnings ? $"{text}; and {warnings.Count - MaxListedWarnings} more" : text;
     }
 }

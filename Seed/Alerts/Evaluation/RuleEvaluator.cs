@@ -228,7 +228,7 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
         {
             if (instance.State is { Phase: ConditionPhase.Firing, Value: > 0 }
                 && instance.State.Rule.Metric is ConfigProblemSeries.Metric or SeedMetrics.BackupMetric or SeedMetrics.StorageMetric
-                    or SeedMetrics.HistoryMetric)
+                    or SeedMetrics.HistoryMetric or SeedMetrics.ExpiryMetric)
             {
                 Transitions.Record(node, instance, instance.State, ConditionTransition.Confirmed);
             }

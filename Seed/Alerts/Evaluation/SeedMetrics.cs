@@ -5,6 +5,7 @@ namespace ClusterMonitor.Seed.Alerts.Evaluation;
 internal static class SeedMetrics
 {
     public const string BackupMetric = "monitor.seed.backup.failing";
+    public const string ExpiryMetric = "monitor.seed.credentials.expiring";
     public const string StorageMetric = "monitor.seed.storage.failing";
     public const string HistoryMetric = "monitor.seed.history.failing";
 
@@ -23,6 +24,7 @@ internal static class SeedMetrics
         MetricDescriptor.Of("monitor.seed.database.up", "{database}", MetricKind.Gauge, 0),
         MetricDescriptor.Of(ConfigProblemSeries.Metric, "{seed}", MetricKind.Gauge, 0),
         MetricDescriptor.Of(BackupMetric, "{backup}", MetricKind.Gauge, 0),
+        MetricDescriptor.Of(ExpiryMetric, "{credential}", MetricKind.Gauge, 0),
         MetricDescriptor.Of(StorageMetric, "{node}", MetricKind.Gauge, 0),
         MetricDescriptor.Of(HistoryMetric, "{node}", MetricKind.Gauge, 0),
     ]);
@@ -40,6 +42,7 @@ internal static class SeedMetrics
             isDatabaseUp ? 1 : 0,
             problems.Seeds.Count,
             problems.Backups.Count,
+            problems.ExpiryWarnings.Count,
             problems.WriteFailures?.Count ?? MetricValue.Missing,
             problems.ReadFailures?.Count ?? MetricValue.Missing,
         ],

@@ -24,7 +24,8 @@ internal sealed class EnrollmentHandler(
     public static byte[] CreateGreeting(X509Certificate2 authority, TimeProvider time) => new EnrolmentGreeting
     {
         Version = 1,
-        Authority = ByteString.CopyFrom(authority.RawData),
+        Authority = ByteString.CopyFrom(CaIdentity.GetOriginal(authority)),
+        CurrentAuthority = ByteString.CopyFrom(authority.RawData),
         ClockMs = time.GetUtcNow().ToUnixTimeMilliseconds(),
     }.ToByteArray();
 

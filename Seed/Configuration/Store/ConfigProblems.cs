@@ -8,6 +8,9 @@ internal sealed record ConfigProblemReport(
     /// <summary>Gets the scheduled backups that have failed or are overdue.</summary>
     public IReadOnlyList<string> Backups { get; init; } = [];
 
+    /// <summary>Gets the certificates and tokens that are about to expire.</summary>
+    public IReadOnlyList<string> ExpiryWarnings { get; init; } = [];
+
     /// <summary>Gets the nodes whose samples are not being stored, or null during an outage of the whole database.</summary>
     public NodeFailureSummary? WriteFailures { get; init; }
 
@@ -26,8 +29,8 @@ internal static class ConfigProblems
     /// <summary>A report expires unless it is renewed, so that a stopped or removed seed does not keep the alert firing.</summary>
     private const long LifetimeMs = 10 * 60_000;
 
-    public static IReadOnlyList<string> GetAll(ConfigSnapshot snapshot, long nowMs) =>
-        [.. snapshot.GetAll(Kind).Values.Where(e => e.ExpiresMs > nowMs).Select(e => $"seed {e.Name}: {e.Body}")];
+    public static IReadOnlyList<string> GetAll(ConfigSnapshot snapshot, long nowMs, string kind = Kind) =>
+        [.. snapshot.GetAll(kind).Values.Where(e => e.ExpiresMs > nowMs).Select(e => $"seed {e.Name}: {e.Body}")];
 
     /// <summary>Describes an invalid file and the skipped stored entries, each of which raises its own <c>seed-config</c> alert.</summary>
     /// <param name="error">The error in the file, or an empty string if the file is valid.</param>
@@ -52,10 +55,10 @@ internal static class ConfigProblems
 
     /// <param name="problems">The seed's current problems, or an empty string if there are none.</param>
     /// <returns>The change that updates the seed's report, or null if the report is current.</returns>
-    public static ConfigChange? GetChange(ConfigSnapshot snapshot, string seedName, string problems, long nowMs)
+    public static ConfigChange? GetChange(ConfigSnapshot snapshot, string seedName, string problems, long nowMs, string kind = Kind)
     {
-        var entry = snapshot.Find(Kind, seedName);
+        var entry = snapshot.Find(kind, seedName);
         var isCurrent = entry is null ? problems.Length == 0 : entry.Body == problems && entry.ExpiresMs - nowMs > LifetimeMs / 2;
-        return isCurrent ? null : new ConfigChange(Kind, seedName, problems.Length == 0 ? null : problems, nowMs + LifetimeMs);
+        return isCurrent ? null : new ConfigChange(kind, seedName, problems.Length == 0 ? null : problems, nowMs + LifetimeMs);
     }
 }

@@ -1,6 +1,9 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using ClusterMonitor.Hosting.Enrollment;
 
 namespace ClusterMonitor.Seed.Storage.Backup;
 
@@ -34,7 +37,7 @@ internal sealed partial class DataFolderRestorer
             folder.SeedCertificate.CaCertificate,
         ];
         var comparable = _identityFiles.Where(path => _files.ContainsKey(path) && File.Exists(path)).ToList();
-        IsDifferentInstallation = comparable.Count > 0 && comparable.TrueForAll(DiffersFromBackup);
+        IsDifferentInstallation = comparable.Count > 0 && comparable.TrueForAll(IdentityDiffersFromBackup);
         IsSameInstallation = comparable.Count > 0 && !IsDifferentInstallation;
     }
 
@@ -86,9 +89,27 @@ internal sealed partial class DataFolderRestorer
 
     private bool DiffersFromBackup(string path) => !BackupFileSet.ReadBytes(path).AsSpan().SequenceEqual(_files[path].Data);
 
-    // CA files are immutable, so a difference within the same installation indicates corruption.
+    private bool IdentityDiffersFromBackup(string path) => !IsSameCa(BackupFileSet.ReadBytes(path), _files[path].Data);
+
+    private static bool IsSameCa(byte[] first, byte[] second) => GetCaIdentity(first).AsSpan().SequenceEqual(GetCaIdentity(second));
+
+    private static byte[] GetCaIdentity(byte[] content)
+    {
+        try
+        {
+            using var certificate = X509CertificateLoader.LoadCertificate(content);
+            return CaIdentity.GetOriginal(certificate);
+        }
+        catch (CryptographicException)
+        {
+            // A key or a corrupt certificate is compared by content.
+            return content;
+        }
+    }
+
+    // The identity of a CA never changes, so a difference within the same installation indicates corruption.
     private List<string> GetCorruptCaFiles() =>
-        [.. _identityFiles.Where(path => _files.ContainsKey(path) && File.Exists(path) && DiffersFromBackup(path))];
+        [.. _identityFiles.Where(path => _files.ContainsKey(path) && File.Exists(path) && IdentityDiffersFromBackup(path))];
 
     private List<string> GetOtherInstallationFiles(string database)
     {
@@ -109,7 +130,7 @@ internal sealed partial class DataFolderRestorer
         BackupFileSet.IsInside(_folder.AgentsDirectory, path)
         && Path.Combine(Path.GetDirectoryName(path)!, "ca.crt") is var agentCaPath && File.Exists(agentCaPath)
         && File.Exists(_folder.SeedCertificate.CaCertificate)
-        && !File.ReadAllBytes(agentCaPath).AsSpan().SequenceEqual(File.ReadAllBytes(_folder.SeedCertificate.CaCertificate));
+        && !IsSameCa(File.ReadAllBytes(agentCaPath), File.ReadAllBytes(_folder.SeedCertificate.CaCertificate));
 
     private void MoveAside(List<string> paths)
     {

@@ -144,13 +144,12 @@ public sealed class LocalCertificateManagerTests : DataFolderTestBase
         Assert.False(File.Exists(Path.Combine(Folder.CaDirectory, "ca.key")));
     }
 
-    [Theory]
-    [InlineData(-2, "check the system clock")]
-    [InlineData(4000, "expired at")]
-    public void Fails_when_the_CA_is_expired_or_not_yet_valid(int days, string expectedError)
+    [Fact]
+    public void Fails_when_the_CA_is_not_yet_valid()
     {
         Prepare(Start);
-        Assert.Contains(expectedError, Assert.Throws<UserError>(() => Prepare(Start.AddDays(days))).Message, StringComparison.Ordinal);
+        var error = Assert.Throws<UserError>(() => Prepare(Start.AddDays(-2)));
+        Assert.Contains("check the system clock", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -17,9 +17,23 @@ public sealed class WebSettingsTests : WebTestKit
     [InlineData(true, "::ffff:10.0.0.2")]
     [InlineData(false, "10.0.0.3")]
     [InlineData(false, "::ffff:10.0.0.3")]
-    public void Trusts_only_loopback_and_configured_proxies(bool isProxy, string remoteAddress) =>
-        Assert.Equal(
-            isProxy, new WebSettings(IPAddress.Any, 0, null, [IPAddress.Parse("10.0.0.2")]).IsTrustedProxy(IPAddress.Parse(remoteAddress)));
+    [InlineData(true, "::ffff:10.42.7.1")]
+    [InlineData(false, "10.43.0.1")]
+    [InlineData(true, "fd00::7")]
+    [InlineData(false, "fd01::7")]
+    public void Trusts_only_loopback_and_configured_proxies(bool isProxy, string remoteAddress)
+    {
+        string[] proxies = ["10.0.0.2", "10.42.0.0/16", "fd00::/64"];
+        var settings = new WebSettings(IPAddress.Any, 0, null, [.. proxies.Select(WebSettings.ParseProxy)]);
+        Assert.Equal(isProxy, settings.IsTrustedProxy(IPAddress.Parse(remoteAddress)));
+    }
+
+    [Theory]
+    [InlineData("10.0.0.0/33")]
+    [InlineData("10.42/16")]
+    [InlineData("proxy.example")]
+    public void Rejects_an_invalid_proxy(string text) =>
+        Assert.Contains($"\"{text}\"", Assert.Throws<UserError>(() => WebSettings.ParseProxy(text)).Message, StringComparison.Ordinal);
 
     [Fact]
     public async Task Sets_a_Secure_cookie_behind_a_TLS_terminating_proxy()
