@@ -76,6 +76,9 @@ public static class LocalCertificateFile
     {
         var notBefore = certificate.NotBefore.ToUniversalTime();
         var notAfter = certificate.NotAfter.ToUniversalTime();
-        return now.UtcDateTime > notAfter - ((notAfter - notBefore) / 3);
+
+        // A seed that was offline for years backdates certificates by that long.
+        var lifetimeDays = Math.Min((notAfter - notBefore).TotalDays, 366);
+        return now.UtcDateTime > notAfter.AddDays(-lifetimeDays / 3);
     }
 }

@@ -188,4 +188,8 @@ internal sealed class LinkListener : IDisposable
 public sealed record LinkAuthorizer(
     Func<PeerIdentity, string?> AuthorizePeer,
     Func<PeerIdentity, ActorPath?, object, AccessDenied?> AuthorizeMessage,
-    IEnrollmentHandler EnrollmentHandler);
+    IEnrollmentHandler EnrollmentHandler)
+{
+    /// <summary>Gets the clock that certificates are validated against, or null for the system clock.</summary>
+    public TimeProvider? Time { get; init; }
+}

@@ -49,7 +49,7 @@ public sealed partial class PeerLinkManager : Setup, IExtension, ILinkOwner
         _system = system;
         Settings = LinkSettings.Read(system.Settings.Config.GetConfig(LinkSettings.Section));
         _tls = LinkTlsAuthenticator.Load(Settings.Certificate);
-        _dialer = new LinkDialer(Settings, () => system.Scheduler.Now, peer => _authorizer?.AuthorizePeer(peer));
+        _dialer = new LinkDialer(Settings, () => UtcNow, peer => _authorizer?.AuthorizePeer(peer));
         RejectionLog = new PeerRejectionLog(() => NowMs, line => system.Log.Warning("{Text}", line));
     }
 
@@ -87,6 +87,8 @@ public sealed partial class PeerLinkManager : Setup, IExtension, ILinkOwner
     /// handles join requests.
     /// </summary>
     public IActorRef? JoinHandler { get; set; }
+
+    private DateTimeOffset UtcNow => _authorizer?.Time?.GetUtcNow() ?? _system.Scheduler.Now;
 
     private long NowMs => (long)_system.Scheduler.MonotonicClock.TotalMilliseconds;
 
@@ -188,7 +190,7 @@ public sealed partial class PeerLinkManager : Setup, IExtension, ILinkOwner
         int port;
         if (Settings.IsListener)
         {
-            _listener = new RebindableListener(Settings, s => new LinkListener(s, () => _system.Scheduler.Now, RejectionLog.Add));
+            _listener = new RebindableListener(Settings, s => new LinkListener(s, () => UtcNow, RejectionLog.Add));
             port = _listener.Port;
         }
         else

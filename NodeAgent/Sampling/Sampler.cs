@@ -13,7 +13,8 @@ internal sealed class Sampler(AgentState state, TimeProvider time)
     private long _nextSampleTimeMs = GetFirstSampleTimeMs(
         state.LastSampleTimeMs, SamplingSchedule.FloorToSecond(time.GetUtcNow().ToUnixTimeMilliseconds()));
 
-    public TimeSpan TimeUntilNextSample => TimeSpan.FromMilliseconds(Math.Max(0, _nextSampleTimeMs - NowMs));
+    // The upper bound applies if the clock was set back since the last tick.
+    public TimeSpan TimeUntilNextSample => TimeSpan.FromMilliseconds(Math.Clamp(_nextSampleTimeMs - NowMs, 0, 5_000));
 
     private long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
 

@@ -14,7 +14,7 @@ internal sealed class AlertView(AlertSuppressions suppressions, ScopeMatcher sco
     /// <summary>Gets the resolved alerts, oldest first.</summary>
     public IEnumerable<AlertInfo> ResolvedAlerts => ToResolvedViews(suppressions.State.ResolvedAlerts);
 
-    public IEnumerable<SilenceInfo> Silences => suppressions.State.Silences.Values.Select(s => s.Info).Where(ContainsSilence);
+    public IEnumerable<SilenceInfo> Silences => suppressions.ActiveSilences.Select(s => s.Info).Where(ContainsSilence);
 
     public IEnumerable<AlertDeed> AuditEntries => scope.IsUnlimited
         ? suppressions.State.AuditLog

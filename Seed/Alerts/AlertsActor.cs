@@ -89,6 +89,18 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
 
     protected override void OnJournalStatusChanged(string? error) => _seedMonitor.ReportJournalStatus(error);
 
+    protected override void OnClockCorrected(ClockCorrection correction)
+    {
+        PersistEvents();
+        IMessage[] events = [new AlertChanged { Correction = correction }];
+        ApplyEvents(events);
+        _engine.MarkChanged();
+        if (!_peers.IsFollower)
+        {
+            _peers.Replicate(events);
+        }
+    }
+
     /// <summary>Rejects or stashes messages until the alert state has been recovered.</summary>
     private void HandleWhileLoading(object message)
     {
@@ -195,6 +207,7 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
         SwitchToCurrentRole();
         if (!_peers.IsFollower)
         {
+            CorrectRecoveredTimes();
             _peers.SendSnapshot(State, seedName: null, Now);
         }
     }

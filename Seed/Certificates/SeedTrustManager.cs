@@ -69,7 +69,7 @@ internal sealed partial class SeedTrustManager : IDisposable
             ? new EnrollmentRedirector(X509CertificateLoader.LoadCertificateFromFile(
                 folder.SeedCertificate.CaCertificate), _issuingSeed, time, OnEnrollmentRejected)
             : new EnrollmentHandler(_authority, _store, time, LogInformation, OnEnrollmentRejected);
-        PeerLinkManager.Get(system).StartAccepting(new LinkAuthorizer(GetRejectionReason, AuthorizeMessage, issuer));
+        PeerLinkManager.Get(system).StartAccepting(new LinkAuthorizer(GetRejectionReason, AuthorizeMessage, issuer) { Time = time });
         system.ActorOf(Props.Create(() => new CertificateRenewalHandler(issuer, databaseAddress)), RenewalOptions.EnrollmentActorName);
         _pollTimer = system.Scheduler.Advanced.ScheduleRepeatedlyCancelable(PollInterval, PollInterval, ReloadIfChanged);
         _renewalTimer = time.CreateTimer(

@@ -12,7 +12,7 @@ namespace ClusterMonitor.Seed.Checks;
 /// Hosts the <see cref="ChecksEngine"/>. Forwards check results, node states and configuration changes to the engine, persists its events,
 /// and publishes assignments to agents and check states to alerts and dashboards.
 /// </summary>
-internal sealed class ChecksActor : WriteBehindActor<ChecksState>
+internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
 {
     private readonly ChecksSettings _settings;
     private readonly ChecksDependencies _dependencies;
@@ -67,16 +67,6 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
         Timers.StartPeriodicTimer(TimerEvent.Tick, TimerEvent.Tick, _settings.TickInterval);
         Timers.StartPeriodicTimer(TimerEvent.ReloadConfig, TimerEvent.ReloadConfig, _settings.ReloadInterval);
         Timers.StartPeriodicTimer(TimerEvent.RecordLiveness, TimerEvent.RecordLiveness, _settings.LivenessInterval);
-    }
-
-    protected override void OnJournalStatusChanged(string? error)
-    {
-        // Skip the warning if no checks are configured. Nothing is written in that case, and other actors already report journal errors.
-        if (_engine.Services.Count > 0 || error is null)
-        {
-            _dependencies.Fleet.Tell(
-                new WarningRaised(SeedPaths.Checks, error is null ? "" : "failed to persist check history: " + error), Self);
-        }
     }
 
     private ChecksEngine CreateEngine() => new(State, _settings.SeedName, _settings.LocalNodeName, _mesh);
@@ -365,16 +355,6 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
         {
             _dependencies.Membership.Tell(devices, Self);
             PublishStatuses(_engine.Services.Values.Where(s => s.Check.IsDevice));
-        }
-    }
-
-    private void RecordLiveness()
-    {
-        if (_engine.Services.Count > 0 && JournalError is null)
-        {
-            var watched = new SeedWatched { TimeMs = Now.WallMs, SeedIncarnation = _settings.SeedIncarnation };
-            State.Apply(watched, Now);
-            Commit([watched]);
         }
     }
 

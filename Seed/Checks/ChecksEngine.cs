@@ -456,5 +456,5 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
         _events.Add(e);
     }
 
-    private void IncrementVersion(MonitoredService service) => service.Version = ++Version;
+    public void IncrementVersion(MonitoredService service) => service.Version = ++Version;
 }

@@ -33,7 +33,8 @@ internal static class IncidentCommand
             request.HasUntilMs ? DateTimeOffset.FromUnixTimeMilliseconds(request.UntilMs) : null,
             null,
             [new IncidentUpdate(now, request.Text, GetUserName(run))]);
-        var opened = OpenStore(run).Update(GetUserName(run), incidents => incidents.Open(incident, now));
+        var retentionTime = ClockFile.Load(run.GetDataFolder(), run.Context.Time).GetRetentionTime();
+        var opened = OpenStore(run).Update(GetUserName(run), incidents => incidents.Open(incident, retentionTime));
         run.Audit(CommandDescriptions.Describe(new OpenIncident(request) { Title = opened.Title }));
         return opened.Id;
     }

@@ -6,7 +6,11 @@ namespace ClusterMonitor.Seed.Common;
 /// <param name="WaitedMs">How long the seed has run since that jump.</param>
 /// <param name="JumpStartMs">The trusted time at the last forward jump.</param>
 /// <param name="AcceptedJumpsMs">The most recently accepted forward jumps.</param>
-internal sealed record ClockState(long TrustedMs, long PendingJumpMs, long WaitedMs, long JumpStartMs, long[] AcceptedJumpsMs);
+internal sealed record ClockState(long TrustedMs, long PendingJumpMs, long WaitedMs, long JumpStartMs, long[] AcceptedJumpsMs)
+{
+    /// <summary>Gets the estimated error of the system clock, assuming that the last forward jump was wrong.</summary>
+    public long LeadMs { get; init; }
+}
 
 /// <summary>
 /// The seed's clock. Compares the system clock with the monotonic clock and the previous run. If they disagree, <see cref="GetUtcNow"/>
@@ -23,6 +27,9 @@ internal sealed class ClockMonitor : TimeProvider
     /// <summary>The run time after which a forward clock jump is accepted as correct, for example because the host was off.</summary>
     public static readonly TimeSpan JumpTimeout = TimeSpan.FromDays(1);
 
+    /// <summary>Recorded times that are further in the future are corrected.</summary>
+    public const long CorrectionThresholdMs = 30_000;
+
     private const int MaxAcceptedJumps = 16;
 
     private static readonly TimeSpan PeerTimeout = TimeSpan.FromHours(1);
@@ -30,6 +37,7 @@ internal sealed class ClockMonitor : TimeProvider
     private readonly Lock _lock = new();
     private readonly TimeProvider _system;
     private readonly long _startTimestamp;
+    private readonly long _previousLeadMs;
     private readonly Dictionary<string, (DateTimeOffset Time, long Timestamp)> _peers = new(StringComparer.Ordinal);
     private TimeSpan[] _acceptedJumps = [];
     private DateTimeOffset _trusted;
@@ -54,6 +62,7 @@ internal sealed class ClockMonitor : TimeProvider
             _trusted = trusted;
             _pendingJump = TimeSpan.FromMilliseconds(saved.PendingJumpMs);
             _waited = TimeSpan.FromMilliseconds(saved.WaitedMs);
+            _previousLeadMs = saved.LeadMs;
             _jumpStartMs = saved.JumpStartMs;
             _acceptedJumps = [.. saved.AcceptedJumpsMs.Select(ms => TimeSpan.FromMilliseconds(ms))];
             Update();
@@ -109,9 +118,28 @@ internal sealed class ClockMonitor : TimeProvider
     {
         lock (_lock)
         {
-            Update();
+            var lead = Update() - _trusted;
             return new ClockState(
-                _trusted.ToUnixTimeMilliseconds(), ToMs(_pendingJump), ToMs(_waited), _jumpStartMs, [.. _acceptedJumps.Select(ToMs)]);
+                _trusted.ToUnixTimeMilliseconds(), ToMs(_pendingJump), ToMs(_waited), _jumpStartMs, [.. _acceptedJumps.Select(ToMs)])
+            {
+                LeadMs = ToMs(lead - _downtime > MaxSkew ? lead - _downtime : lead),
+            };
+        }
+    }
+
+    /// <summary>Creates the correction for times that were recorded while the clock was ahead.</summary>
+    /// <param name="latestMs">The latest time according to the incorrect clock.</param>
+    /// <param name="isRecovered">True if that time was read from the journal, so that it does not include the downtime.</param>
+    public ClockCorrection CreateCorrection(long latestMs, long nowMs, bool isRecovered)
+    {
+        lock (_lock)
+        {
+            return new ClockCorrection
+            {
+                TimeMs = nowMs,
+                OffsetMs = Math.Max(latestMs - nowMs, isRecovered && IsStarting ? _previousLeadMs : 0),
+                EarliestMs = Math.Min(_jumpStartMs, nowMs),
+            };
         }
     }
 

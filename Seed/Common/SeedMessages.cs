@@ -175,8 +175,10 @@ internal sealed record MaintenanceDue(
         null => !IsUpcoming,
         _ when last.ToMs >= ToMs => false,
         _ when IsUpcoming => last.ToMs >= FromMs,
-        _ => last.FromMs < FromMs || last.Who.StartsWith(ScheduleUserPrefix, StringComparison.Ordinal),
+        _ => last.FromMs < FromMs || IsScheduled(last),
     };
+
+    public static bool IsScheduled(MaintenanceSet window) => window.Who.StartsWith(ScheduleUserPrefix, StringComparison.Ordinal);
 
     public MaintenanceSet CreateEvent(string id, long nowMs) =>
         new() { NodeId = id, FromMs = nowMs, ToMs = ToMs, Why = Reason, Who = ScheduleUserPrefix + ScheduleName };

@@ -105,6 +105,38 @@ internal sealed class AvailabilityHistory
         _transitions.Add(change);
     }
 
+    /// <summary>Corrects the entries in the future. They are cloned because other threads may still read the originals.</summary>
+    public void Correct(ClockCorrection correction)
+    {
+        for (var i = 0; i < _transitions.Count; i++)
+        {
+            if (_transitions[i].TimeMs <= correction.TimeMs)
+            {
+                continue;
+            }
+
+            var change = _transitions[i].Clone();
+            change.TimeMs = Math.Max(correction.Apply(change.TimeMs), i > 0 ? _transitions[i - 1].TimeMs : 0);
+            if (change.Evidence is { } evidence)
+            {
+                evidence.LastHeartbeatMs = correction.Apply(evidence.LastHeartbeatMs);
+                evidence.LastSampleMs = correction.Apply(evidence.LastSampleMs);
+            }
+
+            _transitions[i] = change;
+        }
+
+        // A scheduled window was not due yet, whereas a manual window keeps its duration.
+        MaintenanceWindows.RemoveAll(window => window.FromMs > correction.TimeMs && MaintenanceDue.IsScheduled(window));
+        for (var i = 0; i < MaintenanceWindows.Count; i++)
+        {
+            var window = MaintenanceWindows[i];
+            var fromMs = correction.Apply(window.FromMs);
+            var toMs = window.ToMs == 0 ? 0 : fromMs + window.ToMs - window.FromMs;
+            MaintenanceWindows[i] = new MaintenanceSet(window) { FromMs = fromMs, ToMs = toMs };
+        }
+    }
+
     /// <summary>Removes data that is older than the retention period.</summary>
     public void Compact(long nowMs)
     {

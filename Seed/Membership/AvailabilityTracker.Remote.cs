@@ -59,7 +59,7 @@ internal sealed partial class AvailabilityTracker
     public MembershipEffects ApplyPeerCommands(OperatorsSaid commands, ClockReading now, out IReadOnlyList<string> removedIds)
     {
         var effects = BeginUpdate(now);
-        foreach (var maintenance in commands.Maintenance)
+        foreach (var maintenance in commands.Maintenance.Where(m => m.FromMs - now.WallMs <= ClockMonitor.MaxSkew.TotalMilliseconds))
         {
             if (state.Find(maintenance.NodeId) is { } node
                 && (node.History.MaintenanceWindows is not [.., var last] || last.FromMs < maintenance.FromMs))

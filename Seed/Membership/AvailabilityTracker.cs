@@ -305,7 +305,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
         if (elapsedMs > StallThresholdMs)
         {
             NodeInput input = elapsedMs > SeedOutageThresholdMs
-                ? new NodeInput.SeedOffline(_lastActivity.WallMs, Math.Max(_lastActivity.WallMs, now.WallMs))
+                ? new NodeInput.SeedOffline(Math.Min(_lastActivity.WallMs, now.WallMs - elapsedMs), now.WallMs)
                 : new NodeInput.MonitoringResumed(elapsedMs);
             foreach (var node in state.Nodes.Values)
             {

@@ -36,6 +36,16 @@ internal sealed partial class MembershipActor
         _onWriteStatusChanged(error);
     }
 
+    /// <inheritdoc/>
+    protected override void OnClockCorrected(ClockCorrection correction)
+    {
+        _log.Info("The clock was ahead by {Offset}; correcting the recorded times", Durations.Say(correction.OffsetMs));
+        var corrected = new SeedWatched { Correction = correction };
+        State.Apply(corrected);
+        Commit([corrected]);
+        Self.Tell(TimerKey.Refresh);
+    }
+
     private void RecordSeedHeartbeat(bool isStartup, Action? onCommitted)
     {
         var heartbeat = new SeedWatched

@@ -45,6 +45,8 @@ internal sealed class MembershipState : IEventSourcedState
     /// <summary>The last time at which a seed is known to have been running, or 0 if no seed has run yet.</summary>
     public long LastSeedActivityMs { get; private set; }
 
+    long IEventSourcedState.LatestTimeMs => LastSeedActivityMs;
+
     /// <summary>
     /// Returns the time before which node departures do not raise alerts. Earlier releases did not alert on departures, so nodes that left
     /// before the upgrade are assumed to be decommissioned. The cutoff is set on the first start after the upgrade, and is reset if it is
@@ -106,6 +108,9 @@ internal sealed class MembershipState : IEventSourcedState
                 }
 
                 break;
+            case SeedWatched { Correction: { } correction }:
+                Correct(correction);
+                break;
             case SeedWatched heartbeat:
                 UpdateLastSeedActivity(heartbeat.TimeMs);
                 if (heartbeat.DepartureCutoffMs != 0)
@@ -157,6 +162,25 @@ internal sealed class MembershipState : IEventSourcedState
         _rejectedAdmissions.AddRange(snapshot.Refusals);
         _removedNodes.AddRange(snapshot.Forgotten);
         _retiredRecords.AddRange(snapshot.Former.Select(savedNode => new NodeRecord(savedNode)));
+    }
+
+    private void Correct(ClockCorrection correction)
+    {
+        LastSeedActivityMs = correction.Apply(LastSeedActivityMs);
+        foreach (var node in _nodes.Values.Concat(_retiredRecords))
+        {
+            node.Correct(correction);
+        }
+
+        for (var i = 0; i < _rejectedAdmissions.Count; i++)
+        {
+            _rejectedAdmissions[i] = new ClaimRefused(_rejectedAdmissions[i]) { TimeMs = correction.Apply(_rejectedAdmissions[i].TimeMs) };
+        }
+
+        for (var i = 0; i < _removedNodes.Count; i++)
+        {
+            _removedNodes[i] = new NodeForgotten(_removedNodes[i]) { TimeMs = correction.Apply(_removedNodes[i].TimeMs) };
+        }
     }
 
     private void UpdateLastSeedActivity(long timeMs) => LastSeedActivityMs = Math.Max(LastSeedActivityMs, timeMs);

@@ -47,10 +47,10 @@ internal sealed class NodeRecord
     public Address? Address { get; private set; }
 
     /// <summary>The Unix time in milliseconds of the first handshake.</summary>
-    public long FirstSeenMs { get; }
+    public long FirstSeenMs { get; private set; }
 
     /// <summary>The Unix time in milliseconds at which the record was retired, or 0 if the record is current.</summary>
-    public long RetiredAtMs { get; init; }
+    public long RetiredAtMs { get; set; }
 
     public AvailabilityHistory History { get; }
 
@@ -101,6 +101,23 @@ internal sealed class NodeRecord
             HasLeft = hasLeft,
             LastContactMs = last?.Evidence?.LastHeartbeatMs ?? 0,
             LastSampleMs = last?.Evidence?.LastSampleMs ?? 0,
+            MaintenanceFromMs = maintenance?.FromMs ?? 0,
+            MaintenanceToMs = maintenance?.ToMs ?? 0,
+            MaintenanceReason = maintenance?.Why ?? "",
+        };
+    }
+
+    public void Correct(ClockCorrection correction)
+    {
+        History.Correct(correction);
+        FirstSeenMs = correction.Apply(FirstSeenMs);
+        RetiredAtMs = correction.Apply(RetiredAtMs);
+        var maintenance = History.MaintenanceWindows.LastOrDefault();
+        Observations = Observations with
+        {
+            StateSinceMs = History.Transitions is [.., var last] ? last.TimeMs : FirstSeenMs,
+            LastContactMs = correction.Apply(Observations.LastContactMs),
+            LastSampleMs = correction.Apply(Observations.LastSampleMs),
             MaintenanceFromMs = maintenance?.FromMs ?? 0,
             MaintenanceToMs = maintenance?.ToMs ?? 0,
             MaintenanceReason = maintenance?.Why ?? "",

@@ -15,8 +15,8 @@ internal sealed class EventFeed(OutputStateCache source, OutputEventSources even
     private const string CheckSubjectPrefix = "service:";
     private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>Recently resolved alerts are read again in case the wall clock was set back.</summary>
-    private const long AlertOverlapMs = 60_000;
+    /// <summary>Recent events are read again in case the wall clock was set back.</summary>
+    private const long OverlapMs = 60_000;
 
     /// <summary>The state of each subject and the time at which that state began, as of the last history query.</summary>
     private readonly Dictionary<string, (long SinceMs, AvailabilityState State)> _lastSeenStatus = new(StringComparer.Ordinal);
@@ -24,6 +24,8 @@ internal sealed class EventFeed(OutputStateCache source, OutputEventSources even
     private long _alertsFromMs = progress.AlertsMs;
 
     public OutputProgress Progress { get; private set; } = progress;
+
+    private long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <summary>Causes all unconfirmed events to be read again on the next attempt.</summary>
     public void Reset() => _lastSeenStatus.Clear();
@@ -57,6 +59,12 @@ internal sealed class EventFeed(OutputStateCache source, OutputEventSources even
     {
         var events = new List<OutputEvent>();
         PruneRemovedNodes();
+        if (IsInFuture(_alertsFromMs))
+        {
+            _alertsFromMs = NowMs - OverlapMs;
+            Progress = Progress with { SinceMs = Math.Min(Progress.SinceMs, _alertsFromMs), AlertsMs = _alertsFromMs };
+        }
+
         foreach (var (id, node) in source.Nodes)
         {
             await ReadChangesAsync(NodeSubjectPrefix, id, node.Status, eventSources.Membership, events, cancellationToken)
@@ -82,6 +90,12 @@ internal sealed class EventFeed(OutputStateCache source, OutputEventSources even
     {
         var subject = subjectPrefix + id;
         var checkpoint = Progress.GetCheckpoint(subject);
+        if (status?.SinceMs < checkpoint.TimeMs && IsInFuture(checkpoint.TimeMs))
+        {
+            checkpoint = new ChangeCheckpoint(Math.Min(status.SinceMs, NowMs - OverlapMs), 0);
+            Progress = Progress with { Changes = Progress.Changes.SetItem(subject, checkpoint) };
+        }
+
         if (status is null || status.SinceMs < checkpoint.TimeMs
             || _lastSeenStatus.GetValueOrDefault(subject) == (status.SinceMs, status.State))
         {
@@ -99,6 +113,9 @@ internal sealed class EventFeed(OutputStateCache source, OutputEventSources even
         }
     }
 
+    /// <summary>A checkpoint that was written while the clock was ahead would suppress all events until that time.</summary>
+    private bool IsInFuture(long checkpointMs) => checkpointMs - NowMs > ClockMonitor.CorrectionThresholdMs;
+
     /// <summary>Deletes the checkpoints of removed nodes.</summary>
     private void PruneRemovedNodes()
     {
@@ -113,7 +130,7 @@ internal sealed class EventFeed(OutputStateCache source, OutputEventSources even
 
     private async Task ReadAlertsAsync(List<OutputEvent> events, CancellationToken cancellationToken)
     {
-        var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
+        var nowMs = NowMs;
         var query = new AlertsQuery { FromMs = _alertsFromMs, ToMs = long.MaxValue, Limit = int.MaxValue };
         if (await eventSources.Alerts.Ask<object>(query, QueryTimeout, cancellationToken)
             .ConfigureAwait(false) is not AlertsAnswer response)
@@ -131,7 +148,7 @@ internal sealed class EventFeed(OutputStateCache source, OutputEventSources even
         {
             // All events are confirmed, so the checkpoints of older alerts can be discarded.
             var currentAlertIds = response.Alerts.Select(a => a.Id).ToHashSet(StringComparer.Ordinal);
-            _alertsFromMs = Math.Max(_alertsFromMs, nowMs - AlertOverlapMs);
+            _alertsFromMs = Math.Max(_alertsFromMs, nowMs - OverlapMs);
             Progress = Progress with
             {
                 AlertsMs = _alertsFromMs,

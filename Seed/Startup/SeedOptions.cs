@@ -5,7 +5,6 @@ using ClusterMonitor.Seed.Configuration.Shared;
 using ClusterMonitor.Seed.Metrics.Archive;
 using ClusterMonitor.Seed.Notifications;
 using ClusterMonitor.Seed.Outputs;
-using ClusterMonitor.Seed.Storage;
 using ClusterMonitor.Seed.Storage.Backup;
 using ClusterMonitor.Seed.Web;
 using ClusterMonitor.Seed.Web.StatusPage;

@@ -8,7 +8,9 @@ internal sealed class RolloutRunner
 {
     public const string NodesDescription = "Node name, or comma-separated names, patterns (web-*) or labels (role=db)";
 
-    private const int MaxConsecutiveFailures = 3;
+    private const int MaxConsecutiveFailures = 12;
+
+    private static readonly TimeSpan PollTimeout = TimeSpan.FromSeconds(10);
 
     private readonly Option<int?> _parallel = new("--parallel")
     {
@@ -107,12 +109,18 @@ internal sealed class RolloutRunner
                 return rollout;
             }
 
+            // The seed keeps rollouts in memory, so one that it does not know cannot reappear.
+            UserError? notFound = null;
             try
             {
-                rollout = await AskAsync(link, new RolloutRequest { Id = rollout.Id }).ConfigureAwait(false);
+                rollout = await link.AskAsync<Rollout>(
+                    new RolloutRequest { Id = rollout.Id },
+                    PollTimeout,
+                    rejection => notFound = rejection.Reason == QueryRefusal.NotFound ? new UserError(rejection.Text) : null)
+                    .ConfigureAwait(false);
                 failures = 0;
             }
-            catch (UserError e) when (!link.IsRejected && ++failures < MaxConsecutiveFailures)
+            catch (UserError e) when (e != notFound && !link.IsRejected && ++failures < MaxConsecutiveFailures)
             {
                 run.Context.WriteError($"{e.Message}; retrying");
             }

@@ -33,7 +33,7 @@ public sealed class LayeringTests
         ("Seed.Audit", "Common Storage Auth"),
         ("Seed.Configuration.Store", "Common Storage Auth"),
         ("Seed.Configuration.Shared", "Common Storage Auth Configuration.Store"),
-        ("Seed.Clustering.Replication", "Common Storage Audit Configuration.Store"),
+        ("Seed.Clustering.Replication", "Common Audit Configuration.Store"),
         ("Seed.Auth.Accounts", "Auth Configuration.Store"),
         ("Seed.Maintenance", "Common"),
         ("Seed.Metrics", "Common PromQL Storage"),

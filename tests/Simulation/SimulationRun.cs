@@ -1,5 +1,6 @@
 using ClusterMonitor.Messages.Metrics;
 using ClusterMonitor.Seed.Common;
+using ClusterMonitor.Seed.Membership;
 using ClusterMonitor.Seed.Metrics.Query;
 using ClusterMonitor.Simulation.Checkers;
 using ClusterMonitor.Simulation.Faults;
@@ -50,11 +51,34 @@ internal sealed class SimulationRun(SimulationOptions options)
             a.State.Outbox.GetOrCreateCursor(Fleet.SeedHost).AckedSequence,
             a.State.Outbox.Counters.LastSequence))],
         Blocks = [.. Fleet.AgentHosts.SelectMany(GetStoredBlocks)],
-        NodeTransitions = [.. Fleet.Disk.GetAllEvents(SeedPaths.Membership).Select(row => row.Deserialize()).OfType<StateChanged>()],
+        NodeTransitions = GetNodeTransitions(),
         CheckTransitions = [.. Fleet.Disk.GetAllEvents(SeedPaths.Checks).Select(row => row.Deserialize()).OfType<StateChanged>()],
         FaultWindows = Fleet.FaultWindows,
         EndTime = Fleet.Time.Elapsed,
+        StartTime = Fleet.GetWallClock(Fleet.SeedHost).Offset == TimeSpan.Zero ? Fleet.Time.GetUtcNow() - Fleet.Time.Elapsed : null,
     };
+
+    private List<StateChanged> GetNodeTransitions()
+    {
+        Dictionary<string, AvailabilityHistory> histories = [];
+        foreach (var e in Fleet.Disk.GetAllEvents(SeedPaths.Membership).Select(row => row.Deserialize()))
+        {
+            if (e is StateChanged change)
+            {
+                histories.TryAdd(change.NodeId, new AvailabilityHistory());
+                histories[change.NodeId].Add(change);
+            }
+            else if (e is SeedWatched { Correction: { } correction })
+            {
+                foreach (var history in histories.Values)
+                {
+                    history.Correct(correction);
+                }
+            }
+        }
+
+        return [.. histories.Values.SelectMany(history => history.Transitions)];
+    }
 
     private IEnumerable<BlockRecord> GetStoredBlocks(string host) =>
         from row in Fleet.Disk.GetAllEvents(HistoryContext.GetPersistenceId(Fleet.GetNodeId(host)))

@@ -16,6 +16,7 @@ internal sealed class AlertLifecycle(AlertsState state)
     public const string FlappingPrefix = " (flapping: fired ";
 
     private List<IMessage> _events = [];
+    private int _retainedSilenceCount;
 
     /// <summary>Returns the events emitted since the previous call. They are already applied and must be journaled in order.</summary>
     public IReadOnlyList<IMessage> DrainEvents()
@@ -98,11 +99,11 @@ internal sealed class AlertLifecycle(AlertsState state)
     public void Annotate(AlertInfo alert, string suffix, ClockReading now) =>
         EmitChange(alert, now, alert.State, alert.Text + suffix, alert.Value);
 
-    /// <summary>Expires silences and adjusts them for clock changes. Returns true if any silence expired.</summary>
+    /// <summary>Expires silences and adjusts them for clock changes. Returns true if any silence expired or applies again.</summary>
     public bool Tick(ClockReading now)
     {
         state.RemoveResolvedGroups();
-        var expired = state.Silences.Values.Where(s => s.IsExpired(now)).ToList();
+        var expired = state.Silences.Values.Where(s => s.CanDelete(now)).ToList();
         foreach (var silence in expired)
         {
             // Persist the expiry, so that a clock change cannot revive the silence after a restart.
@@ -114,7 +115,9 @@ internal sealed class AlertLifecycle(AlertsState state)
             Emit(new SilenceChanged { Silence = adjusted }, now);
         }
 
-        return expired.Count > 0;
+        var previousCount = _retainedSilenceCount;
+        _retainedSilenceCount = state.Silences.Values.Count(s => s.IsExpired(now));
+        return expired.Count > 0 || _retainedSilenceCount != previousCount;
     }
 
     /// <summary>Applies an event to the state and queues it for the journal.</summary>

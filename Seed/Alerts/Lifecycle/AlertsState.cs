@@ -6,7 +6,7 @@ namespace ClusterMonitor.Seed.Alerts.Lifecycle;
 /// The event-sourced alert state: open and recently resolved alerts, silences, the audit log, alert groups and undelivered notifications.
 /// The same events are applied during normal operation and recovery.
 /// </summary>
-internal sealed class AlertsState : IEventSourcedState
+internal sealed partial class AlertsState : IEventSourcedState
 {
     public const int MaxResolvedAlerts = 10_000;
     private const int MaxAuditEntries = 1_000;
@@ -93,6 +93,9 @@ internal sealed class AlertsState : IEventSourcedState
                 break;
             case AlertChanged { PendingTimers: { } checkpoint }:
                 PendingTimers.Apply(checkpoint);
+                break;
+            case AlertChanged { Correction: { } correction }:
+                Correct(correction);
                 break;
             case AlertChanged changed:
                 ApplyChange(changed);

@@ -31,5 +31,16 @@ internal sealed class FlapDetector
         }
     }
 
+    public void Correct(ClockCorrection correction)
+    {
+        foreach (var times in _fireTimes.Values)
+        {
+            for (var i = 0; i < times.Count; i++)
+            {
+                times[i] = correction.Apply(times[i]);
+            }
+        }
+    }
+
     public int CountSince(AlertKey key, long wallMs) => _fireTimes.TryGetValue(key, out var times) ? times.Count(t => t >= wallMs) : 0;
 }

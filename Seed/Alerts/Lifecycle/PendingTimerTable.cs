@@ -5,8 +5,8 @@ internal sealed class PendingTimerTable
 {
     public const long CheckpointIntervalMs = 10_000;
 
-    /// <summary>After a longer outage, a condition that is true again is unlikely to be the same occurrence.</summary>
-    private const long MaxOutageMs = 15 * TimeSpan.MillisecondsPerMinute;
+    /// <summary>After an outage that exceeds both this and the pending time, a true condition is treated as a new occurrence.</summary>
+    private const long MinOutageToleranceMs = 15 * TimeSpan.MillisecondsPerMinute;
 
     /// <summary>Bounds the size of a checkpoint, and of the snapshot that is sent to other seeds.</summary>
     private const int MaxTimers = 5_000;
@@ -18,9 +18,9 @@ internal sealed class PendingTimerTable
     private long _checkpointMs;
 
     /// <summary>Returns how long each condition was seen to be true. As in Prometheus, the outage of the seed does not count.</summary>
-    public Dictionary<AlertKey, long> GetElapsedMs(long nowMs) => Math.Abs(nowMs - _checkpointMs) <= MaxOutageMs
-        ? _sinceMs.ToDictionary(timer => timer.Key, timer => _checkpointMs - timer.Value)
-        : [];
+    public Dictionary<AlertKey, long> GetElapsedMs(long nowMs) => _sinceMs
+        .Where(timer => Math.Abs(nowMs - _checkpointMs) <= Math.Max(MinOutageToleranceMs, _checkpointMs - timer.Value))
+        .ToDictionary(timer => timer.Key, timer => _checkpointMs - timer.Value);
 
     /// <summary>Returns null if no timer is running or has stopped.</summary>
     public PendingTimers? CreateCheckpoint(IEnumerable<KeyValuePair<AlertKey, long>> elapsedMs, long nowMs)

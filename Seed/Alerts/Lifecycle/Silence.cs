@@ -11,7 +11,7 @@ internal sealed class Silence
     public Silence(SilenceInfo info, ClockReading now)
     {
         Info = info;
-        _untilMonotonicMs = now.MonotonicMs + Math.Clamp(info.UntilMs - now.WallMs, 0, Math.Max(0, info.UntilMs - info.FromMs));
+        _untilMonotonicMs = now.MonotonicMs + Math.Clamp(info.UntilMs - now.RetentionTimeMs, 0, Math.Max(0, info.UntilMs - info.FromMs));
     }
 
     public SilenceInfo Info { get; }
@@ -41,6 +41,9 @@ internal sealed class Silence
             .Concat(info.Labels.OrderBy(l => l.Key, StringComparer.Ordinal).Select(l => $"{l.Key}={l.Value}")));
 
     public bool IsExpired(ClockReading now) => now.WallMs >= Info.UntilMs || now.MonotonicMs >= _untilMonotonicMs;
+
+    /// <summary>An expired silence is kept while the clock may be ahead, so that it applies again after a correction.</summary>
+    public bool CanDelete(ClockReading now) => now.RetentionTimeMs >= Info.UntilMs || now.MonotonicMs >= _untilMonotonicMs;
 
     public bool Matches(AlertInfo alert) =>
         (Info.AlertId.Length == 0 || Info.AlertId == alert.Id)

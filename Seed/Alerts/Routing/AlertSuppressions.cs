@@ -21,6 +21,7 @@ internal sealed class AlertSuppressions
 
     private readonly Dictionary<string, Suppression> _suppressions = new(StringComparer.Ordinal);
     private readonly ILookup<string, MachineAction> _actions;
+    private readonly ClockReading _now;
 
     /// <param name="pending">The pending alerts, which have no IDs yet, and the monotonic times at which they will fire.</param>
     public AlertSuppressions(
@@ -32,6 +33,7 @@ internal sealed class AlertSuppressions
         ClockReading now,
         InhibitionExtender? extender = null)
     {
+        _now = now;
         BootTimes = bootTimes;
         State = state;
         Rules = rules;
@@ -39,7 +41,7 @@ internal sealed class AlertSuppressions
         PendingAlerts = pending;
         _actions = state.AuditLog.Select(d => d.Action).OfType<MachineAction>().ToLookup(a => a.Alert, StringComparer.Ordinal);
         var inhibitor = new Inhibitor(rules, state.OpenAlerts.Values.Concat(pending.Select(p => p.Alert)));
-        List<Silence> silences = [.. state.Silences.Values.Where(s => !s.IsExpired(now))];
+        List<Silence> silences = [.. ActiveSilences];
         foreach (var alert in state.OpenAlerts.Values)
         {
             var silence = silences.Find(s => s.Matches(alert));
@@ -62,6 +64,8 @@ internal sealed class AlertSuppressions
         _suppressions.Values.Where(h => h.RemediationWaitMs > 0).Select(h => h.RemediationWaitMs).DefaultIfEmpty(long.MaxValue).Min();
 
     public AlertsState State { get; }
+
+    public IEnumerable<Silence> ActiveSilences => State.Silences.Values.Where(s => !s.IsExpired(_now));
     public RuleSet Rules { get; }
 
     /// <summary>Gets the rules with only the routes that apply at the time of this snapshot.</summary>

@@ -148,8 +148,10 @@ internal sealed record AccountSnapshot(
 
     private bool IsBlockedGuest(ApiToken token) => token.Origin == ApiToken.GuestOrigin && RequiresSecondFactor(token.Rights.Role);
 
+    // A session that was created while the clock was ahead would exceed its lifetime.
     private User? FindUser(Session session, DateTimeOffset now) =>
-        session.ExpiresAt > now && FindUser(session.UserName, now) is { } user && user.Id == session.UserId
+        session.ExpiresAt > now && session.CreatedAt - now < Session.MaxClockSkew
+            && FindUser(session.UserName, now) is { } user && user.Id == session.UserId
             && !MustEnroll(user) && !_replayedSessions.Contains(session.Hash)
             ? user
             : null;

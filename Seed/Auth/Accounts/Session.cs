@@ -43,6 +43,8 @@ internal sealed record Session(
 
     public ProviderSession? Provider { get; init; }
 
+    public static TimeSpan MaxClockSkew { get; } = TimeSpan.FromDays(1);
+
     /// <exception cref="HoconException">The entry is invalid.</exception>
     public static Session Read(string hash, ConfigBlock block) => new(
         hash,

@@ -48,6 +48,7 @@ internal sealed class PushMonitor(ConfigStore store, bool? isLeader)
     public void Apply(LeaderElected elected)
     {
         isLeader = elected.Address is null;
+        _mayHaveFutureEntries = true;
         _registrations = null;
     }
 
@@ -76,7 +77,16 @@ internal sealed class PushMonitor(ConfigStore store, bool? isLeader)
             _unrecordedOutage = new SeedOutage(_lastTickMs, now.WallMs);
         }
 
-        _mayHaveFutureEntries |= _lastTickMs - now.WallMs > MaxTickGapMs;
+        if (_lastTickMs - now.WallMs > MaxTickGapMs)
+        {
+            _mayHaveFutureEntries = true;
+            _evaluatedSnapshot = null;
+            if (_unrecordedOutage?.ToMs > now.WallMs)
+            {
+                _unrecordedOutage = null;
+            }
+        }
+
         _lastTickMs = now.WallMs;
         if (isLeader is null || !_isConfigured || !store.IsSynchronized
             || (isLeader is false && now.MonotonicMs - _startMonotonicMs < CatchUpMs))

@@ -21,6 +21,8 @@ internal sealed class ChecksState : IEventSourcedState
     /// <summary>The last time that a seed is known to have been running, or 0 if never.</summary>
     public long LastActiveMs { get; private set; }
 
+    long IEventSourcedState.LatestTimeMs => LastActiveMs;
+
     public AvailabilityHistory GetOrCreateHistory(string name)
     {
         _services.TryAdd(name, new AvailabilityHistory { IsCheck = true });
@@ -91,6 +93,14 @@ internal sealed class ChecksState : IEventSourcedState
                 break;
             case MaintenanceSet maintenance:
                 GetOrCreateHistory(maintenance.NodeId).MaintenanceWindows.Add(maintenance);
+                break;
+            case SeedWatched { Correction: { } correction }:
+                LastActiveMs = correction.Apply(LastActiveMs);
+                foreach (var history in _services.Values)
+                {
+                    history.Correct(correction);
+                }
+
                 break;
             case SeedWatched watched:
                 LastActiveMs = Math.Max(LastActiveMs, watched.TimeMs);

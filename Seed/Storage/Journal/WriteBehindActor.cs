@@ -44,6 +44,7 @@ internal abstract class WriteBehindActor<TState>(
 {
     private readonly PendingEventBuffer _pendingEvents = pendingEvents ?? new PendingEventBuffer(options.MaxPendingEvents);
     private IActorRef? _writer;
+    private ClockReading? _lastReading;
     private bool _hasReportedStatus;
     private int _failureCount;
     private int _eventsSinceSnapshot;
@@ -75,6 +76,30 @@ internal abstract class WriteBehindActor<TState>(
         StartWriter();
     }
 
+    protected override bool AroundReceive(Receive receive, object message)
+    {
+        // Correct the state first. Otherwise, new events would be ordered after the ones in the future.
+        if (_lastReading is { } last)
+        {
+            var now = Now;
+            _lastReading = now;
+            CorrectTimes(last.ToWallMs(now.MonotonicMs), now.WallMs, isRecovered: false);
+        }
+
+        return base.AroundReceive(receive, message);
+    }
+
+    /// <summary>Corrects the state if it was written by a process whose clock was ahead.</summary>
+    protected void CorrectRecoveredTimes()
+    {
+        var now = Now;
+        _lastReading = now;
+        CorrectTimes(State.LatestTimeMs, now.WallMs, isRecovered: true);
+    }
+
+    /// <summary>Applies and persists a correction. Can be called before <see cref="OnRecovered"/>.</summary>
+    protected abstract void OnClockCorrected(ClockCorrection correction);
+
     /// <summary>Called once after <see cref="State"/> has been recovered from the journal.</summary>
     protected abstract void OnRecovered();
 
@@ -99,6 +124,7 @@ internal abstract class WriteBehindActor<TState>(
             }
 
             ResubmitPendingEvents();
+            CorrectRecoveredTimes();
             OnRecovered();
             Stash.UnstashAll();
             Context.System.EventStream.Publish(new JournalLoaded(persistenceId));
@@ -154,6 +180,14 @@ internal abstract class WriteBehindActor<TState>(
         State = state;
         _eventsSinceSnapshot = options.EventsPerSnapshot;
         SaveSnapshotIfDue();
+    }
+
+    private void CorrectTimes(long latestMs, long nowMs, bool isRecovered)
+    {
+        if (latestMs - nowMs > ClockMonitor.CorrectionThresholdMs)
+        {
+            OnClockCorrected(ClockMonitor.From(clock).CreateCorrection(latestMs, nowMs, isRecovered));
+        }
     }
 
     /// <summary>Sends the unconfirmed events to the new writer.</summary>

@@ -80,10 +80,10 @@ internal sealed record IncidentsDocument(int Last, ImmutableArray<Incident> Inci
         };
 
     /// <summary>Adds an incident and assigns its ID.</summary>
-    public (IncidentsDocument Document, Incident Opened) Open(Incident incident, DateTimeOffset now)
+    public (IncidentsDocument Document, Incident Opened) Open(Incident incident, DateTimeOffset retentionTime)
     {
         var opened = Normalize(incident) with { Id = Last + 1 };
-        var retained = Incidents.Where(i => i.EndTime is not { } end || end > now - Retention);
+        var retained = Incidents.Where(i => i.EndTime is not { } end || end > retentionTime - Retention);
         return (this with { Last = opened.Id, Incidents = [.. retained, opened] }, opened);
     }
 

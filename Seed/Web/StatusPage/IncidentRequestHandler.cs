@@ -53,7 +53,7 @@ internal sealed class IncidentRequestHandler(SharedSettingsSource settings, Inci
             until,
             null,
             [new IncidentUpdate(now, request.Text, caller.Name)]);
-        return store.Update(caller.Name, incidents => incidents.Open(incident, now));
+        return store.Update(caller.Name, incidents => incidents.Open(incident, ClockMonitor.From(time).GetRetentionTime()));
     }
 
     private Incident Update(UpdateIncident request, Caller caller)

@@ -61,6 +61,15 @@ public sealed class PendingTimerTests
         Assert.Single(scenario.Run(50).Alerts);
     }
 
+    [Fact]
+    public void A_long_timer_survives_an_outage_that_is_shorter_than_its_pending_time()
+    {
+        var scenario = AlertScenario.WithOpsRoute("rules.x { metric = system.filesystem.utilization, above = 90%, for = 2h }")
+            .AddNodes("a").SetDiskUsage("a", 0.95).Advance(6000);
+
+        AssertFiresAfter(scenario.Restart(TimeSpan.FromHours(1)), seconds: 1200);
+    }
+
     private static AlertScenario CreatePending() => AlertScenario
         .WithOpsRoute("rules.x { metric = system.filesystem.utilization, above = 90%, clear = 80%, for = 14m }")
         .AddNodes("a").SetDiskUsage("a", 0.95).Advance(480);

@@ -70,6 +70,22 @@ public sealed class OutputRunnerTests : AkkaTestKit, IDisposable
         await running;
     }
 
+    [Fact]
+    public async Task Resumes_from_checkpoints_that_were_written_while_the_clock_was_ahead()
+    {
+        var time = new ManualTimeProvider(DateTimeOffset.UtcNow);
+        var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
+        var progress = OutputProgress.StartingAt(nowMs + TimeSpan.MillisecondsPerDay);
+        progress = progress with { Changes = progress.Changes.Add("node:n-1", new ChangeCheckpoint(progress.SinceMs, 1)) };
+        _eventStore.AddAlertEvent(new Random(1), nowMs + 1);
+        _eventStore.AddStateChange("n-1", AvailabilityDown, nowMs);
+        _source.Tell(new NodeStatusChanged("n-1", null, new NodeStanding { State = AvailabilityDown, SinceMs = nowMs }), null);
+        var actor = Sys.ActorOf(Props.Create(() => new EventStoreActor(_eventStore)));
+        var feed = new EventFeed(_source, new OutputEventSources(actor, actor, actor), progress, time);
+
+        Assert.Equal(["node:n-1", "alert:a0"], (await feed.ReadPendingAsync(CancellationToken.None)).Select(e => e.Subject));
+    }
+
     private OutputRunner CreateRunner(IOutput output, IActorRef? fleet = null)
     {
         var actor = Sys.ActorOf(Props.Create(() => new EventStoreActor(_eventStore)));

@@ -15,6 +15,7 @@ internal static class CheckerCatalog
         [
             new SampleDurabilityChecker(), new TransitionContinuityChecker(), new FalseOutageChecker(), new ReportingNodeIsUpChecker(),
             new LiveSampleGapChecker(), new NotificationDeliveryChecker(), new CheckAvailabilityChecker(), new MissedOutageChecker(),
+            new RecordedTimeChecker(),
         ];
 }
 
@@ -28,13 +29,16 @@ internal sealed record RunRecord(IReadOnlyList<TraceEntry> Entries)
     /// <summary>All blocks in the seed's journal, in write order.</summary>
     public IReadOnlyList<BlockRecord> Blocks { get; init; } = [];
 
-    /// <summary>All persisted node state transitions, in write order.</summary>
+    /// <summary>All persisted node state transitions after clock corrections, in write order for each node.</summary>
     public IReadOnlyList<StateChanged> NodeTransitions { get; init; } = [];
 
     /// <summary>All persisted state transitions of the simulated check, in write order.</summary>
     public IReadOnlyList<StateChanged> CheckTransitions { get; init; } = [];
 
     public IReadOnlyList<FaultWindow> FaultWindows { get; init; } = [];
+
+    /// <summary>The true time at which the run started, or null if the seed's clock is wrong at the end of the run.</summary>
+    public DateTimeOffset? StartTime { get; init; }
 
     /// <summary>The simulated time at which the run ended.</summary>
     public TimeSpan EndTime { get; init; }

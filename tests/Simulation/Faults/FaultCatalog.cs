@@ -9,7 +9,7 @@ internal static class FaultCatalog
     public static IReadOnlyList<Action<Fleet>> All { get; } =
     [
         NetworkFaults.ResetConnection, NetworkFaults.AddLatency, NetworkFaults.PartitionOneWay, NetworkFaults.PartitionBothWays,
-        ProcessFaults.Kill, ProcessFaults.Pause, ProcessFaults.StepClock, ProcessFaults.KillDuringCommit,
+        ProcessFaults.Kill, ProcessFaults.Pause, ProcessFaults.StepClock, ProcessFaults.JumpSeedClock, ProcessFaults.KillDuringCommit,
         DiskFaults.SlowCommits, DiskFaults.FillDisk, DiskFaults.LockDatabase, DiskFaults.FailIO,
         MemberEventFaults.Delay, MemberEventFaults.Drop, MemberEventFaults.ContradictLink,
     ];

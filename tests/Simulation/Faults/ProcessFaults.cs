@@ -37,6 +37,25 @@ internal static class ProcessFaults
         fleet.GetWallClock(host).Offset += jump;
     }
 
+    /// <summary>Moves the seed's clock by an hour to three years in either direction, and corrects it later.</summary>
+    public static void JumpSeedClock(Fleet fleet)
+    {
+        var clock = fleet.GetWallClock(Fleet.SeedHost);
+        if (clock.Offset != TimeSpan.Zero)
+        {
+            return;
+        }
+
+        var jump = TimeSpan.FromHours(Math.Pow(3 * 365 * 24, fleet.Rng.NextDouble()) * (fleet.Rng.Next(2) == 0 ? 1 : -1));
+        fleet.Trace.Log(Fleet.SeedHost, $"clock jumped by {jump.TotalHours:0.0} h");
+        clock.Offset += jump;
+        fleet.ScheduleFaultEnd(fleet.PickDuration(60), () =>
+        {
+            fleet.Trace.Log(Fleet.SeedHost, "clock corrected");
+            clock.Offset -= jump;
+        });
+    }
+
     /// <summary>Kills the seed during a slow commit. Unsynced writes are either lost or persisted without an acknowledgement.</summary>
     public static void KillDuringCommit(Fleet fleet)
     {

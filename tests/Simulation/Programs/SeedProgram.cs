@@ -33,11 +33,14 @@ internal sealed class SeedProgram : ILinkEndpoint
     private readonly Dictionary<Address, Link> _links = [];
     private readonly string _prefix;
     private readonly IActorRef _membership;
+    private readonly ClockMonitor _clock;
 
     public SeedProgram(Fleet fleet, int generation)
     {
         (_fleet, Generation, _prefix) = (fleet, generation, $"{Fleet.SeedHost}.{generation}.");
         Process = new SimulatedProcess(fleet.Time, fleet.GetWallClock(Host));
+        _clock = new ClockMonitor(Process, fleet.Disk.ClockState);
+        fleet.Disk.ClockState = _clock.GetState();
         Cluster = new SimulatedCluster(this);
         var random = new Random(fleet.Options.RandomSeed ^ StableHash.Compute(_prefix));
         var incarnation = (ulong)random.NextInt64(1, long.MaxValue);
@@ -51,6 +54,7 @@ internal sealed class SeedProgram : ILinkEndpoint
         fleet.Time.Every(TimeSpan.FromMilliseconds(500), () =>
         {
             Process.Run(() => Cluster.Tick());
+            Process.Run(() => fleet.Disk.ClockState = _clock.GetState());
             return !Process.IsDead;
         });
     }
@@ -86,7 +90,7 @@ internal sealed class SeedProgram : ILinkEndpoint
     /// <summary>Uses the production registrations and replaces only the settings and the services that access files.</summary>
     private ServiceProvider CreateServices(ulong incarnation, Random random)
     {
-        var options = new SeedOptions(DefaultSettings, new DataFolder(AppContext.BaseDirectory), Host, new ClockMonitor(Process), random)
+        var options = new SeedOptions(DefaultSettings, new DataFolder(AppContext.BaseDirectory), Host, _clock, random)
         {
             GetEnvironmentVariable = _ => null,
             GetDiskUsage = () => double.NaN,

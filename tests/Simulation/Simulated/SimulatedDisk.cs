@@ -47,6 +47,9 @@ internal sealed class SimulatedDisk(SimulatedTime time, Random random)
     /// <summary>Whether to inject a defect that acknowledges some writes without persisting them.</summary>
     public bool DropsWrites { get; init; }
 
+    /// <summary>The contents of the seed's clock.json.</summary>
+    public Seed.Common.ClockState? ClockState { get; set; }
+
     /// <summary>Returns all events for a persistence ID in ascending order, including deleted events.</summary>
     public List<DiskRow> GetAllEvents(string persistenceId) => GetOrAddRows(_events, persistenceId);
 

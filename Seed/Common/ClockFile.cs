@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
-namespace ClusterMonitor.Seed.Storage;
+namespace ClusterMonitor.Seed.Common;
 
 /// <summary>Persists the state of the <see cref="ClockMonitor"/> in <c>DATA/seed/clock.json</c>.</summary>
 internal static class ClockFile
