@@ -1,10 +1,22 @@
 namespace ClusterMonitor.Client.Dtos;
 
-internal sealed record JoinTokenInfoDto(string Id, string Role, string State, int Used, int Uses, string Names, DateTimeOffset? Expires)
+/// <param name="Uses">The maximum number of uses, or 0 if there is no limit.</param>
+/// <param name="Expires">Null if the token is valid until it is revoked.</param>
+internal sealed record JoinTokenInfoDto(
+    string Id, string Role, string State, int Used, int Uses, string Names, DateTimeOffset? Expires, bool Fleet, bool Ephemeral)
 {
-    public static JoinTokenInfoDto From(JoinTokenInfo token) =>
-        new(token.Id, token.Role, token.State, token.Used, token.MaxUses, token.NamePattern, Json.ToTimestamp(token.ExpiresMs));
+    public static JoinTokenInfoDto From(JoinTokenInfo t) =>
+        new(t.Id, t.Role, t.State, t.Used, t.MaxUses, t.NamePattern, Json.ToTimestamp(t.ExpiresMs), t.Fleet, t.Ephemeral);
+
+    public string FormatRole() => this switch
+    {
+        { Ephemeral: true } => "ephemeral",
+        { Fleet: true } => "fleet",
+        _ => Role,
+    };
 }
+
+internal sealed record JoinTokenListDto(IEnumerable<JoinTokenInfoDto> Tokens);
 
 internal sealed record CertificateInfoDto(string Name, string Role, string State, DateTimeOffset? Expires, string Source, string Serial)
 {

@@ -115,6 +115,7 @@ internal static class Json
 [JsonSerializable(typeof(MaintenanceRequest))]
 [JsonSerializable(typeof(IEnumerable<MaintenanceDto>))]
 [JsonSerializable(typeof(JobRequest))]
+[JsonSerializable(typeof(JoinTokenListDto))]
 [JsonSerializable(typeof(JoinTokenRequest))]
 [JsonSerializable(typeof(JoinTokenDto))]
 [JsonSerializable(typeof(ActionsDto))]

@@ -82,7 +82,7 @@ internal sealed record SilenceRequest(string? Rule, string? Node, Dictionary<str
 internal sealed record JobRequest(string? Node, bool? Started, int? ExitCode, string? Duration, string? Output);
 
 /// <param name="Names">A pattern for the names that are allowed to join, or null to allow any name.</param>
-internal sealed record JoinTokenRequest(string? Role, string? For, string? Names);
+internal sealed record JoinTokenRequest(string? Role, string? For, string? Names, bool? Fleet, bool? Ephemeral);
 
 /// <param name="Command">The command to run on the joining host. It contains the secret.</param>
 /// <param name="Loopback">Set only if the seed listens only on loopback and is therefore unreachable from other hosts.</param>

@@ -10,6 +10,19 @@ namespace ClusterMonitor.Hosting.Enrollment;
 public sealed record EnrollmentOptions(HostPort Seed, JoinToken Token, string Name, string NodeId, string Role)
 {
     public LinkCryptoProvider CryptoProvider { get; init; } = LinkCryptoProvider.Default;
+
+    /// <summary>Gets a value indicating whether the caller adopts the node ID in the issued certificate.</summary>
+    public bool AcceptsNodeId { get; init; }
+
+    /// <summary>Gets the certificate that the caller already has for this cluster, if any.</summary>
+    public X509Certificate2? PreviousCertificate { get; init; }
+}
+
+/// <summary>The inner exception of the error that is thrown when a seed rejects an enrollment request.</summary>
+public sealed class EnrollmentRejectedException(EnrolmentAnswer response)
+    : Exception($"the seed rejected the request: {ControlCharEscaper.Escape(response.Refusal)}")
+{
+    public EnrolmentAnswer Response => response;
 }
 
 /// <param name="Certificate">The issued certificate, without the private key.</param>
@@ -18,6 +31,11 @@ public sealed record EnrollmentOptions(HostPort Seed, JoinToken Token, string Na
 public sealed record EnrollmentCredentials(X509Certificate2 Certificate, LocalPrivateKey Key, X509Certificate2 CaCertificate, string Role)
     : IDisposable
 {
+    public bool IsFleetToken { get; init; }
+
+    /// <summary>Gets a value indicating whether this host replaces another one as an existing node.</summary>
+    public bool IsReplacement { get; init; }
+
     public void Dispose()
     {
         Certificate.Dispose();
@@ -86,7 +104,7 @@ public static class EnrollmentClient
             throw CreateError(
                 options, "the server did not respond with the ClusterMonitor protocol over TLS 1.3; check the host and port", e);
         }
-        catch (InvalidDataException e)
+        catch (Exception e) when (e is InvalidDataException or EnrollmentRejectedException)
         {
             throw CreateError(options, e.Message, e);
         }
@@ -121,12 +139,16 @@ public static class EnrollmentClient
                 (await ReadResponseAsync(reader, cancellationToken).ConfigureAwait(false)).Span);
             if (response.Refusal.Length > 0)
             {
-                throw new InvalidDataException($"the seed rejected the request: {ControlCharEscaper.Escape(response.Refusal)}");
+                throw new EnrollmentRejectedException(response);
             }
 
             var certificate = X509CertificateLoader.LoadCertificate(response.Certificate.Span);
             return options.CryptoProvider.IsIssuedBy(certificate, caCertificate)
                 ? new EnrollmentCredentials(certificate, key, caCertificate, response.Role)
+                {
+                    IsFleetToken = response.Fleet,
+                    IsReplacement = response.Replaced,
+                }
                 : throw new InvalidDataException("the issued certificate is not signed by the cluster CA");
         }
         catch
@@ -151,6 +173,11 @@ public static class EnrollmentClient
             CertificateRequest = ByteString.CopyFrom(key.CreateSigningRequest(options.Name)),
             ClockMs = now.ToUnixTimeMilliseconds(),
             Version = ProgramContext.Version,
+            AcceptsNodeId = options.AcceptsNodeId,
+            PreviousSerial = options.PreviousCertificate?.SerialNumber ?? "",
+            PreviousExpiresMs = options.PreviousCertificate is { } previous
+                ? new DateTimeOffset(previous.NotAfter).ToUnixTimeMilliseconds()
+                : 0,
         };
     }
 

@@ -20,11 +20,6 @@ namespace ClusterMonitor.NodeAgent.Cli;
 
 internal static class AgentCommand
 {
-    /// <summary>
-    /// The delay before startup memory is released. It is long enough for the agent to connect and seal its first blocks.
-    /// </summary>
-    private static readonly TimeSpan MemoryTrimDelay = TimeSpan.FromSeconds(25);
-
     public static ProgramRunner Build(ProgramContext context) => context.IsUnifiedCli ? BuildUnified(context) : BuildNodeAgent(context);
 
     private static ProgramRunner BuildNodeAgent(ProgramContext context)
@@ -73,7 +68,7 @@ internal static class AgentCommand
 
     private static void AddCommands(ProgramCommand parent)
     {
-        JoinAgentCommand.AddTo(parent, AddNodeOptions, RunAgentAsync);
+        JoinAgentCommand.AddTo(parent, AddNodeOptions);
 
         var sample = parent.AddCommand("sample", "Print this node's metrics without connecting to a seed");
         var count = new Option<int>("--count")
@@ -126,65 +121,8 @@ internal static class AgentCommand
     {
         var options = AgentOptions.FromSettings(run.Settings, Environment.MachineName);
         using var identity = AgentIdentity.Open(options.Data, options.Name, run.Context.Random);
-        return await RunAgentAsync(run, options, identity).ConfigureAwait(false);
+        return await AgentRunner.RunAsync(run.Context, options, identity).ConfigureAwait(false);
     }
-
-    private static async Task<int> RunAgentAsync(CommandInvocation run, AgentOptions options, AgentIdentity identity)
-    {
-        var context = run.Context;
-        using var stopSource = CancellationTokenSource.CreateLinkedTokenSource(context.StopToken);
-        using var signals = new ProgramSignals(_ => stopSource.Cancel());
-        using var log = ProgramLog.CreateForStandardError(context, run.Settings);
-        foreach (var warning in AgentOptions.GetObsoleteSettingWarnings(run.Settings))
-        {
-            log.Warning(AgentHost.LogSource, warning);
-        }
-
-        var outboxFile = new OutboxFile(
-            options.Data.GetAgentDirectory(identity.Name), identity.NodeId, text => log.Warning(AgentHost.LogSource, text));
-        using var state = CreateState(
-            options, identity, context.Time, text => log.Warning(AgentHost.LogSource, text), outboxFile.Restore());
-        var environment = new AgentEnvironment(context.Time, context.Random, log)
-        {
-            SeedsFile = Path.Combine(options.Data.GetAgentDirectory(identity.Name), "seeds"),
-        };
-        using var systemdNotifier = new SystemdNotifier(context.Environment, context.Time);
-        using var stopRegistration = stopSource.Token.Register(systemdNotifier.NotifyStopping);
-        using var memoryTrimTimer = context.Time.CreateTimer(
-            _ => StartupMemoryTrimmer.Release(), null, MemoryTrimDelay, Timeout.InfiniteTimeSpan);
-        context.OnReady();
-        systemdNotifier.NotifyReady($"node {options.Name}, seeds {string.Join(", ", options.Seeds)}");
-        log.Info(AgentHost.LogSource, $"Starting node {options.Name} ({identity.NodeId}) with seeds {string.Join(", ", options.Seeds)}");
-        try
-        {
-            await new AgentHost(options, state, environment).RunAsync(stopSource.Token).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (stopSource.IsCancellationRequested)
-        {
-            // Shutdown was requested before the agent had an address, so no cleanup is needed.
-        }
-        finally
-        {
-            log.Info(
-                AgentHost.LogSource,
-                $"Sampling stopped (samples collected: {state.SampleCount}, intervals missed: {state.MissedSampleCount})");
-
-            // Save undelivered blocks so that they are sent after the next start.
-            var unsent = state.Outbox.CreateSnapshot();
-            if (outboxFile.TrySave(state.Profile.Incarnation, unsent))
-            {
-                log.Info(
-                    AgentHost.LogSource,
-                    $"Saved {Quantity.FormatCount(unsent.Blocks.Sum(b => b.Samples), "undelivered sample")} for the next start, from "
-                        + $"{FormatTimestamp(unsent.Blocks[0].FirstMs)} to {FormatTimestamp(unsent.Blocks[^1].LastMs)}");
-            }
-        }
-
-        return ExitCodes.Success;
-    }
-
-    private static string FormatTimestamp(long unixMs) =>
-        DateTimeOffset.FromUnixTimeMilliseconds(unixMs).ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture);
 
     /// <summary>Returns the mount point of the host's root file system, without a trailing slash.</summary>
     private static string GetHostRoot(MonitorSettings settings) => settings.GetString("monitor.agent.root").TrimEnd('/');

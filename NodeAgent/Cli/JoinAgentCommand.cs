@@ -11,10 +11,7 @@ namespace ClusterMonitor.NodeAgent.Cli;
 /// </summary>
 internal static class JoinAgentCommand
 {
-    public static void AddTo(
-        ProgramCommand root,
-        Action<ProgramCommand> addNodeOptions,
-        Func<CommandInvocation, AgentOptions, AgentIdentity, Task<int>> runAgent)
+    public static void AddTo(ProgramCommand root, Action<ProgramCommand> addNodeOptions)
     {
         var command = root.AddCommand(
             "join", "Join a cluster and start the agent; run `clustermonitor join-token create` on the seed to get the join command");
@@ -31,7 +28,8 @@ internal static class JoinAgentCommand
         {
             Description = "Let operators search and alert on the journal, container logs and /var/log (changes agent.conf)",
         };
-        command.Add(seed, token, noRun, allowLogs);
+        var wait = new Option<bool>("--wait") { Description = "Retry until the join succeeds" };
+        command.Add(seed, token, wait, noRun, allowLogs);
         addNodeOptions(command);
         command.SetHandler(async run =>
         {
@@ -42,45 +40,51 @@ internal static class JoinAgentCommand
             }
 
             var logAccess = run.Arguments.GetValue(allowLogs) ? LogAccessGrant.Prepare(run.Settings) : null;
-            var agentOptions = AgentOptions.CreateForJoin(run.Settings, Environment.MachineName, seedAddress);
+            var agentOptions = AgentOptions.CreateForJoin(run.Settings, Environment.MachineName, seedAddress, joinToken);
             using var identity = AgentIdentity.Open(agentOptions.Data, agentOptions.Name, run.Context.Random);
-            await JoinAsync(run.Context, agentOptions, identity, seedAddress, joinToken).ConfigureAwait(false);
+            await JoinAsync(run.Context, agentOptions, identity, joinToken, run.Arguments.GetValue(wait)).ConfigureAwait(false);
             if (logAccess is not null)
             {
                 logAccess.Apply();
                 run.Context.WriteError($"allowed access to logs; to restrict it, edit {logAccess.Path}");
             }
 
-            return run.Arguments.GetValue(noRun) ? ExitCodes.Success : await runAgent(run, agentOptions, identity).ConfigureAwait(false);
+            if (run.Arguments.GetValue(noRun))
+            {
+                return ExitCodes.Success;
+            }
+
+            var savedToken = AgentOptions.GetToken(run.Settings, agentOptions.Data.GetAgentDirectory(agentOptions.Name));
+            return await AgentRunner.RunAsync(run.Context, agentOptions with { Token = savedToken }, identity).ConfigureAwait(false);
         });
     }
 
-    private static async Task JoinAsync(
-        ProgramContext context, AgentOptions options, AgentIdentity identity, HostPort seed, JoinToken token)
+    private static async Task JoinAsync(ProgramContext context, AgentOptions options, AgentIdentity identity, JoinToken token, bool wait)
     {
         var certificateFiles = options.Data.GetJoinedAgentCertificate(options.Name);
-        var joinedAgent = new SavedJoinSettings([seed], options.Labels);
         using var existingCertificate = LocalCertificateFile.TryRead(certificateFiles);
-        if (existingCertificate is not null && CertificateNames.GetName(existingCertificate) == options.Name
-            && LocalCertificateFile.IsValidForCluster(certificateFiles, token.Fingerprint, context.Time.GetUtcNow()))
+        var hasJoined = existingCertificate is not null && CertificateNames.GetName(existingCertificate) == options.Name
+            && LocalCertificateFile.IsValidForCluster(certificateFiles, token.Fingerprint, context.Time.GetUtcNow());
+        try
         {
-            joinedAgent.Write(options.Data, options.Name);
-            context.WriteError(
-                $"{options.Name} has already joined this cluster; the token was not used. To rejoin, remove {certificateFiles.Certificate} "
-                    + $"and run `clustermonitor cert revoke {options.Name}` on the seed");
-            return;
+            var enroller = new AgentEnroller(options, identity, context, context.WriteError);
+            if (await enroller.EnrollAsync(wait && !hasJoined, context.StopToken).ConfigureAwait(false))
+            {
+                context.WriteError(
+                    $"joined as {options.Name}; saved the key and certificate in {options.Data.GetAgentDirectory(options.Name)}. "
+                        + "To start the agent later, run `clustermonitor agent run` with the same --data option");
+                return;
+            }
+        }
+        catch (UserError e) when (hasJoined)
+        {
+            // Containers repeat the join command at each start, so it must succeed without the seed.
+            context.WriteError($"keeping the existing certificate: {e.Message}");
         }
 
-        using var enrollment = await EnrollmentClient
-            .RunAsync(
-                new EnrollmentOptions(seed, token, options.Name, identity.NodeId, AkkaConfig.AgentRole),
-                context.Time,
-                CancellationToken.None)
-            .ConfigureAwait(false);
-        LocalCertificateFile.Write(certificateFiles, enrollment.Certificate, enrollment.Key, enrollment.CaCertificate, FileModes.OwnerFile);
-        joinedAgent.Write(options.Data, options.Name);
+        new SavedJoinSettings(options.Seeds, options.Labels).Write(options.Data, options.Name);
         context.WriteError(
-            $"joined as {options.Name}; saved the key and certificate in {options.Data.GetAgentDirectory(options.Name)}. "
-                + "To start the agent later, run `clustermonitor agent run` with the same --data option");
+            $"{options.Name} has already joined this cluster; the token was not used. To rejoin, remove {certificateFiles.Certificate} "
+                + $"and run `clustermonitor cert revoke {options.Name}` on the seed");
     }
 }

@@ -155,5 +155,8 @@ internal sealed record AgentEnvironment(
     /// </summary>
     public string? LocalSeedName { get; init; }
 
+    /// <summary>An optional callback invoked with the error message of each failed connection attempt.</summary>
+    public Action<string>? OnConnectionFailed { get; init; }
+
     public void LogInfo(string message) => Log?.Info(AgentHost.LogSource, message);
 }

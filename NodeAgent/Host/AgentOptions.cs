@@ -1,3 +1,4 @@
+using ClusterMonitor.Hosting.Enrollment;
 using ClusterMonitor.NodeAgent.Profile;
 
 namespace ClusterMonitor.NodeAgent.Host;
@@ -11,6 +12,17 @@ internal sealed record AgentOptions(
     MonitorSettings Settings)
 {
     public const int DefaultSeedPort = 4053;
+    public const string TokenKey = "monitor.agent.token";
+
+    /// <summary>The token to join with, or null if the agent cannot join by itself.</summary>
+    public Secret? Token { get; init; }
+
+    /// <summary>The fingerprint of this host, or null if clone detection is disabled.</summary>
+    public HostFingerprint? Fingerprint { get; init; }
+
+    /// <summary>The labels of the join command, which apply even if they are not configured.</summary>
+    public ImmutableSortedDictionary<string, string> SavedLabels { get; init; } =
+        ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
 
     /// <summary>Returns one warning for each obsolete setting that is configured but ignored.</summary>
     public static IEnumerable<string> GetObsoleteSettingWarnings(MonitorSettings settings)
@@ -39,7 +51,9 @@ internal sealed record AgentOptions(
     public static AgentOptions FromSettings(MonitorSettings settings, string hostName)
     {
         var data = new DataFolder(settings.GetString("monitor.data"));
-        var name = settings.GetNodeName("monitor.name", AgentIdentity.ResolveContainerName(data, hostName));
+        hostName = AgentIdentity.ResolveContainerName(data, hostName);
+        var defaultName = settings.GetNodeName("monitor.name", hostName);
+        var name = defaultName;
         if (settings.GetOptionalString("monitor.name") is null && SavedJoinSettings.Read(data, name) is null)
         {
             name = SavedJoinSettings.FindSingleAgentName(data) ?? name;
@@ -59,13 +73,81 @@ internal sealed record AgentOptions(
                     + "on the seed host to get a join command");
         }
 
-        return new AgentOptions(seeds, name, GetLabels(settings, joined?.Labels), data, settings);
+        var options = new AgentOptions(seeds, name, GetLabels(settings, joined?.Labels), data, settings)
+        {
+            Token = GetToken(settings, data.GetAgentDirectory(name)),
+            Fingerprint = DetectFingerprint(settings, hostName),
+        };
+        return (options with { SavedLabels = joined?.Labels ?? options.SavedLabels }).ResolveClone(defaultName);
     }
 
-    public static AgentOptions CreateForJoin(MonitorSettings settings, string hostName, HostPort seed)
+    public static AgentOptions CreateForJoin(MonitorSettings settings, string hostName, HostPort seed, JoinToken token)
     {
         var data = new DataFolder(settings.GetString("monitor.data"));
-        var name = settings.GetNodeName("monitor.name", AgentIdentity.ResolveContainerName(data, hostName));
-        return new AgentOptions([seed], name, GetLabels(settings), data, settings);
+        hostName = AgentIdentity.ResolveContainerName(data, hostName);
+        var name = settings.GetNodeName("monitor.name", hostName);
+        var labels = GetLabels(settings);
+        var options = new AgentOptions([seed], name, labels, data, settings)
+        {
+            Token = Secret.FromValue("--token", token.ToSecretString()),
+            Fingerprint = DetectFingerprint(settings, hostName),
+            SavedLabels = labels,
+        };
+        return options.ResolveClone(name);
+    }
+
+    /// <summary>Returns the configured token, or else the fleet token saved by the join command, if any.</summary>
+    public static Secret? GetToken(MonitorSettings settings, string agentDirectory)
+    {
+        if (settings.GetOptionalString(TokenKey) is not { } text)
+        {
+            var path = Path.GetFullPath(Path.Combine(agentDirectory, AgentEnroller.TokenFileName));
+            return File.Exists(path) ? Secret.TryParse($"file:{path}") : null;
+        }
+
+        if (Secret.HasReferencePrefix(text))
+        {
+            return Secret.TryParse(text)
+                ?? throw new UserError($"{TokenKey}: expected a join token, env:NAME or file:/PATH") { ExitCode = ExitCodes.Usage };
+        }
+
+        return JoinToken.TryParse(text, out _, out var error)
+            ? Secret.FromValue(TokenKey, text)
+            : throw new UserError($"{TokenKey}: {error}") { ExitCode = ExitCodes.Usage };
+    }
+
+    private static HostFingerprint? DetectFingerprint(MonitorSettings settings, string hostName) =>
+        settings.GetBoolean("monitor.agent.detect-clones")
+            ? HostFingerprint.Detect(hostName, settings.GetString("monitor.agent.root"))
+            : null;
+
+    /// <summary>Switches to a new node named <paramref name="newName"/> if the agent directory was copied from another host.</summary>
+    /// <exception cref="UserError">This host is a clone that cannot join as a new node.</exception>
+    private AgentOptions ResolveClone(string newName)
+    {
+        var directory = Data.GetAgentDirectory(Name);
+        if (Fingerprint is null || HostFingerprint.Read(directory) is not { } original)
+        {
+            return this;
+        }
+
+        // Images often keep their machine ID, so with a token, a node that is named after its host follows the host name.
+        var isClone = Fingerprint.IsDifferentMachine(original);
+        var isRenamed = original.HostName == Name && Fingerprint.HasDifferentHostName(original);
+        if (Token is not null && newName != Name && (isClone || isRenamed))
+        {
+            return this with { Name = newName };
+        }
+
+        if (isClone)
+        {
+            throw new UserError(
+                $"this host appears to be a clone of {Name}: its machine ID, or its host name and MAC address, have changed. "
+                    + $"Give it a unique name, delete {directory} and join again. If it is the same host, delete only "
+                    + Path.Combine(directory, HostFingerprint.FileName))
+            { ExitCode = ExitCodes.Usage };
+        }
+
+        return this;
     }
 }

@@ -76,6 +76,7 @@ internal sealed class SeedConnector(Func<IReadOnlyList<HostPort>> getSeedAddress
                 catch (LinkException e)
                 {
                     error = e.Message;
+                    environment.OnConnectionFailed?.Invoke(error);
                     if (address == preferredAddress)
                     {
                         _failedRedirect = (address, environment.Time.GetTimestamp());

@@ -182,7 +182,7 @@ internal sealed class SeedSession
 
 /// <summary>
 /// Requests a restart when the association with the seed is quarantined, because the seed then only accepts a new actor system. Quarantine
-/// events for other agents are ignored.
+/// events for other agents are ignored. A retired certificate also requires a restart.
 /// </summary>
 internal sealed class QuarantineWatcher : ReceiveActor
 {
@@ -191,12 +191,20 @@ internal sealed class QuarantineWatcher : ReceiveActor
         Receive<ThisActorSystemQuarantinedEvent>(
             e => requestRestart($"quarantined by {e.RemoteAddress}"), e => e.RemoteAddress.Equals(seed));
         Receive<QuarantinedEvent>(e => requestRestart($"quarantined remote system {e.Address}"), e => e.Address.Equals(seed));
+        Receive<AssociationErrorEvent>(e =>
+        {
+            if (e.Cause.GetBaseException().Message.Contains(LinkException.RetiredReason, StringComparison.Ordinal))
+            {
+                requestRestart(LinkException.RetiredReason);
+            }
+        });
     }
 
     protected override void PreStart()
     {
         Context.System.EventStream.Subscribe(Self, typeof(ThisActorSystemQuarantinedEvent));
         Context.System.EventStream.Subscribe(Self, typeof(QuarantinedEvent));
+        Context.System.EventStream.Subscribe(Self, typeof(AssociationErrorEvent));
     }
 
     protected override void PostStop() => Context.System.EventStream.Unsubscribe(Self);

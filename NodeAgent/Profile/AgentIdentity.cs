@@ -12,12 +12,12 @@ internal sealed class AgentIdentity(string nodeId, string name, ulong incarnatio
     private const int IdLength = 32;
 
     /// <summary>The node ID, as 32 hexadecimal digits.</summary>
-    public string NodeId { get; } = nodeId;
+    public string NodeId { get; private set; } = nodeId;
 
     public string Name { get; } = name;
 
     /// <summary>A nonzero number that identifies this process instance.</summary>
-    public ulong Incarnation { get; } = incarnation;
+    public ulong Incarnation { get; private set; } = incarnation;
 
     /// <summary>Locks the agent directory and reads or creates the node ID.</summary>
     /// <exception cref="UserError">The directory is inaccessible or locked by another process, or the ID file is invalid.</exception>
@@ -71,6 +71,17 @@ internal sealed class AgentIdentity(string nodeId, string name, ulong incarnatio
         Span<byte> bytes = stackalloc byte[IdLength / 2];
         random.NextBytes(bytes);
         return Convert.ToHexStringLower(bytes);
+    }
+
+    /// <summary>Starts a new incarnation, which is required whenever block sequence numbers restart.</summary>
+    public void ResetIncarnation(Random random) => Incarnation = NewIncarnation(random);
+
+    /// <summary>Saves the ID of the node that this host replaces.</summary>
+    public void Adopt(string directory, string id, Random random)
+    {
+        FileModes.WriteAtomically(Path.Combine(directory, IdFileName), Encoding.ASCII.GetBytes(id + "\n"), FileModes.OwnerFile);
+        NodeId = id;
+        ResetIncarnation(random);
     }
 
     public void Dispose() => folderLock.Dispose();

@@ -66,6 +66,8 @@ internal static class CommandDescriptions
         Join(
             ", ",
             FormatDuration(request.ForMs),
+            request.Fleet ? "fleet" : "",
+            request.Ephemeral ? "ephemeral" : "",
             request.Names.Length > 0 ? $"names {request.Names}" : "",
             request.Uses > 1 ? $"uses {request.Uses}" : ""));
 

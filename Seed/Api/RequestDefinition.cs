@@ -85,7 +85,7 @@ internal sealed record RequestDefinition(
 
     /// <summary>Used only to report the required role in the error message. The token handler enforces the requirement.</summary>
     private static bool RequiresAdminToGrant(IMessage request) =>
-        request is MakeToken { Role: PeerRoles.Operator or PeerRoles.Admin or PeerRoles.Seed };
+        request is MakeToken { Role: PeerRoles.Operator or PeerRoles.Admin or PeerRoles.Seed } or MakeToken { Fleet: true };
 }
 
 /// <summary>Asks the <see cref="RequestPipeline"/> to audit a request that the link filter or the web server denied.</summary>

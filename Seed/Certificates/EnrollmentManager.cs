@@ -16,12 +16,16 @@ internal sealed class EnrollmentManager(DataFolder folder, MonitorSettings setti
             Role = t.Role,
             State = t.Revoked is not null ? "revoked" : now >= t.Expires ? "expired" : t.Used >= t.Uses ? "exhausted" : "active",
             Used = t.Used,
-            MaxUses = t.Uses,
+            MaxUses = t.Uses == TokenEntry.UnlimitedUses ? 0 : t.Uses,
             NamePattern = t.Pattern,
-            ExpiresMs = t.Expires.ToUnixTimeMilliseconds(),
+            ExpiresMs = t.Expires == DateTimeOffset.MaxValue ? 0 : t.Expires.ToUnixTimeMilliseconds(),
+            Fleet = t.Fleet is not null,
+            Ephemeral = t.Fleet?.IsEphemeral ?? false,
         });
         return new JoinTokenList { Items = { items } };
     }
+
+    public bool IsFleetToken(string id) => _store.Read().Tokens.GetValueOrDefault(id)?.Fleet is not null;
 
     public CertificateList ListCertificates()
     {

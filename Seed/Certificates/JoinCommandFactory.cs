@@ -4,7 +4,7 @@ using ClusterMonitor.Seed.Storage;
 
 namespace ClusterMonitor.Seed.Certificates;
 
-internal sealed record TokenRequest(string Role, string NamePattern, int MaxUses, TimeSpan Lifetime);
+internal sealed record TokenRequest(string Role, string NamePattern, int MaxUses, TimeSpan? Lifetime, FleetGrant? Fleet = null);
 
 /// <param name="LoopbackText">The command to run on the seed host if the seed listens only on loopback; otherwise, null.</param>
 internal sealed record JoinCommandLine(string Text, string? LoopbackText);
@@ -34,8 +34,8 @@ internal static class JoinCommandFactory
         using var authority = CertificateAuthorityStore.LoadOrCreate(folder, time, warn);
         var token = JoinToken.Create(authority.Fingerprint);
         await new EnrollmentStore(folder, time)
-            .UpdateAsync(registry =>
-                (registry.AddToken(token, request.Role, request.NamePattern, request.MaxUses, request.Lifetime, time.GetUtcNow()), true))
+            .UpdateAsync(registry => (registry.AddToken(
+                token, request.Role, request.NamePattern, request.MaxUses, request.Lifetime, time.GetUtcNow(), request.Fleet), true))
             .ConfigureAwait(false);
 
         // Ignore the remote agent address when a seed joins. Seeds forward each other's advertised addresses to agents, so the advertised
@@ -58,6 +58,6 @@ internal static class JoinCommandFactory
         };
         return new JoinCommandLine(Format(address), loopback is { } local ? Format(local) : null);
 
-        string Format(HostPort seed) => $"{program} join {seed} --token {token.ToSecretString()}";
+        string Format(HostPort seed) => $"{program} join {seed} --token {token.ToSecretString()}{(request.Fleet is null ? "" : " --wait")}";
     }
 }

@@ -48,7 +48,8 @@ internal sealed partial class SeedTrustManager : IDisposable
         ICanTell membership,
         ILogger<SeedTrustManager> logger,
         TimeSpan? renewalInterval = null,
-        string databaseAddress = "")
+        string databaseAddress = "",
+        Action<EnrollmentEvent>? audit = null)
     {
         _system = system;
         _folder = folder;
@@ -65,10 +66,12 @@ internal sealed partial class SeedTrustManager : IDisposable
         _rejectionReporter = new RejectionReporter(time, refused => membership.Tell(refused, ActorRefs.NoSender));
         _issuingSeed = new IssuingSeedClient(system, folder);
         _authority = IsJoinedSeed(folder) ? null : CertificateAuthorityStore.LoadOrCreate(folder, time, LogInformation);
+        var nodes = new NodeLookup(system.ActorSelection("/user/" + SeedPaths.Router));
+        var auditor = new EnrollmentAuditor(time, entry => audit?.Invoke(entry));
         ICertificateIssuer issuer = _authority is null
             ? new EnrollmentRedirector(X509CertificateLoader.LoadCertificateFromFile(
                 folder.SeedCertificate.CaCertificate), _issuingSeed, time, OnEnrollmentRejected)
-            : new EnrollmentHandler(_authority, _store, time, LogInformation, OnEnrollmentRejected);
+            : new EnrollmentHandler(_authority, _store, nodes, auditor, time, LogInformation, OnEnrollmentRejected);
         PeerLinkManager.Get(system).StartAccepting(new LinkAuthorizer(GetRejectionReason, AuthorizeMessage, issuer) { Time = time });
         system.ActorOf(Props.Create(() => new CertificateRenewalHandler(issuer, databaseAddress)), RenewalOptions.EnrollmentActorName);
         _pollTimer = system.Scheduler.Advanced.ScheduleRepeatedlyCancelable(PollInterval, PollInterval, ReloadIfChanged);

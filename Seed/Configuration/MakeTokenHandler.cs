@@ -1,5 +1,6 @@
 using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Certificates;
+using ClusterMonitor.Seed.Certificates.Enrollment;
 using ClusterMonitor.Seed.Configuration.Store;
 
 namespace ClusterMonitor.Seed.Configuration;
@@ -18,13 +19,8 @@ internal sealed class MakeTokenHandler(DataFolder folder, MonitorSettings settin
             throw new UserError("the number of uses must be positive");
         }
 
-        var lifetime = TimeSpan.FromMilliseconds(request.ForMs);
-        if (lifetime <= TimeSpan.Zero || lifetime > MaxTokenLifetime)
-        {
-            throw new ConfigError(
-                QueryRefusal.BadRange, $"token lifetime must be positive and at most {MaxTokenLifetime.TotalDays:0} days");
-        }
-
+        var pattern = request.Names.Length > 0 ? request.Names : "*";
+        var tokenRequest = request.Fleet ? CreateFleetRequest(request, role, pattern, caller) : CreateRequest(request, role, pattern);
         if (SeedTrustManager.IsJoinedSeed(folder))
         {
             throw new ConfigError(
@@ -34,7 +30,11 @@ internal sealed class MakeTokenHandler(DataFolder folder, MonitorSettings settin
         }
 
         var notes = new List<string>();
-        var tokenRequest = new TokenRequest(role, request.Names.Length > 0 ? request.Names : "*", Math.Max(request.Uses, 1), lifetime);
+        if (request.Fleet)
+        {
+            notes.Add("For an image or launch template, set monitor.agent.token to this token and monitor.agent.seeds to this address.");
+        }
+
         var joinCommand = await JoinCommandFactory.CreateAsync(
             folder, settings, time, tokenRequest, notes.Add).ConfigureAwait(false);
         return new OperatorDone
@@ -43,6 +43,45 @@ internal sealed class MakeTokenHandler(DataFolder folder, MonitorSettings settin
             LoopbackCommand = joinCommand.LoopbackText ?? "",
         };
     }
+
+    private static TokenRequest CreateRequest(MakeToken request, string role, string pattern)
+    {
+        if (request.Ephemeral)
+        {
+            throw new UserError("only a fleet token can be ephemeral");
+        }
+
+        return new TokenRequest(role, pattern, Math.Max(request.Uses, 1), GetLifetime(request, MaxTokenLifetime));
+    }
+
+    private static TokenRequest CreateFleetRequest(MakeToken request, string role, string pattern, Caller caller)
+    {
+        if (!caller.Has(Permission.Administer))
+        {
+            throw new ConfigError(QueryRefusal.NotAuthorized, PermissionMessages.FormatDenial(caller, Permission.Administer));
+        }
+
+        if (role != PeerRoles.Agent)
+        {
+            throw new UserError("a fleet token can grant only the agent role");
+        }
+
+        if (!NodeName.IsValid(pattern.Replace('*', 'x').Replace('?', 'x')))
+        {
+            throw new UserError("the name must be a single node name pattern, such as web-*");
+        }
+
+        return new TokenRequest(
+            role,
+            pattern,
+            request.Uses > 0 ? request.Uses : TokenEntry.UnlimitedUses,
+            request.ForMs == 0 ? null : GetLifetime(request, CertificateAuthority.Lifetime),
+            new FleetGrant(pattern, request.Ephemeral));
+    }
+
+    private static TimeSpan GetLifetime(MakeToken request, TimeSpan limit) => request.ForMs > 0 && request.ForMs <= limit.TotalMilliseconds
+        ? TimeSpan.FromMilliseconds(request.ForMs)
+        : throw new ConfigError(QueryRefusal.BadRange, $"token lifetime must be positive and at most {limit.TotalDays:0} days");
 
     private static void EnsureCanGrant(Caller caller, string role)
     {

@@ -1,4 +1,5 @@
 using ClusterMonitor.Seed.Alerts.Rules;
+using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Auth.Accounts;
 using ClusterMonitor.Seed.Certificates;
 using ClusterMonitor.Seed.Configuration;
@@ -22,8 +23,15 @@ internal static class AccessServiceCollectionExtensions
         return services
             .AddRequestHandler<ListJoinTokens>((_, _, _) => Task.FromResult<IMessage>(enrollment.ListTokens()))
             .AddRequestHandler<ListCertificates>((_, _, _) => Task.FromResult<IMessage>(enrollment.ListCertificates()))
-            .AddRequestHandler<RevokeJoinToken>(async (_, request, _) =>
-                new OperatorDone { Text = await enrollment.RevokeTokenAsync(request.Id).ConfigureAwait(false) })
+            .AddRequestHandler<RevokeJoinToken>(async (_, request, caller) =>
+            {
+                if (enrollment.IsFleetToken(request.Id) && !caller.Has(Permission.Administer))
+                {
+                    throw new ConfigError(QueryRefusal.NotAuthorized, PermissionMessages.FormatDenial(caller, Permission.Administer));
+                }
+
+                return new OperatorDone { Text = await enrollment.RevokeTokenAsync(request.Id).ConfigureAwait(false) };
+            })
             .AddRequestHandler<RevokeCertificate>(async (_, request, _) =>
             {
                 var revoked = await enrollment.RevokeCertificatesAsync(request.NameOrSerial).ConfigureAwait(false);

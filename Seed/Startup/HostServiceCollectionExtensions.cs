@@ -81,6 +81,7 @@ internal static class HostServiceCollectionExtensions
     {
         var options = provider.GetRequiredService<SeedOptions>();
         var system = provider.GetRequiredService<ActorSystem>();
+        var auditLog = provider.GetRequiredService<AuditLog>();
         var trust = new SeedTrustManager(
             system,
             options.Folder,
@@ -88,6 +89,12 @@ internal static class HostServiceCollectionExtensions
             options.Time,
             system.SelectTopLevelActor(provider.GetRequiredService<ISeedTopology>().MembershipActorName),
             provider.GetLogger<SeedTrustManager>(),
+            audit: e => auditLog.Append("agent", "join token", new AuditEvent(e.Action, e.Name, e.Detail)
+            {
+                Node = e.Name,
+                Outcome = e.Error.Length > 0 ? AuditOutcome.Denied : AuditOutcome.Succeeded,
+                Error = e.Error,
+            }),
             databaseAddress: options.Settings.GetString(SeedStorageOptions.StoreKey));
 
         // A drained seed keeps running without its actor system, so the timers must stop before the host is disposed.

@@ -6,13 +6,12 @@ namespace ClusterMonitor.Tui.Forms;
 
 internal sealed class TokenForm : Form
 {
-    private const string SecretNotice = "The join command contains a secret single-use token.";
+    private const string SecretNotice = "The join command contains a secret token.";
+    private const string Fleet = "fleet";
+    private const string EphemeralFleet = "ephemeral fleet";
 
-    private readonly FormField _role = new("Role", "agent", "Space selects agent (monitored node) or dashboard (viewer)")
-    {
-        Options = ["agent", "dashboard"],
-    };
-    private readonly FormField _lifetime = new("Expires in", "1h", "Lifetime of the single-use token, such as 10m, 1h or 7d");
+    private readonly FormField _role;
+    private readonly FormField _lifetime;
     private readonly FormField _namePattern = new("Name", "*", "Pattern that the name must match, such as * or web-*");
     private readonly FormField _allowLogs;
     private readonly FormField _address;
@@ -25,10 +24,23 @@ internal sealed class TokenForm : Form
 
     public TokenForm(AppState state)
     {
+        _role = state.IsAdmin == false
+            ? new FormField("Role", "agent", "Space selects agent (monitored node) or dashboard (viewer)")
+            {
+                Options = ["agent", "dashboard"],
+            }
+            : new FormField("Role", "agent", "Space selects agent, dashboard (viewer) or a reusable fleet token")
+            {
+                Options = ["agent", "dashboard", Fleet, EphemeralFleet],
+            };
+        _lifetime = new FormField("Expires in", "1h", "Lifetime of the single-use token, such as 10m, 1h or 7d")
+        {
+            IsApplicable = () => !IsFleet,
+        };
         _allowLogs = new FormField("Allow logs", FormField.Off, "Lets operators read logs. Requires the Linux package")
         {
             IsCheckBox = true,
-            IsApplicable = () => _role.Text == "agent",
+            IsApplicable = () => _role.Text != "dashboard",
         };
         _isLocalOnly = HostAddress.IsLoopback(state.LiveFleet.Seed.Address);
         _address = new FormField("Seed address", "", "The DNS name or IP address at which other machines reach the seed")
@@ -38,7 +50,12 @@ internal sealed class TokenForm : Form
         };
         Fields = [_role, _lifetime, _namePattern, _allowLogs, _address];
         FieldToFocus = _address.IsApplicable() ? _address : null;
-        Actions = [new FormAction("Create join command", CreateToken), new FormAction("Copy", CopyJoinCommand)];
+        Actions =
+        [
+            new FormAction("Create join command", CreateToken),
+            new FormAction("Copy", CopyJoinCommand),
+            new FormAction("List tokens", TokenListForm.Open),
+        ];
         Message = CreateInitialMessage(state);
     }
 
@@ -47,6 +64,8 @@ internal sealed class TokenForm : Form
     public override IReadOnlyList<FormField> Fields { get; }
 
     public override IReadOnlyList<FormAction> Actions { get; }
+
+    private bool IsFleet => _role.Text is Fleet or EphemeralFleet;
 
     public override IEnumerable<SeedRequest> GetRequests(AppState state)
     {
@@ -94,13 +113,21 @@ internal sealed class TokenForm : Form
 
     private void CreateToken(AppState state)
     {
-        if (!Hocon.HoconUnits.TryDuration(_lifetime.Text.Trim(), out var lifetime) || lifetime <= TimeSpan.Zero)
+        var lifetime = TimeSpan.Zero;
+        if (!IsFleet && (!Hocon.HoconUnits.TryDuration(_lifetime.Text.Trim(), out lifetime) || lifetime <= TimeSpan.Zero))
         {
             Message = new FormMessage($"invalid duration \"{_lifetime.Text}\"; expected a value such as 10m, 1h or 7d", false);
             return;
         }
 
-        var request = new MakeToken { Role = _role.Text, ForMs = (long)lifetime.TotalMilliseconds, Names = _namePattern.Text.Trim() };
+        var request = new MakeToken
+        {
+            Role = IsFleet ? "agent" : _role.Text,
+            ForMs = (long)lifetime.TotalMilliseconds,
+            Names = _namePattern.Text.Trim(),
+            Fleet = IsFleet,
+            Ephemeral = _role.Text == EphemeralFleet,
+        };
         Message = new FormMessage("waiting for a response from the seed");
         if (!_address.IsApplicable() || _address.Text.Trim().Length == 0)
         {

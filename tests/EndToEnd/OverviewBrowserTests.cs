@@ -6,6 +6,31 @@ public sealed class OverviewBrowserTests : WebUiTestBase
     private const string Names = "[...document.querySelectorAll('#table a.name')].map(link => link.textContent)";
 
     [FactRequires("chromium")]
+    public async Task An_admin_creates_and_revokes_a_fleet_token_that_agents_join_with_at_startup()
+    {
+        await StartAsync($"port = {MonitoredFleet.GetFreePort()}");
+        await SignInAsync("admin");
+        await ClickButtonAsync("Fleet tokens");
+        await WaitForExpressionAsync("document.querySelector('dialog')?.textContent.includes('no active fleet tokens')");
+        await ClickButtonAsync("Create fleet token");
+        await WaitForExpressionAsync("document.querySelector('dialog tbody tr')");
+        await AssertAccessibleAsync();
+
+        var config = Path.Combine(Fleet.Folder, "fleet.conf");
+        File.WriteAllText(config, await Page.EvaluateExpressionAsync<string>("document.querySelector('dialog .command pre').textContent"));
+        await StartAgent("b").WaitForOutputAsync("Joined the cluster as b");
+
+        await Page.ClickAsync("dialog tbody button");
+        await WaitForExpressionAsync("document.querySelectorAll('dialog').length === 2");
+        await Page.EvaluateExpressionAsync("document.querySelectorAll('dialog form')[1].requestSubmit()");
+        await WaitForExpressionAsync("document.querySelector('dialog').textContent.includes('no active fleet tokens')");
+        await StartAgent("c").WaitForOutputAsync("has been revoked");
+
+        RunningProgram StartAgent(string name) =>
+            Fleet.Start(Programs.NodeAgent, "--config", config, "--data", Path.Combine(Fleet.Folder, name), "--name", name);
+    }
+
+    [FactRequires("chromium")]
     public async Task An_admin_adds_labels_finds_and_removes_a_node()
     {
         await StartAsync($"port = {MonitoredFleet.GetFreePort()}");

@@ -1,7 +1,7 @@
 namespace ClusterMonitor.Seed.Certificates.Enrollment;
 
 /// <summary>
-/// Limits the number of failed enrollment attempts per minute from each address to mitigate brute-force attacks. This type is thread-safe.
+/// Limits the number of enrollment attempts without a known token per minute from each address. This type is thread-safe.
 /// </summary>
 internal sealed class AttemptLimiter(TimeProvider time)
 {

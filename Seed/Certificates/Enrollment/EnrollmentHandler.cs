@@ -13,11 +13,14 @@ namespace ClusterMonitor.Seed.Certificates.Enrollment;
 internal sealed class EnrollmentHandler(
     CertificateAuthority authority,
     EnrollmentStore store,
+    NodeLookup nodes,
+    EnrollmentAuditor auditor,
     TimeProvider time,
     Action<string> log,
     Action<string, string, string> onRejected) : ICertificateIssuer
 {
     private readonly AttemptLimiter _attemptLimiter = new(time);
+    private readonly long _startTimestamp = time.GetTimestamp();
 
     public byte[] Greeting => CreateGreeting(authority.Certificate, time);
 
@@ -54,7 +57,9 @@ internal sealed class EnrollmentHandler(
                 : (peer.Name, peer.Role, peer.NodeId);
             using var certificate = authority.Issue(
                 request.CertificateRequest.ToByteArray(), name, role, CertificateAuthority.LeafLifetime, nodeId);
-            var entry = CreateEntry(certificate, role, nodeId, peer.Role == PeerRoles.Seed ? "seed " + peer.Name : "renewal");
+            var previous = store.Read().Certificates.GetValueOrDefault(peer.Role == PeerRoles.Seed ? request.Serial : peer.Serial);
+            var source = peer.Role == PeerRoles.Seed ? "seed " + peer.Name : "renewal";
+            var entry = CreateEntry(certificate, role, nodeId, source) with { Fleet = previous?.Fleet };
             if (!await store.UpdateAsync(registry => IsRevoked(registry) ? (registry, false) : (registry.AddCertificate(entry), true))
                 .ConfigureAwait(false))
             {
@@ -79,11 +84,6 @@ internal sealed class EnrollmentHandler(
 
     private async Task<EnrolmentAnswer> ProcessRequestAsync(ReadOnlyMemory<byte> bytes, IPAddress remoteAddress)
     {
-        if (!_attemptLimiter.IsAllowed(remoteAddress))
-        {
-            return Reject("", remoteAddress, "too many failed attempts from this address; retry in one minute");
-        }
-
         EnrolmentRequest request;
         try
         {
@@ -91,31 +91,46 @@ internal sealed class EnrollmentHandler(
         }
         catch (InvalidProtocolBufferException)
         {
-            return Reject("", remoteAddress, "cannot parse the request; check that the client and seed versions are compatible");
+            return Throttle(remoteAddress)
+                ?? Reject("", remoteAddress, "cannot parse the request; check that the client and seed versions are compatible");
         }
 
         // The name is untrusted input, so it is written to logs and events only if it is valid.
         var name = NodeName.IsValid(request.Name) ? request.Name : "";
-        if (ValidateRequest(request) is { } error)
-        {
-            return Reject(name, remoteAddress, error);
-        }
-
         try
         {
-            var (redemption, issued) = await RedeemAsync(request).ConfigureAwait(false);
-            if (issued is null)
+            var registry = store.Read();
+            var isPreviousUnexpired = request.PreviousExpiresMs > time.GetUtcNow().ToUnixTimeMilliseconds();
+            if (isPreviousUnexpired && !registry.IsRevoked(request.PreviousSerial))
             {
-                return Reject(name, remoteAddress, redemption.ErrorMessage!);
+                return new EnrolmentAnswer { Refusal = "this node has already joined", AlreadyJoined = true };
             }
 
-            using var certificate = issued;
-            var token = redemption.Token!;
-            log(
-                $"Peer {name} at {remoteAddress} joined as {token.Role} with token {token.Id}; "
-                    + $"certificate {certificate.SerialNumber} is valid until "
-                    + $"{certificate.NotAfter.ToUniversalTime():u}");
-            return new EnrolmentAnswer { Certificate = ByteString.CopyFrom(certificate.RawData), Role = token.Role };
+            // Known tokens are never throttled, because hosts behind NAT share an address.
+            var hash = SHA256.HashData(request.Secret.Span);
+            if (registry.FindToken(hash) is null && Throttle(remoteAddress) is { } throttled)
+            {
+                return throttled;
+            }
+
+            if (ValidateRequest(request) is { } error)
+            {
+                return Reject(name, remoteAddress, error);
+            }
+
+            var response = await RedeemAsync(registry, request, hash, remoteAddress).ConfigureAwait(false);
+            if (response.Transient)
+            {
+                onRejected(name, $"join request from {remoteAddress}", response.Refusal);
+                return response;
+            }
+
+            return response.Refusal.Length > 0 ? Reject(name, remoteAddress, response.Refusal) : response;
+        }
+        catch (AskTimeoutException e)
+        {
+            log($"Peer {name} at {remoteAddress} cannot join yet: {e.Message}");
+            return new EnrolmentAnswer { Refusal = "the seed is starting or busy; try again in a few seconds", Transient = true };
         }
         catch (UserError e)
         {
@@ -161,42 +176,117 @@ internal sealed class EnrollmentHandler(
         }
     }
 
-    private async Task<(TokenRedemptionResult Result, X509Certificate2? Issued)> RedeemAsync(EnrolmentRequest request)
+    private async Task<EnrolmentAnswer> RedeemAsync(
+        EnrollmentRegistry snapshot, EnrolmentRequest request, byte[] hash, IPAddress remoteAddress)
     {
-        var hash = SHA256.HashData(request.Secret.Span);
         var now = time.GetUtcNow();
-        var nodeId = GetNodeId(request);
 
         // Validate against a read-only snapshot first so that invalid tokens cannot cause a write or acquire the lock.
-        var (_, preview) = store.Read().Redeem(hash, request.Name, now, nodeId);
+        var (_, preview) = snapshot.Redeem(hash, request.Name, now, GetNodeId(request));
         if (preview.ErrorMessage is not null)
         {
-            return (preview, null);
+            return new EnrolmentAnswer { Refusal = preview.ErrorMessage };
         }
 
-        if (!IsRoleAllowed(preview.Token!.Role, request.Role))
+        var token = preview.Token!;
+        if (!IsRoleAllowed(token.Role, request.Role))
         {
-            var text =
-                $"token {preview.Token.Id} is only valid for the {preview.Token.Role} role; "
-                    + $"use the join command printed by `clustermonitor join-token create`";
-            return (preview with { TokenRejectionReason = TokenRejectionReason.InvalidName, ErrorMessage = text }, null);
+            return new EnrolmentAnswer
+            {
+                Refusal = $"token {token.Id} is only valid for the {token.Role} role; "
+                    + "use the join command printed by `clustermonitor join-token create`",
+            };
+        }
+
+        var predecessor = FindPredecessor(snapshot, request);
+        var nodeId = predecessor is not null && request.AcceptsNodeId ? predecessor.NodeId : GetNodeId(request);
+        var rejection = RejoinPolicy.CheckPreviousCertificate(snapshot, token, request);
+        if (rejection is null && token.Fleet is not null)
+        {
+            rejection = await CheckFleetJoinAsync(request, nodeId, predecessor).ConfigureAwait(false);
+        }
+
+        if (rejection is not null)
+        {
+            return rejection;
         }
 
         // Redeem the token and record the certificate in one write. This serializes concurrent requests for the same name and prevents a
         // crash from consuming a token use.
-        return await store.UpdateAsync(registry =>
+        CertificateEntry? issued = null;
+        var response = await store.UpdateAsync(registry =>
         {
-            var (updated, result) = registry.Redeem(hash, request.Name, now, nodeId);
+            var (updated, result) = registry.Redeem(hash, request.Name, now, GetNodeId(request));
             if (result.ErrorMessage is not null)
             {
-                return (registry, (result, (X509Certificate2?)null));
+                return (registry, new EnrolmentAnswer { Refusal = result.ErrorMessage });
             }
 
-            var certificate = authority.Issue(
-                request.CertificateRequest.ToByteArray(), request.Name, result.Token!.Role, CertificateAuthority.LeafLifetime, nodeId);
-            return (updated.AddCertificate(CreateEntry(certificate, result.Token.Role, nodeId, result.Token.Id)), (result, certificate));
+            if (FindPredecessor(registry, request) != predecessor)
+            {
+                return (registry, new EnrolmentAnswer { Refusal = $"another host named {request.Name} has just joined", Transient = true });
+            }
+
+            if (predecessor is not null)
+            {
+                updated = updated.Retire([predecessor.NodeId]);
+            }
+
+            using var certificate = authority.Issue(
+                request.CertificateRequest.ToByteArray(), request.Name, token.Role, CertificateAuthority.LeafLifetime, nodeId);
+            issued = CreateEntry(certificate, token.Role, nodeId, token.Id) with { Fleet = token.Fleet };
+            return (updated.AddCertificate(issued), new EnrolmentAnswer
+            {
+                Certificate = ByteString.CopyFrom(certificate.RawData),
+                Role = token.Role,
+                Fleet = token.Fleet is not null,
+                Replaced = predecessor is not null && predecessor.Serial != request.PreviousSerial
+                    && (predecessor.Revoked is null || predecessor.NodeId != request.NodeId),
+            });
         }).ConfigureAwait(false);
+        if (issued is not null)
+        {
+            log(
+                $"Peer {request.Name} at {remoteAddress} joined as {token.Role} with token {token.Id}; "
+                    + $"certificate {issued.Serial} is valid until {issued.Expires.UtcDateTime:u}");
+        }
+
+        if (response.Replaced)
+        {
+            auditor.RecordReplacement(predecessor!, token, remoteAddress);
+        }
+
+        return response;
     }
+
+    private async Task<EnrolmentAnswer?> CheckFleetJoinAsync(EnrolmentRequest request, string nodeId, CertificateEntry? predecessor)
+    {
+        var matches = await Task.WhenAll(nodes.FindAsync(predecessor?.NodeId ?? request.Name), nodes.FindAsync(nodeId))
+            .ConfigureAwait(false);
+        var registry = store.Read();
+        var rejection = RejoinPolicy.CheckOwnership(registry, matches[0]) ?? RejoinPolicy.CheckOwnership(registry, matches[1]);
+        if (rejection is not null || predecessor is not { Revoked: null })
+        {
+            return rejection;
+        }
+
+        return RejoinPolicy.CheckDisconnected(
+            predecessor, matches[0], request.NodeId, time.GetElapsedTime(_startTimestamp), time.GetUtcNow());
+    }
+
+    private EnrolmentAnswer? Throttle(IPAddress remoteAddress)
+    {
+        if (!_attemptLimiter.IsAllowed(remoteAddress))
+        {
+            return Reject("", remoteAddress, "too many failed attempts from this address; check the token and retry in one minute");
+        }
+
+        _attemptLimiter.RecordFailure(remoteAddress);
+        return null;
+    }
+
+    private static CertificateEntry? FindPredecessor(EnrollmentRegistry registry, EnrolmentRequest request) =>
+        request.Role == PeerRoles.Agent ? registry.FindPredecessor(request.Name) : null;
 
     private static bool IsRoleAllowed(string tokenRole, string requestedRole) =>
         tokenRole == requestedRole || (tokenRole is PeerRoles.Operator or PeerRoles.Admin && requestedRole == PeerRoles.Dashboard);
@@ -215,7 +305,7 @@ internal sealed class EnrollmentHandler(
 
     private EnrolmentAnswer Reject(string name, IPAddress remoteAddress, string reason)
     {
-        _attemptLimiter.RecordFailure(remoteAddress);
+        auditor.RecordRejection(name, remoteAddress, reason);
         onRejected(name, $"join request from {remoteAddress}", reason);
         return new EnrolmentAnswer { Refusal = reason };
     }

@@ -17,7 +17,7 @@ internal sealed class EnrollmentRedirector(
     {
         var reason = $"this seed does not issue certificates; join through {issuingSeed.Name} at {issuingSeed.Address} with the same token";
         onRejected("", $"join request from {remoteAddress}", reason);
-        return Task.FromResult(new EnrolmentAnswer { Refusal = reason }.ToByteArray());
+        return Task.FromResult(new EnrolmentAnswer { Refusal = reason, IssuerAddress = issuingSeed.Address.ToString() }.ToByteArray());
     }
 
     public async Task<CertificateIssued> RenewAsync(PeerIdentity peer, CertificateWanted request)

@@ -20,21 +20,28 @@ internal sealed record EnrollmentRegistry(
         Certificates.Values.Where(c => c is { Fleet.IsEphemeral: true, Revoked: null }).Select(c => c.NodeId);
 
     /// <param name="pattern">The allowed names, where <c>*</c> matches any characters and <c>?</c> matches one character.</param>
-    public EnrollmentRegistry AddToken(JoinToken token, string role, string pattern, int maxUses, TimeSpan lifetime, DateTimeOffset now)
+    /// <param name="lifetime">The token lifetime, or null if the token is valid until it is revoked.</param>
+    public EnrollmentRegistry AddToken(
+        JoinToken token, string role, string pattern, int maxUses, TimeSpan? lifetime, DateTimeOffset now, FleetGrant? fleet = null)
     {
         PeerRoles.Validate(role);
         ArgumentOutOfRangeException.ThrowIfLessThan(maxUses, 1);
+        var expires = (now + lifetime) ?? DateTimeOffset.MaxValue;
         var entry = new TokenEntry(
-            token.Id, Convert.ToHexStringLower(token.SecretHash), role, pattern, now, now + lifetime, maxUses, 0, null);
+            token.Id, Convert.ToHexStringLower(token.SecretHash), role, pattern, now, expires, maxUses, 0, null, fleet);
         return this with { Tokens = Tokens.Add(entry.Id, entry) };
     }
+
+    public TokenEntry? FindToken(ReadOnlySpan<byte> secretHash) =>
+        Tokens.TryGetValue(JoinToken.GetId(secretHash), out var entry) && entry.SecretHash == Convert.ToHexStringLower(secretHash)
+            ? entry
+            : null;
 
     /// <summary>Validates a token for the specified name and increments its use count.</summary>
     public (EnrollmentRegistry Document, TokenRedemptionResult Result) Redeem(
         ReadOnlySpan<byte> secretHash, string name, DateTimeOffset now, string nodeId = "")
     {
-        var hash = Convert.ToHexStringLower(secretHash);
-        if (!Tokens.TryGetValue(JoinToken.GetId(secretHash), out var entry) || entry.SecretHash != hash)
+        if (FindToken(secretHash) is not { } entry)
         {
             return Reject(
                 null, TokenRejectionReason.UnknownToken, "unknown token; create one on this seed with `clustermonitor join-token create`");
@@ -81,14 +88,15 @@ internal sealed record EnrollmentRegistry(
                     + $"specify a different name with --name");
         }
 
-        if (FindActiveCertificate(entry.Role, name, nodeId, now) is { } holder)
+        if (FindConflict(entry, name, nodeId, now) is { } holder)
         {
             var subject = holder.HasName(name) ? $"the name {name}" : $"this node ID (registered as {holder.Name})";
+            var origin = entry.Fleet is null ? "" : " that this fleet token cannot replace";
             return Reject(
                 entry,
                 TokenRejectionReason.NameInUse,
-                $"{subject} already has a certificate; specify a different name with --name or, to rejoin the same host, first run "
-                    + $"`clustermonitor cert revoke {holder.Name}`");
+                $"{subject} already has a certificate{origin}; specify a different name with --name or, to rejoin the same host, "
+                    + $"first run `clustermonitor cert revoke {holder.Name}`");
         }
 
         var updatedEntry = entry with { Used = entry.Used + 1 };
@@ -98,15 +106,30 @@ internal sealed record EnrollmentRegistry(
             (this, new TokenRedemptionResult(tokenEntry, reason, text));
     }
 
-    /// <summary>Returns the active agent or seed certificate that conflicts with the name or node ID, or null if there is none.</summary>
-    private CertificateEntry? FindActiveCertificate(
-        string role, string name, string nodeId, DateTimeOffset now) => Certificates.Values.FirstOrDefault(c =>
-        c.Role == role && c.Revoked is null && c.Expires > now && role switch
+    /// <summary>Returns a certificate that has the name or node ID and that the token cannot replace, or null if there is none.</summary>
+    private CertificateEntry? FindConflict(TokenEntry token, string name, string nodeId, DateTimeOffset now)
+    {
+        var holders = Certificates.Values.Where(c => c.Role == token.Role && c.Revoked is null && token.Role switch
         {
             PeerRoles.Agent => c.NodeId.Length > 0 && (c.HasName(name) || c.NodeId == nodeId),
             PeerRoles.Seed => c.HasName(name),
             _ => false,
         });
+        return token.Fleet is null
+            ? holders.FirstOrDefault(c => c.Expires > now)
+            : holders.FirstOrDefault(c => !c.HasName(name) || !token.Pattern.Equals(c.Fleet?.Pattern, StringComparison.OrdinalIgnoreCase));
+    }
+
+    /// <summary>Returns the certificate of the node that a host joining with this name replaces, or null if the node is new.</summary>
+    public CertificateEntry? FindPredecessor(string name)
+    {
+        var latest = Certificates.Values
+            .Where(c => c.Role == PeerRoles.Agent && c.NodeId.Length > 0 && c.HasName(name))
+            .MaxBy(c => (c.Revoked is null, c.Issued));
+        var isRenamed = latest is not null
+            && Certificates.Values.Any(c => c.NodeId == latest.NodeId && c.Revoked is null && !c.HasName(name));
+        return isRenamed ? null : latest;
+    }
 
     public EnrollmentRegistry AddCertificate(CertificateEntry certificate) =>
         this with { Certificates = Certificates.SetItem(certificate.Serial, certificate) };
@@ -178,7 +201,7 @@ internal sealed record EnrollmentRegistry(
     public bool IsRevoked(string serial) => Certificates.GetValueOrDefault(serial)?.Revoked is not null || Retired.Contains(serial);
 
     public EnrollmentRegistry Prune(DateTimeOffset now, TimeSpan retention) => new(
-        Tokens.RemoveRange(Tokens.Values.Where(t => t.Expires < now - retention).Select(t => t.Id)),
+        Tokens.RemoveRange(Tokens.Values.Where(t => (t.Revoked ?? t.Expires) < now - retention).Select(t => t.Id)),
         Certificates.RemoveRange(Certificates.Values.Where(c => c.Expires < now - retention).Select(c => c.Serial)))
     {
         Retired = Retired.RemoveExpired(now - retention),
@@ -197,7 +220,11 @@ internal sealed record TokenEntry(
     DateTimeOffset Expires,
     int Uses,
     int Used,
-    DateTimeOffset? Revoked);
+    DateTimeOffset? Revoked,
+    FleetGrant? Fleet = null)
+{
+    public const int UnlimitedUses = int.MaxValue;
+}
 
 /// <param name="Token">
 /// The ID of the token used to obtain the certificate, another source such as <c>renewal</c>, or an empty string for a local certificate.

@@ -10,8 +10,20 @@ internal static class EnrollmentEndpoints
         routes.Post<JoinTokenRequest, JoinTokenDto>(
             Permission.ManageNodes,
             "/join-tokens",
-            "Create a single-use join token for an agent or dashboard. Requires the seed that holds the cluster CA",
+            "Create a single-use join token or, as an admin, a fleet token. Requires the seed that holds the cluster CA",
             CreateTokenAsync);
+        routes.Get(
+            Permission.ManageNodes,
+            "/join-tokens",
+            "List join tokens",
+            async request => new JoinTokenListDto(
+                (await request.AskAsync<JoinTokenList>(new ListJoinTokens()).ConfigureAwait(false)).Items.Select(JoinTokenInfoDto.From)));
+        routes.Delete(
+            Permission.ManageNodes,
+            "/join-tokens/{name}",
+            "Revoke a join token by ID",
+            async request => new CommandResultDto((await request.AskAsync<OperatorDone>(
+                new RevokeJoinToken { Id = request.Name, Who = request.Caller.Name }).ConfigureAwait(false)).Text));
         routes.Delete(
             Permission.ManageNodes,
             "/nodes/{name}",
@@ -25,8 +37,10 @@ internal static class EnrollmentEndpoints
         var response = await request.AskAsync<OperatorDone>(new MakeToken
         {
             Role = body.Role ?? "",
-            ForMs = ApiRequest.ParseWindowMs(body.For ?? "1h"),
+            ForMs = body is { Fleet: true, For: null } ? 0 : ApiRequest.ParseWindowMs(body.For ?? "1h"),
             Names = body.Names ?? "",
+            Fleet = body.Fleet ?? false,
+            Ephemeral = body.Ephemeral ?? false,
             Who = request.Caller.Name,
         }).ConfigureAwait(false);
         var lines = response.Text.Split('\n');

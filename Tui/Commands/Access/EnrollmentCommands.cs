@@ -56,7 +56,11 @@ internal static class EnrollmentCommands
         command.SetHandler(run => CreateAsync(run, options.CreateRequest(run, getRole(run)), run.Arguments.GetValue(address)));
     }
 
-    public static string[] FormatRow(JoinTokenInfoDto t) => [t.Id, t.Role, t.State, $"{t.Used}/{t.Uses}", t.Names, FormatTime(t.Expires)];
+    public static string[] FormatRow(JoinTokenInfoDto token)
+    {
+        var used = token.Uses > 0 ? $"{token.Used}/{token.Uses}" : $"{token.Used}";
+        return [token.Id, token.FormatRole(), token.State, used, token.Names, token.Expires is null ? "never" : FormatTime(token.Expires)];
+    }
 
     public static string[] FormatRow(CertificateInfoDto c) => [c.Name, c.Role, c.State, FormatTime(c.Expires), c.Source, c.Serial];
 

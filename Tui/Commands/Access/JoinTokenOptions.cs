@@ -23,6 +23,16 @@ internal sealed class JoinTokenOptions
         ? null
         : "must be a single pattern of ASCII letters, digits, '.', '-', '_', '*' and '?', such as 'web-*'");
 
+    private readonly Option<bool> _fleet = new("--fleet")
+    {
+        Description = "Create a token for an image or launch template, by default unlimited and valid until revoked. Requires an admin",
+    };
+
+    private readonly Option<bool> _ephemeral = new("--ephemeral")
+    {
+        Description = "Retire nodes that go offline instead of alerting. Implies --fleet",
+    };
+
     public JoinTokenOptions(ProgramCommand command, string lifetimeOption)
     {
         _lifetime = new Option<string>(lifetimeOption)
@@ -32,18 +42,28 @@ internal sealed class JoinTokenOptions
             DefaultValueFactory = _ => "1h",
         }.WithValidator(OptionValidators.ValidateLifetime);
         command.Add(_lifetime, _uses, _pattern);
+        if (command.Context.IsUnifiedCli)
+        {
+            command.Add(_fleet, _ephemeral);
+        }
     }
 
     public MakeToken CreateRequest(CommandInvocation run, string role)
     {
+        var isEphemeral = run.Arguments.GetValue(_ephemeral);
+        var isFleet = isEphemeral || run.Arguments.GetValue(_fleet);
         HoconUnits.TryDuration(run.Arguments.GetRequiredValue(_lifetime), out var lifetime);
         return new MakeToken
         {
             Role = role,
-            ForMs = (long)lifetime.TotalMilliseconds,
+            ForMs = IsUnlimited(_lifetime) ? 0 : (long)lifetime.TotalMilliseconds,
             Names = run.Arguments.GetRequiredValue(_pattern),
-            Uses = run.Arguments.GetValue(_uses),
+            Fleet = isFleet,
+            Ephemeral = isEphemeral,
+            Uses = IsUnlimited(_uses) ? 0 : run.Arguments.GetValue(_uses),
             Who = AccessCommands.GetUserName(run),
         };
+
+        bool IsUnlimited(Option option) => isFleet && run.Arguments.GetResult(option) is not { Implicit: false };
     }
 }

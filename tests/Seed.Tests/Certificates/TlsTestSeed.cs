@@ -37,6 +37,10 @@ internal sealed class TlsTestSeed : IAsyncDisposable
     public EnrollmentStore Store { get; }
     public ActorSystem System { get; private set; } = null!;
     public HostPort Address { get; private set; }
+    public ConcurrentQueue<EnrollmentEvent> AuditEntries { get; } = new();
+
+    /// <summary>Gets the responses to node queries, by name or ID.</summary>
+    public ConcurrentDictionary<string, NodeDetail> Nodes { get; } = new();
 
     /// <summary>Gets the messages delivered to the recording actors, including the membership actor.</summary>
     public IEnumerable<object> ReceivedMessages => _receivedMessages;
@@ -53,7 +57,9 @@ internal sealed class TlsTestSeed : IAsyncDisposable
         Action<object> onLogEvent = e => seed._logs.Enqueue($"{((LogEvent)e).Message}");
         system.EventStream.Subscribe(system.ActorOf(Props.Create(() => new CallbackActor(onLogEvent))), typeof(LogEvent));
         var recorder = system.ActorOf(Props.Create(() => new RecordingActor(seed._receivedMessages)), SeedPaths.Membership);
-        var trust = new SeedTrustManager(system, seed.Folder, "north", seed.Time, recorder, logger, renewalInterval);
+        var trust = new SeedTrustManager(
+            system, seed.Folder, "north", seed.Time, recorder, logger, renewalInterval, audit: seed.AuditEntries.Enqueue);
+        system.ActorOf(Props.Create(() => new NodeQueryActor(seed.Nodes)), SeedPaths.Router);
         system.RegisterOnTermination(trust.Dispose);
         system.ActorOf(Props.Create(() => new RecordingActor(seed._receivedMessages)), SeedPaths.Nodes);
         system.ActorOf(Props.Create(() => new RecordingActor(seed._receivedMessages)), SeedPaths.Dashboards);
@@ -173,6 +179,12 @@ internal sealed class TlsTestSeed : IAsyncDisposable
         var system = ActorSystemFactory.Start(config, null);
         _systems.Add(system);
         return system;
+    }
+
+    private sealed class NodeQueryActor : ReceiveActor
+    {
+        public NodeQueryActor(ConcurrentDictionary<string, NodeDetail> nodes) => Receive<NodeQuery>(query =>
+            Sender.Tell((object?)nodes.GetValueOrDefault(query.Node) ?? new QueryRefused { Reason = QueryRefusal.UnknownNode }));
     }
 
     private sealed class CallbackActor : ReceiveActor

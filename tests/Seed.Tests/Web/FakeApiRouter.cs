@@ -408,6 +408,9 @@ internal sealed partial class FakeApiRouter : ReceiveActor
                 new ReceiverStatus { Name = "ops", LastDeliveryMs = NowMs - 1, Error = "HTTP 500", FailingSinceMs = NowMs, Queued = 2 },
             },
         });
+        var fleetToken = new JoinTokenInfo { Id = "0a1b2c3d", Role = "agent", State = "active", NamePattern = "web-*", Fleet = true };
+        ReplyTo<ListJoinTokens>(new JoinTokenList { Items = { fleetToken } });
+        ReplyTo<RevokeJoinToken>(new OperatorDone { Text = "revoked token 0a1b2c3d" });
         ReplyTo<MakeToken>(new OperatorDone { Text = "NodeAgent join 10.0.0.1:4053 --token cm1.example" });
         ReceiveAny(_ => Sender.Tell(new OperatorDone { Text = "done" }));
     }

@@ -186,6 +186,22 @@ public sealed class FormTests : WindowTestBase
     }
 
     [Fact]
+    public void The_token_form_creates_lists_and_revokes_a_fleet_token()
+    {
+        var requests = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request);
+        Type("N   " + CtrlS);
+        Assert.True(requests.OfType<MakeToken>().Single() is { Role: "agent", Fleet: true, Ephemeral: true, ForMs: 0 });
+
+        Type("\t\t\t\t\t\r");
+        var token = new JoinTokenInfo { Id = "0a1b2c3d", State = "active", NamePattern = "web-*", Fleet = true, Used = 3 };
+        Respond(requests.OfType<ListJoinTokens>().Single(), new JoinTokenList { Items = { token } });
+        Assert.Contains("0a1b2c3d web-*: fleet, 3 uses, valid until revoked", ScreenText);
+
+        Type("\t\ry");
+        Assert.Equal(token.Id, requests.OfType<RevokeJoinToken>().Single().Id);
+    }
+
+    [Fact]
     public void The_token_form_allows_remote_agents_before_it_creates_the_token()
     {
         (_state.LiveFleet.Seed.Address, _state.LiveFleet.Seed.SupportsConfig) = ("127.0.0.1:4053", true);
@@ -203,7 +219,7 @@ public sealed class FormTests : WindowTestBase
     [Theory]
     [InlineData(ConfigItemSource.Default, """{"enabled":false}""", "enter the seed address.")]
     [InlineData(ConfigItemSource.File, """{"enabled":false}""", "restart the seed with --host 0.0.0.0.")]
-    [InlineData(ConfigItemSource.Store, """{"address":"seed.example"}""", "single-use token.")]
+    [InlineData(ConfigItemSource.Store, """{"address":"seed.example"}""", "secret token.")]
     public void The_token_form_explains_how_to_allow_remote_agents(ConfigItemSource source, string body, string expected)
     {
         (_state.LiveFleet.Seed.Address, _state.LiveFleet.Seed.SupportsConfig) = ("127.0.0.1:4053", true);

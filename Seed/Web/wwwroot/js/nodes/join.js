@@ -7,6 +7,7 @@ import { readFields, renderField } from '../lib/fields.js';
 import { openDialog, runFormAction } from '../lib/form.js';
 import { getPageUrl } from '../lib/url.js';
 import { currentUser } from '../lib/user.js';
+import { openFleetTokensDialog } from './fleet-tokens.js';
 
 /** @typedef {import('../lib/config.js').ConfigEntry} ConfigEntry */
 /** @typedef {import('./fleet.js').Fleet} Fleet */
@@ -43,7 +44,8 @@ export function createJoinPanel(fleet) {
   const createButton = renderButton('Create join command', createCommand, 'btn primary');
   const element = h('div', { class: 'stack tight' },
     h('p', { class: 'hint' }, 'The agent package is "clustermonitor-agent". For containers and other platforms, see docs/install.md.'),
-    access, allowLogs, output, h('div', { class: 'row' }, createButton, lifetime));
+    access, allowLogs, output, h('div', { class: 'row' }, createButton, lifetime,
+      h('button', { type: 'button', class: 'btn', 'data-needs': 'administer', onclick: openFleetTokensDialog }, 'Fleet tokens')));
   let arrivalTimer = 0;
   let joinCommand = '';
   allowLogs.addEventListener('change', renderCommand);

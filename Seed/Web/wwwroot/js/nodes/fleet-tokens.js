@@ -1,0 +1,85 @@
+// Creates, lists and revokes the reusable join tokens for images and launch templates.
+import { get, post, request } from '../lib/api.js';
+import { renderCopyable } from '../lib/copy.js';
+import { h } from '../lib/dom.js';
+import { readFields, renderField } from '../lib/fields.js';
+import { openDialog, runFormAction } from '../lib/form.js';
+
+/** @typedef {{ id: string, state: string, used: number, names: string, fleet: boolean, ephemeral: boolean }} JoinToken */
+
+export function openFleetTokensDialog() {
+  const names = renderField(
+    { path: 'names', label: 'Node names', required: true, hint: 'A pattern for the hosts that may join, such as web-*.' }, { names: '*' });
+  const ephemeral = renderField(
+    { path: 'ephemeral', type: 'checkbox', label: 'Ephemeral nodes', hint: 'Retire nodes that go offline instead of alerting.' }, {});
+  const output = h('div', { class: 'stack tight' });
+  const list = h('div', {});
+  const createButton = h('button', { type: 'button', class: 'btn primary', onclick: () => run(create) }, 'Create fleet token');
+  names.addEventListener('keydown', event => {
+    if (event.key === 'Enter') {
+      event.preventDefault();
+      createButton.click();
+    }
+  });
+
+  /** @param {() => Promise<unknown>} action */
+  function run(action) {
+    return runFormAction(/** @type {HTMLFormElement} */ (list.closest('form')), action);
+  }
+
+  async function create() {
+    const { command, loopback } = await post(
+      'join-tokens', { ...readFields(names), fleet: true, ephemeral: ephemeral.querySelector(':checked') !== null });
+    // The format is "NodeAgent join HOST:PORT --token TOKEN".
+    const [, , address, , token] = (loopback?.command ?? command).split(' ');
+    output.replaceChildren(
+      h('p', {}, 'Add this to /etc/clustermonitor/agent.conf in the image. The token is shown only once.'),
+      renderCopyable(`monitor.agent { seeds = ["${address}"], token = "${token}" }`));
+    if (loopback) {
+      output.append(h('p', { class: 'notice warn' }, 'This address works only on the seed host. Allow remote agents first.'));
+    }
+    await load();
+  }
+
+  /** @param {JoinToken} token */
+  async function revoke(token) {
+    const isConfirmed = await openDialog({
+      title: `Revoke token ${token.id}?`,
+      content: [h('p', {}, 'New and rebuilt hosts can no longer join with it. Nodes that have already joined stay connected.')],
+      submitLabel: 'Revoke',
+      submit: async () => { await request('DELETE', `join-tokens/${token.id}`); },
+    });
+    if (isConfirmed) {
+      output.replaceChildren();
+      await run(load);
+      createButton.focus();
+    }
+  }
+
+  /** @param {JoinToken} token */
+  function renderRow(token) {
+    const button = h('button',
+      { type: 'button', class: 'btn sm', 'aria-label': `Revoke token ${token.id}`, onclick: () => revoke(token) }, 'Revoke');
+    return h('tr', {}, [token.id, token.names, token.ephemeral ? 'Yes' : 'No', String(token.used), button].map(cell => h('td', {}, cell)));
+  }
+
+  async function load() {
+    /** @type {{ tokens: JoinToken[] }} */
+    const { tokens } = await get('join-tokens');
+    const rows = tokens.filter(token => token.fleet && token.state === 'active').map(renderRow);
+    const header = h('tr', {}, ['Token', 'Names', 'Ephemeral', 'Uses', 'Action'].map(text => h('th', {}, text)));
+    list.replaceChildren(rows.length > 0
+      ? h('table', {}, h('thead', {}, header), h('tbody', {}, rows))
+      : h('p', { class: 'hint' }, 'This seed has no active fleet tokens.'));
+  }
+
+  const closed = openDialog({
+    title: 'Fleet tokens',
+    content: [
+      h('p', {}, 'A fleet token is valid until revoked. Hosts join when they boot, and a rebuilt host continues as the same node.'),
+      names, ephemeral, h('div', {}, createButton), output, list],
+    wide: true,
+  });
+  run(load);
+  return closed;
+}

@@ -1,0 +1,150 @@
+using ClusterMonitor.Hosting.Enrollment;
+using ClusterMonitor.Seed.Certificates;
+using ClusterMonitor.Seed.Certificates.Enrollment;
+using static ClusterMonitor.Messages.AvailabilityState;
+
+namespace ClusterMonitor.Seed.Tests.Certificates;
+
+public sealed class FleetTokenTests : IAsyncLifetime
+{
+    private readonly UptimeProvider _time = new();
+    private TlsTestSeed _seed = null!;
+    private JoinToken _token = null!;
+
+    public async Task InitializeAsync()
+    {
+        _seed = await TlsTestSeed.StartAsync(_time);
+        _token = await CreateTokenAsync("web-*");
+    }
+
+    public async Task DisposeAsync() => await _seed.DisposeAsync();
+
+    [Fact]
+    public async Task A_rebuilt_host_gets_the_node_id_only_after_the_node_is_known_to_be_disconnected()
+    {
+        using var original = await JoinAsync(_token, "web-1", "old");
+        SetState("old", AvailabilityDown);
+        await AssertRejectedAsync("the seed has just started", JoinAsync(_token, "web-1", "new"));
+        _time.Uptime = TimeSpan.FromHours(1);
+        foreach (var state in new[] { AvailabilityJoining, AvailabilityUp, AvailabilitySuspect, AvailabilityUnknown })
+        {
+            SetState("old", state);
+            await AssertRejectedAsync("only a disconnected node", JoinAsync(_token, "web-1", "new"));
+        }
+
+        SetState("old", AvailabilityDown);
+        using var rebuilt = await JoinAsync(await CreateTokenAsync("web-*"), "web-1", "new");
+
+        Assert.Equal(("old", true), (GetNodeId(rebuilt), rebuilt.IsReplacement));
+        Assert.True(_seed.Store.Read().IsRevoked(original.Certificate.SerialNumber));
+        Assert.False(_seed.Store.Read().IsRevoked(rebuilt.Certificate.SerialNumber));
+        Assert.Equal("node.replace", Assert.Single(_seed.AuditEntries).Action);
+        await AssertRejectedAsync("has just joined", JoinAsync(_token, "web-1", "third"));
+    }
+
+    [Fact]
+    public async Task A_fleet_token_cannot_take_over_a_node_outside_its_fleet()
+    {
+        _time.Uptime = TimeSpan.FromHours(1);
+        using var manual = await JoinAsync(await _seed.CreateTokenAsync(), "web-1", "manual");
+        using var other = await JoinAsync(await CreateTokenAsync("*"), "web-2", "other");
+        SetState("local", AvailabilityDown);
+
+        await AssertRejectedAsync("cannot replace", JoinAsync(_token, "web-1", "new"));
+        await AssertRejectedAsync("cannot replace", JoinAsync(_token, "web-2", "new"));
+        await AssertRejectedAsync("cannot replace", JoinAsync(_token, "web-3", "manual"));
+        await AssertRejectedAsync("did not join with a fleet token", JoinAsync(_token, "web-3", "local"));
+    }
+
+    [Fact]
+    public async Task A_retired_host_can_enroll_again_but_a_revoked_host_needs_a_new_token()
+    {
+        using var first = await JoinAsync(_token, "web-1", "id");
+        await AssertRejectedAsync("already joined", JoinAsync(_token, "web-1", "id", first));
+        await _seed.Store.UpdateAsync(registry => (registry.Retire(["id"]), true));
+        using var second = await JoinAsync(_token, "web-1", "id", first);
+        Assert.Equal(("id", false), (GetNodeId(second), second.IsReplacement));
+        Assert.Equal(["id"], _seed.Store.Read().EphemeralNodeIds);
+
+        await _seed.Store.UpdateAsync(registry => registry.RevokeCertificates("web-1", _time.GetUtcNow()));
+        await AssertRejectedAsync("was revoked", JoinAsync(_token, "web-1", "id", second));
+        using var reinstalled = await JoinAsync(await _seed.CreateTokenAsync(), "web-1", "new");
+        Assert.Equal(("id", true), (GetNodeId(reinstalled), reinstalled.IsReplacement));
+    }
+
+    [Fact]
+    public async Task Repeated_rejections_are_audited_once_and_do_not_block_the_address()
+    {
+        var revoked = await CreateTokenAsync("web-*");
+        await _seed.Store.UpdateAsync(registry => registry.RevokeToken(revoked.Id, _time.GetUtcNow()));
+        for (var i = 0; i <= AttemptLimiter.MaxFailuresPerMinute; i++)
+        {
+            await AssertRejectedAsync("has been revoked", JoinAsync(revoked, "web-1", "id"));
+            await AssertRejectedAsync("token", JoinAsync(JoinToken.Create(_token.Fingerprint), "web-1", "id"));
+        }
+
+        using var joined = await JoinAsync(_token, "web-1", "id");
+        Assert.Single(_seed.AuditEntries, entry => entry.Error.Contains("has been revoked", StringComparison.Ordinal));
+        Assert.Single(_seed.AuditEntries, entry => entry.Error.Contains("unknown token", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Retired_certificates_stay_rejected_in_a_bounded_number_of_ranges_on_all_seeds()
+    {
+        var random = new Random(1);
+        var now = _time.GetUtcNow();
+        var entries = Enumerable.Range(0, 10_000)
+            .Select(i => new CertificateEntry($"{i:X32}", $"web-{i}", PeerRoles.Agent, "t", now, now.AddDays(365), null, $"{i}"))
+            .ToArray();
+        random.Shuffle(entries);
+        var standby = EnrollmentRegistry.Empty.Merge(entries);
+        var registry = entries.Skip(50).Chunk(1_000).Aggregate(standby, (current, batch) => current.Retire(batch.Select(c => c.NodeId)));
+
+        Assert.InRange(registry.Retired.Ranges.Count, 1, 51);
+        Assert.Equal(entries.Take(50), entries.Where(c => !registry.IsRevoked(c.Serial)));
+        Assert.Same(registry, registry.Merge(entries));
+        Assert.Equal(50, standby.MergeRetired(registry.Retired.Ranges).Certificates.Count);
+        Assert.Empty(registry.Prune(now.AddDays(366), TimeSpan.Zero).Retired.Ranges);
+    }
+
+    private static string GetNodeId(EnrollmentCredentials credentials) =>
+        PeerIdentity.FromCertificate(credentials.Certificate, null).NodeId;
+
+    private static async Task AssertRejectedAsync(string reason, Task join) =>
+        Assert.Contains(reason, (await Assert.ThrowsAsync<UserError>(() => join)).Message, StringComparison.Ordinal);
+
+    private void SetState(string nodeId, AvailabilityState state) => _seed.Nodes[nodeId] = new NodeDetail
+    {
+        Node = new FleetNode { NodeId = nodeId, Identity = new NodeIdentity(), Standing = new NodeStanding { State = state } },
+        Evidence = new Evidence { LastHeartbeatMs = _time.GetUtcNow().ToUnixTimeMilliseconds() },
+    };
+
+    private async Task<JoinToken> CreateTokenAsync(string pattern)
+    {
+        using var authority = CertificateAuthorityStore.LoadOrCreate(_seed.Folder, _time, _ => { });
+        var token = JoinToken.Create(authority.Fingerprint);
+        var fleet = new FleetGrant(pattern, IsEphemeral: true);
+        await _seed.Store.UpdateAsync(registry =>
+            (registry.AddToken(token, PeerRoles.Agent, pattern, TokenEntry.UnlimitedUses, null, _time.GetUtcNow(), fleet), true));
+        return token;
+    }
+
+    private Task<EnrollmentCredentials> JoinAsync(JoinToken token, string name, string nodeId, EnrollmentCredentials? previous = null)
+    {
+        var options = new EnrollmentOptions(_seed.Address, token, name, nodeId, PeerRoles.Agent)
+        {
+            AcceptsNodeId = true,
+            PreviousCertificate = previous?.Certificate,
+        };
+        return EnrollmentClient.RunAsync(options, TimeProvider.System, CancellationToken.None);
+    }
+
+    private sealed class UptimeProvider : TimeProvider
+    {
+        public TimeSpan Uptime { get; set; }
+
+        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
+
+        public override long GetTimestamp() => Uptime.Ticks;
+    }
+}
