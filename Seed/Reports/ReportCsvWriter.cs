@@ -2,12 +2,8 @@ using ClusterMonitor.Seed.Notifications;
 
 namespace ClusterMonitor.Seed.Reports;
 
-/// <summary>
-/// Formats a report as CSV (RFC 4180). Text that starts like a formula is prefixed with an apostrophe to prevent CSV injection (OWASP).
-/// </summary>
-/// <param name="useDecimalComma">
-/// Whether to use a decimal comma (<c>99,95</c>) and a semicolon delimiter, as spreadsheets in many locales expect.
-/// </param>
+/// <summary>Formats a report as CSV.</summary>
+/// <param name="useDecimalComma">See <see cref="CsvWriter"/>.</param>
 internal sealed class ReportCsvWriter(ReportAnswer report, TimeZoneInfo zone, bool useDecimalComma = false)
 {
     public const string NodesTableName = "nodes";
@@ -24,7 +20,7 @@ internal sealed class ReportCsvWriter(ReportAnswer report, TimeZoneInfo zone, bo
     });
 
     /// <summary>Returns the CSV content with a byte order mark, which Excel requires to detect UTF-8.</summary>
-    public string WriteWithBom(string name) => CsvText.ByteOrderMark + Write(name);
+    public string WriteWithBom(string name) => CsvWriter.ByteOrderMark + Write(name);
 
     public ImmutableArray<CsvAttachment> CreateAttachments() =>
         [.. TableNames.Select(name => new CsvAttachment($"{name}-{report.Period}.csv", Encoding.UTF8.GetBytes(WriteWithBom(name))))];
@@ -91,23 +87,24 @@ internal sealed class ReportCsvWriter(ReportAnswer report, TimeZoneInfo zone, bo
 
     private string FormatRows(IEnumerable<object[]> rows)
     {
-        var text = new StringBuilder();
+        var csv = new CsvWriter(useDecimalComma);
         foreach (var row in rows)
         {
-            text.AppendJoin(useDecimalComma ? ';' : ',', row.Select(FormatCell)).Append("\r\n");
+            foreach (var cell in row)
+            {
+                if (cell is string text)
+                {
+                    csv.WriteText(text);
+                }
+                else
+                {
+                    csv.WriteNumber((IFormattable)cell);
+                }
+            }
+
+            csv.EndRow();
         }
 
-        return text.ToString();
-    }
-
-    private string FormatCell(object value)
-    {
-        if (value is not string text)
-        {
-            var number = ((IFormattable)value).ToString(null, CultureInfo.InvariantCulture);
-            return useDecimalComma ? number.Replace('.', ',') : number;
-        }
-
-        return CsvText.Escape(text);
+        return csv.ToString();
     }
 }

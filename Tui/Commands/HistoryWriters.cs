@@ -72,45 +72,46 @@ internal sealed class HistoryJsonLinesWriter(TextWriter output) : IHistoryWriter
 /// </summary>
 internal sealed class HistoryCsvWriter(TextWriter output, bool isMultiSeries) : IHistoryWriter
 {
-    private readonly StringBuilder _buffer = new();
+    private readonly CsvWriter _csv = new();
     private bool _isHeaderWritten;
 
     public void Write(HistoryAnswer chunk)
     {
         EnsureHeader();
-        var culture = CultureInfo.InvariantCulture;
         foreach (var series in chunk.Series)
         {
-            var attributes = MetricSelectors.FormatAttributes(series.Selector);
-            var seriesColumns = isMultiSeries
-                ? $"{EscapeField(chunk.Node)},{EscapeField(series.Selector?.Metric ?? "")},{EscapeField(attributes)},"
-                : "";
+            string[] seriesColumns = isMultiSeries
+                ? [chunk.Node, series.Selector?.Metric ?? "", MetricSelectors.FormatAttributes(series.Selector)]
+                : [];
             for (var i = 0; i < series.TimeMs.Count; i++)
             {
-                _buffer.Append(culture, $"{series.TimeMs[i]},{seriesColumns}{series.MinOf(i):R},{series.Avg[i]:R},{series.MaxOf(i):R}\r\n");
+                _csv.WriteNumber(series.TimeMs[i]);
+                _csv.WriteText(seriesColumns);
+                _csv.WriteNumber(series.MinOf(i));
+                _csv.WriteNumber(series.Avg[i]);
+                _csv.WriteNumber(series.MaxOf(i));
+                _csv.EndRow();
             }
         }
 
-        output.Write(_buffer);
-        _buffer.Clear();
+        _csv.FlushTo(output);
     }
 
     public void Complete()
     {
         EnsureHeader();
-        output.Write(_buffer);
+        _csv.FlushTo(output);
         output.Flush();
     }
-
-    public static string EscapeField(string text) =>
-        text.AsSpan().IndexOfAny(",\"\r\n") < 0 ? text : $"\"{text.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
 
     private void EnsureHeader()
     {
         if (!_isHeaderWritten)
         {
             _isHeaderWritten = true;
-            _buffer.Append(isMultiSeries ? "time_ms,node,metric,attributes,min,avg,max\r\n" : "time_ms,min,avg,max\r\n");
+            string[] seriesColumns = isMultiSeries ? ["node", "metric", "attributes"] : [];
+            _csv.WriteText(["time_ms", .. seriesColumns, "min", "avg", "max"]);
+            _csv.EndRow();
         }
     }
 }

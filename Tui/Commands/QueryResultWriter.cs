@@ -65,20 +65,30 @@ internal static class QueryResultWriter
     {
         var labels = result.Series.Select(series => series.GetLabels()).ToList();
         List<string> names = [.. labels.SelectMany(set => set.Keys).Distinct().Order(StringComparer.Ordinal)];
-        output.Write($"time_ms,{Join(names)}value\r\n");
+        var csv = new CsvWriter();
+        csv.WriteText(["time_ms", .. names, "value"]);
+        csv.EndRow();
         foreach (var text in result.Strings)
         {
-            output.Write(FormattableString.Invariant($"{request.StartMs},{HistoryCsvWriter.EscapeField(text)}\r\n"));
+            csv.WriteNumber(request.StartMs);
+            csv.WriteText(text);
+            csv.EndRow();
         }
 
+        csv.FlushTo(output);
         foreach (var (series, set) in result.Series.Zip(labels))
         {
-            var cells = Join(names.Select(name => set.GetValueOrDefault(name, "")));
-            output.Write(string.Concat(GetPoints(series).Select(
-                point => FormattableString.Invariant($"{point.TimeMs},{cells}{PrometheusJsonWriter.FormatValue(point.Value)}\r\n"))));
-        }
+            string[] cells = [.. names.Select(name => set.GetValueOrDefault(name, ""))];
+            foreach (var (timeMs, value) in GetPoints(series))
+            {
+                csv.WriteNumber(timeMs);
+                csv.WriteText(cells);
+                csv.WriteText(PrometheusJsonWriter.FormatValue(value));
+                csv.EndRow();
+            }
 
-        static string Join(IEnumerable<string> fields) => string.Concat(fields.Select(field => HistoryCsvWriter.EscapeField(field) + ","));
+            csv.FlushTo(output);
+        }
     }
 
     /// <summary>Puts the name and the node first, and omits <c>instance</c> if it only repeats the node.</summary>

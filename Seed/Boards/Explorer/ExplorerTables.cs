@@ -61,17 +61,19 @@ internal static class ExplorerTables
             columns.Add(("UTC offset (hours)", times.ConvertAll(time => time.Offset.TotalHours)));
         }
 
-        var csv = new StringBuilder();
-        csv.AppendJoin(',', columns.Select(column => column.Heading).Prepend($"time ({zone.Id})").Select(CsvText.Escape)).Append("\r\n");
+        var csv = new CsvWriter();
+        csv.WriteText([$"time ({zone.Id})", .. columns.Select(column => column.Heading)]);
+        csv.EndRow();
         foreach (var (i, time) in times.Index())
         {
-            csv.Append(CultureInfo.InvariantCulture, $"{time:yyyy-MM-dd HH:mm:ss}");
+            csv.WriteText(time.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture));
             foreach (var (_, values) in columns)
             {
-                csv.Append(',').Append(double.IsNaN(values[i]) ? "" : FormatNumber(values[i]));
+                csv.WriteText(double.IsNaN(values[i]) ? "" : FormatNumber(values[i]));
             }
 
-            if (csv.Append("\r\n").Length > MaxCsvMebibytes << 20)
+            csv.EndRow();
+            if (csv.Length > MaxCsvMebibytes << 20)
             {
                 throw new UserError($"the CSV file would exceed {MaxCsvMebibytes} MiB; select fewer nodes or combine the series");
             }

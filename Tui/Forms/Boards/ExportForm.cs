@@ -37,7 +37,7 @@ internal sealed class ExportForm : Form
                     : name);
                 using (var writer = new StreamWriter(new FileStream(path, FileMode.CreateNew)))
                 {
-                    writer.Write(CsvText.ByteOrderMark + csv);
+                    writer.Write(CsvWriter.ByteOrderMark + csv);
                 }
 
                 Close(state, $"Saved {path}");
