@@ -17,6 +17,17 @@ internal sealed record MaintenanceSubject(string Name, IReadOnlyDictionary<strin
     public static (List<MaintenanceSubject> Matches, string? Problem) Select(
         List<MaintenanceSubject> subjects, string[] terms, string noun = "node or check")
     {
+        foreach (var term in terms)
+        {
+            // A mistyped exclusion would select the subject that it was meant to protect.
+            if (NodeSelector.GetExcludedTerm(term) is { } excluded
+                && (NodeSelector.GetExcludedTerm(excluded) is not null || Match([excluded]).Count == 0))
+            {
+                var hint = SpellingSuggester.FormatHint(excluded, subjects.Select(s => s.Name));
+                return ([], $"no {noun} matches the exclusion \"{term}\"{hint}");
+            }
+        }
+
         var matches = Match(terms);
         var unmatched = terms.FirstOrDefault(term => Match([term]).Count == 0) ?? (matches.Count == 0 ? string.Join(',', terms) : null);
         return (matches, unmatched is null

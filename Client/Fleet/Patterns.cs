@@ -79,11 +79,25 @@ internal sealed record NodeSelector(Patterns Name, KeyedPatterns Labels)
     public static NodeSelector Parse(IReadOnlyCollection<string> terms) => terms.Count == 0 ? All : new(
         new Patterns(terms.Where(term => !term.Contains('=', StringComparison.Ordinal)), isHostName: true),
         new KeyedPatterns(terms
-            .Select(term => term.Split('=', 2, StringSplitOptions.TrimEntries))
+            .Select(term => NormalizeExclusion(term).Split('=', 2, StringSplitOptions.TrimEntries))
             .Where(parts => parts.Length == 2)
             .GroupBy(parts => parts[0], parts => parts[1], StringComparer.Ordinal)
             .Select(label => KeyValuePair.Create(label.Key, new Patterns(label)))));
 
     public bool Matches(string name, IReadOnlyDictionary<string, string> labels) =>
         Name.Matches(name) && Labels.Matches(key => labels.GetValueOrDefault(key));
+
+    /// <summary>Returns the term that selects what an exclusion removes, or null if the term is not an exclusion.</summary>
+    public static string? GetExcludedTerm(string term) => term.Split('=', 2, StringSplitOptions.TrimEntries) switch
+    {
+        [['!', .. var name]] => name,
+        [['!', .. var label], var pattern] => $"{label}={pattern}",
+        [[.. var label, '!'], var pattern] => $"{label}={pattern}",
+        [var label, ['!', .. var pattern]] => $"{label}={pattern}",
+        _ => null,
+    };
+
+    /// <summary>Rewrites <c>!dc=fra</c> and <c>dc!=fra</c> as <c>dc=!fra</c>.</summary>
+    private static string NormalizeExclusion(string term) =>
+        GetExcludedTerm(term)?.Split('=', 2) is [var label, var pattern] ? $"{label}=!{pattern}" : term;
 }

@@ -39,7 +39,8 @@ export function findUnmatchedTerms(terms, targets) {
     const separator = term.indexOf('=');
     const key = separator < 0 ? null : term.slice(0, separator).trim();
     const pattern = term.slice(separator + 1).trim();
-    return !pattern.startsWith('!') && term !== '*' && !targets.some(({ name, labels }) => key === null
+    const isExclusion = pattern.startsWith('!') || /^!|!$/.test(key ?? '');
+    return !isExclusion && term !== '*' && !targets.some(({ name, labels }) => key === null
       ? matchesPattern(pattern.toLowerCase(), name.toLowerCase())
       : matchesPattern(pattern, String(labels?.[key] ?? '')));
   });
