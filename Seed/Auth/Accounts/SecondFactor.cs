@@ -112,9 +112,18 @@ internal sealed record SecondFactor(string UserName, string UserId, string Id, s
         }
 
         var totp = new Totp(Base32Encoding.ToBytes(Key));
-        return totp.VerifyTotp(now.UtcDateTime, code, out var step, VerificationWindow.RfcSpecifiedNetworkDelay)
-            ? Use(step.ToString(CultureInfo.InvariantCulture), CodeResult.Accepted)
-            : new CodeVerification(CodeResult.Incorrect, new CodeAttempt(Secrets.GenerateId(), Id, now, CodeId: null));
+        if (!totp.VerifyTotp(now.UtcDateTime, code, out var step, VerificationWindow.RfcSpecifiedNetworkDelay))
+        {
+            return new CodeVerification(CodeResult.Incorrect, new CodeAttempt(Secrets.GenerateId(), Id, now, CodeId: null));
+        }
+
+        // A code invalidates earlier ones. Only the verification window counts, so that setting the clock back does not lock users out.
+        if (previous.Exists(attempt => long.TryParse(attempt.CodeId, CultureInfo.InvariantCulture, out var used) && used - step is 1 or 2))
+        {
+            return new CodeVerification(CodeResult.AlreadyUsed);
+        }
+
+        return Use(step.ToString(CultureInfo.InvariantCulture), CodeResult.Accepted);
 
         CodeVerification Use(string codeId, CodeResult result) => previous.Exists(attempt => attempt.CodeId == codeId)
             ? new CodeVerification(CodeResult.AlreadyUsed)

@@ -67,9 +67,11 @@ internal static class TwoFactorPages
         CodeResult.Throttled => new(
             $"Too many incorrect codes. Use a recovery code, or try again in {FormatDelay(verification.RetryAfter)}.",
             StatusCodes.Status429TooManyRequests),
-        CodeResult.AlreadyUsed => new("This code has already been used. Enter a new code.", StatusCodes.Status403Forbidden),
+        CodeResult.AlreadyUsed => new("This code or a later one has already been used. Enter a new code.", StatusCodes.Status403Forbidden),
         CodeResult.Expired => new("The sign-in has expired. Sign in or open your link again.", StatusCodes.Status403Forbidden),
-        _ => new("The code is incorrect. Enter the current code, and check your device's clock.", StatusCodes.Status403Forbidden),
+        _ => new(
+            "The code is incorrect. Enter the current code, and check the clocks of your device and the seed.",
+            StatusCodes.Status403Forbidden),
     };
 
     public static AuditEvent ToDenial(AuditEvent auditEvent, CodeVerification verification) => auditEvent with

@@ -36,6 +36,16 @@ public sealed class TwoFactorTests : DataFolderTestBase
             .Verify("081 804", [], DateTimeOffset.FromUnixTimeSeconds(1_111_111_109 + offsetSeconds)).IsAccepted);
 
     [Fact]
+    public void A_code_invalidates_earlier_codes()
+    {
+        _seed.AddSecondFactor(_ann);
+        var earlier = Code;
+        _clock.Advance(TimeSpan.FromSeconds(30));
+        Assert.Equal(CodeResult.Accepted, Complete(_seed, SignIn(_seed), Code).Result);
+        Assert.Equal(CodeResult.AlreadyUsed, Complete(_seed, SignIn(_seed), earlier).Result);
+    }
+
+    [Fact]
     public void A_code_works_once_on_all_seeds_that_share_a_database()
     {
         var recoveryCodes = _seed.AddSecondFactor(_ann);
