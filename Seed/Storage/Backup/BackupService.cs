@@ -110,6 +110,9 @@ internal sealed class BackupService(
             var isOwn = status.Seed == seed;
             var isDue = settings.GetDueMs(status, seed, nowMs) <= nowMs || (isStartup && isOwn && status.Error is not null);
 
+            // A missing file does not count, because scripts may move backups to another host.
+            isDue |= isOwn && status.Error is null && !Directory.Exists(settings.Directory);
+
             // The interval may have changed since the last backup.
             var updated = isOwn && status.LastGoodMs > 0 ? status with { OverdueMs = GetOverdueMs(settings, status.LastGoodMs) } : status;
             started = isDue ? updated with { Seed = seed, AttemptMs = nowMs } : null;

@@ -31,6 +31,16 @@ public sealed class ScheduledBackupTests : DataFolderTestBase
         BackupStatus.GetProblems(_store.Current, _ => true, _time.GetUtcNow().ToUnixTimeMilliseconds());
 
     [Fact]
+    public void A_backup_is_due_as_soon_as_the_directory_is_deleted()
+    {
+        Poll(Sources);
+        Directory.Delete(_schedule.Directory, recursive: true);
+        _time.Advance(TimeSpan.FromMinutes(1));
+        Poll(Sources);
+        Assert.Equal(["clustermonitor-a-20270104T030100Z.backup"], Files);
+    }
+
+    [Fact]
     public void Keeps_the_newest_backups_across_restarts_and_leaves_other_files_alone()
     {
         Directory.CreateDirectory(_schedule.Directory);
