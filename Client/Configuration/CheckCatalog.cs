@@ -110,6 +110,7 @@ internal static class CheckCatalog
     [
         Number("min-days-valid", "Certificate warning", "14", "days before the certificate expires") with { Unit = "days" },
         Switch("tls-skip-verify", "Accept any CA", "off") with { IsDestination = true },
+        Switch("tls-insecure", "Skip all TLS verification", "off") with { IsDestination = true },
         Advanced("tls-ca", "CA certificate", "PEM text of a private CA") with
         {
             Type = FieldType.Multiline, IsDestination = true, DefaultDescription = "the CAs of the agent's host",
@@ -148,7 +149,10 @@ internal static class CheckCatalog
                 Advanced("not-text", "Must not contain"),
                 Advanced("regex", "Response must match", "a regular expression"),
                 Advanced("not-regex", "Must not match", "a regular expression"),
-                Advanced("json", "JSON comparisons", "such as status = ok or queue.length < 100") with { Type = FieldType.Comparisons },
+                Advanced("json", "JSON comparisons", "such as status = ok, len(queue) < 100 or has(error) = false") with
+                {
+                    Type = FieldType.Comparisons,
+                },
                 Advanced("method", "Method", "such as HEAD or POST") with { Default = "GET" },
                 Advanced("body", "Request body", "usually requires a method such as POST") with
                 {
@@ -169,7 +173,7 @@ internal static class CheckCatalog
             "TCP",
             TargetSyntax.HostPort,
             ("Host and port", "such as db.example:5432"),
-            Advanced("send", "Text to send", @"such as PING\r\n") with { IsSecret = true },
+            Advanced("send", "Text to send", @"such as PING\r\n, or \xff for a byte") with { IsSecret = true },
             Advanced("expect", "Response must contain", "such as +PONG"),
             IpFamily),
         CreateMailType(CheckKind.Smtp, "SMTP", defaultPort: 25, examplePort: 587),

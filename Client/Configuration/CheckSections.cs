@@ -12,7 +12,7 @@ internal static class CheckSections
             "match",
         ]),
         ("Request", []),
-        ("TLS", ["name", "min-days-valid", "tls-skip-verify", "tls-ca", "tls-cert", "tls-key"]),
+        ("TLS", ["name", "min-days-valid", "tls-skip-verify", "tls-insecure", "tls-ca", "tls-cert", "tls-key"]),
         ("Failure detection", ["timeout", "slower-than", "locations", "quorum", "retries", "runs-on", "invert"]),
         ("Organization", ["title", "description", "group", "labels"]),
     ];

@@ -34,6 +34,9 @@ internal readonly struct CheckDto(ServiceInfo check, bool includeHistory = false
     public string? Group => Json.NullIfEmpty(check.Group);
     public IReadOnlyDictionary<string, string> Labels => check.Labels;
 
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool TlsInsecure => check.TlsInsecure;
+
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public PushStatusDto? Push => check.Push is { } push ? new PushStatusDto(push) : null;
 

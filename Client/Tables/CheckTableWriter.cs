@@ -98,8 +98,11 @@ internal static class CheckTableWriter
     /// <summary>
     /// Formats the check target, for example <c>https://shop.example/</c>, <c>ping db-1</c> or <c>tls mail.example:443</c>.
     /// </summary>
-    public static string FormatTarget(ServiceInfo check) =>
-        check.Kind == CheckKind.Http ? check.Target : $"{check.Kind.Word()} {check.Target}";
+    public static string FormatTarget(ServiceInfo check)
+    {
+        var target = check.Kind == CheckKind.Http ? check.Target : $"{check.Kind.Word()} {check.Target}";
+        return check.TlsInsecure ? $"{target} [TLS not verified]" : target;
+    }
 
     public static string FormatPush(PushStatus push, Clock clock)
     {

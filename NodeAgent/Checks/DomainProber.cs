@@ -10,12 +10,10 @@ internal sealed class DomainProber(RdapClient client) : IProber
     {
         var options = context.Task.Domain ?? new DomainOptions();
         var registration = await client.GetDomainAsync(context.Task.Target, options.RdapUrl, context).ConfigureAwait(false);
-        var remaining = registration.ExpiresAt - context.Now;
-        var days = Quantity.FormatCount((int)remaining.Duration().TotalDays, "day");
-        var date = registration.ExpiresAt.UtcDateTime.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
-        if (remaining < TimeSpan.Zero)
+        var now = context.Now;
+        if (registration.RegistryExpiresAt is { } registryExpiresAt && registryExpiresAt < now)
         {
-            throw CheckException.Failed($"domain expired {days} ago, on {date}");
+            throw CheckException.Failed(FormatExpiry(registryExpiresAt, now));
         }
 
         if (registration.Statuses.Intersect(FailedStatuses, StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } status)
@@ -23,10 +21,37 @@ internal sealed class DomainProber(RdapClient client) : IProber
             throw CheckException.Failed($"domain has the status \"{status}\"");
         }
 
-        context.Result.Reason = $"domain expires in {days}, on {date}";
-        if (remaining.TotalDays < options.MinDaysValid)
+        if (registration.ExpiresAt is not { } expiresAt)
+        {
+            context.Result.Reason = "the registry does not publish the expiration date";
+            if (options.MinDaysValid > 0)
+            {
+                context.SetWarning(CheckWarningKind.Domain, $"{context.Result.Reason}; set min-days-valid = 0 to disable this warning");
+            }
+
+            return;
+        }
+
+        context.Result.Reason = FormatExpiry(expiresAt, now);
+        if (expiresAt != registration.RegistryExpiresAt)
+        {
+            context.Result.Reason += ", according to the registrar";
+        }
+        else if (registration.Statuses.Contains("auto renew period", StringComparer.OrdinalIgnoreCase))
+        {
+            context.Result.Reason += ", unless the registrar cancels the automatic renewal";
+        }
+
+        if ((expiresAt - now).TotalDays < options.MinDaysValid)
         {
             context.SetWarning(CheckWarningKind.Domain, context.Result.Reason);
         }
+    }
+
+    private static string FormatExpiry(DateTimeOffset expiresAt, DateTimeOffset now)
+    {
+        var days = Quantity.FormatCount((int)(expiresAt - now).Duration().TotalDays, "day");
+        var date = expiresAt.UtcDateTime.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
+        return expiresAt < now ? $"domain expired {days} ago, on {date}" : $"domain expires in {days}, on {date}";
     }
 }

@@ -9,10 +9,13 @@ internal static class ExpectedTextReader
 
     /// <param name="read">Returns 0 when the connection is closed.</param>
     /// <exception cref="CheckException">The server closed the connection, or sent only other text.</exception>
-    public static async Task ReadAsync(Func<Memory<byte>, CancellationToken, ValueTask<int>> read, string expected, ProbeContext context)
+    public static async Task ReadAsync(
+        Func<Memory<byte>, CancellationToken, ValueTask<int>> read, TextExchange exchange, ProbeContext context)
     {
+        var isBinary = !exchange.ExpectBytes.IsEmpty;
+        var pattern = isBinary ? exchange.ExpectBytes.ToByteArray() : Encoding.UTF8.GetBytes(exchange.Expect);
+        var expected = isBinary ? string.Concat(pattern.Select(value => $@"\x{value:x2}")) : exchange.Expect;
         context.BeginStep($"waiting for {CheckReasonFormatter.Quote(expected)}");
-        var pattern = Encoding.UTF8.GetBytes(expected);
         var buffer = ArrayPool<byte>.Shared.Rent(MaxBytes);
         var searchStart = 0;
         var length = 0;

@@ -118,6 +118,11 @@ internal sealed partial class HttpBodyValidator(HttpExpected expected, HttpConte
             throw CheckException.Failed($"{CheckReasonFormatter.Quote(expected.NotText)} found in the response body");
         }
 
+        foreach (var assertion in _jsonAssertions.Where(assertion => assertion.IsDone || !_isTruncated))
+        {
+            assertion.Validate();
+        }
+
         var text = expected.Regex.Length + expected.NotRegex.Length > 0 ? CapturedText : "";
         if (expected.Regex.Length > 0 && !IsMatch(text, expected.Regex))
         {
@@ -130,16 +135,12 @@ internal sealed partial class HttpBodyValidator(HttpExpected expected, HttpConte
             throw CheckException.Failed($"the response body matches {CheckReasonFormatter.Quote(expected.NotRegex)}");
         }
 
-        // The unwanted text could be in the part that was not searched.
-        if (expected.NotText.Length + expected.NotRegex.Length > 0 && (_isTruncated || FormatUnsupportedEncodings().Length > 0))
+        // The unwanted text or a JSON value could be in the part that was not searched.
+        var needsWholeBody = expected.NotText.Length + expected.NotRegex.Length > 0 || _jsonAssertions.Any(assertion => !assertion.IsDone);
+        if (needsWholeBody && (_isTruncated || FormatUnsupportedEncodings().Length > 0))
         {
-            throw CheckException.Failed(
+            throw CheckException.Inconclusive(
                 $"cannot search the whole response body{(_isTruncated ? " (larger than 4 MiB)" : FormatUnsupportedEncodings())}");
-        }
-
-        foreach (var assertion in _jsonAssertions)
-        {
-            assertion.Validate();
         }
     }
 
@@ -152,7 +153,7 @@ internal sealed partial class HttpBodyValidator(HttpExpected expected, HttpConte
         }
         catch (RegexMatchTimeoutException)
         {
-            throw CheckException.Failed(
+            throw CheckException.Inconclusive(
                 $"matching {CheckReasonFormatter.Quote(pattern)} took longer than {RegexTimeout.TotalSeconds}s; simplify the pattern");
         }
     }

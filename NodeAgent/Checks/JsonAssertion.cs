@@ -5,13 +5,17 @@ namespace ClusterMonitor.NodeAgent.Checks;
 /// <summary>Evaluates one comparison against a streamed JSON response.</summary>
 internal sealed class JsonAssertion(JsonComparison comparison, string? charset)
 {
-    private readonly JsonValueExtractor _extractor = new(comparison.Path, charset);
+    private readonly JsonValueExtractor _extractor =
+        new(comparison.Path, charset, readContainer: comparison.IsStructured || comparison.Function == "len");
+
     private string? _error;
 
     /// <summary>Gets the value at the path, or null if it was not found.</summary>
     public string? Value => _extractor.Value;
 
     public bool IsDone => _extractor.IsDone || _error is not null;
+
+    private string DisplayPath => comparison.Path.Length > 0 ? comparison.Path : "$";
 
     public static JsonAssertion[] CreateAll(HttpExpected expected, string? charset)
     {
@@ -42,7 +46,18 @@ internal sealed class JsonAssertion(JsonComparison comparison, string? charset)
     /// <exception cref="CheckException">The path was not found, or the comparison is false.</exception>
     public void Validate()
     {
-        var actual = Value ?? throw CheckException.Failed(_error ?? $"JSON path {comparison.Path} not found in the response body");
+        if (_error is not null)
+        {
+            throw CheckException.Failed(_error);
+        }
+
+        if (comparison is { Function: "has", Value: "false" })
+        {
+            ValidateAbsent();
+            return;
+        }
+
+        var actual = GetActual();
         var (isMet, expectation) = comparison.Operator switch
         {
             "" => (true, ""),
@@ -52,8 +67,70 @@ internal sealed class JsonAssertion(JsonComparison comparison, string? charset)
         };
         if (!isMet)
         {
-            throw CheckException.Failed($"{comparison.Path} is {CheckReasonFormatter.Quote(actual)}; expected {expectation}");
+            var subject = comparison.Function.Length > 0 ? $"{comparison.Function}({DisplayPath})" : DisplayPath;
+            throw CheckException.Failed($"{subject} is {CheckReasonFormatter.Quote(actual)}; expected {expectation}");
         }
+    }
+
+    private void ValidateAbsent()
+    {
+        if (Value is not null && _extractor.TokenType != JsonTokenType.Null)
+        {
+            throw CheckException.Failed($"{DisplayPath} is {CheckReasonFormatter.Quote(Value)}; expected it to be absent");
+        }
+
+        // Plain text such as "404 page not found" starts with a valid JSON value.
+        if (!_extractor.HasEnteredRoot)
+        {
+            throw CheckException.Failed("response body is not a JSON object or array");
+        }
+    }
+
+    private string GetActual()
+    {
+        if (Value is not { } value)
+        {
+            var hint = comparison.Path.EndsWith(".length", StringComparison.Ordinal)
+                ? $"; for the length of an array, use len({comparison.Path[..^".length".Length]})"
+                : "";
+            throw CheckException.Failed($"JSON path {DisplayPath} not found in the response body{hint}");
+        }
+
+        return comparison.Function switch
+        {
+            "has" => _extractor.TokenType == JsonTokenType.Null ? "false" : "true",
+            "len" => GetLength(value).ToString(CultureInfo.InvariantCulture),
+            _ => _extractor.Container?.Text ?? value,
+        };
+    }
+
+    private int GetLength(string value)
+    {
+        if (_extractor.TokenType == JsonTokenType.String)
+        {
+            return value.EnumerateRunes().Count();
+        }
+
+        return _extractor.Container?.Count
+            ?? throw CheckException.Failed($"{DisplayPath} is {CheckReasonFormatter.Quote(value)}; expected an array, object or string");
+    }
+
+    private bool IsEqual(string actual)
+    {
+        if (comparison.Function.Length > 0 || _extractor.TokenType is not (JsonTokenType.StartArray or JsonTokenType.StartObject))
+        {
+            return IsScalarEqual(actual);
+        }
+
+        if (comparison is { IsStructured: false, Value: ['[' or '{', ..] })
+        {
+            throw CheckException.Failed(
+                $"cannot compare {DisplayPath} with {CheckReasonFormatter.Quote(comparison.Value)}; use JSON, such as [\"a\", 1]");
+        }
+
+        var options = new JsonDocumentOptions { MaxDepth = JsonValueExtractor.MaxDepth };
+        return _extractor.Container is { IsTruncated: false }
+            && JsonElement.DeepEquals(JsonElement.Parse(actual, options), JsonElement.Parse(comparison.Value));
     }
 
     private static bool CompareNumbers(double left, string op, double right) => op switch
@@ -70,8 +147,8 @@ internal sealed class JsonAssertion(JsonComparison comparison, string? charset)
         double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) ? number : double.NaN;
 
     /// <summary>Compares numbers as both double and decimal: a double rounds large integers, and a decimal underflows to zero.</summary>
-    private bool IsEqual(string actual) => actual == comparison.Value
-        || (_extractor.IsNumber && ParseNumber(actual) == ParseNumber(comparison.Value)
+    private bool IsScalarEqual(string actual) => actual == comparison.Value
+        || (_extractor.TokenType == JsonTokenType.Number && ParseNumber(actual) == ParseNumber(comparison.Value)
             && decimal.TryParse(actual, NumberStyles.Float, CultureInfo.InvariantCulture, out var left)
             && decimal.TryParse(comparison.Value, NumberStyles.Float, CultureInfo.InvariantCulture, out var right) && left == right);
 }

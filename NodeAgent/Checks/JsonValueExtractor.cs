@@ -10,15 +10,18 @@ namespace ClusterMonitor.NodeAgent.Checks;
 /// <c>status['db.main']</c> or <c>status."db.main"</c>.
 /// </param>
 /// <param name="charset">The charset from the response headers, used for values that are not valid UTF-8.</param>
-internal sealed partial class JsonValueExtractor(string path, string? charset = null)
+/// <param name="readContainer">Whether to read an array or object at the path to its end. See <see cref="Container"/>.</param>
+internal sealed partial class JsonValueExtractor(string path, string? charset = null, bool readContainer = false)
 {
     /// <summary>Any longer token aborts the search, even if it is not on the path.</summary>
     public const int MaxTokenBytes = 256 * 1024;
 
+    public const int MaxDepth = 256;
+
     private readonly string[] _segments = ParsePath(path);
     private byte[] _buffer = new byte[4096];
     private int _length;
-    private JsonReaderState _state = new(new JsonReaderOptions { MaxDepth = 256 });
+    private JsonReaderState _state = new(new JsonReaderOptions { MaxDepth = MaxDepth });
 
     // The number of path segments matched so far, and the index of the next element in the current array.
     private int _matchedDepth;
@@ -31,7 +34,13 @@ internal sealed partial class JsonValueExtractor(string path, string? charset = 
     /// </summary>
     public string? Value { get; private set; }
 
-    public bool IsNumber { get; private set; }
+    /// <summary>Gets the type of the value's first token.</summary>
+    public JsonTokenType TokenType { get; private set; }
+
+    public JsonContainerReader? Container { get; private set; }
+
+    /// <summary>Gets a value indicating whether the search has entered the root array or object.</summary>
+    public bool HasEnteredRoot => _matchedDepth > 0;
 
     /// <summary>Gets a value indicating whether the search is complete and further input is ignored.</summary>
     public bool IsDone { get; private set; }
@@ -75,6 +84,13 @@ internal sealed partial class JsonValueExtractor(string path, string? charset = 
 
     private void ProcessToken(ref Utf8JsonReader reader)
     {
+        if (Container is not null)
+        {
+            Container.ProcessToken(ref reader);
+            IsDone = Container.IsComplete;
+            return;
+        }
+
         // An end token has the depth of its container, which is one less than the depth of the contents.
         var isEnd = reader.TokenType is JsonTokenType.EndObject or JsonTokenType.EndArray;
         if (isEnd)
@@ -109,8 +125,14 @@ internal sealed partial class JsonValueExtractor(string path, string? charset = 
                 JsonTokenType.String => ReadString(ref reader),
                 _ => Encoding.UTF8.GetString(reader.ValueSpan),
             };
-            IsNumber = reader.TokenType == JsonTokenType.Number;
-            IsDone = true;
+            TokenType = reader.TokenType;
+            if (readContainer && TokenType is JsonTokenType.StartObject or JsonTokenType.StartArray)
+            {
+                Container = new JsonContainerReader(reader.CurrentDepth);
+                Container.ProcessToken(ref reader);
+            }
+
+            IsDone = Container is null;
         }
         else if (reader.TokenType is JsonTokenType.StartObject or JsonTokenType.StartArray)
         {

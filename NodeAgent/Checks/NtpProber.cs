@@ -79,8 +79,9 @@ internal sealed class NtpProber(ProbeDialer dialer) : IProber
         var stratum = response[1];
         if (stratum == 0 && Encoding.ASCII.GetString(response.Slice(ReferenceIdOffset, 4)) is ("RATE" or "DENY" or "RSTR") and var code)
         {
-            throw CheckException.Failed(
-                code == "RATE" ? "server limits the request rate (RATE); increase the interval" : $"server denied access ({code})");
+            throw code == "RATE"
+                ? CheckException.Inconclusive("server limits the request rate (RATE); increase the interval")
+                : CheckException.Failed($"server denied access ({code})");
         }
 
         if (response[0] >> 6 == LeapUnsynchronized || stratum is 0 or > MaxStratum)

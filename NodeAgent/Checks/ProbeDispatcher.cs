@@ -6,7 +6,7 @@ namespace ClusterMonitor.NodeAgent.Checks;
 internal sealed class ProbeDispatcher
 {
     /// <summary>The highest task version that the agent supports. See <see cref="CheckTask"/>.</summary>
-    public const int TaskVersion = 1;
+    public const int TaskVersion = 2;
 
     private readonly TimeProvider _timeProvider;
 
@@ -73,6 +73,7 @@ internal sealed class ProbeDispatcher
         {
             // The target can trigger arbitrary exceptions, so all of them are reported as check results.
             (result.Outcome, result.Reason) = ClassifyException(e, context, timeoutSource.IsCancellationRequested);
+            result.Inconclusive = e is CheckException { IsInconclusive: true };
         }
 
         if (result.Outcome != CheckOutcome.NotDone && result.Phases.AllUs == 0)
@@ -102,6 +103,11 @@ internal sealed class ProbeDispatcher
         }
 
         var cause = e.GetBaseException();
+        if (cause is OutOfMemoryException or SocketException { SocketErrorCode: SocketError.TooManyOpenSockets })
+        {
+            return (CheckOutcome.NotDone, $"the agent is out of resources: {cause.Message}");
+        }
+
         return (CheckOutcome.Bad,
             $"{context.CurrentStep} failed: {(cause is SocketException socket ? DescribeSocketError(socket) : cause.Message)}");
     }

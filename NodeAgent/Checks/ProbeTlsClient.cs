@@ -151,6 +151,11 @@ internal sealed class ProbeTlsClient(TrustedRootStore trustedRoots, TimeProvider
     {
         var expiresAt = GetExpiry(certificate);
         context.Result.CertificateUntilMs = expiresAt.ToUnixTimeMilliseconds();
+        if (expected.Insecure)
+        {
+            return null;
+        }
+
         var now = timeProvider.GetUtcNow();
         if (expiresAt < now)
         {
@@ -184,6 +189,11 @@ internal sealed class ProbeTlsClient(TrustedRootStore trustedRoots, TimeProvider
         context.Result.CertificateUntilMs = GetExpiry(earliestExpiring).ToUnixTimeMilliseconds();
         var remaining = GetExpiry(earliestExpiring) - now;
         var usesDefault = context.Task.DefaultExpiryDays > 0;
+        if (expected is { Insecure: true, Days: 0 })
+        {
+            return null;
+        }
+
         if (remaining.TotalDays >= (usesDefault
             ? GetDefaultThresholdDays(earliestExpiring, context.Task.DefaultExpiryDays)
             : expected.Days))
@@ -191,9 +201,10 @@ internal sealed class ProbeTlsClient(TrustedRootStore trustedRoots, TimeProvider
             return null;
         }
 
+        var expiry = remaining < TimeSpan.Zero ? $"expired {FormatDays(-remaining)} ago" : $"expires in {FormatDays(remaining)}";
         var threshold = usesDefault ? "" : $" (threshold: {Quantity.FormatCount(expected.Days, "day")})";
         return $"{(earliestExpiring.Equals(certificate) ? "certificate" : $"CA certificate {FormatSubjectName(earliestExpiring)}")} "
-            + $"expires in {FormatDays(remaining)}, on {FormatDate(GetExpiry(earliestExpiring))}{threshold}";
+            + $"{expiry}, on {FormatDate(GetExpiry(earliestExpiring))}{threshold}";
     }
 
     /// <summary>

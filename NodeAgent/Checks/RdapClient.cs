@@ -3,7 +3,12 @@ using System.Text.Json;
 
 namespace ClusterMonitor.NodeAgent.Checks;
 
-internal sealed record DomainRegistration(DateTimeOffset ExpiresAt, string[] Statuses);
+/// <param name="RegistrarExpiresAt">The end of the paid period. Many registries extend their own date before the owner has paid.</param>
+internal sealed record DomainRegistration(DateTimeOffset? RegistryExpiresAt, DateTimeOffset? RegistrarExpiresAt, string[] Statuses)
+{
+    /// <summary>Gets the earlier date, or null if neither is published.</summary>
+    public DateTimeOffset? ExpiresAt => new[] { RegistryExpiresAt, RegistrarExpiresAt }.Min();
+}
 
 /// <summary>
 /// Looks up domains by RDAP (RFC 9082 and RFC 9083). Registries limit the request rate, so responses and errors are cached regardless of
@@ -45,7 +50,7 @@ internal sealed class RdapClient(ProbeDialer dialer, string bootstrapUrl)
 
         if (!HostNames.TryParseUrl($"{baseUrl.TrimEnd('/')}/domain/{Uri.EscapeDataString(domain)}", out var url))
         {
-            throw CheckException.Failed($"invalid RDAP service URL {CheckReasonFormatter.Quote(baseUrl)}");
+            throw CheckException.Inconclusive($"invalid RDAP service URL {CheckReasonFormatter.Quote(baseUrl)}");
         }
 
         return await GetAsync(url, ParseDomain, context).ConfigureAwait(false) as DomainRegistration
@@ -55,13 +60,21 @@ internal sealed class RdapClient(ProbeDialer dialer, string bootstrapUrl)
     /// <summary>RFC 9083, sections 4.5 and 4.6.</summary>
     private static DomainRegistration ParseDomain(JsonElement domain)
     {
-        var expiration = GetItems(domain, "events")
-            .Where(item => item.TryGetProperty("eventAction", out var action) && action.ValueEquals("expiration"))
-            .Select(item => item.GetProperty("eventDate").GetString())
-            .FirstOrDefault() ?? throw CheckException.Failed("the registry does not publish the expiration date");
-        return new(
-            DateTimeOffset.Parse(expiration, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal),
-            [.. GetItems(domain, "status").Select(status => status.ToString())]);
+        if (!domain.TryGetProperty("objectClassName", out _) && !domain.TryGetProperty("events", out _))
+        {
+            throw CheckException.Failed("response is not a domain object");
+        }
+
+        return new(GetDate("expiration"), GetDate("registrar expiration"), [.. GetItems(domain, "status").Select(item => item.ToString())]);
+
+        DateTimeOffset? GetDate(string eventAction)
+        {
+            var date = GetItems(domain, "events")
+                .Where(item => item.TryGetProperty("eventAction", out var action) && action.ValueEquals(eventAction))
+                .Select(item => item.GetProperty("eventDate").GetString())
+                .FirstOrDefault();
+            return date is null ? null : DateTimeOffset.Parse(date, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal);
+        }
 
         static IEnumerable<JsonElement> GetItems(JsonElement parent, string name) =>
             parent.TryGetProperty(name, out var array) && array.ValueKind == JsonValueKind.Array ? array.EnumerateArray() : [];
@@ -90,11 +103,11 @@ internal sealed class RdapClient(ProbeDialer dialer, string bootstrapUrl)
     private async Task<string> FindServiceAsync(string domain, ProbeContext context)
     {
         var services = await GetAsync(new Uri(bootstrapUrl), ParseBootstrap, context).ConfigureAwait(false) as Dictionary<string, string>
-            ?? throw CheckException.Failed($"RDAP bootstrap registry not found at {bootstrapUrl}");
+            ?? throw CheckException.Inconclusive($"RDAP bootstrap registry not found at {bootstrapUrl}");
         var labels = domain.Split('.');
         return Enumerable.Range(0, labels.Length + 1).Select(start => services.GetValueOrDefault(string.Join('.', labels[start..])))
             .FirstOrDefault(url => url is not null)
-            ?? throw CheckException.Failed($"IANA lists no RDAP service for .{labels[^1]}; if the registry has one, set rdap-url");
+            ?? throw CheckException.Inconclusive($"IANA lists no RDAP service for .{labels[^1]}; if the registry has one, set rdap-url");
     }
 
     /// <summary>Returns the parsed response, or null if the status was 404.</summary>
@@ -105,7 +118,9 @@ internal sealed class RdapClient(ProbeDialer dialer, string bootstrapUrl)
             entry = await RefreshAsync(url, parse, context).ConfigureAwait(false);
         }
 
-        return context.Now < entry.UsableUntil ? entry.Value : throw CheckException.Failed($"RDAP lookup at {url.Host}: {entry.Error}");
+        return context.Now < entry.UsableUntil
+            ? entry.Value
+            : throw CheckException.Inconclusive($"RDAP lookup at {url.Host}: {entry.Error}");
     }
 
     private async Task<CacheEntry> RefreshAsync(Uri url, Func<JsonElement, object> parse, ProbeContext context)
@@ -116,9 +131,10 @@ internal sealed class RdapClient(ProbeDialer dialer, string bootstrapUrl)
         {
             await server.Gate.WaitAsync(context.TimeoutToken).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (_cache.TryGetValue(url, out var stale))
+        catch (OperationCanceledException)
         {
-            return stale;
+            var stale = _cache.GetValueOrDefault(url) ?? new CacheEntry(null, default, default);
+            return stale with { Error = "timed out waiting for other lookups" };
         }
 
         try

@@ -10,8 +10,9 @@ internal sealed class TcpProber(ProbeDialer dialer) : IProber
         {
             await using var stream = new NetworkStream(socket);
             context.BeginStep("sending the request");
-            await stream.WriteAsync(Encoding.UTF8.GetBytes(exchange.Send), context.TimeoutToken).ConfigureAwait(false);
-            await ExpectedTextReader.ReadAsync(stream.ReadAsync, exchange.Expect, context).ConfigureAwait(false);
+            var request = exchange.SendBytes.IsEmpty ? Encoding.UTF8.GetBytes(exchange.Send) : exchange.SendBytes.Memory;
+            await stream.WriteAsync(request, context.TimeoutToken).ConfigureAwait(false);
+            await ExpectedTextReader.ReadAsync(stream.ReadAsync, exchange, context).ConfigureAwait(false);
         }
     }
 

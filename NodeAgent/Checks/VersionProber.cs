@@ -15,11 +15,11 @@ internal sealed partial class VersionProber(ProbeDialer dialer) : IProber
         var current = ExtractVersion(context.Task.Version)
             ?? throw CheckException.Skipped(
                 $"invalid current version {CheckReasonFormatter.Quote(context.Task.Version)}: must contain a version number");
-        var body = await _httpProber.FetchAsync(context, captureBody: true).ConfigureAwait(false);
+        var body = await FetchAsync(context).ConfigureAwait(false);
         var (text, marker) = body.JsonValue is { } value ? (value, "") : (body.CapturedText, context.Task.Http?.Text ?? "");
         var start = Math.Max(0, text.IndexOf(marker, StringComparison.Ordinal)) + marker.Length;
         var latest = ExtractVersion(text[start..], preferStable: !IsPrerelease(current))
-            ?? throw CheckException.Failed("no version found in the response");
+            ?? throw CheckException.Inconclusive("no version found in the response");
         if (CompareVersions(latest, current) <= 0)
         {
             context.Result.Reason = $"{current} is the latest version";
@@ -70,6 +70,20 @@ internal sealed partial class VersionProber(ProbeDialer dialer) : IProber
         return leftParts.Prerelease.Length == 0 || rightParts.Prerelease.Length == 0
             ? rightParts.Prerelease.Length.CompareTo(leftParts.Prerelease.Length)
             : leftParts.Prerelease.Length.CompareTo(rightParts.Prerelease.Length);
+    }
+
+    /// <summary>A failure of the release page is not an outage of the program.</summary>
+    private async Task<HttpBodyValidator> FetchAsync(ProbeContext context)
+    {
+        try
+        {
+            return await _httpProber.FetchAsync(context, captureBody: true).ConfigureAwait(false);
+        }
+        catch (Exception e) when (ProbeDispatcher.ClassifyException(e, context, context.TimeoutToken.IsCancellationRequested)
+            is (CheckOutcome.Bad, var reason))
+        {
+            throw CheckException.Inconclusive(reason);
+        }
     }
 
     private static bool IsPrerelease(string version) => ParseVersion(version).Prerelease.Length > 0;

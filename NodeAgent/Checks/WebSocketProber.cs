@@ -32,9 +32,9 @@ internal sealed class WebSocketProber(ProbeDialer dialer) : IProber
                 .ConfigureAwait(false);
         }
 
-        if (context.Task.Exchange is { Expect: { Length: > 0 } expected })
+        if (context.Task.Exchange is { Expect.Length: > 0 } exchange)
         {
-            await ExpectedTextReader.ReadAsync((buffer, token) => ReceiveAsync(socket, buffer, token), expected, context)
+            await ExpectedTextReader.ReadAsync((buffer, token) => ReceiveAsync(socket, buffer, token), exchange, context)
                 .ConfigureAwait(false);
         }
 

@@ -149,11 +149,11 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
             }
             else if (locationState.RecordResult(result, service.Check, now))
             {
-                if (locationState.Status == PlaceSays.NotDone)
+                if (locationState.Status == PlaceSays.NotDone && !result.Inconclusive)
                 {
                     ExcludeLocation(service, locationState, now);
                 }
-                else if (!service.IsInMaintenance(now.WallMs) && _locations.AgentCountIfAllUnavailable == 0)
+                else if (!result.Inconclusive && !service.IsInMaintenance(now.WallMs) && _locations.AgentCountIfAllUnavailable == 0)
                 {
                     locationState.CountLastResult(service.Check, service.History.State == AvailabilityState.AvailabilityUp);
                 }
@@ -424,7 +424,7 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
         service.FlappingWarning = flapping;
         service.SlowWarning = slow;
         service.HasWarning = !string.IsNullOrEmpty(slowReason) || !string.IsNullOrEmpty(flapping) || !string.IsNullOrEmpty(warning?.Text);
-        service.IsUnassigned = service is { LocationStates: [], Check.Push: null }
+        service.IsUnassigned = service.Check.Push is null && service.LocationStates.TrueForAll(v => v.Status == PlaceSays.NotDone)
             && result.Reason != ProbeLocationRegistry.AgentsOfflineReason;
         _changedServices.Add(service);
         IncrementVersion(service);

@@ -216,7 +216,7 @@ internal sealed record CheckStatusChanged(string Name, IReadOnlyDictionary<strin
     /// <summary>Describes a response time above the warning threshold. Empty if there is none, and null if unknown.</summary>
     public string? SlowWarning { get; init; }
 
-    /// <summary>True if no agent can run the check. False if eligible agents are offline, which node rules already report.</summary>
+    /// <summary>True if no agent can determine the check's state. False if eligible agents are offline, which node rules report.</summary>
     public bool IsUnassigned { get; init; }
 
     /// <summary>True if the check polls a device. Rules then apply to the device's node only, so that an outage raises one alert.</summary>

@@ -27,7 +27,12 @@ internal sealed record PushRegistration(string Token, string ConfiguredToken, Pu
 /// <param name="LastSuccessMs">For a failure, the time of the last success, or 0 if there was none.</param>
 /// <param name="PreviousResultMs">For a start, the time of the last result that the receiving seed knew, or 0 if there was none.</param>
 internal sealed record PushReport(
-    long TimeMs, int Failures = 0, string Message = "", long DurationMs = 0, long LastSuccessMs = 0, long PreviousResultMs = 0);
+    long TimeMs, int Failures = 0, string Message = "", long DurationMs = 0, long LastSuccessMs = 0, long PreviousResultMs = 0)
+{
+    /// <summary>Gets the ID that pairs a start with its result, if the job sent one.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Guid? RunId { get; init; }
+}
 
 /// <summary>A period in which no seed could accept pushes.</summary>
 internal sealed record SeedOutage(long FromMs, long ToMs);

@@ -55,14 +55,14 @@ internal sealed class PushReceiver : IDisposable
     }
 
     /// <param name="durationMs">The duration of the run, or 0 to measure it from its start.</param>
-    public PushOutcome Accept(IPAddress client, string token, PushSignal signal, string message, long durationMs)
+    public PushOutcome Accept(IPAddress client, string token, PushSignal signal, string message, long durationMs, Guid? runId = null)
     {
         lock (_lock)
         {
             var outcome = Admit(client, token, out var names);
             if (outcome == PushOutcome.Accepted)
             {
-                Record(names, signal, message, durationMs);
+                Record(names, signal, message, durationMs, runId);
             }
 
             if (!_isTimerRunning)
@@ -115,7 +115,7 @@ internal sealed class PushReceiver : IDisposable
 
     private bool TryCount(object key, int limit) => (_counts[key] = _counts.GetValueOrDefault(key) + 1) <= limit;
 
-    private void Record(string[] names, PushSignal signal, string message, long durationMs)
+    private void Record(string[] names, PushSignal signal, string message, long durationMs, Guid? runId)
     {
         var nowMs = _time.GetUtcNow().ToUnixTimeMilliseconds();
         foreach (var name in names)
@@ -123,18 +123,25 @@ internal sealed class PushReceiver : IDisposable
             var previous = Find(PushEntries.Results, name) ?? new PushReport(0);
             if (signal == PushSignal.Start)
             {
-                _unwritten[(PushEntries.Starts, name)] = new PushReport(nowMs, PreviousResultMs: previous.TimeMs);
+                _unwritten[(PushEntries.Starts, name)] = new PushReport(nowMs, PreviousResultMs: previous.TimeMs) { RunId = runId };
             }
             else if (signal != PushSignal.Log)
             {
                 var start = Find(PushEntries.Starts, name);
                 var isRunning = start is not null && (start.TimeMs > previous.TimeMs || start.PreviousResultMs == previous.TimeMs);
+                var isOtherRun = runId is not null && start?.RunId is not null && start.RunId != runId;
 
                 // A start identifies the preceding result by its time, so consecutive results must have different times.
                 var result = new PushReport(
                     previous.TimeMs - nowMs is >= 0 and < MaxReorderMs ? previous.TimeMs + 1 : nowMs,
                     Message: message,
-                    DurationMs: durationMs == 0 && isRunning ? Math.Max(0, nowMs - start!.TimeMs) : durationMs);
+                    DurationMs: durationMs == 0 && isRunning && !isOtherRun ? Math.Max(0, nowMs - start!.TimeMs) : durationMs);
+                if (isRunning && isOtherRun)
+                {
+                    // The latest run is still in progress.
+                    _unwritten[(PushEntries.Starts, name)] = start! with { PreviousResultMs = result.TimeMs };
+                }
+
                 _unwritten[(PushEntries.Results, name)] = signal == PushSignal.Success ? result : result with
                 {
                     Failures = Math.Min(previous.Failures, int.MaxValue - 1) + 1,

@@ -178,6 +178,7 @@ internal sealed class ResponseFilter(ScopeMatcher scope)
         IntervalMs = check.IntervalMs,
         Agree = check.Agree,
         SlowerThanMs = check.SlowerThanMs,
+        TlsInsecure = check.TlsInsecure,
         Labels = { check.Labels },
         Title = check.Title,
         Description = check.Description,

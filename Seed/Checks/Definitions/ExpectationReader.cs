@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using System.Text.Unicode;
 
 namespace ClusterMonitor.Seed.Checks.Definitions;
 
@@ -19,7 +20,7 @@ internal static partial class ExpectationReader
                 task.Tls = TlsOptionsReader.ReadOptional(fields);
                 break;
             case CheckKind.Tcp:
-                task.Exchange = CreateExchange(Unescape(ReadText(fields, "send", MaxDocumentLength)), Unescape(ReadText(fields, "expect")));
+                task.Exchange = ReadTcpExchange(fields);
                 break;
             case CheckKind.Websocket:
                 task.Http = HttpOptionsReader.ReadCredentials(fields);
@@ -127,9 +128,33 @@ internal static partial class ExpectationReader
     private static TextExchange? CreateExchange(string send, string expect) =>
         send.Length + expect.Length > 0 ? new TextExchange { Send = send, Expect = expect } : null;
 
-    /// <summary>Line-based protocols require a carriage return, which cannot be typed in a form.</summary>
-    private static string Unescape(string text) => EscapeRegex().Replace(text, match => Regex.Unescape(match.Value));
+    private static TextExchange? ReadTcpExchange(ConfigBlock fields)
+    {
+        var send = Unescape(ReadText(fields, "send", MaxDocumentLength));
+        var expect = Unescape(ReadText(fields, "expect"));
+        var exchange = CreateExchange(Encoding.UTF8.GetString(send), Encoding.UTF8.GetString(expect));
 
-    [GeneratedRegex(@"\\[rnt\\]")]
+        // Valid UTF-8 is sent only as text, which older agents support.
+        exchange?.SendBytes = Utf8.IsValid(send) ? ByteString.Empty : ByteString.CopyFrom(send);
+        exchange?.ExpectBytes = Utf8.IsValid(expect) ? ByteString.Empty : ByteString.CopyFrom(expect);
+        return exchange;
+    }
+
+    /// <summary>Protocols require control characters and binary data, which cannot be typed in a form.</summary>
+    private static byte[] Unescape(string text)
+    {
+        List<byte> bytes = [];
+        var position = 0;
+        foreach (Match escape in EscapeRegex().Matches(text))
+        {
+            bytes.AddRange(Encoding.UTF8.GetBytes(text[position..escape.Index]));
+            bytes.Add((byte)Regex.Unescape(escape.Value)[0]);
+            position = escape.Index + escape.Length;
+        }
+
+        return [.. bytes, .. Encoding.UTF8.GetBytes(text[position..])];
+    }
+
+    [GeneratedRegex(@"\\([rnt\\]|x[0-9A-Fa-f]{2})")]
     private static partial Regex EscapeRegex();
 }

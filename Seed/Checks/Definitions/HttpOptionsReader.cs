@@ -10,13 +10,18 @@ namespace ClusterMonitor.Seed.Checks.Definitions;
 internal static partial class HttpOptionsReader
 {
     /// <summary>RFC 9110, section 5.6.2.</summary>
-    private static readonly SearchValues<char> HeaderNameChars =
+    private static readonly SearchValues<char> TokenChars =
         SearchValues.Create("!#$%&'*+-.^_`|~0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz");
 
     public static HttpExpected Read(ConfigBlock fields)
     {
         var http = ReadCredentials(fields);
-        http.Method = ReadText(fields, "method").ToUpperInvariant();
+        http.Method = ReadText(fields, "method").Trim().ToUpperInvariant();
+        if (http.Method.AsSpan().ContainsAnyExcept(TokenChars))
+        {
+            throw fields.CreateInvalidValueError("method", "an HTTP method such as GET or POST");
+        }
+
         http.Body = ReadText(fields, "body", MaxDocumentLength);
         http.ContentType = ReadText(fields, "content-type") is var type
             && (type.Length == 0 || (!type.Any(char.IsControl) && MediaTypeHeaderValue.TryParse(type, out _)))
@@ -105,7 +110,7 @@ internal static partial class HttpOptionsReader
             throw fields.CreateError(key, "must be a block such as { Accept = \"text/html\" }");
         }
 
-        if (fields.GetSection(key)?.Keys.Any(name => name.Length == 0 || name.AsSpan().ContainsAnyExcept(HeaderNameChars)) is true)
+        if (fields.GetSection(key)?.Keys.Any(name => name.Length == 0 || name.AsSpan().ContainsAnyExcept(TokenChars)) is true)
         {
             throw fields.CreateError(
                 key, "has an invalid header name; give the name and value separately, as in { Accept = \"text/html\" }");
@@ -133,6 +138,6 @@ internal static partial class HttpOptionsReader
         throw fields.CreateError(key, "must be a size such as 10KiB");
     }
 
-    [GeneratedRegex(@"\A0*(?<code>[1-5][0-9]{2})( *(-|to) *(?<code>[1-5][0-9]{2}))?\z")]
+    [GeneratedRegex(@"\A0*(?<code>[1-9][0-9]{2})( *(-|to) *(?<code>[1-9][0-9]{2}))?\z")]
     private static partial Regex StatusRegex();
 }

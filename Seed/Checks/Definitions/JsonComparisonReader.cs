@@ -12,6 +12,7 @@ internal static partial class JsonComparisonReader
 
     private const int MaxComparisonLength = 2_000;
     private const string Key = "json";
+    private const string FunctionExamples = "\"len(items) > 0\" or \"has(error) = false\"";
 
     public static void Read(ConfigBlock fields, HttpExpected http)
     {
@@ -24,7 +25,7 @@ internal static partial class JsonComparisonReader
         }
 
         // Agents of all versions support a single test for existence or equality.
-        if (comparisons is [{ Operator: "" } or { Operator: "=", Value.Length: > 0 }])
+        if (comparisons is [{ Operator: "" } or { Operator: "=", Value.Length: > 0, Function: "", IsStructured: false }])
         {
             http.JsonPath = comparisons[0].Path;
             http.JsonValue = comparisons[0].Value;
@@ -52,8 +53,12 @@ internal static partial class JsonComparisonReader
         var path = ReadPath(json);
         return op.Length > 0 && !json.Contains("value")
             ? throw json.CreateMissingKeyError("value")
-            : Create(path, op, value) ?? throw json.CreateInvalidValueError("value", $"a number to be compared with {op}");
+            : Create(path, op, value) ?? throw CreateValueError(json, path, op);
     }
+
+    private static HoconException CreateValueError(ConfigBlock json, string path, string op) => FunctionRegex().IsMatch(path)
+        ? json.CreateError($"invalid comparison for {path}; expected a form such as {FunctionExamples}")
+        : json.CreateInvalidValueError("value", $"a number to be compared with {op}");
 
     /// <summary>Must be called after all other keys have been read, so that a misspelled key is reported before a missing path.</summary>
     private static string ReadPath(ConfigBlock json)
@@ -79,7 +84,7 @@ internal static partial class JsonComparisonReader
             : throw fields.CreateError(
                 Key,
                 $"has invalid comparison \"{text}\"; expected a path, optionally followed by = or != and a value, "
-                    + "or by <, <=, > or >= and a number, such as \"status = ok\"");
+                    + $"or by <, <=, > or >= and a number, such as \"status = ok\", {FunctionExamples}");
     }
 
     /// <summary>Removes the root identifier with which JSONPath expressions start (RFC 9535, section 2.2).</summary>
@@ -90,12 +95,56 @@ internal static partial class JsonComparisonReader
         _ => path,
     };
 
-    /// <summary>Returns null if the operator requires a number and the value is not one.</summary>
-    private static JsonComparison? Create(string path, string op, string value) =>
-        op is ['<' or '>', ..]
-            && !(double.TryParse(value, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) && double.IsFinite(number))
-            ? null
-            : new JsonComparison { Path = path, Operator = op == "==" ? "=" : op, Value = value };
+    /// <summary>Returns null if the value is invalid for the operator or function.</summary>
+    private static JsonComparison? Create(string path, string op, string value)
+    {
+        if (op is ['<' or '>', ..]
+            && !(double.TryParse(value, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) && double.IsFinite(number)))
+        {
+            return null;
+        }
+
+        var comparison = new JsonComparison { Path = path, Operator = op == "==" ? "=" : op, Value = value };
+        comparison.IsStructured = IsArrayOrObject(value);
+        if (FunctionRegex().Match(path) is { Success: true } call)
+        {
+            comparison.Function = call.Groups["name"].Value;
+            comparison.Path = RemoveRoot(call.Groups["path"].Value);
+        }
+
+        // In other comparisons, "$" is a property name.
+        if (comparison.Path == "$" && (comparison.IsStructured || comparison.Function == "len"))
+        {
+            comparison.Path = "";
+        }
+
+        switch (comparison.Function)
+        {
+            case "":
+                return comparison;
+            case "len" when int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out var length):
+                comparison.Value = length.ToString(CultureInfo.InvariantCulture);
+                return comparison;
+            case "has" when op.Length == 0 || value is "true" or "false":
+                comparison.Operator = "=";
+                comparison.Value = (value == "false") == (op == "!=") ? "true" : "false";
+                return comparison;
+            default:
+                return null;
+        }
+    }
+
+    private static bool IsArrayOrObject(string text)
+    {
+        try
+        {
+            return text is ['[' or '{', ..] && JsonElement.Parse(text).ValueKind is JsonValueKind.Array or JsonValueKind.Object;
+        }
+        catch (JsonException)
+        {
+            return false;
+        }
+    }
 
     /// <summary>Returns null if the text starts with a quote but is not a JSON string.</summary>
     private static string? Unquote(string text)
@@ -113,4 +162,7 @@ internal static partial class JsonComparisonReader
     /// <summary>Spaces and operators in a path must be quoted, so that a misspelled operator does not become part of the path.</summary>
     [GeneratedRegex("""\A(?<path>(?>\['[^']*'\]|"[^"]*"|[^\s=!<>])+)(\s*(?<op>(?>[=!<>]=|[=<>]))\s*(?<value>[^\s=<>].*))?\z""")]
     private static partial Regex ComparisonRegex();
+
+    [GeneratedRegex(@"\A(?<name>len|has)\((?<path>.+)\)\z")]
+    private static partial Regex FunctionRegex();
 }

@@ -1,5 +1,3 @@
-using Cronos;
-
 namespace ClusterMonitor.Seed.Checks.Definitions;
 
 /// <summary>Defines when the job of a push check must report. Times are in Unix milliseconds.</summary>
@@ -14,7 +12,7 @@ internal sealed class PushSettings
     private static readonly TimeSpan MaxDuration = TimeSpan.FromDays(366);
 
     private readonly long _intervalMs;
-    private readonly CronExpression[] _cron = [];
+    private readonly CronSchedule? _cron;
     private readonly TimeZoneInfo _zone = TimeZoneInfo.Utc;
 
     private PushSettings(ConfigBlock fields)
@@ -28,7 +26,9 @@ internal sealed class PushSettings
         }
         else
         {
-            _cron = ParseCron(cron, fields);
+            _cron = CronSchedule.TryParse(cron)
+                ?? throw fields.CreateInvalidValueError(
+                    "cron", "five fields (minute 0-59, hour 0-23, day 1-31, month 1-12, weekday 0-7), such as \"30 2 * * *\"");
             if (zone is not null)
             {
                 _zone = TimeZoneLookup.TryFind(zone, out var found) ? found
@@ -74,25 +74,20 @@ internal sealed class PushSettings
     /// <summary>Gets the token of the URL, or an empty string if the seed generates it.</summary>
     public string Token { get; }
 
-    public bool IsCron => _cron.Length > 0;
+    public bool IsCron => _cron is not null;
 
     /// <exception cref="HoconException">The settings are invalid.</exception>
     public static PushSettings Read(ConfigBlock fields) => new(fields);
 
     /// <summary>Returns the time of the run that follows a report.</summary>
-    public long GetNextDueMs(long lastMs) => !IsCron ? lastMs + _intervalMs : _cron.Min(
-        cron => cron.GetNextOccurrence(DateTimeOffset.FromUnixTimeMilliseconds(lastMs + MaxEarlyMs), _zone)?.ToUnixTimeMilliseconds())
-        ?? (long.MaxValue / 2);
-
-    /// <summary>If both day fields are restricted, cron runs a job when either matches, whereas Cronos requires both.</summary>
-    private static CronExpression[] ParseCron(string text, ConfigBlock fields)
+    public long GetNextDueMs(long lastMs)
     {
-        string[] expressions = text.Split(default(char[]), StringSplitOptions.RemoveEmptyEntries)
-            is [var minute, var hour, [not '*', ..] day, var month, [not '*', ..] weekday]
-            ? [$"{minute} {hour} {day} {month} *", $"{minute} {hour} * {month} {weekday}"]
-            : [text];
-        return Array.ConvertAll(expressions, expression => expression.Length > 0 && CronExpression.TryParse(expression, out var cron)
-            ? cron
-            : throw fields.CreateInvalidValueError("cron", "five fields (minute, hour, day, month, weekday), such as \"30 2 * * *\""));
+        if (_cron is null)
+        {
+            return lastMs + _intervalMs;
+        }
+
+        var next = _cron.GetNextRun(DateTimeOffset.FromUnixTimeMilliseconds(lastMs + MaxEarlyMs).UtcDateTime, _zone);
+        return next is { } time ? new DateTimeOffset(time).ToUnixTimeMilliseconds() : long.MaxValue / 2;
     }
 }

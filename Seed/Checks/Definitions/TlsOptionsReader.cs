@@ -7,7 +7,7 @@ namespace ClusterMonitor.Seed.Checks.Definitions;
 /// <summary>Reads the TLS options of a check. Certificates and keys are PEM text, so that a check cannot read a file.</summary>
 internal static class TlsOptionsReader
 {
-    private static readonly string[] Keys = ["min-days-valid", "tls-skip-verify", "tls-ca", "tls-cert", "tls-key"];
+    private static readonly string[] Keys = ["min-days-valid", "tls-skip-verify", "tls-insecure", "tls-ca", "tls-cert", "tls-key"];
 
     /// <summary>Reads the options of a URL, or returns null if none is set.</summary>
     public static TlsExpected? ReadOptional(ConfigBlock fields) =>
@@ -26,6 +26,7 @@ internal static class TlsOptionsReader
         {
             Days = fields.GetInt32("min-days-valid", 0, min: 0),
             AnyChain = fields.GetBoolean("tls-skip-verify", defaultValue: false),
+            Insecure = fields.GetBoolean("tls-insecure", defaultValue: false),
             CaPem = ReadCertificates(fields, "tls-ca"),
         };
         if (allowsClientCertificate)

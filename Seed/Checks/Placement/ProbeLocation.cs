@@ -28,7 +28,12 @@ internal sealed record ProbeLocation(
         : CheckKinds.Contains((int)kind);
 
     /// <summary>Returns false if the agent would ignore a setting of the task, and would therefore test a weaker condition.</summary>
-    public bool Supports(CheckTask task) => Supports(task.Kind) && (TaskVersion >= 1 || !RequiresVersion1(task));
+    public bool Supports(CheckTask task) =>
+        Supports(task.Kind) && (TaskVersion >= 1 || !RequiresVersion1(task)) && (TaskVersion >= 2 || !RequiresVersion2(task));
+
+    private static bool RequiresVersion2(CheckTask task) => task.Tls is { Insecure: true }
+        || task.Exchange is { SendBytes.IsEmpty: false } or { ExpectBytes.IsEmpty: false }
+        || task.Http?.JsonComparisons.Any(comparison => comparison.IsStructured || comparison.Function.Length > 0) is true;
 
     private static bool RequiresVersion1(CheckTask task) => task.IpFamily != IpFamily.Any || task.Exchange is not null
         || task.Tls is { CaPem.Length: > 0 } or { CertificatePem.Length: > 0 }

@@ -185,6 +185,7 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
             IntervalMs = Check.Task.IntervalMs,
             Agree = Check.Quorum == int.MaxValue ? LocationStates.Count : Check.Quorum,
             SlowerThanMs = Check.MaxResponseTimeMs,
+            TlsInsecure = Check.Task.Tls is { Insecure: true },
             Machine = HostNode?.Name ?? "",
             Title = Check.Title,
             Description = Check.Description,

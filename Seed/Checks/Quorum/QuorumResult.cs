@@ -39,7 +39,10 @@ internal readonly record struct QuorumResult(AvailabilityState State, string Rea
             .OrderBy(v => v.Location.Name, StringComparer.Ordinal)];
         if (reporting.Count == 0)
         {
-            return new(AvailabilityUnknown, service.LocationStates.Count == 0 ? locations.GetNoLocationReason(service.Check) : "");
+            var reason = service.LocationStates is [var first, ..]
+                ? first.GetFailureReason(service.Check)
+                : locations.GetNoLocationReason(service.Check);
+            return new(AvailabilityUnknown, reason);
         }
 
         List<LocationState> failing = [.. reporting.Where(v => v.IsFailing)];

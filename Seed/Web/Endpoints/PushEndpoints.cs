@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace ClusterMonitor.Seed.Web.Endpoints;
 
-/// <summary>Maps the URLs of push checks, with the conventions of Uptime Kuma and Healthchecks.</summary>
+/// <summary>Maps the URLs of push checks, with the conventions of Uptime Kuma, Healthchecks and Gatus.</summary>
 internal sealed partial class PushEndpoints(PushReceiver receiver, WebSettings settings)
 {
     private const int MaxMessageLength = 200;
@@ -14,13 +14,19 @@ internal sealed partial class PushEndpoints(PushReceiver receiver, WebSettings s
     /// <summary>Scripts often send the output of the job. Its end is the most likely place for an error.</summary>
     private const int MaxBodyBytes = 1 << 20;
 
+    /// <summary>The last four are common cache-busting parameters.</summary>
+    private static readonly HashSet<string> KnownParameters = new(StringComparer.OrdinalIgnoreCase)
+    {
+        "status", "msg", "ping", "success", "error", "duration", "rid", "create", "_", "t", "ts", "timestamp",
+    };
+
     /// <summary>
     /// The routes bypass authentication and the TLS and origin requirements, because existing scripts may not use TLS, and the token is the
     /// only credential and permits nothing but reports.
     /// </summary>
     public void Map(WebApplication app)
     {
-        string[] methods = [HttpMethods.Get, HttpMethods.Post, HttpMethods.Put];
+        string[] methods = [HttpMethods.Get, HttpMethods.Post, HttpMethods.Put, HttpMethods.Patch, HttpMethods.Delete];
         foreach (var route in new[] { $"/{PushUrlHandler.Route}{{token}}", "/ping/{token}", "/{token:length(36):guid}" })
         {
             app.MapMethods(route + "/{signal?}", methods, HandleAsync)
@@ -82,18 +88,38 @@ internal sealed partial class PushEndpoints(PushReceiver receiver, WebSettings s
         return response.WriteAsync(body, context.RequestAborted);
     }
 
+    private static PushSignal GetSignal(IQueryCollection query)
+    {
+        // Uptime Kuma treats every other status as down.
+        var isUp = query["status"].ToString() is "" or "up";
+        var isSuccess = query.TryGetValue("success", out var success)
+            ? string.Equals(success, "true", StringComparison.OrdinalIgnoreCase)
+            : string.IsNullOrEmpty(query["error"]);
+        return isUp && isSuccess ? PushSignal.Success : PushSignal.Failure;
+    }
+
+    private static long GetDurationMs(IQueryCollection query)
+    {
+        if (!double.TryParse(query["ping"], NumberStyles.Float, CultureInfo.InvariantCulture, out var durationMs)
+            && HoconUnits.TryDuration(query["duration"].ToString(), out var duration))
+        {
+            durationMs = duration.TotalMilliseconds;
+        }
+
+        return durationMs is > 0 and < int.MaxValue ? (long)Math.Ceiling(durationMs) : 0;
+    }
+
     private async Task HandleAsync(HttpContext context)
     {
         var (route, query) = (context.Request.RouteValues, context.Request.Query);
         (PushSignal Signal, string Prefix)? parsed = (route["signal"] as string) switch
         {
-            // Uptime Kuma treats every other status as down.
-            null => (query["status"].ToString() is "" or "up" ? PushSignal.Success : PushSignal.Failure, ""),
+            null => (GetSignal(query), ""),
             "start" => (PushSignal.Start, ""),
             "fail" => (PushSignal.Failure, ""),
             "log" => (PushSignal.Log, ""),
             var text => !byte.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var code) ? null
-                : code == 0 ? (PushSignal.Success, "") : (PushSignal.Failure, $"exit code {code}"),
+                : code == 0 ? (GetSignal(query), "") : (PushSignal.Failure, $"exit code {code}"),
         };
         if (parsed is not var (signal, prefix))
         {
@@ -102,12 +128,21 @@ internal sealed partial class PushEndpoints(PushReceiver receiver, WebSettings s
             return;
         }
 
-        var message = query["msg"].ToString() is { Length: > 0 } given ? given : await ReadLastLineAsync(context).ConfigureAwait(false);
+        // An unknown parameter may be an attempt to report a failure.
+        var hasExplicitResult = route["signal"] is not null || query.ContainsKey("status") || query.ContainsKey("success");
+        if (signal == PushSignal.Success && !hasExplicitResult && !query.Keys.All(KnownParameters.Contains))
+        {
+            const string Error = "unknown query parameter; remove it, or add status=up or status=down";
+            await RespondAsync(context, StatusCodes.Status400BadRequest, Error).ConfigureAwait(false);
+            return;
+        }
+
+        var given = query["msg"].ToString() is { Length: > 0 } msg ? msg : query["error"].ToString();
+        var message = given.Length > 0 ? given : await ReadLastLineAsync(context).ConfigureAwait(false);
         var token = (string)route["token"]!;
         message = Sanitize(prefix.Length > 0 && message.Length > 0 ? $"{prefix}: {message}" : prefix + message, token);
-        var hasPing = double.TryParse(query["ping"], NumberStyles.Float, CultureInfo.InvariantCulture, out var ping);
-        var durationMs = hasPing && ping is > 0 and < int.MaxValue ? (long)Math.Ceiling(ping) : 0;
-        var outcome = receiver.Accept(settings.GetClientAddress(context), token, signal, message, durationMs);
+        var runId = Guid.TryParse(query["rid"].ToString(), out var rid) ? rid : (Guid?)null;
+        var outcome = receiver.Accept(settings.GetClientAddress(context), token, signal, message, GetDurationMs(query), runId);
         var (status, error) = outcome switch
         {
             PushOutcome.Accepted => (StatusCodes.Status200OK, ""),

@@ -51,7 +51,7 @@ internal static partial class FieldText
             : text == FormField.Off || HoconUnits.TryDuration(text, out _) ? (Quote(text), null)
             : (null, "must be a duration such as 30s, 5m or 1h"),
         "list" => (ToList(SplitList(text is ['[', .. var items, ']'] ? items : text)), null),
-        "comparisons" => (ToList(SplitList(text)), null),
+        "comparisons" => (ToList(SplitList(text, index => IsInsideBrackets(text, index))), null),
         "selector" => (ToList(SplitTerms(text)), null),
         "locations" => SplitTerms(text) is var terms && terms.Count(term => term.Contains('=', StringComparison.Ordinal)) is var labels
             && labels == 0 ? (ToList(terms), null)
@@ -80,8 +80,12 @@ internal static partial class FieldText
         string GetText(string key) => block.Find([key]) is HoconScalar { IsNull: false } scalar ? scalar.Text : "";
     }
 
-    private static string[] SplitList(string text) =>
-        Array.ConvertAll(QuotedText.Split(text, CommaRegex()), item => QuotedText.Unquote(item, CommaRegex()));
+    private static string[] SplitList(string text, Func<int, bool>? isLiteral = null) =>
+        Array.ConvertAll(QuotedText.Split(text, CommaRegex(), isLiteral), item => QuotedText.Unquote(item, CommaRegex()));
+
+    private static bool IsInsideBrackets(string text, int index) => GetDepthChange(text[..index]) > 0 && GetDepthChange(text[index..]) < 0;
+
+    private static int GetDepthChange(string text) => text.Count(c => c is '[' or '{') - text.Count(c => c is ']' or '}');
 
     private static HoconValue ToList(string[] items) =>
         items is [var item] ? Quote(item) : new HoconArray([.. items.Select(Quote)], default);

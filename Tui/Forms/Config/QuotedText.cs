@@ -28,13 +28,19 @@ internal static partial class QuotedText
         [.. Split(text, separator).Select(term => ConvertValue(term, value => Unquote(value, separator)))];
 
     /// <summary>Splits text at the separators outside quotes. Returns the trimmed parts that are not empty, with their quotes.</summary>
-    public static string[] Split(string text, Regex separator)
+    /// <param name="isLiteral">Returns true if the separator at an index is part of a value.</param>
+    public static string[] Split(string text, Regex separator, Func<int, bool>? isLiteral = null)
     {
         var strings = ValueRegex().Matches(text);
         var parts = new List<string>();
         var start = 0;
         foreach (var match in separator.Matches(text).Where(m => !strings.Any(s => m.Index > s.Index && m.Index < s.Index + s.Length)))
         {
+            if (isLiteral?.Invoke(match.Index) is true)
+            {
+                continue;
+            }
+
             parts.Add(text[start..match.Index]);
             start = match.Index + match.Length;
         }

@@ -30,6 +30,17 @@ public sealed class DomainProberTests : IAsyncLifetime
         await _registry.DisposeAsync();
     }
 
+    [Theory]
+    [InlineData("", "the registry does not publish the expiration date; set min-days-valid = 0 to disable this warning")]
+    [InlineData(
+        """{"eventAction": "expiration", "eventDate": "2030-12-30"}, {"eventAction": "registrar expiration", "eventDate": "2029-12-30"}""",
+        "domain expired 2 days ago, on 2029-12-30, according to the registrar")]
+    public async Task Missing_date_or_unpaid_renewal_is_a_warning(string events, string reason)
+    {
+        _response.Body = $$"""{"objectClassName": "domain", "events": [{{events}}]}""";
+        Assert.Equal(CheckWarningKind.Domain, (await ProbeAsync("shop.test").AssertPassedAsync(reason)).Warning.Kind);
+    }
+
     [Fact]
     public async Task Queries_the_service_with_the_longest_suffix_once_a_day()
     {
@@ -37,7 +48,7 @@ public sealed class DomainProberTests : IAsyncLifetime
         await ProbeAsync("shop.co.test").AssertPassedAsync(Valid);
         await ProbeAsync("shop.taco.test").AssertPassedAsync(Valid);
         await ProbeAsync("shop.invalid")
-            .AssertFailedAsync("IANA lists no RDAP service for .invalid; if the registry has one, set rdap-url");
+            .AssertSkippedAsync("IANA lists no RDAP service for .invalid; if the registry has one, set rdap-url");
         _time.Advance(TimeSpan.FromHours(22));
         await ProbeAsync("shop.test").AssertPassedAsync(Valid);
 
@@ -71,18 +82,19 @@ public sealed class DomainProberTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("404 Not Found", "", "shop.test is not registered according to 127.0.0.1")]
+    [InlineData("404 Not Found", "", "shop.test is not registered according to 127.0.0.1", CheckOutcome.Bad)]
     [InlineData("500 Error", "", "RDAP lookup at 127.0.0.1: status 500 Error")]
-    [InlineData("200 OK", "{}", "RDAP lookup at 127.0.0.1: the registry does not publish the expiration date")]
+    [InlineData("200 OK", "{}", "RDAP lookup at 127.0.0.1: response is not a domain object")]
     [InlineData("200 OK", "<html>", "RDAP lookup at 127.0.0.1: response is not JSON")]
-    public async Task Failed_lookup_is_not_repeated_at_once(string status, string body, string reason)
+    public async Task Failed_lookup_is_not_repeated_at_once(
+        string status, string body, string reason, CheckOutcome outcome = CheckOutcome.NotDone)
     {
         _response = (status, body);
         await ProbeAsync("shop.test");
         _time.Advance(TimeSpan.FromMinutes(14));
         var result = await ProbeAsync("shop.test");
 
-        Assert.Equal((CheckOutcome.Bad, 1), (result.Outcome, _registry.Requests.Count));
+        Assert.Equal((outcome, outcome == CheckOutcome.NotDone, 1), (result.Outcome, result.Inconclusive, _registry.Requests.Count));
         Assert.StartsWith(reason, result.Reason, StringComparison.Ordinal);
     }
 
@@ -96,11 +108,11 @@ public sealed class DomainProberTests : IAsyncLifetime
         await ProbeAsync("shop.test").AssertPassedAsync("domain expires in 363 days, on 2031-01-01");
         _time.Advance(TimeSpan.FromHours(1));
         await ProbeAsync("shop.test").AssertPassedAsync("domain expires in 363 days, on 2031-01-01");
-        await ProbeAsync("other.test").AssertFailedAsync(RateLimited);
+        await ProbeAsync("other.test").AssertSkippedAsync(RateLimited);
         Assert.Equal(2, _registry.Requests.Count);
 
         _time.Advance(TimeSpan.FromDays(6));
-        await ProbeAsync("shop.test").AssertFailedAsync(RateLimited);
+        await ProbeAsync("shop.test").AssertSkippedAsync(RateLimited);
     }
 
     private static string CreateDomain(string expiration, string status = "client transfer prohibited") => $$"""

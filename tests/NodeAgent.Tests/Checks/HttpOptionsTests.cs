@@ -93,9 +93,9 @@ public sealed class HttpOptionsTests
         await using var large = FakeHttpServer.WithResponse("200 OK", new string('a', HttpBodyValidator.MaxBodyBytes) + " Fatal");
         await using var encoded = FakeHttpServer.WithResponse("200 OK\r\nContent-Encoding: zstd", "data");
         await ProbeHttpAsync(large.Url, http => http.NotText = "Fatal")
-            .AssertFailedAsync("cannot search the whole response body (larger than 4 MiB)");
+            .AssertSkippedAsync("cannot search the whole response body (larger than 4 MiB)");
         await ProbeHttpAsync(encoded.Url, http => http.NotRegex = "Fatal")
-            .AssertFailedAsync("cannot search the whole response body (unsupported Content-Encoding \"zstd\")");
+            .AssertSkippedAsync("cannot search the whole response body (unsupported Content-Encoding \"zstd\")");
     }
 
     [Theory]

@@ -105,7 +105,7 @@ public sealed class ProtocolProberTests
     [InlineData(2, "", -2, CheckOutcome.Bad, "offset -2.000s from the agent's clock; expected at most 1s")]
     [InlineData(2, "", 1, CheckOutcome.Good, "stratum 2, offset +1.000s")]
     [InlineData(16, "", 0, CheckOutcome.Bad, "server is not synchronized")]
-    [InlineData(0, "RATE", 0, CheckOutcome.Bad, "server limits the request rate (RATE); increase the interval")]
+    [InlineData(0, "RATE", 0, CheckOutcome.NotDone, "server limits the request rate (RATE); increase the interval")]
     public async Task Ntp_check_validates_the_response_across_the_end_of_an_era(
         byte stratum, string referenceId, int offsetSeconds, CheckOutcome outcome, string reason)
     {
@@ -129,6 +129,26 @@ public sealed class ProtocolProberTests
         }
 
         await probe.AssertOutcomeAsync(outcome, reason);
+    }
+
+    [Theory]
+    [InlineData(0xff, CheckOutcome.Good)]
+    [InlineData(0xfe, CheckOutcome.Bad)]
+    public async Task Tcp_check_exchanges_bytes(byte sent, CheckOutcome outcome)
+    {
+        await using var echo = new LoopbackServer(async (stream, cancellationToken) =>
+        {
+            var buffer = new byte[1];
+            await stream.ReadExactlyAsync(buffer, cancellationToken);
+            await stream.WriteAsync(buffer, cancellationToken);
+        });
+        var task = CreateTask(CheckKind.Tcp, $"127.0.0.1:{echo.Port}");
+        task.Exchange = new()
+        {
+            SendBytes = Google.Protobuf.ByteString.CopyFrom(sent),
+            ExpectBytes = Google.Protobuf.ByteString.CopyFrom(0xff),
+        };
+        Assert.Equal(outcome, (await ProbeAsync(task)).Outcome);
     }
 
     [Fact]

@@ -32,6 +32,22 @@ public sealed class TlsTests : IDisposable
     }
 
     [Fact]
+    public async Task Insecure_check_accepts_any_certificate_and_warns_only_on_request()
+    {
+        await using var server = CreateServer(CreateCertificate(-2.5, "router.test"));
+        var task = CreateTask(server, tls => tls.Insecure = true);
+        task.AllowWarnings = true;
+        task.DefaultExpiryDays = 14;
+        await ProbeHelpers.ProbeAsync(task).AssertPassedAsync();
+
+        task.DefaultExpiryDays = 0;
+        task.Tls.Days = 7;
+        var result = await ProbeHelpers.ProbeAsync(task);
+        Assert.Equal(CheckOutcome.Good, result.Outcome);
+        Assert.StartsWith("certificate expired 2 days ago", result.Warning.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Trusted_certificate_passes_only_with_enough_days_remaining()
     {
         await using var server = CreateServer(CreateCertificate(30.5));

@@ -8,7 +8,7 @@ public sealed class VersionProberTests
     [InlineData("v2.10", "", "", CheckOutcome.Good, "2.10 is the latest version")]
     [InlineData("2.4.1", "stable", "", CheckOutcome.Bad, "version 3.0 is available; running 2.4.1")]
     [InlineData("2.4.1", "", "tag", CheckOutcome.Bad, "version 15 is available; running 2.4.1")]
-    [InlineData("2.4.1", "", "none", CheckOutcome.Bad, "JSON path none not found in the response body")]
+    [InlineData("2.4.1", "", "none", CheckOutcome.NotDone, "JSON path none not found in the response body")]
     [InlineData("new", "", "", CheckOutcome.NotDone, "invalid current version \"new\": must contain a version number")]
     [InlineData("2.4.1", "", "next", CheckOutcome.Good, "2.4.1 is the latest stable version; prerelease 3.1.0-rc.2 is available")]
     [InlineData("3.1.0-rc1", "", "next", CheckOutcome.Bad, "version 3.1.0-rc.2 is available; running 3.1.0-rc1")]

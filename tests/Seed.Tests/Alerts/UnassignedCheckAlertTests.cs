@@ -9,6 +9,22 @@ public sealed class UnassignedCheckAlertTests
     private readonly AlertScenario _alerts = AlertScenario.WithOpsRoute("rules.unassigned { service-warning = unassigned, for = 5m }");
 
     [Fact]
+    public void Inconclusive_probe_raises_a_warning_and_keeps_its_location()
+    {
+        var checks = new ChecksScenario("""shop { tcp = "shop.example:80", locations = 1, quorum = 1 }""", "a", "b");
+        var location = checks.Locations.Single();
+        var report = ChecksScenario.CreateReport($"id-{location}", checks.Shop.Check.Task, 1, CheckOutcome.NotDone, "status 503", 1, 0);
+        report.Results[0].Inconclusive = true;
+        checks.Engine.Apply(report, checks.Now);
+        Publish(checks.Advance(1000));
+        Assert.Equal((AvailabilityUnknown, location), (checks.State, checks.Locations.Single()));
+        Assert.Equal("warning: shop: status 503 (shop.example:80)", Assert.Single(_alerts.Notifications).Title);
+
+        Publish(checks.ProbeSuccessfully());
+        Assert.Empty(_alerts.EngineState.OpenAlerts);
+    }
+
+    [Fact]
     public void Alert_stays_open_across_a_restart_until_the_check_has_a_result()
     {
         Publish(new ChecksScenario(Shop, "a").Probe(_ => "not allowed"));

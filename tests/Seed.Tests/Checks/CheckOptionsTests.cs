@@ -85,11 +85,26 @@ public sealed class CheckOptionsTests : ConfigTestBase
         Assert.Equal((target, mode, 14, false), (task.Target, task.TlsMode, task.DefaultExpiryDays, OldAgent.Supports(task)));
     }
 
+    [Theory]
+    [InlineData(Http + "tls-insecure = on")]
+    [InlineData(Http + "json = \"errors = []\"")]
+    [InlineData(Http + "json = \"len($) = 1\"")]
+    [InlineData(Http + "json = \"has(error)\"")]
+    [InlineData("""tcp = "a:1", send = "\\xff" """)]
+    [InlineData("""tcp = "a:1", expect = "\\xff" """)]
+    public void Option_requires_task_version_2(string body)
+    {
+        Assert.False((OldAgent with { TaskVersion = 1 }).Supports(Read(body)));
+        Assert.True((OldAgent with { TaskVersion = 2 }).Supports(Read(body)));
+    }
+
     [Fact]
     public void Reads_the_options_of_other_types()
     {
         Assert.Equal("PING\r\n\\n\\d", Read("""tcp = "a:1", send = "PING\\r\\n\\\\n\\d" """).Exchange.Send);
         Assert.Equal(@"a\n", Read("""websocket = "wss://a/", send = "a\\n" """).Exchange.Send);
+        Assert.Equal("00FFC3BC", Convert.ToHexString(Read("""tcp = "a:1", send = "\\x00\\xffü" """).Exchange.SendBytes.Span));
+        Assert.Equal("GET", Read(Http + "method = \" get \"").Http.Method);
         Assert.Equal(500, Read("ntp = a, max-offset = 500ms").MaxOffsetMs);
         var domain = Read("domain = \"München.Example\"");
         Assert.Equal(("xn--mnchen-3ya.example", 30, true), (domain.Target, domain.Domain.MinDaysValid, domain.AllowWarnings));
@@ -98,7 +113,7 @@ public sealed class CheckOptionsTests : ConfigTestBase
 
     [Theory]
     [InlineData(Http + "status = \"299-200\"", "HTTP status codes such as")]
-    [InlineData(Http + "status = \"200-600\"", "HTTP status codes such as")]
+    [InlineData(Http + "status = \"200-1000\"", "HTTP status codes such as")]
     [InlineData(Http + "regex = \"(a\"", "regex is not a valid regular expression")]
     [InlineData(Http + "not-regex = \"(?=a)b\"", "cannot be matched in linear time")]
     [InlineData(Http + "regex = \"(a{1000}){1000}\"", "cannot be matched in linear time")]
@@ -108,6 +123,9 @@ public sealed class CheckOptionsTests : ConfigTestBase
     [InlineData(Http + "json = \"a =\"", "invalid comparison")]
     [InlineData(Http + "json { path = a, op = \"!=\" }", "missing key \"value\"")]
     [InlineData(Http + "json = [{ path = a, op = \">\", value = NaN }]", "must be a number")]
+    [InlineData(Http + "json = \"len(a) = many\"", "invalid comparison")]
+    [InlineData(Http + "json = \"has(a) = no\"", "invalid comparison")]
+    [InlineData(Http + "method = \"GET /\"", "an HTTP method")]
     [InlineData(Http + "content-type = json", "must be a media type")]
     [InlineData(Http + "user = a, headers { authorization = b }", "cannot be combined with an Authorization header")]
     [InlineData(Http + "tls-ca = /etc/ca.pem", "not a file name")]

@@ -36,6 +36,11 @@ public sealed class MultiSeedPushTests : MultiSeedTestBase
         Assert.Equal("""{"ok":true}""", await http.GetStringAsync($"{urlB}?status=down&msg=disk+full%0A&ping="));
         await WaitForReasonAsync("a", "the job failed: disk full");
 
+        (await http.PatchAsync($"{urlA}?success=false&error=timeout", null)).Dispose();
+        await WaitForReasonAsync("a", "the job failed: timeout");
+        using var ambiguous = await http.GetAsync($"{urlA}?result=failed");
+        Assert.Equal(HttpStatusCode.BadRequest, ambiguous.StatusCode);
+
         using var trace = new StringContent($"10%\r\e[31mcurl {urlA.Split('/')[^1]} \u202Efailed\n\e[0m");
         (await http.PostAsync($"{urlA}/fail", trace)).Dispose();
         await WaitForReasonAsync("a", "the job failed: curl *** failed");

@@ -59,6 +59,20 @@ public sealed class PushEvaluationTests
         Assert.StartsWith(expected, $"{evaluation.State.Word()}: {evaluation.Reason}", StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("30 * * * *", "03-28 00:30", "03-28 01:30")]
+    [InlineData("0 */2 * * *", "03-27 23:00", "03-28 02:00")]
+    [InlineData("30 1-3 * * *", "03-28 00:30", "03-28 01:00")]
+    [InlineData("30 1-3 * * *", "10-31 00:30", "10-31 02:30")]
+    [InlineData("30 2 * * *", "10-31 01:10", "11-01 01:30")]
+    [InlineData("*/20 2 * * *", "10-31 00:20", "10-31 00:40")]
+    [InlineData("*/20 2 * * *", "10-31 00:40", "10-31 01:00")]
+    [InlineData("@hourly", "10-31 00:00", "10-31 01:00")]
+    [InlineData("*/60 * * * *", "10-31 00:00", "10-31 01:00")]
+    [InlineData("0 */24 * * *", "03-01 00:00", "03-01 23:00")]
+    public void Clock_changes_and_large_steps_are_handled_as_in_cron(string cron, string last, string next) =>
+        Assert.Equal(At(next), Read($"cron = \"{cron}\", zone = Europe/Berlin").Push!.GetNextDueMs(At(last)));
+
     [Fact]
     public void A_run_that_was_due_during_an_outage_does_not_use_a_retry()
     {

@@ -30,6 +30,26 @@ public sealed class PushMonitorTests : DataFolderTestBase
     private string Token => _store.Current.Find<PushRegistration>(PushEntries.Registrations, "shop")!.Token;
 
     [Fact]
+    public void The_result_of_an_overlapping_run_does_not_finish_the_latest_run()
+    {
+        var (first, second) = (Guid.NewGuid(), Guid.NewGuid());
+        Send(PushSignal.Start, first);
+        Send(PushSignal.Start, second);
+        Send(PushSignal.Success, first);
+        Advance(60);
+        Assert.Equal(AvailabilityDown, _checks.State);
+
+        Send(PushSignal.Success, second);
+        Assert.Equal((AvailabilityUp, 70_000), (_checks.State, _checks.Shop.Push!.Status.DurationMs));
+
+        void Send(PushSignal signal, Guid runId)
+        {
+            _receiver.Accept(IPAddress.Loopback, Token, signal, "", 0, runId);
+            Advance(5);
+        }
+    }
+
+    [Fact]
     public void The_first_missed_run_is_an_outage_and_needs_no_agent()
     {
         Advance(660);

@@ -61,7 +61,7 @@ public sealed class CatalogCoverageTests : ConfigTestBase
             ["auth-password", "body", "community", "headers", "password", "privacy-password", "send", "tls-key", "token"],
             GetKeys(field => field.IsSecret));
         Assert.Equal(
-            ["auth-protocol", "oids", "privacy-protocol", "profiles", "tls", "tls-ca", "tls-skip-verify"],
+            ["auth-protocol", "oids", "privacy-protocol", "profiles", "tls", "tls-ca", "tls-insecure", "tls-skip-verify"],
             GetKeys(field => field.IsDestination));
 
         IEnumerable<string> GetKeys(Func<FieldDefinition, bool> predicate) => fields.Where(predicate).Select(f => f.Key).Distinct().Order();

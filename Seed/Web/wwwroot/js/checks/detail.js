@@ -102,6 +102,7 @@ function describe(check) {
     check.title && check.name,
     check.group,
     `${getType(check.kind)?.description ?? ''} ${check.target}`,
+    check.tls_insecure && 'TLS not verified',
     check.interval_s && `every ${formatDuration(check.interval_s * SECOND)}`,
     count > 1 && `down when ${Math.min(count, check.quorum ?? count)} of ${count} locations fail`,
   ].filter(Boolean).join(' · ');

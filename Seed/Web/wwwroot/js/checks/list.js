@@ -143,7 +143,7 @@ export function showCheckList() {
     const locations = getActiveLocations(check);
     const passing = locations.filter(location => location.says === 'good').length;
     const details = status === 'down' || status === 'unknown' ? check.reason
-      : locations.find(location => location.warning)?.warning ?? check.target;
+      : locations.find(location => location.warning)?.warning ?? `${check.target}${check.tls_insecure ? ' · TLS not verified' : ''}`;
     return h('tr', { class: status === 'down' && 'down', 'data-name': check.name },
       h('td', { class: 'select', 'data-needs': 'configure' },
         h('input', { type: 'checkbox', checked: isSelected, 'aria-label': `Select ${check.name}`, onchange })),

@@ -30,6 +30,7 @@ import { findType } from './catalog.js';
  * @property {string | null} since
  * @property {string} reason
  * @property {boolean} has_warning
+ * @property {boolean} [tls_insecure]
  * @property {string | null} [maintenance_until]
  * @property {number} [interval_s]
  * @property {number} [quorum]
