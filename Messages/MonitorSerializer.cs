@@ -100,6 +100,9 @@ public sealed class MonitorSerializer : SerializerWithStringManifest
         ("d12", typeof(SetMaintenance), () => SetMaintenance.Parser),
         ("d13", typeof(ForgetNode), () => ForgetNode.Parser),
         ("d14", typeof(OperatorDone), () => OperatorDone.Parser),
+        ("d460", typeof(RemoveNodes), () => RemoveNodes.Parser),
+        ("d461", typeof(ListRetiredNodes), () => ListRetiredNodes.Parser),
+        ("d462", typeof(RetiredNodeList), () => RetiredNodeList.Parser),
 
         // Alert queries and commands
         ("d30", typeof(AlertsPull), () => AlertsPull.Parser),

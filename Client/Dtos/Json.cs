@@ -126,6 +126,8 @@ internal static class Json
 [JsonSerializable(typeof(PlanRolloutRequest))]
 [JsonSerializable(typeof(StartRolloutRequest))]
 [JsonSerializable(typeof(LabelNodesRequest))]
+[JsonSerializable(typeof(RetireNodesRequest))]
+[JsonSerializable(typeof(RetiredNodesDto))]
 [JsonSerializable(typeof(TextRequest))]
 [JsonSerializable(typeof(IncidentRequest))]
 internal sealed partial class ReportJsonContext : JsonSerializerContext;

@@ -111,6 +111,13 @@ internal sealed class AlertEngine
 
     public void Apply(NodeStatusChanged changed, ClockReading now)
     {
+        Evaluator.Pools.Update(changed.NodeId, changed.PoolMember);
+        if (changed.Status is { Ephemeral: true, State: AvailabilityState.AvailabilityLeft or AvailabilityState.AvailabilityDown })
+        {
+            RemoveNode(changed.NodeId, "ephemeral node stopped", now);
+            return;
+        }
+
         if (changed.Status is { State: AvailabilityState.AvailabilityLeft } left && DeviceNode.IsDeviceId(changed.NodeId))
         {
             // A device enters the left state only when its check is paused, renamed or removed.
@@ -156,7 +163,11 @@ internal sealed class AlertEngine
             now);
     }
 
-    public void RemoveNode(string nodeId, ClockReading now) => RemoveNode(nodeId, "node removed", now);
+    public void RemoveNode(string nodeId, ClockReading now, bool isRetired = false)
+    {
+        Evaluator.Pools.Update(nodeId, null);
+        RemoveNode(nodeId, isRetired ? "node retired" : "node removed", now);
+    }
 
     /// <param name="diskUsed">The used fraction of the seed's disk, from 0 to 1, or NaN if unknown.</param>
     public void RecordSeedMetrics(double diskUsed, ClockReading now, bool isDatabaseUp = true, ConfigProblemReport? problems = null)

@@ -322,7 +322,7 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
         Receive<NodeStatusChanged>(changed => _engine.Apply(changed, Now));
         Receive<CheckStatusChanged>(checkStatus => _engine.Apply(checkStatus, Now));
         Receive<ChecksConfigured>(known => _engine.Apply(known, Now));
-        Receive<NodeRemoved>(removed => _engine.RemoveNode(removed.NodeId, Now));
+        Receive<NodeRemoved>(removed => _engine.RemoveNode(removed.NodeId, Now, removed.IsRetired));
         Receive<AckAlert>(ack => ReplyAfterCommit(_engine.ExecuteCommand(ack, Now)));
         Receive<SetSilence>(set => ReplyAfterCommit(_engine.ExecuteCommand(set, Now)));
         Receive<EndSilence>(end => ReplyAfterCommit(_engine.ExecuteCommand(end, Now)));

@@ -2,6 +2,7 @@ using ClusterMonitor.Seed.Alerts.Backtesting;
 using ClusterMonitor.Seed.Alerts.Conditions;
 using ClusterMonitor.Seed.Api.Queries;
 using ClusterMonitor.Seed.Fleet;
+using ClusterMonitor.Seed.Metrics.Archive;
 using ClusterMonitor.Seed.Metrics.Query;
 using ClusterMonitor.Seed.Metrics.Selection;
 using ClusterMonitor.Seed.PromQL;
@@ -34,7 +35,13 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
     private readonly ResultPartStore _resultParts;
 
     public HistoryQueryHandler(
-        ICanTell membership, ICanTell checks, ICanTell alerts, INodeHistory history, SeedIdentity seed, TimeProvider clock)
+        ICanTell membership,
+        ICanTell checks,
+        ICanTell alerts,
+        INodeHistory history,
+        RetiredNodeStore? retiredNodes,
+        SeedIdentity seed,
+        TimeProvider clock)
     {
         _membership = membership;
         _checks = checks;
@@ -42,7 +49,7 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
         _history = history;
         _seed = seed;
         _clock = clock;
-        _runner = new QueryRunner(membership, history, clock);
+        _runner = new QueryRunner(membership, history, retiredNodes, clock);
         _resultParts = new ResultPartStore(
             FleetFramePaginator.GetMaxPageBytes(Context.System.Settings.Config), () => QueryRunner.Limits.MaxSamples * sizeof(double));
         Receive<FleetAtQuery>(HandleFleetAtQuery);
@@ -115,7 +122,7 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
     private async Task<IMessage> GetFleetSnapshotAsync(FleetAtQuery query, int maxPageBytes)
     {
         var now = NowMs;
-        if (await GetStatusAsync(_membership, query.TimeMs).ConfigureAwait(false) is not FleetStatus fleet)
+        if (await GetStatusAsync(_membership, query.TimeMs, query.TimeMs).ConfigureAwait(false) is not FleetStatus fleet)
         {
             return CreateRejection(QueryRefusal.Unspecified, "failed to read the availability history; see the seed log for details");
         }
@@ -162,8 +169,8 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
     }
 
     /// <param name="statusSource">The membership actor for nodes, or the checks actor for checks.</param>
-    private static Task<object> GetStatusAsync(ICanTell statusSource, long timeMs) =>
-        statusSource.Ask<object>(new FleetStatusQuery(timeMs), RequestTimeout);
+    private static Task<object> GetStatusAsync(ICanTell statusSource, long timeMs, long? retiredSinceMs = null) =>
+        statusSource.Ask<object>(new FleetStatusQuery(timeMs, retiredSinceMs), RequestTimeout);
 
     /// <summary>Starts a ranking or backtest. It replaces an earlier one of the same client, whose user has changed the view.</summary>
     private void StartScan<T>(T query, string owner, long fromMs, long toMs, Func<T, CancellationToken, Task<IMessage>> read)
@@ -239,7 +246,7 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
     private async Task<IMessage> GetTopNodesAsync(TopQuery query, CancellationToken cancellationToken)
     {
         var reader = new TopNodesReader(_history);
-        return await GetStatusAsync(_membership, NowMs).ConfigureAwait(false) is FleetStatus fleet
+        return await GetStatusAsync(_membership, NowMs, query.FromMs).ConfigureAwait(false) is FleetStatus fleet
             ? await reader.ReadAsync(query, new ScopeMatcher(query.Scope).Filter(fleet.Nodes), cancellationToken).ConfigureAwait(false)
             : CreateRejection(QueryRefusal.Unspecified, "failed to read the node list; see the seed log for details");
     }

@@ -9,7 +9,6 @@ internal sealed class MuteListReader(ICanTell pipeline, Caller caller)
     /// <summary>The limit applies to each kind, so that the maintenance of a large fleet does not hide a paused rule.</summary>
     private const int MaxMutesPerKind = 500;
 
-    private const string MayBeOffLabel = "may-be-off";
 
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
 
@@ -101,9 +100,9 @@ internal sealed class MuteListReader(ICanTell pipeline, Caller caller)
     }
 
     private static IEnumerable<Mute> FindOptionalNodes(List<MaintenanceSubject> subjects) => subjects
-        .Where(s => !s.IsCheck && s.Labels.GetValueOrDefault(MayBeOffLabel)?.ToLowerInvariant() is "true" or "yes" or "on")
+        .Where(s => !s.IsCheck && NodeLifecycle.MayBeOff(s.Labels))
         .OrderBy(node => node.Name, NaturalOrder.Comparer)
-        .Select(node => Create(MuteKinds.MayBeOff, "node", node.Name, $"has the label {MayBeOffLabel}", "when relabeled"));
+        .Select(node => Create(MuteKinds.MayBeOff, "node", node.Name, $"has the label {NodeLifecycle.MayBeOffLabel}", "when relabeled"));
 
     private static string FormatComment(AlertWord? comment) =>
         comment is { Why.Length: > 0 } ? $"{comment.Why} ({comment.Who})" : $"by {comment?.Who}";

@@ -28,6 +28,7 @@ internal static class RequestCatalog
         Query<BoardQuery>(Read, RequestTarget.Local, NodeScopeRules.ApplyAsync),
         Query<ReplayQuery>(Read, RequestTarget.History, NodeScopeRules.ApplyAsync),
         Query<EventsQuery>(Read, RequestTarget.Router, NodeScopeRules.ApplyAsync),
+        Query<ListRetiredNodes>(Read, RequestTarget.Router, NodeScopeRules.ApplyAsync),
         Query<ChangesQuery>(Read, RequestTarget.Router, NodeScopeRules.ApplyAsync),
         Query<ProcessesQuery>(Read, RequestTarget.Router, NodeScopeRules.ApplyAsync),
         Query<WorkloadsQuery>(Read, RequestTarget.Workloads, NodeScopeRules.ApplyAsync),
@@ -81,6 +82,10 @@ internal static class RequestCatalog
         Query<ListReceiverTypes>(Read, RequestTarget.Local),
         Command<MakeToken>(ManageNodes, RequestTarget.Local, CommandDescriptions.Describe),
         Command<ForgetNode>(ManageNodes, RequestTarget.Local, r => new("node.remove", r.Node) { Node = r.Node }),
+        Command<RemoveNodes>(
+            ManageNodes,
+            RequestTarget.Local,
+            r => r.DryRun ? null : new(r.Retire ? "node.retire" : "node.remove", string.Join(", ", r.Nodes))),
         Command<LabelNodes>(Administer, RequestTarget.Local, CommandDescriptions.Describe),
         Query<ListJoinTokens>(ManageNodes, RequestTarget.Local),
         Command<RevokeJoinToken>(ManageNodes, RequestTarget.Local, r => new("join-token.revoke", r.Id)),

@@ -207,7 +207,7 @@ internal sealed class RequestPipeline : ReceiveActor
         try
         {
             response = await (caller.Scope is { } scope
-                ? ScopeContext.ExecuteAsync(scope, SendInnerAsync, context => definition.ScopeFilter!(request, context))
+                ? ScopeContext.ExecuteAsync(scope, request, SendInnerAsync, context => definition.ScopeFilter!(request, context))
                 : SendAsync(request, caller, timeout)).ConfigureAwait(false);
         }
         catch (AskTimeoutException)

@@ -3,6 +3,7 @@ using ClusterMonitor.Seed.Api.Scopes;
 using ClusterMonitor.Seed.Boards;
 using ClusterMonitor.Seed.Changes;
 using ClusterMonitor.Seed.Fleet;
+using ClusterMonitor.Seed.Metrics.Archive;
 using ClusterMonitor.Seed.Metrics.Query;
 
 namespace ClusterMonitor.Seed.Api;
@@ -24,6 +25,11 @@ internal sealed record RequestRouterDependencies(
     public required ICanTell Reports { get; init; }
 
     public required ICanTell Checks { get; init; }
+
+    /// <summary>The retired nodes. If set, <see cref="Membership"/> must also resolve their names.</summary>
+    public required RetiredNodeStore? RetiredNodes { get; init; }
+
+    public IActorRef? RetiredNodeResolver => RetiredNodes is null ? null : Membership;
 }
 
 /// <summary>Routes authorized requests to the monitoring actors, resolving node names to IDs where necessary.</summary>
@@ -51,7 +57,8 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
             "workloads");
         Receive<DashboardHello>(HandleHello);
         Receive<SeedsKnown>(known => _seeds = known);
-        Receive<ScopeQuery>(q => ScopeResolver.ResolveAsync(q, dependencies.Fleet, dependencies.Checks).PipeTo(Sender, Self));
+        Receive<ScopeQuery>(q =>
+            ScopeResolver.ResolveAsync(q, dependencies.Fleet, dependencies.Checks, dependencies.RetiredNodeResolver).PipeTo(Sender, Self));
         Receive<TestCheckDraft>(draft => dependencies.Checks.Tell(draft, Sender));
         Receive<WorkloadsQuery>(q => q.Kind == WorkloadKind.WorkloadJobs, q =>
         {
@@ -66,6 +73,8 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
         Receive<SetMaintenance>(q => q.IsCheck, q => dependencies.Checks.Tell(RequestLimits.Truncate(q), Sender));
         RouteByNode<SetMaintenance>(q => q.Node, (q, id) => q.Node = id, membership, dependencies.Checks);
         RouteByNode<ForgetNode>(q => q.Node, (q, id) => q.Node = id, membership);
+        Receive<RemoveNodes>(membership.Forward);
+        Receive<ListRetiredNodes>(membership.Forward);
         RouteByNode<ProcessesQuery>(q => q.Node, (q, id) => q.Node = id, processes);
         var actionDependencies = new ActionDependencies(nodes, dependencies.Fleet, dependencies.Alerts, dependencies.Clock);
         var actions = Context.ActorOf(Props.Create(() => new ActionCoordinator(actionDependencies)), "actions");
@@ -77,8 +86,9 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
         var checks = dependencies.Checks;
         var seed = dependencies.Seed;
         var clock = dependencies.Clock;
+        var retired = dependencies.RetiredNodes;
         var historyQueries = Context.ActorOf(
-            Props.Create(() => new HistoryQueryHandler(membership, checks, dependencies.Alerts, history, seed, clock)), "past");
+            Props.Create(() => new HistoryQueryHandler(membership, checks, dependencies.Alerts, history, retired, seed, clock)), "past");
         RouteByNode<HistoryOpen>(o => o.Query?.Node ?? "", (o, id) => (o.Query ??= new HistoryQuery()).Node = id, historyQueries);
         Receive<CancelQueries>(historyQueries.Forward);
         var changesReader = new ChangesReader(history, dependencies.Fleet, nodes, membership, dependencies.Alerts, clock);
@@ -142,7 +152,13 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
     {
         RecordViewerActivity();
         var request = (T)RequestLimits.Truncate(original);
-        _dependencies.Fleet.Tell(new NodeRequest(getNode(request), WithId, target, request, fallback), Sender);
+        var lookup = new NodeRequest(getNode(request), WithId, target, request, fallback);
+        if (_dependencies.RetiredNodeResolver is { } resolver && request is not (SetMaintenance or ChangesQuery))
+        {
+            lookup = lookup with { Original = lookup, Fallback = resolver };
+        }
+
+        _dependencies.Fleet.Tell(lookup, Sender);
 
         // Clone the request because an in-process sender still owns the original.
         T WithId(string id)
@@ -222,6 +238,11 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
     private static async Task<object> GetNodeDetailAsync(string node, RequestRouterDependencies dependencies, StaleNodeReader staleNodes)
     {
         var lookupResult = await dependencies.Fleet.Ask<object>(new FleetNodeQuery(node), RequestTimeout).ConfigureAwait(false);
+        if (lookupResult is QueryRefused && dependencies.RetiredNodeResolver is { } resolver)
+        {
+            lookupResult = await resolver.Ask<object>(new FleetNodeQuery(node), RequestTimeout).ConfigureAwait(false);
+        }
+
         if (lookupResult is not FleetNode fleetNode)
         {
             return lookupResult;

@@ -2,9 +2,11 @@ using ClusterMonitor.Seed.Certificates.Enrollment;
 
 namespace ClusterMonitor.Seed.Certificates;
 
-/// <summary>Removes a node and revokes its agent certificates. Revocations are replicated, so this works on any seed.</summary>
+/// <summary>Removes or retires nodes and revokes their certificates. Revocations are replicated, so this works on any seed.</summary>
 internal sealed class NodeRemovalHandler(ICanTell router, EnrollmentStore store, TimeProvider time)
 {
+    private const int MaxListedNames = 5;
+
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     public async Task<IMessage> HandleAsync(ForgetNode request)
@@ -21,10 +23,82 @@ internal sealed class NodeRemovalHandler(ICanTell router, EnrollmentStore store,
             return response;
         }
 
+        var wasRevoked = await RevokeAsync([nodeId]).ConfigureAwait(false);
+        return wasRevoked ? new OperatorDone { Text = $"{done.Text} and revoked its certificate" } : done;
+    }
+
+    public async Task<IMessage> HandleAsync(RemoveNodes request)
+    {
+        var matches = await NodeSelection.ResolveAsync(NodeSelection.CreateReader(router), request.Nodes, _ => true).ConfigureAwait(false);
+        var nodes = matches.FindAll(node => !IsMonitored(node));
+        var verb = request.Retire ? "retire" : "remove";
+        if (nodes.Count == 0)
+        {
+            return CreateConflict($"cannot {verb} {Describe(matches)}: still monitored; stop the agent or remove the device's check first");
+        }
+
+        var skipped = nodes.Count < matches.Count ? $"; skipped {Describe(matches.FindAll(IsMonitored))}: still monitored" : "";
+        if (request.DryRun)
+        {
+            return new OperatorDone { Text = $"Would {verb} {Describe(nodes)}{skipped}" };
+        }
+
+        var ids = nodes.ConvertAll(node => node.Id);
+        var error = await (request.Retire ? RetireAsync(ids, request.Who) : RemoveAsync(ids, request.Who)).ConfigureAwait(false);
+        return error ?? new OperatorDone
+        {
+            Text = $"{(request.Retire ? "Retired" : "Removed")} {Describe(nodes)}{skipped}",
+            Node = nodes is [var single] ? single.Name : "",
+        };
+    }
+
+    private static bool IsMonitored(FleetRow node) => node.Identity.IsDevice
+        ? node.State != AvailabilityState.AvailabilityLeft
+        : node.State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilityJoining;
+
+    private static string Describe(List<FleetRow> nodes)
+    {
+        var names = string.Join(", ", nodes.Take(MaxListedNames).Select(node => node.Name));
+        return nodes.Count > MaxListedNames ? $"{names} and {nodes.Count - MaxListedNames} more" : names;
+    }
+
+    private static QueryRefused CreateConflict(string text) => new() { Reason = QueryRefusal.Conflict, Text = text };
+
+    /// <returns>An error, or null if all nodes were retired.</returns>
+    private async Task<IMessage?> RetireAsync(List<string> ids, string user) =>
+        await router.Ask<IMessage>(new RemoveNodes { Nodes = { ids }, Retire = true, Who = user }, Timeout).ConfigureAwait(false) switch
+        {
+            RetiredNodeList retired when retired.Total == ids.Count => null,
+            RetiredNodeList retired => CreateConflict($"retired {retired.Total} of {ids.Count} nodes; the others have reconnected"),
+            var error => error,
+        };
+
+    /// <returns>An error, or null if all nodes were removed.</returns>
+    private async Task<IMessage?> RemoveAsync(List<string> ids, string user)
+    {
+        const int BatchSize = 50;
+        var removedCount = 0;
+        foreach (var batch in ids.Chunk(BatchSize))
+        {
+            var requests = batch.Select(id => router.Ask<IMessage>(new ForgetNode { Node = id, Who = user }, Timeout));
+            var responses = await Task.WhenAll(requests).ConfigureAwait(false);
+            var removedIds = batch.Where((_, i) => responses[i] is OperatorDone).ToHashSet();
+            await RevokeAsync(removedIds).ConfigureAwait(false);
+            removedCount += removedIds.Count;
+            if (responses.OfType<QueryRefused>().FirstOrDefault() is { } error)
+            {
+                return new QueryRefused(error) { Text = $"removed {removedCount} of {ids.Count} nodes: {error.Text}" };
+            }
+        }
+
+        return null;
+    }
+
+    private async Task<bool> RevokeAsync(HashSet<string> nodeIds)
+    {
         try
         {
-            var wasRevoked = await store.UpdateAsync(registry => Revoke(registry, nodeId)).ConfigureAwait(false);
-            return wasRevoked ? new OperatorDone { Text = $"{done.Text} and revoked its certificate" } : done;
+            return await store.UpdateAsync(registry => Revoke(registry, nodeIds)).ConfigureAwait(false);
         }
         catch (UserError e)
         {
@@ -33,10 +107,10 @@ internal sealed class NodeRemovalHandler(ICanTell router, EnrollmentStore store,
         }
     }
 
-    private (EnrollmentRegistry, bool) Revoke(EnrollmentRegistry registry, string nodeId)
+    private (EnrollmentRegistry, bool) Revoke(EnrollmentRegistry registry, HashSet<string> nodeIds)
     {
         var revoked = registry.Certificates.Values
-            .Where(c => c.Role == PeerRoles.Agent && c.NodeId == nodeId && c.Revoked is null)
+            .Where(c => c.Role == PeerRoles.Agent && nodeIds.Contains(c.NodeId) && c.Revoked is null)
             .Select(c => c with { Revoked = time.GetUtcNow() })
             .ToList();
         return (registry.Merge(revoked), revoked.Count > 0);

@@ -21,6 +21,11 @@ internal static class NodeSelection
         var response = await getFleet().ConfigureAwait(false);
         var frame = response as FleetFrame ?? throw new UserError($"cannot list the nodes: {(response as QueryRefused)?.Text}");
         var rows = FleetState.From(frame).Rows.Where(isCandidate).ToList();
+        if (terms is [var id] && rows.Find(row => row.Id == id) is { } node)
+        {
+            return [node];
+        }
+
         var (matches, problem) = MaintenanceSubject.Select(
             rows.ConvertAll(row => new MaintenanceSubject(row.Name, row.Identity.Labels, IsCheck: false, row.Status)), terms, "node");
         var names = matches.Select(match => match.Name).ToHashSet(StringComparer.Ordinal);

@@ -68,8 +68,11 @@ internal sealed record JournalWritabilityChanged(bool IsWritable);
 /// </summary>
 internal sealed record ReadinessQuery;
 
-/// <summary>Indicates that an operator has removed the node.</summary>
-internal sealed record NodeRemoved(string NodeId);
+/// <summary>Indicates that the node has been removed or retired. Retirements are not sent to the actors that store history.</summary>
+internal sealed record NodeRemoved(string NodeId, bool IsRetired = false);
+
+/// <summary>Stops the aggregate of a retired node after its journal has been archived.</summary>
+internal sealed record StopNode(string NodeId);
 
 /// <summary>Indicates that a node's identity or status has changed. Null properties are unchanged.</summary>
 internal sealed record NodeStatusChanged(string NodeId, NodeIdentity? Identity, NodeStanding? Status)
@@ -79,6 +82,9 @@ internal sealed record NodeStatusChanged(string NodeId, NodeIdentity? Identity, 
     /// departures.
     /// </summary>
     public bool LeftBeforeUpgrade { get; init; }
+
+    /// <summary>Set for an ephemeral node that counts toward the loss of its pool.</summary>
+    public NodePresence? PoolMember { get; init; }
 }
 
 /// <summary>Indicates that the node's journal has been recovered and its history can be queried.</summary>
@@ -99,10 +105,15 @@ internal sealed record AvailabilityResponse(
     IReadOnlyList<Outage> Outages);
 
 /// <summary>Requests the state of every node at a point in time. The response is <see cref="FleetStatus"/>.</summary>
-internal sealed record FleetStatusQuery(long TimeMs);
+/// <param name="RetiredSinceMs">If set, retired nodes that have history after this time are included.</param>
+internal sealed record FleetStatusQuery(long TimeMs, long? RetiredSinceMs = null);
 
 /// <summary>Contains the nodes known at the requested time, with their current identity and their status at that time.</summary>
-internal sealed record FleetStatus(IReadOnlyList<FleetNode> Nodes);
+internal sealed record FleetStatus(IReadOnlyList<FleetNode> Nodes)
+{
+    /// <summary>Gets the periods during which nodes with the <c>may-be-off</c> label were shut down, keyed by node ID.</summary>
+    public IReadOnlyDictionary<string, StateInterval[]> Shutdowns { get; init; } = ImmutableDictionary<string, StateInterval[]>.Empty;
+}
 
 /// <summary>Requests the states of every node or check in a time range. The response is <see cref="StateTimelines"/>.</summary>
 /// <param name="UseHistoricalIdentity">

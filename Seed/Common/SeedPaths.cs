@@ -6,6 +6,7 @@ internal static class SeedPaths
     public const string Nodes = "nodes";
 
     public const string Membership = "membership";
+    public const string RetiredNodes = "retired-nodes";
     public const string Peers = "seeds";
     public const string Archive = "archive";
     public const string Fleet = "fleet";

@@ -1,5 +1,6 @@
-namespace ClusterMonitor.Seed.Fleet;
+using ClusterMonitor.Seed.Membership;
 
+namespace ClusterMonitor.Seed.Fleet;
 
 /// <summary>
 /// Requests a node by name or ID. The response is a <c>FleetNode</c> with all fields set, or <c>QueryRefused</c> if the node is not found.
@@ -10,7 +11,25 @@ internal sealed record FleetNodeQuery(string NameOrId);
 /// <param name="CreateRequest">Creates the request for the resolved node ID.</param>
 /// <param name="Fallback">Receives the original request if the node is not found. If null, the sender receives a not-found error.</param>
 internal sealed record NodeRequest(
-    string NameOrId, Func<string, object> CreateRequest, IActorRef Target, object Original, ICanTell? Fallback);
+    string NameOrId, Func<string, object> CreateRequest, IActorRef Target, object Original, ICanTell? Fallback)
+{
+    /// <param name="nodeId">The resolved ID, or null if the node was not found.</param>
+    public void Forward(string? nodeId, IActorRef sender)
+    {
+        if (nodeId is not null)
+        {
+            Target.Tell(CreateRequest(nodeId), sender);
+        }
+        else if (Fallback is not null)
+        {
+            Fallback.Tell(Original, sender);
+        }
+        else
+        {
+            sender.Tell(MembershipQueries.CreateUnknownNodeError(NameOrId));
+        }
+    }
+}
 
 internal sealed record ViewerCountChanged(int Count);
 

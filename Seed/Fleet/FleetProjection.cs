@@ -93,7 +93,7 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
         Receive<ApplicationSeriesQuery>(HandleApplicationSeriesQuery);
         Receive<ScopeMatchQuery>(query => Sender.Tell(_table.Match(query)));
         Receive<FleetNodeQuery>(q => Sender.Tell((object?)_table.Find(q.NameOrId) ?? MembershipQueries.CreateUnknownNodeError(q.NameOrId)));
-        Receive<NodeRequest>(ForwardNodeRequest);
+        Receive<NodeRequest>(request => request.Forward(_table.FindId(request.NameOrId), Sender));
         Receive<GetConnectedPeers>(_ => Sender.Tell(new ConnectedPeers(_table.ConnectedNames, [])));
         Receive<GetConnectedNodeCount>(_ => Sender.Tell(_table.ConnectedNames.Count));
         Receive<ViewerCountChanged>(v => _viewerCount = v.Count);
@@ -149,22 +149,6 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
     {
         var samples = _table.GetApplicationSamples();
         Task.Run(() => ApplicationSeriesPaginator.GetPage(samples, query, _maxPageBytes)).PipeTo(Sender, Self);
-    }
-
-    private void ForwardNodeRequest(NodeRequest request)
-    {
-        if (_table.FindId(request.NameOrId) is { } id)
-        {
-            request.Target.Tell(request.CreateRequest(id), Sender);
-        }
-        else if (request.Fallback is { } fallback)
-        {
-            fallback.Tell(request.Original, Sender);
-        }
-        else
-        {
-            Sender.Tell(MembershipQueries.CreateUnknownNodeError(request.NameOrId));
-        }
     }
 
     private FleetFrame AdaptFrame(IActorRef viewer, FleetFrame frame) =>

@@ -16,7 +16,8 @@ internal static partial class ProblemGrouper
         var alerts = (input.Alerts ?? []).Where(alert => alert is { State: AlertState.Firing, Cause.Length: 0 }).ToList();
         var alertsByTarget = alerts.ToLookup(AlertTargets.GetCheckOrNodeId);
         var failures = new List<Failure>();
-        foreach (var node in input.Nodes.Where(node => node.IsUnavailable || node.Status.State == AvailabilityLeft))
+        foreach (var node in input.Nodes.Where(
+            node => !node.Status.Ephemeral && (node.IsUnavailable || node.Status.State == AvailabilityLeft)))
         {
             var status = node.Status;
             var alert = FindOutageAlert(alertsByTarget[("", node.Id)], status.SinceMs);

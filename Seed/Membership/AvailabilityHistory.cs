@@ -35,7 +35,7 @@ internal sealed class AvailabilityHistory
     /// <summary>The availability windows, in the same order as the fields of <see cref="NodeStanding"/>.</summary>
     public static readonly long[] WindowsMs = [3_600_000, 24L * 3_600_000, 7L * 24 * 3_600_000, 30L * 24 * 3_600_000];
 
-    private const int DefaultEventLimit = 10_000;
+    public const int DefaultEventLimit = 10_000;
 
     private readonly List<StateChanged> _transitions = [];
 
@@ -79,6 +79,9 @@ internal sealed class AvailabilityHistory
         return leftAtMs is not null
             && _transitions[0].From is AvailabilityState.AvailabilityLeft or AvailabilityState.AvailabilityExpectedOff ? 0 : leftAtMs;
     }
+
+    /// <summary>Returns the time at which the node last stopped being up, or null if no such transition is retained.</summary>
+    public long? GetLastSeenMs() => _transitions.FindLast(t => t.From == AvailabilityState.AvailabilityUp)?.TimeMs;
 
     /// <summary>
     /// Returns the transitions that match a query, oldest first. If the limit is exceeded, only the newest transitions are returned.

@@ -33,6 +33,10 @@ internal sealed partial class AvailabilityTracker
             }
 
             UpdateFromPeers(hello.NodeId, hello.Incarnation, now, effects);
+            if (node.Sight != NodeSight.Alive && state.Find(hello.NodeId) is null)
+            {
+                observations.Remove(hello.NodeId);
+            }
         }
 
         return effects;
@@ -72,9 +76,7 @@ internal sealed partial class AvailabilityTracker
         foreach (var removal in commands.Forgotten)
         {
             // Ignore the removal if the node has been seen since the command was issued.
-            if (state.Find(removal.NodeId) is { } node && !IsAlive(node, now) && node.Observations.ObservingSeed is null
-                && node.Observations.LastContactMs < removal.TimeMs
-                && node.FirstSeenMs < removal.TimeMs && !node.IsActiveDevice)
+            if (state.Find(removal.NodeId) is { } node && !IsAlive(node, now) && node.IsAbsentSince(removal.TimeMs))
             {
                 RemoveNode(removal, effects);
                 removedNodeIds.Add(removal.NodeId);
@@ -90,7 +92,8 @@ internal sealed partial class AvailabilityTracker
     {
         var commands = new OperatorsSaid();
         commands.Maintenance.Add(state.Nodes.Values.Select(n => n.History.MaintenanceWindows.LastOrDefault()).OfType<MaintenanceSet>());
-        commands.Forgotten.Add(state.RemovedNodes);
+        commands.Forgotten.Add(state.RemovedNodes.Where(removal => !removal.Retired));
+        commands.Retired.Add(state.RemovedNodes.Where(removal => removal.Retired));
         return commands;
     }
 
@@ -154,10 +157,15 @@ internal sealed partial class AvailabilityTracker
         effects.MarkIdentityChanged(node.Hello.NodeId);
     }
 
-    private void RemoveNode(NodeForgotten removal, MembershipEffects effects)
+    public void RemoveNode(NodeForgotten removal, MembershipEffects effects)
     {
         _members.Unbind(removal.NodeId);
         _publishedObservations.Remove(removal.NodeId);
+        foreach (var observations in _peerObservations.Values)
+        {
+            observations.Remove(removal.NodeId);
+        }
+
         RaiseEvent(removal, effects);
     }
 }

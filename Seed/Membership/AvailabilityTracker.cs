@@ -29,6 +29,9 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
 
     public MembershipState State => state;
 
+    /// <summary>Gets a function that returns the pool in the valid certificate of a node, or null if there is none.</summary>
+    public Func<string, string?> GetPool { get; init; } = _ => null;
+
     public DeviceTracker Devices => field ??= new(this);
 
     public void SetTiming(FailureDetectionTimeouts timing) => stateMachine.Timing = timing;
@@ -271,7 +274,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
             _assignedLabels = labels;
             foreach (var node in state.Nodes.Values.Where(n => !n.AssignedLabels.SequenceEqual(labels.Get(n.Hello.Name))).ToList())
             {
-                RaiseEvent(CreateRegisteredEvent(node.Hello, now), effects);
+                RaiseEvent(CreateRegisteredEvent(node.Hello, node.Pool, now), effects);
                 effects.MarkIdentityChanged(node.Hello.NodeId);
             }
         }
@@ -362,7 +365,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
         NodeHello hello, NodeHello? previousHello, Address? previousAddress, ClockReading now, MembershipEffects effects)
     {
         var previousNameOwner = state.FindByName(hello.Name) is { } owner && owner.Hello.NodeId != hello.NodeId ? owner : null;
-        RaiseEvent(CreateRegisteredEvent(hello, now), effects);
+        RaiseEvent(CreateRegisteredEvent(hello, GetPool(hello.NodeId) ?? "", now), effects);
         effects.MarkIdentityChanged(hello.NodeId);
         if (previousNameOwner is not null)
         {
@@ -406,10 +409,15 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
     private NodeRegistration? CreateRegistration(NodeRecord? node, Address? requestAddress, ClockReading now) =>
         node is null or { IsDevice: true } ? null : AdmissionPolicy.CreateRegistration(node, requestAddress, IsAlive(node, now));
 
-    private NodeRegistered CreateRegisteredEvent(NodeHello hello, ClockReading now) =>
-        new() { Hello = hello, TimeMs = now.WallMs, AssignedLabels = { (_assignedLabels ?? AssignedLabels.Empty).Get(hello.Name) } };
+    public NodeRegistered CreateRegisteredEvent(NodeHello hello, string pool, ClockReading now) => new()
+    {
+        Hello = hello,
+        TimeMs = now.WallMs,
+        AssignedLabels = { (_assignedLabels ?? AssignedLabels.Empty).Get(hello.Name) },
+        Pool = pool,
+    };
 
-    private void RaiseEvent(IMessage e, MembershipEffects effects)
+    public void RaiseEvent(IMessage e, MembershipEffects effects)
     {
         state.Apply(e);
         effects.AddEvent(e);

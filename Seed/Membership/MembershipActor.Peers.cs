@@ -27,6 +27,7 @@ internal sealed partial class MembershipActor
                     break;
                 case OperatorsSaid operatorChanges:
                     ApplyEffects(_tracker.ApplyPeerCommands(operatorChanges, Now, out var removedNodeIds));
+                    _retirement.ApplyPeerCommands(operatorChanges);
                     foreach (var id in removedNodeIds)
                     {
                         OnNodeRemoved(id);
@@ -52,7 +53,8 @@ internal sealed partial class MembershipActor
         {
             var message = new OperatorsSaid();
             message.Maintenance.Add(effects.Events.OfType<MaintenanceSet>());
-            message.Forgotten.Add(effects.Events.OfType<NodeForgotten>());
+            message.Forgotten.Add(effects.Events.OfType<NodeForgotten>().Where(removal => !removal.Retired));
+            message.Retired.Add(effects.Events.OfType<NodeForgotten>().Where(removal => removal.Retired));
             _dependencies.Peers?.Tell(new SendToPeers(message), Self);
         }
     }

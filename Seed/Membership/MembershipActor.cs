@@ -45,6 +45,7 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private AvailabilityTracker _tracker;
     private MembershipQueries _queries;
+    private RetirementCoordinator _retirement = null!;
     private bool _isIdle;
 
     /// <param name="onWriteStatusChanged">
@@ -62,7 +63,7 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
         {
             if (JournalError is not null
                 && message is AvailabilityQuery or EventsQuery or FleetStatusQuery or StateTimelinesQuery or SetMaintenance or ForgetNode
-                    or SeedStopping)
+                    or RemoveNodes or ActiveNodesQuery or SeedStopping)
             {
                 Sender.Tell(CreateUnavailableError());
             }
@@ -82,7 +83,10 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
 
     private (AvailabilityTracker Tracker, MembershipQueries Queries) CreateTracker(MembershipState state)
     {
-        var tracker = new AvailabilityTracker(state, new NodeStateMachine(_settings.SeedName, _settings.GetTiming()));
+        var tracker = new AvailabilityTracker(state, new NodeStateMachine(_settings.SeedName, _settings.GetTiming()))
+        {
+            GetPool = _dependencies.Retirement.GetPool,
+        };
         return (tracker, new MembershipQueries(tracker));
     }
 
@@ -90,6 +94,7 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
     protected override void OnRecovered()
     {
         (_tracker, _queries) = CreateTracker(State);
+        _retirement = new RetirementCoordinator(_tracker, _dependencies, Context, ApplyRetirementEffects);
         Become(() =>
         {
             RegisterJournalHandlers();
@@ -128,6 +133,7 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
         ApplyEffects(_tracker.Tick(_dependencies.Evidence, Now));
         UpdateAssignedLabels();
         PublishToPeers();
+        _retirement.Tick(_peers);
 
         // Peer seeds with separate databases depend on the evidence sent with each tick, so keep the short interval while peers are
         // connected.
@@ -207,6 +213,7 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
     private void RegisterOperatorHandlers()
     {
         Receive<AvailabilityQuery>(q => Sender.Tell(_queries.GetAvailability(q, Now)));
+        Receive<ActiveNodesQuery>(_ => Sender.Tell(new ActiveNodes(State.Nodes.Keys.ToHashSet(StringComparer.Ordinal))));
         Receive<EventsQuery>(q => Sender.Tell(_queries.GetEvents(q)));
         Receive<FleetStatusQuery>(q => Sender.Tell(_queries.GetFleetStatus(q)));
         Receive<StateTimelinesQuery>(q => Sender.Tell(_tracker.State.GetTimelines(q)));
@@ -225,6 +232,10 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
                 PublishToPeers(effects);
             }
         });
+        Receive<RemoveNodes>(_ => Sender.Tell(CreateUnavailableError()), _ => JournalError is not null);
+        Receive<RemoveNodes>(command => _retirement.Retire(command, Sender));
+        Receive<RetirementCoordinator.OperationCompleted>(_retirement.Complete);
+        Receive<ForgetNode>(command => _retirement.Remove(command, Sender), command => State.Find(command.Node) is null);
         Receive<ForgetNode>(command => ExecuteNodeCommand(command.Node, node => _queries.Validate(node, Now), node =>
         {
             var effects = _tracker.RemoveNode(node, command.Who, Now);
@@ -319,8 +330,20 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
         }
     }
 
+    private void ApplyRetirementEffects(MembershipEffects effects, Action? onCommitted)
+    {
+        ApplyEffects(effects, onCommitted);
+        PublishToPeers(effects);
+        foreach (var removal in effects.Events.OfType<NodeForgotten>())
+        {
+            _publishedStatuses.Remove(removal.NodeId);
+            _dependencies.Fleet.Tell(new NodeRemoved(removal.NodeId, removal.Retired), Self);
+        }
+    }
+
     private void OnNodeRemoved(string nodeId)
     {
+        _retirement.DeleteRecord(nodeId);
         _publishedStatuses.Remove(nodeId);
         _dependencies.Nodes.Tell(new NodeRemoved(nodeId), Self);
         _dependencies.Fleet.Tell(new NodeRemoved(nodeId), Self);
@@ -333,7 +356,8 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
         {
             if (State.Find(id) is { } node)
             {
-                Publish(node, node.GetStatus(now), effects.IdentityChangedNodeIds.Contains(id) ? node.ToIdentity() : null);
+                // Alerting discards the identity of an absent ephemeral node, so it is published with each change.
+                Publish(node, node.GetStatus(now), node.IsEphemeral || effects.IdentityChangedNodeIds.Contains(id) ? node.ToIdentity() : null);
             }
         }
 
@@ -358,8 +382,13 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
     {
         _publishedStatuses[node.Hello.NodeId] = status;
         var leftBeforeUpgrade = node.History.GetLeftAtMs() < State.GetDepartureCutoffMs(Now.WallMs);
-        _dependencies.Fleet.Tell(
-            new NodeStatusChanged(node.Hello.NodeId, identity, status) { LeftBeforeUpgrade = leftBeforeUpgrade }, Self);
+        var isPoolMember = node.IsEphemeral && !(status.State == AvailabilityState.AvailabilityLeft && NodeLifecycle.MayBeOff(node.Labels));
+        var change = new NodeStatusChanged(node.Hello.NodeId, identity, status)
+        {
+            LeftBeforeUpgrade = leftBeforeUpgrade,
+            PoolMember = isPoolMember ? node.Presence : null,
+        };
+        _dependencies.Fleet.Tell(change, Self);
     }
 
     private void RefreshStatuses(long nowMs)

@@ -37,4 +37,11 @@ internal sealed record MembershipDependencies(
 {
     /// <summary>The actor that relays messages to peer seeds, or null if they share a database.</summary>
     public required ICanTell? Peers { get; init; }
+
+    public required RetirementDependencies Retirement { get; init; }
 }
+
+/// <summary>Requests the nodes that are not retired. The response is <see cref="ActiveNodes"/>.</summary>
+internal sealed record ActiveNodesQuery;
+
+internal sealed record ActiveNodes(IReadOnlySet<string> Ids);

@@ -15,13 +15,18 @@ internal sealed class MembershipQueries(AvailabilityTracker tracker)
             return CreateUnknownNodeError(query.NodeId);
         }
 
+        return GetAvailability(node, tracker.GetLivenessEvidence(node, now), now.WallMs);
+    }
+
+    public static AvailabilityResponse GetAvailability(NodeRecord node, Evidence evidence, long toMs)
+    {
         var transitions = node.History.Transitions;
         return new AvailabilityResponse(
-            tracker.GetLivenessEvidence(node, now),
+            evidence,
             [.. transitions.Skip(transitions.Count - MaxTransitions).Reverse()],
             [.. node.History.MaintenanceWindows],
             node.FirstSeenMs,
-            [.. node.History.GetOutages(Membership.AvailabilityHistory.WindowsMs[^1], now.WallMs).Reverse().Take(MaxOutages)]);
+            [.. node.History.GetOutages(Membership.AvailabilityHistory.WindowsMs[^1], toMs).Reverse().Take(MaxOutages)]);
     }
 
     /// <summary>Returns the state transitions, maintenance windows and rejected admissions in a time range, oldest first.</summary>
@@ -58,15 +63,22 @@ internal sealed class MembershipQueries(AvailabilityTracker tracker)
     public FleetStatus GetFleetStatus(FleetStatusQuery query)
     {
         var nodes = new List<FleetNode>(tracker.State.Nodes.Count);
+        var shutdowns = new Dictionary<string, StateInterval[]>(StringComparer.Ordinal);
         foreach (var (id, node) in tracker.State.Nodes)
         {
             if (node.GetStatusAt(query.TimeMs) is { } status)
             {
                 nodes.Add(new FleetNode { NodeId = id, Identity = node.ToIdentity(), Standing = status });
             }
+
+            if (NodeLifecycle.MayBeOff(node.Labels))
+            {
+                shutdowns[id] = [.. node.History.GetIntervals(0, long.MaxValue)
+                    .Where(interval => interval.State is AvailabilityState.AvailabilityLeft or AvailabilityState.AvailabilityExpectedOff)];
+            }
         }
 
-        return new FleetStatus(nodes);
+        return new FleetStatus(nodes) { Shutdowns = shutdowns };
     }
 
     /// <summary>Returns an error if the maintenance duration is out of range; otherwise, null.</summary>

@@ -98,6 +98,11 @@ internal sealed class MembershipState : IEventSourcedState
             case StateChanged change:
                 UpdateLastSeedActivity(change.TimeMs);
                 _nodes.GetValueOrDefault(change.NodeId)?.History.Add(change);
+                if (change.To == AvailabilityState.AvailabilityUp)
+                {
+                    Find(change.NodeId)?.AbsentMs = 0;
+                }
+
                 break;
             case ClaimRefused rejection:
                 UpdateLastSeedActivity(rejection.TimeMs);
@@ -221,6 +226,7 @@ internal sealed class MembershipState : IEventSourcedState
         }
 
         _nodes[hello.NodeId].AssignedLabels = assignedLabels;
+        _nodes[hello.NodeId].Pool = registered.Pool;
         _nodeIdByName[hello.Name] = hello.NodeId;
     }
 
@@ -228,11 +234,21 @@ internal sealed class MembershipState : IEventSourcedState
     {
         if (_nodes.Remove(removal.NodeId, out var node))
         {
-            Retire(node, removal.TimeMs);
+            if (!removal.Retired)
+            {
+                Retire(node, removal.TimeMs);
+            }
+
             if (_nodeIdByName.GetValueOrDefault(node.Hello.Name) == removal.NodeId)
             {
                 _nodeIdByName.Remove(node.Hello.Name);
             }
+        }
+
+        // Automatic retirements would evict the commands of operators, and a seed that misses one retires the node on its own.
+        if (removal is { Retired: true, Who: "" })
+        {
+            return;
         }
 
         _removedNodes.RemoveAll(f => f.NodeId == removal.NodeId);

@@ -20,6 +20,8 @@ internal sealed class NodeRecord
         : this(snapshot.Hello, snapshot.FirstSeenMs)
     {
         RetiredAtMs = snapshot.UntilMs;
+        Pool = snapshot.Pool;
+        AbsentMs = snapshot.AbsentMs;
         AssignedLabels = AssignedLabels.SetItems(snapshot.AssignedLabels);
         foreach (var change in snapshot.Transitions)
         {
@@ -36,6 +38,19 @@ internal sealed class NodeRecord
 
     /// <summary>Whether the node is a device whose check is enabled.</summary>
     public bool IsActiveDevice => IsDevice && Observations.EvaluatedState != AvailabilityState.AvailabilityLeft;
+
+    /// <summary>The name pattern of the fleet token of an ephemeral node, or empty for other nodes.</summary>
+    public string Pool { get; set; } = "";
+
+    public bool IsEphemeral => Pool.Length > 0;
+
+    /// <summary>The observed absence that counts toward retirement. After a restart, it continues from the last snapshot.</summary>
+    public long AbsentMs { get; set; }
+
+    /// <summary>Whether another node has taken the name of this node.</summary>
+    public bool IsReplaced => !IsDevice && Hello.Name.EndsWith(NodeLifecycle.GetNameSuffix(Hello.NodeId), StringComparison.Ordinal);
+
+    public NodePresence Presence => new(Pool, Observations.State, History.GetLastSeenMs() ?? FirstSeenMs);
 
     /// <summary>The labels assigned to the node on the seed.</summary>
     public ImmutableSortedDictionary<string, string> AssignedLabels { get; set; } = Common.AssignedLabels.NoLabels;
@@ -62,6 +77,10 @@ internal sealed class NodeRecord
     /// <summary>The incarnations that have been superseded since the seed started.</summary>
     public IReadOnlyCollection<ulong> ReplacedIncarnations => _replacedIncarnations;
 
+    /// <summary>Returns true if no seed has had contact with the node since a time.</summary>
+    public bool IsAbsentSince(long timeMs) =>
+        Observations.ObservingSeed is null && Observations.LastContactMs < timeMs && FirstSeenMs < timeMs && !IsActiveDevice;
+
     /// <summary>Records an accepted handshake, either live or replayed from the journal.</summary>
     public void Register(NodeHello hello)
     {
@@ -80,7 +99,7 @@ internal sealed class NodeRecord
     public void ReleaseName()
     {
         Hello = Hello.Clone();
-        Hello.Name += IsDevice ? DeviceNode.ConflictSuffix : $"~{Hello.NodeId[..Math.Min(8, Hello.NodeId.Length)]}";
+        Hello.Name += IsDevice ? DeviceNode.ConflictSuffix : NodeLifecycle.GetNameSuffix(Hello.NodeId);
         Observations = Observations with { Name = Hello.Name };
     }
 
@@ -131,7 +150,22 @@ internal sealed class NodeRecord
         Transitions = { History.Transitions },
         Maintenance = { History.MaintenanceWindows },
         UntilMs = RetiredAtMs,
+        Pool = Pool,
+        AbsentMs = AbsentMs,
         AssignedLabels = { AssignedLabels },
+    };
+
+    /// <param name="user">The operator, or empty for an automatic retirement.</param>
+    public RetiredNode ToRetiredNode(string user, long nowMs) => new()
+    {
+        NodeId = Hello.NodeId,
+        Name = IsReplaced ? Hello.Name[..Hello.Name.LastIndexOf('~')] : Hello.Name,
+        Labels = { Labels.ToDictionary() },
+        FirstSeenMs = FirstSeenMs,
+        LastSeenMs = Presence.LastSeenMs,
+        RetiredMs = Math.Max(nowMs, Presence.LastSeenMs),
+        RetiredBy = user,
+        Ephemeral = IsEphemeral,
     };
 
     public NodeIdentity ToIdentity()
@@ -170,6 +204,7 @@ internal sealed class NodeRecord
         Availability7D = History.GetAvailability(2, nowMs),
         Availability30D = History.GetAvailability(3, nowMs),
         ClockSkewMs = ClockSkewMs,
+        Ephemeral = IsEphemeral,
         MaintenanceReason = History.GetMaintenanceAt(nowMs)?.Why ?? "",
         MaintenanceUntilMs = nowMs >= Observations.MaintenanceFromMs && nowMs < Observations.MaintenanceToMs
             ? Observations.MaintenanceToMs
@@ -190,6 +225,7 @@ internal sealed class NodeRecord
         var maintenance = timeMs < window?.ToMs ? window : null;
         return new NodeStanding
         {
+            Ephemeral = IsEphemeral,
             MaintenanceUntilMs = maintenance?.ToMs ?? 0,
             MaintenanceReason = maintenance?.Why ?? "",
             State = change?.To ?? AvailabilityState.AvailabilityUnknown,

@@ -153,6 +153,7 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
         Receive<NodeStore.ReopenTimerElapsed>(_ => _store.Open());
         Receive<JournalWritabilityChanged>(writable => _store.SetStorageWritable(writable.IsWritable));
         Receive<NodeHistoryFailed>(failed => Context.Parent.Tell(failed, Self));
+        Receive<StopNode>(_ => Context.Stop(Self));
         Receive<NodeRemoved>(_ => _store.Remove());
         Receive<GetCompactionLimit>(request => _store.RequestCompaction(request.BoundaryMs, Sender));
         Receive<CompactionCompleted>(compacted =>

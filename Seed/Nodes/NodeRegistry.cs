@@ -137,12 +137,20 @@ internal sealed class NodeRegistry : ReceiveActor
 
     private void RegisterRequestHandlers()
     {
+        if (_dependencies.RetiredNodes is { } store)
+        {
+            var retired = new RetiredNodeHistory(store, _historyReader, _schemaPool, _dependencies.Clock);
+            Receive<HistoryQuery>(q => retired.Query(q, Sender, Self), q => !_nodes.ContainsKey(q.Node));
+            Receive<GetHistoryContext>(q => retired.GetContext(q.NodeId, Sender), q => !_nodes.ContainsKey(q.NodeId));
+        }
+
         Receive<AggregateQuery>(q => Forward(q.NodeId, q));
         Receive<HistoryQuery>(q => Forward(q.Node, q));
         Receive<AgentRequest>(q => Forward(q.NodeId, q));
         Receive<GetHistoryContext>(request => Forward(request.NodeId, request));
         Receive<GetNodeIds>(_ => Sender.Tell(
             new NodeIdsResponse([.. _nodes.Where(n => n.Value.Aggregate is not null).Select(n => n.Key)]), Self));
+        Receive<GetCompactionLimit>(q => Sender.Tell(new NodeMoved(q.NodeId), Self), q => FindAggregate(q.NodeId) is null);
         Receive<GetCompactionLimit>(request => FindAggregate(request.NodeId)?.Forward(request));
         Receive<CompactionCompleted>(c => FindAggregate(c.NodeId)?.Forward(c));
         Receive<AgentTerminated>(gone =>
@@ -173,16 +181,27 @@ internal sealed class NodeRegistry : ReceiveActor
                 node.Aggregate?.Tell(cutOff, Self);
             }
         });
+        Receive<StopNode>(stop => TryRemoveNode(stop.NodeId, stop));
         Receive<NodeRemoved>(removed =>
         {
-            if (_nodes.Remove(removed.NodeId, out var node))
+            if (TryRemoveNode(removed.NodeId, removed))
             {
-                node.Aggregate?.Tell(removed, Self);
                 _dependencies.Archive?.Tell(removed, Self);
-                _failedNodes.Remove(node);
-                UpdateWarning();
             }
         });
+    }
+
+    private bool TryRemoveNode(string nodeId, object stopMessage)
+    {
+        if (!_nodes.Remove(nodeId, out var node))
+        {
+            return false;
+        }
+
+        node.Aggregate?.Tell(stopMessage, Self);
+        _failedNodes.Remove(node);
+        UpdateWarning();
+        return true;
     }
 
     private void RegisterLifecycleHandlers()

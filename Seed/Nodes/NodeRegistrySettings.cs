@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Metrics.Archive;
 using ClusterMonitor.Seed.Metrics.Query;
 
 namespace ClusterMonitor.Seed.Nodes;
@@ -62,6 +63,9 @@ internal sealed record NodeRegistryDependencies(ICanTell Membership, ICanTell Fl
     public required ICanTell Checks { get; init; }
 
     public required NodeStorageHealth Health { get; init; }
+
+    /// <summary>The retired nodes, or null if history queries are not supported.</summary>
+    public required RetiredNodeStore? RetiredNodes { get; init; }
 
     /// <summary>Creates a proxy for an aggregate that may run on another seed. Null if all aggregates run locally.</summary>
     public required Func<string, Props>? ProxyFactory { get; init; }

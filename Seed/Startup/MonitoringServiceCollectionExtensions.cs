@@ -10,6 +10,7 @@ using ClusterMonitor.Seed.Configuration.Shared;
 using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Fleet;
 using ClusterMonitor.Seed.Membership;
+using ClusterMonitor.Seed.Metrics.Archive;
 using ClusterMonitor.Seed.Metrics.Query;
 using ClusterMonitor.Seed.Nodes;
 using ClusterMonitor.Seed.Notifications;
@@ -35,6 +36,7 @@ internal static class MonitoringServiceCollectionExtensions
         .AddAlerts()
         .AddNodes()
         .AddMembership()
+        .AddRetirement()
         .AddChecks()
         .AddReports()
         .AddRequestRouter()
@@ -142,6 +144,7 @@ internal static class MonitoringServiceCollectionExtensions
             var dependencies = new NodeRegistryDependencies(consumers.Membership, consumers.Fleet, journal, options.Time)
             {
                 Archive = context.Archive,
+                RetiredNodes = context.History is null ? null : provider.GetRequiredService<RetiredNodeStore>(),
                 Alerts = consumers.Alerts,
                 Checks = consumers.Checks,
                 Health = provider.GetRequiredService<JournalHealth>().Nodes,
@@ -174,6 +177,7 @@ internal static class MonitoringServiceCollectionExtensions
                 context.ClusterListenerProps,
                 options.Time)
             {
+                Retirement = provider.GetRequiredService<RetirementDependencies>(),
                 Peers = context.Peers,
             };
             var settings = provider.GetRequiredService<MembershipSettings>();
@@ -210,7 +214,7 @@ internal static class MonitoringServiceCollectionExtensions
         services.AddActor(SeedPaths.Reports, (provider, options, context) =>
         {
             var sources = new ReportSources(
-                provider.GetActor(SeedPaths.Membership),
+                provider.GetActor(SeedPaths.RetiredNodes),
                 provider.GetActor(SeedPaths.Checks),
                 provider.GetActor(SeedPaths.Alerts),
                 context.History ?? throw new InvalidOperationException("Reports require the node history."),
@@ -223,7 +227,7 @@ internal static class MonitoringServiceCollectionExtensions
         {
             var dependencies = new RequestRouterDependencies(
                 provider.GetActor(SeedPaths.Nodes),
-                provider.GetActor(SeedPaths.Membership),
+                provider.GetActor(SeedPaths.RetiredNodes),
                 provider.GetActor(SeedPaths.Fleet),
                 context.Identity,
                 options.LocalNodeName,
@@ -233,6 +237,7 @@ internal static class MonitoringServiceCollectionExtensions
                 Checks = provider.GetActor(SeedPaths.Checks),
                 History = context.History ?? throw new InvalidOperationException("The request router requires the node history."),
                 Reports = provider.GetActor(SeedPaths.Reports),
+                RetiredNodes = provider.GetRequiredService<RetiredNodeStore>(),
             };
             return Props.Create(() => new RequestRouter(dependencies));
         });
@@ -263,12 +268,12 @@ internal static class MonitoringServiceCollectionExtensions
     private static BroadcastTarget WithOutputForwarding(this IServiceProvider provider, ICanTell target) =>
         new(target, provider.GetRequiredService<OutputStateCache>());
 
-    private static IServiceCollection AddScoped<T>(
+    public static IServiceCollection AddScoped<T>(
         this IServiceCollection services, Func<IServiceProvider, SeedOptions, MonitoringContext, T> factory)
         where T : class => services.AddScoped(
         provider => factory(provider, provider.GetRequiredService<SeedOptions>(), provider.GetRequiredService<MonitoringContext>()));
 
-    private static IServiceCollection AddActor(
+    public static IServiceCollection AddActor(
         this IServiceCollection services, string name, Func<IServiceProvider, SeedOptions, MonitoringContext, Props> createProps) =>
         services.AddKeyedScoped(name, (provider, _) =>
         {

@@ -28,10 +28,12 @@ internal static class RequestServiceCollectionExtensions
         typeof(TRequest), (provider, _) => (request, caller) => handler(provider, (TRequest)request, caller));
 
     public static IServiceCollection AddRequestHandlers(this IServiceCollection services, SeedOptions options) => services
-        .AddRequestHandler<ForgetNode>((provider, request, _) => new NodeRemovalHandler(
+        .AddSingleton(provider => new NodeRemovalHandler(
             provider.GetRequiredService<ActorSystem>().SelectTopLevelActor(SeedPaths.Router),
             new EnrollmentStore(options.Folder, options.Time),
-            options.Time).HandleAsync(request))
+            options.Time))
+        .AddRequestHandler<ForgetNode>((provider, request, _) => provider.GetRequiredService<NodeRemovalHandler>().HandleAsync(request))
+        .AddRequestHandler<RemoveNodes>((provider, request, _) => provider.GetRequiredService<NodeRemovalHandler>().HandleAsync(request))
         .AddRequestHandler<LabelNodes>((provider, request, caller) => new LabelNodesHandler(
             provider.GetRequiredService<ConfigService>(),
             provider.GetRequiredService<ActorSystem>().SelectTopLevelActor(SeedPaths.Router)).HandleAsync(request, caller))

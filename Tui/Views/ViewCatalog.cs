@@ -112,6 +112,7 @@ internal static class ViewCatalog
     public static readonly ViewEntry[] Details =
     [
         new("node", "details of the selected node", static () => new NodeView()),
+        new("retired", "retired nodes and their history", static () => new RetiredNodesView()),
         new("board", "the panels of a board", static () => new BoardView()),
         new("walls", "links that show a board on a wall screen", static () => new WallsView()),
         new("processes", "processes of the selected node", static () => new ProcessesView(), 'p', IsKeyGlobal: false),

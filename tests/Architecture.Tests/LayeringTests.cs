@@ -42,6 +42,7 @@ public sealed class LayeringTests
         ("Seed.Membership", "Common Storage.Journal"),
         ("Seed.Nodes", "Common Storage Metrics"),
         ("Seed.Fleet", "Common Metrics Membership"),
+        ("Seed.Retirement", "Common Metrics Membership Fleet"),
         ("Seed.Changes", "Common Metrics Nodes Fleet"),
         ("Seed.Alerts", "Changes Common Storage.Legacy Maintenance Metrics Notifications PromQL Storage.Journal Configuration.Store"),
         ("Seed.Outputs", "Common Outbound Storage Notifications Auth Configuration.Store Configuration.Shared"),
@@ -60,7 +61,7 @@ public sealed class LayeringTests
         ("Seed.Storage.Backup", "Common Storage Metrics Certificates Clustering.Sharding Audit Configuration.Store"),
         ("Seed.Startup", "Changes Common Storage Auth Clustering.Replication Metrics Notifications Storage.Journal Alerts Membership Nodes "
             + "Outputs Certificates Checks Fleet Reports Clustering.Sharding Configuration Web Api Storage.Backup "
-            + "Configuration.Store Audit Auth.Accounts Configuration.Shared Pushes"),
+            + "Configuration.Store Audit Auth.Accounts Configuration.Shared Pushes Retirement"),
         ("Seed.Cli", "Common Outbound Storage Auth Notifications Alerts Outputs Certificates Checks Fleet Reports Clustering.Sharding "
             + "Configuration Web Api Storage.Backup Startup Configuration.Store Audit Auth.Accounts Configuration.Shared"),
         ("Tui.Rendering", ""),

@@ -34,6 +34,7 @@ internal sealed class InProcessSeed
         var fleet = system.ActorOf(Props.Create(() => new FleetProjection(identity, membership, clock, null)), SeedPaths.Fleet);
         var dependencies = new NodeRegistryDependencies(membership, fleet, journal, clock)
         {
+            RetiredNodes = null,
             Archive = system.ActorSelection("/user/" + SeedPaths.Archive),
             Alerts = ActorRefs.Nobody,
             Checks = ActorRefs.Nobody,

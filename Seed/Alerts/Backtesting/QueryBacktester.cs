@@ -24,7 +24,10 @@ internal static class QueryBacktester
     public static async Task<ReplayAnswer> ReplayAsync(
         INodeHistory history, Rule rule, ReplayQuery query, List<FleetNode> nodes, CancellationToken cancellationToken)
     {
-        var targets = nodes.ConvertAll(node => new SeriesTarget(node.NodeId, node.Identity.Name, node.Identity.Labels));
+        var targets = nodes.ConvertAll(node => new SeriesTarget(node.NodeId, node.Identity.Name, node.Identity.Labels)
+        {
+            IsEphemeral = node.Standing is { Ephemeral: true },
+        });
         var querier = new HistoryQuerier(history, targets, query.Scope, cache: null);
         var range = GetRange(query.FromMs, query.ToMs);
         var context = new QueryContext(PromQLLimits.ForMemory(SeedMemory.HeapBytes), cancellationToken);

@@ -96,9 +96,11 @@ internal sealed class RuleBacktester(INodeHistory history)
         return ReplayAnswerBuilder.Build(rule, query, query.FromMs, matchingNodes, resultsByNode);
     }
 
-    /// <summary>Pausing or removing the check of a device resolves its alerts instead of raising one.</summary>
+    /// <summary>An absent ephemeral node raises no alert, and neither does pausing or removing the check of a device.</summary>
     private static AvailabilityState GetReplayState(FleetNode node, AvailabilityState state) =>
-        node.Identity.IsDevice && state == AvailabilityState.AvailabilityLeft ? AvailabilityState.AvailabilityUp : state;
+        node.Standing is { Ephemeral: true } || (node.Identity.IsDevice && state == AvailabilityState.AvailabilityLeft)
+            ? AvailabilityState.AvailabilityUp
+            : state;
 
     private static Rule? ResolveRule(Rule rule, FleetNode node) => rule.ResolveFor(node.Identity.Name, node.Identity.Labels);
 

@@ -17,7 +17,25 @@ internal sealed class NodeEvaluationState(string nodeId)
     } = new(nodeId, nodeId, ImmutableSortedDictionary<string, string>.Empty);
 
     /// <summary>The labels that the node has in query rules.</summary>
-    public SeriesTarget Target => _target ??= new SeriesTarget(Subject.Id, Subject.Name, Subject.Labels);
+    public SeriesTarget Target => _target ??= new SeriesTarget(Subject.Id, Subject.Name, Subject.Labels) { IsEphemeral = IsEphemeral };
+
+    public bool IsEphemeral
+    {
+        get;
+        set
+        {
+            if (field != value)
+            {
+                field = value;
+                _target = null;
+            }
+        }
+    }
+
+    /// <summary>Whether query rules ignore the node, like a target that service discovery has removed in Prometheus.</summary>
+    public bool IsExpectedAbsent => IsEphemeral
+        ? !IsReporting && State != AvailabilityState.AvailabilityUnknown
+        : State == AvailabilityState.AvailabilityLeft && NodeLifecycle.MayBeOff(Subject.Labels);
 
     /// <summary>Whether this is a node or device, as opposed to a check or the seed itself.</summary>
     public bool IsQueryTarget => HasIdentity && !Subject.IsCheck && Subject.Id != AlertKey.SeedNode;

@@ -37,6 +37,8 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
 
     public QueryRuleStates QueryRules => field ??= new QueryRuleStates(_nodes, Transitions);
 
+    public PoolLossSeries Pools { get; } = new();
+
     public RuleSet Rules { get; private set; } = RuleSet.Empty;
 
     public IEnumerable<ConditionResult> PendingResults => Transitions.PendingResults;
@@ -170,6 +172,7 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
         var wasInMaintenance = IsInMaintenance(nodeId, now);
         node.State = status.State;
         node.Reason = status.Reason;
+        node.IsEphemeral = status.Ephemeral;
         node.LeftBeforeUpgrade = leftBeforeUpgrade;
         node.FirstStatusAtMs ??= now.MonotonicMs;
         node.MaintenanceUntilMs = status.MaintenanceUntilMs;
@@ -218,6 +221,7 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
         node.QueryRules = QueryRules;
         var hasNewText = (node.ConfigProblems ??= new ConfigProblemSeries()).Update(problems, openAlerts);
         var (schema, extended) = node.ConfigProblems.Extend(QueryRules.SeedSchema, QueryRules.AddHealth(sample));
+        (schema, extended) = Pools.Extend(schema, extended, openAlerts);
         EvaluateSource(node, node.DerivedMetricsEvaluator, schema, extended, now);
         if (!hasNewText)
         {
@@ -303,6 +307,11 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
             }
 
             var isTrue = ((StateCondition)conditionState.Rule.Condition).Evaluate(node.State, conditionState.IsFiring);
+            if (node is { IsEphemeral: true, State: AvailabilitySuspect or AvailabilityUnreachable })
+            {
+                isTrue = false;
+            }
+
             var sinceMs = stateSinceMs;
             if (node.State is AvailabilityLeft && !conditionState.IsFiring)
             {

@@ -75,7 +75,7 @@ internal sealed class QueryRuleFeed(IActorContext context, INodeHistory? history
 
     public static List<QueryNode> GetNodes(RuleEvaluator evaluator, ClockReading now) =>
     [
-        .. evaluator.Nodes.Where(node => node.IsQueryTarget).Select(node => new QueryNode(
+        .. evaluator.Nodes.Where(node => node.IsQueryTarget && !node.IsExpectedAbsent).Select(node => new QueryNode(
             node.Target,
             node.Subject.Labels,
             node.State == AvailabilityState.AvailabilityUnknown ? null : node.IsReporting,

@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Metrics.Archive;
 using ClusterMonitor.Seed.Metrics.Mapping;
 using ClusterMonitor.Seed.Metrics.Query;
 using ClusterMonitor.Seed.Metrics.Selection;
@@ -6,7 +7,7 @@ using ClusterMonitor.Seed.PromQL;
 namespace ClusterMonitor.Seed.Api.Queries;
 
 /// <summary>Provides the nodes, cache, limits and thread for PromQL queries. Instances are thread-safe.</summary>
-internal sealed class QueryRunner(ICanTell membership, INodeHistory history, TimeProvider clock)
+internal sealed class QueryRunner(ICanTell membership, INodeHistory history, RetiredNodeStore? retiredNodes, TimeProvider clock)
 {
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
@@ -27,7 +28,10 @@ internal sealed class QueryRunner(ICanTell membership, INodeHistory history, Tim
     /// <param name="scope">The nodes and checks that the caller may see, or null for all.</param>
     public async Task<T> RunAsync<T>(ResolvedScope? scope, Func<HistoryQuerier, QueryContext, T> query, CancellationToken cancellationToken)
     {
-        var querier = new HistoryQuerier(history, await GetNodesAsync(cancellationToken).ConfigureAwait(false), scope, Cache);
+        var querier = new HistoryQuerier(history, await GetNodesAsync(cancellationToken).ConfigureAwait(false), scope, Cache)
+        {
+            RetiredNodes = retiredNodes,
+        };
         return await QueryThreads.Run(() => query(querier, new QueryContext(Limits, cancellationToken))).ConfigureAwait(false);
     }
 
@@ -49,8 +53,11 @@ internal sealed class QueryRunner(ICanTell membership, INodeHistory history, Tim
                 new QueryRefused { Reason = QueryRefusal.Unavailable, Text = "failed to read the node list; see the seed log" });
         List<SeriesTarget> targets =
         [
-            .. fleet.Nodes.Select(node => new SeriesTarget(node.NodeId, node.Identity.Name, node.Identity.Labels))
-                .OrderBy(target => target.Name, StringComparer.Ordinal),
+            .. fleet.Nodes.Select(node => new SeriesTarget(node.NodeId, node.Identity.Name, node.Identity.Labels)
+            {
+                IsEphemeral = node.Standing is { Ephemeral: true },
+                Shutdowns = fleet.Shutdowns.GetValueOrDefault(node.NodeId, []),
+            }).OrderBy(target => target.Name, StringComparer.Ordinal),
         ];
         _nodes = new NodeList(timestamp, targets);
         return targets;

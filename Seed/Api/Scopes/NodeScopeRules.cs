@@ -20,6 +20,9 @@ internal static class NodeScopeRules
     public static Task<IMessage> ApplyAsync(NodeQuery query, ScopeContext context) =>
         context.WithNodeAsync(query.Node, id => context.SendAsync<NodeDetail>(new NodeQuery { Node = id }, context.Responses.Filter));
 
+    public static Task<IMessage> ApplyAsync(ListRetiredNodes query, ScopeContext context) =>
+        context.SendAsync(new ListRetiredNodes(query) { Scope = context.Resolved });
+
     public static Task<IMessage> ApplyAsync(ApplicationSeriesQuery query, ScopeContext context) =>
         context.SendAsync(new ApplicationSeriesQuery(query) { Scope = context.Resolved });
 

@@ -19,9 +19,12 @@ internal sealed class ScopeContext
 
     /// <summary>Resolves the scope and executes a request within it.</summary>
     public static async Task<IMessage> ExecuteAsync(
-        Auth.Scope scope, Func<IMessage, Task<IMessage>> send, Func<ScopeContext, Task<IMessage>> execute)
+        Auth.Scope scope, IMessage request, Func<IMessage, Task<IMessage>> send, Func<ScopeContext, Task<IMessage>> execute)
     {
-        var response = await send(new ScopeQuery { Nodes = { scope.Nodes }, Checks = { scope.Checks } }).ConfigureAwait(false);
+        var readsHistory = request is ListRetiredNodes or NodeQuery or HistoryQuery or ProcessesQuery or PromQLRequest or BoardQuery
+            or EventsQuery or FleetAtQuery or TopQuery or ReportQuery or AlertsQuery;
+        var query = new ScopeQuery { Nodes = { scope.Nodes }, Checks = { scope.Checks }, IncludeRetired = readsHistory };
+        var response = await send(query).ConfigureAwait(false);
         return response is ResolvedScope resolved ? await execute(new ScopeContext(scope, resolved, send)).ConfigureAwait(false) : response;
     }
 

@@ -7,7 +7,7 @@ internal static class ScopeResolver
     private static readonly ScopeMatches NoMatches = new(ImmutableDictionary<string, string>.Empty);
 
     /// <returns>A <see cref="ResolvedScope"/>, or a <see cref="QueryRefused"/> if the nodes or checks are unavailable.</returns>
-    public static async Task<IMessage> ResolveAsync(ScopeQuery query, ICanTell fleet, ICanTell checks)
+    public static async Task<IMessage> ResolveAsync(ScopeQuery query, ICanTell fleet, ICanTell checks, ICanTell? retiredNodes)
     {
         var scope = new Auth.Scope([.. query.Nodes], [.. query.Checks]);
         try
@@ -15,9 +15,24 @@ internal static class ScopeResolver
             var responses = await Task.WhenAll(
                 MatchAsync(fleet, scope.Nodes, scope.ContainsNode), MatchAsync(checks, scope.Checks, scope.ContainsCheck))
                 .ConfigureAwait(false);
-            return responses is [ScopeMatches nodeMatches, ScopeMatches checkMatches]
-                ? new ResolvedScope { Nodes = { nodeMatches.NamesById.ToDictionary() }, Checks = { checkMatches.NamesById.Keys } }
-                : CreateUnavailableError();
+            if (responses is not [ScopeMatches nodeMatches, ScopeMatches checkMatches])
+            {
+                return CreateUnavailableError();
+            }
+
+            var resolved = new ResolvedScope { Nodes = { nodeMatches.NamesById.ToDictionary() }, Checks = { checkMatches.NamesById.Keys } };
+
+            // Active nodes remain accessible if the database is unavailable.
+            if (query.IncludeRetired && retiredNodes is not null
+                && await MatchAsync(retiredNodes, scope.Nodes, scope.ContainsNode).ConfigureAwait(false) is ScopeMatches retired)
+            {
+                foreach (var (id, name) in retired.NamesById)
+                {
+                    resolved.Nodes.TryAdd(id, name);
+                }
+            }
+
+            return resolved;
         }
         catch (AskTimeoutException)
         {

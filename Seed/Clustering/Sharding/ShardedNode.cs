@@ -98,6 +98,9 @@ internal sealed class ShardedNode : ReceiveActor
                 _aggregate.Tell(new NodeRemoved(id));
                 _dependencies.LocalRegistry.Tell(new NodeRemoved(id));
                 break;
+            case NodeOrder.OrderOneofCase.Stop:
+                _aggregate.Tell(new StopNode(id));
+                break;
             case NodeOrder.OrderOneofCase.Values:
                 _aggregate.Forward(new AggregateQuery(id));
                 break;

@@ -70,6 +70,12 @@ internal sealed class ShardedNodeProxy : ReceiveActor, IWithTimers
         Receive<AgentDisconnected>(cutOff => SendOrBuffer(new NodeOrder { CutOff = cutOff.Incarnation }));
         Receive<JournalWritabilityChanged>(writable => SendOrBuffer(new NodeOrder { Writable = writable.IsWritable }));
         Receive<NodeRemoved>(_ => SendOrBuffer(new NodeOrder { Removed = true }));
+        Receive<StopNode>(_ =>
+        {
+            // An older seed ignores the command, so the proxy cannot wait for the node actor to stop.
+            Send(new NodeOrder { Stop = true });
+            Context.Stop(Self);
+        });
         Receive<AggregateQuery>(_ => _region.Forward(new ShardingEnvelope(_nodeId, new NodeOrder { Values = true })));
         Receive<AgentRequest>(request => _region.Forward(new ShardingEnvelope(_nodeId, NodeMessageMapper.ToProto(request))));
     }

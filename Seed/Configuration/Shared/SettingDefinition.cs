@@ -22,8 +22,10 @@ internal sealed record SettingDefinition(string Path, Func<ConfigBlock, string, 
 
     public static SettingDefinition DownAfter { get; } = CreateDuration("monitor.cluster.down-after", TimeSpan.FromSeconds(1));
 
+    public static SettingDefinition RetireAfter { get; } = CreateDuration("monitor.cluster.retire-after", TimeSpan.FromSeconds(1));
+
     public static ImmutableArray<SettingDefinition> All { get; } =
-        [KeepRaw, KeepMinutes, KeepHours, AuditRetention, WebAddress, Mesh, DownAfter];
+        [KeepRaw, KeepMinutes, KeepHours, AuditRetention, WebAddress, Mesh, DownAfter, RetireAfter];
 
     /// <summary>Gets the name of the enclosing block, which is also the name of the entry.</summary>
     public string Block { get; } = Path.Split('.')[^2];

@@ -21,7 +21,7 @@ internal sealed record GetCompactionLimit(string NodeId, long BoundaryMs);
 /// <param name="Schemas">The schemas of the node's blocks.</param>
 internal sealed record CompactionLimit(string NodeId, long ToSequenceNr, SchemaLog Schemas);
 
-/// <summary>Indicates that the node is hosted on another seed, which is responsible for compacting it.</summary>
+/// <summary>Indicates that the node has been retired or removed, or is hosted on another seed.</summary>
 internal sealed record NodeMoved(string NodeId);
 
 /// <summary>Notifies an aggregate that blocks have been archived and can be deleted from its journal.</summary>

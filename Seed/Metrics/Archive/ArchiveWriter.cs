@@ -208,7 +208,7 @@ internal sealed class ArchiveWriter(HistoryDatabase database)
         return references;
     }
 
-    private void ExecuteInTransaction(Action<DbConnection> write)
+    public void ExecuteInTransaction(Action<DbConnection> write)
     {
         using var connection = database.Open();
         database.EnsureArchiveSchema(connection);

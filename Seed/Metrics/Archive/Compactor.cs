@@ -120,6 +120,12 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
     private void ScheduleCompactions(IReadOnlyList<string> ids)
     {
         ReportSizeIfDue(ids);
+        foreach (var stoppedId in _lastCompactedMs.Keys.Except(ids).ToList())
+        {
+            _lastCompactedMs.Remove(stoppedId);
+            _lastExpirationMs.Remove(stoppedId);
+        }
+
         if ((_currentNodeId is not null && !_isUrgent) || _pendingNodeIds.Count > 0)
         {
             return;

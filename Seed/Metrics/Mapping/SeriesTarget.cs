@@ -28,6 +28,12 @@ internal sealed class SeriesTarget
 
     public LabelSet Labels { get; }
 
+    /// <summary>Gets whether the <c>up</c> series ends when the node stops reporting, instead of becoming 0.</summary>
+    public bool IsEphemeral { get; init; }
+
+    /// <summary>Gets the periods during which the <c>up</c> series has no value, because the node was expected to be off.</summary>
+    public IReadOnlyList<StateInterval> Shutdowns { get; init; } = [];
+
     /// <summary>Returns false if the node's own labels rule out all of its series.</summary>
     public bool MayMatch(ImmutableArray<LabelMatcher> matchers)
     {

@@ -14,6 +14,10 @@ internal sealed class HistoryQuerier(INodeHistory history, IReadOnlyList<SeriesT
     private const int MaxNamesPerWarning = 5;
 
     private ImmutableHashSet<string> _unreadNodeIds = [];
+    private List<SeriesTarget> _retiredTargets = [];
+
+    /// <summary>Gets the store from which the retired nodes in the range of a query are added, or null to omit them.</summary>
+    public RetiredNodeStore? RetiredNodes { get; init; }
 
     /// <summary>Gets the nodes that did not respond or had corrupt data in a query so far. Their series are unknown, not absent.</summary>
     public IReadOnlySet<string> UnreadNodeIds => _unreadNodeIds;
@@ -21,6 +25,12 @@ internal sealed class HistoryQuerier(INodeHistory history, IReadOnlyList<SeriesT
     /// <exception cref="QueryRefusedException">The database is unavailable.</exception>
     public async Task<IReadOnlyList<SeriesSet>> SelectAsync(IReadOnlyList<SeriesSelector> selectors, QueryContext context)
     {
+        if (selectors.Count > 0)
+        {
+            // The margin covers the lookback of an instant selector.
+            LoadRetiredTargets(selectors.Min(s => s.StartMs - s.RangeMs) - CounterRate.MaxGapMs, selectors.Max(s => s.EndMs));
+        }
+
         var histograms = selectors.Where(SummedHistograms.MayAffect).ToList();
         var sets = await ReadSetsAsync([.. selectors, .. histograms.Select(SummedHistograms.SelectMarkers)], context).ConfigureAwait(false);
         foreach (var (selector, markers) in histograms.Zip(sets.Skip(selectors.Count)))
@@ -71,6 +81,7 @@ internal sealed class HistoryQuerier(INodeHistory history, IReadOnlyList<SeriesT
             selectors = [[]];
         }
 
+        LoadRetiredTargets(fromMs, long.MaxValue);
         var gate = new Lock();
         await ReadAsync(FindTargets(selectors), ListNode, context).ConfigureAwait(false);
 
@@ -211,10 +222,36 @@ internal sealed class HistoryQuerier(INodeHistory history, IReadOnlyList<SeriesT
         }
     }
 
+    private void LoadRetiredTargets(long fromMs, long toMs)
+    {
+        _retiredTargets = [];
+        var matcher = new ScopeMatcher(scope);
+        UniqueNodeNames? names = null;
+        try
+        {
+            foreach (var node in RetiredNodes?.List(fromMs, toMs) ?? [])
+            {
+                names ??= new UniqueNodeNames(nodes.Where(n => matcher.ContainsNode(n.NodeId)).Select(n => (n.NodeId, n.Name)));
+                if (matcher.ContainsNode(node.NodeId) && names.TryAdd(node, out var name))
+                {
+                    _retiredTargets.Add(new SeriesTarget(node.NodeId, name, node.Labels)
+                    {
+                        IsEphemeral = node.Ephemeral || NodeLifecycle.MayBeOff(node.Labels),
+                        Shutdowns = [new StateInterval(AvailabilityState.AvailabilityLeft, node.RetiredMs, long.MaxValue, "")],
+                    });
+                }
+            }
+        }
+        catch (Exception e) when (ReadFailure.IsStorageError(e))
+        {
+            throw new QueryRefusedException(ReadFailure.ToRefusal("cannot read fleet history", e));
+        }
+    }
+
     private List<SeriesTarget> FindTargets(IReadOnlyList<ImmutableArray<LabelMatcher>> selectors)
     {
         var matcher = new ScopeMatcher(scope);
-        return [.. nodes.Where(node => matcher.ContainsNode(node.NodeId) && selectors.Any(node.MayMatch))];
+        return [.. nodes.Concat(_retiredTargets).Where(node => matcher.ContainsNode(node.NodeId) && selectors.Any(node.MayMatch))];
     }
 
     /// <summary>Returns the results in the order of the targets, so that sums are reproducible.</summary>
@@ -265,7 +302,11 @@ internal sealed class HistoryQuerier(INodeHistory history, IReadOnlyList<SeriesT
             {
                 var points = Array.Find(scanned, s => s.Source.Labels.Equals(up.Labels))?.ToSeries(scan)
                     ?? new Series(target.GetLabels(up), default, default);
-                points = UpSeries.FillGaps(points, scan, scanner.NowMs, () => scanner.HasSamplesBefore(scan.FromMs), context);
+                if (!target.IsEphemeral)
+                {
+                    points = UpSeries.FillGaps(points, target, scan, scanner.NowMs, () => scanner.HasSamplesBefore(scan.FromMs), context);
+                }
+
                 series.AddRange(points.Values.IsEmpty ? [] : [points]);
             }
 

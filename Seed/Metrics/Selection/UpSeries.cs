@@ -1,4 +1,5 @@
 using ClusterMonitor.Seed.Metrics.Archive;
+using ClusterMonitor.Seed.Metrics.Mapping;
 using ClusterMonitor.Seed.PromQL;
 
 namespace ClusterMonitor.Seed.Metrics.Selection;
@@ -10,11 +11,13 @@ internal static class UpSeries
 
     /// <summary>Adds zeros wherever the node has not reported for more than <see cref="CounterRate.MaxGapMs"/>.</summary>
     /// <param name="hasEarlierSamples">Returns whether the node reported before the scan. It is not down before it is added.</param>
-    public static Series FillGaps(Series up, SeriesScan scan, long nowMs, Func<bool> hasEarlierSamples, QueryContext context)
+    public static Series FillGaps(
+        Series up, SeriesTarget target, SeriesScan scan, long nowMs, Func<bool> hasEarlierSamples, QueryContext context)
     {
         var stepMs = Math.Max(scan.BucketMs, SampleIntervalMs);
         var samplesPerStep = (int)(stepMs / SampleIntervalMs);
         var toMs = Math.Min(scan.ToMs, nowMs);
+        var shutdowns = target.Shutdowns.Where(period => period.ToMs > scan.FromMs - stepMs && period.FromMs <= toMs).ToArray();
         var isKnown = new Lazy<bool>(hasEarlierSamples);
         var (times, values, counts) = (new List<long>(), new List<double>(), new List<int>());
         var previousMs = scan.FromMs;
@@ -24,7 +27,7 @@ internal static class UpSeries
             AddZeros(timeMs - 1);
             var count = up.Counts.IsEmpty ? 1 : up.Counts.Span[i];
             var hasGap = (samplesPerStep - count) * SampleIntervalMs > CounterRate.MaxGapMs && timeMs % stepMs == 0 && timeMs <= toMs
-                && (i > 0 || isKnown.Value);
+                && (i > 0 || isKnown.Value) && !IsShutDown(timeMs - stepMs, timeMs);
             var value = scan.Aggregation switch
             {
                 SampleAggregation.Mean when hasGap => (double)count / samplesPerStep,
@@ -36,13 +39,27 @@ internal static class UpSeries
         }
 
         AddZeros(toMs);
-        if (toMs % stepMs != 0 && toMs - previousMs > CounterRate.MaxGapMs && (times.Count > 0 || isKnown.Value))
+        if (toMs % stepMs != 0 && toMs - previousMs > CounterRate.MaxGapMs && (times.Count > 0 || isKnown.Value)
+            && !IsShutDown(toMs, toMs))
         {
             Add(toMs, 0, (int)Math.Max(1, toMs % stepMs / SampleIntervalMs));
         }
 
         var hasCounts = scan.BucketMs != SeriesScan.Raw;
         return new Series(up.Labels, times.ToArray(), values.ToArray()) { Counts = hasCounts ? counts.ToArray() : default };
+
+        bool IsShutDown(long startMs, long endMs)
+        {
+            foreach (var period in shutdowns)
+            {
+                if (period.FromMs <= endMs && startMs < period.ToMs)
+                {
+                    return true;
+                }
+            }
+
+            return false;
+        }
 
         void AddZeros(long lastMs)
         {
@@ -52,7 +69,10 @@ internal static class UpSeries
                 context.AddSamples(((lastMs - firstMs) / stepMs) + 1);
                 for (var timeMs = firstMs; timeMs <= lastMs; timeMs += stepMs)
                 {
-                    Add(timeMs, 0, samplesPerStep);
+                    if (!IsShutDown(timeMs - SampleIntervalMs, timeMs))
+                    {
+                        Add(timeMs, 0, samplesPerStep);
+                    }
                 }
             }
         }

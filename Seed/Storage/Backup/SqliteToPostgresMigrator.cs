@@ -27,6 +27,12 @@ internal sealed class SqliteToPostgresMigrator(HistoryDatabase sourceDatabase, H
             ("persistence_id", NpgsqlDbType.Text), ("sequence_number", NpgsqlDbType.Bigint), ("created", NpgsqlDbType.Bigint),
             ("snapshot", NpgsqlDbType.Bytea), ("manifest", NpgsqlDbType.Text), ("serializer_id", NpgsqlDbType.Integer),
         ]),
+        ("retired_node", "node_id",
+        [
+            ("node_id", NpgsqlDbType.Varchar), ("name", NpgsqlDbType.Varchar), ("first_ms", NpgsqlDbType.Bigint),
+            ("retired_ms", NpgsqlDbType.Bigint), ("stage", NpgsqlDbType.Integer), ("summary", NpgsqlDbType.Bytea),
+            ("ledger", NpgsqlDbType.Bytea),
+        ]),
         ("history_node", "node_id", [("node_id", NpgsqlDbType.Varchar), ("compacted_to", NpgsqlDbType.Bigint)]),
         ("history_schema", "hash", [("hash", NpgsqlDbType.Bigint), ("data", NpgsqlDbType.Bytea)]),
         ("history_node_schema", "node_id, hash",

@@ -36,6 +36,7 @@ internal static class ActionEndpoints
                 .ConfigureAwait(false)),
             ("after", "The value of \"next\" from the previous response"));
         MapRollouts(routes);
+        MapRetiredNodes(routes);
         routes.PostCommand<LabelNodesRequest>(
             Permission.Administer, "/node-labels", "Set or remove labels on several nodes", (_, body, userName) => new LabelNodes
             {
@@ -44,6 +45,23 @@ internal static class ActionEndpoints
                 Unset = { RejectNulls("unset", body.Unset) },
                 Who = userName,
             }).WithMetadata(NodeListLimit);
+    }
+
+    private static void MapRetiredNodes(ApiRoutes routes)
+    {
+        routes.Get(
+            Permission.Read,
+            "/retired-nodes",
+            "List the last 1,000 retired nodes",
+            async request => RetiredNodesDto.From(await request.AskAsync<RetiredNodeList>(
+                new ListRetiredNodes { Selector = request.GetQueryValue("nodes") }).ConfigureAwait(false)),
+            ("nodes", "Comma-separated names, patterns or labels"));
+        routes.PostCommand<RetireNodesRequest>(
+            Permission.ManageNodes,
+            "/retired-nodes",
+            "Retire disconnected nodes and keep their history",
+            (_, body, userName) => new RemoveNodes { Nodes = { RejectNulls("nodes", body.Nodes) }, Retire = true, Who = userName })
+            .WithMetadata(NodeListLimit);
     }
 
     private static void MapRollouts(ApiRoutes routes)

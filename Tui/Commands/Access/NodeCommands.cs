@@ -5,7 +5,7 @@ using static ClusterMonitor.Tui.Commands.Access.AccessCommands;
 
 namespace ClusterMonitor.Tui.Commands.Access;
 
-/// <summary>Implements <c>node add</c>, <c>node remove</c> and <c>node label</c>.</summary>
+/// <summary>Implements <c>node add</c> and <c>node label</c>.</summary>
 internal static class NodeCommands
 {
     private const string LabelsKind = "node-labels";
@@ -14,18 +14,7 @@ internal static class NodeCommands
     {
         EnrollmentCommands.ConfigureCreate(node.AddCommand("add", "Print a join command for a new node"), _ => AkkaConfig.AgentRole);
 
-        var remove = node.AddCommand("remove", "Remove a stopped node, revoke its certificate and delete its history");
-        var yes = new Option<bool>("--yes") { Description = "Do not ask for confirmation" };
-        remove.Add(yes);
-        AddWithArgument(remove, "NAME", "Node name or ID", (run, name) =>
-        {
-            if (!run.Arguments.GetValue(yes))
-            {
-                Confirm(run.Context, name);
-            }
-
-            return OperatorCommandRunner.RunAsync(run, user => new ForgetNode { Node = name, Who = user });
-        });
+        NodeRemovalCommands.AddTo(node);
 
         var label = node.AddCommand("label", "Assign labels to nodes. These labels override those set on the agent");
         var nodeName = new Argument<string>("NAME") { Description = RolloutRunner.NodesDescription };
@@ -37,20 +26,6 @@ internal static class NodeCommands
         label.Add(nodeName, labels, unset);
         label.SetHandler(run => LabelAsync(
             run, run.Arguments.GetRequiredValue(nodeName), run.Arguments.GetValue(labels) ?? [], run.Arguments.GetValue(unset) ?? []));
-    }
-
-    private static void Confirm(ProgramContext context, string name)
-    {
-        if (!context.Terminals.IsInputTerminal)
-        {
-            throw new UsageError($"removing {name} deletes its history and revokes its certificate; add --yes to confirm");
-        }
-
-        context.Error.Write(ControlCharEscaper.Escape($"Remove {name}, delete its history and revoke its certificate? [y/N] "));
-        if (context.ReadLine(false)?.Trim().ToLowerInvariant() is not ("y" or "yes"))
-        {
-            throw new UserError($"canceled; {name} was not removed");
-        }
     }
 
     private static async Task<int> LabelAsync(CommandInvocation run, string name, string[] assignments, string[] unset)

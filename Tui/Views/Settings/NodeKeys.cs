@@ -32,6 +32,18 @@ internal static class NodeKeys
         IsVisible = static state => GetNode(state) is { HasCurrentMetrics: false },
     };
 
+    public static readonly KeyboardShortcut Retire = Create('R', "retire", static (state, node) =>
+        state.Form = CreateRetireForm(GetMarked(state, node).ConvertAll(row => row.Name))) with
+    {
+        IsVisible = Remove.IsVisible,
+    };
+
+    private static ConfirmationForm CreateRetireForm(List<string> names) => new(
+        "Retire nodes",
+        $"Retire {(names is [var name] ? name : $"{names.Count} nodes")}? Certificates are revoked. History is kept; see :retired.",
+        "Retire",
+        (state, complete) => state.SendCommand(new RemoveNodes { Nodes = { names }, Retire = true }, complete));
+
     private static Form CreateRemoveForm(FleetRow node) => node is { State: AvailabilityUp, Identity.IsDevice: false }
         ? new MessageForm("Remove node", $"{node.Name} is up. To remove it, first stop its agent.")
         : new ConfirmationForm(

@@ -13,6 +13,7 @@ public sealed class ReferenceConfigTests
         ["monitor.log.file-size"] = "10 MiB",
         ["monitor.log.files"] = "5",
         ["monitor.cluster.down-after"] = "20s",
+        ["monitor.cluster.retire-after"] = "1h",
         ["monitor.cluster.maximum-frame-size"] = "4 MiB",
         ["monitor.seed.host"] = "127.0.0.1",
         ["monitor.seed.mesh"] = "on",

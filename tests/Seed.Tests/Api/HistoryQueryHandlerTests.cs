@@ -20,7 +20,8 @@ public sealed class HistoryQueryHandlerTests : AkkaTestKit
         (_membership, _checks) = (CreateTestProbe(), CreateTestProbe());
         var (membership, checks, history) = (_membership.Ref, _checks.Ref, _history);
         _handler = Sys.ActorOf(
-            Props.Create(() => new HistoryQueryHandler(membership, checks, ActorRefs.Nobody, history, Identity, TimeProvider.System)));
+            Props.Create(
+                () => new HistoryQueryHandler(membership, checks, ActorRefs.Nobody, history, null, Identity, TimeProvider.System)));
     }
 
     [Fact]

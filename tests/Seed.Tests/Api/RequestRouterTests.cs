@@ -24,6 +24,7 @@ public sealed class RequestRouterTests : AkkaTestKit
         var dependencies = _dependencies = new RequestRouterDependencies(
             _nodes.Ref, _membership.Ref, fleet, Identity, "seed-1", TimeProvider.System)
         {
+            RetiredNodes = null,
             Alerts = ActorRefs.Nobody,
             Reports = ActorRefs.Nobody,
             Checks = Sys.ActorOf(Props.Create(() => new FakeChecksActor())),

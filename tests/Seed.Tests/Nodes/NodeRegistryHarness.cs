@@ -50,6 +50,7 @@ internal sealed class NodeRegistryHarness : IDisposable
         Agent = _kit.CreateTestProbe("agent");
         var dependencies = new NodeRegistryDependencies(Membership.Ref, Fleet.Ref, OpenHistory(_ => { }), Clock)
         {
+            RetiredNodes = null,
             Archive = null,
             Alerts = ActorRefs.Nobody,
             Checks = ActorRefs.Nobody,

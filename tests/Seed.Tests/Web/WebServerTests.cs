@@ -26,6 +26,7 @@ public sealed class WebServerTests : WebTestKit
         fleet.Tell(new NodeStatusChanged("id-1", identity, new NodeStanding { State = AvailabilityUp }), ActorRefs.NoSender);
         var dependencies = new RequestRouterDependencies(probe.Ref, probe.Ref, fleet, seedIdentity, "seed-1", TimeProvider.System)
         {
+            RetiredNodes = null,
             Alerts = ActorRefs.Nobody,
             Reports = ActorRefs.Nobody,
             Checks = Sys.ActorOf(Props.Create(() => new FakeChecksActor())),

@@ -100,3 +100,20 @@ export async function openRemoveNodeDialog(name) {
     },
   });
 }
+
+/**
+ * Retires the nodes that are not connected. Requires the `manage-nodes` permission.
+ * @param {string[]} nodes
+ * @returns {Promise<boolean>} True if any node was retired.
+ */
+export function openRetireDialog(nodes) {
+  return openDialog({
+    title: `Retire ${pluralize(nodes.length, 'node')}?`,
+    content: [
+      h('p', {}, formatList(nodes, ', ')),
+      h('p', {}, 'A retired node is no longer monitored, and its certificate is revoked. Its history is kept until retention ends.'),
+    ],
+    submitLabel: 'Retire',
+    submit: async () => showToast((await post('retired-nodes', { nodes })).text),
+  });
+}

@@ -45,6 +45,8 @@ export function initMarks(marked, updateTable) {
     import('../alerts/maintenance.js').then(({ openMaintenanceDialog }) => openMaintenanceDialog(getNames(), true)).catch(showErrorToast));
   find('[data-command=labels]', bar).addEventListener('click', () =>
     import('./manage.js').then(({ openBulkLabelsDialog }) => openBulkLabelsDialog(getNames())).catch(showErrorToast));
+  find('[data-command=retire]', bar).addEventListener('click', () =>
+    import('./manage.js').then(({ openRetireDialog }) => openRetireDialog(getNames())).catch(showErrorToast));
   return names => {
     listed = names;
     updateBar();

@@ -125,6 +125,11 @@ function createView(initialNode) {
       showToast(`Ended maintenance on ${name}.`);
       await loadLatest();
     },
+    async retire() {
+      if (await (await import('../nodes/manage.js')).openRetireDialog([name])) {
+        location.assign('retired');
+      }
+    },
     async remove() {
       if (await (await import('../nodes/manage.js')).openRemoveNodeDialog(name)) {
         location.assign('./');

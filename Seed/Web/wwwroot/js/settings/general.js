@@ -69,7 +69,10 @@ const BLOCKS = [
   {
     name: 'cluster',
     title: 'Failure detection',
-    fields: [{ path: 'down-after', label: 'Down after', placeholder: '20s', hint: 'Time until an unreachable node is marked down.' }],
+    fields: [
+      { path: 'down-after', label: 'Down after', placeholder: '20s', hint: 'Time until an unreachable node is marked down.' },
+      { path: 'retire-after', label: 'Retire after', placeholder: '1h', hint: 'Time until an absent ephemeral node is retired.' },
+    ],
   },
   { name: 'seed', title: 'Latency mesh', fields: [{ path: 'mesh', label: 'Agents ping each other', type: 'checkbox', default: true }] },
 ];

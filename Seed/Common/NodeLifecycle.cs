@@ -1,0 +1,51 @@
+using static ClusterMonitor.Messages.AvailabilityState;
+
+namespace ClusterMonitor.Seed.Common;
+
+/// <summary>The rules for nodes that are expected to go offline.</summary>
+internal static class NodeLifecycle
+{
+    public const string MayBeOffLabel = "may-be-off";
+
+    /// <summary>Nodes that stop reporting within this time of each other are assumed to have failed for the same reason.</summary>
+    private const long CommonFailureWindowMs = 60_000;
+
+    public static bool MayBeOff(IReadOnlyDictionary<string, string> labels) =>
+        labels.GetValueOrDefault(MayBeOffLabel)?.ToLowerInvariant() is "true" or "yes" or "on";
+
+    /// <summary>Returns the suffix that distinguishes a node from a later one with the same name.</summary>
+    public static string GetNameSuffix(string nodeId) => $"~{nodeId[..Math.Min(8, nodeId.Length)]}";
+
+    public static string GetUniqueName(RetiredNode node) => node.Name + GetNameSuffix(node.NodeId);
+
+    /// <summary>Returns the end of a retired node's history. The final absence of an ephemeral node is not an outage.</summary>
+    public static long GetEndMs(RetiredNode node) => node.Ephemeral ? node.LastSeenMs : node.RetiredMs;
+
+    /// <summary>
+    /// Returns the number of nodes that were lost together, or 0 if any node is still reporting or the last one stopped on its own.
+    /// </summary>
+    public static int CountLost(IEnumerable<NodePresence> nodes)
+    {
+        var lastSeenMs = new List<long>();
+        foreach (var node in nodes)
+        {
+            if (node.State is AvailabilityUp or AvailabilitySuspect)
+            {
+                return 0;
+            }
+
+            if (node.State is AvailabilityUnreachable or AvailabilityDown or AvailabilityLeft)
+            {
+                lastSeenMs.Add(node.LastSeenMs);
+            }
+        }
+
+        var latestMs = lastSeenMs.DefaultIfEmpty().Max();
+        var count = lastSeenMs.Count(timeMs => latestMs - timeMs <= CommonFailureWindowMs);
+        return count > 1 ? count : 0;
+    }
+}
+
+/// <param name="Pool">The name pattern of the fleet token of an ephemeral node, or empty for other nodes.</param>
+/// <param name="LastSeenMs">The time at which an absent node stopped reporting.</param>
+internal readonly record struct NodePresence(string Pool, AvailabilityState State, long LastSeenMs);

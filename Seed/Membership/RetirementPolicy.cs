@@ -1,0 +1,71 @@
+using static ClusterMonitor.Messages.AvailabilityState;
+
+namespace ClusterMonitor.Seed.Membership;
+
+/// <summary>Decides which nodes retire automatically. Only monotonic time during which the seed could have seen a node counts.</summary>
+internal sealed class RetirementPolicy(string localNodeName)
+{
+    /// <summary>A longer interval between updates means that the seed was stalled, suspended or separated from its peers.</summary>
+    private const long MaxUpdateIntervalMs = 10_000;
+
+    /// <summary>The time that agents have to reconnect after an interruption.</summary>
+    private const long ReconnectGraceMs = 120_000;
+
+    private long _lastUpdateMs = NodeObservations.UnsetTimestamp;
+    private long _observingSinceMs;
+
+    /// <summary>Adds the time since the last call to the absence of ephemeral nodes, and returns the nodes that are due.</summary>
+    public List<NodeRecord> Update(MembershipState state, long retireAfterMs, long monotonicMs)
+    {
+        var elapsedMs = monotonicMs - _lastUpdateMs;
+        _lastUpdateMs = monotonicMs;
+        if (elapsedMs > MaxUpdateIntervalMs)
+        {
+            elapsedMs = 0;
+            _observingSinceMs = monotonicMs;
+        }
+
+        var isInGracePeriod = monotonicMs - _observingSinceMs < Math.Min(retireAfterMs, ReconnectGraceMs);
+        HashSet<string>? partitionedPools = null;
+        var due = new List<NodeRecord>();
+        foreach (var node in state.Nodes.Values)
+        {
+            var current = node.Observations.State;
+            if (current is AvailabilityUnreachable or AvailabilityDown or AvailabilityLeft && node.IsReplaced)
+            {
+                due.Add(node);
+                continue;
+            }
+
+            if (!node.IsEphemeral || current is not (AvailabilityDown or AvailabilityLeft))
+            {
+                continue;
+            }
+
+            partitionedPools ??= FindPartitionedPools(state);
+            if (current == AvailabilityDown && partitionedPools.Contains(node.Pool))
+            {
+                continue;
+            }
+
+            node.AbsentMs += elapsedMs;
+            if (node.AbsentMs >= retireAfterMs && !isInGracePeriod)
+            {
+                due.Add(node);
+            }
+        }
+
+        return due;
+    }
+
+    /// <summary>Returns the pools that stopped responding as a whole, or all pools if every remote agent did.</summary>
+    private HashSet<string> FindPartitionedPools(MembershipState state)
+    {
+        var agents = state.Nodes.Values
+            .Where(node => !node.IsDevice && node.Hello.Name != localNodeName && node.Observations.State != AvailabilityLeft)
+            .Select(node => node.Presence)
+            .ToList();
+        var isIsolated = NodeLifecycle.CountLost(agents) > 0;
+        return [.. agents.GroupBy(node => node.Pool).Where(pool => isIsolated || NodeLifecycle.CountLost(pool) > 0).Select(p => p.Key)];
+    }
+}

@@ -1,0 +1,177 @@
+using System.Collections.Concurrent;
+using ClusterMonitor.Seed.Membership;
+using ClusterMonitor.Seed.Metrics.Archive;
+using ClusterMonitor.Seed.Metrics.Query;
+
+namespace ClusterMonitor.Seed.Retirement;
+
+/// <summary>Answers queries about retired nodes from the database. Instances are thread-safe, and all methods block.</summary>
+internal sealed class RetiredNodeQueries(RetiredNodeStore store)
+{
+    private const int MaxListedNodes = 1_000;
+
+    /// <summary>Keeps a resolved scope within the message size limit.</summary>
+    private const int MaxNodesPerScope = 20_000;
+
+    private const int MaxCachedScopes = 8;
+
+    private readonly ConcurrentDictionary<string, (long Version, List<(string Id, string Name)> Nodes)> _scopes = [];
+
+    /// <returns>A <see cref="FleetNode"/> or a <see cref="QueryRefused"/>.</returns>
+    public object FindNode(string nameOrId)
+    {
+        if (store.Find(nameOrId) is not { } node || store.FindLedger(node.NodeId) is not { } ledger)
+        {
+            return MembershipQueries.CreateUnknownNodeError(nameOrId);
+        }
+
+        // Clients use the returned name for further requests, so it must resolve to the same node.
+        var name = node.Name.Equals(nameOrId, StringComparison.OrdinalIgnoreCase) ? node.Name : NodeLifecycle.GetUniqueName(node);
+        return CreateFleetNode(node, ledger, name, node.RetiredMs);
+    }
+
+    public AvailabilityResponse? GetAvailability(string nodeId) => store.FindLedger(nodeId) is { Transitions: [.., var last] } ledger
+        ? MembershipQueries.GetAvailability(new NodeRecord(ledger), last.Evidence, last.TimeMs)
+        : null;
+
+    public RetiredNodeList List(ListRetiredNodes query, ActiveNodes active)
+    {
+        var selector = NodeSelector.Parse(query.Selector.Split([',', ' '], StringSplitOptions.RemoveEmptyEntries));
+        var scope = new ScopeMatcher(query.Scope);
+        var list = new RetiredNodeList();
+        foreach (var node in store.List().Where(node => !active.Ids.Contains(node.NodeId) && scope.ContainsNode(node.NodeId)))
+        {
+            if (selector.Matches(node.Name, node.Labels) && ++list.Total <= MaxListedNodes)
+            {
+                list.Nodes.Add(node);
+            }
+        }
+
+        return list;
+    }
+
+    /// <summary>Returns unique names, so that a retired node does not grant access to the next node with its name.</summary>
+    public ScopeMatches Match(ScopeMatchQuery query, ActiveNodes active)
+    {
+        var version = store.Version;
+        if (!_scopes.TryGetValue(query.Key, out var cached) || cached.Version != version)
+        {
+            if (_scopes.Count >= MaxCachedScopes)
+            {
+                _scopes.Clear();
+            }
+
+            var nodes = store.List().Where(node => query.Matches(node.Name, node.Labels)).Take(MaxNodesPerScope);
+            _scopes[query.Key] = cached = (version, [.. nodes.Select(node => (node.NodeId, NodeLifecycle.GetUniqueName(node)))]);
+        }
+
+        return new ScopeMatches(cached.Nodes.Where(node => !active.Ids.Contains(node.Id)).ToDictionary());
+    }
+
+    public FleetStatus AddNodes(FleetStatusQuery query, FleetStatus status)
+    {
+        var nodes = status.Nodes.ToList();
+        var names = new UniqueNodeNames(nodes.Select(node => (node.NodeId, node.Identity.Name)));
+        foreach (var (node, ledger) in store.ListLedgers(query.RetiredSinceMs ?? query.TimeMs, query.TimeMs))
+        {
+            if (names.TryAdd(node, out var name))
+            {
+                nodes.Add(CreateFleetNode(node, ledger, name, query.TimeMs));
+            }
+        }
+
+        return status with { Nodes = nodes };
+    }
+
+    public IMessage AddEvents(EventsQuery query, IMessage response)
+    {
+        if (response is not (EventsAnswer or QueryRefused { Reason: QueryRefusal.UnknownNode }))
+        {
+            return response;
+        }
+
+        try
+        {
+            if (query.Node.Length == 0)
+            {
+                return MergeEvents(query, (EventsAnswer)response, store.ListLedgers(query.FromMs, query.ToMs).Select(r => r.Ledger));
+            }
+
+            return store.FindLedger(query.Node) is { } ledger ? MergeEvents(query, response as EventsAnswer ?? new(), [ledger]) : response;
+        }
+        catch (Exception e) when (ReadFailure.IsStorageError(e) && response is EventsAnswer)
+        {
+            // The events of active nodes must remain available during a database outage, which has its own warning and alert.
+            return response;
+        }
+    }
+
+    public StateTimelines AddTimelines(StateTimelinesQuery query, StateTimelines response)
+    {
+        var timelines = response.Timelines.ToList();
+        var indexesById = Enumerable.Range(0, timelines.Count).ToLookup(i => timelines[i].Id);
+        var names = new UniqueNodeNames(timelines.Select(timeline => (timeline.Id, timeline.Name)));
+        var sinceMs = query.UseHistoricalIdentity ? Math.Max(query.FromMs, query.ToMs - AvailabilityHistory.RetentionMs) : query.FromMs;
+        foreach (var (node, ledger) in store.ListLedgers(sinceMs, query.ToMs))
+        {
+            // The membership state covers the time before a label change, and the time after the node returned.
+            var endMs = NodeLifecycle.GetEndMs(node);
+            var fromMs = indexesById[node.NodeId].SelectMany(i => timelines[i].Spans)
+                .Where(span => span.FromMs < endMs).Select(span => span.ToMs).Append(query.FromMs).Max();
+            var record = new NodeRecord(ledger);
+            List<StateInterval> spans = [.. record.History.GetReportIntervals(node.FirstSeenMs, fromMs, Math.Min(endMs, query.ToMs))];
+            if (query.UseHistoricalIdentity)
+            {
+                timelines.Add(new StateTimeline(node.NodeId, record.Hello.Name, spans) { Identity = record.ToIdentity() });
+            }
+            else if (names.TryAdd(node, out var name))
+            {
+                timelines.Add(new StateTimeline(node.NodeId, name, spans));
+            }
+            else
+            {
+                var index = indexesById[node.NodeId].First();
+                timelines[index] = timelines[index] with { Spans = [.. spans.Concat(timelines[index].Spans).OrderBy(s => s.FromMs)] };
+            }
+        }
+
+        return response with { Timelines = timelines };
+    }
+
+    private static EventsAnswer MergeEvents(EventsQuery query, EventsAnswer events, IEnumerable<NodeLedger> ledgers)
+    {
+        var scope = new ScopeMatcher(query.Scope);
+        var limit = query.Limit > 0 ? query.Limit : AvailabilityHistory.DefaultEventLimit;
+        var transitions = events.Transitions.ToList();
+        var maintenance = events.Maintenance.ToList();
+        foreach (var ledger in ledgers.Where(ledger => scope.ContainsNode(ledger.Hello.NodeId)))
+        {
+            transitions.AddRange(ledger.Transitions.Where(t => t.TimeMs >= query.FromMs && t.TimeMs < query.ToMs));
+            maintenance.AddRange(ledger.Maintenance.Where(m => m.FromMs >= query.FromMs && m.FromMs < query.ToMs));
+            if (transitions.Count / 2 > limit)
+            {
+                transitions = [.. GetNewest()];
+            }
+        }
+
+        return new EventsAnswer
+        {
+            Transitions = { GetNewest() },
+            Maintenance = { maintenance.Distinct().OrderBy(m => m.FromMs) },
+            Refusals = { events.Refusals },
+        };
+
+        IEnumerable<StateChanged> GetNewest() => transitions.Distinct().OrderBy(t => t.TimeMs).TakeLast(limit);
+    }
+
+    private static FleetNode CreateFleetNode(RetiredNode node, NodeLedger ledger, string name, long timeMs)
+    {
+        var record = new NodeRecord(ledger);
+        return new FleetNode
+        {
+            NodeId = node.NodeId,
+            Identity = new NodeIdentity(record.ToIdentity()) { Name = name },
+            Standing = new NodeStanding(record.GetStatusAt(Math.Max(timeMs, record.FirstSeenMs))) { RetiredMs = node.RetiredMs },
+        };
+    }
+}
