@@ -164,9 +164,20 @@ internal sealed class AgentProxyManager : ReceiveActor, IWithTimers
     private void AddAgent(string nodeId, AgentConnection agent)
     {
         RemoveAgent(nodeId);
-        RemoveAgent(_nodeIdsByAddress.GetValueOrDefault(agent.Address, ""));
+        if (_nodeIdsByAddress.TryGetValue(agent.Address, out var previousId))
+        {
+            StopProxy(previousId);
+        }
+
         _agents.Add(nodeId, agent);
         _nodeIdsByAddress.Add(agent.Address, nodeId);
+    }
+
+    /// <summary>A hello that arrives while the proxy is stopping is lost, and the agent sends it again.</summary>
+    private void StopProxy(string nodeId)
+    {
+        RemoveAgent(nodeId);
+        Context.Child(nodeId).Tell(PoisonPill.Instance);
     }
 
     private void RemoveAgent(string nodeId)
@@ -196,7 +207,7 @@ internal sealed class AgentProxyManager : ReceiveActor, IWithTimers
         {
             if (agent.DisconnectedTimestamp is { } endedAt && _clock.GetElapsedTime(endedAt) > DisconnectedAgentRetention)
             {
-                RemoveAgent(id);
+                StopProxy(id);
             }
             else if (agent is { IsRestarting: true, DisconnectedTimestamp: { } disconnectedAt }
                 && _clock.GetElapsedTime(disconnectedAt) < ReconnectGracePeriod)

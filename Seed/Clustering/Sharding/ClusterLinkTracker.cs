@@ -18,6 +18,10 @@ internal sealed class ClusterLinkTracker(TimeProvider clock) : IPeerActivityProv
     /// <summary>The time without a report after which a seed is removed, together with its links and cluster members.</summary>
     private static readonly TimeSpan SeedExpiryTimeout = TimeSpan.FromSeconds(20);
 
+    /// <summary>Longer than any grace period during which a closed link still affects the state of its node.</summary>
+    private static readonly TimeSpan ClosedLinkRetention = TimeSpan.FromMinutes(10);
+
+    private readonly Dictionary<Address, long> _closedTimestamps = [];
     private readonly ConcurrentDictionary<Address, AgentLink> _links = [];
     private readonly Dictionary<string, Address> _addressesByNodeId = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<Address, SeedReportState> _seeds = [];
@@ -59,6 +63,7 @@ internal sealed class ClusterLinkTracker(TimeProvider clock) : IPeerActivityProv
             MarkAddressReplaced(nodeId, previous);
         }
 
+        RemoveLink(agent);
         _addressesByNodeId[nodeId] = agent;
         _links[agent] = new AgentLink(nodeId, seed, IsClosed: false);
     }
@@ -96,6 +101,11 @@ internal sealed class ClusterLinkTracker(TimeProvider clock) : IPeerActivityProv
         if (IsLinkedToOtherSeed(change.Address, seed))
         {
             return false;
+        }
+
+        if (change.IsGraceful)
+        {
+            _closedTimestamps[change.Address] = clock.GetTimestamp();
         }
 
         return change.IsOpen || change.IsGraceful || RecordLinkFailure(change.Address);
@@ -139,6 +149,13 @@ internal sealed class ClusterLinkTracker(TimeProvider clock) : IPeerActivityProv
         };
         DetectReportGaps();
         RemoveExpiredSeeds();
+        foreach (var (agent, timestamp) in _closedTimestamps)
+        {
+            if (clock.GetElapsedTime(timestamp) >= ClosedLinkRetention && !_members.ContainsKey(agent))
+            {
+                RemoveLink(agent);
+            }
+        }
     }
 
     public void RemoveExpiredSeeds()
@@ -149,7 +166,7 @@ internal sealed class ClusterLinkTracker(TimeProvider clock) : IPeerActivityProv
             _seeds.TryRemove(seed, out _);
             foreach (var agent in GetAgents(seed))
             {
-                _links.TryRemove(agent, out _);
+                RemoveLink(agent);
             }
 
             RemoveMembers(seed);
@@ -184,11 +201,21 @@ internal sealed class ClusterLinkTracker(TimeProvider clock) : IPeerActivityProv
         }
     }
 
+    private void RemoveLink(Address agent)
+    {
+        _closedTimestamps.Remove(agent);
+        if (_links.TryRemove(agent, out var link) && agent.Equals(_addressesByNodeId.GetValueOrDefault(link.NodeId)))
+        {
+            _addressesByNodeId.Remove(link.NodeId);
+        }
+    }
+
     private void MarkLinkClosed(Address agent)
     {
         if (_links.TryGetValue(agent, out var link))
         {
             _links[agent] = link with { IsClosed = true };
+            _closedTimestamps[agent] = clock.GetTimestamp();
         }
     }
 
@@ -199,6 +226,7 @@ internal sealed class ClusterLinkTracker(TimeProvider clock) : IPeerActivityProv
         {
             // Keep the entry because the seed has not yet removed the old member from its cluster.
             _links[agent] = link with { IsClosed = true, IsReplaced = true };
+            _closedTimestamps[agent] = clock.GetTimestamp();
             ExtendGaps(link.Seed);
         }
     }
