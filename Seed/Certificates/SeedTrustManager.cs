@@ -33,7 +33,7 @@ internal sealed partial class SeedTrustManager : IDisposable
     private readonly ITimer _renewalTimer;
     private bool _isRenewing;
     private volatile EnrollmentRegistry _registry;
-    private volatile HashSet<string> _ephemeralNodeIds;
+    private volatile Dictionary<string, string> _ephemeralPools;
     private FileStamp _registryFileStamp;
     private string _lastError = "";
     private (string Name, string NodeId)? _embeddedAgent;
@@ -61,7 +61,7 @@ internal sealed partial class SeedTrustManager : IDisposable
         _store = new EnrollmentStore(folder, time);
         _registryFileStamp = _store.Stamp;
         _registry = _store.Read();
-        _ephemeralNodeIds = [.. _registry.EphemeralNodeIds];
+        _ephemeralPools = _registry.GetEphemeralPools();
         _localAddresses = new LocalAddressCache(time);
         _rejectionReporter = new RejectionReporter(time, refused => membership.Tell(refused, ActorRefs.NoSender));
         _issuingSeed = new IssuingSeedClient(system, folder);
@@ -112,7 +112,7 @@ internal sealed partial class SeedTrustManager : IDisposable
         return newEntries.Count > 0;
     }
 
-    public bool IsEphemeral(string nodeId) => _ephemeralNodeIds.Contains(nodeId);
+    public string? GetEphemeralPool(string nodeId) => _ephemeralPools.GetValueOrDefault(nodeId);
 
     /// <summary>Invalidates the certificates of the nodes on all seeds. An agent with a fleet token enrolls again if it returns.</summary>
     /// <exception cref="UserError">The registry cannot be written.</exception>
@@ -262,7 +262,7 @@ internal sealed partial class SeedTrustManager : IDisposable
         {
             var previous = _registry;
             _registry = _store.Read();
-            _ephemeralNodeIds = [.. _registry.EphemeralNodeIds];
+            _ephemeralPools = _registry.GetEphemeralPools();
             _registryFileStamp = stamp;
             _lastError = "";
             var revoked = _registry.Certificates.Values

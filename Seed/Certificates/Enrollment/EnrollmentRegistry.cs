@@ -16,8 +16,11 @@ internal sealed record EnrollmentRegistry(
     /// <summary>Gets the serial numbers of the certificates of retired and replaced hosts, which are allowed to enroll again.</summary>
     public SerialRangeSet Retired { get; init; } = SerialRangeSet.Empty;
 
-    public IEnumerable<string> EphemeralNodeIds =>
-        Certificates.Values.Where(c => c is { Fleet.IsEphemeral: true, Revoked: null }).Select(c => c.NodeId);
+    /// <summary>Returns the name pattern of the fleet token of each ephemeral node, keyed by node ID.</summary>
+    public Dictionary<string, string> GetEphemeralPools() => Certificates.Values
+        .Where(c => c is { Fleet.IsEphemeral: true, Revoked: null })
+        .DistinctBy(c => c.NodeId)
+        .ToDictionary(c => c.NodeId, c => c.Fleet!.Pattern);
 
     /// <param name="pattern">The allowed names, where <c>*</c> matches any characters and <c>?</c> matches one character.</param>
     /// <param name="lifetime">The token lifetime, or null if the token is valid until it is revoked.</param>
