@@ -357,7 +357,8 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
             if (State.Find(id) is { } node)
             {
                 // Alerting discards the identity of an absent ephemeral node, so it is published with each change.
-                Publish(node, node.GetStatus(now), node.IsEphemeral || effects.IdentityChangedNodeIds.Contains(id) ? node.ToIdentity() : null);
+                var includesIdentity = node.IsEphemeral || effects.IdentityChangedNodeIds.Contains(id);
+                Publish(node, node.GetStatus(now), includesIdentity ? node.ToIdentity() : null);
             }
         }
 

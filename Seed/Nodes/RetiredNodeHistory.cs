@@ -38,7 +38,7 @@ internal sealed class RetiredNodeHistory(RetiredNodeStore store, HistoryReader r
         return new HistoryContext(nodeId, node.Name, new SchemaLog(schemas), LatestSchema: null, JournalRuns: [], Tail: [])
         {
             OldestTimestampMs = long.MaxValue,
-            NewestTimestampMs = node.LastSeenMs,
+            NewestTimestampMs = long.MinValue,
             NowMs = clock.GetUtcNow().ToUnixTimeMilliseconds(),
         };
     }

@@ -16,6 +16,7 @@ internal sealed class RetiredNodeQueries(RetiredNodeStore store)
     private const int MaxCachedScopes = 8;
 
     private readonly ConcurrentDictionary<string, (long Version, List<(string Id, string Name)> Nodes)> _scopes = [];
+    private volatile TimelineCache? _statusPageCache;
 
     /// <returns>A <see cref="FleetNode"/> or a <see cref="QueryRefused"/>.</returns>
     public object FindNode(string nameOrId)
@@ -108,34 +109,74 @@ internal sealed class RetiredNodeQueries(RetiredNodeStore store)
 
     public StateTimelines AddTimelines(StateTimelinesQuery query, StateTimelines response)
     {
-        var timelines = response.Timelines.ToList();
-        var indexesById = Enumerable.Range(0, timelines.Count).ToLookup(i => timelines[i].Id);
-        var names = new UniqueNodeNames(timelines.Select(timeline => (timeline.Id, timeline.Name)));
-        var sinceMs = query.UseHistoricalIdentity ? Math.Max(query.FromMs, query.ToMs - AvailabilityHistory.RetentionMs) : query.FromMs;
-        foreach (var (node, ledger) in store.ListLedgers(sinceMs, query.ToMs))
+        if (query.UseHistoricalIdentity)
         {
+            return AddStatusPageTimelines(query.ToMs, response);
+        }
+
+        var timelines = response.Timelines.ToDictionary(timeline => timeline.Id);
+        var names = new UniqueNodeNames(response.Timelines.Select(timeline => (timeline.Id, timeline.Name)));
+        foreach (var (node, ledger) in store.ListLedgers(query.FromMs, query.ToMs))
+        {
+            var toMs = Math.Min(NodeLifecycle.GetEndMs(node), query.ToMs);
+            var spans = new NodeRecord(ledger).History.GetReportIntervals(node.FirstSeenMs, query.FromMs, toMs);
+            if (names.TryAdd(node, out var name))
+            {
+                timelines.Add(node.NodeId, new StateTimeline(node.NodeId, name, [.. spans]));
+                continue;
+            }
+
+            var active = timelines[node.NodeId];
+            var activeFromMs = active.Spans is [var first, ..] ? first.FromMs : long.MaxValue;
+            timelines[node.NodeId] = active with { Spans = [.. spans.Where(span => span.ToMs <= activeFromMs), .. active.Spans] };
+        }
+
+        return response with { Timelines = [.. timelines.Values] };
+    }
+
+    /// <summary>Caches the timelines, because status pages refresh every few seconds, including during a database outage.</summary>
+    private StateTimelines AddStatusPageTimelines(long nowMs, StateTimelines response)
+    {
+        var version = store.Version;
+        if (_statusPageCache is not { } cache || cache.Version != version)
+        {
+            _statusPageCache = cache = new TimelineCache(version, [.. ReadTimelines(nowMs - AvailabilityHistory.RetentionMs)]);
+        }
+
+        var timelines = response.Timelines.ToList();
+        var knownById = response.Timelines.ToLookup(timeline => timeline.Id);
+        foreach (var timeline in cache.Timelines)
+        {
+            if (!knownById.Contains(timeline.Id))
+            {
+                timelines.Add(timeline);
+                continue;
+            }
+
             // The membership state covers the time before a label change, and the time after the node returned.
-            var endMs = NodeLifecycle.GetEndMs(node);
-            var fromMs = indexesById[node.NodeId].SelectMany(i => timelines[i].Spans)
-                .Where(span => span.FromMs < endMs).Select(span => span.ToMs).Append(query.FromMs).Max();
-            var record = new NodeRecord(ledger);
-            List<StateInterval> spans = [.. record.History.GetReportIntervals(node.FirstSeenMs, fromMs, Math.Min(endMs, query.ToMs))];
-            if (query.UseHistoricalIdentity)
+            var endMs = timeline.Spans[^1].ToMs;
+            var fromMs = knownById[timeline.Id].SelectMany(known => known.Spans)
+                .Where(span => span.FromMs < endMs).Select(span => span.ToMs).DefaultIfEmpty().Max();
+            if (fromMs < endMs)
             {
-                timelines.Add(new StateTimeline(node.NodeId, record.Hello.Name, spans) { Identity = record.ToIdentity() });
-            }
-            else if (names.TryAdd(node, out var name))
-            {
-                timelines.Add(new StateTimeline(node.NodeId, name, spans));
-            }
-            else
-            {
-                var index = indexesById[node.NodeId].First();
-                timelines[index] = timelines[index] with { Spans = [.. spans.Concat(timelines[index].Spans).OrderBy(s => s.FromMs)] };
+                var spans = timeline.Spans.Where(s => s.ToMs > fromMs).Select(s => s with { FromMs = Math.Max(s.FromMs, fromMs) });
+                timelines.Add(timeline with { Spans = [.. spans] });
             }
         }
 
         return response with { Timelines = timelines };
+    }
+
+    private IEnumerable<StateTimeline> ReadTimelines(long retiredSinceMs)
+    {
+        foreach (var (node, ledger) in store.ListLedgers(retiredSinceMs, long.MaxValue))
+        {
+            var record = new NodeRecord(ledger);
+            if (record.History.GetReportIntervals(node.FirstSeenMs, 0, NodeLifecycle.GetEndMs(node)).ToArray() is { Length: > 0 } spans)
+            {
+                yield return new StateTimeline(node.NodeId, record.Hello.Name, spans) { Identity = record.ToIdentity() };
+            }
+        }
     }
 
     private static EventsAnswer MergeEvents(EventsQuery query, EventsAnswer events, IEnumerable<NodeLedger> ledgers)
@@ -174,4 +215,6 @@ internal sealed class RetiredNodeQueries(RetiredNodeStore store)
             Standing = new NodeStanding(record.GetStatusAt(Math.Max(timeMs, record.FirstSeenMs))) { RetiredMs = node.RetiredMs },
         };
     }
+
+    private sealed record TimelineCache(long Version, List<StateTimeline> Timelines);
 }

@@ -99,7 +99,7 @@ internal sealed class RetirementService(
     /// <returns>False if more history may have expired.</returns>
     private bool DeleteExpired(IReadOnlySet<string> activeNodeIds)
     {
-        var nowMs = clock.GetUtcNow().ToUnixTimeMilliseconds() - settings.GetClockLeadMs();
+        var nowMs = ClockMonitor.From(clock).GetRetentionTimeMs();
         var retention = settings.GetRetention();
         ArchiveTier[] tiers = [ArchiveTier.RawDetail, ArchiveTier.Minutes, ArchiveTier.Hours];
         var expiredIds = GetBatch(store.ListRetiredBefore(tiers.Min(tier => retention.GetCutoffMs(tier, nowMs))));

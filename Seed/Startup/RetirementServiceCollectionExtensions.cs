@@ -1,7 +1,6 @@
 using ClusterMonitor.Seed.Audit;
 using ClusterMonitor.Seed.Certificates;
 using ClusterMonitor.Seed.Configuration.Shared;
-using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Membership;
 using ClusterMonitor.Seed.Metrics.Archive;
 using ClusterMonitor.Seed.Retirement;
@@ -25,8 +24,7 @@ internal static class RetirementServiceCollectionExtensions
     {
         var trust = provider.GetRequiredService<SeedTrustManager>();
         var audit = provider.GetRequiredService<AuditLog>();
-        var settings = options.CreateArchiveSettings(
-            provider.GetRequiredService<SharedSettingsSource>(), provider.GetRequiredService<ConfigStore>().Clock);
+        var settings = options.CreateArchiveSettings(provider.GetRequiredService<SharedSettingsSource>());
         return new RetirementDependencies(
             new RetirementService(provider.GetRequiredService<RetiredNodeStore>(), settings, InvalidateCertificatesAsync, options.Time),
             trust.GetEphemeralPool,

@@ -95,6 +95,30 @@ public sealed class OverviewBrowserTests : WebUiTestBase
     }
 
     [FactRequires("chromium")]
+    public async Task A_retired_node_is_listed_with_a_link_to_its_history()
+    {
+        await StartAsync($"port = {MonitoredFleet.GetFreePort()}");
+        await SignInAsync("admin");
+        var token = await Fleet.CreateTokenAsync("agent");
+        var agent = Fleet.Start(
+            Programs.NodeAgent, "join", Fleet.Address, "--token", token, "--data", Path.Combine(Fleet.Folder, "web-1"), "--name", "web-1");
+        await Fleet.WaitForStateAsync("web-1", "up");
+        await NavigateAsync("node?name=web-1");
+        await agent.KillAsync();
+        await WaitForExpressionAsync("/unreachable|down/i.test(document.querySelector('#state').textContent)");
+
+        await Page.EvaluateExpressionAsync("document.querySelector('[data-command=retire]').click()");
+        await WaitForExpressionAsync("document.querySelector('dialog[open]')");
+        await ClickButtonAsync("Retire");
+        await WaitForExpressionAsync("document.querySelector('#retired a')?.textContent === 'web-1'");
+        await Page.ClickAsync("#retired a");
+
+        await WaitForExpressionAsync("document.title.startsWith('web-1~') && document.querySelector('#charts > *')");
+        await Page.ScreenshotAsync("/tmp/retire.png");
+        AssertNoBrowserErrors();
+    }
+
+    [FactRequires("chromium")]
     public async Task Labels_apply_to_the_marked_nodes_that_match_the_filter()
     {
         const string Labels = "[...document.querySelectorAll('#table .tag')].map(tag => tag.textContent).join()";

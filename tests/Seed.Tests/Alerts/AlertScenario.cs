@@ -107,6 +107,8 @@ internal sealed class AlertScenario
         return this;
     }
 
+    public void Apply(NodeStatusChanged change) => _engine.Apply(change, Now);
+
     public void Apply(CheckStatusChanged change) => _engine.Apply(change, Now);
 
     /// <summary>Replaces the set of configured checks.</summary>

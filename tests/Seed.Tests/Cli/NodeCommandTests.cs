@@ -55,6 +55,38 @@ public sealed class NodeCommandTests : UnifiedCliTestBase
     }
 
     [Fact]
+    public async Task A_retired_node_keeps_its_history_until_it_is_removed()
+    {
+        Assert.Contains("still monitored", (await RunAsync("node", "retire", "web-*", "--yes")).Error, StringComparison.Ordinal);
+        await _stopAgent();
+        await NodeRegistryHarness.WaitUntilAsync(async () => await GetStateAsync() == "left");
+
+        Assert.Equal("Would retire web-1\n", await RunSuccessfullyAsync("node", "retire", "web-*", "--dry-run"));
+        Assert.Equal("Retired web-1\n", await RunSuccessfullyAsync("node", "retire", "web-*", "--yes"));
+
+        Assert.Null(await GetStateAsync());
+        Assert.DoesNotMatch("web-1", await RunSuccessfullyAsync("cert", "list"));
+        Assert.Matches("web-1", await RunSuccessfullyAsync("node", "retired"));
+        Assert.Empty(await RunSuccessfullyAsync("node", "retired", "db-*", "--json"));
+        Assert.Matches("web-1", await RunSuccessfullyAsync("query", "max_over_time(up[10m]) == 1"));
+        Assert.Matches("node.retire", await RunSuccessfullyAsync("audit", "list"));
+
+        Assert.Equal("Removed web-1\n", await RunSuccessfullyAsync("node", "remove", "web-1", "--yes"));
+        Assert.Empty(await RunSuccessfullyAsync("node", "retired", "--json"));
+    }
+
+    [Fact]
+    public async Task Nodes_are_removed_by_selector()
+    {
+        await _stopAgent();
+        await NodeRegistryHarness.WaitUntilAsync(async () => await GetStateAsync() == "left");
+
+        Assert.Contains("no node matches", (await RunAsync("node", "remove", "db-*", "--yes")).Error, StringComparison.Ordinal);
+        Assert.Equal("Removed web-1\n", await RunSuccessfullyAsync("node", "remove", "web-*", "--yes"));
+        Assert.Matches("web-1 .*revoked", await RunSuccessfullyAsync("cert", "list"));
+    }
+
+    [Fact]
     public async Task Maintenance_is_started_and_ended()
     {
         var started = await RunSuccessfullyAsync("maintenance", "start", "web-*", "--for", "2h", "--reason", "Replace disk");

@@ -1,5 +1,6 @@
 using ClusterMonitor.Seed.Membership;
 using ClusterMonitor.Seed.Storage.Journal;
+using ClusterMonitor.Simulation.Simulated;
 
 namespace ClusterMonitor.Seed.Tests.Membership;
 
@@ -20,6 +21,7 @@ internal sealed class MembershipHarness : AkkaTestKit
         var dependencies = new MembershipDependencies(nodes, fleet, new NullPeerEvidence(), OnDowned, null, TimeProvider.System)
         {
             Peers = null,
+            Retirement = new(new InMemoryRetirementService(() => true), _ => null, () => TimeSpan.FromHours(1), () => [], ""),
         };
         var settings = new MembershipSettings("seed-1", 9, () => FailureDetectionTimeouts.Create(overdueMs, 1_000))
         {

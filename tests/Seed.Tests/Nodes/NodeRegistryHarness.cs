@@ -35,6 +35,9 @@ internal sealed class NodeRegistryHarness : IDisposable
     public ManualTimeProvider Clock { get; } = new(DateTimeOffset.FromUnixTimeMilliseconds(NodeTestData.T0), uptime: TimeSpan.FromHours(1));
 
     public NodeStorageHealth Health { get; } = new();
+
+    /// <summary>Gets or sets the store that the registry uses after its next start.</summary>
+    public RetiredNodeStore? RetiredNodes { get; set; }
     public AkkaTestKit Kit => _kit!;
     public IActorRef Registry { get; private set; } = ActorRefs.Nobody;
     public TestProbe Membership { get; private set; } = null!;
@@ -50,7 +53,7 @@ internal sealed class NodeRegistryHarness : IDisposable
         Agent = _kit.CreateTestProbe("agent");
         var dependencies = new NodeRegistryDependencies(Membership.Ref, Fleet.Ref, OpenHistory(_ => { }), Clock)
         {
-            RetiredNodes = null,
+            RetiredNodes = RetiredNodes,
             Archive = null,
             Alerts = ActorRefs.Nobody,
             Checks = ActorRefs.Nobody,

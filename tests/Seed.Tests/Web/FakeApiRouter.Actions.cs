@@ -33,6 +33,12 @@ internal sealed partial class FakeApiRouter
             BatchSize = 1,
             Nodes = { new RolloutNode { Name = "web-1", State = "ready", Text = "active (running)" } },
         });
+        ReplyTo<RemoveNodes>(new OperatorDone { Text = "Retired web-1" });
+        ReplyTo<ListRetiredNodes>(new RetiredNodeList
+        {
+            Total = 1,
+            Nodes = { new RetiredNode { NodeId = "id-9", Name = "web-9", FirstSeenMs = 1_000, LastSeenMs = 2_000, RetiredMs = 3_000 } },
+        });
         ReplyTo<LabelNodes>(new OperatorDone { Text = "Updated the labels of 1 node: web-1" });
     }
 }

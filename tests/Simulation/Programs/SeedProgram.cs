@@ -117,6 +117,7 @@ internal sealed class SeedProgram : ILinkEndpoint
                 GetAssignedLabels = () => AssignedLabels.Empty,
                 Persistence = new() { EventsPerSnapshot = 20 },
             })
+            .AddSingleton(new RetirementDependencies(_fleet.Retirement, _fleet.GetPool, () => Fleet.RetireAfter, () => [], ""))
             .AddSingleton(new ChecksSettings(Host, incarnation, "") { Persistence = new() { EventsPerSnapshot = 20 } })
             .AddSingleton(new ChecksFile(
                 Path.Combine(AppContext.BaseDirectory, "checks.conf"), options.GetEnvironmentVariable, StaticConfigSource.Empty))

@@ -6,6 +6,7 @@ namespace ClusterMonitor.Simulation.World;
 internal sealed class Fleet
 {
     public const string SeedHost = "s";
+    public static readonly TimeSpan RetireAfter = TimeSpan.FromSeconds(90);
     private readonly Dictionary<string, WallClock> _wallClocks = new(StringComparer.Ordinal);
     private readonly Dictionary<string, AgentProgram> _currentAgents = new(StringComparer.Ordinal);
     private readonly Dictionary<string, string> _hostsByNodeId;
@@ -22,6 +23,7 @@ internal sealed class Fleet
         _hostsByNodeId = AgentHosts.ToDictionary(GetNodeId);
         NotificationChannel = new FlakyNotificationChannel(this, new Random(Rng.Next()));
         System = new SimulatedSystem(Time, Disk, new Random(Rng.Next()));
+        Retirement = new InMemoryRetirementService(() => Disk.FailureMode == DiskFailureMode.None);
         Seed = CreateSeed();
         foreach (var host in AgentHosts)
         {
@@ -35,6 +37,7 @@ internal sealed class Fleet
     public SimulationTrace Trace { get; }
     public SimulatedNetwork Network { get; }
     public SimulatedDisk Disk { get; }
+    public InMemoryRetirementService Retirement { get; }
 
     /// <summary>
     /// An optional callback that receives the agent host and a description of each message delivered over that agent's link.
@@ -69,6 +72,17 @@ internal sealed class Fleet
     public SimulatedProcess GetProcess(string host) => host == SeedHost ? Seed.Process : _currentAgents[host].Process;
 
     public AgentProgram GetAgent(string host) => _currentAgents[host];
+
+    public string? GetPool(string nodeId) => AgentHosts.Contains(GetHost(nodeId)) ? null : "e*";
+
+    /// <summary>Starts an ephemeral node on a new host, and returns the name of the host.</summary>
+    public string StartEphemeral()
+    {
+        var host = $"e{_hostsByNodeId.Count}";
+        _hostsByNodeId.Add(GetNodeId(host), host);
+        Start(host);
+        return host;
+    }
 
     public void Start(string host)
     {

@@ -44,6 +44,15 @@ internal static class SampleSettings
                 },
             },
         },
+        ListRetiredNodes => new RetiredNodeList
+        {
+            Total = 2,
+            Nodes =
+            {
+                new RetiredNode { NodeId = "id-98", Name = "spot-8", FirstSeenMs = NowMs - 9_000_000, LastSeenMs = NowMs - 4_000_000 },
+                new RetiredNode { NodeId = "id-99", Name = "spot-9", FirstSeenMs = NowMs - 9_500_000, LastSeenMs = NowMs - 5_000_000 },
+            },
+        },
         SeedListQuery => new SeedList
         {
             Seeds =

@@ -75,6 +75,7 @@ public sealed class GoldenTests
         ("maintenance", [Type(":maintenance\n"), SampleSettings.Load]),
         ("users", [Type(":users\n"), SampleSettings.Load]),
         ("muted", [Type(":muted\n"), SampleSettings.Load]),
+        ("retired", [Type(":retired\n"), SampleSettings.Load]),
         ("seeds", [Type(":seeds\n"), SampleSettings.Load]),
         ("boards", [Type("6"), SampleBoard.Load]),
         ("board", [Type(":board web\n"), SampleBoard.Load]),

@@ -351,6 +351,18 @@ public sealed class SettingsTests : ViewTestBase
     }
 
     [Fact]
+    public void Retiring_a_node_requires_confirmation()
+    {
+        _state.Nodes.Select(_state.LiveFleet.Rows.First(row => row.IsUnavailable).Id);
+        Type("R");
+        Assert.Empty(_state.PendingCommands);
+
+        _state.Form!.Actions[1].Run(_state);
+        var command = Respond<RemoveNodes>(new OperatorDone { Text = "Retired" });
+        Assert.Equal((true, _state.Nodes.Selected!.Name), (command.Retire, Assert.Single(command.Nodes)));
+    }
+
+    [Fact]
     public void An_operator_sees_neither_users_nor_labels()
     {
         _state.IsAdmin = null;
