@@ -87,16 +87,6 @@ internal sealed partial class AvailabilityTracker
         return effects;
     }
 
-    /// <summary>Returns all recorded operator commands, used to synchronize a seed that was offline.</summary>
-    public OperatorsSaid GetOperatorCommands()
-    {
-        var commands = new OperatorsSaid();
-        commands.Maintenance.Add(state.Nodes.Values.Select(n => n.History.MaintenanceWindows.LastOrDefault()).OfType<MaintenanceSet>());
-        commands.Forgotten.Add(state.RemovedNodes.Where(removal => !removal.Retired));
-        commands.Retired.Add(state.RemovedNodes.Where(removal => removal.Retired));
-        return commands;
-    }
-
     /// <summary>Returns this seed's direct observations for publication to its peers.</summary>
     /// <param name="includeAll">
     /// True to include all nodes for a newly connected peer; false to include only the changes since the last incremental call.
@@ -106,7 +96,7 @@ internal sealed partial class AvailabilityTracker
         var report = new NodesSeen { All = includeAll };
         foreach (var (id, node) in state.Nodes)
         {
-            var observation = GetLocalObservation(node, now);
+            var observation = node.Observations.GetSight(now.MonotonicMs, stateMachine.Timing);
             if (includeAll ? observation != NodeSight.None : _publishedObservations.GetValueOrDefault(id) != observation)
             {
                 report.Nodes.Add(new NodeSeen { Hello = node.Hello, Sight = observation });
@@ -119,18 +109,6 @@ internal sealed partial class AvailabilityTracker
         }
 
         return report;
-    }
-
-    private NodeSight GetLocalObservation(NodeRecord node, ClockReading now)
-    {
-        if (node.Observations.HasLeft)
-        {
-            return NodeSight.Left;
-        }
-
-        // A peer's report extends the local timeout. If that counted as contact, two seeds would keep a hung agent alive for each other.
-        var hasContact = now.MonotonicMs - node.Observations.LastContactMonotonicMs <= stateMachine.Timing.SuspectAfterMs;
-        return hasContact && node.Observations.HasReceivedSample && IsAlive(node, now) ? NodeSight.Alive : NodeSight.None;
     }
 
     private void UpdateFromPeers(string nodeId, ulong incarnation, ClockReading now, MembershipEffects effects)

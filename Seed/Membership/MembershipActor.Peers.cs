@@ -11,7 +11,7 @@ internal sealed partial class MembershipActor
         {
             _peers.Add(peer.Name);
             _dependencies.Peers?.Tell(new SendToPeers(_tracker.GetLocalObservations(includeAll: true, Now), peer.Name), Self);
-            _dependencies.Peers?.Tell(new SendToPeers(_tracker.GetOperatorCommands(), peer.Name), Self);
+            _dependencies.Peers?.Tell(new SendToPeers(State.GetOperatorCommands(), peer.Name), Self);
         });
         Receive<PeerDisconnected>(peer =>
         {

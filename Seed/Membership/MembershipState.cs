@@ -13,7 +13,7 @@ internal sealed class MembershipState : IEventSourcedState
     private const int MaxRemovedNodes = 1000;
 
     /// <summary>Bounds the snapshot size in environments with high node churn.</summary>
-    private const int MaxRetiredRecords = 2000;
+    private const int MaxFormerRecords = 2000;
 
     /// <summary>
     /// An agent that stopped within this window before an upgrade may have been stopped for the upgrade, and is expected to reconnect.
@@ -29,7 +29,7 @@ internal sealed class MembershipState : IEventSourcedState
     /// Copies of node records taken before a removal, rename or label change, oldest first. The copies keep those changes from altering the
     /// historical data on the status page.
     /// </summary>
-    private readonly List<NodeRecord> _retiredRecords = [];
+    private readonly List<NodeRecord> _formerRecords = [];
 
     private long _departureCutoffMs;
 
@@ -55,19 +55,29 @@ internal sealed class MembershipState : IEventSourcedState
     public long GetDepartureCutoffMs(long nowMs) =>
         _departureCutoffMs == 0 || _departureCutoffMs > nowMs ? nowMs - UpgradeWindowMs : _departureCutoffMs;
 
+    /// <summary>Returns all recorded operator commands, used to synchronize a seed that was offline.</summary>
+    public OperatorsSaid GetOperatorCommands()
+    {
+        var commands = new OperatorsSaid();
+        commands.Maintenance.Add(Nodes.Values.Select(n => n.History.MaintenanceWindows.LastOrDefault()).OfType<MaintenanceSet>());
+        commands.Forgotten.Add(RemovedNodes.Where(removal => !removal.Retired));
+        commands.Retired.Add(RemovedNodes.Where(removal => removal.Retired));
+        return commands;
+    }
+
     public NodeRecord? Find(string nodeId) => _nodes.GetValueOrDefault(nodeId);
 
     public NodeRecord? FindByName(string name) =>
         _nodeIdByName.TryGetValue(name, out var id) ? _nodes.GetValueOrDefault(id) : null;
 
-    /// <summary>Returns the state timeline of each node in a time range, including retired records if the query requests them.</summary>
+    /// <summary>Returns the state timeline of each node in a time range, including former records if the query requests them.</summary>
     public StateTimelines GetTimelines(StateTimelinesQuery query)
     {
-        // A relabeled node is represented by its retired record before the change and by its current record afterward.
+        // A relabeled node is represented by its former record before the change and by its current record afterward.
         var timelineEndByNodeId = new Dictionary<string, long>(StringComparer.Ordinal);
-        var retiredTimelines = (query.UseHistoricalIdentity ? _retiredRecords : []).Select(
-            node => CreateTimeline(node, Math.Min(node.RetiredAtMs, query.ToMs))).ToList();
-        return new StateTimelines([.. retiredTimelines, .. _nodes.Values.Select(node => CreateTimeline(node, query.ToMs))]);
+        var formerTimelines = (query.UseHistoricalIdentity ? _formerRecords : []).Select(
+            node => CreateTimeline(node, Math.Min(node.UntilMs, query.ToMs))).ToList();
+        return new StateTimelines([.. formerTimelines, .. _nodes.Values.Select(node => CreateTimeline(node, query.ToMs))]);
 
         StateTimeline CreateTimeline(NodeRecord node, long toMs)
         {
@@ -140,9 +150,9 @@ internal sealed class MembershipState : IEventSourcedState
     public MembershipSnapshot ToSnapshot(long nowMs)
     {
         var snapshot = new MembershipSnapshot { LastWatchedMs = LastSeedActivityMs, DepartureCutoffMs = _departureCutoffMs };
-        _retiredRecords.RemoveAll(node => node.RetiredAtMs < nowMs - AvailabilityHistory.RetentionMs);
+        _formerRecords.RemoveAll(node => node.UntilMs < nowMs - AvailabilityHistory.RetentionMs);
         snapshot.Nodes.Add(_nodes.Values.Select(Compact));
-        snapshot.Former.Add(_retiredRecords.Select(Compact));
+        snapshot.Former.Add(_formerRecords.Select(Compact));
         snapshot.Refusals.Add(_rejectedAdmissions);
         snapshot.Forgotten.Add(_removedNodes);
         return snapshot;
@@ -166,13 +176,13 @@ internal sealed class MembershipState : IEventSourcedState
 
         _rejectedAdmissions.AddRange(snapshot.Refusals);
         _removedNodes.AddRange(snapshot.Forgotten);
-        _retiredRecords.AddRange(snapshot.Former.Select(savedNode => new NodeRecord(savedNode)));
+        _formerRecords.AddRange(snapshot.Former.Select(savedNode => new NodeRecord(savedNode)));
     }
 
     private void Correct(ClockCorrection correction)
     {
         LastSeedActivityMs = correction.Apply(LastSeedActivityMs);
-        foreach (var node in _nodes.Values.Concat(_retiredRecords))
+        foreach (var node in _nodes.Values.Concat(_formerRecords))
         {
             node.Correct(correction);
         }
@@ -199,7 +209,7 @@ internal sealed class MembershipState : IEventSourcedState
         UpdateLastSeedActivity(registered.TimeMs);
         if (FindByName(hello.Name) is { } owner && owner.Hello.NodeId != hello.NodeId)
         {
-            Retire(owner, registered.TimeMs);
+            AddFormerRecord(owner, registered.TimeMs);
             owner.ReleaseName();
             _nodeIdByName[owner.Hello.Name] = owner.Hello.NodeId;
         }
@@ -210,7 +220,7 @@ internal sealed class MembershipState : IEventSourcedState
             if (node.Hello.Name != hello.Name || !node.Hello.Labels.Equals(hello.Labels)
                 || !node.AssignedLabels.SequenceEqual(assignedLabels))
             {
-                Retire(node, registered.TimeMs);
+                AddFormerRecord(node, registered.TimeMs);
             }
 
             if (node.Hello.Name != hello.Name)
@@ -236,7 +246,7 @@ internal sealed class MembershipState : IEventSourcedState
         {
             if (!removal.Retired)
             {
-                Retire(node, removal.TimeMs);
+                AddFormerRecord(node, removal.TimeMs);
             }
 
             if (_nodeIdByName.GetValueOrDefault(node.Hello.Name) == removal.NodeId)
@@ -259,12 +269,12 @@ internal sealed class MembershipState : IEventSourcedState
         }
     }
 
-    private void Retire(NodeRecord node, long untilMs)
+    private void AddFormerRecord(NodeRecord node, long untilMs)
     {
-        _retiredRecords.Add(new NodeRecord(node.ToSnapshot()) { RetiredAtMs = untilMs });
-        if (_retiredRecords.Count > MaxRetiredRecords)
+        _formerRecords.Add(new NodeRecord(node.ToSnapshot()) { UntilMs = untilMs });
+        if (_formerRecords.Count > MaxFormerRecords)
         {
-            _retiredRecords.RemoveAt(0);
+            _formerRecords.RemoveAt(0);
         }
     }
 }

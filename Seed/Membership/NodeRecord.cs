@@ -19,7 +19,7 @@ internal sealed class NodeRecord
     public NodeRecord(NodeLedger snapshot)
         : this(snapshot.Hello, snapshot.FirstSeenMs)
     {
-        RetiredAtMs = snapshot.UntilMs;
+        UntilMs = snapshot.UntilMs;
         Pool = snapshot.Pool;
         AbsentMs = snapshot.AbsentMs;
         AssignedLabels = AssignedLabels.SetItems(snapshot.AssignedLabels);
@@ -64,8 +64,8 @@ internal sealed class NodeRecord
     /// <summary>The Unix time in milliseconds of the first handshake.</summary>
     public long FirstSeenMs { get; private set; }
 
-    /// <summary>The Unix time in milliseconds at which the record was retired, or 0 if the record is current.</summary>
-    public long RetiredAtMs { get; set; }
+    /// <summary>The Unix time in milliseconds at which the record was superseded, or 0 if the record is current.</summary>
+    public long UntilMs { get; set; }
 
     public AvailabilityHistory History { get; }
 
@@ -130,7 +130,7 @@ internal sealed class NodeRecord
     {
         History.Correct(correction);
         FirstSeenMs = correction.Apply(FirstSeenMs);
-        RetiredAtMs = correction.Apply(RetiredAtMs);
+        UntilMs = correction.Apply(UntilMs);
         var maintenance = History.MaintenanceWindows.LastOrDefault();
         Observations = Observations with
         {
@@ -149,7 +149,7 @@ internal sealed class NodeRecord
         FirstSeenMs = FirstSeenMs,
         Transitions = { History.Transitions },
         Maintenance = { History.MaintenanceWindows },
-        UntilMs = RetiredAtMs,
+        UntilMs = UntilMs,
         Pool = Pool,
         AbsentMs = AbsentMs,
         AssignedLabels = { AssignedLabels },

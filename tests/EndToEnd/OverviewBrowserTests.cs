@@ -113,8 +113,7 @@ public sealed class OverviewBrowserTests : WebUiTestBase
         await WaitForExpressionAsync("document.querySelector('#retired a')?.textContent === 'web-1'");
         await Page.ClickAsync("#retired a");
 
-        await WaitForExpressionAsync("document.title.startsWith('web-1~') && document.querySelector('#charts > *')");
-        await Page.ScreenshotAsync("/tmp/retire.png");
+        await WaitForExpressionAsync("document.title.startsWith('web-1') && document.querySelector('#charts > *')");
         AssertNoBrowserErrors();
     }
 

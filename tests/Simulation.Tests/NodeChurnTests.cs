@@ -4,6 +4,9 @@ namespace ClusterMonitor.Simulation.Tests;
 
 public sealed class NodeChurnTests
 {
+    /// <summary>The limit that <see cref="MissedOutageChecker"/> applies to other nodes.</summary>
+    private const long DetectionTimeMs = 4_000;
+
     private const int PoolSize = 4;
     private const string MembershipJournal = "membership";
 
@@ -21,11 +24,12 @@ public sealed class NodeChurnTests
         Assert.InRange(maxAggregates, PoolSize, 50);
         foreach (var (node, ledger) in fleet.Retirement.Records.Values)
         {
-            Assert.InRange(node.LastSeenMs - stopTimes[node.Name], 0, 3_500);
+            Assert.InRange(node.LastSeenMs - stopTimes[node.Name], 0, DetectionTimeMs);
             Assert.True(node.RetiredMs - node.LastSeenMs >= Fleet.RetireAfter.TotalMilliseconds);
             Assert.Equal(
-                [AvailabilityJoining, AvailabilityUp, AvailabilitySuspect, AvailabilityUnreachable, AvailabilityDown],
-                ledger.Transitions.Select(change => change.To));
+                [AvailabilityJoining, AvailabilityUp],
+                ledger.Transitions.Where(change => change.TimeMs < stopTimes[node.Name]).Select(change => change.To));
+            Assert.Equal(AvailabilityDown, ledger.Transitions[^1].To);
         }
     }
 

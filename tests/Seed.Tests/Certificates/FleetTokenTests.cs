@@ -64,7 +64,7 @@ public sealed class FleetTokenTests : IAsyncLifetime
         await _seed.Store.UpdateAsync(registry => (registry.Retire(["id"]), true));
         using var second = await JoinAsync(_token, "web-1", "id", first);
         Assert.Equal(("id", false), (GetNodeId(second), second.IsReplacement));
-        Assert.Equal(["id"], _seed.Store.Read().EphemeralNodeIds);
+        Assert.Equal(["id"], _seed.Store.Read().GetEphemeralPools().Keys);
 
         await _seed.Store.UpdateAsync(registry => registry.RevokeCertificates("web-1", _time.GetUtcNow()));
         await AssertRejectedAsync("was revoked", JoinAsync(_token, "web-1", "id", second));

@@ -180,13 +180,13 @@ public sealed class MultiSeedAvailabilityTests
     {
         ConnectBoth();
         _seedA.HandleMaintenance(_seedA.State.Find("id-n")!, new SetMaintenance { ForMs = 60_000, Why = "new disk", Who = "ann" }, _now);
-        Assert.Single(_seedB.ApplyPeerCommands(_seedA.GetOperatorCommands(), _now, out _).Events.OfType<MaintenanceSet>());
+        Assert.Single(_seedB.ApplyPeerCommands(_seedA.State.GetOperatorCommands(), _now, out _).Events.OfType<MaintenanceSet>());
         Assert.Equal("new disk", _seedB.State.Find("id-n")!.Observations.MaintenanceReason);
-        Assert.Empty(_seedA.ApplyPeerCommands(_seedB.GetOperatorCommands(), _now, out _).Events);
+        Assert.Empty(_seedA.ApplyPeerCommands(_seedB.State.GetOperatorCommands(), _now, out _).Events);
 
         Advance(400, _seedA, _seedB);
         _seedB.HandleMaintenance(_seedB.State.Find("id-n")!, new SetMaintenance { ForMs = 0, Who = "bob" }, _now);
-        _seedA.ApplyPeerCommands(_seedB.GetOperatorCommands(), _now, out _);
+        _seedA.ApplyPeerCommands(_seedB.State.GetOperatorCommands(), _now, out _);
         Assert.False(_seedA.State.Find("id-n")!.Observations.IsInMaintenance(_now.WallMs));
     }
 
@@ -198,7 +198,7 @@ public sealed class MultiSeedAvailabilityTests
         _seedB.HandleLinkClosed(AgentAddress, "gone", _now);
         Advance(60_000);
         _seedA.RemoveNode(_seedA.State.Find("id-n")!, "ann", _now);
-        var commands = _seedA.GetOperatorCommands();
+        var commands = _seedA.State.GetOperatorCommands();
         _seedB.ApplyPeerCommands(commands, _now, out var forgotten);
         Assert.Equal(["id-n"], forgotten);
         Assert.Null(_seedB.State.Find("id-n"));
