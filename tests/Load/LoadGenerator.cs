@@ -45,7 +45,7 @@ internal sealed record LoadOptions(
 /// <summary>
 /// Runs many agents in one process. Each agent has its own actor system, node ID, and link; only the metric values are synthetic.
 /// </summary>
-internal sealed class LoadGenerator(LoadOptions loadOptions, TimeProvider time, ProgramLog log)
+internal sealed class LoadGenerator(LoadOptions loadOptions, ProgramContext context, TimeProvider time, ProgramLog log)
 {
     // With more concurrent starts, actor system creation would dominate the measurement.
     private const int MaxConcurrentStarts = 8;
@@ -92,6 +92,7 @@ internal sealed class LoadGenerator(LoadOptions loadOptions, TimeProvider time, 
         var identityRandom = new Random(unchecked((loadOptions.RandomSeed * 1_000_003) + number));
         var incarnationRandom = new Random(unchecked((int)time.GetUtcNow().Ticks ^ (number * 7919)));
         var nodeId = AgentIdentity.NewNodeId(identityRandom);
+        nodeId = await JoinAsync(name, incarnationRandom, cancellationToken).ConfigureAwait(false) ?? nodeId;
         var source = new SyntheticSampleSource(identityRandom.Next(), loadOptions.Metrics);
         var profile = new AgentProfile(
             nodeId,
@@ -168,6 +169,26 @@ internal sealed class LoadGenerator(LoadOptions loadOptions, TimeProvider time, 
                 startupSemaphore.Release();
             }
         }
+    }
+
+    /// <summary>Enrolls an agent unless it has a certificate. Returns its node ID, or null if no token is configured.</summary>
+    private async Task<string?> JoinAsync(string name, Random random, CancellationToken cancellationToken)
+    {
+        if (AgentOptions.GetToken(loadOptions.Settings, loadOptions.Data.GetAgentDirectory(name)) is not { } token)
+        {
+            return null;
+        }
+
+        var labels = ImmutableSortedDictionary<string, string>.Empty;
+        var options = new AgentOptions(loadOptions.Seeds, name, labels, loadOptions.Data, loadOptions.Settings) { Token = token };
+        using var identity = AgentIdentity.Open(loadOptions.Data, name, random);
+        var enroller = new AgentEnroller(options, identity, context with { Random = random }, text => log.Warning("load", text));
+        if (enroller.IsEnrollmentRequired)
+        {
+            await enroller.EnrollAsync(wait: true, cancellationToken).ConfigureAwait(false);
+        }
+
+        return identity.NodeId;
     }
 
     private void FillBacklog(Outbox outbox, SyntheticSampleSource source, int number)

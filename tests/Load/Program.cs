@@ -10,6 +10,7 @@ using ClusterMonitor.Load;
 var context = ProgramContext.FromCurrentProcess("Load", TimeProvider.System, new Random());
 var runner = new ProgramRunner(context, "Generate load by running many agents with synthetic metrics in one process");
 runner.Root.AddListOption("--seed", "monitor.agent.seeds", "HOST:PORT", "Seed to report to", OptionValidators.ValidateAddress);
+runner.Root.AddOption("--token", "monitor.agent.token", "TOKEN", "Fleet token with which each agent joins", _ => null);
 var command = runner.Root.Command;
 var nodes = command.Add("--nodes", "N", "Number of agents", 10);
 var metrics = command.Add("--metrics", "N", "Approximate number of series per agent", 120);
@@ -64,7 +65,7 @@ runner.Root.SetHandler(async run =>
     using var stop = new CancellationTokenSource();
     using var signals = new ProgramSignals(_ => stop.Cancel());
     using var log = ProgramLog.CreateForStandardError(run.Context, run.Settings);
-    await run.Context.Out.WriteLineAsync(await new LoadGenerator(loadOptions, run.Context.Time, log).RunAsync(stop.Token));
+    await run.Context.Out.WriteLineAsync(await new LoadGenerator(loadOptions, run.Context, run.Context.Time, log).RunAsync(stop.Token));
     return ExitCodes.Success;
 });
 return await runner.RunAsync(args);
