@@ -8,7 +8,7 @@ namespace ClusterMonitor.Seed.Common;
 /// <param name="AcceptedJumpsMs">The most recently accepted forward jumps.</param>
 internal sealed record ClockState(long TrustedMs, long PendingJumpMs, long WaitedMs, long JumpStartMs, long[] AcceptedJumpsMs)
 {
-    /// <summary>Gets the estimated error of the system clock, assuming that the last forward jump was wrong.</summary>
+    /// <summary>Gets the estimated error of the system clock, assuming that the last jump was wrong.</summary>
     public long LeadMs { get; init; }
 }
 
@@ -58,6 +58,14 @@ internal sealed class ClockMonitor : TimeProvider
         if (saved is not null)
         {
             var trusted = DateTimeOffset.FromUnixTimeMilliseconds(saved.TrustedMs);
+
+            // A clock that was already behind still measures a short restart. A larger difference may be a partial correction.
+            var restartTime = _trusted - trusted - TimeSpan.FromMilliseconds(saved.LeadMs);
+            if (saved.LeadMs < 0 && trusted - _trusted > MaxSkew && restartTime > TimeSpan.Zero && restartTime < MaxSkew)
+            {
+                trusted += restartTime;
+            }
+
             _downtime = _trusted > trusted ? _trusted - trusted : TimeSpan.Zero;
             _trusted = trusted;
             _pendingJump = TimeSpan.FromMilliseconds(saved.PendingJumpMs);

@@ -49,6 +49,10 @@ internal static class StatusCommand
             {
                 ReportTableWriter.WriteStatus(run.Context, fleet, clock, nodes);
                 AlertTableWriter.WriteWarnings(run.Context, fleet.Status?.Warnings ?? []);
+                if (fleet.Seed.Warning.Length > 0)
+                {
+                    run.Context.WriteError($"warning: {ControlCharEscaper.Escape(fleet.Seed.Warning)}");
+                }
             }
 
             return ExitCodes.Success;

@@ -24,6 +24,22 @@ public sealed class CheckerTests
         Assert.Contains(violations, violation => violation.StartsWith(checker, StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData(10, 0)]
+    [InlineData(20, 1)]
+    [InlineData(86_400, 1)]
+    public void Detects_a_transition_that_is_recorded_at_the_wrong_time(int recordedSeconds, int violationCount)
+    {
+        var run = new RunRecord([new StateObserved(TimeSpan.FromSeconds(10), "a1", AvailabilityDown, "")])
+        {
+            StartTime = DateTimeOffset.UnixEpoch,
+            EndTime = TimeSpan.FromMinutes(1),
+            NodeTransitions = [new StateChanged { NodeId = Fleet.GetNodeId("a1"), To = AvailabilityDown, TimeMs = recordedSeconds * 1000 }],
+        };
+
+        Assert.Equal(violationCount, new RecordedTimeChecker().Check(run).Count());
+    }
+
     [Fact]
     public void Detects_missing_duplicate_out_of_order_and_undrained_blocks()
     {

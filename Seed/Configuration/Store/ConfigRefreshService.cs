@@ -82,14 +82,15 @@ internal sealed class ConfigRefreshService(
                 warn(new WarningRaised("settings database", error));
             }
 
-            if (time.GetElapsedTime(_clockSavedTimestamp) >= ClockSaveInterval)
+            var clockWarning = store.Clock.GetWarning();
+            if (time.GetElapsedTime(_clockSavedTimestamp) >= ClockSaveInterval || clockWarning != _warnings.GetValueOrDefault("clock", ""))
             {
                 SaveClock();
             }
 
             lastError = error;
             SetWarning("pending deletions", SaveDeletions());
-            SetWarning("clock", store.Clock.GetWarning());
+            SetWarning("clock", clockWarning);
             SetWarning("database encoding", store.EncodingWarning);
             while (store.TakeRollback() is { } rollback)
             {

@@ -50,8 +50,8 @@ public sealed class ClockMonitorTests : DataFolderTestBase
     public void A_large_backward_jump_is_ignored_across_restarts()
     {
         Restart(-Jump);
-        _system.Advance(TimeSpan.FromDays(3));
-        Restart(TimeSpan.Zero);
+        _system.Advance(TimeSpan.FromDays(3) - TimeSpan.FromMinutes(1));
+        Restart(TimeSpan.FromMinutes(1));
         Assert.Equal((Start.AddDays(3), _system.GetUtcNow()), (_clock.GetUtcNow(), _clock.GetRetentionTime()));
 
         _system.AdjustWallClock(Jump);
