@@ -240,8 +240,7 @@ internal sealed class EnrollmentHandler(
                 Certificate = ByteString.CopyFrom(certificate.RawData),
                 Role = token.Role,
                 Fleet = token.Fleet is not null,
-                Replaced = predecessor is not null && predecessor.Serial != request.PreviousSerial
-                    && (predecessor.Revoked is null || predecessor.NodeId != request.NodeId),
+                Replaced = predecessor is not null && !IsSameHost(predecessor, request),
             });
         }).ConfigureAwait(false);
         if (issued is not null)
@@ -284,6 +283,9 @@ internal sealed class EnrollmentHandler(
         _attemptLimiter.RecordFailure(remoteAddress);
         return null;
     }
+
+    private static bool IsSameHost(CertificateEntry predecessor, EnrolmentRequest request) =>
+        predecessor.NodeId == request.NodeId && (predecessor.Serial == request.PreviousSerial || predecessor.Revoked is not null);
 
     private static CertificateEntry? FindPredecessor(EnrollmentRegistry registry, EnrolmentRequest request) =>
         request.Role == PeerRoles.Agent ? registry.FindPredecessor(request.Name) : null;
