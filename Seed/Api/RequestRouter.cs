@@ -91,7 +91,10 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
             Props.Create(() => new HistoryQueryHandler(membership, checks, dependencies.Alerts, history, retired, seed, clock)), "past");
         RouteByNode<HistoryOpen>(o => o.Query?.Node ?? "", (o, id) => (o.Query ??= new HistoryQuery()).Node = id, historyQueries);
         Receive<CancelQueries>(historyQueries.Forward);
-        var changesReader = new ChangesReader(history, dependencies.Fleet, nodes, membership, dependencies.Alerts, clock);
+        var changesReader = new ChangesReader(history, dependencies.Fleet, nodes, membership, dependencies.Alerts, clock)
+        {
+            RetiredNodes = dependencies.RetiredNodeResolver,
+        };
         var changes = Context.ActorOf(Props.Create(() => new ChangesQueryHandler(changesReader, clock)), "changes");
         RouteByNode<ChangesQuery>(q => q.Node, (q, id) => q.Node = id, changes);
         Receive<GetConnectedPeers>(_ => HandleGetConnectedPeers());
@@ -153,7 +156,7 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
         RecordViewerActivity();
         var request = (T)RequestLimits.Truncate(original);
         var lookup = new NodeRequest(getNode(request), WithId, target, request, fallback);
-        if (_dependencies.RetiredNodeResolver is { } resolver && request is not (SetMaintenance or ChangesQuery))
+        if (_dependencies.RetiredNodeResolver is { } resolver && request is not SetMaintenance)
         {
             lookup = lookup with { Original = lookup, Fallback = resolver };
         }

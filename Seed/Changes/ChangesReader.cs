@@ -21,6 +21,9 @@ internal sealed class ChangesReader(
 
     private static readonly ScopeMatchQuery AllNodes = new(nameof(ChangesReader), (_, _) => true);
 
+    /// <summary>Gets the actor that finds retired nodes, or null to ignore them.</summary>
+    public ICanTell? RetiredNodes { get; init; }
+
     /// <exception cref="QueryRefusedException">The query is invalid, or the history cannot be read.</exception>
     public async Task<NodeChanges> ReadAsync(ChangesQuery query, CancellationToken cancellationToken)
     {
@@ -64,6 +67,11 @@ internal sealed class ChangesReader(
     {
         var (fromMs, atMs) = GetWindow(query);
         var lookup = await fleet.Ask<object>(new FleetNodeQuery(query.Node), SourceTimeout, cancellationToken).ConfigureAwait(false);
+        if (lookup is QueryRefused && RetiredNodes is not null)
+        {
+            lookup = await RetiredNodes.Ask<object>(new FleetNodeQuery(query.Node), SourceTimeout, cancellationToken).ConfigureAwait(false);
+        }
+
         var node = lookup as FleetNode ?? throw new QueryRefusedException((QueryRefused)lookup);
         var sources = RequestEvents(node.NodeId, query.Scope, ChangeAnalysis.GetEventsFromMs(fromMs, atMs), atMs);
         var gracePeriod = Task.Delay(NotificationSourceTimeout, clock, cancellationToken);

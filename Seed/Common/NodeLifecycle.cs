@@ -18,9 +18,6 @@ internal static class NodeLifecycle
 
     public static string GetUniqueName(RetiredNode node) => node.Name + GetNameSuffix(node.NodeId);
 
-    /// <summary>Returns the end of a retired node's history. The final absence of an ephemeral node is not an outage.</summary>
-    public static long GetEndMs(RetiredNode node) => node.Ephemeral ? node.LastSeenMs : node.RetiredMs;
-
     /// <summary>
     /// Returns the number of nodes that were lost together, or 0 if any node is still reporting or the last one stopped on its own.
     /// </summary>

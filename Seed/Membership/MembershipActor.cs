@@ -213,7 +213,7 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
     private void RegisterOperatorHandlers()
     {
         Receive<AvailabilityQuery>(q => Sender.Tell(_queries.GetAvailability(q, Now)));
-        Receive<ActiveNodesQuery>(_ => Sender.Tell(new ActiveNodes(State.Nodes.Keys.ToHashSet(StringComparer.Ordinal))));
+        Receive<ActiveNodesQuery>(_ => Sender.Tell(new ActiveNodes(State.Nodes.ToDictionary(n => n.Key, n => n.Value.Hello.Name))));
         Receive<EventsQuery>(q => Sender.Tell(_queries.GetEvents(q)));
         Receive<FleetStatusQuery>(q => Sender.Tell(_queries.GetFleetStatus(q)));
         Receive<StateTimelinesQuery>(q => Sender.Tell(_tracker.State.GetTimelines(q)));

@@ -44,4 +44,4 @@ internal sealed record MembershipDependencies(
 /// <summary>Requests the nodes that are not retired. The response is <see cref="ActiveNodes"/>.</summary>
 internal sealed record ActiveNodesQuery;
 
-internal sealed record ActiveNodes(IReadOnlySet<string> Ids);
+internal sealed record ActiveNodes(IReadOnlyDictionary<string, string> NamesById);

@@ -233,6 +233,9 @@ internal sealed class MembershipState : IEventSourcedState
         else
         {
             _nodes.Add(hello.NodeId, new NodeRecord(hello, registered.TimeMs));
+
+            // A seed that catches up later must not retire the node and invalidate its new certificate.
+            _removedNodes.RemoveAll(removal => removal.Retired && removal.NodeId == hello.NodeId);
         }
 
         _nodes[hello.NodeId].AssignedLabels = assignedLabels;

@@ -19,7 +19,7 @@ internal sealed class RetiredNodeQueries(RetiredNodeStore store)
     private volatile TimelineCache? _statusPageCache;
 
     /// <returns>A <see cref="FleetNode"/> or a <see cref="QueryRefused"/>.</returns>
-    public object FindNode(string nameOrId)
+    public object FindNode(string nameOrId, ActiveNodes active)
     {
         if (store.Find(nameOrId) is not { } node || store.FindLedger(node.NodeId) is not { } ledger)
         {
@@ -27,7 +27,9 @@ internal sealed class RetiredNodeQueries(RetiredNodeStore store)
         }
 
         // Clients use the returned name for further requests, so it must resolve to the same node.
-        var name = node.Name.Equals(nameOrId, StringComparison.OrdinalIgnoreCase) ? node.Name : NodeLifecycle.GetUniqueName(node);
+        var isNameReused = active.NamesById.Values.Contains(node.Name, StringComparer.OrdinalIgnoreCase)
+            || store.Find(node.Name)?.NodeId != node.NodeId;
+        var name = isNameReused ? NodeLifecycle.GetUniqueName(node) : node.Name;
         return CreateFleetNode(node, ledger, name, node.RetiredMs);
     }
 
@@ -40,7 +42,7 @@ internal sealed class RetiredNodeQueries(RetiredNodeStore store)
         var selector = NodeSelector.Parse(query.Selector.Split([',', ' '], StringSplitOptions.RemoveEmptyEntries));
         var scope = new ScopeMatcher(query.Scope);
         var list = new RetiredNodeList();
-        foreach (var node in store.List().Where(node => !active.Ids.Contains(node.NodeId) && scope.ContainsNode(node.NodeId)))
+        foreach (var node in store.List().Where(node => !active.NamesById.ContainsKey(node.NodeId) && scope.ContainsNode(node.NodeId)))
         {
             if (selector.Matches(node.Name, node.Labels) && ++list.Total <= MaxListedNodes)
             {
@@ -66,7 +68,7 @@ internal sealed class RetiredNodeQueries(RetiredNodeStore store)
             _scopes[query.Key] = cached = (version, [.. nodes.Select(node => (node.NodeId, NodeLifecycle.GetUniqueName(node)))]);
         }
 
-        return new ScopeMatches(cached.Nodes.Where(node => !active.Ids.Contains(node.Id)).ToDictionary());
+        return new ScopeMatches(cached.Nodes.Where(node => !active.NamesById.ContainsKey(node.Id)).ToDictionary());
     }
 
     public FleetStatus AddNodes(FleetStatusQuery query, FleetStatus status)
@@ -118,7 +120,7 @@ internal sealed class RetiredNodeQueries(RetiredNodeStore store)
         var names = new UniqueNodeNames(response.Timelines.Select(timeline => (timeline.Id, timeline.Name)));
         foreach (var (node, ledger) in store.ListLedgers(query.FromMs, query.ToMs))
         {
-            var toMs = Math.Min(NodeLifecycle.GetEndMs(node), query.ToMs);
+            var toMs = Math.Min(node.RetiredMs, query.ToMs);
             var spans = new NodeRecord(ledger).History.GetReportIntervals(node.FirstSeenMs, query.FromMs, toMs);
             if (names.TryAdd(node, out var name))
             {
@@ -172,7 +174,7 @@ internal sealed class RetiredNodeQueries(RetiredNodeStore store)
         foreach (var (node, ledger) in store.ListLedgers(retiredSinceMs, long.MaxValue))
         {
             var record = new NodeRecord(ledger);
-            if (record.History.GetReportIntervals(node.FirstSeenMs, 0, NodeLifecycle.GetEndMs(node)).ToArray() is { Length: > 0 } spans)
+            if (record.History.GetReportIntervals(node.FirstSeenMs, 0, node.RetiredMs).ToArray() is { Length: > 0 } spans)
             {
                 yield return new StateTimeline(node.NodeId, record.Hello.Name, spans) { Identity = record.ToIdentity() };
             }

@@ -16,7 +16,7 @@ internal sealed class RetiredNodeReader : ReceiveActor
     {
         _membership = membership;
         var queries = new RetiredNodeQueries(store);
-        Receive<FleetNodeQuery>(query => Reply(() => queries.FindNode(query.NameOrId)));
+        Receive<FleetNodeQuery>(query => Extend<ActiveNodes>(new ActiveNodesQuery(), active => queries.FindNode(query.NameOrId, active)));
         Receive<ScopeMatchQuery>(query => Extend<ActiveNodes>(new ActiveNodesQuery(), active => queries.Match(query, active)));
         Receive<ListRetiredNodes>(query => Extend<ActiveNodes>(new ActiveNodesQuery(), active => queries.List(query, active)));
         Receive<NodeRequest>(request => _ = ForwardAsync(request, store, Sender));
@@ -41,8 +41,6 @@ internal sealed class RetiredNodeReader : ReceiveActor
             sender.Tell(ToRefusal(e));
         }
     }
-
-    private void Reply(Func<object> read) => QueryThreads.Run(read).PipeTo(Sender, Self, failure: ToRefusal);
 
     /// <summary>Asks the membership actor first, so that a node that retires in the meantime is not missed.</summary>
     private void Extend<T>(object query, Func<T, object> extend)

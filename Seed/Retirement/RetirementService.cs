@@ -71,7 +71,7 @@ internal sealed class RetirementService(
     /// <summary>Ends the history with the retirement, and prepends the history of a node that was retired before.</summary>
     private (RetiredNode, NodeLedger) CompleteHistory(RetiredNode node, NodeLedger ledger)
     {
-        var endMs = NodeLifecycle.GetEndMs(node);
+        var endMs = node.RetiredMs;
         var earlier = store.FindLedger(node.NodeId) ?? new NodeLedger { FirstSeenMs = ledger.FirstSeenMs };
         List<StateChanged> transitions =
         [

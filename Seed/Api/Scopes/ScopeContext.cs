@@ -51,7 +51,8 @@ internal sealed class ScopeContext
     public string? FindNodeId(string nameOrId) => Resolved.Nodes.ContainsKey(nameOrId)
         ? nameOrId
         : Resolved.Nodes.FirstOrDefault(n => n.Value == nameOrId).Key
-            ?? Resolved.Nodes.FirstOrDefault(n => n.Value.Equals(nameOrId, StringComparison.OrdinalIgnoreCase)).Key;
+            ?? Resolved.Nodes.FirstOrDefault(n => n.Value.Equals(nameOrId, StringComparison.OrdinalIgnoreCase)).Key
+            ?? Resolved.Nodes.FirstOrDefault(n => n.Value == nameOrId + NodeLifecycle.GetNameSuffix(n.Key)).Key;
 
     /// <summary>
     /// Resolves an in-scope node and passes its ID to the handler. Using the ID prevents the name from later resolving to a different node.

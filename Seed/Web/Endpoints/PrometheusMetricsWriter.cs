@@ -29,7 +29,9 @@ internal sealed class PrometheusMetricsWriter
         writer.WriteSample(
             "clustermonitor_token_expiry_time_seconds", credential.ExpiresAt.ToUnixTimeSeconds(), ("name", credential.Caller.Name));
         var rows = fleet.Rows.OrderBy(r => r.Name, StringComparer.Ordinal).ToList();
-        writer.WriteStateMetrics("node", [.. rows.Select(r => (r.Name, r.State))]);
+        var expectedNodes = rows.Where(
+            row => !row.Status.Ephemeral || row.State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect);
+        writer.WriteStateMetrics("node", [.. expectedNodes.Select(r => (r.Name, r.State))]);
         var checks = checkInfos.OrderBy(s => s.Name, StringComparer.Ordinal);
         writer.WriteStateMetrics("service", [.. checks.Select(s => (s.Name, s.Standing?.State ?? AvailabilityState.AvailabilityUnknown))]);
         writer.WriteNodeMetrics(rows);

@@ -27,6 +27,7 @@ public sealed class RetirementServiceTests : ArchiveTestBase
     [Fact]
     public async Task History_is_readable_without_an_aggregate_until_retention_ends()
     {
+        Harness.Clock.Advance(TimeSpan.FromMinutes(1));
         Harness.RetiredNodes = _store;
         await Harness.RestartWithNodeAsync();
         var samples = await Harness.GetHistoryAsync();
@@ -64,7 +65,7 @@ public sealed class RetirementServiceTests : ArchiveTestBase
 
         Assert.Empty(_invalidatedIds);
         Assert.NotEqual(0, Harness.QueryScalar("SELECT COUNT(*) FROM journal"));
-        Assert.Empty(new RetiredNodeQueries(_store).List(new ListRetiredNodes(), new ActiveNodes(active)).Nodes);
+        Assert.Empty(new RetiredNodeQueries(_store).List(new ListRetiredNodes(), new(active.ToDictionary(id => id))).Nodes);
     }
 
     [Fact]
@@ -77,8 +78,10 @@ public sealed class RetirementServiceTests : ArchiveTestBase
         var timelines = new RetiredNodeQueries(_store).AddTimelines(new(T0, NextDayMs), new([])).Timelines;
 
         Assert.Equal(["web-1", "web-1~old"], timelines.Select(timeline => timeline.Name));
-        Assert.Equal([AvailabilityUp, AvailabilityLeft, AvailabilityUp], timelines[1].Spans.Select(span => span.State));
-        Assert.Equal(T0 + 130_000, timelines[1].Spans[^1].ToMs);
+        Assert.Equal(
+            [AvailabilityUp, AvailabilityDown, AvailabilityLeft, AvailabilityUp, AvailabilityDown],
+            timelines[1].Spans.Select(span => span.State));
+        Assert.Equal(T0 + 160_000, timelines[1].Spans[^1].ToMs);
         Assert.Equal("new", _store.Find("WEB-1")?.NodeId);
         Assert.Equal("old", _store.Find("web-1~old")?.NodeId);
     }
