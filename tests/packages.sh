@@ -38,91 +38,7 @@ export MSBUILDDISABLENODEREUSE=1
 # The base packages of Debian 12 with systemd, the package dependencies, and curl for the upgrade action.
 state=/var/lib/clustermonitor
 needs=systemd-sysv,dbus,libssl3,libstdc++6,passwd,man-db,bash-completion,curl
-work=$(mktemp -d /tmp/clustermonitor-packages-XXXXXX)
-id=${work##*-}
-declare -A init=()
-machines=() building=''
-passed=0 failed=0
-
-clean() {
-    local m
-    if [[ -n $building ]]; then kill -- "-$building" 2>/dev/null || true; fi
-    for m in "${machines[@]}"; do
-        if [[ -n ${init[$m]:-} ]]; then kill -KILL "${init[$m]}" 2>/dev/null || true; fi
-    done
-    wait
-    for m in "$work"/*/root; do
-        if mountpoint -q "$m"; then umount "$m"; fi
-    done
-    for m in "${machines[@]}"; do ip netns delete "$id-$m"; done
-    rm -rf --one-file-system "$work"
-}
-trap clean EXIT
-
-# until_true SECONDS COMMAND…: whether it succeeds in that time.
-until_true() {
-    local end=$((SECONDS + $1))
-    shift
-    until "$@"; do
-        ((SECONDS < end)) || return 1
-        sleep 0.2
-    done
-}
-
-# check WHAT COMMAND…: in a shell of its own, which ends with the first command that fails.
-check() {
-    local what=$1 began=$SECONDS code
-    shift
-    set +e
-    (
-        set -e
-        "$@"
-    ) >"$work/said" 2>&1
-    code=$?
-    set -e
-    if ((code == 0)); then
-        passed=$((passed + 1))
-        echo "ok    $what ($((SECONDS - began)) s)"
-    else
-        failed=$((failed + 1))
-        echo "FAIL  $what ($((SECONDS - began)) s): $*"
-        tail -n 40 "$work/said"
-    fi
-}
-
-not() { if "$@"; then return 1; fi; }
-
-on() {
-    local m=$1
-    shift
-    nsenter --target "${init[$m]}" --all env -i -C /root PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin HOME=/root LANG=C.UTF-8 TERM=xterm "$@"
-}
-
-# machine NAME ADDRESS: boots a copy of the base.
-machine() {
-    local m=$1 root=$work/$1/root nspawn
-    mkdir -p "$work/$m"/{root,upper,work}
-    mount -t overlay overlay -o "lowerdir=$base,upperdir=$work/$m/upper,workdir=$work/$m/work" "$root"
-    machines+=("$m")
-    echo "$m" >"$root/etc/hostname"
-    ip netns add "$id-$m"
-    ip link add "$id-$m" netns "$id-net" type veth peer name host0 netns "$id-$m"
-    ip -n "$id-net" link set "$id-$m" master bridge up
-    ip -n "$id-$m" address add "$2/24" dev host0
-    ip -n "$id-$m" link set host0 up
-    ip -n "$id-$m" link set lo up
-    systemd-nspawn --quiet --boot --directory "$root" --machine "$m" --register=no --keep-unit --network-namespace-path="/run/netns/$id-$m" \
-        --bind-ro="$packages:/packages" --bind-ro="$old:/old" </dev/null >"$work/$m/console" 2>&1 &
-    nspawn=$!
-    until_true 30 pgrep -P "$nspawn" -x systemd >/dev/null || { cat "$work/$m/console"; return 1; }
-    init[$m]=$(pgrep -P "$nspawn" -x systemd)
-    until_true 60 booted "$m" || { cat "$work/$m/console"; return 1; }
-}
-
-booted() { [[ $(on "$1" systemctl is-system-running 2>/dev/null) == @(running|degraded) ]]; }
-
-# One package of this kind for this machine.
-package() { (cd "$packages" && ls -t "clustermonitor-$1"_*_"$(dpkg --print-architecture)".deb | head -n 1); }
+source "$here/tests/machines.sh"
 
 # The last commit of release 0.1.0.
 build_old() {
@@ -150,17 +66,12 @@ old_built() {
     test -x "$old/programs/Tui/Tui"
 }
 
-sources=/etc/apt/sources.list
-if [[ -f /etc/apt/sources.list.d/debian.sources ]]; then sources=/etc/apt/sources.list.d/debian.sources; fi
 if [[ -z $base ]]; then
     base=$work/base
-    check "a clean Debian 12" mmdebstrap --variant=minbase --include=$needs bookworm "$base" "$sources"
+    check "a clean Debian 12" create_base $needs
 fi
 
-ip netns add "$id-net"
-trap 'clean; ip netns delete "$id-net"' EXIT
-ip -n "$id-net" link add bridge type bridge
-ip -n "$id-net" link set bridge up
+mounts+=("--bind-ro=$old:/old")
 
 both_up() { on seed Tui status --json >"$work/status"; states_are up; }
 

@@ -4,6 +4,7 @@ using ClusterMonitor.Seed.Certificates;
 using ClusterMonitor.Seed.Configuration;
 using ClusterMonitor.Seed.Configuration.Shared;
 using ClusterMonitor.Seed.Configuration.Store;
+using ClusterMonitor.Seed.Expiry;
 using ClusterMonitor.Seed.Metrics.Archive;
 using ClusterMonitor.Seed.Metrics.Query;
 using ClusterMonitor.Seed.Storage;

@@ -1,13 +1,13 @@
 using ClusterMonitor.Seed.Alerts;
 using ClusterMonitor.Seed.Alerts.Rules;
 using ClusterMonitor.Seed.Api;
-using ClusterMonitor.Seed.Certificates;
 using ClusterMonitor.Seed.Changes;
 using ClusterMonitor.Seed.Checks;
 using ClusterMonitor.Seed.Checks.Definitions;
 using ClusterMonitor.Seed.Clustering.Sharding;
 using ClusterMonitor.Seed.Configuration.Shared;
 using ClusterMonitor.Seed.Configuration.Store;
+using ClusterMonitor.Seed.Expiry;
 using ClusterMonitor.Seed.Fleet;
 using ClusterMonitor.Seed.Membership;
 using ClusterMonitor.Seed.Metrics.Archive;

@@ -53,6 +53,7 @@ public sealed class LayeringTests
         ("Seed.Actions", "Common Nodes Fleet Audit"),
         ("Seed.Api", "Boards Changes Common PromQL Storage Auth Audit Metrics Alerts Membership Nodes Fleet Actions Configuration.Store"),
         ("Seed.Certificates", "Common Storage Auth Nodes Api"),
+        ("Seed.Expiry", "Common Auth.Accounts Certificates Configuration.Store"),
         ("Seed.Clustering.Sharding", "Common Storage Metrics Membership Nodes Fleet"),
         ("Seed.Configuration", "Common Maintenance Notifications Alerts Certificates Storage Auth Auth.Accounts "
             + "Configuration.Store Checks PromQL Boards Pushes"),
@@ -61,7 +62,7 @@ public sealed class LayeringTests
         ("Seed.Storage.Backup", "Common Storage Metrics Certificates Clustering.Sharding Audit Configuration.Store"),
         ("Seed.Startup", "Changes Common Storage Auth Clustering.Replication Metrics Notifications Storage.Journal Alerts Membership Nodes "
             + "Outputs Certificates Checks Fleet Reports Clustering.Sharding Configuration Web Api Storage.Backup "
-            + "Configuration.Store Audit Auth.Accounts Configuration.Shared Pushes Retirement"),
+            + "Configuration.Store Audit Auth.Accounts Configuration.Shared Pushes Retirement Expiry"),
         ("Seed.Cli", "Common Outbound Storage Auth Notifications Alerts Outputs Certificates Checks Fleet Reports Clustering.Sharding "
             + "Configuration Web Api Storage.Backup Startup Configuration.Store Audit Auth.Accounts Configuration.Shared"),
         ("Tui.Rendering", ""),

@@ -47,7 +47,8 @@ internal sealed class ConfigProblemSeries
         }
 
         var previousTexts = Texts;
-        Texts = (string.Join("; ", report.Backups), report.WriteFailures?.Text, report.ReadFailures?.Text, Summarize(report.ExpiryWarnings));
+        var backups = string.Join("; ", report.Backups);
+        Texts = (backups, report.WriteFailures?.Text, report.ReadFailures?.Text, Summarize(report.ExpiryWarnings));
         return _reasons.Except(previous).Any() || Texts != previousTexts;
     }
 

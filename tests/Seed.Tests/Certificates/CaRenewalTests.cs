@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using ClusterMonitor.Hosting.Enrollment;
 using ClusterMonitor.Seed.Certificates;
+using ClusterMonitor.Seed.Storage.Backup;
 
 namespace ClusterMonitor.Seed.Tests.Certificates;
 
@@ -43,6 +44,19 @@ public sealed class CaRenewalTests
         LocalCertificateFile.Write(files, enrolled.Certificate, enrolled.Key, enrolled.CaCertificate, FileModes.OwnerFile);
         Assert.True(enrolled.CaCertificate.NotAfter > DateTime.Now.AddYears(9));
         Assert.True(LocalCertificateFile.IsValidForCluster(files, token.Fingerprint, DateTimeOffset.UtcNow));
+    }
+
+    [Fact]
+    public async Task A_backup_from_before_a_renewal_belongs_to_the_same_installation()
+    {
+        await using var seed = await TlsTestSeed.StartAsync();
+        var path = seed.Folder.SeedCertificate.CaCertificate;
+        var entry = new BackupEntry(Path.GetRelativePath(seed.Folder.Path, path), 0, await File.ReadAllBytesAsync(path));
+
+        LocalCertificateManager.Prepare(seed.Folder, "north", new SkewedTimeProvider(TimeSpan.FromDays(3_000)), _ => { });
+
+        Assert.NotEqual(entry.Data, await File.ReadAllBytesAsync(path));
+        Assert.True(new DataFolderRestorer(seed.Folder, [entry], "test").IsSameInstallation);
     }
 
     [Fact]

@@ -2,8 +2,8 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Auth.Accounts;
-using ClusterMonitor.Seed.Certificates;
 using ClusterMonitor.Seed.Certificates.Enrollment;
+using ClusterMonitor.Seed.Expiry;
 using ClusterMonitor.Seed.Tests.Auth;
 using static ClusterMonitor.Seed.Tests.Nodes.NodeRegistryHarness;
 

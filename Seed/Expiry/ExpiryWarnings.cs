@@ -2,7 +2,7 @@ using System.Security.Cryptography.X509Certificates;
 using ClusterMonitor.Seed.Auth.Accounts;
 using ClusterMonitor.Seed.Certificates.Enrollment;
 
-namespace ClusterMonitor.Seed.Certificates;
+namespace ClusterMonitor.Seed.Expiry;
 
 /// <summary>Describes the certificates and tokens that will expire unless an operator acts.</summary>
 internal static class ExpiryWarnings

@@ -1,11 +1,12 @@
 using System.Security.Cryptography.X509Certificates;
 using ClusterMonitor.Seed.Auth.Accounts;
+using ClusterMonitor.Seed.Certificates;
 using ClusterMonitor.Seed.Certificates.Enrollment;
 using ClusterMonitor.Seed.Configuration.Store;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
-namespace ClusterMonitor.Seed.Certificates;
+namespace ClusterMonitor.Seed.Expiry;
 
 /// <summary>Periodically collects the warnings for the <c>seed-expiry</c> rule.</summary>
 /// <param name="webCertificatePath">The certificate of this seed's web UI, or null if it does not use TLS.</param>
