@@ -6,19 +6,6 @@ using ClusterMonitor.Seed.Storage;
 
 namespace ClusterMonitor.Seed.Configuration;
 
-/// <param name="GetBody">Returns the body, given the existing entry. Throws <see cref="ConfigError"/> to skip the entry.</param>
-internal sealed record BatchEntry(string Name, Func<ConfigItem?, HoconObject> GetBody)
-{
-    /// <summary>Gets the callback that receives the outcome before the next entry is prepared. A retried transaction repeats it.</summary>
-    public Action<BatchOutcome>? OnPrepared { get; init; }
-}
-
-/// <param name="Change"><c>created</c>, <c>updated</c> or <c>unchanged</c>, or an empty string if the entry was skipped.</param>
-internal sealed record BatchOutcome(string Change, string? Error = null)
-{
-    public ImmutableArray<string> Warnings { get; init; } = [];
-}
-
 /// <summary>
 /// Reads and changes the entries of all kinds. Methods block the calling thread and throw <see cref="ConfigError"/> if a request is
 /// rejected. The request pipeline checks permissions before it calls this service.
@@ -34,6 +21,8 @@ internal sealed partial class ConfigService(IEnumerable<IConfigKind> kinds, Conf
 
     private readonly ImmutableSortedDictionary<string, IConfigKind> _kinds =
         kinds.ToImmutableSortedDictionary(kind => kind.Name, kind => kind, StringComparer.Ordinal);
+
+    public ConfigSnapshot Snapshot => store.Current;
 
     public IConfigKind? FindKind(string name) => _kinds.GetValueOrDefault(name);
 
@@ -151,6 +140,11 @@ internal sealed partial class ConfigService(IEnumerable<IConfigKind> kinds, Conf
                 var prepared = PrepareBody(kind, entry.Name, entry.GetBody(current), snapshot, caller);
                 var isUnchanged = prepared.Changes.All(change => snapshot.Find(change.Kind, change.Name)?.Body == change.Body);
                 changes.AddRange(isUnchanged ? [] : prepared.Changes);
+                if (entry.Origin is not null)
+                {
+                    changes.AddRange(ImportOrigin.GetChanges(snapshot, kind.Name, entry.Name, entry.Origin));
+                }
+
                 return new BatchOutcome(isUnchanged ? "unchanged" : current is null ? "created" : "updated")
                 {
                     Warnings = prepared.Warnings,
@@ -179,7 +173,8 @@ internal sealed partial class ConfigService(IEnumerable<IConfigKind> kinds, Conf
             CheckPrecondition(kind, name, request.Precondition, current);
             if (isStored)
             {
-                return Prepare(kind, name, null, snapshot, caller);
+                var prepared = Prepare(kind, name, null, snapshot, caller);
+                return prepared with { Changes = [.. prepared.Changes, .. ImportOrigin.GetChanges(snapshot, kind.Name, name, null)] };
             }
 
             if (current is null)
@@ -271,7 +266,7 @@ internal sealed partial class ConfigService(IEnumerable<IConfigKind> kinds, Conf
     private static HoconObject? ReadStored(IConfigKind kind, string name, ConfigSnapshot snapshot) =>
         snapshot.Find(kind.Name, name) is { } entry ? ReadBody(entry) : null;
 
-    private static HoconObject ReadBody(ConfigEntry entry)
+    public static HoconObject ReadBody(ConfigEntry entry)
     {
         try
         {

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using static ClusterMonitor.Seed.Configuration.Import.PlannedEntry;
+using static ClusterMonitor.Seed.Configuration.Import.PlannedEntryExtensions;
 using static ClusterMonitor.Seed.Configuration.Import.SourceRecord;
 
 namespace ClusterMonitor.Seed.Configuration.Import;
@@ -54,9 +55,9 @@ internal sealed class GatusConverter
         _root = new SourceRecord(root, hasVariables: true);
     }
 
-    public static ImportPlan Convert(ImportConfig request)
+    public static ImportPlan Convert(ImportConfig request, ConfigService service)
     {
-        var converter = new GatusConverter(new ImportPlan(request, "gatus"));
+        var converter = new GatusConverter(new ImportPlan(request, service));
         converter.Convert();
         return converter._plan;
     }
@@ -219,6 +220,9 @@ internal sealed class GatusConverter
         endpoint.Ignore("token");
     }
 
+    private static string GetTitle(SourceRecord endpoint, string key) =>
+        CleanTitle(endpoint.GetRaw(key).Replace("$$", "$", StringComparison.Ordinal));
+
     private string Locate(YamlValue value) => $"{Path.GetFileName(_plan.File.Name)}:{value.Line}";
 
     private void Convert()
@@ -251,7 +255,7 @@ internal sealed class GatusConverter
     {
         foreach (var (index, endpoint) in _root.GetRecords(key).Index())
         {
-            var title = $"{endpoint.GetRaw("group")} {endpoint.GetRaw("name")}";
+            var title = $"{GetTitle(endpoint, "group")} {GetTitle(endpoint, "name")}";
             _plan.AddCheck(title, $"{index + 1}", Locate(endpoint.Value)).Convert(check =>
             {
                 _checks.Add(check);

@@ -145,7 +145,11 @@ internal sealed partial class GrafanaConverter
         var isEmpty = panels.All(panel => (string?)panel!["type"] == BoardFormat.Heading);
         entry.Reason = isEmpty ? "none of its panels can be imported" : "";
         var board = new JsonObject { ["title"] = title, ["variables"] = variables, ["panels"] = panels };
-        return new ConvertedEntry(entry, isEmpty ? null : ToHocon(board));
+        return new ConvertedEntry(entry, isEmpty ? null : ToHocon(board))
+        {
+            Title = title,
+            SourceId = dashboard.At("uid").Text() is { Length: > 0 } uid ? uid : title,
+        };
 
         static string FormatPlaces(List<string> places) => string.Join(", ", places.Distinct().Take(MaxListedPlaces))
             + (places.Distinct().Count() - MaxListedPlaces is > 0 and var rest ? $" and {rest} more" : "");

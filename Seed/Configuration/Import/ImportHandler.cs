@@ -1,6 +1,4 @@
-using ClusterMonitor.Seed.Alerts.Rules;
 using ClusterMonitor.Seed.Auth;
-using ClusterMonitor.Seed.Configuration.Store;
 
 namespace ClusterMonitor.Seed.Configuration.Import;
 
@@ -11,26 +9,24 @@ internal sealed class ImportHandler(ConfigService service, RuleRequestHandler ru
     {
         "prometheus-rules" => ImportRulesAsync(request, caller),
         "grafana" => ImportBoardsAsync(request, caller),
-        "uptime-kuma" => Task.FromResult<IMessage>(KumaConverter.Convert(request, time.GetUtcNow()).Apply(service, caller)),
-        "gatus" => Task.FromResult<IMessage>(GatusConverter.Convert(request).Apply(service, caller)),
+        "uptime-kuma" => Task.FromResult<IMessage>(KumaConverter.Convert(request, service, time.GetUtcNow()).Apply(caller)),
+        "gatus" => Task.FromResult<IMessage>(GatusConverter.Convert(request, service).Apply(caller)),
         _ => throw new UserError($"unknown format \"{FreeTextTruncator.Truncate(request.Format)}\"; upgrade the seed"),
     };
 
     private async Task<IMessage> ImportBoardsAsync(ImportConfig request, Caller caller)
     {
-        var ((entry, body), metrics) = request.Files is [var file]
+        var (board, metrics) = request.Files is [var file]
             ? GrafanaConverter.Convert(file, request.Name)
             : throw new UserError("import one dashboard at a time");
-        if (body is null)
+        var entry = board.Entry;
+        if (board.Body is null)
         {
             return new ImportReport { Entries = { entry } };
         }
 
         var reported = await boards.ListMetricsAsync(scope: null).ConfigureAwait(false);
-        var (outcomes, warnings) =
-            service.PutAll(BoardFormat.Kind, [new BatchEntry(entry.Name, _ => body)], request.DryRun, request.Who, caller);
-        entry.Change = outcomes[0].Change;
-        entry.Reason = outcomes[0].Error ?? "";
+        var warnings = Store(request, [board], caller);
         entry.MissingMetrics.Add(metrics.Where(metric => !reported.Contains(metric)));
         entry.Status = entry.Reason.Length > 0 ? ImportStatus.Unsupported
             : entry.MissingMetrics.Count > 0 ? ImportStatus.NoData
@@ -42,19 +38,13 @@ internal sealed class ImportHandler(ConfigService service, RuleRequestHandler ru
     {
         var converted = PrometheusRuleConverter.Convert(request.Files);
         var valid = converted.FindAll(item => item.Body is not null);
-        var (outcomes, warnings) = service.PutAll(
-            RulesDocument.RulesKey,
-            [.. valid.Select(item => new BatchEntry(item.Entry.Name, current => Merge(item.Body!, current)))],
-            request.DryRun,
-            request.Who,
-            caller);
-        var stored = valid.Zip(outcomes).Where(item => item.Second.Error is null)
-            .ToDictionary(item => item.First.Entry.Name, item => item.First.Body!, StringComparer.Ordinal);
+        var warnings = Store(request, valid, caller);
+        var stored = valid.Where(item => item.Entry.Reason.Length == 0)
+            .ToDictionary(item => item.Entry.Name, item => item.Body!, StringComparer.Ordinal);
         var statuses = await rules.ValidateAsync(stored).ConfigureAwait(false);
-        foreach (var ((entry, _), outcome) in valid.Zip(outcomes))
+        foreach (var (entry, _) in valid)
         {
-            entry.Change = outcome.Change;
-            entry.Reason = outcome.Error?.Replace($"rules.{entry.Name}.query", "expr", StringComparison.Ordinal) ?? "";
+            entry.Reason = entry.Reason.Replace($"rules.{entry.Name}.query", "expr", StringComparison.Ordinal);
             var status = (statuses as RuleStatusList)?.Rules.GetValueOrDefault(entry.Name) ?? new RuleStatus();
             entry.MissingMetrics.Add(status.MissingMetrics);
             if (status is { MissingMetrics.Count: 0, Warning.Length: > 0 })
@@ -62,7 +52,7 @@ internal sealed class ImportHandler(ConfigService service, RuleRequestHandler ru
                 entry.Notes.Add(status.Warning.Replace($"rules.{entry.Name}.query: ", "", StringComparison.Ordinal));
             }
 
-            entry.Status = outcome.Error is not null ? ImportStatus.Unsupported
+            entry.Status = entry.Reason.Length > 0 ? ImportStatus.Unsupported
                 : entry.MissingMetrics.Count > 0 || status.Warning.Length > 0 || statuses is not RuleStatusList ? ImportStatus.NoData
                 : ImportStatus.Working;
         }
@@ -75,18 +65,15 @@ internal sealed class ImportHandler(ConfigService service, RuleRequestHandler ru
         return new ImportReport { Entries = { converted.Select(item => item.Entry) }, Warnings = { warnings } };
     }
 
-    /// <summary>Keeps the settings that were added to a previously imported rule, such as overrides or <c>enabled</c>.</summary>
-    private static HoconObject Merge(HoconObject imported, ConfigItem? current)
+    /// <returns>The warnings of the import.</returns>
+    private List<string> Store(ImportConfig request, List<ConvertedEntry> entries, Caller caller)
     {
-        if (current is null)
+        var plan = new ImportPlan(request, service);
+        foreach (var entry in entries)
         {
-            return imported;
+            plan.AddConverted(entry);
         }
 
-        var body = HoconReader.Read(current.Body, current.Name);
-        var added = body.Fields.Where(field => !PrometheusRuleConverter.ImportedKeys.Contains(field.Key)).ToList();
-        return current.DefaultBody.Length == 0 && body.TryGet("query", out _) && !added.Exists(field => field.Key is "above" or "below")
-            ? new HoconObject([.. imported.Fields, .. added], default)
-            : throw new ConfigError(QueryRefusal.Conflict, "a different rule has this name; rename the alert in the file");
+        return [.. plan.Apply(caller).Warnings];
     }
 }

@@ -1,24 +1,23 @@
 using System.Text.Json.Nodes;
-using System.Text.RegularExpressions;
 using ClusterMonitor.Seed.Alerts.Rules;
 using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Checks.Definitions;
 using ClusterMonitor.Seed.Configuration.Kinds;
 using ClusterMonitor.Seed.Configuration.Shared;
 using ClusterMonitor.Seed.Configuration.Store;
+using static ClusterMonitor.Seed.Configuration.Import.ImportNames;
 
 namespace ClusterMonitor.Seed.Configuration.Import;
 
-/// <summary>
-/// Collects the checks, receivers, routes, maintenance schedules and status pages of an import, and stores them as one change.
-/// A later import recognizes its checks by <see cref="OriginLabel"/>, and its other entries by the prefix of their names.
-/// </summary>
-internal sealed partial class ImportPlan(ImportConfig request, string prefix)
+/// <summary>Assigns names to the entries of an import, and stores those that <see cref="ImportOwnership"/> allows as one change.</summary>
+internal sealed class ImportPlan(ImportConfig request, ConfigService service)
 {
-    private const string OriginLabel = "imported-from";
+    private const string OriginLabel = ImportOwnership.OriginLabel;
     private const string CatchAllRoute = "all-alerts";
-    private const int MaxSlugLength = 40;
     private const int MaxReceiversPerCheck = 32;
+
+    /// <summary>Leaves room for a title hash and the prefix of a receiver label within 63 characters.</summary>
+    private const int MaxStemLength = 40;
 
     /// <summary>The kinds in dependency order, the limit per import, and the keys that a repeated import preserves.</summary>
     private static readonly (string Name, int MaxCount, string[] KeptKeys)[] Kinds =
@@ -28,14 +27,20 @@ internal sealed partial class ImportPlan(ImportConfig request, string prefix)
         (ChecksFile.Kind, CheckReader.MaxChecks, ["from", "locations", "quorum", "runs-on"]),
         (RulesDocument.MaintenanceKey, 500, []),
         (SharedKinds.StatusPages, 100, ["logo"]),
+        (RulesDocument.RulesKey, ConfigService.MaxEntriesPerKind, []),
+        (BoardFormat.Kind, 1, []),
     ];
 
     private readonly Dictionary<string, OrderedDictionary<string, PlannedEntry>> _entries =
         Kinds.ToDictionary(kind => kind.Name, _ => new OrderedDictionary<string, PlannedEntry>(StringComparer.Ordinal));
 
     private readonly List<string> _warnings = [];
+    private readonly ImportOwnership _ownership = new(service, request.Format);
+    private readonly string _prefix = request.Format == "uptime-kuma" ? "kuma" : request.Format;
 
-    public ImportFile File { get; } = request.Files is [var file] ? file : throw new UserError("import one file at a time");
+    public IReadOnlyList<ImportFile> Files => request.Files;
+
+    public ImportFile File => request.Files is [var file] ? file : throw new UserError("import one file at a time");
 
     public string AppriseUrl => request.AppriseUrl;
 
@@ -44,7 +49,7 @@ internal sealed partial class ImportPlan(ImportConfig request, string prefix)
     /// <param name="id">Distinguishes entries whose titles result in the same name.</param>
     public PlannedEntry AddCheck(string title, string id, string source)
     {
-        var check = Add(ChecksFile.Kind, GetName(title, "check", id), id, source);
+        var check = Add(ChecksFile.Kind, GetName(title, "check", id), title, id, source);
         check.GetBlock("labels")[OriginLabel] = request.Format;
         return check;
     }
@@ -52,9 +57,9 @@ internal sealed partial class ImportPlan(ImportConfig request, string prefix)
     /// <summary>Adds a receiver, and a route that limits it to the checks that are passed to <see cref="Notify"/>.</summary>
     public PlannedEntry AddReceiver(string title, string id, string source)
     {
-        var receiver = Add(RulesDocument.ReceiversKey, $"{prefix}-{GetName(title, "receiver", id)}", id, source);
-        var route = Add(RulesDocument.RoutesKey, receiver.Name, id, source);
-        route.GetBlock("match")["labels"] = new JsonObject { [GetLabel(receiver)] = "yes" };
+        var receiver = Add(RulesDocument.ReceiversKey, $"{_prefix}-{GetName(title, "receiver", id)}", title, id, source);
+        var route = Add(new PlannedEntry(RulesDocument.RoutesKey, receiver.Name, source, receiver.Origin));
+        route.GetBlock("match")["labels"] = new JsonObject { [GetReceiverLabel(receiver.Name)] = "yes" };
         route.Body["receivers"] = PlannedEntry.ToArray([receiver.Name]);
         route.Body["continue"] = true;
         route.Body["order"] = -1000;
@@ -68,7 +73,7 @@ internal sealed partial class ImportPlan(ImportConfig request, string prefix)
         Require(list.Count <= MaxReceiversPerCheck, $"more than {MaxReceiversPerCheck} notifications");
         foreach (var receiver in list)
         {
-            check.GetBlock("labels")[GetLabel(receiver)] = "yes";
+            check.GetBlock("labels")[GetReceiverLabel(receiver.Name)] = "yes";
         }
 
         check.Complete = () =>
@@ -83,7 +88,7 @@ internal sealed partial class ImportPlan(ImportConfig request, string prefix)
     /// <param name="checks">The affected checks, or null for all checks of this product.</param>
     public PlannedEntry AddMaintenance(string title, string id, string source, IEnumerable<PlannedEntry>? checks)
     {
-        var schedule = Add(RulesDocument.MaintenanceKey, $"{prefix}-{GetName(title, "maintenance", id)}", id, source);
+        var schedule = Add(RulesDocument.MaintenanceKey, $"{_prefix}-{GetName(title, "maintenance", id)}", title, id, source);
         schedule.GetBlock("nodes")["labels"] = new JsonObject { [OriginLabel] = request.Format };
         schedule.Complete = checks is null ? null : () =>
         {
@@ -95,22 +100,34 @@ internal sealed partial class ImportPlan(ImportConfig request, string prefix)
     }
 
     public PlannedEntry AddStatusPage(string slug, string id, string source) =>
-        Add(SharedKinds.StatusPages, ToSlug(slug.Replace('.', '-'), "page", maxLength: 50), id, source);
+        Add(SharedKinds.StatusPages, ToSlug(slug.Replace('.', '-'), "page", maxLength: 50), slug, id, source);
 
-    public ImportReport Apply(ConfigService service, Caller caller)
+    /// <summary>Adds a rule or board. Its name, status and change are reported in <see cref="ConvertedEntry.Entry"/>.</summary>
+    public void AddConverted(ConvertedEntry converted)
     {
-        PreserveDefaultRouting(service);
-        var planned = Kinds.SelectMany(kind => _entries[kind.Name].Values).ToList();
-        var valid = planned.FindAll(entry => !entry.IsSkipped);
-        var obsolete = service.List(ChecksFile.Kind).Items
-            .Where(item => !(_entries[ChecksFile.Kind].GetValueOrDefault(item.Name) is { IsSkipped: false }) && IsImported(Parse(item)))
-            .Select(item => item.Name)
-            .ToList();
-        if (obsolete.Count > 0)
+        var report = converted.Entry;
+        var origin = new ImportOrigin(request.Format, PlannedEntry.Clean(converted.SourceId, 300), GetTitleHash(converted.Title));
+
+        // The name of a rule in another script consists of hyphens. It is kept only if 0.2.0 has already stored it.
+        if (report.Name.StartsWith('-') && origin.TitleHash.Length > 0 && service.Snapshot.Find(report.Kind, report.Name) is null)
         {
-            Warn($"{obsolete.Count} checks of an earlier import are not part of this one, and are kept: {string.Join(", ", obsolete)}");
+            report.Name = $"rule-{origin.TitleHash}";
         }
 
+        if (report.Kind != BoardFormat.Kind || request.Name.Length == 0)
+        {
+            report.Name = GetUniqueName(report.Kind, report.Name, "2", origin);
+        }
+
+        Add(new PlannedEntry(report, origin) { ConvertedBody = converted.Body });
+    }
+
+    public ImportReport Apply(Caller caller)
+    {
+        PreserveDefaultRouting();
+        var planned = Kinds.SelectMany(kind => _entries[kind.Name].Values).ToList();
+        var valid = planned.FindAll(entry => !entry.IsSkipped);
+        WarnAboutObsoleteChecks();
         var (_, warnings) = service.PutAll(
             [.. valid.Select(entry => (entry.Report.Kind, CreateBatchEntry(entry)))], request.DryRun, request.Who, caller);
         foreach (var entry in planned.Where(entry => entry.IsSkipped))
@@ -124,7 +141,7 @@ internal sealed partial class ImportPlan(ImportConfig request, string prefix)
         return new ImportReport { Entries = { planned.Select(entry => entry.Report) }, Warnings = { _warnings, warnings } };
     }
 
-    private static string GetLabel(PlannedEntry receiver) => $"notify-{receiver.Name}";
+    public static string GetReceiverLabel(string receiver) => $"notify-{receiver}";
 
     private static void Require(bool condition, string reason)
     {
@@ -134,48 +151,85 @@ internal sealed partial class ImportPlan(ImportConfig request, string prefix)
         }
     }
 
-    /// <summary>A title without Latin letters or digits gets a name that does not depend on the other entries.</summary>
-    private static string GetName(string title, string noun, string id) => ToSlug(title, $"{noun}-{ToSlug(id, "0", maxLength: 6)}");
-
-    private static string ToSlug(string title, string fallback, int maxLength = MaxSlugLength) =>
-        SeparatorRegex().Replace(RemoveDiacritics(title.ToLowerInvariant()), "-").TrimStart('-', '.', '_') is { Length: > 0 } slug
-            ? slug[..Math.Min(slug.Length, maxLength)].TrimEnd('-', '.')
-            : fallback;
-
-    /// <summary>Unicode normalization is not available in globalization-invariant mode.</summary>
-    private static string RemoveDiacritics(string text)
-    {
-        const string Accented = "àáâãäåçèéêëìíîïñòóôõöùúûüýÿāăąćĉċčďēĕėęěĝğġģĥĩīĭįĵķĺļľńņňōŏőŕŗřśŝşšţťũūŭůűųŵŷźżžșțøłđı";
-        const string Plain = "aaaaaaceeeeiiiinooooouuuuyyaaaccccdeeeeegggghiiiijklllnnnooorrrssssttuuuuuuwyzzzstoldi";
-        return string.Concat(text.Replace("ß", "ss", StringComparison.Ordinal)
-            .Where(c => char.GetUnicodeCategory(c) != UnicodeCategory.NonSpacingMark)
-            .Select(c => Accented.IndexOf(c, StringComparison.Ordinal) is var index and >= 0 ? Plain[index] : c));
-    }
-
     private static HoconObject Parse(ConfigItem item) => HoconReader.Read(item.Body, item.Name);
 
-    private bool IsImported(HoconObject check) => (check.Find(["labels", OriginLabel]) as HoconScalar)?.Text == request.Format;
-
-    private PlannedEntry Add(string kind, string name, string id, string source)
+    /// <summary>Keeps the settings that were added to a previously imported rule, such as overrides or <c>enabled</c>.</summary>
+    private static HoconObject MergeRule(HoconObject imported, HoconObject stored)
     {
-        var entries = _entries[kind];
+        var added = stored.Fields.Where(field => !PrometheusRuleConverter.ImportedKeys.Contains(field.Key)).ToList();
+        Require(
+            stored.TryGet("query", out _) && !added.Exists(field => field.Key is "above" or "below"),
+            "the rule with this name has a different kind of condition; delete it, or rename the alert in the file");
+        return new HoconObject([.. imported.Fields, .. added], default);
+    }
+
+    private PlannedEntry Add(string kind, string name, string title, string id, string source)
+    {
+        var origin = new ImportOrigin(request.Format, "", GetTitleHash(title));
+        return Add(new PlannedEntry(kind, GetUniqueName(kind, name, id, origin), source, origin));
+    }
+
+    private PlannedEntry Add(PlannedEntry entry)
+    {
+        var kind = entry.Report.Kind;
         var maxCount = Array.Find(Kinds, known => known.Name == kind).MaxCount;
-        if (entries.Count == maxCount)
+        if (_entries[kind].Count == maxCount)
         {
-            throw new UserError($"{File.Name}: too many {kind} (max {maxCount:N0})");
+            throw new UserError($"{Files[0].Name}: too many {kind} (max {maxCount:N0})");
         }
 
-        var unique = entries.ContainsKey(name) ? $"{name}-{ToSlug(id, "0", maxLength: 6)}" : name;
-        for (var suffix = entries.Count; entries.ContainsKey(unique); suffix++)
+        _entries[kind].Add(entry.Name, entry);
+        return entry;
+    }
+
+    /// <summary>Prefers the name from an earlier import, and avoids the names that earlier imports assigned to other titles.</summary>
+    private string GetUniqueName(string kind, string name, string id, ImportOrigin origin)
+    {
+        var planned = _entries[kind];
+        var stored = _ownership.GetOrigins(kind);
+        if (stored.GetValueOrDefault(name) == origin && IsAvailable(name))
+        {
+            return name;
+        }
+
+        if (_ownership.GetPreviousNames(kind, origin).FirstOrDefault(IsAvailable) is { } previous)
+        {
+            return previous;
+        }
+
+        if (IsAvailable(name))
+        {
+            return name;
+        }
+
+        var stem = name[..Math.Min(name.Length, MaxStemLength)];
+        var unique = planned.ContainsKey(name) || origin.TitleHash.Length == 0
+            ? $"{name}-{ToSlug(id, "0", maxLength: 6)}"
+            : $"{stem}-{origin.TitleHash}";
+        for (var suffix = planned.Count; !IsAvailable(unique); suffix++)
         {
             unique = $"{name}-{suffix}";
         }
 
-        return entries[unique] = new PlannedEntry(kind, unique, source);
+        return unique;
+
+        bool IsAvailable(string candidate) =>
+            !planned.ContainsKey(candidate) && (!stored.TryGetValue(candidate, out var other) || other.TitleHash == origin.TitleHash);
+    }
+
+    private void WarnAboutObsoleteChecks()
+    {
+        var obsolete = _ownership.GetOrigins(ChecksFile.Kind).Keys
+            .Where(name => _entries[ChecksFile.Kind].GetValueOrDefault(name) is not { IsSkipped: false })
+            .ToList();
+        if (obsolete.Count > 0)
+        {
+            Warn($"{obsolete.Count} checks of an earlier import are not part of this one, and are kept: {string.Join(", ", obsolete)}");
+        }
     }
 
     /// <summary>Without routes, every receiver gets every alert. The first imported route would end that.</summary>
-    private void PreserveDefaultRouting(ConfigService service)
+    private void PreserveDefaultRouting()
     {
         var imported = _entries[RulesDocument.ReceiversKey];
         if (imported.Values.All(receiver => receiver.IsSkipped)
@@ -185,11 +239,13 @@ internal sealed partial class ImportPlan(ImportConfig request, string prefix)
         }
 
         Warn("the imported receivers get only the alerts of their checks; to send them the alerts of nodes too, add a route");
-        var existing = service.List(RulesDocument.ReceiversKey).Items.Select(item => item.Name).Except(imported.Keys).ToList();
+        var existing = service.List(RulesDocument.ReceiversKey).Items.Select(item => item.Name)
+            .Where(name => !imported.ContainsKey(name) || !_ownership.GetOrigins(RulesDocument.ReceiversKey).ContainsKey(name))
+            .ToList();
         if (existing.Count > 0)
         {
-            var name = service.Find(RulesDocument.RoutesKey, CatchAllRoute) is null ? CatchAllRoute : $"{prefix}-{CatchAllRoute}";
-            var route = Add(RulesDocument.RoutesKey, name, "0", File.Name);
+            var name = service.Find(RulesDocument.RoutesKey, CatchAllRoute) is null ? CatchAllRoute : $"{_prefix}-{CatchAllRoute}";
+            var route = Add(RulesDocument.RoutesKey, name, name, "0", Files[0].Name);
             route.Body["receivers"] = PlannedEntry.ToArray(existing);
             route.Body["order"] = 1000;
             route.Note("added so that the existing receivers still get every alert");
@@ -198,6 +254,7 @@ internal sealed partial class ImportPlan(ImportConfig request, string prefix)
 
     private BatchEntry CreateBatchEntry(PlannedEntry entry) => new(entry.Name, current => GetBody(entry, current))
     {
+        Origin = entry.Report.Kind == ChecksFile.Kind ? null : entry.Origin,
         OnPrepared = outcome =>
         {
             entry.Skip(outcome.Error ?? "");
@@ -221,10 +278,13 @@ internal sealed partial class ImportPlan(ImportConfig request, string prefix)
 
         var kind = entry.Report.Kind;
         var stored = Parse(current);
-        Require(kind != ChecksFile.Kind || IsImported(stored), "a check that was not imported has this name; rename one of them");
-        Require(
-            kind != SharedKinds.StatusPages || ShowsImportedChecks(stored),
-            "a status page with other components has this name; rename one of them");
+        Require(current.Source != ConfigItemSource.Default, "a built-in entry has this name; choose another name");
+        _ownership.EnsureOwned(entry, body, stored);
+        if (kind == RulesDocument.RulesKey)
+        {
+            return MergeRule(body, stored);
+        }
+
         var keptKeys = Array.Find(Kinds, known => known.Name == kind).KeptKeys;
         body = new HoconObject([.. body.Fields, .. stored.Fields.Where(field => keptKeys.Contains(field.Key))], default);
         var replaced = stored.GetDescendants()
@@ -236,13 +296,4 @@ internal sealed partial class ImportPlan(ImportConfig request, string prefix)
         entry.NoteIf(replaced.Count > 0, $"replaces the current value of {string.Join(", ", replaced)}");
         return body;
     }
-
-    private bool ShowsImportedChecks(HoconObject page) => page.GetDescendants()
-        .Where(field => field is { Path: ["groups", ..], Value: HoconScalar })
-        .ToList() is { Count: > 0 } selectors
-        && selectors.TrueForAll(field => field.Path is [_, _, _, "check"])
-        && selectors.Exists(field => _entries[ChecksFile.Kind].GetValueOrDefault(((HoconScalar)field.Value).Text) is { IsSkipped: false });
-
-    [GeneratedRegex("[^a-z0-9._]+")]
-    private static partial Regex SeparatorRegex();
 }

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using static ClusterMonitor.Seed.Configuration.Import.PlannedEntry;
+using static ClusterMonitor.Seed.Configuration.Import.PlannedEntryExtensions;
 
 namespace ClusterMonitor.Seed.Configuration.Import;
 
@@ -28,9 +29,9 @@ internal sealed class KumaConverter
         _monitors = ById("monitor");
     }
 
-    public static ImportPlan Convert(ImportConfig request, DateTimeOffset now)
+    public static ImportPlan Convert(ImportConfig request, ConfigService service, DateTimeOffset now)
     {
-        var converter = new KumaConverter(new ImportPlan(request, "kuma"));
+        var converter = new KumaConverter(new ImportPlan(request, service));
         converter.AddNotifications();
         converter.AddMonitors();
         converter.AddMaintenance(now);
@@ -72,7 +73,7 @@ internal sealed class KumaConverter
             .Max();
         foreach (var (id, monitor) in _monitors.Where(entry => entry.Value.GetRaw("type") != "group"))
         {
-            _checks[id] = _plan.AddCheck(monitor.GetRaw("name"), id, Describe("monitor", monitor)).Convert(check =>
+            _checks[id] = _plan.AddCheck(CleanTitle(monitor.GetRaw("name")), id, Describe("monitor", monitor)).Convert(check =>
             {
                 var lineage = GetLineage(monitor);
                 _members.AddRange(lineage.Select(row => (row.GetRaw("id"), check)));

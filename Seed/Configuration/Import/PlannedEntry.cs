@@ -5,16 +5,26 @@ using ClusterMonitor.Seed.Configuration.Store;
 namespace ClusterMonitor.Seed.Configuration.Import;
 
 /// <summary>A configuration entry that an import is about to store, and its part of the report.</summary>
-internal sealed class PlannedEntry(string kind, string name, string source)
+internal sealed class PlannedEntry(ImportedEntry report, ImportOrigin origin)
 {
     private const int MaxNotes = 20;
     private const int MaxTextLength = 400;
 
-    public ImportedEntry Report { get; } = new() { Kind = kind, Name = name, Source = Clean(source, 120) };
+    public PlannedEntry(string kind, string name, string source, ImportOrigin origin)
+        : this(new ImportedEntry { Kind = kind, Name = name, Source = Clean(source, 120) }, origin)
+    {
+    }
+
+    public ImportedEntry Report => report;
+
+    public ImportOrigin Origin => origin;
 
     public string Name => Report.Name;
 
     public JsonObject Body { get; } = [];
+
+    /// <summary>Gets the complete body of a rule or board, which is stored instead of <see cref="Body"/>.</summary>
+    public HoconObject? ConvertedBody { get; init; }
 
     /// <summary>Gets or sets the step that adds references to other entries, which runs after those entries have been validated.</summary>
     public Action? Complete { get; set; }
@@ -90,5 +100,5 @@ internal sealed class PlannedEntry(string kind, string name, string source)
     }
 
     /// <summary>Does not use the HOCON parser, so text from the file cannot become an include or a substitution.</summary>
-    public HoconObject ToHocon() => (HoconObject)ConfigJson.ToHocon(JsonElement.Parse(Body.ToJsonString()));
+    public HoconObject ToHocon() => ConvertedBody ?? (HoconObject)ConfigJson.ToHocon(JsonElement.Parse(Body.ToJsonString()));
 }

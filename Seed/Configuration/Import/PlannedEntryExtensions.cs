@@ -14,10 +14,12 @@ internal static partial class PlannedEntryExtensions
     public static string JoinHostPort(string host, string port) =>
         host.Contains(':', StringComparison.Ordinal) && !host.StartsWith('[') ? $"[{host}]:{port}" : $"{host}:{port}";
 
+    public static string CleanTitle(string title) => Clean(title, MaxTitleLength);
+
     public static void SetTitle(this PlannedEntry check, string title, string group)
     {
-        check.Set("title", Clean(title, MaxTitleLength));
-        check.Set("group", Clean(group, MaxTitleLength));
+        check.Set("title", CleanTitle(title));
+        check.Set("group", CleanTitle(group));
         check.NoteIf(Math.Max(title.Length, group.Length) > MaxTitleLength, $"the title or group is cut to {MaxTitleLength} characters");
     }
 

@@ -6,7 +6,14 @@ namespace ClusterMonitor.Seed.Configuration.Import;
 
 /// <param name="Entry">The line of the report. Its reason is set if the rule cannot be converted.</param>
 /// <param name="Body">The settings of the rule, or null if it cannot be converted.</param>
-internal sealed record ConvertedEntry(ImportedEntry Entry, HoconObject? Body);
+internal sealed record ConvertedEntry(ImportedEntry Entry, HoconObject? Body)
+{
+    /// <summary>Gets the title or alert name in the file.</summary>
+    public required string Title { get; init; }
+
+    /// <summary>Gets the ID of the dashboard or rule group. Only an import with the same ID can update the entry.</summary>
+    public required string SourceId { get; init; }
+}
 
 /// <summary>Converts Prometheus rule files, and PrometheusRule resources of Kubernetes, to query rules.</summary>
 internal sealed partial class PrometheusRuleConverter
@@ -180,7 +187,11 @@ internal sealed partial class PrometheusRuleConverter
         var name = FreeTextTruncator.Truncate((rule["alert"] ?? rule["record"])?.Text ?? "");
         var entry = new ImportedEntry { Kind = RulesDocument.RulesKey, Name = name, Source = $"{file.Name}:{rule.Line}" };
         entry.Reason = FindError(rule) ?? (IsTextMap(group["labels"]) ? "" : "the labels of the group must map names to text");
-        _entries.Add(new ConvertedEntry(entry, entry.Reason.Length > 0 ? null : ConvertRule(group, rule, entry)));
+        _entries.Add(new ConvertedEntry(entry, entry.Reason.Length > 0 ? null : ConvertRule(group, rule, entry))
+        {
+            Title = PlannedEntry.Clean(rule["alert"]?.Text ?? "", 300),
+            SourceId = $"{Path.GetFileName(file.Name)}, group {FreeTextTruncator.Truncate(group["name"]?.Text ?? "")}",
+        });
         if (_entries.Count > MaxRules || _totalLength > MaxTotalLength)
         {
             throw new UserError($"{entry.Source}: more than {MaxRules:N0} rules or {MaxTotalLength >> 20} MiB of text; import fewer files");

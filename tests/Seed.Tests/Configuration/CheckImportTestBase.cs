@@ -19,8 +19,10 @@ public abstract class CheckImportTestBase : ConfigTestBase
     private protected ImportReport Import(string format, ImportFile file, bool isDryRun = false, Caller? caller = null)
     {
         var request = new ImportConfig { Format = format, Files = { file }, DryRun = isDryRun, AppriseUrl = "http://apprise.example" };
-        var plan = format == "gatus" ? GatusConverter.Convert(request) : KumaConverter.Convert(request, TimeProvider.System.GetUtcNow());
-        return plan.Apply(Service, caller ?? Admin);
+        var plan = format == "gatus"
+            ? GatusConverter.Convert(request, Service)
+            : KumaConverter.Convert(request, Service, TimeProvider.System.GetUtcNow());
+        return plan.Apply(caller ?? Admin);
     }
 
     /// <summary>Asserts that the stored entry has the given values. It can have other keys too.</summary>

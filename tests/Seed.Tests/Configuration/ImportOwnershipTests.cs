@@ -1,0 +1,93 @@
+using ClusterMonitor.Seed.Configuration.Import;
+using ClusterMonitor.Seed.Configuration.Store;
+
+namespace ClusterMonitor.Seed.Tests.Configuration;
+
+public sealed class ImportOwnershipTests : CheckImportTestBase
+{
+    [Fact]
+    public void Rule_is_updated_only_by_the_file_that_created_it()
+    {
+        Assert.Equal("created", ImportRule("a.yml", "up == 0").Change);
+        Assert.Equal("updated", ImportRule("rules/a.yml", "up < 1").Change);
+        Assert.Contains("a.yml, group g", ImportRule("b.yml", "up > 1").Reason, StringComparison.Ordinal);
+        Assert.Equal("unchanged", ImportRule("renamed.yml", "up < 1").Change);
+
+        Delete("rules", "Down");
+        Put("rules", "Down", "query = \"up < 1\", severity = critical");
+
+        Assert.Contains("was not imported", ImportRule("renamed.yml", "up < 1").Reason, StringComparison.Ordinal);
+        AssertStored("rules", "Down", "severity = critical");
+    }
+
+    [Fact]
+    public void Titles_in_other_scripts_keep_distinct_names_across_imports()
+    {
+        string[] titles = ["Почта", "Сайты", "Почта 2", "Сайты 2"];
+
+        var first = titles.Select(ImportAll).ToList();
+        var second = Enumerable.Reverse(titles).Select(ImportAll).Reverse().ToList();
+
+        Assert.All(first.SelectMany(entries => entries), entry => Assert.Equal("created", entry.Change));
+        Assert.Equal(
+            first.SelectMany(entries => entries, (_, entry) => (entry.Name, "unchanged")),
+            second.SelectMany(entries => entries, (_, entry) => (entry.Name, entry.Change)));
+
+        ImportedEntry[] ImportAll(string title) =>
+            [ImportRule("a.yml", "up == 0", title), ImportBoard(title, title), ImportGatus(title).Entries[2]];
+    }
+
+    [Fact]
+    public void Entries_of_users_and_other_dashboards_are_kept()
+    {
+        Put("receivers", "gatus-slack", "type = slack, url = \"https://mine.example/\"");
+        Put("boards", "mine", "title = Mine, panels = [{ type = heading, title = Notes }]");
+        ImportBoard("a", "Shop");
+
+        Assert.Equal(["", "", ""], [ImportGatus("a").Entries[0].Change, ImportBoard("b", "Mine").Change, ImportBoard("c", "Shop").Change]);
+        AssertStored("receivers", "gatus-slack", "url = \"https://mine.example/\"");
+    }
+
+    [Fact]
+    public void Entries_imported_before_origins_were_stored_are_updated()
+    {
+        ImportRule("a.yml", "up == 0");
+        ImportBoard("a", "Серверы");
+        ImportGatus("Почта");
+        Store.Update("test", all => all.GetAll("import-origins").Values.Select(entry => new ConfigChange(entry.Kind, entry.Name, null)));
+
+        Assert.Equal("updated", ImportRule("a.yml", "up < 1").Change);
+        Assert.Equal("created", ImportBoard("b", "Базы").Change);
+        Assert.Equal("updated", ImportBoard("a", "Серверы", "node_load1").Change);
+        Assert.All(ImportGatus("Почта").Entries, entry => Assert.Equal("unchanged", entry.Change));
+    }
+
+    private ImportReport ImportGatus(string title) => Import("gatus", new ImportFile
+    {
+        Name = "config.yaml",
+        Text = $$"""
+            alerting: { slack: { webhook-url: "https://chat.example/" } }
+            maintenance: { start: "23:00", duration: 1h }
+            endpoints: [{ name: {{title}}, url: "tcp://a.example:1", conditions: ["[CONNECTED] == true"] }]
+            """,
+    });
+
+    private ImportedEntry ImportRule(string file, string query, string alert = "Down")
+    {
+        var text = $$"""groups: [{ name: g, rules: [{ alert: {{alert}}, expr: {{query}}, annotations: { summary: No response } }] }]""";
+        return Apply("prometheus-rules", PrometheusRuleConverter.Convert([new ImportFile { Name = file, Text = text }])[0]);
+    }
+
+    private ImportedEntry ImportBoard(string uid, string title, string query = "up")
+    {
+        var text = $$"""{"uid": "{{uid}}", "title": "{{title}}", "panels": [{"type": "stat", "targets": [{"expr": "{{query}}"}]}]}""";
+        return Apply("grafana", GrafanaConverter.Convert(new ImportFile { Name = "a.json", Text = text }, "").Board);
+    }
+
+    private ImportedEntry Apply(string format, ConvertedEntry entry)
+    {
+        var plan = new ImportPlan(new ImportConfig { Format = format }, Service);
+        plan.AddConverted(entry);
+        return Assert.Single(plan.Apply(Admin).Entries);
+    }
+}
