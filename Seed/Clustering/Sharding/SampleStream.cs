@@ -8,7 +8,11 @@ namespace ClusterMonitor.Seed.Clustering.Sharding;
 /// </summary>
 internal sealed class SampleStreamWriter(ulong streamId)
 {
-    private readonly Dictionary<string, (int Slot, NodeSampleReceived Last)> _nodes = new(StringComparer.Ordinal);
+    /// <summary>The slot of a node is reused after this many batches without a sample, which bounds memory under node churn.</summary>
+    internal const int MaxIdleBatches = 1_000;
+
+    private readonly Stack<int> _freeSlots = [];
+    private readonly Dictionary<string, (int Slot, NodeSampleReceived Last, long Batch)> _nodes = new(StringComparer.Ordinal);
     private readonly SampleDifferences _deltaEncoder = new();
     private SampleBatch _batch = new() { Stream = streamId, Number = 1 };
 
@@ -19,11 +23,11 @@ internal sealed class SampleStreamWriter(ulong streamId)
 
     public void Add(NodeSampleReceived sampled, bool useSchemaDeltas = true)
     {
-        var slot = _nodes.TryGetValue(sampled.NodeId, out var entry) ? entry.Slot : _nodes.Count;
+        var slot = _nodes.TryGetValue(sampled.NodeId, out var entry) ? entry.Slot : AllocateSlot();
         var previous = entry.Last?.Incarnation == sampled.Incarnation && entry.Last.Schema.Hash == sampled.Schema.Hash
             ? entry.Last.Sample
             : null;
-        _nodes[sampled.NodeId] = (slot, sampled);
+        _nodes[sampled.NodeId] = (slot, sampled, _batch.Number);
         var step = new SampleStep
         {
             Slot = slot,
@@ -69,8 +73,19 @@ internal sealed class SampleStreamWriter(ulong streamId)
         var batch = _batch;
         _batch = new SampleBatch { Stream = streamId, Number = batch.Number + 1 };
         EstimatedBytes = 0;
+        if (batch.Number % MaxIdleBatches == 0)
+        {
+            foreach (var (id, entry) in _nodes.Where(node => batch.Number - node.Value.Batch >= MaxIdleBatches).ToList())
+            {
+                _nodes.Remove(id);
+                _freeSlots.Push(entry.Slot);
+            }
+        }
+
         return batch;
     }
+
+    private int AllocateSlot() => _freeSlots.TryPop(out var slot) ? slot : _nodes.Count;
 }
 
 /// <summary>Decodes the batches produced by one seed's <see cref="SampleStreamWriter"/>.</summary>

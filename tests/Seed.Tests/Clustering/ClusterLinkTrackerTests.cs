@@ -22,6 +22,22 @@ public sealed class ClusterLinkTrackerTests : IDisposable
     public void Dispose() => _system.Dispose();
 
     [Fact]
+    public void Replaced_links_expire()
+    {
+        var newAddress = AgentAddress.WithPort(40002);
+        _evidence.RecordLink("web", AgentAddress, LocalSeedAddress);
+        _evidence.RecordLink("web", newAddress, LocalSeedAddress);
+        ReceiveLocalReport();
+        Assert.NotNull(_evidence.GetProxyManager(AgentAddress));
+
+        _clock.Advance(TimeSpan.FromMinutes(10));
+        ReceiveLocalReport();
+
+        Assert.Null(_evidence.GetProxyManager(AgentAddress));
+        Assert.NotNull(_evidence.GetProxyManager(newAddress));
+    }
+
+    [Fact]
     public void Agent_silence_is_the_reported_silence_plus_the_age_of_the_report()
     {
         Assert.Null(_evidence.GetIdleMs(AgentAddress));

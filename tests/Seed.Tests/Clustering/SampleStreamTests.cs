@@ -14,6 +14,23 @@ public sealed class SampleStreamTests
     private readonly SampleStreamReader _reader = new(new SchemaPool());
 
     [Fact]
+    public void Slots_of_departed_nodes_are_reused()
+    {
+        const int BatchesPerNode = SampleStreamWriter.MaxIdleBatches / 2;
+        var writer = new SampleStreamWriter(7);
+        for (var i = 0; i < 20 * BatchesPerNode; i++)
+        {
+            var id = $"n{i / BatchesPerNode}";
+            writer.Add(new NodeSampleReceived(id, 1, Schemas[1], new Sample(i * 1000, [i], []), new NodeVitals()));
+            var batch = writer.CompleteBatch();
+
+            var received = Assert.Single(_reader.Read(batch)!);
+            Assert.Equal((id, (long)i), (received.NodeId, received.Sample.Values[0]));
+            Assert.InRange(batch.Samples[0].Slot, 0, 3);
+        }
+    }
+
+    [Fact]
     public void Samples_round_trip_across_changes_of_values_schemas_and_incarnations()
     {
         var random = new Random(1);
