@@ -14,11 +14,13 @@ internal sealed partial class PushEndpoints(PushReceiver receiver, WebSettings s
     /// <summary>Scripts often send the output of the job. Its end is the most likely place for an error.</summary>
     private const int MaxBodyBytes = 1 << 20;
 
-    /// <summary>The last four are common cache-busting parameters.</summary>
-    private static readonly HashSet<string> KnownParameters = new(StringComparer.OrdinalIgnoreCase)
-    {
-        "status", "msg", "ping", "success", "error", "duration", "rid", "create", "_", "t", "ts", "timestamp",
-    };
+    private static readonly string[] KnownParameters = ["status", "msg", "ping", "success", "error", "duration", "rid", "create"];
+    private static readonly string[] ResultParameters = ["status", "success", "error"];
+
+    private static readonly string[] ResultNames =
+        ["result", "state", "outcome", "ok", "up", "healthy", "successful", "succeeded", "code", "rc", "exit", "exitcode", "exitstatus"];
+
+    private static readonly string[] FailureWords = ["false", "fail", "failed", "failure", "err", "error", "down", "critical", "unhealthy"];
 
     /// <summary>
     /// The routes bypass authentication and the TLS and origin requirements, because existing scripts may not use TLS, and the token is the
@@ -33,6 +35,19 @@ internal sealed partial class PushEndpoints(PushReceiver receiver, WebSettings s
                 .WithMetadata(new AllowAnonymousMetadata { AllowInsecure = true })
                 .ShortCircuit();
         }
+    }
+
+    /// <summary>Returns true for an unknown parameter that may report a failure, which must not be recorded as a success.</summary>
+    public static bool IsAmbiguousParameter(string name, string value)
+    {
+        if (KnownParameters.Contains(name, StringComparer.OrdinalIgnoreCase))
+        {
+            return false;
+        }
+
+        var word = string.Concat(name.Where(char.IsLetterOrDigit)).ToLowerInvariant();
+        return ResultNames.Contains(word) || FailureWords.Contains(word) || FailureWords.Contains(value, StringComparer.OrdinalIgnoreCase)
+            || SpellingSuggester.FindClosest(word, ResultParameters) is not null;
     }
 
     private static async Task<string> ReadLastLineAsync(HttpContext context)
@@ -128,11 +143,10 @@ internal sealed partial class PushEndpoints(PushReceiver receiver, WebSettings s
             return;
         }
 
-        // An unknown parameter may be an attempt to report a failure.
         var hasExplicitResult = route["signal"] is not null || query.ContainsKey("status") || query.ContainsKey("success");
-        if (signal == PushSignal.Success && !hasExplicitResult && !query.Keys.All(KnownParameters.Contains))
+        if (signal == PushSignal.Success && !hasExplicitResult && query.Any(item => IsAmbiguousParameter(item.Key, item.Value.ToString())))
         {
-            const string Error = "unknown query parameter; remove it, or add status=up or status=down";
+            const string Error = "an unknown query parameter looks like a result; remove it, or add status=up or status=down";
             await RespondAsync(context, StatusCodes.Status400BadRequest, Error).ConfigureAwait(false);
             return;
         }

@@ -40,6 +40,7 @@ public sealed class MultiSeedPushTests : MultiSeedTestBase
         await WaitForReasonAsync("a", "the job failed: timeout");
         using var ambiguous = await http.GetAsync($"{urlA}?result=failed");
         Assert.Equal(HttpStatusCode.BadRequest, ambiguous.StatusCode);
+        Assert.Equal("""{"ok":true}""", await http.GetStringAsync($"{urlA}?host=a&nocache=123"));
 
         using var trace = new StringContent($"10%\r\e[31mcurl {urlA.Split('/')[^1]} \u202Efailed\n\e[0m");
         (await http.PostAsync($"{urlA}/fail", trace)).Dispose();
