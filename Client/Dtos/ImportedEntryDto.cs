@@ -29,8 +29,13 @@ internal sealed record ImportedEntryDto(
 /// <param name="Name">The name of the entry, for a format that has one entry per file.</param>
 /// <param name="DryRun">Whether to return the report without changing anything.</param>
 /// <param name="AppriseUrl">The Apprise API server for notification services that have no built-in receiver.</param>
+/// <param name="Variables">The values of the environment variables in a Gatus config.</param>
 internal sealed record ImportRequest(
-    IReadOnlyList<ImportFileDto>? Files, string? Name = null, bool? DryRun = null, string? AppriseUrl = null)
+    IReadOnlyList<ImportFileDto>? Files,
+    string? Name = null,
+    bool? DryRun = null,
+    string? AppriseUrl = null,
+    IReadOnlyDictionary<string, string?>? Variables = null)
 {
     /// <summary>Keeps the request below the maximum message size.</summary>
     public const int MaxTotalBytes = 2 << 20;

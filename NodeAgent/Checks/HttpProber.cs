@@ -76,7 +76,7 @@ internal sealed class HttpProber : IProber
                         + "request body to another origin; check that URL instead");
             }
 
-            using var request = CreateRequest(method, url, isSameOrigin ? expected : DefaultExpectations, hasBody, cookies);
+            using var request = CreateRequest(method, url, isSameOrigin ? expected : GetCrossOriginOptions(expected), hasBody, cookies);
             request.Options.Set(ConnectionInfoKey, new(context, url, new HostPort(endpoint.IdnHost, endpoint.Port), isSameOrigin));
             var startTimestamp = context.BeginStep(ProbeContext.HttpRequestStep);
             var connectionSetupUs = GetConnectionSetupUs(context);
@@ -157,6 +157,12 @@ internal sealed class HttpProber : IProber
             && HostPort.TryParse(host, target.Scheme == Uri.UriSchemeHttps ? 443 : 80, out var virtualHost, out _)
             ? new UriBuilder(target) { Host = virtualHost.Host, Port = virtualHost.Port }.Uri
             : target;
+
+    /// <summary>Keeps only the Accept header, which selects the response and contains no credentials.</summary>
+    private static HttpExpected GetCrossOriginOptions(HttpExpected expected) => new()
+    {
+        Headers = { expected.Headers.Where(header => header.Key.Equals("Accept", StringComparison.OrdinalIgnoreCase)).ToDictionary() },
+    };
 
     /// <param name="expected">
     /// Provides the custom headers, the credentials and the body, all of which are omitted on cross-origin redirects.

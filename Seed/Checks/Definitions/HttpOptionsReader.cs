@@ -87,6 +87,13 @@ internal static partial class HttpOptionsReader
         var pattern = ReadText(fields, key);
         try
         {
+            // Building an automaton takes milliseconds, so a pattern that the engine always supports is only parsed.
+            if (pattern.Length > 0 && !AdvancedSyntaxRegex().IsMatch(pattern))
+            {
+                _ = new Regex(pattern, RegexOptions.CultureInvariant);
+                return pattern;
+            }
+
             // The static method caches the parsed pattern, and checks are read again after each configuration change.
             _ = pattern.Length > 0 && Regex.IsMatch("", pattern, RegexOptions.NonBacktracking | RegexOptions.CultureInvariant);
             return pattern;
@@ -140,4 +147,8 @@ internal static partial class HttpOptionsReader
 
     [GeneratedRegex(@"\A0*(?<code>[1-9][0-9]{2})( *(-|to) *(?<code>[1-9][0-9]{2}))?\z")]
     private static partial Regex StatusRegex();
+
+    /// <summary>Matches counted and repeated groups, special groups other than (?i:), backreferences and anchors.</summary>
+    [GeneratedRegex(@"[{^$]|\)[+*]|\(\?(?!i:)|\\[0-9kGAZzbB<']")]
+    private static partial Regex AdvancedSyntaxRegex();
 }

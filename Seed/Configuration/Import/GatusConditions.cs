@@ -15,7 +15,7 @@ internal sealed partial class GatusConditions(PlannedEntry check, string type, d
     private static readonly string[] Operators = ["==", "!=", "<=", ">=", ">", "<"];
 
     /// <summary>Gatus accepts any status code unless a condition restricts it.</summary>
-    private readonly SortedSet<int> _statuses = [.. Enumerable.Range(100, 500)];
+    private readonly SortedSet<int> _statuses = [.. Enumerable.Range(100, 900)];
 
     private double _maxResponseMs = double.MaxValue;
     private bool _requiresServing;
@@ -84,12 +84,16 @@ internal sealed partial class GatusConditions(PlannedEntry check, string type, d
     {
         var (sends, expects) = (check.Body.ContainsKey("send"), check.Body.ContainsKey("expect"));
         check.NoteStreaming();
+        check.NoteStricterIf(
+            type == "http" && check.Body.ContainsKey("slower-than"),
+            "the response time includes connecting and reading the body; raise \"slower-than\" if needed");
         check.NoteWeakerIf(!expects && (sends || type == "websocket"), "does not wait for a response; set \"expect\" to require one");
-        check.NoteWeakerIf(expects, "the text can be in any response, not only in the first one");
+        check.NoteWeakerIf(expects, "the text can be in any response, not only in the first one; make \"expect\" specific");
         check.NoteStricterIf(expects && !sends && type == "websocket", "does not send an empty message first; set \"send\" if needed");
         check.NoteWeakerIf(type is "ping" or "dns", "a probe sends up to three requests instead of one, so it tolerates packet loss");
-        check.NoteStricterIf(type == "dns" && !check.Body.ContainsKey("values"), "the answer must have a record of the queried type");
-        check.NoteStricterIf(type == "grpc" && !_requiresServing, "the health status must be SERVING");
+        check.NoteStricterIf(
+            type == "dns" && !check.Body.ContainsKey("values"), "the answer must have a record of the queried type; check \"type\"");
+        check.NoteStricterIf(type == "grpc" && !_requiresServing, "the health status must be SERVING; use a TCP check to accept any");
     }
 
     private bool TryAdd(string left, string op, string right, bool isOnly)
@@ -182,34 +186,102 @@ internal sealed partial class GatusConditions(PlannedEntry check, string type, d
 
     private bool TryAddJson(string left, string op, string right)
     {
-        JsonObject[]? comparisons = (GetJsonPath(left), op) switch
+        if (GetArgument("has", left) is { } tested)
         {
-            // Gatus treats null as a missing value.
-            (null, "==") when right == "true" && GetJsonPath(GetArgument("has", left)) is { } path => [Compare(path, "!=", "null")],
-            (_, "==") when right == "null" => null,
-            (null, _) => null,
-            _ when GetArgument("pat", right) is not null => null,
-
-            // Gatus compares arrays and objects as text, but a check does not.
-            ({ } path, "!=") when right == "[]" => [new JsonObject { ["path"] = $"{path}.0" }],
-            _ when GetOptions(right).Any(value => value is ['[' or '{', ..]) => null,
-            ({ } path, "!=") => [.. GetOptions(right).Select(value => Compare(path, "!=", value))],
-            ({ } path, "==") => GetOptions(right) is [var value] ? [Compare(path, "=", value)] : null,
-
-            // Gatus truncates both sides to integers, so 5.5 is not greater than 5.
-            ({ } path, _) => ParseInteger(right) is not (>= 0 and var limit) ? null
-                : [Compare(path, op is ">" or ">=" ? ">=" : "<", $"{(op is ">" or "<=" ? limit + 1L : limit)}")],
-        };
-        foreach (var comparison in comparisons ?? [])
-        {
-            ((JsonArray)(check.Body["json"] ??= new JsonArray())).Add((JsonNode)comparison);
+            return TryAddPresence(tested, op, right);
         }
 
-        check.NoteStricterIf(op == "!=", "a comparison with != fails if the JSON path is missing");
-        return comparisons is not null;
+        if (GetArgument("len", left) is { } measured)
+        {
+            return TryAddLength(measured, op, right);
+        }
 
-        static JsonObject Compare(string key, string comparer, string operand) =>
-            new() { ["path"] = key, ["op"] = comparer, ["value"] = operand };
+        return GetJsonPath(left) is { } path && TryAddComparison(path, op, right);
+    }
+
+    private bool TryAddPresence(string argument, string op, string right)
+    {
+        if (GetJsonPath(argument) is not { } path || op is not ("==" or "!=") || right is not ("true" or "false"))
+        {
+            return false;
+        }
+
+        if ((op, right) is ("==", "true") or ("!=", "false"))
+        {
+            // Gatus treats null as a missing value. Unlike has(), this form also works on 0.2.0 agents.
+            AddComparison(path, "!=", "null");
+            return true;
+        }
+
+        AddComparison($"has({path})", "=", "false");
+        check.NoteStricterIf(true, "has() fails if the response is not JSON; use \"not-text\" for other responses");
+        return true;
+    }
+
+    /// <summary>Gatus counts the elements of an array and the bytes of any other value (jsonpath/jsonpath.go).</summary>
+    private bool TryAddLength(string argument, string op, string right)
+    {
+        if (argument == "[BODY]" && (op, right) is (">" or "!=", "0") or (">=", "1"))
+        {
+            return check.Body.TryAdd("not-regex", @"\A(\[\s*\])?\z");
+        }
+
+        var path = argument == "[BODY]" ? "$" : GetJsonPath(argument);
+        if (path is null || !GetOptions(right).All(value => ParseInteger(value) >= 0))
+        {
+            return false;
+        }
+
+        check.Note(path == "$"
+            ? "len($) is equivalent only for a JSON array; for other responses, replace it with a limit on the body size"
+            : "len() is equivalent only for arrays and ASCII strings; Gatus counts the bytes of other values, so adjust their limits");
+        return TryAddComparison($"len({path})", op, right);
+    }
+
+    private bool TryAddComparison(string path, string op, string right)
+    {
+        if (op is not ("==" or "!="))
+        {
+            return TryAddLimit(path, op, right);
+        }
+
+        // Gatus compares arrays and objects as formatted by Go, which is reliably the same as JSON only if they are empty.
+        var values = GetOptions(right);
+        if (GetArgument("pat", right) is not null || Array.Exists(values, value => value is ['[' or '{', ..] and not ("[]" or "{}"))
+            || (op == "==" && values is not [not "null"]))
+        {
+            return false;
+        }
+
+        foreach (var value in values)
+        {
+            AddComparison(path, op == "==" ? "=" : op, value);
+        }
+
+        check.NoteStricterIf(op == "!=", "a comparison with != fails if the JSON path is missing; remove it if the value is optional");
+        return true;
+    }
+
+    /// <summary>Gatus truncates both sides to integers, so 5.5 is not greater than 5, and treats a missing value as 0.</summary>
+    private bool TryAddLimit(string path, string op, string right)
+    {
+        if (ParseInteger(right) is not (>= 0 and var number))
+        {
+            return false;
+        }
+
+        var isMinimum = op is ">" or ">=";
+        var limit = op is ">" or "<=" ? number + 1L : number;
+        AddComparison(path, isMinimum ? ">=" : "<", $"{limit}");
+        var acceptsZero = isMinimum ? limit == 0 : limit > 0;
+        check.NoteStricterIf(acceptsZero, $"a missing or non-numeric {path} fails instead of counting as 0; remove it if it is optional");
+        return true;
+    }
+
+    private void AddComparison(string path, string op, string value)
+    {
+        JsonNode comparison = new JsonObject { ["path"] = path, ["op"] = op, ["value"] = value };
+        ((JsonArray)(check.Body["json"] ??= new JsonArray())).Add(comparison);
     }
 
     [GeneratedRegex(@"\A((?<number>[0-9]{1,9}(\.[0-9]{1,9})?)(?<unit>ms|h|m|s)){1,4}\z")]

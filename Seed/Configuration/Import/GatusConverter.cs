@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using ClusterMonitor.Client.Configuration;
 using static ClusterMonitor.Seed.Configuration.Import.PlannedEntry;
 using static ClusterMonitor.Seed.Configuration.Import.PlannedEntryExtensions;
 using static ClusterMonitor.Seed.Configuration.Import.SourceRecord;
@@ -8,9 +9,6 @@ namespace ClusterMonitor.Seed.Configuration.Import;
 /// <summary>Converts a Gatus config, following config/endpoint/endpoint.go. See docs/reference/check-import.md.</summary>
 internal sealed class GatusConverter
 {
-    /// <summary>Limits the size of the file after its aliases have been expanded.</summary>
-    private const int MaxExpandedSize = 16 << 20;
-
     /// <summary>These settings are searched for each alert.</summary>
     private const int MaxProviderSettings = 100;
 
@@ -26,38 +24,15 @@ internal sealed class GatusConverter
     private readonly Dictionary<(string Type, string Scope), PlannedEntry> _receivers = [];
     private readonly List<PlannedEntry> _checks = [];
 
-    private GatusConverter(ImportPlan plan)
+    private GatusConverter(ImportPlan plan, YamlValue root)
     {
         _plan = plan;
-        var root = YamlTree.Parse(plan.File.Name, plan.File.Text).FirstOrDefault();
-        string[] lists = ["endpoints", "external-endpoints", "suites"];
-        if (root is null || !Array.Exists(lists, key => root[key] is not null) || Array.Exists(lists, key => root[key] is { Items: null }))
-        {
-            throw new UserError($"{plan.File.Name}: not a Gatus config, because it has no list of endpoints");
-        }
-
-        var pending = new Stack<YamlValue>([root]);
-        for (var size = 0L; pending.TryPop(out var value);)
-        {
-            List<YamlValue> children = value.Items ?? [.. value.Fields?.Values ?? Enumerable.Empty<YamlValue>()];
-            foreach (var child in children)
-            {
-                pending.Push(child);
-            }
-
-            size += (value.Text?.Length ?? 0) + (16 * children.Count) + (value.Fields?.Keys.Sum(key => key.Length) ?? 0);
-            if (size > MaxExpandedSize)
-            {
-                throw new UserError($"{plan.File.Name}: the file is too large after expanding its aliases");
-            }
-        }
-
         _root = new SourceRecord(root, hasVariables: true);
     }
 
     public static ImportPlan Convert(ImportConfig request, ConfigService service)
     {
-        var converter = new GatusConverter(new ImportPlan(request, service));
+        var converter = new GatusConverter(new ImportPlan(request, service), GatusConfigReader.Read(request));
         converter.Convert();
         return converter._plan;
     }
@@ -81,6 +56,10 @@ internal sealed class GatusConverter
         new YamlValue(0) { Fields = layers.Reverse().SelectMany(layer => layer?.Fields ?? []).DistinctBy(f => f.Key).ToDictionary() },
         hasVariables: true);
 
+    private static string GetGroup(YamlValue providerOverride) => providerOverride["group"] is { } group
+        ? new SourceRecord(new YamlValue(0) { Fields = new() { ["overrides.group"] = group } }, hasVariables: true)["overrides.group"]
+        : "";
+
     private static void ConvertEndpoint(SourceRecord endpoint, PlannedEntry check)
     {
         var client = endpoint.GetSection("client");
@@ -97,7 +76,7 @@ internal sealed class GatusConverter
         {
             check.Set(
                 type switch { "http" => "body", "tls" => throw Unsupported("a TLS check cannot send a body"), _ => "send" },
-                type == "tcp" ? body.Replace(@"\", @"\\", StringComparison.Ordinal) : body);
+                type == "tcp" ? EscapeBytes(body) : body);
         }
 
         if (type == "http")
@@ -120,6 +99,7 @@ internal sealed class GatusConverter
             }
 
             check.SetHeaders(headers);
+            check.NoteRedirects();
         }
 
         if (client.GetSection("tls").Has("certificate-file"))
@@ -127,7 +107,7 @@ internal sealed class GatusConverter
             throw Unsupported("client.tls refers to files, which are not read; add a check with tls-cert and tls-key");
         }
 
-        check.SetSkipVerify(type is not ("tcp" or "ping" or "dns") && client.IsTrue("insecure"));
+        check.SetInsecure(client.IsTrue("insecure") && type is not ("tcp" or "ping" or "dns") && (string?)check.Body["tls"] != "none");
         check.Set("ip-family", type == "ping" ? client["network"] switch { "ip4" => "ipv4", "ip6" => "ipv6", _ => null } : null);
         var conditions = new GatusConditions(check, type, timeout);
         var texts = endpoint.GetStrings("conditions");
@@ -142,6 +122,13 @@ internal sealed class GatusConverter
             SetDomainExpiry(endpoint, check, days, isOnlyCondition: texts.Count == 1);
         }
     }
+
+    private static string EscapeBytes(string text) => string.Concat(text.Select(c => c switch
+    {
+        '\\' => @"\\",
+        < ' ' and not ('\r' or '\n' or '\t') => $@"\x{(int)c:x2}",
+        _ => c.ToString(),
+    }));
 
     private static void SetDomainExpiry(SourceRecord endpoint, PlannedEntry check, int days, bool isOnlyCondition)
     {
@@ -215,15 +202,14 @@ internal sealed class GatusConverter
         var interval = GetSeconds(endpoint.GetSection("heartbeat"), "interval", 0);
         check.Body["push"] = true;
         check.Set("every", interval > 0 ? FormatDuration(interval) : throw Unsupported("a push check requires heartbeat.interval"));
-        check.Set("grace", "1s");
-        check.Note($"has a new URL and token; see `clustermonitor check show {check.Name}`");
+        check.Note($"has a new URL and token, which accept success, error and duration; see `clustermonitor check show {check.Name}`");
+        check.Note("is overdue after the default grace period, whereas Gatus checks once per interval; set \"grace\" to allow more time");
         endpoint.Ignore("token");
     }
 
-    private static string GetTitle(SourceRecord endpoint, string key) =>
-        CleanTitle(endpoint.GetRaw(key).Replace("$$", "$", StringComparison.Ordinal));
+    private static string GetTitle(SourceRecord endpoint, string key) => CleanTitle(GatusVariables.Unescape(endpoint.GetRaw(key)));
 
-    private string Locate(YamlValue value) => $"{Path.GetFileName(_plan.File.Name)}:{value.Line}";
+    private static string Locate(YamlValue value) => $"{Path.GetFileName(value.FileName)}:{value.Line}";
 
     private void Convert()
     {
@@ -246,8 +232,12 @@ internal sealed class GatusConverter
             _plan.Warn($"these sections are not imported: {keys}");
         }
 
-        _plan.WarnAboutStreaming(_checks);
-        _plan.Warn("an alert resolves after one successful probe instead of success-threshold, and receivers are always told about it");
+        _plan.WarnAboutHttp(_checks);
+        if (_receivers.Count > 0)
+        {
+            _plan.Warn("an alert resolves after one successful probe instead of success-threshold, and receivers are always notified");
+        }
+
         _plan.Warn("each check runs on up to 3 agents and is down when 2 of them fail; set \"from\" for targets that only some can reach");
     }
 
@@ -291,7 +281,7 @@ internal sealed class GatusConverter
             var type = own["type"];
             if (_root.Value["alerting"]?[type] is not { } provider)
             {
-                check.Note($"the {Clean(type, 40)} alert is not imported, because its provider is not configured");
+                check.Note($"the {Clean(type, 40)} alert has no provider; include the file with the alerting section");
                 continue;
             }
 
@@ -304,7 +294,7 @@ internal sealed class GatusConverter
             if (alert.IsTrue("enabled", defaultValue: true))
             {
                 var group = endpoint["group"];
-                var groupOverride = provider["overrides"]?.Items?.Find(item => item["group"]?.Text == group);
+                var groupOverride = provider["overrides"]?.Items?.Find(item => GetGroup(item) == group);
                 var scope = alert.Has("provider-override") ? $"{check.Name} {receivers.Count + 1}" : groupOverride is null ? "" : group;
                 receivers.Add(AddReceiver(type, scope, provider, [groupOverride, alert.Value["provider-override"]]));
                 thresholds.Add(alert.GetNumber("failure-threshold") is >= 1 and var count ? (int)count : DefaultFailureThreshold);
@@ -314,8 +304,8 @@ internal sealed class GatusConverter
         }
 
         check.Body["retries"] = Math.Max(0, thresholds.Min - 1);
-        check.NoteIf(thresholds.Min > 1, $"is shown as down only after {thresholds.Min} failures, when its alert fires");
-        check.NoteIf(thresholds.Count > 1, "all receivers are notified at the lowest failure-threshold");
+        check.NoteIf(thresholds.Min > 1, $"is shown as down only after {thresholds.Min} failures, when its alert fires; see \"retries\"");
+        check.NoteIf(thresholds.Count > 1, "all receivers are notified at the lowest failure-threshold; use \"escalate\" in a route");
         ImportPlan.Notify(check, receivers);
     }
 

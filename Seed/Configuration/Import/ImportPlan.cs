@@ -80,7 +80,8 @@ internal sealed class ImportPlan(ImportConfig request, ConfigService service)
         {
             foreach (var receiver in list)
             {
-                check.NoteIf(receiver.IsSkipped, $"its receiver {receiver.Name} was not imported");
+                check.NoteIf(
+                    receiver.IsSkipped, $"its receiver {receiver.Name} was not imported; add a receiver and a route for this check");
             }
         };
     }

@@ -82,6 +82,9 @@ internal sealed class KumaConverter
                 if (!lineage.TrueForAll(row => row.IsTrue("active", defaultValue: true)))
                 {
                     check.Body["enabled"] = false;
+                    check.NoteIf(
+                        monitor.IsTrue("active", defaultValue: true),
+                        "is paused because its group is paused, although Uptime Kuma still probes it; resume it if needed");
                 }
 
                 ImportPlan.Notify(check, lineage.SelectMany(row => notifications[row.GetRaw("id")])
@@ -135,7 +138,11 @@ internal sealed class KumaConverter
         _ = ById("group");
         foreach (var (id, row) in ById("status_page"))
         {
-            var page = _plan.AddStatusPage(row.GetRaw("slug"), id, Describe("status page", row, "title"));
+            _plan.AddStatusPage(row.GetRaw("slug"), id, Describe("status page", row, "title")).Convert(page => ConvertPage(id, row, page));
+        }
+
+        void ConvertPage(string id, SourceRecord row, PlannedEntry page)
+        {
             var components = SortByWeight(groups[id].Where(group => group.IsTrue("public")))
                 .SelectMany(group => SortByWeight(links[group.GetRaw("id")]).Select(link => (Group: group, Link: link)))
                 .ToList();
@@ -212,7 +219,7 @@ internal sealed class KumaConverter
                 + string.Join(", ", groups.Select(group => group.GetRaw("name"))));
         }
 
-        _plan.WarnAboutStreaming(_checks.Values);
+        _plan.WarnAboutHttp(_checks.Values);
         _plan.Warn("history, users, API keys and settings are not imported, and reminders follow grouping.repeat (default 4h)");
         _plan.Warn("each check runs on up to 3 agents and is down when 2 of them fail; set \"from\" for targets that only some can reach");
     }

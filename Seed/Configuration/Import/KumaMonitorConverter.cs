@@ -20,6 +20,15 @@ internal sealed partial class KumaMonitorConverter(SourceRecord monitor, Planned
 
     private const int PingPayloadBytes = 56;
 
+    /// <summary>Keeps the regular expression for a keyword within the length limit of a check setting.</summary>
+    private const int MaxPatternLength = 1_000;
+
+    /// <summary>The Accept header of Uptime Kuma without its image and signed exchange types.</summary>
+    private const string DefaultAccept = "text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8";
+
+    private static readonly string[] PrivateSuffixes =
+        ["arpa", "corp", "example", "home", "internal", "invalid", "lan", "local", "localdomain", "localhost", "svc", "test"];
+
     public void Convert()
     {
         var type = monitor["type"];
@@ -76,16 +85,19 @@ internal sealed partial class KumaMonitorConverter(SourceRecord monitor, Planned
                 throw Unsupported($"the monitor type {Clean(type, 40)} is not supported; {GetAlternative(type)}");
         }
 
-        SetRetries(interval, type == "push" ? interval : check.SetTiming(interval, timeout).Interval);
-        var description = monitor["description"];
-        check.Set("description", description.Length > MaxDescriptionLength ? Clean(description, MaxDescriptionLength) : description);
-        check.NoteIf(description.Length > MaxDescriptionLength, $"the description is cut to {MaxDescriptionLength:N0} characters");
-        check.NoteIf(monitor.GetNumber("resend_interval") > 0, "the resend interval is not imported; set \"repeat\" in the route");
-        check.NoteWeakerIf(monitor.IsTrue("domain_expiry_notification"), "domain expiry is not checked; add a domain check");
+        var every = type == "push" ? interval : check.SetTiming(interval, timeout).Interval;
         if (monitor.IsTrue("upside_down"))
         {
             check.Invert();
         }
+
+        SetRetries(interval, every);
+        var description = monitor["description"];
+        check.Set("description", description.Length > MaxDescriptionLength ? Clean(description, MaxDescriptionLength) : description);
+        check.NoteIf(description.Length > MaxDescriptionLength, $"the description is cut to {MaxDescriptionLength:N0} characters");
+        check.NoteIf(monitor.GetNumber("resend_interval") > 0, "the resend interval is not imported; set \"repeat\" in the route");
+        check.NoteWeakerIf(
+            monitor.IsTrue("domain_expiry_notification") && HasPublicDomain(type), "domain expiry is not checked; add a domain check");
     }
 
     private static string GetAlternative(string type) => type switch
@@ -103,6 +115,20 @@ internal sealed partial class KumaMonitorConverter(SourceRecord monitor, Planned
         : part == "/" ? @"\\?/"
         : $"({Regex.Escape(part)}|(?i:{string.Concat(part.Select(c => $@"\\u{(int)c:x4}"))}))"));
 
+    /// <summary>Approximates checkSupport in server/model/domain_expiry.js, which uses the Public Suffix List.</summary>
+    private bool HasPublicDomain(string type)
+    {
+        var target = type switch
+        {
+            "push" or "ntp" => "",
+            "port" or "ping" or "dns" or "smtp" => $"tcp://{monitor["hostname"].Trim()}",
+            "grpc-keyword" => $"tcp://{monitor["grpc_url"]}",
+            _ => monitor["url"],
+        };
+        return Uri.TryCreate(target, UriKind.Absolute, out var url) && url.HostNameType == UriHostNameType.Dns
+            && url.Host.TrimEnd('.').Split('.') is [_, .., var suffix] && !PrivateSuffixes.Contains(suffix);
+    }
+
     private string GetEndpoint(string defaultPort) => JoinHostPort(monitor["hostname"].Trim(), monitor.GetOptional("port") ?? defaultPort);
 
     /// <summary>Checks have no separate retry interval, so the number of retries is chosen to detect a failure no later.</summary>
@@ -115,7 +141,7 @@ internal sealed partial class KumaMonitorConverter(SourceRecord monitor, Planned
         // Each push that reports a failure uses up a retry, regardless of the retry interval.
         var retries = (int)Math.Min(delay / every, isPush ? Math.Min(count, MaxRetries) : MaxRetries);
         check.Body["retries"] = retries;
-        var change = $"retries = {retries} at the check interval instead of {count} within {FormatDuration(delay)}";
+        var change = $"retries = {retries} at the check interval instead of {count} within {FormatDuration(delay)}; see \"every\"";
         check.NoteWeakerIf(retries > count, change);
         check.NoteIf(retries < count || (retries == count && !isPush && retries * every != delay), change);
         if (isPush)
@@ -147,7 +173,7 @@ internal sealed partial class KumaMonitorConverter(SourceRecord monitor, Planned
 
         var redirects = monitor.GetNumber("maxredirects", 10);
         check.NoteWeakerIf(redirects is > 0 and < 10, $"follows up to 10 redirects instead of {redirects}");
-        check.NoteStricterIf(redirects > 10, $"follows up to 10 redirects instead of {redirects}");
+        check.NoteStricterIf(redirects > 10, $"follows up to 10 redirects instead of {redirects}; use the final URL");
         if (redirects == 0)
         {
             check.Body["follow-redirects"] = false;
@@ -155,13 +181,19 @@ internal sealed partial class KumaMonitorConverter(SourceRecord monitor, Planned
 
         var statuses = monitor.GetStrings(monitor.Has("accepted_statuscodes") ? "accepted_statuscodes" : "accepted_statuscodes_json");
         check.SetStatuses(statuses.Count > 0 ? statuses : throw Unsupported("it accepts no status code"));
-        check.NoteWeakerIf(monitor.IsTrue("cache_bust"), "no cache-busting parameter is sent, so a cache can hide a failure");
+        check.NoteWeakerIf(
+            monitor.IsTrue("cache_bust"), "no cache-busting parameter is sent, so a cache can hide a failure; use an uncached URL");
         check.Set("ip-family", monitor["ip_family"]);
         SetCredentials();
+        check.NoteRedirects();
+        if (!check.GetBlock("headers").Any(header => IsAccept(header.Key)))
+        {
+            check.GetBlock("headers")["Accept"] = DefaultAccept;
+        }
 
         // The TLS settings also apply after a redirect from HTTP to HTTPS.
+        check.SetInsecure(monitor.IsTrue("ignore_tls"));
         SetExpiryWarning();
-        check.SetSkipVerify(monitor.IsTrue("ignore_tls"));
         if (type == "keyword")
         {
             SetKeyword();
@@ -197,7 +229,9 @@ internal sealed partial class KumaMonitorConverter(SourceRecord monitor, Planned
         check.SetHeaders(monitor.GetPairs("headers"));
     }
 
-    private void SetExpiryWarning() => check.Body["min-days-valid"] = monitor.IsTrue("expiry_notification") ? expiryDays : 0;
+    /// <summary>Uptime Kuma sends no expiry notification for a monitor that ignores TLS errors (handleTlsInfo).</summary>
+    private void SetExpiryWarning() =>
+        check.Body["min-days-valid"] = monitor.IsTrue("expiry_notification") && !monitor.IsTrue("ignore_tls") ? expiryDays : 0;
 
     /// <summary>Uptime Kuma serializes a JSON response again, without whitespace and optional escapes, before it searches it.</summary>
     private void SetKeyword()
@@ -205,19 +239,26 @@ internal sealed partial class KumaMonitorConverter(SourceRecord monitor, Planned
         var keyword = monitor["keyword"];
         var prefix = !monitor.IsTrue("invert_keyword") ? "" : keyword.Length > 0 ? "not-" : throw Unsupported("the keyword is empty");
 
-        // If the keyword indicates a failure, it must match every JSON encoding, or the failure would be missed.
-        var indicatesFailure = monitor.IsTrue("invert_keyword") != monitor.IsTrue("upside_down");
-        var isFragment = JsonFragmentRegex().IsMatch(keyword) || (indicatesFailure && JsonLiteralRegex().IsMatch(keyword));
-        if (isFragment || (indicatesFailure && JsonEscapableRegex().IsMatch(keyword)))
-        {
-            var tokens = isFragment ? JsonPunctuationRegex().Split(keyword).Where(token => token.Length > 0) : [keyword];
-            check.Set($"{prefix}regex", string.Join(@"\s*", tokens.Select(ToJsonTextPattern)));
-            check.Note("the keyword is a regular expression that allows JSON whitespace and escapes");
-        }
-        else
+        var isFragment = JsonFragmentRegex().IsMatch(keyword) || JsonLiteralRegex().IsMatch(keyword);
+        if (!isFragment && !JsonEscapableRegex().IsMatch(keyword))
         {
             check.Set($"{prefix}text", keyword);
+            return;
         }
+
+        var tokens = isFragment ? JsonPunctuationRegex().Split(keyword).Where(token => token.Length > 0) : [keyword];
+        var pattern = string.Join(@"\s*", tokens.Select(ToJsonTextPattern));
+        if (pattern.Length > MaxPatternLength)
+        {
+            const string Difference = "the keyword does not match JSON whitespace and escapes; shorten it and repeat the import";
+            check.Set($"{prefix}text", keyword);
+            check.NoteStricterIf(prefix.Length == 0, Difference);
+            check.NoteWeakerIf(prefix.Length > 0, Difference);
+            return;
+        }
+
+        check.Set($"{prefix}regex", pattern);
+        check.Note($"the keyword is a regular expression that allows JSON whitespace and escapes; for other content, use \"{prefix}text\"");
     }
 
     private void SetJsonQuery()
@@ -238,8 +279,8 @@ internal sealed partial class KumaMonitorConverter(SourceRecord monitor, Planned
         check.Body["json"] = op == "!="
             ? new JsonArray(comparison, new JsonObject { ["path"] = path, ["op"] = op, ["value"] = "null" })
             : new JsonArray(comparison);
-        check.NoteWeakerIf(op == "!=", "an object or array at the JSON path counts as a different value, not as a failure");
-        check.NoteStricterIf(monitor.IsTrue("upside_down"), "the JSON path is not found if it crosses an array without an index");
+        check.NoteWeakerIf(op == "!=", "an object or array at the JSON path counts as a different value, not as a failure; prefer =");
+        check.NoteStricterIf(true, "the JSON path is not found if it crosses an array without an index; add one, as in data.0.status");
         check.NoteStreaming();
         check.NoteWeakerIf(monitor.IsTrue("retry_only_on_status_code_failure"), "retries also apply to a failed JSON comparison");
     }
@@ -271,7 +312,7 @@ internal sealed partial class KumaMonitorConverter(SourceRecord monitor, Planned
     {
         check.SetTarget("smtp", GetEndpoint("25"));
         check.Set("tls", monitor["smtp_security"] switch { "secure" => "implicit", "nostarttls" => "none", _ => "starttls" });
-        check.NoteStricterIf(!monitor.Has("smtp_security"), "requires STARTTLS, which Uptime Kuma used only if the server offered it");
+        check.NoteStricterIf(!monitor.Has("smtp_security"), "requires STARTTLS; if the server does not offer it, set tls = none");
     }
 
     private void ConvertDns()
@@ -281,7 +322,7 @@ internal sealed partial class KumaMonitorConverter(SourceRecord monitor, Planned
         check.Body["dns"] = monitor["hostname"].Trim();
         check.Set("type", type);
         check.Set("server", servers is [var first, ..] ? JoinHostPort(first, monitor.GetOptional("port") ?? "53") : null);
-        check.NoteStricterIf(servers.Length > 1, "queries only the first name server");
+        check.NoteStricterIf(servers.Length > 1, "queries only the first name server; add a check for each of the others");
         if (monitor.GetRecords("conditions") is not { Count: > 0 } conditions)
         {
             return;
@@ -316,7 +357,7 @@ internal sealed partial class KumaMonitorConverter(SourceRecord monitor, Planned
 
         // Uptime Kuma ignores TLS errors of a WebSocket only if it uses a client certificate.
         SetExpiryWarning();
-        check.SetSkipVerify(monitor.IsTrue("ignore_tls") && monitor["auth_method"] == "mtls");
+        check.SetInsecure(monitor.IsTrue("ignore_tls") && monitor["auth_method"] == "mtls");
     }
 
     private void ConvertGrpc()

@@ -7,7 +7,8 @@ namespace ClusterMonitor.Seed.Configuration.Import;
 internal static partial class KumaNotificationConverter
 {
     private const string WebhookBody =
-        """{"msg": "{{message}}", "monitor": {"name": "{{name}}"}, "heartbeat": {"msg": "{{details}}", "time": "{{time}}"}}""";
+        """{"msg": "{{message}}", "monitor": {"name": "{{name}}"}, "heartbeat": """
+            + """{"status": {{resolved}}, "msg": "{{details}}", "time": "{{time}}"}}""";
 
     public static void Convert(SourceRecord config, PlannedEntry receiver, ImportPlan plan)
     {
@@ -130,7 +131,8 @@ internal static partial class KumaNotificationConverter
 
                 var body = format == "custom" ? ConvertTemplate(config["webhookCustomBody"], receiver) : WebhookBody;
                 receiver.SetTemplate(config["webhookURL"], body, config.GetPairs("webhookAdditionalHeaders"));
-                receiver.NoteIf(format != "custom", "the payload has only msg, monitor.name, heartbeat.msg and heartbeat.time");
+                receiver.NoteIf(
+                    format != "custom", "the payload has only msg, monitor.name and heartbeat.status, msg and time; set \"body\" for more");
                 break;
             case "GoogleChat":
                 receiver.SetGoogleChat(config["googleChatWebhookURL"]);
@@ -167,6 +169,7 @@ internal static partial class KumaNotificationConverter
             "name" or "NAME" or "monitorJSON.name" or "monitorJSON['name']" => "{{name}}",
             "heartbeatJSON.msg" or "heartbeatJSON['msg']" => "{{details}}",
             "heartbeatJSON.time" or "heartbeatJSON['time']" => "{{time}}",
+            "heartbeatJSON.status" or "heartbeatJSON['status']" => "{{resolved}}",
             "status" or "STATUS" => "{{kind}}",
             var other => throw Unsupported($"the body has the placeholder {PlannedEntry.Clean(other, 60)}, which has no equivalent"),
         });

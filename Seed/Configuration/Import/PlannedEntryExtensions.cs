@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using static ClusterMonitor.Seed.Configuration.Import.PlannedEntry;
 
@@ -10,6 +11,7 @@ internal static partial class PlannedEntryExtensions
     private const int MaxIntervalSeconds = 86_400;
     private const int MaxTimeoutSeconds = 120;
     private const string StricterPrefix = "stricter condition: ";
+    private const string WeakerPrefix = "weaker condition: ";
 
     public static string JoinHostPort(string host, string port) =>
         host.Contains(':', StringComparison.Ordinal) && !host.StartsWith('[') ? $"[{host}]:{port}" : $"{host}:{port}";
@@ -31,14 +33,17 @@ internal static partial class PlannedEntryExtensions
         check.Set("every", FormatDuration(every));
         check.Set("timeout", FormatDuration(limit));
         check.NoteIf(every != interval, $"runs every {FormatDuration(every)} instead of {FormatDuration(interval)}");
-        check.NoteStricterIf(limit < timeout, $"times out after {FormatDuration(limit)} instead of {FormatDuration(timeout)}");
+        check.NoteStricterIf(
+            limit < timeout,
+            $"times out after {FormatDuration(limit)} instead of {FormatDuration(timeout)}"
+                + (limit < MaxTimeoutSeconds ? "; raise \"every\" and \"timeout\" if needed" : ""));
         check.NoteWeakerIf(limit > timeout, $"times out after {FormatDuration(limit)} instead of {FormatDuration(timeout)}");
         return (every, limit);
     }
 
     /// <summary>Notes a case in which the probe succeeds although the original fails.</summary>
     public static void NoteWeakerIf(this PlannedEntry check, bool condition, string text) =>
-        check.NoteIf(condition, $"weaker condition: {text}");
+        check.NoteIf(condition, WeakerPrefix + text);
 
     /// <summary>Notes a case in which the probe fails although the original succeeds.</summary>
     public static void NoteStricterIf(this PlannedEntry check, bool condition, string text) =>
@@ -51,18 +56,31 @@ internal static partial class PlannedEntryExtensions
         var notes = check.Report.Notes;
         for (var i = 0; i < notes.Count; i++)
         {
-            notes[i] = notes[i].Replace(StricterPrefix, "weaker condition, because the check is inverted: ", StringComparison.Ordinal);
+            notes[i] = notes[i].Replace(StricterPrefix, "weaker condition, because the check is inverted: ", StringComparison.Ordinal)
+                .Replace(WeakerPrefix, "stricter condition, because the check is inverted: ", StringComparison.Ordinal);
         }
     }
 
-    public static void SetSkipVerify(this PlannedEntry check, bool isEnabled)
+    public static void SetInsecure(this PlannedEntry check, bool isEnabled)
     {
-        check.NoteStricterIf(isEnabled, "accepts any issuer, but fails if the certificate has expired or is for another name");
         if (isEnabled)
         {
-            check.Body["tls-skip-verify"] = true;
+            check.Body["tls-insecure"] = true;
         }
     }
+
+    /// <summary>Gatus and Uptime Kuma send most headers and the body to the target of any redirect.</summary>
+    public static void NoteRedirects(this PlannedEntry check)
+    {
+        var body = check.Body;
+        var hasRequestData = body.ContainsKey("body") || body.ContainsKey("user") || body.ContainsKey("password")
+            || body.ContainsKey("tls-cert") || (body["headers"] is JsonObject headers && headers.Any(header => !IsAccept(header.Key)));
+        check.NoteStricterIf(
+            hasRequestData && body.ContainsKey("http") && !body.ContainsKey("follow-redirects"),
+            "headers, credentials and the body are not sent after a redirect to another host, port or scheme; use the final URL");
+    }
+
+    public static bool IsAccept(string header) => header.Equals("Accept", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Gatus and Uptime Kuma follow a redirect even if its status is accepted. A check does so only for a status range.</summary>
     public static void SetStatuses(this PlannedEntry check, IEnumerable<string> statuses)
@@ -74,10 +92,16 @@ internal static partial class PlannedEntryExtensions
 
     /// <summary>Gatus and Uptime Kuma parse the whole body, whereas a check stops early to support unbounded streams.</summary>
     public static void NoteStreaming(this PlannedEntry check) => check.NoteWeakerIf(
-        check.Body.ContainsKey("json"), "a response that becomes invalid JSON or stalls after the compared values is accepted");
+        check.Body.ContainsKey("json"),
+        "a response that becomes invalid JSON or stalls after the compared values is accepted; compare its last value too");
 
-    public static void WarnAboutStreaming(this ImportPlan plan, IEnumerable<PlannedEntry> checks)
+    public static void WarnAboutHttp(this ImportPlan plan, IReadOnlyCollection<PlannedEntry> checks)
     {
+        if (checks.Any(check => !check.IsSkipped && check.Body.ContainsKey("http")))
+        {
+            plan.Warn("HTTP checks send the User-Agent ClusterMonitor by default; update firewall rules that depend on it");
+        }
+
         if (checks.Any(check => !check.IsSkipped && check.Body.ContainsKey("text")))
         {
             plan.Warn("weaker condition: a response of unknown length that stalls after the expected text is accepted");

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using System.Text.RegularExpressions;
+using ClusterMonitor.Client.Configuration;
 using ClusterMonitor.Seed.Configuration.Store;
 
 namespace ClusterMonitor.Seed.Configuration.Import;
@@ -8,7 +8,7 @@ namespace ClusterMonitor.Seed.Configuration.Import;
 /// A database row, JSON object or YAML mapping of another product. Tracks the keys that were read, so that the report can name the others.
 /// Keys ignore case and underscores, because Uptime Kuma spells them differently in its database and its export.
 /// </summary>
-internal sealed partial class SourceRecord
+internal sealed class SourceRecord
 {
     private readonly Dictionary<string, (string Key, YamlValue Value)> _fields = new(StringComparer.OrdinalIgnoreCase);
     private readonly HashSet<string> _readKeys = new(StringComparer.OrdinalIgnoreCase);
@@ -62,8 +62,13 @@ internal sealed partial class SourceRecord
 
     public string? GetOptional(string key) => this[key] is { Length: > 0 } text ? text : null;
 
-    public bool IsTrue(string key, bool defaultValue = false) =>
-        GetRaw(key).ToLowerInvariant() is { Length: > 0 } text ? text is "1" or "true" or "yes" or "on" : defaultValue;
+    public bool IsTrue(string key, bool defaultValue = false) => this[key].ToLowerInvariant() switch
+    {
+        "" => defaultValue,
+        "1" or "true" or "yes" or "y" or "on" => true,
+        "0" or "false" or "no" or "n" or "off" => false,
+        _ => throw Unsupported($"{key} must be true or false"),
+    };
 
     public double GetNumber(string key, double defaultValue = 0)
     {
@@ -94,7 +99,7 @@ internal sealed partial class SourceRecord
     public List<(string Key, string Value)> GetPairs(string key) =>
     [
         .. (GetStructure(key, value => value.Fields is not null, "an object")?.Fields ?? [])
-            .Select(field => (field.Key, GetText(key, field.Value))),
+            .Select(field => (Unescape(key, field.Key), GetText(key, field.Value))),
     ];
 
     private static string Normalize(string key) => key.Replace("_", "", StringComparison.Ordinal);
@@ -136,24 +141,22 @@ internal sealed partial class SourceRecord
         }
     }
 
-    /// <summary>Variables are never expanded, because a file must not be able to read the environment of the seed.</summary>
-    private string GetText(string key, YamlValue value)
-    {
-        if (value.Text is not { } text)
-        {
-            throw Unsupported($"{key} must be a single value");
-        }
+    private string GetText(string key, YamlValue value) => Unescape(key, value.Text ?? throw Unsupported($"{key} must be a single value"));
 
-        if (!_hasVariables)
+    /// <summary>Rejects variables that the request did not supply. A file must not be able to read the environment of the seed.</summary>
+    private string Unescape(string key, string text)
+    {
+        if (!_hasVariables || !text.Contains('$', StringComparison.Ordinal))
         {
             return text;
         }
 
-        return VariableRegex().Replace(text, match => match.Value == "$$"
-            ? "$"
-            : throw Unsupported($"{key} refers to an environment variable; replace it with its value, for example with envsubst"));
-    }
+        if (GatusVariables.FindNames(text).FirstOrDefault() is { } name)
+        {
+            throw Unsupported(
+                $"{key} refers to the environment variable {PlannedEntry.Clean(name, 60)}; provide its value (CLI: --expand-env)");
+        }
 
-    [GeneratedRegex(@"\$[$A-Za-z_{]")]
-    private static partial Regex VariableRegex();
+        return GatusVariables.Unescape(text);
+    }
 }

@@ -4,7 +4,7 @@ using YamlDotNet.Core.Events;
 namespace ClusterMonitor.Seed.Configuration.Import;
 
 /// <summary>A YAML scalar, sequence or mapping. The representation model of YamlDotNet limits neither depth nor alias expansion.</summary>
-internal sealed record YamlValue(long Line)
+internal sealed record YamlValue(long Line, string FileName = "")
 {
     /// <summary>The text of a scalar, which is empty for null.</summary>
     public string? Text { get; init; }
@@ -26,22 +26,33 @@ internal sealed class YamlTree
 
     private readonly Dictionary<AnchorName, YamlValue> _anchors = [];
     private readonly Parser _parser;
+    private readonly string _fileName;
     private int _mergedKeyCount;
     private int _valueCount;
 
-    private YamlTree(string text) => _parser = new Parser(new StringReader(text));
+    private YamlTree(string fileName, string text)
+    {
+        _fileName = fileName;
+        _parser = new Parser(new StringReader(text));
+    }
 
     /// <summary>Returns the root of each document.</summary>
     /// <exception cref="UserError">The text is not valid YAML.</exception>
     public static List<YamlValue> Parse(string fileName, string text)
     {
-        var tree = new YamlTree(text);
+        var tree = new YamlTree(fileName, text);
         try
         {
             return tree.ReadDocuments();
         }
         catch (YamlException e)
         {
+            // The scanner reports a tab at the start of the preceding token or of the file.
+            if (e.Message.Contains(" tab", StringComparison.Ordinal) && FindTabIndentation(text, e.Start.Line) is var (line, column))
+            {
+                throw new UserError($"{fileName}:{line}:{column}: invalid YAML: indent with spaces instead of tabs", e);
+            }
+
             throw new UserError($"{fileName}:{e.Start.Line}:{e.Start.Column}: invalid YAML: {e.Message}", e);
         }
         catch (Exception e) when (e is InvalidOperationException or ArgumentException)
@@ -49,6 +60,21 @@ internal sealed class YamlTree
             // The scanner reports some malformed input with these exceptions.
             throw new UserError($"{fileName}:{tree._parser.Current?.End.Line ?? 1}: invalid YAML", e);
         }
+    }
+
+    private static (int Line, int Column)? FindTabIndentation(string text, long firstLine)
+    {
+        var number = 0;
+        foreach (var line in text.AsSpan().EnumerateLines())
+        {
+            number++;
+            if (number >= firstLine && line.TrimStart(' ') is ['\t', ..])
+            {
+                return (number, line.IndexOf('\t') + 1);
+            }
+        }
+
+        return null;
     }
 
     private List<YamlValue> ReadDocuments()
@@ -77,10 +103,10 @@ internal sealed class YamlTree
         {
             _ when depth > MaxDepth => throw CreateError(start, $"nested more than {MaxDepth} levels deep"),
             _ when ++_valueCount > MaxValues => throw CreateError(start, $"more than {MaxValues:N0} values; split the file"),
-            Scalar { Style: ScalarStyle.Plain, Value: "~" or "null" } => new YamlValue(start.Start.Line) { Text = "" },
-            Scalar scalar => new YamlValue(start.Start.Line) { Text = scalar.Value },
-            SequenceStart => new YamlValue(start.Start.Line) { Items = ReadItems(depth) },
-            _ => new YamlValue(start.Start.Line) { Fields = ReadFields(depth) },
+            Scalar { Style: ScalarStyle.Plain, Value: "~" or "null" } => new YamlValue(start.Start.Line, _fileName) { Text = "" },
+            Scalar scalar => new YamlValue(start.Start.Line, _fileName) { Text = scalar.Value },
+            SequenceStart => new YamlValue(start.Start.Line, _fileName) { Items = ReadItems(depth) },
+            _ => new YamlValue(start.Start.Line, _fileName) { Fields = ReadFields(depth) },
         };
         return start.Anchor.IsEmpty ? value : _anchors[start.Anchor] = value;
     }

@@ -32,10 +32,13 @@ internal sealed class ChecksKind(ConfigFileCache<Dictionary<string, HoconObject>
 
     public IReadOnlyDictionary<string, HoconObject> GetFileEntries(ConfigSnapshot snapshot) => file.Get();
 
-    public bool IsSecret(HoconObject body, IReadOnlyList<string> path) =>
-        path is [var key] && CheckCatalog.Find(key)?.Syntax == TargetSyntax.Url
-        ? body.Find(path) is HoconScalar url && CheckTarget.RedactTokens(url.Text) != url.Text
-        : !PublicKeys.Contains(path[0]) && LegacyKeyMap.ChecksFile.Upgrade(body, [Name]).TryGet(path[0], out _);
+    public bool IsSecret(HoconObject body, IReadOnlyList<string> path) => path switch
+    {
+        ["headers", "Accept"] => false,
+        [var key] when CheckCatalog.Find(key)?.Syntax == TargetSyntax.Url =>
+            body.Find(path) is HoconScalar url && CheckTarget.RedactTokens(url.Text) != url.Text,
+        _ => !PublicKeys.Contains(path[0]) && LegacyKeyMap.ChecksFile.Upgrade(body, [Name]).TryGet(path[0], out _),
+    };
 
     public PreparedChange Prepare(string name, HoconObject? body, ConfigSnapshot snapshot, Caller caller)
     {

@@ -21,6 +21,7 @@ internal static partial class BodyTemplate
         ["subject"] = NotificationTextFormatter.FormatSubject,
         ["details"] = notification => ChatMessageFormatter.FormatWithoutSubject(notification, MaxMessageLength),
         ["kind"] = notification => NotificationJsonSerializer.FormatKind(notification.Kind),
+        ["resolved"] = notification => notification.Kind == NotificationKind.Resolved ? "1" : "0",
         ["severity"] = notification => notification.Severity.Word(),
         ["node"] = notification => string.Join(", ", notification.Alerts.Select(NotificationTextFormatter.FormatNodeName).Distinct()),
         ["name"] = notification => string.Join(", ", notification.Alerts.Select(NotificationTextFormatter.FormatDisplayName).Distinct()),
@@ -72,8 +73,8 @@ internal static partial class BodyTemplate
 
         try
         {
-            // This letter is valid only inside a string, and not as part of an escape sequence.
-            JsonDocument.Parse(PlaceholderRegex().Replace(template, "x")).Dispose();
+            // Substituting a letter makes parsing fail if a text placeholder is outside a string or inside an escape sequence.
+            JsonDocument.Parse(PlaceholderRegex().Replace(template, match => Split(match).Name == "resolved" ? "0" : "x")).Dispose();
             return null;
         }
         catch (JsonException e)

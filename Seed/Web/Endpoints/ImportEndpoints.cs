@@ -32,6 +32,11 @@ internal static class ImportEndpoints
                     : throw new UserError("\"files\" must be a list of objects with \"name\" and \"text\""),
             },
         };
+        foreach (var (name, value) in body.Variables ?? ImmutableDictionary<string, string?>.Empty)
+        {
+            import.Variables[name] = value ?? throw new UserError("the values of \"variables\" must be strings");
+        }
+
         if (import.Files.Sum(file => Encoding.UTF8.GetByteCount(file.Text)) > ImportRequest.MaxTotalBytes)
         {
             throw new UserError($"the files exceed {ImportRequest.MaxTotalBytes >> 20} MiB in total");

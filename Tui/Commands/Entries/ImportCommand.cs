@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.IO.Enumeration;
 
 namespace ClusterMonitor.Tui.Commands.Entries;
 
@@ -27,25 +28,67 @@ internal static class ImportCommand
             Name = run.Arguments.GetValue(name) ?? "",
         });
 
-        AddCheckImport(group, "uptime-kuma", "Uptime Kuma", "kuma.db, or a JSON export of version 1", KumaFileReader.Read);
-        AddCheckImport(group, "gatus", "Gatus", "Config file in YAML format", path => ReadFiles([path])[0]);
+        var database = new Argument<string>("FILE") { Description = "kuma.db, or a JSON export of version 1" };
+        var kuma = group.AddCommand("uptime-kuma", "Import checks, notifications and maintenance from Uptime Kuma");
+        kuma.Add(database);
+        ConfigureCheckImport(kuma, run => new ImportConfig { Files = { KumaFileReader.Read(run.Arguments.GetRequiredValue(database)) } });
+        AddGatus(group);
     }
 
-    private static void AddCheckImport(ProgramCommand group, string format, string product, string fileHelp, Func<string, ImportFile> read)
+    private static void AddGatus(ProgramCommand group)
     {
-        var file = new Argument<string>("FILE") { Description = fileHelp };
+        var paths = new Argument<string[]>("FILE") { Description = "Config files or directories", Arity = ArgumentArity.OneOrMore };
+        var expand = new Option<bool>("--expand-env") { Description = "Expand variables from the environment of this command" };
+        var command = group.AddCommand("gatus", "Import checks, notifications and maintenance from Gatus");
+        command.Add(paths, expand);
+        ConfigureCheckImport(command, run =>
+        {
+            var request = new ImportConfig { Files = { ReadFiles([.. run.Arguments.GetRequiredValue(paths).SelectMany(FindYamlFiles)]) } };
+            if (run.Arguments.GetValue(expand))
+            {
+                var names = request.Files.SelectMany(file => GatusVariables.FindNames(file.Text)).ToHashSet();
+                request.Variables.Add(run.Context.Environment.Where(variable => names.Contains(variable.Key)).ToDictionary());
+            }
+
+            return request;
+        });
+    }
+
+    /// <summary>Like Gatus, skips links to directories, and names with "..", which Kubernetes uses for copies of a ConfigMap.</summary>
+    private static List<string> FindYamlFiles(string path)
+    {
+        if (!Directory.Exists(path))
+        {
+            return [path];
+        }
+
+        try
+        {
+            var options = new EnumerationOptions { RecurseSubdirectories = true, IgnoreInaccessible = false, AttributesToSkip = 0 };
+            var entries = new FileSystemEnumerable<string>(path, (ref entry) => entry.ToSpecifiedFullPath(), options)
+            {
+                ShouldIncludePredicate = (ref entry) => !entry.IsDirectory && Path.GetExtension(entry.FileName) is ".yaml" or ".yml",
+                ShouldRecursePredicate = (ref entry) => !entry.Attributes.HasFlag(FileAttributes.ReparsePoint),
+            };
+            var files = entries.Where(file => !Path.GetRelativePath(path, file).Contains("..", StringComparison.Ordinal)).ToList();
+            files.Sort(StringComparer.Ordinal);
+            return files.Count > 0 ? files : throw new UserError($"{path} contains no .yaml or .yml files");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new UserError($"cannot read {path}: {e.Message}", e);
+        }
+    }
+
+    private static void ConfigureCheckImport(ProgramCommand command, Func<CommandInvocation, ImportConfig> readInput)
+    {
         var apprise = new Option<string>("--apprise-url")
         {
             HelpName = "URL",
             Description = "Apprise API server for notification services that have no built-in receiver",
         }.WithValidator(text => HostNames.TryParseUrl(text, out _) ? null : "must be a URL such as http://apprise.example:8000");
-        var command = group.AddCommand(format, $"Import checks, notifications and maintenance from {product}");
-        command.Add(file, apprise);
-        Configure(command, "entry", run => new ImportConfig
-        {
-            Files = { read(run.Arguments.GetRequiredValue(file)) },
-            AppriseUrl = run.Arguments.GetValue(apprise) ?? "",
-        });
+        command.Add(apprise);
+        Configure(command, "entry", run => new ImportConfig(readInput(run)) { AppriseUrl = run.Arguments.GetValue(apprise) ?? "" });
     }
 
     private static void Configure(ProgramCommand command, string noun, Func<CommandInvocation, ImportConfig> readInput)

@@ -56,6 +56,9 @@ public sealed class HttpOptionsTests
 
         var request = Assert.Single(other.Requests);
         Assert.Equal(("GET", "", false), (request.Method, request.Body, request.Headers.ContainsKey("Authorization")));
+
+        await ProbeHttpAsync(found.Url, http => http.Headers["Accept"] = "text/html").AssertPassedAsync();
+        Assert.Equal("text/html", other.Requests.Last().Headers["Accept"]);
     }
 
     [Theory]

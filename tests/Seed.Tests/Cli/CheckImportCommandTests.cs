@@ -24,4 +24,29 @@ public sealed class CheckImportCommandTests : UnifiedCliTestBase
         Assert.Empty(chat.Requests);
         Assert.Equal(ExitCodes.Failure, (await RunAsync("import", "uptime-kuma", file)).Code);
     }
+
+    [Fact]
+    public async Task Directory_is_merged_and_variables_are_expanded_on_request()
+    {
+        const string Alerting = "alerting: { slack: { webhook-url: 'https://chat.example/' } }";
+        const string Settings = "url: 'tcp://db.example:1', conditions: ['[CONNECTED] == true'], alerts: [{ type: slack }]";
+        var directory = Path.Combine(Folder.Path, "gatus");
+        Write("config.yaml", Alerting);
+        Write("..data/config.yaml", Alerting);
+        Write("a.yml", $"endpoints: [{{ name: a, {Settings} }}]");
+        Write("sites/b.yaml", $"endpoints: [{{ name: b, body: '$MONITOR_DATA', {Settings} }}]");
+
+        Assert.Contains("b.yaml:1: body refers to", await RunSuccessfullyAsync("import", "gatus", directory), StringComparison.Ordinal);
+        Assert.Matches(
+            "unchanged +checks/a(?s:.*)created +checks/b", await RunSuccessfullyAsync("import", "gatus", directory, "--expand-env"));
+        Write("copy.yaml", Alerting);
+        Assert.Contains("webhook-url conflicts with", (await RunAsync("import", "gatus", directory)).Error, StringComparison.Ordinal);
+
+        void Write(string name, string text)
+        {
+            var path = Path.Combine(directory, name);
+            Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+            File.WriteAllText(path, text);
+        }
+    }
 }

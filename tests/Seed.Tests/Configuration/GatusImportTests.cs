@@ -1,3 +1,5 @@
+using ClusterMonitor.Seed.Configuration.Import;
+
 namespace ClusterMonitor.Seed.Tests.Configuration;
 
 public sealed class GatusImportTests : CheckImportTestBase
@@ -48,10 +50,16 @@ public sealed class GatusImportTests : CheckImportTestBase
     [Theory]
     [InlineData(Http, "[STATUS] < 300; [STATUS] >= 200; [STATUS] != 204", "status = [200-203, 205-299]")]
     [InlineData(Http, "[STATUS] == any(200, 429); [RESPONSE_TIME] <= 300", "status = [200, 429], slower-than = 300ms")]
-    [InlineData(Http, "[CERTIFICATE_EXPIRATION] > 49h", "status = [100-599], min-days-valid = 3")]
+    [InlineData(Http, "[CERTIFICATE_EXPIRATION] > 49h", "status = [100-999], min-days-valid = 3")]
     [InlineData(Http, "[BODY] == pat(*a b*); [BODY] != pat(*c*)", "text = a b, not-text = c")]
     [InlineData(Http, "[BODY] == 1.0", """regex = "(?s)\\A\\s*(1\\.0)\\s*\\z" """)]
-    [InlineData(Http, "[BODY].a[0].b > 5; [BODY].c != []", """json = [{ path = a.0.b, op = ">=", value = 6 }, { path = c.0 }]""")]
+    [InlineData(Http, "[BODY].a[0].b > 5", """json = [{ path = a.0.b, op = ">=", value = 6 }]""")]
+    [InlineData(Http, "[BODY].c != []; [BODY].d == {}", """json = [{ path = c, op = "!=", value = "[]" }, { op = "=", value = "{}" }]""")]
+    [InlineData(Http, "len([BODY].a) > 1", """json = [{ path = "len(a)", op = ">=", value = 2 }]""")]
+    [InlineData(Http, "len([BODY]) == 3", """json = [{ path = "len($)", op = "=", value = 3 }]""")]
+    [InlineData(Http, "len([BODY]) > 0", """not-regex = "\\A(\\[\\s*\\])?\\z" """)]
+    [InlineData(Http, "has([BODY].errors) == false", """json = [{ path = "has(errors)", op = "=", value = false }]""")]
+    [InlineData(Http, "[STATUS] == 999", "status = [999]")]
     [InlineData(Http, "has([BODY].c) == true", """json = [{ path = c, op = "!=", value = "null" }]""")]
     [InlineData(Http, "[STATUS] == any(200, 302)", "status = [200, 302-302]")]
     [InlineData(Http, "[BODY] != pat(*</e>*)", """not-regex = "(?s)\\A\\s*(.*/*</*e/*>/*.*)\\s*\\z" """)]
@@ -68,12 +76,12 @@ public sealed class GatusImportTests : CheckImportTestBase
     }
 
     [Theory]
-    [InlineData(Http, "len([BODY].a) > 1")]
-    [InlineData(Http, "has([BODY].errors) == false")]
+    [InlineData(Http, "len([BODY].a) > many")]
+    [InlineData(Http, "has([BODY].errors) == maybe")]
     [InlineData(Http, "[IP] == 10.0.0.1")]
     [InlineData(Http, "[BODY].a == any(1, 2)")]
     [InlineData(Http, "[BODY].a == [BODY].b")]
-    [InlineData(Http, "[BODY].a != {}")]
+    [InlineData(Http, "[BODY].a != [1 2]")]
     [InlineData(Http, "[BODY].a == null")]
     [InlineData(Http, "[BODY] == a; [BODY] == b")]
     [InlineData(Http, "[STATUS] == 200; [CONNECTED] == false")]
@@ -87,7 +95,9 @@ public sealed class GatusImportTests : CheckImportTestBase
     [Theory]
     [InlineData(Http, "[BODY].a == 1", "", "weaker condition: a response that becomes invalid JSON")]
     [InlineData(Http, "[BODY].a != 1", "", "stricter condition: a comparison with !=")]
-    [InlineData(Http, "[CONNECTED] == false", "client: { insecure: true }", "weaker condition, because the check is inverted")]
+    [InlineData(Http, "[CONNECTED] == false", "headers: { X-Key: a }", "weaker condition, because the check is inverted")]
+    [InlineData(Http, "[RESPONSE_TIME] < 300", "", "stricter condition: the response time")]
+    [InlineData(Http, "[BODY].a < 5", "", "stricter condition: a missing or non-numeric a")]
     [InlineData("tcp://a.example:1", "[CONNECTED] == true", "body: PING", "weaker condition: does not wait")]
     [InlineData("ws://a.example/", "[CONNECTED] == true", "", "weaker condition: does not wait")]
     [InlineData("ws://a.example/", "[BODY] == pat(*a*)", "body: b", "weaker condition: the text can be in any response")]
@@ -106,6 +116,34 @@ public sealed class GatusImportTests : CheckImportTestBase
         Assert.Contains(
             "too large", Assert.Throws<UserError>(() => Import($"a0: &a0 x\n{aliases}endpoints: []")).Message, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public void Variables_are_expanded_once_and_an_unset_variable_skips_its_entry()
+    {
+        const string Text = """
+            endpoints:
+            - { name: a, url: "tcp://$HOST:1", body: "\0pa$$word$1 ${KEY}", enabled: ${ON}, conditions: &c ["[CONNECTED] == true"] }
+            - { name: b, url: "tcp://$HOST:1", enabled: $UNSET, conditions: *c }
+            """;
+        var request = new ImportConfig
+        {
+            Format = "gatus",
+            Files = { new ImportFile { Name = "a.yaml", Text = Text } },
+            Variables = { ["HOST"] = "a.example", ["KEY"] = "$HOST$$", ["ON"] = "false" },
+        };
+
+        var report = GatusConverter.Convert(request, Service).Apply(Admin);
+
+        AssertStored("checks", "a", """tcp = "a.example:1", send = "\\x00pa$word $HOST$$", enabled = false""");
+        Assert.Contains("variable UNSET", report.Entries[1].Reason, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("endpoints:\n  - name: a\n\turl: b")]
+    [InlineData("debug: true\nendpoints:\n\t- name: a")]
+    [InlineData("debug: true\nweb:\n\tport: 1")]
+    public void Tab_is_reported_in_its_line(string yaml) =>
+        Assert.StartsWith("config.yaml:3:", Assert.Throws<UserError>(() => Import(yaml)).Message, StringComparison.Ordinal);
 
     private ImportReport Import(string yaml) => Import("gatus", new ImportFile { Name = "config.yaml", Text = yaml });
 

@@ -146,7 +146,10 @@ public sealed class KumaImportTests : CheckImportTestBase
     [InlineData("type = push, pushToken = abcdefgh12, interval = 20, retryInterval = 600, maxretries = 1", "grace = 581s, retries = 1")]
     [InlineData("accepted_statuscodes = [200-299, 302]", "status = [200-299, 302-302]")]
     [InlineData("accepted_statuscodes = [302], maxredirects = 0", "status = [302]")]
-    [InlineData("""url = "http://a.example/", ignoreTls = 1, expiryNotification = 1""", "tls-skip-verify = true, min-days-valid = 21")]
+    [InlineData("""url = "http://a.example/", ignoreTls = 1, expiryNotification = 1""", "tls-insecure = true, min-days-valid = 0")]
+    [InlineData("""url = "http://a.example/", expiryNotification = 1""", "min-days-valid = 21")]
+    [InlineData("method = GET", "headers.Accept = \"text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8\"")]
+    [InlineData("headers.Accept = text/plain", "headers.Accept = text/plain")]
     [InlineData("headers.Content-Type = application/json", "headers.Content-Type = application/json")]
     [InlineData("type = ping, hostname = a, timeout = 48", "timeout = 10s")]
     [InlineData("type = ping, hostname = a, timeout = 30, ping_count = 1", "timeout = 30s")]
@@ -164,11 +167,13 @@ public sealed class KumaImportTests : CheckImportTestBase
     [InlineData("Störung 🔥", """{"m": "St\u00f6rung \uD83D\uDD25"}""")]
     [InlineData("<b>I/O", """{"m": "\u003cb\u003eI\/O"}""")]
     [InlineData(":false", """{"ok": false}""")]
-    public void Inverted_keyword_matches_the_spellings_of_json_encoders(string keyword, string body)
+    public void Keyword_matches_the_spellings_of_json_encoders(string keyword, string body)
     {
         ImportExport($"type = keyword, invertKeyword = true, keyword = \"{keyword}\"");
 
         var pattern = Assert.IsType<HoconScalar>(Store.Current.Find("checks", "it")!.ParseBody().FindAt(["not-regex"])).Text;
+        ImportExport($"type = keyword, keyword = \"{keyword}\"");
+        AssertStored("checks", "it", $"regex = {JsonSerializer.Serialize(pattern)}");
         var regex = new Regex(pattern, RegexOptions.NonBacktracking);
         Assert.Equal([true, true, false], new[] { keyword, body, """{"m": "ok"}""" }.Select(text => regex.IsMatch(text)));
     }
@@ -176,20 +181,41 @@ public sealed class KumaImportTests : CheckImportTestBase
     [Theory]
     [InlineData("maxredirects = 1", "redirects")]
     [InlineData("interval = 20, retryInterval = 60, maxretries = 1", "retries = 3")]
-    [InlineData("ignoreTls = true, upsideDown = true", "another name")]
+    [InlineData("headers.X-Key = a, upsideDown = true", "redirect")]
     [InlineData("type = ping, hostname = a, packetSize = 1472", "1472")]
     [InlineData("type = json-query, jsonPath = a, expectedValue = 1", "invalid JSON")]
-    [InlineData("domainExpiryNotification = true", "domain expiry")]
+    [InlineData("domainExpiryNotification = true, type = ping, hostname = example.com", "domain expiry")]
     public void Weaker_condition_is_reported(string monitor, string expected) => Assert.Contains(
         Assert.Single(ImportExport(monitor).Entries).Notes,
         note => note.StartsWith("weaker condition", StringComparison.Ordinal) && note.Contains(expected, StringComparison.Ordinal));
+
+    [Theory]
+    [InlineData("domainExpiryNotification = true, type = push, pushToken = abcdefgh12")]
+    [InlineData("domainExpiryNotification = true, type = ping, hostname = 10.0.0.1")]
+    [InlineData("domainExpiryNotification = true, type = ping, hostname = nas.lan")]
+    [InlineData("ignoreTls = true, headers.X-Key = a, maxredirects = 0")]
+    public void Equivalent_monitor_has_no_notes(string monitor)
+    {
+        var entry = Assert.Single(ImportExport(monitor).Entries);
+
+        Assert.Equal("created", entry.Change);
+        Assert.Empty(entry.Notes);
+    }
+
+    [Fact]
+    public void Member_of_a_paused_group_has_a_note()
+    {
+        using var database = CreateDatabase("UPDATE monitor SET active = 0 WHERE id = 1");
+
+        Assert.StartsWith("is paused", Assert.Single(ImportDatabase().Entries[2].Notes), StringComparison.Ordinal);
+    }
 
     [Fact]
     public void WebSocket_monitor_without_a_client_certificate_keeps_verifying_the_server()
     {
         ImportExport("""type = websocket-upgrade, url = "wss://a.example/", ignoreTls = true""");
 
-        Assert.Null(Store.Current.Find("checks", "it")!.ParseBody().FindAt(["tls-skip-verify"]));
+        Assert.Null(Store.Current.Find("checks", "it")!.ParseBody().FindAt(["tls-insecure"]));
     }
 
     [Theory]
@@ -202,6 +228,7 @@ public sealed class KumaImportTests : CheckImportTestBase
     [InlineData("authMethod = mtls, tlsCa = /etc/hostname", "not a file name")]
     [InlineData("headers = \"{\"", "headers must be an object")]
     [InlineData("interval = soon", "interval must be")]
+    [InlineData("active = maybe", "must be true or false")]
     [InlineData("parent = 1", "nested")]
     public void Monitor_without_an_equivalent_is_skipped(string monitor, string expected)
     {
@@ -226,7 +253,7 @@ public sealed class KumaImportTests : CheckImportTestBase
         if (expected is null)
         {
             Assert.Equal(["skipped", "created"], report.Entries.Select(entry => Client.Dtos.ImportedEntryDto.From(entry).Change));
-            Assert.Equal(["its receiver kuma-n was not imported"], report.Entries[1].Notes);
+            Assert.Equal(["its receiver kuma-n was not imported; add a receiver and a route for this check"], report.Entries[1].Notes);
         }
         else
         {

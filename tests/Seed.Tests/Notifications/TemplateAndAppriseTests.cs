@@ -34,6 +34,10 @@ public sealed class TemplateAndAppriseTests
     }
 
     [Fact]
+    public async Task Resolved_placeholder_can_be_a_json_number() =>
+        Assert.Equal("[0]", (await SendAsync("application/json", "[{{resolved}}]")).Body);
+
+    [Fact]
     public async Task Html_is_escaped_once() =>
         Assert.Equal(Markup, WebUtility.HtmlDecode((await SendAsync("text/html", "{{rule | html}}")).Body));
 

@@ -14,7 +14,15 @@ const FORMATS = [
     apprise: true,
     read: readKumaFiles,
   },
-  { format: 'gatus', title: 'Import from Gatus', hint: 'Choose the config.yaml of Gatus.', accept: '.yaml,.yml', apprise: true },
+  {
+    format: 'gatus',
+    title: 'Import from Gatus',
+    hint: 'Choose config.yaml, or all files of the config directory.',
+    accept: '.yaml,.yml',
+    multiple: true,
+    apprise: true,
+    fields: [{ path: 'variables', type: 'map', label: 'Environment variables (optional)', hint: 'One NAME=value per line.' }],
+  },
 ];
 
 export function initImportButtons() {

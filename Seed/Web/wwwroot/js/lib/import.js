@@ -26,6 +26,7 @@ import { pluralize } from './format.js';
  * @property {boolean} [multiple] Whether several files can be imported together.
  * @property {boolean} [named] Whether the file becomes a single entry whose name the user can choose.
  * @property {boolean} [apprise] Whether the file has notifications that can require an Apprise API server.
+ * @property {import('./fields.js').FieldSpec[]} [fields] Additional options of the format.
  * @property {(files: File[]) => Promise<{ name: string, text: string }[]>} [read] Extracts the text to upload from the chosen files.
  */
 
@@ -90,7 +91,9 @@ async function readText(files) {
  * @param {ImportOptions} options
  * @returns {Promise<ImportedEntry[]>} The entries that were imported, which are none if the user canceled.
  */
-export async function openImportDialog({ format, title, hint, accept, multiple = false, named = false, apprise = false, read = readText }) {
+export async function openImportDialog({
+  format, title, hint, accept, multiple = false, named = false, apprise = false, fields = [], read = readText,
+}) {
   const fileField = renderField({ path: 'files', label: multiple ? 'Files' : 'File', hint });
   const input = Object.assign(/** @type {HTMLInputElement} */ (fileField.querySelector('input')), { type: 'file', accept, multiple });
   const nameField = named && renderField({ path: 'name', label: 'Name', placeholder: 'Derived from the file' });
@@ -98,7 +101,8 @@ export async function openImportDialog({ format, title, hint, accept, multiple =
     path: 'apprise_url', label: 'Apprise API server (optional)', hint: 'For notification services that have no built-in receiver.',
   });
   const report = h('div', { class: 'import-report stack', 'aria-live': 'polite' });
-  const getOptions = () => ({ ...nameField && readFields(nameField), ...appriseField && readFields(appriseField) });
+  const optionFields = [nameField, appriseField, ...fields.map(spec => renderField(spec))].flatMap(field => field ? [field] : []);
+  const getOptions = () => Object.assign({}, ...optionFields.map(field => readFields(field)));
   const getInput = () => JSON.stringify([getOptions(), [...input.files ?? []].map(file => [file.name, file.size, file.lastModified])]);
 
   /** @type {ImportedEntry[]} */
@@ -138,7 +142,7 @@ export async function openImportDialog({ format, title, hint, accept, multiple =
     title,
     wide: true,
     submitLabel: 'Import',
-    content: [fileField, nameField, appriseField, report],
+    content: [fileField, ...optionFields, report],
     submit: async () => {
       // Another name can replace another entry, so the user must see its report first.
       if (previewedInput !== getInput()) {
