@@ -15,6 +15,7 @@ import sqlite3
 import statistics
 import subprocess
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 from boards import option
 from cluster import Cluster, cpu_seconds, free_port, private_mib, program, publish, until
@@ -25,6 +26,7 @@ BURST = option("--burst", 200)
 RETIRED = option("--retired", 10_000)
 ROUNDS = option("--rounds", 3)
 IDLE_SECONDS = option("--idle", 60)
+WARM_UP_SECONDS = 120
 ARCHIVED_STAGE = 2
 FAST_RETIREMENT = "monitor.cluster.retire-after = 1s\nmonitor.seed.history { compact-every = 5s, compact-after = 0s }\n"
 
@@ -139,11 +141,11 @@ def measure(fleets: list[Fleet]) -> None:
         fleet.record("start-up time (s)", time.monotonic() - start)
         fleet.record("start-up CPU time (s)", cpu_seconds(fleet.server.pid))
         fleet.cluster.end()
-    for fleet in fleets:
-        fleet.start()
-    for fleet in fleets:
-        fleet.boot("web-kept", NODES)
-    time.sleep(IDLE_SECONDS)  # Warm-up.
+    # Tiered compilation continues for minutes, so both seeds must have the same age.
+    with ThreadPoolExecutor() as executor:
+        list(executor.map(Fleet.start, fleets))
+        list(executor.map(lambda each: each.boot("web-kept", NODES), fleets))
+    time.sleep(WARM_UP_SECONDS)
     before = [cpu_seconds(fleet.server.pid) for fleet in fleets]
     time.sleep(IDLE_SECONDS)
     for fleet, start_cpu in zip(fleets, before, strict=True):
