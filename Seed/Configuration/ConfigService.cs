@@ -295,9 +295,14 @@ internal sealed partial class ConfigService(IEnumerable<IConfigKind> kinds, Conf
 
     private static PreparedChange PrepareBody(IConfigKind kind, string name, HoconObject body, ConfigSnapshot snapshot, Caller caller)
     {
+        var text = ConfigJson.Serialize(body);
+        if (text.Contains(ConfigSecrets.Placeholder, StringComparison.Ordinal))
+        {
+            text = ConfigJson.Serialize(ConfigSecrets.Restore(kind, body, ReadStored(kind, name, snapshot)));
+        }
+
         // Parse the body again so that each value has a unique position, which identifies the field in errors.
-        var restored = ConfigJson.Serialize(ConfigSecrets.Restore(kind, body, ReadStored(kind, name, snapshot)));
-        return Prepare(kind, name, ParseBody(kind, name, restored), snapshot, caller);
+        return Prepare(kind, name, ParseBody(kind, name, text), snapshot, caller);
     }
 
     private static PreparedChange Prepare(IConfigKind kind, string name, HoconObject? body, ConfigSnapshot snapshot, Caller caller)

@@ -1,5 +1,3 @@
-using ClusterMonitor.Client.Configuration;
-
 namespace ClusterMonitor.Seed.Configuration.Import;
 
 /// <summary>Expands and merges config files, following LoadConfiguration in config/config.go of Gatus.</summary>

@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using ClusterMonitor.Client.Configuration;
 using static ClusterMonitor.Seed.Configuration.Import.PlannedEntry;
 using static ClusterMonitor.Seed.Configuration.Import.PlannedEntryExtensions;
 using static ClusterMonitor.Seed.Configuration.Import.SourceRecord;

@@ -278,6 +278,12 @@ internal sealed class ImportPlan(ImportConfig request, ConfigService service)
         }
 
         var kind = entry.Report.Kind;
+        if (kind == ChecksFile.Kind && service.Snapshot.Find(kind, entry.Name)?.Body == ConfigJson.Serialize(body))
+        {
+            // An identical check has the origin label, and no keys to keep or report.
+            return body;
+        }
+
         var stored = Parse(current);
         Require(current.Source != ConfigItemSource.Default, "a built-in entry has this name; choose another name");
         _ownership.EnsureOwned(entry, body, stored);

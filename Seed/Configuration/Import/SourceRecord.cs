@@ -1,5 +1,4 @@
 using System.Text.Json;
-using ClusterMonitor.Client.Configuration;
 using ClusterMonitor.Seed.Configuration.Store;
 
 namespace ClusterMonitor.Seed.Configuration.Import;

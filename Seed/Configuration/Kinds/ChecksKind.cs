@@ -48,8 +48,7 @@ internal sealed class ChecksKind(ConfigFileCache<Dictionary<string, HoconObject>
         }
 
         body = LegacyKeyMap.ChecksFile.Upgrade(body, [name]);
-        CheckReader.Read(name, body);
-        var check = CheckReader.Read(name, body.WithoutEnabledKey())!;
+        var check = CheckReader.Read(name, body) ?? CheckReader.Read(name, body.WithoutEnabledKey())!;
         if (check.Task.Kind == CheckKind.Command)
         {
             KindHelpers.RequireRunActions(caller, "command");
