@@ -58,6 +58,7 @@ internal static class SeriesLabel
             "system.disk.operations" => $"disk {direction} operations {device}",
             "system.disk.operation_time" => $"disk {direction} time {device}",
             "system.disk.io_time" => $"disk busy {device}",
+            "system.disk.weighted_io_time" => $"disk queue {device}",
             "system.filesystem.usage" or "system.filesystem.utilization" => $"space {state} {mount}",
             "system.filesystem.limit" => $"total space {mount}",
             "system.filesystem.inodes.usage" => $"inodes {state} {mount}",

@@ -6,7 +6,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// total. A disk is omitted until its first read or write since boot.
 /// </remarks>
 internal sealed class DiskstatsCollector(string procPath, string sysPath)
-    : DeviceCollector("diskstats", $"{procPath}/diskstats", SystemMetrics.DiskSeriesCount)
+    : DeviceCollector("diskstats", $"{procPath}/diskstats", SystemMetrics.DiskSeriesCount + 1)
 {
     // /proc/diskstats always uses 512-byte sectors, regardless of the disk's sector size.
     private const int SectorBytes = 512;
@@ -42,6 +42,7 @@ internal sealed class DiskstatsCollector(string procPath, string sysPath)
             var writeMs = line.ReadInt64();
             line.Skip(1);
             var busyMs = line.ReadInt64();
+            var weightedMs = line.ReadInt64();
             if (reads == 0 && writes == 0)
             {
                 continue;
@@ -55,6 +56,7 @@ internal sealed class DiskstatsCollector(string procPath, string sysPath)
             row[4] = readMs;
             row[5] = writeMs;
             row[6] = busyMs;
+            row[7] = weightedMs;
         }
 
         return devices.EndRead();
@@ -113,5 +115,6 @@ internal sealed class DiskstatsCollector(string procPath, string sysPath)
         return false;
     }
 
-    protected override IEnumerable<MetricDescriptor> CreateDescriptors(string device) => SystemMetrics.DescribeDisk(device);
+    protected override IEnumerable<MetricDescriptor> CreateDescriptors(string device) => SystemMetrics.DescribeDisk(device)
+        .Append(MetricDescriptor.Of("system.disk.weighted_io_time", "s", MetricKind.Counter, -3, ("device", device)));
 }

@@ -41,6 +41,7 @@ internal sealed class LinuxMachine(
             new DiskstatsCollector(_procPath, _sysPath),
             network,
             new NetClassCollector(_sysPath, network.Devices),
+            new NetstatCollector(_procPath),
             new PressureCollector(_procPath),
             new KernelTableCollector(_procPath),
             new TimexCollector(),

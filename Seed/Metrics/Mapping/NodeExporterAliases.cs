@@ -58,6 +58,7 @@ internal static class NodeExporterAliases
         ["node_disk_read_time_seconds_total"] = Rename("system.disk.operation_time", Read),
         ["node_disk_write_time_seconds_total"] = Rename("system.disk.operation_time", Write),
         ["node_disk_io_time_seconds_total"] = Rename("system.disk.io_time"),
+        ["node_disk_io_time_weighted_seconds_total"] = Rename("system.disk.weighted_io_time"),
 
         ["node_filesystem_size_bytes"] = Rename("system.filesystem.limit"),
         ["node_filesystem_avail_bytes"] = Rename("system.filesystem.usage", ("state", "free")),
@@ -83,6 +84,31 @@ internal static class NodeExporterAliases
         ["node_filefd_allocated"] = Rename("system.linux.file_handles.usage"),
         ["node_filefd_maximum"] = Rename("system.linux.file_handles.limit"),
 
+        ["node_netstat_Tcp_CurrEstab"] = Rename("system.linux.tcp.established"),
+        ["node_netstat_Tcp_ActiveOpens"] = Rename("system.linux.tcp.opens", ("type", "active")),
+        ["node_netstat_Tcp_PassiveOpens"] = Rename("system.linux.tcp.opens", ("type", "passive")),
+        ["node_netstat_Tcp_InSegs"] = Rename("system.linux.tcp.segments", Receive),
+        ["node_netstat_Tcp_OutSegs"] = Rename("system.linux.tcp.segments", Transmit),
+        ["node_netstat_Tcp_RetransSegs"] = Rename("system.linux.tcp.retransmits"),
+        ["node_netstat_Tcp_InErrs"] = Rename("system.linux.tcp.errors"),
+        ["node_netstat_Tcp_OutRsts"] = Rename("system.linux.tcp.resets"),
+        ["node_netstat_TcpExt_ListenDrops"] = Rename("system.linux.tcp.listen_drops"),
+        ["node_netstat_TcpExt_ListenOverflows"] = Rename("system.linux.tcp.listen_overflows"),
+        ["node_netstat_TcpExt_TCPSynRetrans"] = Rename("system.linux.tcp.syn_retransmits"),
+        ["node_netstat_Udp_InDatagrams"] = Rename("system.linux.udp.datagrams", Receive),
+        ["node_netstat_Udp_OutDatagrams"] = Rename("system.linux.udp.datagrams", Transmit),
+        ["node_netstat_Udp_InErrors"] = Rename("system.linux.udp.errors", ("type", "receive")),
+        ["node_netstat_Udp_NoPorts"] = Rename("system.linux.udp.errors", ("type", "no_port")),
+        ["node_netstat_Udp_RcvbufErrors"] = Rename("system.linux.udp.buffer_errors", Receive),
+        ["node_netstat_Udp_SndbufErrors"] = Rename("system.linux.udp.buffer_errors", Transmit),
+        ["node_sockstat_sockets_used"] = Rename("system.linux.sockets"),
+        ["node_sockstat_TCP_inuse"] = Rename("system.linux.tcp.sockets"),
+        ["node_sockstat_TCP_orphan"] = Rename("system.linux.tcp.orphaned"),
+        ["node_sockstat_TCP_tw"] = Rename("system.linux.tcp.time_wait"),
+        ["node_sockstat_TCP_alloc"] = Rename("system.linux.tcp.allocated"),
+        ["node_sockstat_TCP_mem"] = Rename("system.linux.tcp.memory_pages"),
+        ["node_sockstat_UDP_inuse"] = Rename("system.linux.udp.sockets"),
+
         ["node_time_seconds"] = CreateTime,
         ["node_boot_time_seconds"] = Rename("system.linux.boot_time"),
         ["node_timex_sync_status"] = Rename("system.linux.clock.synchronized"),
@@ -97,6 +123,7 @@ internal static class NodeExporterAliases
         ["node_hwmon_chip_names"] = CreateChipNames,
         ["node_systemd_unit_state"] = CreateUnitStates,
         ["node_uname_info"] = CreateUnameInfo,
+        ["node_exporter_build_info"] = CreateBuildInfo,
     };
 
     private delegate IEnumerable<MappedSeries> AliasFactory(string name, MetricSchema schema);
@@ -184,6 +211,11 @@ internal static class NodeExporterAliases
         {
             NodeNameLabel = "nodename",
         };
+
+    /// <summary>The dashboards of the node mixin list hosts by this series.</summary>
+    private static IEnumerable<MappedSeries> CreateBuildInfo(string name, MetricSchema schema) =>
+        from column in FindColumns(schema, "system.linux.threads")
+        select new MappedSeries(SeriesNames.CreateLabels(name, []), new ColumnFormula([]) { Constant = 1 });
 
     private static LabelSet CreateLabels(string name, MetricDescriptor metric, params string[] omittedKeys) => SeriesNames.CreateLabels(
         name,

@@ -14,16 +14,17 @@ public sealed class DiskstatsCollectorTests
             tree.WithFile($"sys/block/{disk}/device/x", "");
         }
 
-        var disks = new DeviceTable(7);
+        var disks = new DeviceTable(8);
         DiskstatsCollector.Parse(ProcFixture.Read("server-4.14", "diskstats"), new PhysicalDiskFilter(tree.Sys), disks);
         Assert.Equal(["sda", "sdb", "nvme0n1", "xvde1"], Enumerable.Range(0, disks.Count).Select(disks.GetLabel));
-        Assert.Equal([83456789L * 512, 456789012L * 512, 1034567, 9876543, 567890, 8765432, 3456789], disks.GetValues(0).ToArray());
+        Assert.Equal(
+            [83456789L * 512, 456789012L * 512, 1034567, 9876543, 567890, 8765432, 3456789, 9333322], disks.GetValues(0).ToArray());
     }
 
     [Fact]
     public void Parses_the_extended_format_of_newer_kernels()
     {
-        var disks = new DeviceTable(7);
+        var disks = new DeviceTable(8);
         DiskstatsCollector.Parse(ProcFixture.Read("vm-6.18", "diskstats"), NoSysfs, disks);
         Assert.Equal("vda", disks.GetLabel(0));
         Assert.Equal(1, disks.Count);
@@ -33,7 +34,7 @@ public sealed class DiskstatsCollectorTests
     [Fact]
     public void Schema_changes_only_when_a_disk_is_added_or_removed()
     {
-        var disks = new DeviceTable(7);
+        var disks = new DeviceTable(8);
         var both = "8 0 sda 1 0 8 1 1 0 8 1 0 1 1\n8 16 sdb 2 0 8 1 1 0 8 1 0 1 1\n"u8;
         var one = "8 0 sda 3 0 8 1 1 0 8 1 0 1 1\n"u8;
         Assert.True(DiskstatsCollector.Parse(both, NoSysfs, disks));
@@ -53,7 +54,7 @@ public sealed class DiskstatsCollectorTests
 
         static IEnumerable<string> ParseDiskNames(string text)
         {
-            var disks = new DeviceTable(7);
+            var disks = new DeviceTable(8);
             DiskstatsCollector.Parse(Encoding.ASCII.GetBytes(text), NoSysfs, disks);
             return [.. Enumerable.Range(0, disks.Count).Select(disks.GetLabel)];
         }

@@ -39,6 +39,15 @@ public sealed class KernelStateCollectorTests : IDisposable
     }
 
     [Fact]
+    public void Protocol_counters_are_found_by_name_and_absent_fields_are_missing()
+    {
+        _machine.WithFile("proc/net/netstat", "TcpExt: Other ListenOverflows ListenDrops\nTcpExt: -1 3 5\nIpExt: InOctets\nIpExt: 9\n");
+        using var driver = new CollectorDriver(new NetstatCollector(_machine.Proc));
+
+        Assert.Equal([5, 3, MetricValue.Missing], driver.Advance(1).Values);
+    }
+
+    [Fact]
     public void Memory_errors_are_reported_per_controller()
     {
         _machine.WithFile("sys/devices/system/edac/mc/mc1/ce_count", "5\n").WithFile("sys/devices/system/edac/mc/mc1/ue_count", "2\n")

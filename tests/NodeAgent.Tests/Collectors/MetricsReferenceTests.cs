@@ -186,6 +186,7 @@ public sealed class MetricsReferenceTests : IDisposable
             .WithFile("proc/self/mountinfo", $"36 25 254:0 / {_machine.Root} rw - ext4 /dev/vda1 rw\n")
             .WithFile("sys/block/vda/device/x", "")
             .WithFile("sys/class/net/eth0/device/x", "").WithFile("sys/class/net/eth0/operstate", "up\n")
+            .WithFile("proc/net/snmp", "").WithFile("proc/net/netstat", "").WithFile("proc/net/sockstat", "")
             .WithFile("proc/sys/fs/file-nr", "1\t0\t9\n").WithFile("proc/sys/net/netfilter/nf_conntrack_count", "1\n")
             .WithFile("sys/devices/system/edac/mc/mc0/ce_count", "0\n")
             .WithFile("proc/sys/kernel/osrelease", "6.1.0-28-amd64\n").WithFile("lib/modules/6.1.0-28-amd64/modules.dep", "")

@@ -63,6 +63,7 @@ public sealed partial class NodeExporterAliasTests
         [
             "stat", "loadavg", "meminfo", "vmstat", "diskstats", "net/dev", "pressure/cpu", "pressure/io", "pressure/memory",
             "sys/fs/file-nr", "sys/net/netfilter/nf_conntrack_count", "sys/net/netfilter/nf_conntrack_max",
+            "net/snmp", "net/snmp6", "net/netstat", "net/sockstat",
         ];
         foreach (var file in files.Where(f => KernelFile.ReadTextOrNull($"/proc/{f}") is not null))
         {
@@ -75,7 +76,7 @@ public sealed partial class NodeExporterAliasTests
             [
                 new StatCollector(proc), new LoadavgCollector(proc), new MeminfoCollector(proc), new VmstatCollector(proc),
                 new DiskstatsCollector(proc, "/sys"), network, new NetClassCollector("/sys", network.Devices), new PressureCollector(proc),
-                new KernelTableCollector(proc), new TimexCollector(), new FilesystemCollector(""),
+                new KernelTableCollector(proc), new TimexCollector(), new FilesystemCollector(""), new NetstatCollector(proc),
             ],
             TimeProvider.System,
             Assert.Fail);
@@ -114,7 +115,8 @@ public sealed partial class NodeExporterAliasTests
         string[] arguments =
         [
             "--web.listen-address=127.0.0.1:0", $"--path.procfs={proc}", "--collector.disable-defaults", "--no-collector.netdev.netlink",
-            "--collector.filesystem.fs-types-exclude=^$", "--collector.diskstats.device-exclude=^$",
+            "--collector.filesystem.fs-types-exclude=^$", "--collector.diskstats.device-exclude=^$", "--collector.netstat",
+            "--collector.sockstat",
             .. collectors.Select(c => $"--collector.{c}"),
         ];
         using var exporter = Process.Start(new ProcessStartInfo("prometheus-node-exporter", arguments) { RedirectStandardError = true })!;
