@@ -2,7 +2,7 @@ namespace ClusterMonitor.Client.Dtos;
 
 /// <summary>One line of the report of <c>clustermonitor import</c>.</summary>
 /// <param name="Source">The file and line that define the entry.</param>
-/// <param name="Status"><c>working</c>, <c>no-data</c> or <c>unsupported</c>.</param>
+/// <param name="Status"><c>working</c>, <c>no-data</c>, <c>inlined</c> or <c>unsupported</c>.</param>
 /// <param name="Change"><c>created</c>, <c>updated</c>, <c>unchanged</c> or <c>skipped</c>.</param>
 /// <param name="Reason">The reason why the entry is not supported.</param>
 internal sealed record ImportedEntryDto(
@@ -19,7 +19,13 @@ internal sealed record ImportedEntryDto(
         entry.Kind,
         entry.Name,
         entry.Source,
-        entry.Status switch { ImportStatus.Working => "working", ImportStatus.NoData => "no-data", _ => "unsupported" },
+        entry.Status switch
+        {
+            ImportStatus.Working => "working",
+            ImportStatus.NoData => "no-data",
+            ImportStatus.Inlined => "inlined",
+            _ => "unsupported",
+        },
         entry.Change.Length > 0 ? entry.Change : "skipped",
         entry.Reason.Length > 0 ? entry.Reason : null,
         entry.MissingMetrics,
@@ -30,12 +36,14 @@ internal sealed record ImportedEntryDto(
 /// <param name="DryRun">Whether to return the report without changing anything.</param>
 /// <param name="AppriseUrl">The Apprise API server for notification services that have no built-in receiver.</param>
 /// <param name="Variables">The values of the environment variables in a Gatus config.</param>
+/// <param name="Jobs">Mappings of Prometheus job names, in the format OLD=NEW.</param>
 internal sealed record ImportRequest(
     IReadOnlyList<ImportFileDto>? Files,
     string? Name = null,
     bool? DryRun = null,
     string? AppriseUrl = null,
-    IReadOnlyDictionary<string, string?>? Variables = null)
+    IReadOnlyDictionary<string, string?>? Variables = null,
+    IReadOnlyList<string?>? Jobs = null)
 {
     /// <summary>Keeps the request below the maximum message size.</summary>
     public const int MaxTotalBytes = 2 << 20;

@@ -25,11 +25,13 @@ internal sealed class BoardRequestHandler
     {
         _service = service;
         _time = time;
-        var sender = new BoardQuerySender(router);
-        _evaluator = new BoardEvaluator(sender.SendAsync, lateSamples, time);
-        _applications = new ApplicationBoardService(sender.SendAsync, time);
-        _explorer = new MetricExplorer(_evaluator, sender.SendAsync, time);
+        QuerySender = new BoardQuerySender(router);
+        _evaluator = new BoardEvaluator(QuerySender.SendAsync, lateSamples, time);
+        _applications = new ApplicationBoardService(QuerySender.SendAsync, time);
+        _explorer = new MetricExplorer(_evaluator, QuerySender.SendAsync, time);
     }
+
+    public BoardQuerySender QuerySender { get; }
 
     public async Task<IMessage> HandleAsync(BoardQuery query)
     {
@@ -89,7 +91,7 @@ internal sealed class BoardRequestHandler
 
     /// <summary>Returns the names of the metrics that nodes have reported recently.</summary>
     /// <exception cref="UserError">The names cannot be read.</exception>
-    public async Task<HashSet<string>> ListMetricsAsync(ResolvedScope? scope) =>
+    private async Task<HashSet<string>> ListMetricsAsync(ResolvedScope? scope) =>
     [
         .. await _evaluator
             .ListValuesAsync(LabelSet.NameLabel, "", _time.GetUtcNow().AddHours(-12).ToUnixTimeMilliseconds(), scope)

@@ -65,11 +65,6 @@ internal sealed class RuleRequestHandler(ICanTell router)
         return new OperatorDone(result) { Text = result.Text + string.Concat(warnings.Select(warning => $". Warning: {warning}")) };
     }
 
-    /// <summary>Returns a <see cref="RuleStatusList"/> with the metrics that valid rules lack, or a <see cref="QueryRefused"/>.</summary>
-    public Task<IMessage> ValidateAsync(IReadOnlyDictionary<string, HoconObject> rules) => rules.Count == 0
-        ? Task.FromResult<IMessage>(new RuleStatusList())
-        : AskAsync(new RuleStatusQuery { Drafts = { rules.ToDictionary(rule => rule.Key, rule => ConfigJson.Serialize(rule.Value)) } });
-
     private static RuleStatus? GetStatus(ConfigItem item, IReadOnlyDictionary<string, RuleStatus>? statuses)
     {
         var status = statuses?.GetValueOrDefault(item.Name);

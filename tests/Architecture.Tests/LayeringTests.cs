@@ -56,7 +56,7 @@ public sealed class LayeringTests
         ("Seed.Expiry", "Common Auth.Accounts Certificates Configuration.Store"),
         ("Seed.Clustering.Sharding", "Common Storage Metrics Membership Nodes Fleet"),
         ("Seed.Configuration", "Common Maintenance Notifications Alerts Certificates Storage Auth Auth.Accounts "
-            + "Configuration.Store Checks PromQL Boards Pushes"),
+            + "Configuration.Store Checks Metrics PromQL Boards Pushes"),
         ("Seed.Web", "Common Outbound PromQL Notifications Storage Storage.Legacy Auth Audit Auth.Accounts "
             + "Configuration.Store Reports Configuration Configuration.Shared Pushes"),
         ("Seed.Storage.Backup", "Common Storage Metrics Certificates Clustering.Sharding Audit Configuration.Store"),

@@ -59,6 +59,22 @@ public sealed class RuleStatusTests : IAsyncLifetime
         Assert.Contains("Created 0, updated 0; 2 unchanged", (await RunAsync("import", "prometheus-rules", "alerts.yml")).Out);
         Assert.Matches("NoLeader +disabled", (await RunAsync("rule", "list")).Out);
         Assert.Contains("config.import", (await RunAsync("audit", "list", "--json")).Out);
+
+        await File.WriteAllTextAsync(Path.Combine(_fleet.Folder, "mixin.yml"), """
+            groups:
+            - name: mixin
+              rules:
+              - { record: "instance:load", expr: "node_load1{job='node'}" }
+              - { alert: Mapped, expr: "instance:load{job='linux'} > 1" }
+              - { alert: Absent, expr: "absent(up{job='api'})" }
+              - { alert: Missing, expr: "go_goroutines > job:limit" }
+              - { alert: Label, expr: "node_load1{cluster='a'} > 1" }
+              - { alert: Samples, expr: "count_over_time(node_load1[1m]) < 4" }
+            """);
+        report = (await RunAsync("import", "prometheus-rules", "mixin.yml", "--job", "linux=clustermonitor", "--dry-run")).Out;
+        Assert.Matches(@"inlined +instance:load\nworking +Mapped\nno data +Absent\n.*\n.*--job", report);
+        Assert.Matches(@"go_goroutines: .*keep.*\n +job:limit: missing recording rule", report);
+        Assert.Matches(@"no data +Label\n.*\n.*""cluster"" does not exist.*\ndiffers +Samples", report);
     }
 
     private Task<ProgramResult> RunAsync(params string[] args) =>

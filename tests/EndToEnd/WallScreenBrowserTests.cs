@@ -66,7 +66,11 @@ public sealed class WallScreenBrowserTests : WebUiTestBase
         await NavigateAsync("boards");
         await WaitForTextAsync("tbody", "Fleet");
         await ClickButtonAsync("Import from Grafana");
-        await (await Page.WaitForSelectorAsync("dialog input[type=file]")).UploadFileAsync(path);
+        var rules = Path.Combine(Fleet.Folder, "rules.yml");
+        await File.WriteAllTextAsync(rules, "groups: []");
+        await (await Page.WaitForSelectorAsync("dialog [name=jobs]")).TypeAsync("api=shop");
+        await (await Page.WaitForSelectorAsync("dialog input[type=file]")).UploadFileAsync(rules, path);
+        await WaitForTextAsync(".import-report", "no query selects job");
         await WaitForTextAsync(".import-report", "dropped links: <img src=x> javascript:alert(1)");
         await WaitForTextAsync(".import-report", "1 metric that no node reports");
         await AssertAccessibleAsync();

@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
@@ -9,32 +8,20 @@ using ClusterMonitor.Seed.PromQL;
 namespace ClusterMonitor.Seed.Configuration.Import;
 
 /// <summary>Converts the JSON model of a Grafana dashboard to a board, and records every feature that is dropped.</summary>
-internal sealed partial class GrafanaConverter
+internal sealed partial class GrafanaConverter(GrafanaResources resources, QueryRewriter rewriter)
 {
     private const int MaxNameLength = 63;
     private const int MaxListedPlaces = 5;
 
-    /// <summary>Limits the total size of the library panels, because a file can refer to the same one many times.</summary>
-    private const int MaxLibraryBytes = 2 << 20;
-
-    private const string Appearance = "colors, line styles, decimals, legend options, panel heights and the default time range";
-
     private readonly OrderedDictionary<string, List<string>> _dropped = [];
-    private readonly SortedSet<string> _metrics = new(StringComparer.Ordinal);
+    private readonly List<RewrittenQuery> _queries = [];
     private readonly HashSet<string> _multipleVariables = new(StringComparer.Ordinal);
     private readonly HashSet<string> _patternVariables = new(StringComparer.Ordinal);
-
-    /// <summary>The constants and data source types of a file that was exported for sharing, by the name of the input.</summary>
-    private readonly Dictionary<string, string> _inputs = new(StringComparer.Ordinal);
-
-    private readonly Dictionary<string, JsonElement> _library = new(StringComparer.Ordinal);
     private QueryTemplate _samples = QueryTemplate.CreateSamples([]);
-    private long _libraryBytes;
 
     /// <param name="name">The name of the board, or an empty string to derive it from the title.</param>
-    /// <returns>The board, and the metrics that its queries name.</returns>
     /// <exception cref="UserError">The file is not a Grafana dashboard.</exception>
-    public static (ConvertedEntry Board, IReadOnlySet<string> Metrics) Convert(ImportFile file, string name)
+    public static ConvertedEntry Convert(ImportFile file, string name, QueryRewriter rewriter)
     {
         try
         {
@@ -42,9 +29,8 @@ internal sealed partial class GrafanaConverter
             var root = document.RootElement;
             var dashboard = new[] { root.At("dashboard"), root.At("spec"), root }
                 .FirstOrDefault(json => json.At("panels").Items().Count + json.At("rows").Items().Count > 0);
-            var converter = new GrafanaConverter();
             return dashboard.ValueKind == JsonValueKind.Object
-                ? (converter.ConvertDashboard(dashboard, file.Name, name), converter._metrics)
+                ? new GrafanaConverter(new GrafanaResources(dashboard), rewriter).ConvertDashboard(dashboard, file.Name, name)
                 : throw new UserError($"{file.Name} has no panels; export the dashboard from Grafana as JSON in the classic format");
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException)
@@ -59,25 +45,6 @@ internal sealed partial class GrafanaConverter
     private static string Normalize(string text) => LegacyVariable().Replace(text, "$${$1}").Trim();
 
     private static HoconObject ToHocon(JsonObject json) => (HoconObject)ConfigJson.ToHocon(JsonElement.Parse(json.ToJsonString()));
-
-    /// <summary>The rows of old dashboards become headings only if any of them is shown, as in Grafana's DashboardMigrator.</summary>
-    private static List<JsonElement> GetPanels(JsonElement dashboard)
-    {
-        var rows = dashboard.At("rows").Items();
-        var showsRows = rows.Exists(row => row.At("showTitle").IsTrue() || row.At("collapse").IsTrue() || row.At("repeat").Text() != "");
-        return
-        [
-            .. GetChildren(dashboard).SelectMany(panel => GetChildren(panel).Prepend(panel)),
-            .. rows.Where(IsOriginal).SelectMany(row => showsRows ? GetChildren(row).Prepend(row) : GetChildren(row)),
-        ];
-
-        static IEnumerable<JsonElement> GetChildren(JsonElement parent) => parent.At("panels").Items().Where(IsOriginal)
-            .OrderBy(panel => panel.At("gridPos", "y").Number()).ThenBy(panel => panel.At("gridPos", "x").Number());
-
-        // Old versions saved the copies of repeated panels, and Grafana removes them (cleanUpRepeats in DashboardModel.ts).
-        static bool IsOriginal(JsonElement item) => (item.At("repeatPanelId").Number() ?? item.At("repeatRowId").Number() ?? 0) == 0
-            || (item.At("repeat").Text() != "" && !item.At("repeatedByRow").IsTrue());
-    }
 
     [GeneratedRegex(@"(?<!\\),")]
     private static partial Regex OptionSeparator();
@@ -117,15 +84,15 @@ internal sealed partial class GrafanaConverter
         }
 
         var variables = new JsonObject();
-        ReadExportedResources(dashboard);
-        var sources = GetPanels(dashboard).ConvertAll(panel => (Panel: ResolveLibraryPanel(panel), Position: panel));
-        var literals = sources.SelectMany(item => GrafanaPanel.GetTargets(item.Panel)).Select(t => Normalize(t.At("expr").Text()))
-            .Concat(dashboard.At("templating", "list").Items().Select(GetQuery))
-            .SelectMany(expression => LiteralMatcher().Matches(expression))
+        var sources = GrafanaPanel.GetPanels(dashboard).ConvertAll(panel => (Panel: resources.ResolveLibraryPanel(panel), Position: panel));
+        var expressions = sources.SelectMany(item => GrafanaPanel.GetTargets(item.Panel)).Select(t => Normalize(t.At("expr").Text()))
+            .Concat(dashboard.At("templating", "list").Items().Select(GetQuery)).ToList();
+        var jobVariables = expressions.SelectMany(GrafanaVariables.FindJobVariables).ToHashSet(StringComparer.Ordinal);
+        var literals = expressions.SelectMany(expression => LiteralMatcher().Matches(expression))
             .SelectMany(matcher => GrafanaVariables.FindNames(matcher.Value)).ToHashSet(StringComparer.Ordinal);
         foreach (var variable in GrafanaVariables.SortByDependency(dashboard.At("templating", "list").Items(), GetQuery))
         {
-            AddVariable(variables, variable, literals);
+            AddVariable(variables, variable, literals, jobVariables);
         }
 
         foreach (var link in dashboard.At("links").Items())
@@ -134,13 +101,13 @@ internal sealed partial class GrafanaConverter
         }
 
         DropIf(dashboard.At("annotations", "list").Items().Exists(a => a.At("builtIn").Number() != 1), "annotations", "the dashboard");
-        var panels = new JsonArray([.. sources.Select(item => ConvertPanel(item.Panel, item.Position)).OfType<JsonNode>()]);
+        var panels = new JsonArray([.. sources.SelectMany(item => ConvertPanel(item.Panel, item.Position))]);
         var entry = new ImportedEntry
         {
             Kind = BoardFormat.Kind,
             Name = name,
             Source = source,
-            Notes = { _dropped.Select(feature => $"dropped {feature.Key}: {FormatPlaces(feature.Value)}"), $"dropped {Appearance}" },
+            Notes = { _dropped.Select(feature => $"dropped {feature.Key}: {FormatPlaces(feature.Value)}") },
         };
         var isEmpty = panels.All(panel => (string?)panel!["type"] == BoardFormat.Heading);
         entry.Reason = isEmpty ? "none of its panels can be imported" : "";
@@ -148,6 +115,7 @@ internal sealed partial class GrafanaConverter
         return new ConvertedEntry(entry, isEmpty ? null : ToHocon(board))
         {
             Title = title,
+            Queries = _queries,
             SourceId = dashboard.At("uid").Text() is { Length: > 0 } uid ? uid : title,
         };
 
@@ -155,42 +123,9 @@ internal sealed partial class GrafanaConverter
             + (places.Distinct().Count() - MaxListedPlaces is > 0 and var rest ? $" and {rest} more" : "");
     }
 
-    /// <summary>An export for sharing moves constants to <c>__inputs</c> and library panels to <c>__elements</c>.</summary>
-    private void ReadExportedResources(JsonElement dashboard)
-    {
-        foreach (var input in dashboard.At("__inputs").Items())
-        {
-            _inputs[input.At("name").Text()] = input.At(input.At("type").Text() == "constant" ? "value" : "pluginId").Text();
-        }
-
-        foreach (var variable in dashboard.At("templating", "list").Items().Where(item => item.At("type").Text() == "datasource"))
-        {
-            _inputs[variable.At("name").Text()] = variable.At("query").Text();
-        }
-
-        var elements = dashboard.At("__elements");
-        foreach (var element in elements.Items().Concat(elements.Properties().Select(property => property.Value)))
-        {
-            _library[element.At("uid").Text()] = element.At("model");
-        }
-    }
-
-    private JsonElement ResolveLibraryPanel(JsonElement panel) =>
-        panel.At("libraryPanel", "uid").Text() is { Length: > 0 } uid
-            && _library.GetValueOrDefault(uid) is { ValueKind: JsonValueKind.Object } model
-            && (_libraryBytes += JsonMarshal.GetRawUtf8Value(model).Length) <= MaxLibraryBytes
-            ? model
-            : panel;
-
-    private string ResolveInput(string text) => text is ['$', ..] ? _inputs.GetValueOrDefault(text.Trim('$', '{', '}'), text) : text;
-
     private string GetQuery(JsonElement variable) => variable.At("type").Text() == "constant"
-        ? ResolveInput(variable.At("query").Text().Trim())
+        ? resources.ResolveInput(variable.At("query").Text().Trim())
         : Normalize(variable.At("query").Text() + variable.At("query", "query").Text());
-
-    /// <summary>Returns the type of a data source, or its name in old dashboards.</summary>
-    private string GetSourceType(JsonElement source) =>
-        source.At("type").Text() is { Length: > 0 } type ? type : ResolveInput(source.Text() + source.At("uid").Text());
 
     private void DropIf(bool condition, string feature, string place)
     {
@@ -202,7 +137,7 @@ internal sealed partial class GrafanaConverter
     }
 
     /// <param name="literals">The variables that a query compares with <c>=</c>.</param>
-    private void AddVariable(JsonObject variables, JsonElement variable, HashSet<string> literals)
+    private void AddVariable(JsonObject variables, JsonElement variable, HashSet<string> literals, HashSet<string> jobVariables)
     {
         var name = variable.At("name").Text();
         var type = variable.At("type").Text();
@@ -231,7 +166,7 @@ internal sealed partial class GrafanaConverter
                 from = $"{{__name__=~\".+\",{matchers}";
             }
 
-            var isValid = from.Length == 0 || TryParse(() => AddMetrics(PromQLQuery.ParseSelector(_samples.Expand(from)))) is null;
+            var isValid = from.Length == 0 || TryParse(() => from = RewriteSeriesFilter(from, name)) is null;
             isValid &= !_samples.FindUnknownNames(from).Any();
             RecordDroppedFormats(from, name);
             DropIf(!isValid, "the series filter of variables", name);
@@ -264,6 +199,12 @@ internal sealed partial class GrafanaConverter
                 _patternVariables.Add(name);
             }
 
+            if (jobVariables.Contains(name))
+            {
+                values = [.. values.Select(value => rewriter.Jobs.Map(value)).Distinct()];
+                defaults = defaults.ConvertAll(value => rewriter.Jobs.Map(value));
+            }
+
             defaults.RemoveAll(value => !values.Contains(value));
             isMultiple &= values.Count > 0;
             result["values"] = ToArray(values.DefaultIfEmpty(".*"));
@@ -285,7 +226,7 @@ internal sealed partial class GrafanaConverter
     }
 
     /// <param name="position">The entry in the dashboard, which differs from <paramref name="panel"/> for a library panel.</param>
-    private JsonObject? ConvertPanel(JsonElement panel, JsonElement position)
+    private List<JsonObject> ConvertPanel(JsonElement panel, JsonElement position)
     {
         var title = Normalize(panel.At("title").Text());
         var place = title.Length > 0 ? title : position.At("libraryPanel", "name").Text() is { Length: > 0 } name ? name : "(untitled)";
@@ -294,7 +235,7 @@ internal sealed partial class GrafanaConverter
         if (grafanaType == "row" || (grafanaType.Length == 0 && panel.At("panels").ValueKind == JsonValueKind.Array))
         {
             var isFolded = panel.At("collapsed").IsTrue() || panel.At("collapse").IsTrue();
-            return new JsonObject { ["type"] = BoardFormat.Heading, ["title"] = title, ["folded"] = isFolded };
+            return [new JsonObject { ["type"] = BoardFormat.Heading, ["title"] = title, ["folded"] = isFolded }];
         }
 
         if (GrafanaPanel.FindType(panel) is not { } type)
@@ -302,12 +243,28 @@ internal sealed partial class GrafanaConverter
             var isReference = grafanaType is "" or "library-panel-ref";
             DropIf(isReference, "library panels that the file does not contain (export it for sharing externally)", place);
             DropIf(!isReference, $"{FreeTextTruncator.Truncate(grafanaType)} panels", place);
-            return null;
+            return [];
         }
 
+        // A panel has a single axis, so each unit gets its own panel.
+        var groups = GrafanaUnitOverrides.GroupTargets(panel, out var isComplete);
+        DropIf(!isComplete, "unit overrides that match no legend (set the unit in the board)", place);
+        DropIf(groups.Count == 0, "panels without a query", place);
+        var panels = groups.Select(group => ConvertTargets(panel, type, group.Key, [.. group], place)).OfType<JsonObject>().ToList();
+        var width = position.At("gridPos", "w").Number() ?? position.At("span").Number() * 2 ?? 12;
+        foreach (var (index, result) in panels.Index())
+        {
+            result.Insert(0, "title", index == 0 ? title : $"{title} ({(string?)result["unit"] ?? "count"})");
+            result["width"] = (int)Math.Clamp(width, 1, BoardFormat.GridColumns);
+        }
+
+        return panels;
+    }
+
+    private JsonObject? ConvertTargets(JsonElement panel, string type, string unitId, List<JsonElement> targets, string place)
+    {
         var defaults = GrafanaPanel.GetDefaults(panel);
-        var (unit, divisor) = ConvertUnit(GrafanaPanel.GetUnitId(panel), place);
-        var targets = GrafanaPanel.GetTargets(panel);
+        var (unit, divisor) = ConvertUnit(unitId, place);
         var table = type == BoardFormat.Table ? new GrafanaTable(panel, targets, feature => DropIf(true, feature, place)) : null;
         List<JsonObject> queries = [];
         foreach (var (index, target) in targets.Index())
@@ -329,7 +286,6 @@ internal sealed partial class GrafanaConverter
         }
 
         DropIf(queries.Count > Board.MaxQueriesPerPanel, $"queries beyond the limit of {Board.MaxQueriesPerPanel}", place);
-        DropIf(targets.Count == 0, "panels without a query", place);
         if (queries.Count == 0)
         {
             return null;
@@ -338,30 +294,19 @@ internal sealed partial class GrafanaConverter
         var result = queries is [var only]
             ? only
             : new JsonObject { ["queries"] = new JsonArray([.. queries.Take(Board.MaxQueriesPerPanel)]) };
-        result.Insert(0, "title", title);
         result["type"] = type;
-        var width = position.At("gridPos", "w").Number() ?? position.At("span").Number() * 2 ?? 12;
-        result["width"] = (int)Math.Clamp(width, 1, BoardFormat.GridColumns);
         SetText(result, "unit", unit);
         table?.AddLayout(result);
 
         var isStacked = GrafanaPanel.GetStacking(panel) is "normal" or "percent";
-
-        // A stack would be wrong without an override that excludes a total from it, or that mirrors some of its series.
-        var dependsOnOverrides = panel.At("fieldConfig", "overrides").Items().SelectMany(item => item.At("properties").Items())
-            .Any(property => property.At("id").Text() is "custom.stacking" or "custom.transform");
-        dependsOnOverrides |= panel.At("seriesOverrides").Items().SelectMany(item => item.Properties())
-            .Any(property => property.Name is "stack" or "transform");
+        var dependsOnOverrides = GrafanaPanel.HasStackingOverrides(panel);
         DropIf(isStacked && (dependsOnOverrides || type != BoardFormat.Line), "stacking", place);
         if (type == BoardFormat.Line && isStacked && !dependsOnOverrides)
         {
             result["stacked"] = true;
         }
 
-        // Grafana saves default thresholds with every panel, even if nothing shows them.
-        var showsThresholds = type == BoardFormat.Line
-            ? defaults.At("custom", "thresholdsStyle", "mode").Text() is not ("" or "off")
-            : defaults.At("color", "mode").Text() is "" or "thresholds" && panel.At("options", "colorMode").Text() != "none";
+        var showsThresholds = GrafanaPanel.ShowsThresholds(panel, type);
         var hasCellColors = (defaults.At("custom", "cellOptions", "type").Text() + defaults.At("custom", "displayMode").Text())
             .Contains("color", StringComparison.Ordinal);
         DropIf(table is null ? !GrafanaThresholds.TryAdd(result, defaults, divisor, showsThresholds) : hasCellColors, "thresholds", place);
@@ -427,8 +372,29 @@ internal sealed partial class GrafanaConverter
         return legend == "__auto" ? "" : LegendLabel().Replace(legend, "{$1}");
     }
 
-    private void AddMetrics(IEnumerable<LabelMatcher> matchers) => _metrics.UnionWith(
-        matchers.Where(matcher => matcher is { Name: LabelSet.NameLabel, Operator: MatchOperator.Equal }).Select(matcher => matcher.Value));
+    private string Rewrite(string expression)
+    {
+        var query = rewriter.Rewrite(expression, _samples.Expand);
+
+        // Planning detects errors that parsing does not, such as a subquery with too many steps.
+        query.Parsed.GetSelectors(QueryRange.At(0));
+        _queries.Add(query);
+        return query.Text;
+    }
+
+    /// <summary>The filter must remain a selector, so a recording rule is replaced with the first selector of its expression.</summary>
+    private string RewriteSeriesFilter(string selector, string variable)
+    {
+        var text = Rewrite(selector);
+        if (text.StartsWith('(') && QueryText.GetSelectors(text) is [var first, ..])
+        {
+            DropIf(true, "recording rules in variables, which now list the values of the underlying metric", variable);
+            text = (first with { Range = "", Offset = "" }).ToString();
+        }
+
+        PromQLQuery.ParseSelector(_samples.Expand(text));
+        return text;
+    }
 
     /// <summary>Grafana puts several values in parentheses (interpolateQueryExpr), which matters in <c>"$host:9100"</c>.</summary>
     private string GroupAlternatives(string expression) => RegexMatcher().Replace(expression, matcher => EmbeddedVariable().Replace(
@@ -438,14 +404,13 @@ internal sealed partial class GrafanaConverter
     private string? ConvertQuery(JsonElement panel, JsonElement target, double divisor, string place)
     {
         var expression = GroupAlternatives(Normalize(target.At("expr").Text()));
-        var closing = expression.Contains('#', StringComparison.Ordinal) ? "\n)" : ")";
-        var scaled = divisor == 1 ? expression : $"({expression}{closing} / {divisor.ToString("R", CultureInfo.InvariantCulture)}";
 
         // Some LogQL queries are also valid PromQL.
-        var source = GetSourceType(target.At("datasource")) is { Length: > 0 } own ? own : GetSourceType(panel.At("datasource"));
+        var source = resources.GetSourceType(target.At("datasource")) is { Length: > 0 } own
+            ? own
+            : resources.GetSourceType(panel.At("datasource"));
         var isLoki = source.Equals("loki", StringComparison.OrdinalIgnoreCase);
-        var error = expression.Length == 0 || isLoki ? "they are empty or not PromQL" : TryParse(() => AddMetrics(
-            PromQLQuery.Parse(_samples.Expand(scaled)).GetSelectors(QueryRange.At(0)).SelectMany(selector => selector.Matchers)));
+        var error = expression.Length == 0 || isLoki ? "they are empty or not PromQL" : TryParse(() => expression = Rewrite(expression));
         DropIf(error is not null, $"queries ({error})", place);
         RecordDroppedFormats(error is null ? expression : "", place);
         foreach (var name in _samples.FindUnknownNames(expression).Where(_ => error is null))
@@ -453,6 +418,6 @@ internal sealed partial class GrafanaConverter
             DropIf(true, $"the variable {FreeTextTruncator.Truncate(name)}, which stays in queries as text", place);
         }
 
-        return error is null ? scaled : null;
+        return error is null ? GrafanaUnits.Scale(expression, divisor) : null;
     }
 }

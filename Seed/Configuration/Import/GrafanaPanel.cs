@@ -6,6 +6,25 @@ namespace ClusterMonitor.Seed.Configuration.Import;
 /// <summary>Reads the options of a Grafana panel, whose location depends on the version that saved it.</summary>
 internal static partial class GrafanaPanel
 {
+    /// <summary>The rows of old dashboards become headings only if any of them is shown, as in Grafana's DashboardMigrator.</summary>
+    public static List<JsonElement> GetPanels(JsonElement dashboard)
+    {
+        var rows = dashboard.At("rows").Items();
+        var showsRows = rows.Exists(row => row.At("showTitle").IsTrue() || row.At("collapse").IsTrue() || row.At("repeat").Text() != "");
+        return
+        [
+            .. GetChildren(dashboard).SelectMany(panel => GetChildren(panel).Prepend(panel)),
+            .. rows.Where(IsOriginal).SelectMany(row => showsRows ? GetChildren(row).Prepend(row) : GetChildren(row)),
+        ];
+
+        static IEnumerable<JsonElement> GetChildren(JsonElement parent) => parent.At("panels").Items().Where(IsOriginal)
+            .OrderBy(panel => panel.At("gridPos", "y").Number()).ThenBy(panel => panel.At("gridPos", "x").Number());
+
+        // Old versions saved the copies of repeated panels, and Grafana removes them (cleanUpRepeats in DashboardModel.ts).
+        static bool IsOriginal(JsonElement item) => (item.At("repeatPanelId").Number() ?? item.At("repeatRowId").Number() ?? 0) == 0
+            || (item.At("repeat").Text() != "" && !item.At("repeatedByRow").IsTrue());
+    }
+
     /// <summary>Returns the type of the equivalent panel of a board, or null if there is none.</summary>
     public static string? FindType(JsonElement panel) => panel.At("type").Text() switch
     {
@@ -81,8 +100,6 @@ internal static partial class GrafanaPanel
                 "the choice of the field to show, so the values of all series are shown"),
             (targets.Exists(target => target.At("format").Text() == "heatmap"), "the heatmap format, so buckets are cumulative"),
             (panel.At("xaxis", "mode").Text() == "histogram", "the histogram mode of graphs"),
-            (expressions.Exists(SampleTotal().IsMatch),
-                "the scrape interval of host metrics, for which sum_over_time and count_over_time count seconds"),
             (expressions.Exists(IntervalTotal().IsMatch), "Grafana's interval, so totals per interval can cover a different period"),
             (panel.At("seriesOverrides").Items().Count + options.At("fieldOptions", "overrides").Items().Count > 0, "series overrides"),
             (mappings.Exists(mapping => mapping.At("type").Text() != "special") || hasValueMaps, "value mappings"),
@@ -112,7 +129,7 @@ internal static partial class GrafanaPanel
             .. panel.At("transformations").Items().Where(item => !isTable && !item.At("disabled").IsTrue())
                 .Select(item => $"the transformation {FreeTextTruncator.Truncate(item.At("id").Text())} outside tables"),
             .. panel.At("fieldConfig", "overrides").Items().Where(_ => !isTable)
-                .SelectMany(item => item.At("properties").Items()).Select(DescribeOverride),
+                .SelectMany(item => item.At("properties").Items()).Where(item => item.At("id").Text() != "unit").Select(DescribeOverride),
             .. features.Where(item => item.IsUsed).Select(item => item.Feature),
         ];
     }
@@ -120,6 +137,17 @@ internal static partial class GrafanaPanel
     public static string GetStacking(JsonElement panel) => panel.At("stack").IsTrue()
         ? "normal"
         : GetFirstText(GetDefaults(panel).At("custom", "stacking", "mode"), panel.At("options", "stacking"));
+
+    /// <summary>A stack would be wrong without an override that excludes a total from it, or that mirrors some of its series.</summary>
+    public static bool HasStackingOverrides(JsonElement panel) =>
+        panel.At("fieldConfig", "overrides").Items().SelectMany(item => item.At("properties").Items())
+            .Any(property => property.At("id").Text() is "custom.stacking" or "custom.transform")
+        || panel.At("seriesOverrides").Items().SelectMany(item => item.Properties()).Any(item => item.Name is "stack" or "transform");
+
+    /// <summary>Grafana saves default thresholds with every panel, even if nothing shows them.</summary>
+    public static bool ShowsThresholds(JsonElement panel, string type) => type == BoardFormat.Line
+        ? GetDefaults(panel).At("custom", "thresholdsStyle", "mode").Text() is not ("" or "off")
+        : GetDefaults(panel).At("color", "mode").Text() is "" or "thresholds" && panel.At("options", "colorMode").Text() != "none";
 
     private static bool IsRange(JsonElement target) => !target.At("instant").IsTrue() || target.At("range").IsTrue();
 
@@ -139,9 +167,6 @@ internal static partial class GrafanaPanel
 
     [GeneratedRegex(@"\A(?:Value|/\^Value\$/)?\z")]
     private static partial Regex ValueField();
-
-    [GeneratedRegex(@"\b(?:sum|count)_over_time\s*\([^\[]*\[[^:\]]*\]", RegexOptions.NonBacktracking)]
-    private static partial Regex SampleTotal();
 
     /// <summary>Grafana's $__rate_interval is at least four scrape intervals (calculateRateInterval in its Prometheus backend).</summary>
     [GeneratedRegex(@"\b(?:increase|delta|changes|resets)\s*\([^\[]*\[\s*\$\{?__(?:rate_)?interval\b", RegexOptions.NonBacktracking)]

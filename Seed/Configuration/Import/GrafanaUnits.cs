@@ -69,5 +69,11 @@ internal static class GrafanaUnits
         _ => (id, 1),
     };
 
+    public static string Scale(string expression, double divisor)
+    {
+        var closing = expression.Contains('#', StringComparison.Ordinal) ? "\n)" : ")";
+        return divisor == 1 ? expression : $"({expression}{closing} / {divisor.ToString("R", CultureInfo.InvariantCulture)}";
+    }
+
     private static int GetPower(char prefix) => "KMGTP".IndexOf(prefix, StringComparison.Ordinal) + 1;
 }

@@ -28,6 +28,12 @@ internal static partial class GrafanaVariables
 
     public static IEnumerable<string> FindNames(string text) => Reference().Matches(text).Select(match => match.Groups["name"].Value);
 
+    public static IEnumerable<string> FindJobVariables(string query) =>
+        JobMatcher().Matches(query).SelectMany(match => FindNames(match.Value));
+
     [GeneratedRegex(@"\$\{?(?<name>\w+)(?::(?<format>\w+))?")]
     public static partial Regex Reference();
+
+    [GeneratedRegex(@"\bjob\s*[=!~]{1,2}\s*[""'`]\$[\w{}:]+[""'`]")]
+    private static partial Regex JobMatcher();
 }

@@ -1,68 +1,64 @@
 using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Metrics.Mapping;
 
 namespace ClusterMonitor.Seed.Configuration.Import;
 
 /// <summary>Converts the files of another product, stores the entries as one change, and reports on each of them.</summary>
-internal sealed class ImportHandler(ConfigService service, RuleRequestHandler rules, BoardRequestHandler boards, TimeProvider time)
+internal sealed class ImportHandler(ConfigService service, BoardRequestHandler boards, TimeProvider time)
 {
     public Task<IMessage> ImportAsync(ImportConfig request, Caller caller) => request.Format switch
     {
-        "prometheus-rules" => ImportRulesAsync(request, caller),
-        "grafana" => ImportBoardsAsync(request, caller),
+        "prometheus-rules" => ImportQueriesAsync(request, caller, jobs => PrometheusRuleConverter.Convert(request.Files, jobs)),
+        "grafana" => ImportQueriesAsync(request, caller, jobs => ConvertDashboard(request, jobs)),
         "uptime-kuma" => Task.FromResult<IMessage>(KumaConverter.Convert(request, service, time.GetUtcNow()).Apply(caller)),
         "gatus" => Task.FromResult<IMessage>(GatusConverter.Convert(request, service).Apply(caller)),
         _ => throw new UserError($"unknown format \"{FreeTextTruncator.Truncate(request.Format)}\"; upgrade the seed"),
     };
 
-    private async Task<IMessage> ImportBoardsAsync(ImportConfig request, Caller caller)
+    private static List<ConvertedEntry> ConvertDashboard(ImportConfig request, JobMap jobs)
     {
-        var (board, metrics) = request.Files is [var file]
-            ? GrafanaConverter.Convert(file, request.Name)
-            : throw new UserError("import one dashboard at a time");
-        var entry = board.Entry;
-        if (board.Body is null)
+        var dashboards = request.Files.Where(file => request.Files.Count == 1 || IsDashboard(file.Text)).ToList();
+        if (dashboards is not [var dashboard])
         {
-            return new ImportReport { Entries = { entry } };
+            throw new UserError("import one dashboard at a time, optionally with the files that define its recording rules");
         }
 
-        var reported = await boards.ListMetricsAsync(scope: null).ConfigureAwait(false);
-        var warnings = Store(request, [board], caller);
-        entry.MissingMetrics.Add(metrics.Where(metric => !reported.Contains(metric)));
-        entry.Status = entry.Reason.Length > 0 ? ImportStatus.Unsupported
-            : entry.MissingMetrics.Count > 0 ? ImportStatus.NoData
-            : ImportStatus.Working;
-        return new ImportReport { Entries = { entry }, Warnings = { warnings } };
+        var rewriter = new QueryRewriter(jobs, PrometheusRuleConverter.ReadRecordingRules(request.Files.Except(dashboards)));
+        return [GrafanaConverter.Convert(dashboard, request.Name, rewriter)];
+
+        static bool IsDashboard(string text) =>
+            text.AsSpan().TrimStart("\uFEFF \t\r\n") is ['{', ..] && text.Contains("\"panels\"", StringComparison.Ordinal);
     }
 
-    private async Task<IMessage> ImportRulesAsync(ImportConfig request, Caller caller)
+    private async Task<IMessage> ImportQueriesAsync(ImportConfig request, Caller caller, Func<JobMap, List<ConvertedEntry>> convert)
     {
-        var converted = PrometheusRuleConverter.Convert(request.Files);
+        var verifier = new QueryVerifier(boards.QuerySender.SendAsync, time.GetUtcNow().AddHours(-1).ToUnixTimeMilliseconds());
+        var jobs = new JobMap(request.Jobs, await verifier.ListValuesAsync(SeriesNames.JobLabel, SeriesNames.Up).ConfigureAwait(false));
+        var converted = convert(jobs);
         var valid = converted.FindAll(item => item.Body is not null);
+        foreach (var item in valid)
+        {
+            await verifier.VerifyAsync(item).ConfigureAwait(false);
+        }
+
         var warnings = Store(request, valid, caller);
-        var stored = valid.Where(item => item.Entry.Reason.Length == 0)
-            .ToDictionary(item => item.Entry.Name, item => item.Body!, StringComparer.Ordinal);
-        var statuses = await rules.ValidateAsync(stored).ConfigureAwait(false);
         foreach (var (entry, _) in valid)
         {
-            entry.Reason = entry.Reason.Replace($"rules.{entry.Name}.query", "expr", StringComparison.Ordinal);
-            var status = (statuses as RuleStatusList)?.Rules.GetValueOrDefault(entry.Name) ?? new RuleStatus();
-            entry.MissingMetrics.Add(status.MissingMetrics);
-            if (status is { MissingMetrics.Count: 0, Warning.Length: > 0 })
+            entry.Status = entry.MissingMetrics.Count > 0 ? ImportStatus.NoData : ImportStatus.Working;
+            if (entry.Reason.Length > 0)
             {
-                entry.Notes.Add(status.Warning.Replace($"rules.{entry.Name}.query: ", "", StringComparison.Ordinal));
+                entry.Status = ImportStatus.Unsupported;
+                entry.Reason = entry.Reason.Replace($"rules.{entry.Name}.query", "expr", StringComparison.Ordinal);
+                entry.MissingMetrics.Clear();
             }
-
-            entry.Status = entry.Reason.Length > 0 ? ImportStatus.Unsupported
-                : entry.MissingMetrics.Count > 0 || status.Warning.Length > 0 || statuses is not RuleStatusList ? ImportStatus.NoData
-                : ImportStatus.Working;
         }
 
-        if (statuses is QueryRefused refused)
+        if (converted.Exists(item => item.Entry.Status == ImportStatus.Inlined))
         {
-            warnings = [.. warnings, $"cannot verify which metrics exist: {refused.Text}"];
+            warnings.Add("recording rules are not stored; include their files in each import of rules or dashboards that use them");
         }
 
-        return new ImportReport { Entries = { converted.Select(item => item.Entry) }, Warnings = { warnings } };
+        return new ImportReport { Entries = { converted.Select(item => item.Entry) }, Warnings = { warnings, jobs.GetWarnings() } };
     }
 
     /// <returns>The warnings of the import.</returns>

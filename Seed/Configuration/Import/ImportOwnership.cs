@@ -59,7 +59,7 @@ internal sealed class ImportOwnership(ConfigService service, string format)
             : origin.Format == format && origin.SourceId == entry.Origin.SourceId;
 
         // Identical rules are adopted, so that a file can be renamed.
-        if (isOwned || (kind == RulesDocument.RulesKey && IsSameRule(imported, stored)))
+        if (isOwned || (kind == RulesDocument.RulesKey && IsSameRule(imported, stored, entry.OriginalQuery)))
         {
             return;
         }
@@ -75,14 +75,16 @@ internal sealed class ImportOwnership(ConfigService service, string format)
     private static bool HasSameText(HoconObject imported, HoconObject stored, string key) =>
         GetText(stored, key) is { Length: > 0 } text && text == GetText(imported, key);
 
-    private static bool IsSameRule(HoconObject imported, HoconObject stored)
+    private static bool IsSameRule(HoconObject imported, HoconObject stored, string originalQuery)
     {
-        return GetValues(imported).SetEquals(GetValues(stored));
+        // Version 0.2.0 stored the expression without rewriting it.
+        var values = GetValues(stored, GetText(stored, "query"));
+        return values.SetEquals(GetValues(imported, GetText(imported, "query"))) || values.SetEquals(GetValues(imported, originalQuery));
 
-        static HashSet<(string Path, string? Text)> GetValues(HoconObject rule) =>
+        static HashSet<(string Path, string? Text)> GetValues(HoconObject rule, string query) =>
         [
             .. rule.GetDescendants().Where(field => PrometheusRuleConverter.ImportedKeys.Contains(field.Path[0]))
-                .Select(field => (string.Join('.', field.Path), (field.Value as HoconScalar)?.Text)),
+                .Select(field => (string.Join('.', field.Path), field.Path is ["query"] ? query : (field.Value as HoconScalar)?.Text)),
         ];
     }
 

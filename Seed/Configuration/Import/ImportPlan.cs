@@ -120,7 +120,8 @@ internal sealed class ImportPlan(ImportConfig request, ConfigService service)
             report.Name = GetUniqueName(report.Kind, report.Name, "2", origin);
         }
 
-        Add(new PlannedEntry(report, origin) { ConvertedBody = converted.Body });
+        var originalQuery = converted.Queries is [var query] ? query.Original : "";
+        Add(new PlannedEntry(report, origin) { ConvertedBody = converted.Body, OriginalQuery = originalQuery });
     }
 
     public ImportReport Apply(Caller caller)

@@ -26,6 +26,9 @@ internal sealed class PlannedEntry(ImportedEntry report, ImportOrigin origin)
     /// <summary>Gets the complete body of a rule or board, which is stored instead of <see cref="Body"/>.</summary>
     public HoconObject? ConvertedBody { get; init; }
 
+    /// <summary>Gets the expression of a rule as it is written in the file.</summary>
+    public string OriginalQuery { get; init; } = "";
+
     /// <summary>Gets or sets the step that adds references to other entries, which runs after those entries have been validated.</summary>
     public Action? Complete { get; set; }
 

@@ -13,15 +13,17 @@ internal sealed record ConvertedEntry(ImportedEntry Entry, HoconObject? Body)
 
     /// <summary>Gets the ID of the dashboard or rule group. Only an import with the same ID can update the entry.</summary>
     public required string SourceId { get; init; }
+
+    public IReadOnlyList<RewrittenQuery> Queries { get; init; } = [];
 }
 
 /// <summary>Converts Prometheus rule files, and PrometheusRule resources of Kubernetes, to query rules.</summary>
-internal sealed partial class PrometheusRuleConverter
+internal sealed partial class PrometheusRuleConverter(QueryRewriter rewriter)
 {
     /// <summary>The keys that an import sets. Other keys of an imported rule belong to the user.</summary>
     public static readonly ImmutableArray<string> ImportedKeys = ["query", "for", "clear-for", "severity", "labels", "text"];
 
-    private const string OmittedActionNote = "some template actions are not supported and were omitted from the text";
+    private const string OmittedActionNote = "unsupported template actions were omitted; review the text of the rule";
     private const int MaxRules = 5_000;
     private const int MaxLabels = 100;
 
@@ -31,7 +33,7 @@ internal sealed partial class PrometheusRuleConverter
     /// <summary>Leaves room for a suffix that makes the name unique.</summary>
     private const int MaxNameLength = 50;
 
-    private static readonly string[] RuleKeys = ["alert", "expr", "for", "keep_firing_for", "labels", "annotations"];
+    private static readonly string[] RuleKeys = ["alert", "record", "expr", "for", "keep_firing_for", "labels", "annotations"];
     private static readonly string[] IgnoredGroupKeys = ["interval", "query_offset", "limit"];
     private static readonly string[] TextAnnotations = ["summary", "description", "message"];
 
@@ -41,29 +43,20 @@ internal sealed partial class PrometheusRuleConverter
     private long _totalLength;
 
     /// <exception cref="UserError">A file is not a rule file, or the files exceed a limit.</exception>
-    public static List<ConvertedEntry> Convert(IEnumerable<ImportFile> files)
+    public static List<ConvertedEntry> Convert(IEnumerable<ImportFile> files, JobMap jobs)
     {
-        var converter = new PrometheusRuleConverter();
-        foreach (var file in files)
+        var rules = ReadRules(files);
+        var converter = new PrometheusRuleConverter(new QueryRewriter(jobs, GetRecordingRules(rules)));
+        foreach (var (file, group, rule) in rules)
         {
-            var documents = YamlTree.Parse(file.Name, file.Text).Select(root => root["spec"] ?? root)
-                .Where(root => root.Fields?.ContainsKey("groups") ?? false).ToList();
-            if (documents.Count == 0)
-            {
-                throw new UserError($"{file.Name}: not a Prometheus rule file; expected a top-level \"groups\" list");
-            }
-
-            foreach (var group in documents.SelectMany(root => GetList(file, root, "groups")))
-            {
-                foreach (var rule in GetList(file, group, "rules"))
-                {
-                    converter.Add(file, group, rule);
-                }
-            }
+            converter.Add(file, group, rule);
         }
 
         return converter._entries;
     }
+
+    /// <inheritdoc cref="Convert" path="/exception"/>
+    public static IEnumerable<RecordingRule> ReadRecordingRules(IEnumerable<ImportFile> files) => GetRecordingRules(ReadRules(files));
 
     /// <summary>Converts a Go template to a text template. Actions that have no equivalent are omitted and added to the notes.</summary>
     public static string ConvertTemplate(string template, ICollection<string> notes)
@@ -99,6 +92,53 @@ internal sealed partial class PrometheusRuleConverter
         }
 
         return string.Join(' ', text.ToString().Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));
+    }
+
+    private static List<SourceRule> ReadRules(IEnumerable<ImportFile> files)
+    {
+        List<SourceRule> rules = [];
+        foreach (var file in files)
+        {
+            var documents = YamlTree.Parse(file.Name, file.Text).Select(root => root["spec"] ?? root)
+                .Where(root => root.Fields?.ContainsKey("groups") ?? false).ToList();
+            if (documents.Count == 0)
+            {
+                throw new UserError($"{file.Name}: not a Prometheus rule file; expected a top-level \"groups\" list");
+            }
+
+            foreach (var group in documents.SelectMany(root => GetList(file, root, "groups")))
+            {
+                foreach (var rule in GetList(file, group, "rules"))
+                {
+                    rules.Add(new SourceRule(file, group, rule));
+                    if (rules.Count > MaxRules)
+                    {
+                        throw new UserError($"{file.Name}:{rule.Line}: more than {MaxRules:N0} rules; import fewer files");
+                    }
+                }
+            }
+        }
+
+        return rules;
+    }
+
+    private static IEnumerable<RecordingRule> GetRecordingRules(List<SourceRule> rules)
+    {
+        foreach (var (_, group, rule) in rules)
+        {
+            if (rule["record"]?.Text is not { Length: > 0 } name || FindError(rule) is not null || !IsTextMap(group["labels"]))
+            {
+                continue;
+            }
+
+            var labels = new SortedDictionary<string, string>(StringComparer.Ordinal);
+            foreach (var (key, value) in (group["labels"]?.Fields ?? []).Concat(rule["labels"]?.Fields ?? []))
+            {
+                labels[key] = value.Text!;
+            }
+
+            yield return new RecordingRule(name, rule["expr"]!.Text!, labels, ConvertDuration(group["interval"]) ?? "1m");
+        }
     }
 
     private static string ConvertAction(string action, ICollection<string> notes)
@@ -152,8 +192,9 @@ internal sealed partial class PrometheusRuleConverter
     }
 
     private static string? FindError(YamlValue rule) =>
-        rule["record"] is not null ? "recording rules are not supported; use the expression in the alerting rules instead"
-        : rule["alert"]?.Text is null || rule["expr"]?.Text is null ? "a rule requires \"alert\" and \"expr\""
+        rule["record"] is not null && rule["alert"] is not null ? "a rule cannot have both \"alert\" and \"record\""
+        : (rule["alert"] ?? rule["record"])?.Text is null || rule["expr"]?.Text is null
+            ? "a rule requires \"expr\" and either \"alert\" or \"record\""
         : rule.Fields!.Keys.FirstOrDefault(key => !RuleKeys.Contains(key)) is { } unknown
             ? $"unknown key \"{FreeTextTruncator.Truncate(unknown)}\"{SpellingSuggester.FormatHint(unknown, RuleKeys)}"
         : Array.Find(["for", "keep_firing_for"], key => rule[key] is { } value && ConvertDuration(value) is null) is { } duration
@@ -180,6 +221,13 @@ internal sealed partial class PrometheusRuleConverter
         _ => null,
     };
 
+    private static string GetIgnoredKeyNote(string key) => $"\"{key}\" of the group is ignored; " + key switch
+    {
+        "interval" => "rules are evaluated every 10 s, so set \"for\" to ignore short conditions",
+        "query_offset" => "add an offset to the selectors if their data arrives late",
+        _ => "use topk to limit the number of alerts",
+    };
+
     private static HoconValue Quote(string text) => new HoconScalar(text, quoted: true, default);
 
     private void Add(ImportFile file, YamlValue group, YamlValue rule)
@@ -187,18 +235,54 @@ internal sealed partial class PrometheusRuleConverter
         var name = FreeTextTruncator.Truncate((rule["alert"] ?? rule["record"])?.Text ?? "");
         var entry = new ImportedEntry { Kind = RulesDocument.RulesKey, Name = name, Source = $"{file.Name}:{rule.Line}" };
         entry.Reason = FindError(rule) ?? (IsTextMap(group["labels"]) ? "" : "the labels of the group must map names to text");
-        _entries.Add(new ConvertedEntry(entry, entry.Reason.Length > 0 ? null : ConvertRule(group, rule, entry))
+        var query = entry.Reason.Length > 0 ? null : RewriteQuery(rule, entry);
+        HoconObject? body = null;
+        if (query is not null && rule["record"] is not null)
         {
+            entry.Status = ImportStatus.Inlined;
+        }
+        else if (query is not null)
+        {
+            body = ConvertRule(group, rule, entry, query.Text);
+        }
+
+        _entries.Add(new ConvertedEntry(entry, body)
+        {
+            Queries = query is null ? [] : [query],
             Title = PlannedEntry.Clean(rule["alert"]?.Text ?? "", 300),
             SourceId = $"{Path.GetFileName(file.Name)}, group {FreeTextTruncator.Truncate(group["name"]?.Text ?? "")}",
         });
-        if (_entries.Count > MaxRules || _totalLength > MaxTotalLength)
+        if (_totalLength > MaxTotalLength)
         {
-            throw new UserError($"{entry.Source}: more than {MaxRules:N0} rules or {MaxTotalLength >> 20} MiB of text; import fewer files");
+            throw new UserError($"{entry.Source}: more than {MaxTotalLength >> 20} MiB of text; import fewer files");
         }
     }
 
-    private HoconObject ConvertRule(YamlValue group, YamlValue rule, ImportedEntry entry)
+    /// <summary>Returns null and sets the reason of the entry if the expression is not supported.</summary>
+    private RewrittenQuery? RewriteQuery(YamlValue rule, ImportedEntry entry)
+    {
+        var expression = rule["expr"]!.Text!.Trim();
+        _totalLength += expression.Length;
+        try
+        {
+            var query = rewriter.Rewrite(expression);
+            if (query.Subqueries is not [var name, ..] || rule["record"] is not null)
+            {
+                return query;
+            }
+
+            entry.Reason = $"a range of recording rule {FreeTextTruncator.Truncate(name)} requires a subquery, which rules do not support; "
+                + "apply the range to the underlying metrics";
+        }
+        catch (PromQLException e)
+        {
+            entry.Reason = e.Position < 0 ? $"expr: {e.Message}" : $"expr: {e.Message} (at character {e.Position + 1})";
+        }
+
+        return null;
+    }
+
+    private HoconObject ConvertRule(YamlValue group, YamlValue rule, ImportedEntry entry, string query)
     {
         // Annotations such as runbook_url become labels, so that they reach the receivers whole.
         var labels = new SortedDictionary<string, string>(StringComparer.Ordinal);
@@ -222,21 +306,22 @@ internal sealed partial class PrometheusRuleConverter
         var severity = ConvertSeverity(labels.GetValueOrDefault("severity", ""));
         if (severity is null)
         {
-            entry.Notes.Add($"unknown severity \"{FreeTextTruncator.Truncate(labels["severity"])}\" was imported as warning");
+            var label = FreeTextTruncator.Truncate(labels["severity"]);
+            entry.Notes.Add($"unknown severity \"{label}\" was imported as warning; use critical, warning or info");
         }
         else
         {
             labels.Remove("severity");
         }
 
-        entry.Notes.Add(IgnoredGroupKeys.Where(key => group[key] is not null).Select(key => $"\"{key}\" of the group is ignored"));
+        entry.Notes.Add(IgnoredGroupKeys.Where(key => group[key] is not null).Select(GetIgnoredKeyNote));
         entry.Name = GetUniqueName(rule["alert"]!.Text!, severity ?? "warning");
-        _totalLength += rule["expr"]!.Text!.Length + texts.Sum(text => (long)text.Length);
+        _totalLength += texts.Sum(text => (long)text.Length);
         var text = string.Join(" - ", texts.Select(t => _totalLength > MaxTotalLength ? "" : ConvertTemplate(t, entry.Notes)).Except([""]));
         var labelBlock = new HoconObject([.. labels.Select(label => KeyValuePair.Create(label.Key, Quote(label.Value)))], default);
         (string Key, HoconValue? Value)[] fields =
         [
-            ("query", Quote(rule["expr"]!.Text!.Trim())),
+            ("query", Quote(query)),
             ("for", ConvertDuration(rule["for"]) is { } duration ? Quote(duration) : null),
             ("clear-for", ConvertDuration(rule["keep_firing_for"]) is { } delay ? Quote(delay) : null),
             ("severity", Quote(severity ?? "warning")),
@@ -274,4 +359,6 @@ internal sealed partial class PrometheusRuleConverter
             + @"|^""?(?<seconds>\d+)""?\s*\|\s*humanizeDuration",
         RegexOptions.NonBacktracking)]
     private static partial Regex OperandRegex();
+
+    private sealed record SourceRule(ImportFile File, YamlValue Group, YamlValue Rule);
 }

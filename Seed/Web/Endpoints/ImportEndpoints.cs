@@ -24,6 +24,7 @@ internal static class ImportEndpoints
             Format = request.Name,
             Name = body.Name ?? "",
             AppriseUrl = body.AppriseUrl ?? "",
+            Jobs = { body.Jobs?.Select(mapping => mapping ?? "") ?? [] },
             DryRun = body.DryRun ?? false,
             Files =
             {

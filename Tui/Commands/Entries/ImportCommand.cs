@@ -15,16 +15,21 @@ internal static class ImportCommand
         var files = new Argument<string[]>("FILE") { Description = "Rule files in YAML format", Arity = ArgumentArity.OneOrMore };
         var rules = group.AddCommand("prometheus-rules", "Import the alerting rules of Prometheus rule files");
         rules.Add(files);
-        Configure(rules, "rule", run => new ImportConfig { Files = { ReadFiles(run.Arguments.GetValue(files)!) } });
+        ConfigureQueryImport(rules, "rule", run => new ImportConfig { Files = { ReadFiles(run.Arguments.GetValue(files)!) } });
 
         var file = new Argument<string>("FILE") { Description = "Dashboard in JSON format" };
+        var ruleFiles = new Argument<string[]>("RULES")
+        {
+            Description = "Prometheus rule files with the recording rules that the dashboard uses",
+            Arity = ArgumentArity.ZeroOrMore,
+        };
         var name = new Option<string>("--name") { HelpName = "NAME", Description = "Name of the board [default: derived from the title]" }
             .WithValidator(OptionValidators.ValidateNodeName);
         var grafana = group.AddCommand("grafana", "Import a Grafana dashboard as a board");
-        grafana.Add(file, name);
-        Configure(grafana, "board", run => new ImportConfig
+        grafana.Add(file, ruleFiles, name);
+        ConfigureQueryImport(grafana, "board", run => new ImportConfig
         {
-            Files = { ReadFiles([run.Arguments.GetRequiredValue(file)]) },
+            Files = { ReadFiles([run.Arguments.GetRequiredValue(file), .. run.Arguments.GetValue(ruleFiles) ?? []]) },
             Name = run.Arguments.GetValue(name) ?? "",
         });
 
@@ -78,6 +83,24 @@ internal static class ImportCommand
         {
             throw new UserError($"cannot read {path}: {e.Message}", e);
         }
+    }
+
+    private static void ConfigureQueryImport(ProgramCommand command, string noun, Func<CommandInvocation, ImportConfig> readInput)
+    {
+        var jobs = new Option<string[]>("--job")
+        {
+            HelpName = "OLD=NEW",
+            Description = "Map a job to an application, or to clustermonitor for host metrics (repeatable)",
+        };
+        jobs.Validators.Add(result =>
+        {
+            if (result.Tokens.Any(token => token.Value.Split('=') is not [{ Length: > 0 }, { Length: > 0 }]))
+            {
+                result.AddError("--job must be OLD=NEW, such as linux=clustermonitor");
+            }
+        });
+        command.Add(jobs);
+        Configure(command, noun, run => new ImportConfig(readInput(run)) { Jobs = { run.Arguments.GetValue(jobs) ?? [] } });
     }
 
     private static void ConfigureCheckImport(ProgramCommand command, Func<CommandInvocation, ImportConfig> readInput)
@@ -156,18 +179,20 @@ internal static class ImportCommand
         {
             await run.PrintAsync(isCheckImport
                 ? $"{entry.Change,-12} {entry.Kind}/{entry.Name}"
-                : $"{entry.Status.Replace('-', ' '),-12} {entry.Name}").ConfigureAwait(false);
+                : $"{(HasDifferences(entry) ? "differs" : entry.Status.Replace('-', ' ')),-12} {entry.Name}").ConfigureAwait(false);
             foreach (var detail in GetDetails(entry))
             {
                 await run.PrintAsync($"{"",-14} {detail}").ConfigureAwait(false);
             }
         }
 
-        var differing = entries.Count(entry => entry.Notes.Count > 0);
+        var differing = entries.Count(HasDifferences);
         await run.PrintAsync(
             (isCheckImport
                 ? $"{Count(ImportStatus.Working) - differing} equivalent, {differing} with differences, "
-                : $"{Count(ImportStatus.Working)} working, {Count(ImportStatus.NoData)} lacking data, ")
+                : $"{Count(ImportStatus.Working) - differing} working, {differing} with differences, "
+                    + $"{Count(ImportStatus.NoData)} lacking data, ")
+                + (Count(ImportStatus.Inlined) > 0 ? $"{Count(ImportStatus.Inlined)} inlined, " : "")
                 + $"{Count(ImportStatus.Unsupported)} unsupported. "
                 + $"{(request.DryRun ? "Would create" : "Created")} {CountChanges("created")}, "
                 + $"{(request.DryRun ? "update" : "updated")} {CountChanges("updated")}; {CountChanges("unchanged")} unchanged"
@@ -178,6 +203,8 @@ internal static class ImportCommand
 
         int CountChanges(string change) => entries.Count(entry => entry.Change == change);
     }
+
+    private static bool HasDifferences(ImportedEntryDto entry) => entry is { Status: "working", Notes.Count: > 0 };
 
     private static IEnumerable<string> GetDetails(ImportedEntryDto entry) =>
     [

@@ -1,5 +1,4 @@
 using ClusterMonitor.Seed.Boards;
-using ClusterMonitor.Seed.Configuration.Import;
 
 namespace ClusterMonitor.Seed.Tests.Boards;
 
@@ -89,7 +88,6 @@ public sealed class GrafanaCompatibilityTests
     [InlineData("'type': 'graph', 'yaxes': [{'format': 'ms'}]", "'expr': 'a', 'legendFormat': '{{__name__}}'", "metric names")]
     [InlineData("'type': 'graph'", "'expr': 'a', 'instant': true", "instant")]
     [InlineData("'type': 'graph'", "'expr': 'increase(a[$__rate_interval])'", "totals per interval")]
-    [InlineData("'type': 'graph'", "'expr': 'sum_over_time(a[5m])'", "count seconds")]
     [InlineData("'type': 'graph'", "'expr': 'rate(a[$__rate_interval]) + sum_over_time(a[1h:1m])'", "^$")]
     public void A_panel_that_differs_from_Grafana_is_reported(string options, string target, string pattern) =>
         Assert.Matches(pattern, Convert($"{{'panels': [{{{options}, 'targets': [{{{target}}}]}}]}}").Notes);
@@ -124,16 +122,36 @@ public sealed class GrafanaCompatibilityTests
     public void A_variable_that_differs_from_Grafana_is_reported(string variable, string expression, string pattern) =>
         Assert.Matches(pattern, ConvertVariable(variable, expression).Notes);
 
+    [Theory]
+    [InlineData("byRegexp", "/ USED/i", "By a, 1 (b) / 100", "^$")]
+    [InlineData("byFrameRefID", "B", "By a, 1 (b) / 100", "^$")]
+    [InlineData("byName", "total", "1 (a) / 100, By b", "^$")]
+    [InlineData("byRegexp", "/device/", "By a", "unit overrides")]
+    public void Each_overridden_unit_gets_its_own_panel(string matcher, string options, string expected, string pattern)
+    {
+        var (board, notes) = Convert($$$"""
+            {'panels': [{'type': 'timeseries', 'fieldConfig': {'defaults': {'unit': 'bytes'}, 'overrides': [
+              {'matcher': {'id': '{{{matcher}}}', 'options': '{{{options}}}'}, 'properties': [{'id': 'unit', 'value': 'percent'}]}]},
+              'targets': [{'expr': 'a', 'legendFormat': 'total'}, {'expr': 'b', 'refId': 'B', 'legendFormat': '{{device}} used'}]}]}
+            """);
+
+        Assert.Equal(expected, string.Join(", ", board.Panels.Select(panel => $"{panel.Unit} {panel.Queries[0].Expression}")));
+        Assert.Matches(pattern, notes);
+    }
+
+    [Fact]
+    public void The_values_of_a_job_variable_are_mapped() => Assert.Equal(
+        "clustermonitor", ConvertVariable("'type': 'constant', 'query': 'node'", "up{job=`$v`}").Board.Variables[0].Values.Single());
+
     private static (Board Board, string Notes) ConvertVariable(string variable, string expression) => Convert($$"""
         {'templating': {'list': [{'name': 'v', {{variable}} }]}, 'panels': [{'type': 'graph', 'targets': [{'expr': '{{expression}}'}]}]}
         """);
 
     /// <param name="text">JSON with apostrophes for quotation marks, and backticks for those inside strings.</param>
-    /// <returns>The board, and all notes except the last one, which every import has.</returns>
     private static (Board Board, string Notes) Convert(string text)
     {
         var json = text.Replace('\'', '"').Replace("`", "\\\"", StringComparison.Ordinal);
-        var (entry, body) = GrafanaConverter.Convert(new ImportFile { Name = "a.json", Text = json }, "").Board;
-        return (Board.Read("a", body!, validate: true), string.Join('\n', entry.Notes.SkipLast(1)));
+        var (entry, body) = GrafanaConverterTests.ConvertFile(json);
+        return (Board.Read("a", body!, validate: true), string.Join('\n', entry.Notes));
     }
 }

@@ -24,7 +24,9 @@ public sealed class GrafanaConverterTests
     [Fact]
     public void A_dashboard_becomes_a_valid_board_and_a_list_of_dropped_features()
     {
-        var ((entry, body), metrics) = GrafanaConverter.Convert(new ImportFile { Name = "a.json", Text = "\uFEFF" + Dashboard }, "");
+        var converted = ConvertFile("\uFEFF" + Dashboard);
+        var (entry, body) = converted;
+        var metrics = converted.Queries.SelectMany(query => QueryText.GetSelectors(query.Text)).Select(selector => selector.Name).Order();
         var board = Board.Read(entry.Name, body!, validate: true);
 
         Assert.Equal(("shop-api", "hit_percent requests_total up"), (entry.Name, string.Join(' ', metrics)));
@@ -41,8 +43,7 @@ public sealed class GrafanaConverterTests
             entry.Notes,
             note => Assert.Matches(@"^dropped queries \(.+\): Requests$", note),
             note => Assert.Equal("dropped hidden queries: Requests", note),
-            note => Assert.Equal("dropped heatmap panels: Latencies", note),
-            note => Assert.StartsWith("dropped colors", note, StringComparison.Ordinal));
+            note => Assert.Equal("dropped heatmap panels: Latencies", note));
     }
 
     [Theory]
@@ -79,18 +80,21 @@ public sealed class GrafanaConverterTests
     [InlineData("{\"panels\": 3}", "a.json has no panels")]
     public void A_file_that_is_not_a_dashboard_is_rejected(string text, string error) => Assert.StartsWith(
         error,
-        Assert.Throws<UserError>(() => GrafanaConverter.Convert(new ImportFile { Name = "a.json", Text = text }, "")).Message,
+        Assert.Throws<UserError>(() => ConvertFile(text)).Message,
         StringComparison.Ordinal);
 
     [Fact]
     public void Values_of_unexpected_types_are_ignored()
     {
         const string Text = """{"title": 1, "templating": [], "panels": [3, {"type": "stat", "targets": {}, "fieldConfig": []}]}""";
-        var ((entry, body), _) = GrafanaConverter.Convert(new ImportFile { Name = "a.json", Text = Text }, "");
+        var (entry, body) = ConvertFile(Text);
 
         Assert.Equal((null, "none of its panels can be imported"), (body, entry.Reason));
     }
 
+    internal static ConvertedEntry ConvertFile(string text) =>
+        GrafanaConverter.Convert(new ImportFile { Name = "a.json", Text = text }, "", new QueryRewriter(new JobMap([], []), []));
+
     private static Board Convert(string text) =>
-        Board.Read("a", GrafanaConverter.Convert(new ImportFile { Name = "a.json", Text = text }, "").Board.Body!, validate: true);
+        Board.Read("a", ConvertFile(text).Body!, validate: true);
 }

@@ -1,6 +1,5 @@
 using System.Runtime.InteropServices;
 using ClusterMonitor.Seed.Boards;
-using ClusterMonitor.Seed.Configuration.Import;
 using ClusterMonitor.Seed.PromQL;
 
 namespace ClusterMonitor.Seed.Tests.Boards;
@@ -36,7 +35,7 @@ public sealed class GrafanaTableTests
             {"panels": [{"type": "table", "transformations": {{transformations}}, "fieldConfig": {"overrides": {{overrides}} },
               "targets": [{"expr": "used", "format": "table", "instant": true}, {"expr": "total", "format": "table", "instant": true}]}]}
             """;
-        var ((entry, body), _) = GrafanaConverter.Convert(new ImportFile { Name = "a.json", Text = text }, "");
+        var (entry, body) = GrafanaConverterTests.ConvertFile(text);
         Assert.DoesNotContain(entry.Notes, note => note.Contains("(untitled)", StringComparison.Ordinal));
         PromQLResult[] results =
         [

@@ -75,13 +75,14 @@ public sealed class ImportOwnershipTests : CheckImportTestBase
     private ImportedEntry ImportRule(string file, string query, string alert = "Down")
     {
         var text = $$"""groups: [{ name: g, rules: [{ alert: {{alert}}, expr: {{query}}, annotations: { summary: No response } }] }]""";
-        return Apply("prometheus-rules", PrometheusRuleConverter.Convert([new ImportFile { Name = file, Text = text }])[0]);
+        var entries = PrometheusRuleConverter.Convert([new ImportFile { Name = file, Text = text }], new JobMap([], []));
+        return Apply("prometheus-rules", entries[0]);
     }
 
     private ImportedEntry ImportBoard(string uid, string title, string query = "up")
     {
         var text = $$"""{"uid": "{{uid}}", "title": "{{title}}", "panels": [{"type": "stat", "targets": [{"expr": "{{query}}"}]}]}""";
-        return Apply("grafana", GrafanaConverter.Convert(new ImportFile { Name = "a.json", Text = text }, "").Board);
+        return Apply("grafana", Boards.GrafanaConverterTests.ConvertFile(text));
     }
 
     private ImportedEntry Apply(string format, ConvertedEntry entry)

@@ -39,7 +39,7 @@ public sealed class PrometheusRuleConverterTests
         Assert.Equal("LABELS.INSTANCE has VALUE items in LABELS.QUEUE", rule.Text.Render(name => name.ToUpperInvariant()));
         Assert.Equal(["Queue-too-long", "Queue-too-long-warning", "job:queue_length:sum", "Typo"], entries.Select(e => e.Entry.Name));
         Assert.Equal(Severity.Warning, RuleReader.Read("x", entries[1].Body!)!.Severity);
-        Assert.Contains("recording rules", entries[2].Entry.Reason);
+        Assert.Equal((ImportStatus.Inlined, null), (entries[2].Entry.Status, entries[2].Body));
         Assert.Equal(("rules.yml:20", "unknown key \"fro\"; did you mean for?"), (entries[3].Entry.Source, entries[3].Entry.Reason));
     }
 
@@ -107,5 +107,5 @@ public sealed class PrometheusRuleConverterTests
     }
 
     private static List<ConvertedEntry> Convert(string text) =>
-        PrometheusRuleConverter.Convert([new ImportFile { Name = "rules.yml", Text = text }]);
+        PrometheusRuleConverter.Convert([new ImportFile { Name = "rules.yml", Text = text }], new JobMap([], []));
 }

@@ -52,7 +52,7 @@ function renderDetails(summary, items, open) {
  * @param {boolean} open
  */
 function renderEntry({ name, source, status, change, reason, missing_metrics: metrics, notes }, open) {
-  const [tone, label] = STATUSES[status];
+  const [tone, label] = status === 'working' && notes.length > 0 ? ['warn', 'Differs from the original'] : STATUSES[status];
   return h('div', { class: 'stack tight' },
     h('p', {}, h('b', {}, name), ` ${CHANGES[change]}. `, h('span', { class: `status ${tone}` }, label)),
     reason && h('p', { class: 'tone crit' }, `${source}: ${reason}`),

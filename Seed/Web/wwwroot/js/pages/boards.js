@@ -28,9 +28,16 @@ async function importDashboard() {
   const [entry] = await openImportDialog({
     format: 'grafana',
     title: 'Import from Grafana',
-    hint: 'In Grafana, open the dashboard and export it as JSON, or download one from grafana.com.',
-    accept: '.json',
+    hint: 'Choose a dashboard exported as JSON. If it uses recording rules, also choose their Prometheus rule files.',
+    accept: '.json,.yaml,.yml,.rules',
+    multiple: true,
     named: true,
+    fields: [{
+      path: 'jobs',
+      type: 'list',
+      label: 'Job mappings (optional)',
+      hint: 'OLD=NEW, separated by commas. NEW is an application, or clustermonitor for host metrics.',
+    }],
   });
   if (entry) {
     location.assign(getPageUrl('board', { name: entry.name }));
