@@ -24,6 +24,11 @@ internal sealed class CertificateAuthority(X509Certificate2 certificate, TimePro
     /// <summary>Peers receive the renewed CA certificate with their next certificate, so this must exceed the leaf lifetime.</summary>
     private static readonly TimeSpan RenewalWindow = 3 * LeafLifetime;
 
+    /// <summary>
+    /// A fixed date keeps the CA usable if it was created while the clock was ahead. It is later than the usual dates of a reset RTC.
+    /// </summary>
+    private static readonly DateTimeOffset ValidFrom = new(2020, 1, 1, 0, 0, 0, TimeSpan.Zero);
+
     private readonly Lock _lock = new();
     private readonly byte[] _serialPrefix = RandomNumberGenerator.GetBytes(12);
     private X509Certificate2 _certificate = certificate;
@@ -55,7 +60,8 @@ internal sealed class CertificateAuthority(X509Certificate2 certificate, TimePro
         var keyId = Convert.ToHexStringLower(SHA256.HashData(key.ExportSubjectPublicKeyInfo()).AsSpan(0, 4));
         var request = CreateCaRequest(BuildSubjectName($"ClusterMonitor CA {keyId}", organizationalUnit: null), key);
         var now = time.GetUtcNow();
-        return new CertificateAuthority(request.CreateSelfSigned(now - ClockSkewAllowance, now + Lifetime), time);
+        var notBefore = now < ValidFrom ? now - ClockSkewAllowance : ValidFrom;
+        return new CertificateAuthority(request.CreateSelfSigned(notBefore, now + Lifetime), time);
     }
 
     /// <exception cref="CryptographicException">

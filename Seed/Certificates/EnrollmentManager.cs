@@ -14,7 +14,10 @@ internal sealed class EnrollmentManager(DataFolder folder, MonitorSettings setti
         {
             Id = t.Id,
             Role = t.Role,
-            State = t.Revoked is not null ? "revoked" : now >= t.Expires ? "expired" : t.Used >= t.Uses ? "exhausted" : "active",
+            State = t.Revoked is not null ? "revoked"
+                : now >= t.Expires || t.IsPostdated(now) ? "expired"
+                : t.Used >= t.Uses ? "exhausted"
+                : "active",
             Used = t.Used,
             MaxUses = t.Uses == TokenEntry.UnlimitedUses ? 0 : t.Uses,
             NamePattern = t.Pattern,

@@ -18,6 +18,9 @@ internal sealed partial class SeedTrustManager : IDisposable
     private static readonly TimeSpan RenewalInterval = TimeSpan.FromHours(1);
     private static readonly TimeSpan CertificateRetryDelay = TimeSpan.FromSeconds(10);
 
+    /// <summary>A joined seed cannot renew its certificates during startup, because it needs a connection to the first seed.</summary>
+    private static readonly TimeSpan JoinedSeedRenewalDelay = TimeSpan.FromSeconds(30);
+
     private readonly ActorSystem _system;
     private readonly DataFolder _folder;
     private readonly string _seedName;
@@ -32,6 +35,7 @@ internal sealed partial class SeedTrustManager : IDisposable
     private readonly ICancelable _pollTimer;
     private readonly ITimer _renewalTimer;
     private bool _isRenewing;
+    private DateTimeOffset _lastPollTime;
     private volatile EnrollmentRegistry _registry;
     private volatile Dictionary<string, string> _ephemeralPools;
     private FileStamp _registryFileStamp;
@@ -71,12 +75,19 @@ internal sealed partial class SeedTrustManager : IDisposable
         ICertificateIssuer issuer = _authority is null
             ? new EnrollmentRedirector(X509CertificateLoader.LoadCertificateFromFile(
                 folder.SeedCertificate.CaCertificate), _issuingSeed, time, OnEnrollmentRejected)
-            : new EnrollmentHandler(_authority, _store, nodes, auditor, time, LogInformation, OnEnrollmentRejected);
+            : new EnrollmentHandler(
+                _authority, _store, nodes, auditor, time, () => _registry.HasJoinedPeers, LogInformation, OnEnrollmentRejected);
         PeerLinkManager.Get(system).StartAccepting(new LinkAuthorizer(GetRejectionReason, AuthorizeMessage, issuer) { Time = time });
         system.ActorOf(Props.Create(() => new CertificateRenewalHandler(issuer, databaseAddress)), RenewalOptions.EnrollmentActorName);
-        _pollTimer = system.Scheduler.Advanced.ScheduleRepeatedlyCancelable(PollInterval, PollInterval, ReloadIfChanged);
-        _renewalTimer = time.CreateTimer(
-            _ => _ = RenewUnlessBusyAsync(), null, renewalInterval ?? RenewalInterval, renewalInterval ?? RenewalInterval);
+        _lastPollTime = ClockMonitor.From(time).SystemClock.GetUtcNow();
+        var interval = renewalInterval ?? RenewalInterval;
+        var dueTime = renewalInterval ?? (_authority is null ? JoinedSeedRenewalDelay : interval);
+        _renewalTimer = time.CreateTimer(_ => _ = RenewUnlessBusyAsync(), null, dueTime, interval);
+        _pollTimer = system.Scheduler.Advanced.ScheduleRepeatedlyCancelable(PollInterval, PollInterval, () =>
+        {
+            ReloadIfChanged();
+            RenewAfterClockJump(interval);
+        });
     }
 
     public CertificateCallerResolver Callers { get; }
@@ -240,6 +251,17 @@ internal sealed partial class SeedTrustManager : IDisposable
         {
             _logger.LogInformation("Failed to renew the local certificates; retrying later: {Error}", e.Message);
         }
+    }
+
+    private void RenewAfterClockJump(TimeSpan interval)
+    {
+        var now = ClockMonitor.From(_time).SystemClock.GetUtcNow();
+        if ((now - _lastPollTime).Duration() > RenewalInterval)
+        {
+            _renewalTimer.Change(TimeSpan.Zero, interval);
+        }
+
+        _lastPollTime = now;
     }
 
     private void LogInformation(string text) => _logger.LogInformation("{Text}", text);

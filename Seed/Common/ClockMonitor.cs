@@ -77,6 +77,8 @@ internal sealed class ClockMonitor : TimeProvider
         }
     }
 
+    public TimeProvider SystemClock => _system;
+
     public bool IsStarting => GetElapsedTime(_startTimestamp) < StartupDelay;
 
     public override TimeZoneInfo LocalTimeZone => _system.LocalTimeZone;
@@ -113,6 +115,19 @@ internal sealed class ClockMonitor : TimeProvider
     }
 
     public long GetRetentionTimeMs() => GetRetentionTime().ToUnixTimeMilliseconds();
+
+    /// <summary>Accepts a backward jump if the time of another host matches the system clock.</summary>
+    public void ConfirmBackwardJump(long otherTimeMs)
+    {
+        lock (_lock)
+        {
+            var now = Update();
+            if (now < _trusted && Math.Abs((double)otherTimeMs - now.ToUnixTimeMilliseconds()) <= MaxSkew.TotalMilliseconds)
+            {
+                Accept(now);
+            }
+        }
+    }
 
     public void RecordPeerTime(string name, long timeMs)
     {

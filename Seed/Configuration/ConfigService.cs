@@ -163,6 +163,8 @@ internal sealed partial class ConfigService(IEnumerable<IConfigKind> kinds, Conf
         var name = request.Name;
         return Change(kind, name, request.DryRun, GetAuthor(request.Who, caller), (current, snapshot) =>
         {
+            snapshot = snapshot.WithSuspended();
+
             // Allow deleting a stored entry that a file overrides. This happens when exported entries are pasted into the file.
             var isStored = snapshot.Find(kind.Name, name) is not null;
             if (!isStored)
@@ -395,7 +397,7 @@ internal sealed partial class ConfigService(IEnumerable<IConfigKind> kinds, Conf
             return new ConfigResult
             {
                 Item = item,
-                Created = previous is null,
+                Created = previous is null && item is not null,
                 Warnings = { store.PeerWarning is { Length: > 0 } warning ? [.. prepared.Warnings, warning] : prepared.Warnings },
                 GeneratedSecret = isDryRun ? "" : prepared.GeneratedSecret ?? "",
             };

@@ -19,7 +19,7 @@ internal static class ExpiryWarnings
         .Where(certificate => certificate.Revoked is null && certificate.Expires - now < WarningPeriod)
         .OrderBy(certificate => certificate.Expires)
         .Select(certificate => $"the {certificate.Role} certificate of {certificate.Name} {FormatExpiry(certificate.Expires, now)} "
-            + "(connect it to the first seed to renew it, or revoke it)");
+            + $"({(certificate.Expires > now ? "connect it to the first seed to renew it" : "join it again")}, or revoke it)");
 
     public static IEnumerable<string> ForApiTokens(AccountSnapshot accounts, DateTimeOffset now)
     {
@@ -31,7 +31,12 @@ internal static class ExpiryWarnings
         foreach (var token in newestTokens.OrderBy(token => token.ExpiresAt))
         {
             var updatedAt = DateTimeOffset.FromUnixTimeMilliseconds(accounts.Config.Find(ApiToken.Kind, token.Key)!.UpdatedMs);
-            if (token.ExpiresAt - updatedAt >= MinTokenLifetime && IsExpiring(updatedAt, token.ExpiresAt, now))
+            if (updatedAt - now > Session.MaxClockSkew)
+            {
+                yield return $"API token {token.Name} was saved while the clock was ahead and {FormatExpiry(token.ExpiresAt, now)} "
+                    + "(change its expiration date or revoke it)";
+            }
+            else if (token.ExpiresAt - updatedAt >= MinTokenLifetime && IsExpiring(updatedAt, token.ExpiresAt, now))
             {
                 yield return $"API token {token.Name} {FormatExpiry(token.ExpiresAt, now)} (extend or revoke it)";
             }

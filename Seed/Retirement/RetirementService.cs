@@ -15,6 +15,7 @@ internal sealed class RetirementService(
 
     private TimeSpan _nextExpiration = clock.GetElapsedTime(0) + InitialExpirationDelay;
     private bool _hasPendingNodes = true;
+    private ClockReading _lastCleanup = ClockReading.From(clock);
 
     public Task SaveAsync(IReadOnlyList<(RetiredNode Node, NodeLedger Ledger)> nodes) => Task.Run(() =>
     {
@@ -24,6 +25,7 @@ internal sealed class RetirementService(
 
     public Task<RetirementProgress> CleanUpAsync(IReadOnlySet<string> activeNodeIds) => Task.Run(async () =>
     {
+        CorrectFutureTimes();
         if (clock.GetElapsedTime(0) >= _nextExpiration && DeleteExpired(activeNodeIds))
         {
             _nextExpiration = clock.GetElapsedTime(0) + settings.CompactionInterval;
@@ -93,6 +95,33 @@ internal sealed class RetirementService(
         ledger.FirstSeenMs = node.FirstSeenMs = Math.Min(earlier.FirstSeenMs, ledger.FirstSeenMs);
         var record = new NodeRecord(ledger);
         record.History.Compact(node.LastSeenMs);
+        return (node, record.ToSnapshot());
+    }
+
+    /// <summary>A node that was retired while the clock was ahead would otherwise count as down until that time.</summary>
+    private void CorrectFutureTimes()
+    {
+        var now = ClockReading.From(clock);
+        var expectedMs = _lastCleanup.ToWallMs(now.MonotonicMs);
+        var futureMs = now.WallMs + (long)ClockMonitor.MaxSkew.TotalMilliseconds;
+        if ((_hasPendingNodes || expectedMs > futureMs) && store.ListLedgers(futureMs, long.MaxValue).ToList() is { Count: > 0 } records)
+        {
+            var latestMs = Math.Max(expectedMs, records[0].Node.RetiredMs);
+            var correction = ClockMonitor.From(clock).CreateCorrection(latestMs, now.WallMs, isRecovered: expectedMs <= futureMs);
+            _hasPendingNodes = true;
+            store.Save(records.Select(record => Correct(record.Node, record.Ledger, correction)));
+        }
+
+        _lastCleanup = now;
+    }
+
+    private static (RetiredNode, NodeLedger) Correct(RetiredNode node, NodeLedger ledger, ClockCorrection correction)
+    {
+        var record = new NodeRecord(ledger);
+        record.Correct(correction);
+        node.FirstSeenMs = record.FirstSeenMs;
+        node.LastSeenMs = correction.Apply(node.LastSeenMs);
+        node.RetiredMs = Math.Max(node.LastSeenMs, correction.Apply(node.RetiredMs));
         return (node, record.ToSnapshot());
     }
 

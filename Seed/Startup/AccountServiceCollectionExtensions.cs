@@ -19,7 +19,7 @@ internal static class AccountServiceCollectionExtensions
         })
         .AddSingleton<IConfigKind>(provider => new UserKind(provider.GetRequiredService<AccountStore>(), options.Time))
         .AddSingleton<IConfigKind>(provider => new TokenKind(provider.GetRequiredService<AccountStore>(), options.Time))
-        .AddSingleton<IConfigKind>(provider => new SecondFactorKind(provider.GetRequiredService<AccountStore>(), options.Time))
+        .AddSingleton<IConfigKind>(provider => new SecondFactorKind(provider.GetRequiredService<AccountStore>()))
         .AddStartupStep(provider =>
         {
             try

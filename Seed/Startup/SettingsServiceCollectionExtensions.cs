@@ -27,8 +27,7 @@ internal static class SettingsServiceCollectionExtensions
             .AddSingleton<IConfigKind>(provider => new SettingsKind(
                 provider.GetRequiredService<SharedSettingsSource>(),
                 body => OidcSettings.ReadStored(body),
-                config => provider.GetRequiredService<AccountStore>().GetSnapshot(config)
-                    .GetBlockedSessionDeletions(options.Time.GetUtcNow())))
+                config => provider.GetRequiredService<AccountStore>().GetSnapshot(config).GetBlockedSessionDeletions()))
             .AddKind(source => new SeedSettingsKind(source))
             .AddKind(source => new OutputsKind(source, new ChannelDependencies(options.Time, options.GetEnvironmentVariable)))
             .AddKind(source => new StatusPagesKind(source))

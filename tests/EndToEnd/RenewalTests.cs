@@ -46,7 +46,7 @@ public sealed class RenewalTests
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest($"CN={name}, OU=dashboard, O=ClusterMonitor", key, HashAlgorithmName.SHA256);
 
-        // The CA was just created and is backdated by one day, so most of this certificate's lifetime has already elapsed.
+        // The CA is backdated, so most of this certificate's lifetime has already elapsed.
         var now = DateTimeOffset.UtcNow;
         var notBefore = new DateTimeOffset(ca.NotBefore);
         using var issued = request.Create(

@@ -47,6 +47,9 @@ internal sealed record AccountSnapshot(
         Challenges.Update(config, warn),
         ReadTwoFactorRole(config, warn));
 
+    /// <summary>Adds the expired credentials that a clock correction would restore, so that they can be revoked.</summary>
+    public AccountSnapshot WithSuspended() => Config.WithSuspended() is var config && config != Config ? Update(config, _ => { }) : this;
+
     public SecondFactor? FindSecondFactor(User user) =>
         SecondFactors.Find(user.Name) is { } factor && factor.UserId == user.Id ? factor : null;
 
@@ -94,6 +97,7 @@ internal sealed record AccountSnapshot(
     {
         null => null,
         var invitation when invitation.ExpiresAt <= now => null,
+        UserInvitation or GuestInvitation when IsPostdated(Config.Find(Invitation.Kind, hash), now) => null,
         UserInvitation invitation when FindUser(invitation.UserName, now)?.Id != invitation.UserId => null,
         SetupInvitation when HasAdmin(now) => null,
         var invitation => invitation,
@@ -106,6 +110,8 @@ internal sealed record AccountSnapshot(
     public IEnumerable<Session> GetSessions(User user, DateTimeOffset now) =>
         Sessions.Values.Where(session => session.UserId == user.Id && session.ExpiresAt > now).OrderBy(session => session.CreatedAt);
 
+    public IEnumerable<Session> GetRevocableSessions(User user) => WithSuspended().GetSessions(user, DateTimeOffset.MinValue);
+
     public IEnumerable<UserInvitation> GetInvitations(User user, DateTimeOffset now) =>
         Invitations.Values.OfType<UserInvitation>().Where(invitation => invitation.UserId == user.Id && invitation.ExpiresAt > now);
 
@@ -114,37 +120,46 @@ internal sealed record AccountSnapshot(
         && (user.CanSignIn || GetSessions(user, now).Any() || GetInvitations(user, now).Any()));
 
     /// <summary>Returns the changes that delete a user together with the user's second factor, sessions and invitations.</summary>
-    public IEnumerable<ConfigChange> GetDeletions(User user, DateTimeOffset now) =>
+    public IEnumerable<ConfigChange> GetDeletions(User user) =>
     [
         new ConfigChange(User.Kind, user.Name, null),
         Revocation.Create(user.Id),
         .. Config.Find(SecondFactor.Kind, user.Name) is null ? [] : new[] { new ConfigChange(SecondFactor.Kind, user.Name, null) },
-        .. GetSignOutChanges(user, now),
+        .. GetSignOutChanges(user),
     ];
 
     /// <summary>Returns the changes that revoke the unused guest links with the specified name.</summary>
-    public IEnumerable<ConfigChange> GetGuestDeletions(string name) => Invitations.Values.OfType<GuestInvitation>()
+    public IEnumerable<ConfigChange> GetGuestDeletions(string name) => WithSuspended().Invitations.Values.OfType<GuestInvitation>()
         .Where(invitation => invitation.Name.Equals(name, StringComparison.OrdinalIgnoreCase))
         .SelectMany(invitation => new[] { invitation.ToDeletion(), Revocation.Create(invitation.Hash) });
 
     /// <summary>Returns the changes that end the sessions of a user and cancel the user's invitations and challenges.</summary>
-    public IEnumerable<ConfigChange> GetSignOutChanges(User user, DateTimeOffset now) =>
-        GetSessions(user, now).Select(session => session.ToDeletion())
-            .Concat(GetInvitations(user, now).Select(invitation => invitation.ToDeletion()))
-            .Concat(GetChallenges(user).Select(challenge => challenge.ToDeletion()));
+    public IEnumerable<ConfigChange> GetSignOutChanges(User user)
+    {
+        var all = WithSuspended();
+        return all.GetRevocableSessions(user).Select(session => session.ToDeletion())
+            .Concat(all.GetInvitations(user, DateTimeOffset.MinValue).Select(invitation => invitation.ToDeletion()))
+            .Concat(all.GetChallenges(user).Select(challenge => challenge.ToDeletion()));
+    }
 
     /// <summary>
     /// Returns the changes that delete the sessions that lack a required second factor. Apply them when the requirement changes, or the
     /// sessions would become valid again.
     /// </summary>
-    public IEnumerable<ConfigChange> GetBlockedSessionDeletions(DateTimeOffset now) =>
-        Users.Values.SelectMany(user => GetBlockedSessionDeletions(user, now))
-            .Concat(Tokens.Values.Where(IsBlockedGuest).SelectMany(token => token.ToDeletions()));
+    public IEnumerable<ConfigChange> GetBlockedSessionDeletions()
+    {
+        var all = WithSuspended();
+        return Users.Values.SelectMany(user => all.GetBlockedSessionDeletions(user))
+            .Concat(all.Tokens.Values.Where(IsBlockedGuest).SelectMany(token => token.ToDeletions()));
+    }
 
     /// <summary>Returns the changes that delete a user's sessions if they lack a required second factor.</summary>
     /// <param name="user">The user before a change of role, or null for a new user.</param>
-    public IEnumerable<ConfigChange> GetBlockedSessionDeletions(User? user, DateTimeOffset now) =>
-        user is not null && MustEnroll(user) ? GetSessions(user, now).Select(session => session.ToDeletion()) : [];
+    public IEnumerable<ConfigChange> GetBlockedSessionDeletions(User? user) =>
+        user is not null && MustEnroll(user) ? GetRevocableSessions(user).Select(session => session.ToDeletion()) : [];
+
+    private static bool IsPostdated(ConfigEntry? entry, DateTimeOffset now) =>
+        entry?.UpdatedMs > (now + Session.MaxClockSkew).ToUnixTimeMilliseconds();
 
     private bool IsBlockedGuest(ApiToken token) => token.Origin == ApiToken.GuestOrigin && RequiresSecondFactor(token.Rights.Role);
 

@@ -150,7 +150,7 @@ internal sealed class AccountStore(ConfigStore store, TimeProvider time, Action<
             var invitation = new UserInvitation(Secrets.Hash(secret), expiresAt, user.Name, user.Id);
             return user == existing
                 ? [invitation.ToChange()]
-                : [user.ToChange(), invitation.ToChange(), .. accounts.GetBlockedSessionDeletions(existing, now)];
+                : [user.ToChange(), invitation.ToChange(), .. accounts.GetBlockedSessionDeletions(existing)];
         });
         return result!;
     }
@@ -186,14 +186,13 @@ internal sealed class AccountStore(ConfigStore store, TimeProvider time, Action<
     /// <returns>False if no matching entries were found.</returns>
     public bool Revoke(string name, string author)
     {
-        var now = time.GetUtcNow();
         List<ConfigChange> changes = [];
         Update(author, accounts =>
         {
             changes =
             [
-                .. accounts.Users.Values.Where(user => HasName(user.Name)).SelectMany(user => accounts.GetDeletions(user, now)),
-                .. accounts.Tokens.Values.Where(token => HasName(token.Name) || HasName(token.Key))
+                .. accounts.Users.Values.Where(user => HasName(user.Name)).SelectMany(accounts.GetDeletions),
+                .. accounts.WithSuspended().Tokens.Values.Where(token => HasName(token.Name) || HasName(token.Key))
                     .SelectMany(token => token.ToDeletions()),
                 .. accounts.GetGuestDeletions(name),
             ];

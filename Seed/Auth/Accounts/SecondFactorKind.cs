@@ -3,7 +3,7 @@ using ClusterMonitor.Seed.Configuration.Store;
 namespace ClusterMonitor.Seed.Auth.Accounts;
 
 /// <summary>Lets admins list second factors and reset them by deleting the entry.</summary>
-internal sealed class SecondFactorKind(AccountStore accounts, TimeProvider time) : AccountKind
+internal sealed class SecondFactorKind(AccountStore accounts) : AccountKind
 {
     public override string Name => SecondFactor.Kind;
 
@@ -22,7 +22,7 @@ internal sealed class SecondFactorKind(AccountStore accounts, TimeProvider time)
         var current = accounts.GetSnapshot(snapshot);
         var deletion = new ConfigChange(Name, name, null);
         return new PreparedChange(current.Users.Find(name) is { } user
-            ? [deletion, (user with { IsEnrolled = false }).ToChange(), .. current.GetSignOutChanges(user, time.GetUtcNow())]
+            ? [deletion, (user with { IsEnrolled = false }).ToChange(), .. current.GetSignOutChanges(user)]
             : [deletion]);
     }
 }

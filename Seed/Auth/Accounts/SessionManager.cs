@@ -80,7 +80,7 @@ internal sealed class SessionManager(AccountStore accounts, TimeProvider time)
         var snapshot = accounts.Current;
         var sessions = snapshot.Users.Values
             .Where(user => user.External?.Issuer == issuer && (subject is null || user.External.Subject == subject))
-            .SelectMany(user => snapshot.GetSessions(user, time.GetUtcNow()))
+            .SelectMany(snapshot.GetRevocableSessions)
             .Where(session => sessionId is null || session.Provider?.Id == sessionId
                 || (subject is not null && session.Provider?.Id is null))
             .ToLookup(session => session.UserName);
@@ -107,7 +107,7 @@ internal sealed class SessionManager(AccountStore accounts, TimeProvider time)
             return;
         }
 
-        var changes = snapshot.GetSignOutChanges(user, time.GetUtcNow());
+        var changes = snapshot.GetSignOutChanges(user);
         var demoted = user with { Rights = user.Rights with { Role = Role.Viewer } };
         accounts.Store.UpdateEventually(user.Name, demoted == user ? changes : changes.Append(demoted.ToChange()));
         await FlushAsync().ConfigureAwait(false);
@@ -150,7 +150,7 @@ internal sealed class SessionManager(AccountStore accounts, TimeProvider time)
                 :
                 [
                     (user with { PasswordHash = passwordHash }).ToChange(),
-                    .. snapshot.GetSignOutChanges(user, now),
+                    .. snapshot.GetSignOutChanges(user),
                     .. Start(snapshot, user, now + SessionLifetime, client, out session),
                 ];
         }
@@ -221,7 +221,7 @@ internal sealed class SessionManager(AccountStore accounts, TimeProvider time)
             var updated = user with { IsEnrolled = true, PasswordHash = challenge.NewPasswordHash ?? user.PasswordHash };
             List<ConfigChange?> changes = enrolled is null && challenge.NewPasswordHash is null
                 ? [challenge.ToDeletion(), invitation?.ToDeletion()]
-                : [updated.ToChange(), enrolled?.ToChange(), .. snapshot.GetSignOutChanges(user, now)];
+                : [updated.ToChange(), enrolled?.ToChange(), .. snapshot.GetSignOutChanges(user)];
             changes.AddRange(Start(snapshot, user, expiresAt, client, out var session));
             changes.Add((verification.Attempt! with { SessionHash = Secrets.Hash(session.Secret) }).ToChange());
             result = (verification, session);
@@ -254,7 +254,7 @@ internal sealed class SessionManager(AccountStore accounts, TimeProvider time)
             var user = snapshot.FindCredential(session.Hash, now)?.User;
             isChanged = user is not null && user.PasswordHash == verifiedHash;
             return isChanged
-                ? snapshot.GetSignOutChanges(user!, now).Where(change => change.Name != session.Hash)
+                ? snapshot.GetSignOutChanges(user!).Where(change => change.Name != session.Hash)
                     .Append((user! with { PasswordHash = newHash }).ToChange())
                 : [];
         });
@@ -264,10 +264,23 @@ internal sealed class SessionManager(AccountStore accounts, TimeProvider time)
     /// <summary>Revokes the session or token with the specified hash.</summary>
     public Task EndAsync(string hash, string author)
     {
-        var snapshot = accounts.Current;
+        var snapshot = accounts.Current.WithSuspended();
         accounts.Store.UpdateEventually(
             author, snapshot.Sessions.Find(hash) is { } session ? [session.ToDeletion()] : snapshot.Tokens.Find(hash)?.ToDeletions() ?? []);
         return FlushAsync();
+    }
+
+    /// <summary>Revokes sessions that are no longer accepted, because a clock correction could make them valid again.</summary>
+    public async Task EndExpiredAsync(IEnumerable<string> secrets)
+    {
+        var snapshot = accounts.Current.WithSuspended();
+        foreach (var hash in secrets.Select(Secrets.Hash))
+        {
+            if ((snapshot.Sessions.Find(hash)?.UserName ?? snapshot.Tokens.Find(hash)?.Name) is { } name)
+            {
+                await EndAsync(hash, name).ConfigureAwait(false);
+            }
+        }
     }
 
     /// <summary>
@@ -330,7 +343,7 @@ internal sealed class SessionManager(AccountStore accounts, TimeProvider time)
             {
                 changes.Add(factor?.ToChange() ?? new ConfigChange(SecondFactor.Kind, user.Name, null));
                 changes.Add((user with { IsEnrolled = isEnrolled }).ToChange());
-                changes.AddRange(snapshot.GetSignOutChanges(user, now).Where(change => change.Name != session.Hash));
+                changes.AddRange(snapshot.GetSignOutChanges(user).Where(change => change.Name != session.Hash));
             }
 
             return changes;

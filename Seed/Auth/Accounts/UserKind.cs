@@ -40,7 +40,7 @@ internal sealed class UserKind(AccountStore accounts, TimeProvider time) : Accou
         if (body is null)
         {
             EnsureAdminRemains(current, caller, existing, updated: null, now);
-            var deletions = existing is null ? [new ConfigChange(Name, name, null)] : current.GetDeletions(existing, now);
+            var deletions = existing is null ? [new ConfigChange(Name, name, null)] : current.GetDeletions(existing);
             return new PreparedChange([.. deletions, .. current.GetGuestDeletions(name)])
             {
                 Warnings =
@@ -61,8 +61,8 @@ internal sealed class UserKind(AccountStore accounts, TimeProvider time) : Accou
         var user = Read(name, new ConfigBlock(body, ""), existing, now);
         EnsureAdminRemains(current, caller, existing, user, now);
         var signOutChanges = existing is not null && user.PasswordHash != existing.PasswordHash
-            ? current.GetSignOutChanges(user, now)
-            : current.GetBlockedSessionDeletions(existing, now);
+            ? current.GetSignOutChanges(user)
+            : current.GetBlockedSessionDeletions(existing);
         List<string> warnings = [.. GetOmittedLimitWarnings(name, existing?.Rights, body)];
         if (existing?.ExpiresAt is not null && user.ExpiresAt is null)
         {

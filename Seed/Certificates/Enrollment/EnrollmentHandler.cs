@@ -16,13 +16,15 @@ internal sealed class EnrollmentHandler(
     NodeLookup nodes,
     EnrollmentAuditor auditor,
     TimeProvider time,
+    Func<bool> hasJoinedPeers,
     Action<string> log,
     Action<string, string, string> onRejected) : ICertificateIssuer
 {
     private readonly AttemptLimiter _attemptLimiter = new(time);
     private readonly long _startTimestamp = time.GetTimestamp();
 
-    public byte[] Greeting => CreateGreeting(authority.Certificate, time);
+    // A client withholds its token if the times differ, so the first one needs the system time to confirm a corrected clock.
+    public byte[] Greeting => CreateGreeting(authority.Certificate, hasJoinedPeers() ? time : ClockMonitor.From(time).SystemClock);
 
     public static byte[] CreateGreeting(X509Certificate2 authority, TimeProvider time) => new EnrolmentGreeting
     {
@@ -49,6 +51,15 @@ internal sealed class EnrollmentHandler(
             return revokedResponse;
         }
 
+        // Releases before 0.3.0 would renew in a loop, because most of the lifetime of a backdated certificate has already passed.
+        var now = time.GetUtcNow();
+        var previous = store.Read().Certificates.GetValueOrDefault(peer.Role == PeerRoles.Seed ? request.Serial : peer.Serial);
+        var isBackdated = now - ClockMonitor.From(time).GetRetentionTime() > CertificateAuthority.LeafLifetime;
+        if (isBackdated && previous?.Expires - now > CertificateAuthority.LeafLifetime / 2)
+        {
+            return new CertificateIssued { Refusal = "the certificate is not due for renewal" };
+        }
+
         try
         {
             // A seed can request certificates on behalf of its local programs and of the peers connected to it.
@@ -57,7 +68,6 @@ internal sealed class EnrollmentHandler(
                 : (peer.Name, peer.Role, peer.NodeId);
             using var certificate = authority.Issue(
                 request.CertificateRequest.ToByteArray(), name, role, CertificateAuthority.LeafLifetime, nodeId);
-            var previous = store.Read().Certificates.GetValueOrDefault(peer.Role == PeerRoles.Seed ? request.Serial : peer.Serial);
             var source = peer.Role == PeerRoles.Seed ? "seed " + peer.Name : "renewal";
             var entry = CreateEntry(certificate, role, nodeId, source) with { Fleet = previous?.Fleet };
             if (!await store.UpdateAsync(registry => IsRevoked(registry) ? (registry, false) : (registry.AddCertificate(entry), true))
@@ -111,6 +121,12 @@ internal sealed class EnrollmentHandler(
             if (registry.FindToken(hash) is null && Throttle(remoteAddress) is { } throttled)
             {
                 return throttled;
+            }
+
+            // Until a host has joined, the time of the first start has not been compared with any other clock.
+            if (registry.FindToken(hash) is { Revoked: null } && !registry.HasJoinedPeers)
+            {
+                ClockMonitor.From(time).ConfirmBackwardJump(request.ClockMs);
             }
 
             if (ValidateRequest(request) is { } error)
@@ -200,7 +216,7 @@ internal sealed class EnrollmentHandler(
 
         var predecessor = FindPredecessor(snapshot, request);
         var nodeId = predecessor is not null && request.AcceptsNodeId ? predecessor.NodeId : GetNodeId(request);
-        var rejection = RejoinPolicy.CheckPreviousCertificate(snapshot, token, request);
+        var rejection = RejoinPolicy.CheckPreviousCertificate(snapshot, token, request, now);
         if (rejection is null && token.Fleet is not null)
         {
             rejection = await CheckFleetJoinAsync(request, nodeId, predecessor).ConfigureAwait(false);

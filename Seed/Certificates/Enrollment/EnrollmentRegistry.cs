@@ -16,6 +16,8 @@ internal sealed record EnrollmentRegistry(
     /// <summary>Gets the serial numbers of the certificates of retired and replaced hosts, which are allowed to enroll again.</summary>
     public SerialRangeSet Retired { get; init; } = SerialRangeSet.Empty;
 
+    public bool HasJoinedPeers => Retired.Ranges.Count > 0 || Certificates.Values.Any(c => c.Token.Length > 0);
+
     /// <summary>Returns the name pattern of the fleet token of each ephemeral node, keyed by node ID.</summary>
     public Dictionary<string, string> GetEphemeralPools() => Certificates.Values
         .Where(c => c is { Fleet.IsEphemeral: true, Revoked: null })
@@ -64,6 +66,14 @@ internal sealed record EnrollmentRegistry(
                 entry,
                 TokenRejectionReason.ExpiredToken,
                 $"token {entry.Id} expired at {entry.Expires.UtcDateTime:u}; create a new one with `clustermonitor join-token create`");
+        }
+
+        if (entry.IsPostdated(now))
+        {
+            return Reject(
+                entry,
+                TokenRejectionReason.ExpiredToken,
+                $"token {entry.Id} was created while the seed's clock was ahead; create a new one with `clustermonitor join-token create`");
         }
 
         if (entry.Used >= entry.Uses)
@@ -227,6 +237,10 @@ internal sealed record TokenEntry(
     FleetGrant? Fleet = null)
 {
     public const int UnlimitedUses = int.MaxValue;
+
+    /// <summary>Returns true if the token would exceed its lifetime because it was created while the clock was ahead.</summary>
+    public bool IsPostdated(DateTimeOffset now) =>
+        Expires != DateTimeOffset.MaxValue && Created - now > CertificateAuthority.ClockSkewAllowance;
 }
 
 /// <param name="Token">

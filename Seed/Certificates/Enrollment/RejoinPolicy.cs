@@ -15,7 +15,8 @@ internal static class RejoinPolicy
     private static readonly TimeSpan ConnectGracePeriod = TimeSpan.FromSeconds(30);
 
     /// <summary>Prevents an agent from undoing a revocation with a token that it already has.</summary>
-    public static EnrolmentAnswer? CheckPreviousCertificate(EnrollmentRegistry registry, TokenEntry token, EnrolmentRequest request)
+    public static EnrolmentAnswer? CheckPreviousCertificate(
+        EnrollmentRegistry registry, TokenEntry token, EnrolmentRequest request, DateTimeOffset now)
     {
         if (request.PreviousSerial.Length == 0)
         {
@@ -24,7 +25,7 @@ internal static class RejoinPolicy
 
         const string Remedy = "join with a new single-use token from `clustermonitor node add`, or delete agent.pfx on this host";
         var previous = registry.Certificates.GetValueOrDefault(request.PreviousSerial);
-        if (previous?.Revoked is { } revoked && (token.Fleet is not null || token.Created < revoked))
+        if (previous?.Revoked is { } revoked && (token.Fleet is not null || !IsCreatedAfter(token, revoked, now)))
         {
             return new EnrolmentAnswer { Refusal = $"the certificate of {request.Name} was revoked at {revoked.UtcDateTime:u}; {Remedy}" };
         }
@@ -76,4 +77,8 @@ internal static class RejoinPolicy
             Transient = true,
         };
     }
+
+    // A revocation that is dated in the future cannot be ordered. An unused single-use token is then treated as new.
+    private static bool IsCreatedAfter(TokenEntry token, DateTimeOffset revoked, DateTimeOffset now) =>
+        revoked > now ? token.Uses == 1 : token.Created >= revoked;
 }

@@ -22,22 +22,27 @@ internal sealed class ConfigSnapshot
     private readonly ImmutableDictionary<string, ImmutableSortedDictionary<string, ConfigEntry>> _entriesByKind;
     private readonly ImmutableDictionary<(string Kind, string Name), ConfigEntry> _entriesAndTombstones;
 
+    /// <summary>Expired entries that would become valid again if the clock were corrected.</summary>
+    private readonly ImmutableDictionary<(string Kind, string Name), ConfigEntry> _suspended;
+
     /// <summary>A lower bound for the earliest expiry time.</summary>
     private readonly long _nextExpiryMs;
 
     private ConfigSnapshot(
         ImmutableDictionary<string, ImmutableSortedDictionary<string, ConfigEntry>> entriesByKind,
         ImmutableDictionary<(string Kind, string Name), ConfigEntry> entriesAndTombstones,
+        ImmutableDictionary<(string Kind, string Name), ConfigEntry> suspended,
         ulong digest,
         long nextExpiryMs)
     {
         _entriesByKind = entriesByKind;
         _entriesAndTombstones = entriesAndTombstones;
+        _suspended = suspended;
         Digest = digest;
         _nextExpiryMs = nextExpiryMs;
     }
 
-    public static ConfigSnapshot Empty { get; } = new([], [], 0, long.MaxValue);
+    public static ConfigSnapshot Empty { get; } = new([], [], [], 0, long.MaxValue);
 
     /// <summary>Gets an order-independent hash of all entries and tombstones.</summary>
     public ulong Digest { get; }
@@ -66,6 +71,7 @@ internal sealed class ConfigSnapshot
         return new ConfigSnapshot(
             _entriesByKind.SetItem(entry.Kind, entry.Body is null ? entries.Remove(entry.Name) : entries.SetItem(entry.Name, entry)),
             _entriesAndTombstones.SetItem((entry.Kind, entry.Name), entry),
+            _suspended.Remove((entry.Kind, entry.Name)),
             Digest ^ Hash(previous) ^ Hash(entry),
             entry.ExpiresMs == 0 ? _nextExpiryMs : Math.Min(_nextExpiryMs, entry.ExpiresMs));
     }
@@ -94,10 +100,27 @@ internal sealed class ConfigSnapshot
             }
         }
 
-        return new ConfigSnapshot(entriesByKind, entriesAndTombstones, digest, nextExpiryMs);
+        return new ConfigSnapshot(entriesByKind, entriesAndTombstones, _suspended, digest, nextExpiryMs);
     }
 
-    public ConfigSnapshot RemoveExpired(long nowMs) => nowMs < _nextExpiryMs ? this : RemoveAll(entry => entry.IsExpired(nowMs));
+    /// <param name="retentionTimeMs">Entries that expire after this time remain available through <see cref="WithSuspended"/>.</param>
+    public ConfigSnapshot RemoveExpired(long nowMs, long retentionTimeMs)
+    {
+        if (nowMs < _nextExpiryMs)
+        {
+            return this;
+        }
+
+        var suspended = EntriesAndTombstones.Where(entry => entry.Body is not null && entry.IsExpired(nowMs))
+            .Concat(_suspended.Values)
+            .Where(entry => !entry.IsExpired(retentionTimeMs))
+            .ToImmutableDictionary(entry => (entry.Kind, entry.Name));
+        var valid = RemoveAll(entry => entry.IsExpired(nowMs));
+        return new ConfigSnapshot(valid._entriesByKind, valid._entriesAndTombstones, suspended, valid.Digest, valid._nextExpiryMs);
+    }
+
+    /// <summary>Adds the expired entries that a clock correction would restore, so that they can be deleted.</summary>
+    public ConfigSnapshot WithSuspended() => _suspended.Values.Aggregate(this, (snapshot, entry) => snapshot.With(entry));
 
     /// <summary>Creates the entry that a change would store.</summary>
     /// <exception cref="UserError">The change cannot be represented in every supported database.</exception>

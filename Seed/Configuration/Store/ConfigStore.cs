@@ -430,7 +430,7 @@ internal sealed class ConfigStore(ControlDatabase database, TimeProvider time) :
     private void Publish(ConfigSnapshot snapshot)
     {
         var nowMs = NowMs;
-        _current = snapshot.RemoveExpired(nowMs);
+        _current = snapshot.RemoveExpired(nowMs, Clock.GetRetentionTimeMs());
         if (_current.Digest != snapshot.Digest)
         {
             _hasExpiredRows = true;

@@ -33,7 +33,7 @@ internal sealed class SessionCookies(WebSettings settings, AccountStore accounts
     /// <summary>Deletes the request's cookies that belong to this monitor, including those of revoked sessions.</summary>
     public void Clear(HttpContext context)
     {
-        var snapshot = accounts.Current;
+        var snapshot = accounts.Current.WithSuspended();
         foreach (var (name, secret) in Read(context.Request))
         {
             var hash = Secrets.Hash(secret);

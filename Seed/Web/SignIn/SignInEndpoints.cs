@@ -249,7 +249,11 @@ internal sealed class SignInEndpoints(
     {
         var credential = await authenticator.AuthenticateCookieAsync(context.Request).ConfigureAwait(false);
         cookies.Clear(context);
-        if (credential is not null)
+        if (credential is null)
+        {
+            await sessions.EndExpiredAsync(SessionCookies.Read(context.Request).Select(cookie => cookie.Secret)).ConfigureAwait(false);
+        }
+        else
         {
             var providerSession = sessions.FindProviderSession(credential.Hash);
             await sessions.EndAsync(credential.Hash, credential.Caller.Name).ConfigureAwait(false);

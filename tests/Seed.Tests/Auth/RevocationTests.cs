@@ -109,6 +109,51 @@ public sealed class RevocationTests : DataFolderTestBase
         AssertRejected(session.Secret);
     }
 
+    [Theory]
+    [InlineData("sign-out")]
+    [InlineData("password")]
+    [InlineData("token")]
+    public async Task A_clock_correction_does_not_undo_a_revocation(string method)
+    {
+        var jump = TimeSpan.FromDays(500);
+        var expiresAt = _clock.GetUtcNow().AddDays(30);
+        _a.AddUser("ann", Role.Viewer);
+        var unaffected = _a.CreateToken("other", new AccessRights(Role.Viewer), expiresAt, "test");
+        var secret = method == "token" ? _a.CreateToken("ci", new AccessRights(Role.Viewer), expiresAt, "test") : SignIn(_a)!.Secret;
+        _a.Store.Flush();
+        Synchronize();
+        _clock.AdjustWallClock(jump);
+        _a.Store.Refresh();
+        switch (method)
+        {
+            case "sign-out":
+                await new SessionManager(_a, _clock).EndExpiredAsync([secret]);
+                break;
+            case "password":
+                Change(_a, new UserKind(_a, _clock), "ann", "role = viewer, password = another-password");
+                break;
+            default:
+                Assert.True(_a.Revoke("ci", "test"));
+                break;
+        }
+
+        _clock.AdjustWallClock(-jump);
+        _a.Store.Refresh();
+        Synchronize();
+
+        AssertRejected(secret);
+        Assert.NotNull(_a.Current.FindCredential(Secrets.Hash(unaffected), _clock.GetUtcNow()));
+    }
+
+    [Fact]
+    public void An_invitation_that_is_dated_in_the_future_is_rejected()
+    {
+        var hash = Secrets.Hash(_a.Invite(new InvitationOptions("ann"), "test").Secret);
+
+        Assert.NotNull(_a.Current.FindInvitation(hash, _clock.GetUtcNow().AddHours(-1)));
+        Assert.Null(_a.Current.FindInvitation(hash, _clock.GetUtcNow().AddDays(-2)));
+    }
+
     private NewSession? SignIn(AccountStore seed) =>
         new SessionManager(seed, _clock).SignInWithPassword("ann", TestAccounts.Password, Browser);
 

@@ -198,7 +198,7 @@ public sealed class TwoFactorTests : DataFolderTestBase
     {
         _seed.AddSecondFactor(_ann);
         var session = Complete(_seed, SignIn(_seed), Code).Session!;
-        var kind = new SecondFactorKind(_seed, _clock);
+        var kind = new SecondFactorKind(_seed);
         Assert.Throws<ConfigError>(() => kind.Prepare("ann", HoconObject.Empty, _seed.Store.Current, Admin));
         _seed.Store.Update("test", config => kind.Prepare("ann", body: null, config, Admin).Changes);
 

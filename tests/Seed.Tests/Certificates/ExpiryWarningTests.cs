@@ -60,6 +60,21 @@ public sealed class ExpiryWarningTests : SeedApiTestBase
     }
 
     [Fact]
+    public void Warns_about_an_API_token_that_is_dated_in_the_future()
+    {
+        var accounts = TestAccounts.Open(Folder);
+        accounts.CreateToken("temporary", new AccessRights(Role.Viewer), _now.AddHours(1), "test");
+
+        var warning = Assert.Single(ExpiryWarnings.ForApiTokens(accounts.Current, _now.AddDays(-500)));
+
+        Assert.Contains("while the clock was ahead", warning, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Recommends_a_new_join_for_an_expired_certificate() => Assert.Contains(
+        "join it again", Assert.Single(ExpiryWarnings.ForClusterCertificates([CreateEntry("web-1", -1)], _now)), StringComparison.Ordinal);
+
+    [Fact]
     public async Task An_expiring_certificate_raises_an_alert()
     {
         await File.WriteAllTextAsync(Folder.RulesFile, "rules.seed-expiry.for = 0s");

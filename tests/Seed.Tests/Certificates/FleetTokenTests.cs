@@ -73,6 +73,17 @@ public sealed class FleetTokenTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_host_that_was_revoked_while_the_clock_was_ahead_can_join_with_a_new_token()
+    {
+        using var first = await JoinAsync(_token, "web-1", "id");
+        await _seed.Store.UpdateAsync(registry => registry.RevokeCertificates("web-1", _time.GetUtcNow().AddDays(200)));
+
+        await AssertRejectedAsync("was revoked", JoinAsync(_token, "web-1", "id", first));
+        using var second = await JoinAsync(await _seed.CreateTokenAsync(), "web-1", "id", first);
+        Assert.Equal("id", GetNodeId(second));
+    }
+
+    [Fact]
     public async Task Repeated_rejections_are_audited_once_and_do_not_block_the_address()
     {
         var revoked = await CreateTokenAsync("web-*");

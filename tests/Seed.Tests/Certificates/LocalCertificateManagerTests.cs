@@ -148,7 +148,7 @@ public sealed class LocalCertificateManagerTests : DataFolderTestBase
     public void Fails_when_the_CA_is_not_yet_valid()
     {
         Prepare(Start);
-        var error = Assert.Throws<UserError>(() => Prepare(Start.AddDays(-2)));
+        var error = Assert.Throws<UserError>(() => Prepare(DateTimeOffset.UnixEpoch.AddYears(30)));
         Assert.Contains("check the system clock", error.Message, StringComparison.Ordinal);
     }
 

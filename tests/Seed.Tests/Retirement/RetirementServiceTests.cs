@@ -86,6 +86,24 @@ public sealed class RetirementServiceTests : ArchiveTestBase
         Assert.Equal("old", _store.Find("web-1~old")?.NodeId);
     }
 
+    [Fact]
+    public async Task A_clock_correction_restores_the_time_of_a_retirement()
+    {
+        var jump = TimeSpan.FromDays(200);
+        var system = new ManualTimeProvider(DateTimeOffset.FromUnixTimeMilliseconds(T0));
+        var service = new RetirementService(_store, new ArchiveSettings(() => Retention), InvalidateAsync, new ClockMonitor(system));
+        system.AdjustWallClock(jump);
+        await RetireAsync("n1", T0 + (long)jump.TotalMilliseconds);
+        await service.CleanUpAsync(NoNodes);
+        system.Advance(TimeSpan.FromHours(1));
+
+        system.AdjustWallClock(-jump);
+        await service.CleanUpAsync(NoNodes);
+
+        Assert.Equal(T0 + 60_000, _store.FindById("n1")!.RetiredMs);
+        Assert.Equal([T0, T0 + 30_000, T0 + 60_000], _store.FindLedger("n1")!.Transitions.Select(change => change.TimeMs));
+    }
+
     /// <summary>Retires an ephemeral node that was up for 30 s and then down for 30 s.</summary>
     private Task RetireAsync(string id, long firstSeenMs)
     {
