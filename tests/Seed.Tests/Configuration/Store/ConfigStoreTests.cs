@@ -158,7 +158,7 @@ public sealed class ConfigStoreTests
 
         restarted.Flush();
         await RunServiceAsync(database.OpenStore());
-        Assert.Empty(Directory.GetFiles(folder.SeedDirectory));
+        Assert.Equal("clock.json", Path.GetFileName(Assert.Single(Directory.GetFiles(folder.SeedDirectory))));
 
         async Task RunServiceAsync(ConfigStore running)
         {
