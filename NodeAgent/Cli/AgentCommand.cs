@@ -119,9 +119,19 @@ internal static class AgentCommand
 
     private static async Task<int> RunAsync(CommandInvocation run)
     {
-        var options = AgentOptions.FromSettings(run.Settings, Environment.MachineName);
-        using var identity = AgentIdentity.Open(options.Data, options.Name, run.Context.Random);
-        return await AgentRunner.RunAsync(run.Context, options, identity).ConfigureAwait(false);
+        while (true)
+        {
+            var options = AgentOptions.FromSettings(run.Settings, Environment.MachineName);
+            using var identity = AgentIdentity.Open(options.Data, options.Name, run.Context.Random);
+            try
+            {
+                return await AgentRunner.RunAsync(run.Context, options, identity).ConfigureAwait(false);
+            }
+            catch (HostNameChangedException e)
+            {
+                run.Context.WriteError($"{e.Message}; restarting");
+            }
+        }
     }
 
     /// <summary>Returns the mount point of the host's root file system, without a trailing slash.</summary>

@@ -124,7 +124,7 @@ internal sealed class AgentRunner(ProgramContext context, AgentOptions options, 
     private void UpdateFingerprint()
     {
         var saved = HostFingerprint.Read(_directory);
-        if (options.Fingerprint is not { } current || current == saved
+        if (options.Fingerprint?.Merge(saved) is not { } current || current == saved
             || !File.Exists(options.Data.GetJoinedAgentCertificate(options.Name).Certificate))
         {
             return;

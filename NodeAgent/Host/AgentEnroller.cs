@@ -72,6 +72,11 @@ internal sealed class AgentEnroller(AgentOptions options, AgentIdentity identity
 
     private async Task<bool> EnrollOnceAsync(HostPort seed, bool followRedirect, CancellationToken cancellationToken)
     {
+        if (IsEnrollmentRequired)
+        {
+            options.VerifyHostName(Environment.MachineName);
+        }
+
         // The token is read on each attempt, so that it can be provided or rotated without a restart.
         var secret = options.Token!;
         if (!JoinToken.TryParse(secret.Read(name => context.Environment.GetValueOrDefault(name), "agent"), out var token, out var error))
@@ -135,6 +140,11 @@ internal sealed class AgentEnroller(AgentOptions options, AgentIdentity identity
             else
             {
                 File.Delete(tokenPath);
+            }
+
+            if (options.ClonedFrom is { } original)
+            {
+                SavedJoinSettings.WriteClonedFrom(options.Data, options.Name, original);
             }
 
             new SavedJoinSettings(options.Seeds, options.SavedLabels).Write(options.Data, options.Name);

@@ -20,6 +20,12 @@ internal sealed record AgentOptions(
     /// <summary>The fingerprint of this host, or null if clone detection is disabled.</summary>
     public HostFingerprint? Fingerprint { get; init; }
 
+    /// <summary>The host name at startup, or null if the node name is configured.</summary>
+    public string? HostName { get; init; }
+
+    /// <summary>The name of the node that this host was cloned from, or null unless the host is about to join as a new node.</summary>
+    public string? ClonedFrom { get; init; }
+
     /// <summary>The labels of the join command, which apply even if they are not configured.</summary>
     public ImmutableSortedDictionary<string, string> SavedLabels { get; init; } =
         ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
@@ -51,6 +57,7 @@ internal sealed record AgentOptions(
     public static AgentOptions FromSettings(MonitorSettings settings, string hostName)
     {
         var data = new DataFolder(settings.GetString("monitor.data"));
+        var startupHostName = settings.GetOptionalString("monitor.name") is null ? hostName : null;
         hostName = AgentIdentity.ResolveContainerName(data, hostName);
         var defaultName = settings.GetNodeName("monitor.name", hostName);
         var name = defaultName;
@@ -75,6 +82,7 @@ internal sealed record AgentOptions(
 
         var options = new AgentOptions(seeds, name, GetLabels(settings, joined?.Labels), data, settings)
         {
+            HostName = startupHostName,
             Token = GetToken(settings, data.GetAgentDirectory(name)),
             Fingerprint = DetectFingerprint(settings, hostName),
         };
@@ -116,6 +124,27 @@ internal sealed record AgentOptions(
             : throw new UserError($"{TokenKey}: {error}") { ExitCode = ExitCodes.Usage };
     }
 
+    /// <summary>Prevents a join under a temporary name. DHCP or a provisioning script can set the host name after startup.</summary>
+    /// <exception cref="HostNameChangedException">The options must be read again.</exception>
+    /// <exception cref="UserError">The host name is not set yet.</exception>
+    public void VerifyHostName(string currentHostName)
+    {
+        if (HostName is null)
+        {
+            return;
+        }
+
+        if (HostName != currentHostName)
+        {
+            throw new HostNameChangedException($"the host name changed from {HostName} to {currentHostName}");
+        }
+
+        if (Name == "localhost")
+        {
+            throw new UserError("cannot join as localhost; set the host name or monitor.name");
+        }
+    }
+
     private static HostFingerprint? DetectFingerprint(MonitorSettings settings, string hostName) =>
         settings.GetBoolean("monitor.agent.detect-clones")
             ? HostFingerprint.Detect(hostName, settings.GetString("monitor.agent.root"))
@@ -131,21 +160,24 @@ internal sealed record AgentOptions(
             return this;
         }
 
-        // Images often keep their machine ID, so with a token, a node that is named after its host follows the host name.
+        // Images often keep their machine ID, so a renamed host may be a clone unless its MAC addresses match.
         var isClone = Fingerprint.IsDifferentMachine(original);
-        var isRenamed = original.HostName == Name && Fingerprint.HasDifferentHostName(original);
+        var isRenamed = NodeName.FromHostName(original.HostName) == Name && Fingerprint.HasDifferentHostName(original)
+            && Fingerprint.MatchMacAddresses(original) is not true;
         if (Token is not null && newName != Name && (isClone || isRenamed))
         {
-            return this with { Name = newName };
+            return this with { Name = newName, ClonedFrom = Name };
         }
 
         if (isClone)
         {
+            // The service is not restarted after a usage error, but a clone with a token can join as soon as its host name is set.
+            var exitCode = Token is not null && HostName is not null ? ExitCodes.Failure : ExitCodes.Usage;
             throw new UserError(
                 $"this host appears to be a clone of {Name}: its machine ID, or its host name and MAC address, have changed. "
                     + $"Give it a unique name, delete {directory} and join again. If it is the same host, delete only "
                     + Path.Combine(directory, HostFingerprint.FileName))
-            { ExitCode = ExitCodes.Usage };
+            { ExitCode = exitCode };
         }
 
         return this;

@@ -94,6 +94,8 @@ internal sealed record WebSettings(
 
             if (IPAddress.TryParse(text, out var address))
             {
+                // A dual-stack listener reports IPv4 clients as ::ffff:a.b.c.d, but they are matched as IPv4 addresses.
+                address = address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
                 return new IPNetwork(address, address.GetAddressBytes().Length * 8);
             }
         }

@@ -10,7 +10,11 @@ internal sealed class InterfaceCollector(IWindowsApi windows) : ICollector
     private const int RowSize = 1352;
     private const int AliasOffset = 28;
     private const int AliasBytes = 514;
+    private const int PermanentAddressOffset = 1092;
+    private const int MacAddressBytes = 6;
     private const int FlagsOffset = 1152;
+    private const int OperStatusOffset = 1156;
+    private const int OperStatusNotPresent = 6;
     private const int ReceiveCountersOffset = 1208;
     private const int SendCountersOffset = 1280;
 
@@ -33,7 +37,7 @@ internal sealed class InterfaceCollector(IWindowsApi windows) : ICollector
         for (int i = 0, count = info.Read<int>(0); i < count; i++)
         {
             var offset = FirstRowOffset + (i * RowSize);
-            if ((info.Bytes[offset + FlagsOffset] & (HardwareInterfaceFlag | FilterInterfaceFlag)) != HardwareInterfaceFlag)
+            if (!IsHardware(info, offset))
             {
                 continue;
             }
@@ -52,6 +56,26 @@ internal sealed class InterfaceCollector(IWindowsApi windows) : ICollector
         return table.EndRead();
     }
 
+    /// <summary>Returns the permanent MAC addresses of the installed adapters. Windows also lists adapters that were removed.</summary>
+    public static List<string> ReadMacAddresses(IWindowsApi windows)
+    {
+        byte[] buffer = [];
+        var info = windows.Query(WindowsInfoClass.Interfaces, ref buffer);
+        var addresses = new List<string>();
+        for (int i = 0, count = info.Read<int>(0); i < count; i++)
+        {
+            var offset = FirstRowOffset + (i * RowSize);
+            var address = info.Bytes.Slice(offset + PermanentAddressOffset, MacAddressBytes);
+            var isPresent = info.Read<int>(offset + OperStatusOffset) != OperStatusNotPresent;
+            if (isPresent && IsHardware(info, offset) && address.ContainsAnyExcept((byte)0))
+            {
+                addresses.Add(Convert.ToHexStringLower(address));
+            }
+        }
+
+        return addresses;
+    }
+
     public void Read(in CollectorTick tick)
     {
         if (Parse(windows.Query(WindowsInfoClass.Interfaces, ref _buffer), _adapters))
@@ -61,6 +85,9 @@ internal sealed class InterfaceCollector(IWindowsApi windows) : ICollector
     }
 
     public void Write(Span<long> values) => _adapters.CopyTo(values);
+
+    private static bool IsHardware(in WindowsInfoBuffer info, int rowOffset) =>
+        (info.Bytes[rowOffset + FlagsOffset] & (HardwareInterfaceFlag | FilterInterfaceFlag)) == HardwareInterfaceFlag;
 
     private readonly record struct Counters(long Bytes, long Packets, long Errors, long Drops)
     {

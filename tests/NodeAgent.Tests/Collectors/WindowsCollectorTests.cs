@@ -47,6 +47,23 @@ public sealed class WindowsCollectorTests
     }
 
     [Fact]
+    public void Reads_the_MAC_addresses_of_installed_adapters()
+    {
+        const int rowSize = 1352;
+        var adapters = new byte[8 + (3 * rowSize)];
+        adapters[0] = 3;
+        foreach (var (i, flags, status) in new (int, byte, byte)[] { (0, 1, 2), (1, 0, 1), (2, 1, 6) })
+        {
+            adapters[8 + (i * rowSize) + 1092] = (byte)(0xa0 + i);
+            adapters[8 + (i * rowSize) + 1152] = flags;
+            adapters[8 + (i * rowSize) + 1156] = status;
+        }
+
+        var addresses = InterfaceCollector.ReadMacAddresses(_windows.WithResponse(WindowsInfoClass.Interfaces, adapters));
+        Assert.Equal("a00000000000", Assert.Single(addresses));
+    }
+
+    [Fact]
     public void Excludes_filter_interfaces_stacked_on_an_adapter()
     {
         const int rowSize = 1352;

@@ -21,9 +21,10 @@ public sealed class WebSettingsTests : WebTestKit
     [InlineData(false, "10.43.0.1")]
     [InlineData(true, "fd00::7")]
     [InlineData(false, "fd01::7")]
+    [InlineData(true, "::ffff:10.0.0.9")]
     public void Trusts_only_loopback_and_configured_proxies(bool isProxy, string remoteAddress)
     {
-        string[] proxies = ["10.0.0.2", "10.42.0.0/16", "fd00::/64"];
+        string[] proxies = ["10.0.0.2", "10.42.0.0/16", "fd00::/64", "::ffff:10.0.0.9"];
         var settings = new WebSettings(IPAddress.Any, 0, null, [.. proxies.Select(WebSettings.ParseProxy)]);
         Assert.Equal(isProxy, settings.IsTrustedProxy(IPAddress.Parse(remoteAddress)));
     }
