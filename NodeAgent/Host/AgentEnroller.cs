@@ -79,9 +79,9 @@ internal sealed class AgentEnroller(AgentOptions options, AgentIdentity identity
 
         // The token is read on each attempt, so that it can be provided or rotated without a restart.
         var secret = options.Token!;
-        if (!JoinToken.TryParse(secret.Read(name => context.Environment.GetValueOrDefault(name), "agent"), out var token, out var error))
+        if (!JoinToken.TryParse(secret.Read(name => context.Environment.GetValueOrDefault(name), "agent"), out var token, out _))
         {
-            throw new UserError($"{secret.Reference}: {error}");
+            throw new UserError($"{secret.Reference} must contain one complete join token (cm1.*) and nothing else");
         }
 
         using var certificate = LocalCertificateFile.TryRead(_files);

@@ -113,7 +113,7 @@ internal sealed record AgentOptions(
             return File.Exists(path) ? Secret.TryParse($"file:{path}") : null;
         }
 
-        if (Secret.HasReferencePrefix(text))
+        if (Secret.HasReferencePrefix(text) || Path.IsPathRooted(text))
         {
             return Secret.TryParse(text)
                 ?? throw new UserError($"{TokenKey}: expected a join token, env:NAME or file:/PATH") { ExitCode = ExitCodes.Usage };

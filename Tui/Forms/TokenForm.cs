@@ -49,6 +49,11 @@ internal sealed class TokenForm : Form
             IsApplicable = () => _isLocalOnly && GetRemoteAccessBlocker(state) is null,
         };
         Fields = [_role, _lifetime, _namePattern, _allowLogs, _address];
+        foreach (var input in Fields)
+        {
+            input.OnEdited = () => ClearJoinCommand(state);
+        }
+
         FieldToFocus = _address.IsApplicable() ? _address : null;
         Actions =
         [
@@ -101,6 +106,16 @@ internal sealed class TokenForm : Form
 
     private FormMessage CreateInitialMessage(AppState state) =>
         new(_isLocalOnly ? $"{SecretNotice}\n{FormatLocalOnlyNotice(state)}" : SecretNotice);
+
+    /// <summary>Prevents copying a command that was created with other options than those shown.</summary>
+    private void ClearJoinCommand(AppState state)
+    {
+        if (_joinCommand is not null)
+        {
+            _joinCommand = null;
+            Message = CreateInitialMessage(state);
+        }
+    }
 
     private void CopyJoinCommand(AppState state)
     {

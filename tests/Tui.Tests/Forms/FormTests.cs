@@ -183,6 +183,9 @@ public sealed class FormTests : WindowTestBase
 
         Assert.Contains("clustermonitor agent join seed.example:4053", ScreenText);
         Assert.Equal(allowLogs, _state.Form!.Message.Text.EndsWith(" --allow-logs", StringComparison.Ordinal));
+
+        _state.Form.Fields[0].Edit("fleet");
+        Assert.DoesNotContain("cm1.example", _state.Form.Message.Text);
     }
 
     [Fact]

@@ -14,6 +14,7 @@ export function openFleetTokensDialog() {
     { path: 'ephemeral', type: 'checkbox', label: 'Ephemeral nodes', hint: 'Retire nodes that go offline instead of alerting.' }, {});
   const output = h('div', { class: 'stack tight' });
   const list = h('div', {});
+  list.style.overflowX = 'auto';
   const createButton = h('button', { type: 'button', class: 'btn primary', onclick: () => run(create) }, 'Create fleet token');
   names.addEventListener('keydown', event => {
     if (event.key === 'Enter') {
@@ -28,11 +29,12 @@ export function openFleetTokensDialog() {
   }
 
   async function create() {
-    const { command, loopback } = await post(
-      'join-tokens', { ...readFields(names), fleet: true, ephemeral: ephemeral.querySelector(':checked') !== null });
+    const options = { names: readFields(names).names, fleet: true, ephemeral: ephemeral.querySelector(':checked') !== null };
+    const { command, loopback } = await post('join-tokens', options);
     // The format is "NodeAgent join HOST:PORT --token TOKEN".
     const [, , address, , token] = (loopback?.command ?? command).split(' ');
     output.replaceChildren(
+      h('p', {}, h('b', {}, `Token for ${options.ephemeral ? 'ephemeral' : 'permanent'} nodes named ${options.names ?? '*'}`)),
       h('p', {}, 'Add this to /etc/clustermonitor/agent.conf in the image. The token is shown only once.'),
       renderCopyable(`monitor.agent { seeds = ["${address}"], token = "${token}" }`));
     if (loopback) {
@@ -60,14 +62,15 @@ export function openFleetTokensDialog() {
   function renderRow(token) {
     const button = h('button',
       { type: 'button', class: 'btn sm', 'aria-label': `Revoke token ${token.id}`, onclick: () => revoke(token) }, 'Revoke');
-    return h('tr', {}, [token.id, token.names, token.ephemeral ? 'Yes' : 'No', String(token.used), button].map(cell => h('td', {}, cell)));
+    const pattern = h('div', {}, token.names, token.ephemeral && h('div', { class: 'quiet' }, 'ephemeral'));
+    return h('tr', {}, [token.id, pattern, String(token.used), button].map(cell => h('td', {}, cell)));
   }
 
   async function load() {
     /** @type {{ tokens: JoinToken[] }} */
     const { tokens } = await get('join-tokens');
     const rows = tokens.filter(token => token.fleet && token.state === 'active').map(renderRow);
-    const header = h('tr', {}, ['Token', 'Names', 'Ephemeral', 'Uses', 'Action'].map(text => h('th', {}, text)));
+    const header = h('tr', {}, ['Token', 'Names', 'Uses', 'Action'].map(text => h('th', {}, text)));
     list.replaceChildren(rows.length > 0
       ? h('table', {}, h('thead', {}, header), h('tbody', {}, rows))
       : h('p', { class: 'hint' }, 'This seed has no active fleet tokens.'));
