@@ -38,6 +38,7 @@ internal readonly struct NodeDto(FleetRow row)
     public SortedList<string, string> Labels => Json.ToSortedMap(row.Identity.Labels);
     public string AgentVersion => row.Identity.AgentVersion;
     public string Os => row.Identity.Os;
+    public bool Ephemeral => row.Status.Ephemeral;
     public SummaryDto Metrics => new(row);
     public AvailabilityDto Availability => new(row.Status);
 }

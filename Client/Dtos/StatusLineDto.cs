@@ -8,10 +8,15 @@ internal sealed record StatusLineDto(string Severity, string Text)
     public static StatusLineDto From(FleetState fleet)
     {
         var upCount = fleet.Counts.GetCount(AvailabilityState.AvailabilityUp);
-        List<string> clauses = [$"{upCount} of {Quantity.FormatCount(fleet.Rows.Count, "node")} up"];
+        List<string> clauses = [$"{upCount} of {Quantity.FormatCount(fleet.Counts.ActiveCount, "node")} up"];
         if (fleet.Status is not { } status)
         {
             return new StatusLineDto("warning", $"{clauses[0]}, status of checks and alerts unknown");
+        }
+
+        if (fleet.Counts.RetiringCount > 0)
+        {
+            clauses.Add($"{fleet.Counts.RetiringCount} retiring");
         }
 
         if (fleet.ChecksDown > 0)

@@ -9,9 +9,21 @@ internal sealed class FleetCounts
     {
         foreach (var row in fleet.Rows)
         {
+            if (row.IsRetiring)
+            {
+                RetiringCount++;
+                continue;
+            }
+
+            ActiveCount++;
             _countsByState[(int)row.State & 15]++;
         }
     }
+
+    /// <summary>Gets the number of retiring nodes, which all other counts exclude.</summary>
+    public int RetiringCount { get; }
+
+    public int ActiveCount { get; }
 
     /// <summary>Gets the number of nodes that are down or unreachable.</summary>
     public int UnavailableCount => GetCount(AvailabilityState.AvailabilityDown) + GetCount(AvailabilityState.AvailabilityUnreachable);

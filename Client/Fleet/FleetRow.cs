@@ -5,6 +5,8 @@ namespace ClusterMonitor.Client.Fleet;
 /// <summary>The latest identity, status and metrics that the seed has sent for a node.</summary>
 internal sealed class FleetRow(string id)
 {
+    public const string RetiringState = "retiring";
+
     private static readonly NodeIdentity EmptyIdentity = new();
     private static readonly NodeStanding EmptyStatus = new();
 
@@ -33,10 +35,25 @@ internal sealed class FleetRow(string id)
 
     public bool IsUnavailable => State is AvailabilityState.AvailabilityDown or AvailabilityState.AvailabilityUnreachable;
 
-    /// <summary>Gets the state to display, which is "expected off" for a node that is up during maintenance.</summary>
-    public AvailabilityState DisplayState => IsUpInMaintenance ? AvailabilityState.AvailabilityExpectedOff : State;
+    /// <summary>Gets or sets whether the node was scaled in. Checks the state, because the status lags in a large fleet.</summary>
+    public bool IsRetiring
+    {
+        get => field && (IsUnavailable || State == AvailabilityState.AvailabilityLeft);
+        set;
+    }
 
-    public string DisplayStateName => IsUpInMaintenance ? "maintenance" : StateNames.Format(State);
+    /// <summary>Gets the state that determines the color and the glyph.</summary>
+    public AvailabilityState DisplayState => this switch
+    {
+        { IsRetiring: true } => AvailabilityState.AvailabilityLeft,
+        { IsUpInMaintenance: true } => AvailabilityState.AvailabilityExpectedOff,
+        _ => State,
+    };
+
+    public string DisplayStateName => IsRetiring ? RetiringState : StateNames.Format(DisplayState);
+
+    /// <summary>Gets the state identifier used by filters and the web UI.</summary>
+    public string StateKey => IsRetiring ? RetiringState : State.Word();
 
     public bool IsInMaintenance => Status.MaintenanceUntilMs > 0;
 

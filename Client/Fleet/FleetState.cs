@@ -6,6 +6,7 @@ internal sealed class FleetState
     private readonly Dictionary<string, FleetRow> _rows = new(StringComparer.Ordinal);
     private readonly List<FleetRow> _changedRows = [];
     private readonly Dictionary<string, NodeUrgency> _urgencyById = new(StringComparer.Ordinal);
+    private HashSet<string> _retiringIds = [];
     private FleetCounts? _counts;
     private int _nextRowIndex;
 
@@ -128,7 +129,7 @@ internal sealed class FleetState
             _receivedIds?.Add(change.NodeId);
             if (!_rows.TryGetValue(change.NodeId, out var row))
             {
-                row = new FleetRow(change.NodeId) { Index = _nextRowIndex++ };
+                row = new FleetRow(change.NodeId) { Index = _nextRowIndex++, IsRetiring = _retiringIds.Contains(change.NodeId) };
                 _rows.Add(change.NodeId, row);
                 StructureVersion++;
             }
@@ -173,6 +174,7 @@ internal sealed class FleetState
     {
         Status = status;
         ChecksDown = status?.Checks.FirstOrDefault(checks => checks.State == AvailabilityState.AvailabilityDown)?.Count ?? 0;
+        SetRetiringNodes(status?.RetiringNodeIds ?? []);
         _urgencyById.Clear();
         for (var i = 0; i < status?.Urgency.Count; i++)
         {
@@ -180,6 +182,21 @@ internal sealed class FleetState
             {
                 _urgencyById[id] = new NodeUrgency(status.Urgency.Count - i, status.Urgency[i].AlertSeverity);
             }
+        }
+    }
+
+    private void SetRetiringNodes(IReadOnlyList<string> ids)
+    {
+        if (_retiringIds.SetEquals(ids))
+        {
+            return;
+        }
+
+        _retiringIds = [.. ids];
+        _counts = null;
+        foreach (var row in Rows)
+        {
+            row.IsRetiring = _retiringIds.Contains(row.Id);
         }
     }
 

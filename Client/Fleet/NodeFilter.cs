@@ -18,10 +18,10 @@ internal sealed class NodeFilter
         Text = text;
         _terms = new FilterTerms<FleetRow>(
             text,
-            static (row, prefix) => row.State.Word().StartsWith(prefix, StringComparison.OrdinalIgnoreCase)
+            static (row, prefix) => row.StateKey.StartsWith(prefix, StringComparison.OrdinalIgnoreCase)
                 || row.DisplayStateName.StartsWith(prefix, StringComparison.OrdinalIgnoreCase),
             static (row, key) => row.Identity.Labels.TryGetValue(key, out var value) ? value : null,
-            static (row, term) => Contains(row.Name, term) || Contains(row.Identity.Address, term) || Contains(row.Identity.Os, term),
+            MatchesText,
             static term => TryParseVersion(term) ?? TryParseComparison(term));
     }
 
@@ -32,6 +32,10 @@ internal sealed class NodeFilter
     public static NodeFilter Parse(string text) => new(text);
 
     public bool Matches(FleetRow row) => _terms.Matches(row);
+
+    private static bool MatchesText(FleetRow row, string term) =>
+        Contains(row.Name, term) || Contains(row.Identity.Address, term) || Contains(row.Identity.Os, term)
+        || (term.AsSpan().ContainsAny('*', '?') && NamePattern.MatchesHost(term, row.Name));
 
     /// <summary>Matches whole components, so that 1.2 matches 1.2.3 but not 1.20.0.</summary>
     private static Func<FleetRow, bool>? TryParseVersion(string term) =>

@@ -8,7 +8,7 @@ internal static class NodeLifecycle
     public const string MayBeOffLabel = "may-be-off";
 
     /// <summary>Nodes that stop reporting within this time of each other are assumed to have failed for the same reason.</summary>
-    private const long CommonFailureWindowMs = 60_000;
+    public const long CommonFailureWindowMs = 60_000;
 
     public static bool MayBeOff(IReadOnlyDictionary<string, string> labels) =>
         labels.GetValueOrDefault(MayBeOffLabel)?.ToLowerInvariant() is "true" or "yes" or "on";

@@ -132,6 +132,9 @@ internal sealed record StateTimeline(string Id, string Name, IReadOnlyList<State
 {
     /// <summary>The node's historical identity, if requested.</summary>
     public NodeIdentity? Identity { get; init; }
+
+    /// <summary>The pool of an ephemeral node, or empty.</summary>
+    public string Pool { get; init; } = "";
 }
 
 /// <param name="ToMs">The exclusive end time.</param>

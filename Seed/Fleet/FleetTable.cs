@@ -156,8 +156,8 @@ internal sealed class FleetTable
     }
 
     /// <summary>Omits the availability ratios and the clock skew, which change continuously.</summary>
-    private static (AvailabilityState, long, string, long)? GetStatusKey(NodeStanding? status) =>
-        status is null ? null : (status.State, status.SinceMs, status.Reason, status.MaintenanceUntilMs);
+    private static (AvailabilityState, long, string, long, string)? GetStatusKey(NodeStanding? status) =>
+        status is null ? null : (status.State, status.SinceMs, status.Reason, status.MaintenanceUntilMs, status.Pool);
 
     private static int CountContainers(IEnumerable<Row> rows) => rows.Where(r => r.IsConnected).Sum(r => r.SummaryMetrics?.Containers ?? 0);
 

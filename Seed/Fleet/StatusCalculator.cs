@@ -31,6 +31,12 @@ internal static class StatusCalculator
     /// <param name="maxUrgencyBytes">The size limit of the ranked node IDs. The least urgent nodes are omitted first.</param>
     public static StatusSummary Calculate(StatusInput input, int maxUrgencyBytes = int.MaxValue)
     {
+        var retiringIds = FindRetiringNodes(input);
+        if (retiringIds.Count > 0)
+        {
+            input = input with { Nodes = [.. input.Nodes.Where(node => !retiringIds.Contains(node.Id))] };
+        }
+
         var problems = ProblemGrouper.Group(input);
         var checkCounts = input.Checks.CountBy(check => check.State).OrderBy(c => c.Key);
         var status = new StatusSummary
@@ -42,8 +48,26 @@ internal static class StatusCalculator
             Checks = { checkCounts.Select(c => new StateCount { State = c.Key, Count = c.Value }) },
             NodesInMaintenance = input.Nodes.Count(node => node.Status.MaintenanceUntilMs > 0),
         };
+        var remainingBytes = maxUrgencyBytes - status.Urgency.Sum(group => group.CalculateSize());
+        status.RetiringNodeIds.Add(retiringIds.TakeWhile(id => (remainingBytes -= CodedOutputStream.ComputeStringSize(id) + 1) >= 0));
         Summarize(status, input, problems);
+        status.Detail = Join(status.Detail, Count(retiringIds.Count, "node", " retiring"));
         return status;
+    }
+
+    /// <summary>Returns the stopped nodes of pools that are still reporting. A pool that stopped entirely may be an outage.</summary>
+    private static HashSet<string> FindRetiringNodes(StatusInput input)
+    {
+        var ids = new HashSet<string>(StringComparer.Ordinal);
+        foreach (var pool in input.Nodes.Where(node => node.Status.Ephemeral).GroupBy(node => node.Status.Pool))
+        {
+            if (pool.Any(node => node.Status.State is AvailabilityUp or AvailabilitySuspect))
+            {
+                ids.UnionWith(pool.Where(node => node.IsUnavailable || node.Status.State == AvailabilityLeft).Select(node => node.Id));
+            }
+        }
+
+        return ids;
     }
 
     private static void Summarize(StatusSummary status, StatusInput input, List<StatusProblem> problems)

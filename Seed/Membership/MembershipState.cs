@@ -87,6 +87,7 @@ internal sealed class MembershipState : IEventSourcedState
             return new StateTimeline(id, node.Hello.Name, [.. node.History.GetReportIntervals(node.FirstSeenMs, fromMs, toMs)])
             {
                 Identity = query.UseHistoricalIdentity ? node.ToIdentity() : null,
+                Pool = node.Pool,
             };
         }
     }

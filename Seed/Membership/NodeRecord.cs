@@ -205,6 +205,7 @@ internal sealed class NodeRecord
         Availability30D = History.GetAvailability(3, nowMs),
         ClockSkewMs = ClockSkewMs,
         Ephemeral = IsEphemeral,
+        Pool = Pool,
         MaintenanceReason = History.GetMaintenanceAt(nowMs)?.Why ?? "",
         MaintenanceUntilMs = nowMs >= Observations.MaintenanceFromMs && nowMs < Observations.MaintenanceToMs
             ? Observations.MaintenanceToMs
@@ -226,6 +227,7 @@ internal sealed class NodeRecord
         return new NodeStanding
         {
             Ephemeral = IsEphemeral,
+            Pool = Pool,
             MaintenanceUntilMs = maintenance?.ToMs ?? 0,
             MaintenanceReason = maintenance?.Why ?? "",
             State = change?.To ?? AvailabilityState.AvailabilityUnknown,

@@ -76,7 +76,7 @@ internal static class ReportFormatter
 
     public static string FormatTotals(IReadOnlyList<ReportedThing> subjects, string singularNoun) =>
         $"{FormatCount(subjects.Count, singularNoun)}, {FormatCount(subjects.Sum(t => t.Outages), "outage")}, "
-            + $"{FormatCount(subjects.Sum(t => t.Alerts), "alert")}";
+            + $"{FormatCount(subjects.Sum(t => t.Alerts), $"{singularNoun} alert")}";
 
     private static DateTimeOffset ToLocalTime(long unixMs, TimeZoneInfo zone) =>
         TimeZoneInfo.ConvertTime(DateTimeOffset.FromUnixTimeMilliseconds(unixMs), zone);

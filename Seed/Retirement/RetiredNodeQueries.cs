@@ -117,6 +117,7 @@ internal sealed class RetiredNodeQueries(RetiredNodeStore store)
         }
 
         var timelines = response.Timelines.ToDictionary(timeline => timeline.Id);
+        var retired = new List<RetiredNode>();
         var names = new UniqueNodeNames(response.Timelines.Select(timeline => (timeline.Id, timeline.Name)));
         foreach (var (node, ledger) in store.ListLedgers(query.FromMs, query.ToMs))
         {
@@ -124,13 +125,20 @@ internal sealed class RetiredNodeQueries(RetiredNodeStore store)
             var spans = new NodeRecord(ledger).History.GetReportIntervals(node.FirstSeenMs, query.FromMs, toMs);
             if (names.TryAdd(node, out var name))
             {
-                timelines.Add(node.NodeId, new StateTimeline(node.NodeId, name, [.. spans]));
+                timelines.Add(node.NodeId, new StateTimeline(node.NodeId, name, [.. spans]) { Pool = ledger.Pool });
+                retired.Add(node);
                 continue;
             }
 
             var active = timelines[node.NodeId];
             var activeFromMs = active.Spans is [var first, ..] ? first.FromMs : long.MaxValue;
             timelines[node.NodeId] = active with { Spans = [.. spans.Where(span => span.ToMs <= activeFromMs), .. active.Spans] };
+        }
+
+        var scaleIns = new ScaleInFilter(timelines.Values);
+        foreach (var node in retired)
+        {
+            timelines[node.NodeId] = scaleIns.Apply(timelines[node.NodeId], node.LastSeenMs);
         }
 
         return response with { Timelines = [.. timelines.Values] };

@@ -32,7 +32,8 @@ internal static class DashboardRenderer
     private static void DrawTooSmallMessage(Screen screen, AppState state, Theme theme)
     {
         var upCount = state.Fleet.GetCount(AvailabilityUp);
-        var y = screen.DrawText(0, 0, state.Fleet.IsLoaded ? $"{upCount}/{state.Fleet.Count} up" : "connecting", new Style(theme.Text)) >= 0
+        var total = state.Fleet.Counts.ActiveCount;
+        var y = screen.DrawText(0, 0, state.Fleet.IsLoaded ? $"{upCount}/{total} up" : "connecting", new Style(theme.Text)) >= 0
             ? 1
             : 0;
         screen.DrawText(0, y, "too small", new Style(theme.Warning));

@@ -8,6 +8,8 @@ public static class FilterCases
     {
         { "gpu-a00", 7 },
         { "GPU-A00", 7 },
+        { "GPU-a00*", 7 },
+        { "pu-a00?", 0 },
         { "state:down", 1 },
         { "state:un", 2 },
         { "!state:up", 7 },

@@ -174,7 +174,7 @@ internal sealed class ColumnarFleetSerializer
         CreateTextColumn("address", r => r.Identity.Address),
         CreateTextColumn("os", r => r.Identity.Os),
         CreateTextColumn("version", r => r.Identity.AgentVersion),
-        CreateTextColumn("state", r => r.State.Word()),
+        CreateTextColumn("state", r => r.StateKey),
         new Column<long>("since", r => r.Status.SinceMs, (writer, time) => writer.WriteNumberValue(time)),
         CreateTextColumn("reason", r => r.State == AvailabilityState.AvailabilityUp ? "" : r.Status.Reason),
         new Column<double>("day", r => Math.Floor(r.Status.Availability24H * 10_000) / 10_000, WriteNumber),

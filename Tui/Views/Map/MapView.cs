@@ -198,7 +198,7 @@ internal sealed class MapView : IView, IMetricView
             : new Style(theme.Text, state.IsStale || !row.HasCurrentMetrics ? Rgb.Default : theme.GetTileColor(heat));
         if (!row.HasCurrentMetrics)
         {
-            style = style with { Foreground = theme.GetStateColor(row.State) };
+            style = style with { Foreground = theme.GetStateColor(row.DisplayState) };
         }
 
         if (isSelected)
@@ -234,7 +234,7 @@ internal sealed class MapView : IView, IMetricView
 
         if (!row.HasCurrentMetrics)
         {
-            screen.Put(bounds.Right - (bounds.Width > 2 ? 2 : bounds.Width), bounds.Y, theme.GetStateGlyph(row.State), style);
+            screen.Put(bounds.Right - (bounds.Width > 2 ? 2 : bounds.Width), bounds.Y, theme.GetStateGlyph(row.DisplayState), style);
             return;
         }
 

@@ -80,6 +80,7 @@ internal static class NodeHeaderRenderer
         var uptimeMs = identity.BootedMs > 0 && row.HasCurrentMetrics ? state.Clock.ViewTimeMs - identity.BootedMs : 0;
         string[] parts =
         [
+            row.Status.Ephemeral ? "ephemeral" : "",
             identity.Os,
             identity.Kernel,
             identity.Cores switch { <= 0 => "", 1 => "1 core", var cores => $"{cores} cores" },

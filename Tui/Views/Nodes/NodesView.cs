@@ -42,7 +42,7 @@ internal sealed class NodesView : IView
             { "mute the selected or marked nodes: start maintenance", Settings.NodeKeys.Maintenance.WithPosition(12) },
             { "run an action on the selected or marked nodes", Settings.NodeKeys.Action.WithPosition(15) },
             { "edit the labels of the selected or marked nodes", Settings.NodeKeys.Labels.WithPosition(13) },
-            { "remove or retire a stopped node", Settings.NodeKeys.Remove.WithPosition(2), Settings.NodeKeys.Retire.WithPosition(6) },
+            { "remove or retire a stopped node", Settings.NodeKeys.Remove.WithPosition(2), Settings.NodeKeys.Retire.WithPosition(2) },
         };
         ProblemListKeys = new ProblemKeys(_problems).CreateMap();
         AddSharedKeys("select the first problem", new KeyboardShortcut('!', "", 0, _ => _problems.Select(0)));
@@ -162,7 +162,7 @@ internal sealed class NodesView : IView
         {
             if (_upCount.Counts != state.Fleet.Counts)
             {
-                _upCount = (state.Fleet.Counts, $"{state.Fleet.GetCount(AvailabilityUp)} of {state.Fleet.Count} up");
+                _upCount = (state.Fleet.Counts, $"{state.Fleet.GetCount(AvailabilityUp)} of {state.Fleet.Counts.ActiveCount} up");
             }
 
             StatusSummaryLine.DrawSubtitle(screen, area, title, length, _upCount.Text, theme);

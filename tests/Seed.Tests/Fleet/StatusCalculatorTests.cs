@@ -1,3 +1,5 @@
+using ClusterMonitor.Client.Dtos;
+using ClusterMonitor.Client.Fleet;
 using ClusterMonitor.Seed.Fleet;
 
 namespace ClusterMonitor.Seed.Tests.Fleet;
@@ -198,6 +200,37 @@ public sealed class StatusCalculatorTests
     {
         AddAlert("n1", "rule").Text = text;
         Assert.Equal(expected, Assert.Single(Current.Problems).Text);
+    }
+
+    [Theory]
+    [InlineData(AvailabilityDown)]
+    [InlineData(AvailabilityLeft)]
+    public void A_stopped_ephemeral_node_is_retiring_only_while_its_pool_is_reporting(AvailabilityState state)
+    {
+        foreach (var node in _nodes)
+        {
+            node.Status.Ephemeral = true;
+            node.Status.Pool = node.Identity.Labels["rack"];
+        }
+
+        _nodes[0].Status.State = state;
+        var fleet = FleetState.From(CreateFrame());
+        Assert.Equal(("all 3 nodes are healthy", "1 node retiring"), (Current.Text, Current.Detail));
+        Assert.Empty(Current.Urgency);
+        Assert.Equal("3 of 3 nodes up, 1 retiring", StatusLineDto.From(fleet).Text);
+        Assert.Equal("n0", Assert.Single(fleet.Rows, NodeFilter.Parse("state:retiring").Matches).Name);
+
+        _nodes[1].Status.State = state;
+        fleet.Apply(CreateFrame());
+        Assert.Equal("2 of 4 nodes are up", Current.Text);
+        Assert.Equal(2, fleet.GetCount(state));
+
+        FleetFrame CreateFrame() => new()
+        {
+            Full = true,
+            Status = Current,
+            Nodes = { _nodes.Select(node => new FleetNode { NodeId = node.Id, Identity = node.Identity, Standing = node.Status }) },
+        };
     }
 
     private static string[] Describe(StatusSummary status) =>

@@ -104,6 +104,21 @@ public sealed class RetirementServiceTests : ArchiveTestBase
         Assert.Equal([T0, T0 + 30_000, T0 + 60_000], _store.FindLedger("n1")!.Transitions.Select(change => change.TimeMs));
     }
 
+    [Theory]
+    [InlineData("web-*", 0, 200_000, 0)]
+    [InlineData("web-*", 40_000, 200_000, 10_000)]
+    [InlineData("web-*", 0, 35_000, 30_000)]
+    [InlineData("db-*", 0, 200_000, 30_000)]
+    public async Task Reports_count_the_wait_for_retirement_only_while_the_pool_is_down(string pool, int fromMs, int toMs, long downMs)
+    {
+        await RetireAsync("old", T0);
+        var peer = new StateTimeline("peer", "peer", [new StateInterval(AvailabilityUp, T0 + fromMs, T0 + toMs, "")]) { Pool = pool };
+
+        var timelines = new RetiredNodeQueries(_store).AddTimelines(new(T0, NextDayMs), new([peer])).Timelines;
+
+        Assert.Equal(downMs, timelines[1].Spans.Where(span => span.State == AvailabilityDown).Sum(span => span.ToMs - span.FromMs));
+    }
+
     /// <summary>Retires an ephemeral node that was up for 30 s and then down for 30 s.</summary>
     private Task RetireAsync(string id, long firstSeenMs)
     {

@@ -38,6 +38,7 @@ public sealed class CheckFilterScriptTests : IDisposable
         _engine.Execute("globalThis.Intl = { Collator: class {} };");
         _engine.Modules.Add("./catalog.js", "export const findType = null;");
         WebScriptLoader.AddModule(_engine, "../nodes/filter.js", "js/nodes/filter.js");
+        WebScriptLoader.AddModule(_engine, "../lib/patterns.js", "js/lib/patterns.js");
         WebScriptLoader.AddModules(_engine, "js/checks/model.js");
         _engine.Modules.Add("caller", TestModule);
     }

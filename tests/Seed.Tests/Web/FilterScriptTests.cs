@@ -39,6 +39,7 @@ public sealed class FilterScriptTests : IDisposable
         }
 
         _frame = Encoding.UTF8.GetString(stream.ToArray());
+        WebScriptLoader.AddModule(_engine, "../lib/patterns.js", "js/lib/patterns.js");
         WebScriptLoader.AddModules(_engine, "js/nodes/filter.js");
         _engine.Modules.Add("caller", TestModule);
         _getNames = _engine.Modules.Import("caller").Get("names");

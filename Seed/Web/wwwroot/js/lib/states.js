@@ -9,6 +9,7 @@ export const STATES = {
   joining: { label: 'Joining', tone: 'info' },
   'expected-off': { label: 'Maintenance', tone: 'maint' },
   left: { label: 'Left', tone: 'off' },
+  retiring: { label: 'Retiring', tone: 'off' },
   up: { label: 'Up', tone: 'ok' },
 };
 

@@ -19,7 +19,7 @@ export const CPU = 'system.cpu.utilization';
 /**
  * @typedef {object} NodeDetail
  * @property {string} time
- * @property {{ id: string, last_sample: string | null, labels: Record<string, string> }} node
+ * @property {{ id: string, ephemeral: boolean, last_sample: string | null, labels: Record<string, string> }} node
  * @property {string} name
  * @property {string} address
  * @property {string} os

@@ -1,4 +1,5 @@
 // Implements the same filter syntax as the terminal dashboard (NodeFilter.cs). All terms must match, and `!` negates a term.
+import { matchesPattern } from '../lib/patterns.js';
 
 /** @typedef {import('./fleet.js').Fleet} Fleet */
 /** @typedef {(fleet: Fleet, index: number) => boolean} NodePredicate */
@@ -96,7 +97,8 @@ function parseTerm(term) {
   if (matchesLabels) {
     return (fleet, index) => matchesLabels(fleet.label_map[index]);
   }
-  return (fleet, index) => [fleet.name, fleet.address, fleet.os].some(column => column[index].toLowerCase().includes(lowerTerm));
+  return (fleet, index) => [fleet.name, fleet.address, fleet.os].some(column => column[index].toLowerCase().includes(lowerTerm))
+    || matchesPattern(lowerTerm, fleet.name[index].toLowerCase());
 }
 
 /**

@@ -102,7 +102,7 @@ export function initOutageBars(fleet) {
       loaded = { key, time: now(), events: await get('events', range, signal) };
     }
     const intervals = getIntervals(fleet, loaded.events.filter(event => !event.service), since);
-    const ratios = fleet.day.filter(ratio => ratio !== null);
+    const ratios = fleet.day.filter((ratio, index) => fleet.state[index] !== 'retiring').filter(ratio => ratio !== null);
     start = since;
     bars.replaceChildren(...Array.from({ length: BAR_COUNT }, (_, bar) => renderBar(intervals, start + bar * BAR_MS)));
     select(pinnedTime === null ? BAR_COUNT - 1 : Math.floor((pinnedTime - start) / BAR_MS), pinnedTime !== null);

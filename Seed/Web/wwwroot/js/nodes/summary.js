@@ -91,7 +91,8 @@ export function renderSummary(fleet) {
   }
 
   const states = countStates(fleet);
-  renderStat('nodes', states.up ?? 0, `of ${fleet.name.length.toLocaleString('en')} up`, Object.entries(STATES)
+  const activeCount = fleet.name.length - (states.retiring ?? 0);
+  renderStat('nodes', states.up ?? 0, `of ${activeCount.toLocaleString('en')} up`, Object.entries(STATES)
     .filter(([state]) => state !== 'up')
     .map(([state, { label, tone }]) => ({
       count: states[state], text: state === 'expected-off' ? 'in maintenance' : label.toLowerCase(), tone, term: STATE_PREFIX + state,
