@@ -52,12 +52,18 @@ internal sealed record EnrollmentRegistry(
                 null, TokenRejectionReason.UnknownToken, "unknown token; create one on this seed with `clustermonitor join-token create`");
         }
 
+        var createCommand = entry.Fleet switch
+        {
+            { IsEphemeral: true } => $"clustermonitor node add --ephemeral --name '{entry.Pattern}'",
+            not null => $"clustermonitor node add --fleet --name '{entry.Pattern}'",
+            null => "clustermonitor join-token create",
+        };
         if (entry.Revoked is not null)
         {
             return Reject(
                 entry,
                 TokenRejectionReason.RevokedToken,
-                $"token {entry.Id} has been revoked; create a new one with `clustermonitor join-token create`");
+                $"token {entry.Id} has been revoked; create a new one with `{createCommand}`");
         }
 
         if (now >= entry.Expires)
@@ -65,7 +71,7 @@ internal sealed record EnrollmentRegistry(
             return Reject(
                 entry,
                 TokenRejectionReason.ExpiredToken,
-                $"token {entry.Id} expired at {entry.Expires.UtcDateTime:u}; create a new one with `clustermonitor join-token create`");
+                $"token {entry.Id} expired at {entry.Expires.UtcDateTime:u}; create a new one with `{createCommand}`");
         }
 
         if (entry.IsPostdated(now))
@@ -73,7 +79,7 @@ internal sealed record EnrollmentRegistry(
             return Reject(
                 entry,
                 TokenRejectionReason.ExpiredToken,
-                $"token {entry.Id} was created while the seed's clock was ahead; create a new one with `clustermonitor join-token create`");
+                $"token {entry.Id} was created while the seed's clock was ahead; create a new one with `{createCommand}`");
         }
 
         if (entry.Used >= entry.Uses)

@@ -90,7 +90,8 @@ public sealed class FleetTokenTests : IAsyncLifetime
         await _seed.Store.UpdateAsync(registry => registry.RevokeToken(revoked.Id, _time.GetUtcNow()));
         for (var i = 0; i <= AttemptLimiter.MaxFailuresPerMinute; i++)
         {
-            await AssertRejectedAsync("has been revoked", JoinAsync(revoked, "web-1", "id"));
+            await AssertRejectedAsync(
+                "has been revoked; create a new one with `clustermonitor node add --ephemeral", JoinAsync(revoked, "web-1", "id"));
             await AssertRejectedAsync("token", JoinAsync(JoinToken.Create(_token.Fingerprint), "web-1", "id"));
         }
 
