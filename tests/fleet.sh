@@ -16,7 +16,7 @@ needs=systemd-sysv,dbus,libssl3,libstdc++6,passwd,curl,cloud-init,ansible-core,p
 # shellcheck source=tests/machines.sh
 source "$here/tests/machines.sh"
 
-# Every host gets the same name table, and the services that only one host needs are disabled.
+# Every host gets the same /etc/hosts, and the services that only one host needs are disabled.
 prepare_base() {
     mkdir -p "$work/common/etc/"{cloud,systemd/system}
     printf '127.0.0.1 localhost\n10.99.0.1 seed.example\n10.99.0.3 agents.example\n' >"$work/common/etc/hosts"

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace ClusterMonitor.Client.Configuration;
 
-/// <summary>Implements the variable syntax of Gatus, which is that of Go's os.Expand with <c>$$</c> for a dollar sign.</summary>
+/// <summary>Expands Gatus variables. The syntax follows Go's os.Expand, and <c>$$</c> escapes a dollar sign.</summary>
 internal static partial class GatusVariables
 {
     public static IEnumerable<string> FindNames(string text) =>

@@ -35,7 +35,7 @@ internal sealed class FleetRow(string id)
 
     public bool IsUnavailable => State is AvailabilityState.AvailabilityDown or AvailabilityState.AvailabilityUnreachable;
 
-    /// <summary>Gets or sets whether the node was scaled in. Checks the state, because the status lags in a large fleet.</summary>
+    /// <summary>Gets or sets whether the node was scaled in. False once it reconnects, even if the cluster status is stale.</summary>
     public bool IsRetiring
     {
         get => field && (IsUnavailable || State == AvailabilityState.AvailabilityLeft);

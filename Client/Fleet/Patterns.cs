@@ -87,7 +87,7 @@ internal sealed record NodeSelector(Patterns Name, KeyedPatterns Labels)
     public bool Matches(string name, IReadOnlyDictionary<string, string> labels) =>
         Name.Matches(name) && Labels.Matches(key => labels.GetValueOrDefault(key));
 
-    /// <summary>Returns the term that selects what an exclusion removes, or null if the term is not an exclusion.</summary>
+    /// <summary>Returns the term without its negation, or null if the term is not an exclusion.</summary>
     public static string? GetExcludedTerm(string term) => term.Split('=', 2, StringSplitOptions.TrimEntries) switch
     {
         [['!', .. var name]] => name,

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace ClusterMonitor.Client.Formatting;
 
-/// <summary>Writes CSV (RFC 4180). Text that starts like a formula gets an apostrophe to prevent CSV injection (OWASP).</summary>
+/// <summary>Writes CSV (RFC 4180). Formula-like text is prefixed with an apostrophe to prevent CSV injection (OWASP).</summary>
 /// <param name="useDecimalComma">
 /// Whether to use a decimal comma (<c>99,95</c>) and a semicolon delimiter, as spreadsheets in many locales expect.
 /// </param>

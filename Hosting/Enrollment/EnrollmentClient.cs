@@ -33,7 +33,7 @@ public sealed record EnrollmentCredentials(X509Certificate2 Certificate, LocalPr
 {
     public bool IsFleetToken { get; init; }
 
-    /// <summary>Gets a value indicating whether this host replaces another one as an existing node.</summary>
+    /// <summary>Gets a value indicating whether this host takes over an existing node from another host.</summary>
     public bool IsReplacement { get; init; }
 
     public void Dispose()

@@ -77,7 +77,7 @@ public static class LocalCertificateFile
         var notBefore = certificate.NotBefore.ToUniversalTime();
         var notAfter = certificate.NotAfter.ToUniversalTime();
 
-        // A seed that was offline for years backdates certificates by that long.
+        // Cap the lifetime, because a seed backdates certificates by its downtime, which can be years.
         var lifetimeDays = Math.Min((notAfter - notBefore).TotalDays, 366);
         return now.UtcDateTime > notAfter.AddDays(-lifetimeDays / 3);
     }

@@ -72,7 +72,7 @@ internal sealed partial class VersionProber(ProbeDialer dialer) : IProber
             : leftParts.Prerelease.Length.CompareTo(rightParts.Prerelease.Length);
     }
 
-    /// <summary>A failure of the release page is not an outage of the program.</summary>
+    /// <summary>Fetches the release page. A failure is inconclusive, because it does not affect the monitored program.</summary>
     private async Task<HttpBodyValidator> FetchAsync(ProbeContext context)
     {
         try

@@ -26,7 +26,7 @@ internal sealed record AgentOptions(
     /// <summary>The name of the node that this host was cloned from, or null unless the host is about to join as a new node.</summary>
     public string? ClonedFrom { get; init; }
 
-    /// <summary>The labels of the join command, which apply even if they are not configured.</summary>
+    /// <summary>The labels saved by the join command, which apply in addition to the configured labels.</summary>
     public ImmutableSortedDictionary<string, string> SavedLabels { get; init; } =
         ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
 

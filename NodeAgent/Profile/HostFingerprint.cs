@@ -59,7 +59,7 @@ internal sealed record HostFingerprint(string HostName, string MachineId, string
         MachineId.Length > 0 ? MachineId : saved?.MachineId ?? "",
         MacAddresses.Length > 0 ? MacAddresses : saved?.MacAddresses ?? "");
 
-    /// <summary>Any one value can change on the same machine, so two must differ. Without MAC addresses, the machine ID decides.</summary>
+    /// <summary>Requires two values to differ, as one can change on the same machine. Without MACs, compares only the ID.</summary>
     public bool IsDifferentMachine(HostFingerprint saved) => MatchMacAddresses(saved) switch
     {
         true => HasDifferentPersistentId(saved) && HasDifferentHostName(saved),

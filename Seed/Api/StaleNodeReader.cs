@@ -38,7 +38,7 @@ internal sealed class StaleNodeReader(INodeHistory history)
             _cache[key] = cached = (values, detail.TimeMs);
         }
 
-        // The fleet table still owns the parts of the original message.
+        // Clone the node, because its fields are shared with the fleet table.
         detail.Node = detail.Node.Clone();
         detail.MergeFrom(cached.Values);
     }

@@ -25,7 +25,7 @@ internal sealed class CertificateAuthority(X509Certificate2 certificate, TimePro
     private static readonly TimeSpan RenewalWindow = 3 * LeafLifetime;
 
     /// <summary>
-    /// A fixed date keeps the CA usable if it was created while the clock was ahead. It is later than the usual dates of a reset RTC.
+    /// A fixed date keeps the CA usable if it was created while the clock was ahead. It is later than typical RTC reset dates.
     /// </summary>
     private static readonly DateTimeOffset ValidFrom = new(2020, 1, 1, 0, 0, 0, TimeSpan.Zero);
 

@@ -15,7 +15,7 @@ internal static class ClockFile
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException or ArgumentOutOfRangeException)
         {
-            // Releases before 0.3.0 did not write the file. The journal's modification time is a substitute, also for a corrupt file.
+            // Releases before 0.3.0 did not write the file. If it is missing or corrupt, use the journal's modification time.
             var journal = new FileInfo(folder.SeedDatabaseFile);
             if (!journal.Exists || journal.LastWriteTimeUtc > time.GetUtcNow())
             {

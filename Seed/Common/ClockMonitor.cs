@@ -27,7 +27,7 @@ internal sealed class ClockMonitor : TimeProvider
     /// <summary>The run time after which a forward clock jump is accepted as correct, for example because the host was off.</summary>
     public static readonly TimeSpan JumpTimeout = TimeSpan.FromDays(1);
 
-    /// <summary>Recorded times that are further in the future are corrected.</summary>
+    /// <summary>How far in the future a recorded time must be to trigger a correction.</summary>
     public const long CorrectionThresholdMs = 30_000;
 
     private const int MaxAcceptedJumps = 16;
@@ -59,7 +59,7 @@ internal sealed class ClockMonitor : TimeProvider
         {
             var trusted = DateTimeOffset.FromUnixTimeMilliseconds(saved.TrustedMs);
 
-            // A clock that was already behind still measures a short restart. A larger difference may be a partial correction.
+            // If the clock was already behind, count a small advance as downtime. A larger one may be a partial correction.
             var restartTime = _trusted - trusted - TimeSpan.FromMilliseconds(saved.LeadMs);
             if (saved.LeadMs < 0 && trusted - _trusted > MaxSkew && restartTime > TimeSpan.Zero && restartTime < MaxSkew)
             {

@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Seed.Common;
 
-/// <summary>Names the retired nodes of a result. A node gets a suffix only if the result has a newer node with the same name.</summary>
+/// <summary>Assigns unique names to the retired nodes in a query result. A suffix is added if a newer node has the same name.</summary>
 internal sealed class UniqueNodeNames(IEnumerable<(string Id, string Name)> activeNodes)
 {
     private readonly HashSet<string> _ids = [.. activeNodes.Select(node => node.Id)];

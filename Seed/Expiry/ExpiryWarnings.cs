@@ -19,7 +19,7 @@ internal static class ExpiryWarnings
         .Where(certificate => certificate.Revoked is null && certificate.Expires - now < WarningPeriod)
         .OrderBy(certificate => certificate.Expires)
         .Select(certificate => $"the {certificate.Role} certificate of {certificate.Name} {FormatExpiry(certificate.Expires, now)} "
-            + $"({(certificate.Expires > now ? "connect it to the first seed to renew it" : "join it again")}, or revoke it)");
+            + $"({(certificate.Expires > now ? "connect it to the first seed to renew it" : "enroll it again")}, or revoke it)");
 
     public static IEnumerable<string> ForApiTokens(AccountSnapshot accounts, DateTimeOffset now)
     {

@@ -129,7 +129,7 @@ internal sealed class AvailabilityHistory
             _transitions[i] = change;
         }
 
-        // A scheduled window was not due yet, whereas a manual window keeps its duration.
+        // Remove scheduled windows that started too early. Manual windows are moved back and keep their duration.
         MaintenanceWindows.RemoveAll(window => window.FromMs > correction.TimeMs && MaintenanceDue.IsScheduled(window));
         for (var i = 0; i < MaintenanceWindows.Count; i++)
         {

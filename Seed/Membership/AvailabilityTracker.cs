@@ -29,7 +29,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
 
     public MembershipState State => state;
 
-    /// <summary>Gets a function that returns the pool in the valid certificate of a node, or null if there is none.</summary>
+    /// <summary>Gets a function that returns the pool recorded for a node's valid certificate, or null if there is none.</summary>
     public Func<string, string?> GetPool { get; init; } = _ => null;
 
     public DeviceTracker Devices => field ??= new(this);

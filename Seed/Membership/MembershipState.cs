@@ -259,7 +259,7 @@ internal sealed class MembershipState : IEventSourcedState
             }
         }
 
-        // Automatic retirements would evict the commands of operators, and a seed that misses one retires the node on its own.
+        // Skip automatic retirements, which would evict operator commands. A seed that misses one retires the node on its own.
         if (removal is { Retired: true, Who: "" })
         {
             return;

@@ -77,7 +77,7 @@ internal sealed class NodeRecord
     /// <summary>The incarnations that have been superseded since the seed started.</summary>
     public IReadOnlyCollection<ulong> ReplacedIncarnations => _replacedIncarnations;
 
-    /// <summary>Returns true if no seed has had contact with the node since a time.</summary>
+    /// <summary>Returns true if no seed has had contact with the node since the specified time.</summary>
     public bool IsAbsentSince(long timeMs) =>
         Observations.ObservingSeed is null && Observations.LastContactMs < timeMs && FirstSeenMs < timeMs && !IsActiveDevice;
 

@@ -77,7 +77,7 @@ internal sealed class RetirementCoordinator(
         });
     }
 
-    /// <summary>Deletes the record that a removed node has if it was retired before.</summary>
+    /// <summary>Deletes the record of a removed node's earlier retirement, if any.</summary>
     public void DeleteRecord(string nodeId) => Delete([new NodeForgotten { NodeId = nodeId, TimeMs = long.MaxValue }]);
 
     public void ApplyPeerCommands(OperatorsSaid commands)

@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Seed.Membership;
 
-/// <param name="GetPool">Returns the pool in the valid certificate of a node, or null if there is none.</param>
+/// <param name="GetPool">Returns the pool recorded for a node's valid certificate, or null if there is none.</param>
 /// <param name="GetRetireAfter">Returns the value of <c>monitor.cluster.retire-after</c>.</param>
 /// <param name="GetPeerNames">Returns the other seeds that have their own database.</param>
 /// <param name="LocalNodeName">The node on the seed's host, which remains connected during a partition.</param>

@@ -8,7 +8,7 @@ internal sealed class RetirementService(
     RetiredNodeStore store, ArchiveSettings settings, Func<IReadOnlyList<RetiredNode>, Task> invalidateCertificates, TimeProvider clock)
     : IRetirementService
 {
-    /// <summary>Limits the duration of a cleanup, for which commands have to wait.</summary>
+    /// <summary>Limits how long a cleanup blocks queued commands.</summary>
     private const int MaxExpirationsPerCleanup = 100;
 
     private static readonly TimeSpan InitialExpirationDelay = TimeSpan.FromSeconds(20);

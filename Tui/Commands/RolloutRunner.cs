@@ -109,7 +109,7 @@ internal sealed class RolloutRunner
                 return rollout;
             }
 
-            // The seed keeps rollouts in memory, so one that it does not know cannot reappear.
+            // Do not retry if the rollout is not found, because the seed keeps rollouts only in memory.
             UserError? notFound = null;
             try
             {

@@ -107,7 +107,7 @@ internal sealed class TokenForm : Form
     private FormMessage CreateInitialMessage(AppState state) =>
         new(_isLocalOnly ? $"{SecretNotice}\n{FormatLocalOnlyNotice(state)}" : SecretNotice);
 
-    /// <summary>Prevents copying a command that was created with other options than those shown.</summary>
+    /// <summary>Prevents copying a command that no longer matches the displayed options.</summary>
     private void ClearJoinCommand(AppState state)
     {
         if (_joinCommand is not null)

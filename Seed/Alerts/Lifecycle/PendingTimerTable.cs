@@ -5,7 +5,7 @@ internal sealed class PendingTimerTable
 {
     public const long CheckpointIntervalMs = 10_000;
 
-    /// <summary>After an outage that exceeds both this and the pending time, a true condition is treated as a new occurrence.</summary>
+    /// <summary>A timer restarts if the seed was down for longer than both this value and the time already pending.</summary>
     private const long MinOutageToleranceMs = 15 * TimeSpan.MillisecondsPerMinute;
 
     /// <summary>Bounds the size of a checkpoint, and of the snapshot that is sent to other seeds.</summary>

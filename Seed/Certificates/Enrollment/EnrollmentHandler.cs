@@ -23,7 +23,7 @@ internal sealed class EnrollmentHandler(
     private readonly AttemptLimiter _attemptLimiter = new(time);
     private readonly long _startTimestamp = time.GetTimestamp();
 
-    // A client withholds its token if the times differ, so the first one needs the system time to confirm a corrected clock.
+    // Clients abort on clock skew. Send the system time until a host has joined, so that the first host can confirm a clock correction.
     public byte[] Greeting => CreateGreeting(authority.Certificate, hasJoinedPeers() ? time : ClockMonitor.From(time).SystemClock);
 
     public static byte[] CreateGreeting(X509Certificate2 authority, TimeProvider time) => new EnrolmentGreeting
@@ -123,7 +123,7 @@ internal sealed class EnrollmentHandler(
                 return throttled;
             }
 
-            // Until a host has joined, the time of the first start has not been compared with any other clock.
+            // Until a host has joined, the seed's initial time has not been verified against another clock.
             if (registry.FindToken(hash) is { Revoked: null } && !registry.HasJoinedPeers)
             {
                 ClockMonitor.From(time).ConfirmBackwardJump(request.ClockMs);

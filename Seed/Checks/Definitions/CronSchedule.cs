@@ -3,10 +3,10 @@ using Cronos;
 
 namespace ClusterMonitor.Seed.Checks.Definitions;
 
-/// <summary>Computes the runs of a crontab entry. Cronos only matches local times, because it handles clock changes differently.</summary>
+/// <summary>Computes the run times of a crontab entry. DST is handled here, because Cronos treats it differently from cron.</summary>
 /// <param name="isFixedTime">
-/// Whether neither the minute nor the hour starts with <c>*</c>. Only such a job is caught up after a skipped time, and runs once at a
-/// repeated time. See cron(8).
+/// Whether neither the minute nor the hour starts with <c>*</c>. Such a job runs exactly once even if a DST change skips or repeats
+/// its time. See cron(8).
 /// </param>
 internal sealed partial class CronSchedule(List<CronExpression> expressions, bool isFixedTime)
 {
@@ -83,7 +83,7 @@ internal sealed partial class CronSchedule(List<CronExpression> expressions, boo
     [GeneratedRegex(@"(?<=^|,)(\*|(?<start>\w+)-\w+)/(?<step>[0-9]{1,9})(?=,|$)")]
     private static partial Regex StepRegex();
 
-    /// <summary>Local times have the kind UTC, so that Cronos does not adjust them.</summary>
+    /// <summary>Local times are marked as UTC, so that Cronos does not adjust them.</summary>
     private DateTime? GetNextMatch(DateTime local) => expressions.Min(expression => expression.GetNextOccurrence(local));
 
     /// <summary>Returns the runs for a local time in chronological order.</summary>

@@ -8,7 +8,7 @@ internal static partial class ImportNames
 {
     private const int MaxSlugLength = 40;
 
-    /// <summary>Returns an empty string for a short ASCII title, which its name already identifies.</summary>
+    /// <summary>Returns an empty string for a short ASCII title, because the derived name is enough to identify it.</summary>
     public static string GetTitleHash(string title)
     {
         title = title.Trim();

@@ -4,7 +4,7 @@ using ClusterMonitor.Seed.PromQL;
 
 namespace ClusterMonitor.Seed.Configuration.Import;
 
-/// <summary>Maps the job names of a Prometheus server to applications and to the job of host metrics.</summary>
+/// <summary>Maps the job names of a Prometheus server to applications or to the host metrics job.</summary>
 internal sealed class JobMap
 {
     private const int MaxMappings = 100;

@@ -271,8 +271,8 @@ internal sealed partial class PrometheusRuleConverter(QueryRewriter rewriter)
                 return query;
             }
 
-            entry.Reason = $"a range of recording rule {FreeTextTruncator.Truncate(name)} requires a subquery, which rules do not support; "
-                + "apply the range to the underlying metrics";
+            entry.Reason = $"a range selector on recording rule {FreeTextTruncator.Truncate(name)} requires a subquery, "
+                + "which rules do not support; apply the range to the underlying metrics";
         }
         catch (PromQLException e)
         {

@@ -28,7 +28,7 @@ internal sealed class QueryRewriter(JobMap jobs, IEnumerable<RecordingRule> reco
     private readonly List<string> _subqueries = [];
     private long _inlinedLength;
 
-    /// <summary>Gets the target labels of Prometheus, each with the label that duplicates it.</summary>
+    /// <summary>Gets the Prometheus target labels, each paired with the ClusterMonitor label that has the same value.</summary>
     public static ImmutableArray<(string Label, string Duplicate)> DuplicateLabels { get; } =
         [(SeriesNames.InstanceLabel, SeriesNames.NodeLabel), (SeriesNames.JobLabel, "application")];
 

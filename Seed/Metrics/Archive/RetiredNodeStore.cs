@@ -30,7 +30,7 @@ internal sealed class RetiredNodeStore(HistoryDatabase database)
 
     public RetiredNode? FindById(string nodeId) => Read("node_id = @a", nodeId).FirstOrDefault();
 
-    /// <summary>Returns the node with an ID or unique name, or the last node that had a name.</summary>
+    /// <summary>Finds a node by ID or name. If several nodes had the name, returns the most recently retired one.</summary>
     public RetiredNode? Find(string nameOrId)
     {
         // PostgreSQL rejects parameters that contain a null character.
@@ -55,7 +55,7 @@ internal sealed class RetiredNodeStore(HistoryDatabase database)
 
     public List<RetiredNode> ListInStage(RetirementStage stage) => [.. Read("stage = @a", (int)stage)];
 
-    /// <summary>Streams the archived nodes that were retired before a time.</summary>
+    /// <summary>Streams the archived nodes that were retired before the specified time.</summary>
     public IEnumerable<RetiredNode> ListRetiredBefore(long timeMs) =>
         Read("retired_ms < @a AND stage >= @b ORDER BY retired_ms", timeMs, (int)RetirementStage.Archived);
 
@@ -95,7 +95,7 @@ internal sealed class RetiredNodeStore(HistoryDatabase database)
     public void DeleteExpiredRows(string nodeId, ArchiveRetention retention, long nowMs) =>
         _writer.Write(NodeCompactor.CreateExpirationChange(nodeId, retention, nowMs));
 
-    /// <summary>Deletes the archive, journal and record of a node. The record is last, so that a failed deletion is retried.</summary>
+    /// <summary>Deletes the archive, journal and record of a node. The record is deleted last, so that a failure is retried.</summary>
     public void Delete(string nodeId)
     {
         _writer.DeleteNode(nodeId);

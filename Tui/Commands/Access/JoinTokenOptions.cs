@@ -25,7 +25,7 @@ internal sealed class JoinTokenOptions
 
     private readonly Option<bool> _fleet = new("--fleet")
     {
-        Description = "Create a token for an image or launch template, by default unlimited and valid until revoked. Requires an admin",
+        Description = "Create a reusable token for an image or launch template. It does not expire by default. Requires an admin",
     };
 
     private readonly Option<bool> _ephemeral = new("--ephemeral")

@@ -72,7 +72,9 @@ public sealed class ExpiryWarningTests : SeedApiTestBase
 
     [Fact]
     public void Recommends_a_new_join_for_an_expired_certificate() => Assert.Contains(
-        "join it again", Assert.Single(ExpiryWarnings.ForClusterCertificates([CreateEntry("web-1", -1)], _now)), StringComparison.Ordinal);
+        "enroll it again",
+        Assert.Single(ExpiryWarnings.ForClusterCertificates([CreateEntry("web-1", -1)], _now)),
+        StringComparison.Ordinal);
 
     [Fact]
     public async Task An_expiring_certificate_raises_an_alert()

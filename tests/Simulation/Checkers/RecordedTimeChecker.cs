@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Simulation.Checkers;
 
-/// <summary>Verifies that the availability history has the true times once the seed's clock is correct.</summary>
+/// <summary>Verifies that the availability history has the actual event times once the seed's clock is correct.</summary>
 internal sealed class RecordedTimeChecker : IChecker
 {
     public IEnumerable<string> Check(RunRecord run)

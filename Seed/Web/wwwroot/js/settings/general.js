@@ -71,7 +71,7 @@ const BLOCKS = [
     title: 'Failure detection',
     fields: [
       { path: 'down-after', label: 'Down after', placeholder: '20s', hint: 'Time until an unreachable node is marked down.' },
-      { path: 'retire-after', label: 'Retire after', placeholder: '1h', hint: 'Time until an absent ephemeral node is retired.' },
+      { path: 'retire-after', label: 'Retire after', placeholder: '1h', hint: 'Time until an offline ephemeral node is retired.' },
     ],
   },
   { name: 'seed', title: 'Latency mesh', fields: [{ path: 'mesh', label: 'Agents ping each other', type: 'checkbox', default: true }] },
