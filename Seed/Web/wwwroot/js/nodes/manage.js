@@ -71,7 +71,7 @@ export function openBulkLabelsDialog(nodes) {
       renderField({ path: 'unset', label: 'Remove', type: 'list', hint: 'Label keys, separated by commas, such as "team, env".' }),
     ],
     submitLabel: 'Save labels',
-    submit: async form => showToast((await post('node-labels', { ...readFields(form), nodes })).text),
+    submit: async form => showToast((await post('node-labels', { ...readFields(form), nodes })).done),
   });
 }
 
@@ -114,6 +114,6 @@ export function openRetireDialog(nodes) {
       h('p', {}, 'A retired node is no longer monitored, and its certificate is revoked. Its history is kept until retention ends.'),
     ],
     submitLabel: 'Retire',
-    submit: async () => showToast((await post('retired-nodes', { nodes })).text),
+    submit: async () => showToast((await post('retired-nodes', { nodes })).done),
   });
 }

@@ -14,6 +14,7 @@ const VERBS = new Map(Object.entries({
   remove: 'Removed',
   replace: 'Replaced',
   resolve: 'Resolved',
+  retire: 'Retired',
   search: 'Searched',
   set: 'Saved',
   start: 'Started',
