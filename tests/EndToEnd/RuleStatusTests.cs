@@ -48,7 +48,9 @@ public sealed class RuleStatusTests : IAsyncLifetime
         await WaitForStatusAsync("clock-skew", "ok");
 
         var report = (await RunAsync("import", "prometheus-rules", "alerts.yml", "--dry-run")).Out;
-        Assert.Matches(@"working +HasMemory\nno data +NoLeader\n +no node reports etcd_server_has_leader\nunsupported +Subquery", report);
+        Assert.Matches(
+            @"working +HasMemory\nno data +NoLeader\n +no node reports etcd_server_has_leader\n.*agent\.conf.*\nunsupported +Subquery",
+            report);
         Assert.DoesNotContain("HasMemory", (await RunAsync("rule", "list")).Out);
 
         Assert.Contains("Created 2, updated 0", (await RunAsync("import", "prometheus-rules", "alerts.yml")).Out);

@@ -4,6 +4,7 @@ using System.Text.RegularExpressions;
 using ClusterMonitor.Seed.Boards;
 using ClusterMonitor.Seed.Configuration.Kinds;
 using ClusterMonitor.Seed.PromQL;
+using ClusterMonitor.Seed.PromQL.Syntax;
 
 namespace ClusterMonitor.Seed.Configuration.Import;
 
@@ -107,7 +108,7 @@ internal sealed partial class GrafanaConverter(GrafanaResources resources, Query
             Kind = BoardFormat.Kind,
             Name = name,
             Source = source,
-            Notes = { _dropped.Select(feature => $"dropped {feature.Key}: {FormatPlaces(feature.Value)}") },
+            Notes = { _dropped.Select(item => $"dropped {item.Key}: {FormatPlaces(item.Value)}; {GrafanaHints.Get(item.Key)}") },
         };
         var isEmpty = panels.All(panel => (string?)panel!["type"] == BoardFormat.Heading);
         entry.Reason = isEmpty ? "none of its panels can be imported" : "";
@@ -241,14 +242,14 @@ internal sealed partial class GrafanaConverter(GrafanaResources resources, Query
         if (GrafanaPanel.FindType(panel) is not { } type)
         {
             var isReference = grafanaType is "" or "library-panel-ref";
-            DropIf(isReference, "library panels that the file does not contain (export it for sharing externally)", place);
+            DropIf(isReference, "library panels that the file does not contain", place);
             DropIf(!isReference, $"{FreeTextTruncator.Truncate(grafanaType)} panels", place);
             return [];
         }
 
         // A panel has a single axis, so each unit gets its own panel.
         var groups = GrafanaUnitOverrides.GroupTargets(panel, out var isComplete);
-        DropIf(!isComplete, "unit overrides that match no legend (set the unit in the board)", place);
+        DropIf(!isComplete, "unit overrides that match no legend", place);
         DropIf(groups.Count == 0, "panels without a query", place);
         var panels = groups.Select(group => ConvertTargets(panel, type, group.Key, [.. group], place)).OfType<JsonObject>().ToList();
         var width = position.At("gridPos", "w").Number() ?? position.At("span").Number() * 2 ?? 12;
@@ -265,13 +266,16 @@ internal sealed partial class GrafanaConverter(GrafanaResources resources, Query
     {
         var defaults = GrafanaPanel.GetDefaults(panel);
         var (unit, divisor) = ConvertUnit(unitId, place);
-        var table = type == BoardFormat.Table ? new GrafanaTable(panel, targets, feature => DropIf(true, feature, place)) : null;
+        var table = type == BoardFormat.Table
+            ? new GrafanaTable(panel, targets, FindResultLabels, feature => DropIf(true, feature, place))
+            : null;
+        var columns = table?.GetValueColumns()
+            ?? targets.Select(target => new GrafanaQuery(target, target.At("expr").Text(), ConvertLegend(target, place), null));
         List<JsonObject> queries = [];
-        foreach (var (index, target) in targets.Index())
+        foreach (var (target, text, legend, ownUnitId) in columns)
         {
-            var (legend, ownUnitId) = table?.GetValueColumn(index) ?? (ConvertLegend(target, place), null);
             var (ownUnit, ownDivisor) = ownUnitId is null ? (unit, divisor) : ConvertUnit(ownUnitId, place);
-            if (ConvertQuery(panel, target, ownDivisor, place) is { } expression)
+            if (ConvertQuery(panel, target, text, ownDivisor, place) is { } expression)
             {
                 queries.Add(new JsonObject { ["query"] = expression });
                 SetText(queries[^1], "legend", legend);
@@ -372,6 +376,16 @@ internal sealed partial class GrafanaConverter(GrafanaResources resources, Query
         return legend == "__auto" ? "" : LegendLabel().Replace(legend, "{$1}");
     }
 
+    /// <summary>Returns the labels of a query's result, or null if they depend on the data.</summary>
+    private ImmutableHashSet<string>? FindResultLabels(string expression)
+    {
+        Expression? root = null;
+        _ = TryParse(() => root = Parser.Parse(_samples.Expand(Normalize(expression))));
+        return root is AggregateExpression { Operator: not ("topk" or "bottomk" or "count_values"), Grouping.Includes: true } aggregate
+            ? aggregate.Grouping.Names
+            : null;
+    }
+
     private string Rewrite(string expression)
     {
         var query = rewriter.Rewrite(expression, _samples.Expand);
@@ -401,9 +415,9 @@ internal sealed partial class GrafanaConverter(GrafanaResources resources, Query
         matcher.Value, match => _multipleVariables.Contains(match.Groups["name"].Value) ? $"({match.Value})" : match.Value));
 
     /// <returns>The expression, or null if it is dropped.</returns>
-    private string? ConvertQuery(JsonElement panel, JsonElement target, double divisor, string place)
+    private string? ConvertQuery(JsonElement panel, JsonElement target, string text, double divisor, string place)
     {
-        var expression = GroupAlternatives(Normalize(target.At("expr").Text()));
+        var expression = GroupAlternatives(Normalize(text));
 
         // Some LogQL queries are also valid PromQL.
         var source = resources.GetSourceType(target.At("datasource")) is { Length: > 0 } own

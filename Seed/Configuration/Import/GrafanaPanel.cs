@@ -149,7 +149,7 @@ internal static partial class GrafanaPanel
         ? GetDefaults(panel).At("custom", "thresholdsStyle", "mode").Text() is not ("" or "off")
         : GetDefaults(panel).At("color", "mode").Text() is "" or "thresholds" && panel.At("options", "colorMode").Text() != "none";
 
-    private static bool IsRange(JsonElement target) => !target.At("instant").IsTrue() || target.At("range").IsTrue();
+    public static bool IsRange(JsonElement target) => !target.At("instant").IsTrue() || target.At("range").IsTrue();
 
     private static bool HasPostfixAsUnit(JsonElement panel, string unitId) =>
         panel.At("type").Text() == "singlestat" && panel.At("postfix").Text() != "" && unitId is "" or "none" or "short";

@@ -5,6 +5,10 @@ using ClusterMonitor.Seed.Boards;
 
 namespace ClusterMonitor.Seed.Configuration.Import;
 
+/// <param name="Target">The target that specifies the data source.</param>
+/// <param name="UnitId">The ID of the unit, or null to use the unit of the panel.</param>
+internal sealed record GrafanaQuery(JsonElement Target, string Expression, string Legend, string? UnitId);
+
 /// <summary>Follows the columns of a Grafana table through its transformations and overrides, and converts them to a layout.</summary>
 /// <remarks>
 /// The labels of a result are unknown until it is queried, so a label becomes a column when the panel first names it. See
@@ -14,18 +18,35 @@ internal sealed partial class GrafanaTable
 {
     private const int MaxColumns = 200;
 
+    /// <summary>Calculated columns can refer to each other, so their expressions can grow exponentially.</summary>
+    private const int MaxCalculationLength = 8192;
+
     private readonly Column _otherLabels = new(TableLayout.OtherLabels);
     private readonly List<Column> _values;
     private readonly Action<string> _drop;
+
+    /// <summary>The labels that identify a row in every query, or null if they differ or are unknown.</summary>
+    private ImmutableHashSet<string>? _rowLabels;
+
     private List<Column> _columns;
     private string _join = "";
 
     /// <param name="targets">The queries that are not hidden.</param>
+    /// <param name="findLabels">Returns the labels of a query's result, or null if they are unknown.</param>
     /// <param name="drop">Records a feature that cannot be converted.</param>
-    public GrafanaTable(JsonElement panel, List<JsonElement> targets, Action<string> drop)
+    public GrafanaTable(
+        JsonElement panel, List<JsonElement> targets, Func<string, ImmutableHashSet<string>?> findLabels, Action<string> drop)
     {
         _drop = drop;
-        _values = [.. targets.Select((target, index) => new Column(GetValueName(target, index, targets.Count)) { IsValue = true })];
+        _values = [];
+        foreach (var (index, target) in targets.Index())
+        {
+            var expression = target.At("expr").Text();
+            _values.Add(new Column(GetValueName(target, index, targets.Count)) { Target = target, Expression = expression });
+            var labels = GrafanaPanel.IsRange(target) ? null : findLabels(expression);
+            _rowLabels = index == 0 || (_rowLabels is not null && labels?.SetEquals(_rowLabels) == true) ? labels : null;
+        }
+
         _columns = [_otherLabels, .. _values];
         foreach (var transformation in panel.At("transformations").Items().Where(item => !item.At("disabled").IsTrue()))
         {
@@ -47,8 +68,8 @@ internal sealed partial class GrafanaTable
         }
     }
 
-    /// <summary>Returns the heading of a query's column, and the ID of its unit if that differs from the panel's.</summary>
-    public (string Legend, string? UnitId) GetValueColumn(int index) => (_values[index].Name, _values[index].UnitId);
+    public IEnumerable<GrafanaQuery> GetValueColumns() =>
+        _values.Select(column => new GrafanaQuery(column.Target, column.Expression!, column.Name, column.UnitId));
 
     public void AddLayout(JsonObject panel)
     {
@@ -113,11 +134,80 @@ internal sealed partial class GrafanaTable
             case "organize":
                 Organize(options);
                 break;
+            case "groupBy" when TryGroup(options):
+            case "calculateField" when TryCalculate(options):
+                break;
             default:
+                _rowLabels = id == "sortBy" ? _rowLabels : null;
                 _drop($"the transformation {FreeTextTruncator.Truncate(id)}");
                 break;
         }
     }
+
+    /// <summary>Converts a grouping with one row per group, which only renames and hides columns.</summary>
+    private bool TryGroup(JsonElement options)
+    {
+        var fields = options.At("fields").Properties().ToLookup(field => field.Value.At("operation").Text());
+        if (_rowLabels?.SetEquals(fields["groupby"].Select(field => field.Name)) != true)
+        {
+            return false;
+        }
+
+        Dictionary<Column, string> names = [];
+        foreach (var field in fields["aggregate"])
+        {
+            var reducer = field.Value.At("aggregations").Items() is [var only] ? only.Text() : "";
+            if (reducer is not ("last" or "lastNotNull" or "first" or "firstNotNull" or "min" or "max" or "mean" or "sum")
+                || FindValue(field.Name) is not { } column)
+            {
+                return false;
+            }
+
+            names[column] = $"{field.Name} ({reducer})";
+        }
+
+        foreach (var column in _values)
+        {
+            column.IsHidden = !names.ContainsKey(column);
+            column.Name = names.GetValueOrDefault(column, column.Name);
+        }
+
+        return true;
+    }
+
+    /// <summary>Converts arithmetic on two columns to a query. PromQL matches the operands only if their labels are equal.</summary>
+    private bool TryCalculate(JsonElement options)
+    {
+        var binary = options.At("binary");
+        var operation = binary.At("operator").Text();
+        if (_rowLabels is null || _values.Count >= Board.MaxQueriesPerPanel || options.At("replaceFields").IsTrue()
+            || options.At("mode").Text() != "binary" || operation is not ("+" or "-" or "*" or "/"))
+        {
+            return false;
+        }
+
+        if (FindOperand(binary.At("left")) is not { } left || FindOperand(binary.At("right")) is not { } right)
+        {
+            return false;
+        }
+
+        var expression = $"({QueryText.RemoveComments(left.Expression!)}) {operation} ({QueryText.RemoveComments(right.Expression!)})";
+        if (expression.Length > MaxCalculationLength)
+        {
+            return false;
+        }
+
+        var name = options.At("alias").Text() is { Length: > 0 } alias ? alias : $"{left.Name} {operation} {right.Name}";
+        var column = new Column(FreeTextTruncator.Truncate(name)) { Target = left.Target, Expression = expression };
+        _values.Add(column);
+        _columns.Add(column);
+        return true;
+
+        Column? FindOperand(JsonElement operand) =>
+            FindValue(operand.At("matcher", "id").Text() == "byName" ? operand.At("matcher", "options").Text() : operand.Text());
+    }
+
+    private Column? FindValue(string name) => _values.Find(column => !column.IsHidden && column.Name == name);
 
     /// <summary>Filters, orders and renames in that order, as Grafana's organize.ts does. Columns without a position come last.</summary>
     private void Organize(JsonElement options)
@@ -230,7 +320,12 @@ internal sealed partial class GrafanaTable
 
         public string Name { get; set; } = source;
 
-        public bool IsValue { get; init; }
+        public JsonElement Target { get; init; }
+
+        /// <summary>Gets the query, or null if the column is a label.</summary>
+        public string? Expression { get; init; }
+
+        public bool IsValue => Expression is not null;
 
         public bool IsHidden { get; set; }
 

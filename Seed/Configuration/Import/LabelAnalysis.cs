@@ -40,6 +40,17 @@ internal static class LabelAnalysis
         .Select(expression => (expression as AggregateExpression)?.Grouping ?? (expression as BinaryExpression)?.Matching.Grouping)
         .OfType<LabelGrouping>();
 
+    /// <summary>Returns the labels that an expression groups by, matches on or copies, without those of its operands.</summary>
+    public static IEnumerable<string> GetReferencedLabels(Expression expression) => expression switch
+    {
+        AggregateExpression { Grouping: { Includes: true } grouping } => grouping.Names,
+        BinaryExpression { Matching: { Grouping.Includes: true } matching } => matching.CopiedLabels.Union(matching.Grouping.Names),
+        BinaryExpression binary => binary.Matching.CopiedLabels,
+        CallExpression { Name: "label_replace", Children: [_, _, _, StringLiteral source, _] } => [source.Value],
+        CallExpression { Name: "label_join" } => expression.Children.Skip(3).OfType<StringLiteral>().Select(source => source.Value),
+        _ => [],
+    };
+
     public static string? GetAssignedLabel(Expression expression) =>
         expression is CallExpression { Name: "label_replace" or "label_join", Children: [_, StringLiteral label, ..] } ? label.Value : null;
 

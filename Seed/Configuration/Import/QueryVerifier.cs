@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using ClusterMonitor.Seed.Metrics.Mapping;
 using ClusterMonitor.Seed.PromQL;
 using ClusterMonitor.Seed.PromQL.Syntax;
@@ -5,7 +6,7 @@ using ClusterMonitor.Seed.PromQL.Syntax;
 namespace ClusterMonitor.Seed.Configuration.Import;
 
 /// <summary>Compares imported queries with the series that nodes report. An instance serves one import.</summary>
-internal sealed class QueryVerifier(Func<PromQLRequest, Task<PromQLResult>> send, long sinceMs)
+internal sealed partial class QueryVerifier(Func<PromQLRequest, Task<PromQLResult>> send, long sinceMs)
 {
     private const int MaxListedNames = 5;
 
@@ -43,6 +44,11 @@ internal sealed class QueryVerifier(Func<PromQLRequest, Task<PromQLResult>> send
 
             await VerifyHistogramsAsync(query.Parsed, missing, notes).ConfigureAwait(false);
             notes.AddRange(HostMetricNotes.Find(query.Parsed.Root));
+            if (query.Parsed.Root.DescendantsAndSelf().Any(RequiresInstancePort))
+            {
+                notes.Add("instance is the node name, without a port; edit the pattern of label_replace");
+            }
+
             notes.AddRange(query.Subqueries.Select(name => $"a range of {name} became a subquery; shorten the range if it is slow"));
         }
 
@@ -54,19 +60,31 @@ internal sealed class QueryVerifier(Func<PromQLRequest, Task<PromQLResult>> send
         }
 
         notes.AddRange(missing.Where(name => !name.Contains('{', StringComparison.Ordinal)).GroupBy(GetMissingMetricHint)
-            .Where(group => group.Key is not null).Select(group => $"{FormatNames([.. group])}: {group.Key}"));
+            .Select(group => $"{FormatNames([.. group])}: {group.Key}"));
         entry.MissingMetrics.Add(missing);
         entry.Notes.Add(notes.Distinct());
     }
 
-    private static string? GetMissingMetricHint(string name) => name switch
+    private static bool RequiresInstancePort(Expression expression) =>
+        expression is CallExpression { Name: "label_replace", Children: [_, _, _, StringLiteral source, StringLiteral pattern] }
+        && source.Value == SeriesNames.InstanceLabel
+        && PortSeparator().IsMatch(pattern.Value);
+
+    /// <summary>Matches a required colon between the groups of a pattern, as in <c>(.*):.*</c> but not <c>([^:]+)(:.*)?</c>.</summary>
+    [GeneratedRegex(@"[)*+]\\?:(?![?*])")]
+    private static partial Regex PortSeparator();
+
+    private static string GetMissingMetricHint(string name) => name switch
     {
         _ when name.Contains(':', StringComparison.Ordinal) => "missing recording rule; add the file that defines it to the import",
         _ when ScrapeExclusions.Contains(name) =>
             "dropped by default; add to \"keep\" of the application in agent.conf, as in keep = [\"*\"]",
         _ when name.StartsWith("node_", StringComparison.Ordinal) && !NodeExporterAliases.Contains(name) =>
             "not collected by the agent; scrape node_exporter with \"keep\" set to these metrics, and select its job in the query",
-        _ => null,
+        _ when NodeExporterAliases.Contains(name) => "no action is needed unless a node has this hardware or service",
+        "ALERTS" or "ALERTS_FOR_STATE" => "generated only by Prometheus; use the expression of the alert, or an inhibition",
+        _ when name.StartsWith("scrape_", StringComparison.Ordinal) => "generated only by Prometheus; use up to detect failed scrapes",
+        _ => "check that the application is configured in agent.conf, exposes these metrics, and does not exclude them with \"keep\"",
     };
 
     private static string FormatNames(IReadOnlyList<string> names) =>
@@ -78,7 +96,7 @@ internal sealed class QueryVerifier(Func<PromQLRequest, Task<PromQLResult>> send
         && selector.Matchers.Contains(new MatcherText("state", "=", "failed"))
         && selector.Matchers.All(m => m.Name is "state" or "name" || (m.Name == SeriesNames.JobLabel && m.Value == SeriesNames.HostJob));
 
-    /// <summary>Only the values of target labels are checked. Other values, such as a status code, can appear at any time.</summary>
+    /// <summary>Checks the values of target and device labels. Other values, such as a status code, can appear at any time.</summary>
     private async Task VerifyMatchersAsync(SelectorText selector, SortedSet<string> missing, List<string> notes)
     {
         foreach (var matcher in selector.Matchers)
@@ -97,20 +115,30 @@ internal sealed class QueryVerifier(Func<PromQLRequest, Task<PromQLResult>> send
             }
 
             var isTargetLabel = SeriesNames.IsTargetLabel(matcher.Name);
-            var values = await ListValuesAsync(matcher.Name, selector.Name, limit: isTargetLabel ? 0 : 1).ConfigureAwait(false);
-            if (isTargetLabel ? matcher.MatchesAny(values) : values.Count > 0)
+            var isDeviceLabel = matcher.Name is "device" or "mountpoint" or "fstype" && NodeExporterAliases.Contains(selector.Name);
+            var checksValues = isTargetLabel || (isDeviceLabel && !matcher.IsNegative);
+            var values = await ListValuesAsync(matcher.Name, selector.Name, limit: checksValues ? 0 : 1).ConfigureAwait(false);
+            if (checksValues ? matcher.MatchesAny(values) : values.Count > 0)
             {
                 continue;
             }
 
             missing.Add($"{selector.Name}{{{matcher}}}");
-            if (matcher.Name == SeriesNames.JobLabel)
+            if (matcher is { Name: SeriesNames.JobLabel, Operator: "=", Value: SeriesNames.HostJob })
+            {
+                notes.Add($"{selector.Name} is not a host metric; scrape node_exporter, and select its job in the query");
+            }
+            else if (matcher.Name == SeriesNames.JobLabel)
             {
                 notes.Add($"{matcher} matches no series; map the job (--job OLD=NEW) to one of: {FormatNames(values)}");
             }
-            else if (!isTargetLabel)
+            else if (values.Count == 0)
             {
                 notes.Add($"label \"{matcher.Name}\" does not exist; add it to the nodes, or remove {matcher} from the query");
+            }
+            else if (!hasPort)
+            {
+                notes.Add($"{matcher} matches no series; select one of: {FormatNames(values)}");
             }
         }
     }

@@ -21,7 +21,7 @@ public sealed class GrafanaCompatibilityTests
 
         Assert.Equal("api", Assert.Single(board.Variables[0].Values));
         Assert.Equal(["Shared 5"], board.Panels.Select(panel => $"{panel.Title} {panel.Width}"));
-        Assert.Matches("^dropped library panels .*: Absent\ndropped queries .*not PromQL.*: Logs$", notes);
+        Assert.Matches("^dropped library panels .*: Absent; export .*\ndropped queries .*not PromQL.*: Logs; add .*$", notes);
     }
 
     [Fact]

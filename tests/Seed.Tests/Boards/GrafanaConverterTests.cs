@@ -41,9 +41,9 @@ public sealed class GrafanaConverterTests
             new PanelQuery("rate(requests_total{instance=~\"${host}\"}[$window])", "{code}", "/s"), board.Panels[2].Queries.Single());
         Assert.Collection(
             entry.Notes,
-            note => Assert.Matches(@"^dropped queries \(.+\): Requests$", note),
-            note => Assert.Equal("dropped hidden queries: Requests", note),
-            note => Assert.Equal("dropped heatmap panels: Latencies", note));
+            note => Assert.Matches(@"^dropped queries \(.+\): Requests; add an equivalent PromQL query to the board$", note),
+            note => Assert.Equal("dropped hidden queries: Requests; no action is needed, because the values are the same", note),
+            note => Assert.Equal("dropped heatmap panels: Latencies; chart percentiles with histogram_quantile instead", note));
     }
 
     [Theory]

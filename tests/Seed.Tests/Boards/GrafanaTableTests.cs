@@ -29,6 +29,33 @@ public sealed class GrafanaTableTests
               "includeByName": {"node": true, "job 1": true, "Value #B": true}, "renameByName": {"job 1": "Job"}}}]
             """));
 
+    [Theory]
+    [InlineData("max by (disk) (b)", "last", "Size|Value #B (last)|Used")]
+    [InlineData("max by (disk) (b)", "count", "Value #A|Value #B")]
+    [InlineData("max by (disk, node) (b)", "last", "Value #A|Value #B")]
+    [InlineData("b", "last", "Value #A|Value #B")]
+    public void Groupings_and_calculations_are_converted_only_if_each_group_has_one_row(string query, string reducer, string legends)
+    {
+        var (entry, body) = GrafanaConverterTests.ConvertFile($$"""
+            {"panels": [{"type": "table",
+              "targets": [{"expr": "max by (disk) (a) # size", "instant": true}, {"expr": "{{query}}", "instant": true}],
+              "transformations": [
+                {"id": "groupBy", "options": {"fields": {"disk": {"operation": "groupby"},
+                  "Value #A": {"operation": "aggregate", "aggregations": ["last"]},
+                  "Value #B": {"operation": "aggregate", "aggregations": ["{{reducer}}"]} } } },
+                {"id": "merge"},
+                {"id": "calculateField", "options": {"alias": "Used", "mode": "binary",
+                  "binary": {"left": "Value #A (last)", "operator": "-", "right": "Value #B ({{reducer}})"} } },
+                {"id": "organize", "options": {"renameByName": {"Value #A (last)": "Size"} } }]}]}
+            """);
+        var queries = Board.Read(entry.Name, body!, validate: true).Panels[0].Queries;
+        var isConverted = legends.EndsWith("Used", StringComparison.Ordinal);
+
+        Assert.Equal(legends, string.Join('|', queries.Select(item => item.Legend)));
+        Assert.Equal(isConverted ? $"(max by (disk) (a)) - ({query})" : query, queries[^1].Expression);
+        Assert.Equal(isConverted ? 0 : 2, entry.Notes.Count);
+    }
+
     private static List<string> Render(string transformations, string overrides = "[]")
     {
         var text = $$"""
