@@ -48,7 +48,13 @@ internal sealed class CheckForm : EntryForm
     }
 
     public override IReadOnlyList<FormAction> Actions => Item is null && _original is null
-        ? [.. base.Actions, new("Test", Test), new("Import from Uptime Kuma", static state => state.Form = new KumaImportForm())]
+        ?
+        [
+            .. base.Actions,
+            new("Test", Test),
+            new("Import from Uptime Kuma", static state => state.Form = new KumaImportForm()),
+            new("Import from Gatus", static state => state.Form = new GatusImportForm()),
+        ]
         : [.. base.Actions, new("Test", Test)];
 
     /// <summary>Opens a check with the focus on its response time threshold.</summary>

@@ -47,6 +47,11 @@ internal sealed partial class GatusConditions(PlannedEntry check, string type, d
             {
                 throw Unsupported($"the condition {Clean(condition, 150)} has no equivalent; remove it or add the check manually");
             }
+
+            if (type == "http")
+            {
+                check.NoteCharset(right);
+            }
         }
 
         if (_maxResponseMs < timeoutSeconds * 1000)
@@ -90,9 +95,12 @@ internal sealed partial class GatusConditions(PlannedEntry check, string type, d
         check.NoteWeakerIf(!expects && (sends || type == "websocket"), "does not wait for a response; set \"expect\" to require one");
         check.NoteWeakerIf(expects, "the text can be in any response, not only in the first one; make \"expect\" specific");
         check.NoteStricterIf(expects && !sends && type == "websocket", "does not send an empty message first; set \"send\" if needed");
-        check.NoteWeakerIf(type is "ping" or "dns", "a probe sends up to three requests instead of one, so it tolerates packet loss");
+        check.NoteWeakerIf(
+            type is "ping" or "dns",
+            "a probe sends up to three requests instead of one, so it tolerates packet loss; use a command check to detect it");
         check.NoteStricterIf(
-            type == "dns" && !check.Body.ContainsKey("values"), "the answer must have a record of the queried type; check \"type\"");
+            type == "dns" && !check.Body.ContainsKey("values"),
+            "the answer must have a record of the queried type; correct \"type\" if needed");
         check.NoteStricterIf(type == "grpc" && !_requiresServing, "the health status must be SERVING; use a TCP check to accept any");
     }
 
@@ -115,7 +123,9 @@ internal sealed partial class GatusConditions(PlannedEntry check, string type, d
             case ("[CERTIFICATE_EXPIRATION]", ">" or ">=", _) when type is "http" or "tls" or "smtp" && ParseMilliseconds(right) is { } ms:
                 var days = ToDays(ms);
                 check.Body["min-days-valid"] = Math.Max(days, (int?)check.Body["min-days-valid"] ?? 0);
-                check.Note($"weaker condition: a certificate that expires within {days} days raises an alert, but the check stays up");
+                check.Note(
+                    $"weaker condition: a certificate that expires within {days} days raises an alert, but the check stays up; "
+                        + "for a critical alert, edit the rule certificate-expiring");
                 return true;
             case ("[DOMAIN_EXPIRATION]", ">" or ">=", _) when ParseMilliseconds(right) is { } validMs:
                 DomainDays = Math.Max(DomainDays ?? 0, ToDays(validMs));
@@ -124,7 +134,9 @@ internal sealed partial class GatusConditions(PlannedEntry check, string type, d
                 // Gatus compares only the last record. For addresses, the default match requires that every record is listed.
                 var recordType = (string?)check.Body["type"];
                 check.Set("match", recordType is "A" or "AAAA" ? null : "any");
-                check.NoteIf(recordType is "NS" or "PTR", "weaker condition: any record of the answer can match, not only the last one");
+                check.NoteIf(
+                    recordType is "NS" or "PTR",
+                    "weaker condition: any record of the answer can match, not only the last one; set match = all to compare all records");
                 return recordType is "A" or "AAAA" or "CNAME" or "NS" or "PTR" && check.Body.TryAdd("values", ToArray(GetOptions(right)));
             case ("[BODY]", "==" or "!=", _):
                 return TryAddText(op == "==" ? "" : "not-", right);

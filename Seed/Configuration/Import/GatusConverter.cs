@@ -51,9 +51,12 @@ internal sealed class GatusConverter
         throw Unsupported($"{key} must be a duration such as 30s");
     }
 
-    private static SourceRecord Merge(params IEnumerable<YamlValue?> layers) => new(
-        new YamlValue(0) { Fields = layers.Reverse().SelectMany(layer => layer?.Fields ?? []).DistinctBy(f => f.Key).ToDictionary() },
-        hasVariables: true);
+    /// <summary>As in Gatus, an empty value does not override the value of an earlier layer.</summary>
+    private static SourceRecord Merge(params IEnumerable<YamlValue?> layers)
+    {
+        var fields = layers.Reverse().SelectMany(layer => layer?.Fields ?? []).Where(field => field.Value.Text != "");
+        return new SourceRecord(new YamlValue(0) { Fields = fields.DistinctBy(field => field.Key).ToDictionary() }, hasVariables: true);
+    }
 
     private static string GetGroup(YamlValue providerOverride) => providerOverride["group"] is { } group
         ? new SourceRecord(new YamlValue(0) { Fields = new() { ["overrides.group"] = group } }, hasVariables: true)["overrides.group"]
@@ -62,9 +65,14 @@ internal sealed class GatusConverter
     private static void ConvertEndpoint(SourceRecord endpoint, PlannedEntry check)
     {
         var client = endpoint.GetSection("client");
-        if (Array.Find(["proxy-url", "oauth2", "identity-aware-proxy", "tunnel", "dns-resolver"], client.Has) is { } option)
+        if (Array.Find(["proxy-url", "tunnel", "dns-resolver"], key => client[key].Length > 0) is { } networkOption)
         {
-            throw Unsupported($"client.{option} is not supported");
+            throw Unsupported($"client.{networkOption} is not supported; remove it, and run the check on an agent with direct access");
+        }
+
+        if (Array.Find(["oauth2", "identity-aware-proxy"], client.Has) is { } option)
+        {
+            throw Unsupported($"client.{option} is not supported; add a command check");
         }
 
         var type = SetTarget(endpoint, check);
@@ -145,8 +153,12 @@ internal sealed class GatusConverter
         check.Report.Notes.Clear();
         check.Body["domain"] = url.Host;
         check.Body["min-days-valid"] = days;
-        check.Note("runs at the default interval of domain checks, and requires a registered domain instead of a subdomain");
-        check.Note($"weaker condition: a domain that expires within {days} days raises an alert, but the check stays up");
+        check.Note(
+            "runs at the default interval of domain checks, and requires a registered domain instead of a subdomain; "
+                + "correct \"domain\" if needed");
+        check.Note(
+            $"weaker condition: a domain that expires within {days} days raises an alert, but the check stays up; "
+                + "for a critical alert, edit the rule domain-expiring");
     }
 
     private static string SetTarget(SourceRecord endpoint, PlannedEntry check)
@@ -182,7 +194,7 @@ internal sealed class GatusConverter
         var body = endpoint["body"];
         if (body.Contains("[RANDOM_STRING_", StringComparison.Ordinal) || body.Contains("[LOCAL_ADDRESS]", StringComparison.Ordinal))
         {
-            throw Unsupported("a body cannot contain random text or the local address");
+            throw Unsupported("a body cannot contain random text or the local address; use fixed text");
         }
 
         foreach (var key in (string[])["name", "group", "url"])
@@ -199,8 +211,13 @@ internal sealed class GatusConverter
     private static void ConvertExternalEndpoint(SourceRecord endpoint, PlannedEntry check)
     {
         var interval = GetSeconds(endpoint.GetSection("heartbeat"), "interval", 0);
+        if (interval == 0)
+        {
+            throw Unsupported("a push check requires heartbeat.interval; set it and repeat the import");
+        }
+
         check.Body["push"] = true;
-        check.Set("every", interval > 0 ? FormatDuration(interval) : throw Unsupported("a push check requires heartbeat.interval"));
+        check.Set("every", FormatDuration(interval));
         check.Note($"has a new URL and token, which accept success, error and duration; see `clustermonitor check show {check.Name}`");
         check.Note("is overdue after the default grace period, whereas Gatus checks once per interval; set \"grace\" to allow more time");
         endpoint.Ignore("token");
@@ -228,13 +245,18 @@ internal sealed class GatusConverter
 
         if (string.Join(", ", _root.UnreadKeys) is { Length: > 0 } keys)
         {
-            _plan.Warn($"these sections are not imported: {keys}");
+            _plan.Warn($"these sections are not imported: {keys}; configure the seed separately if you need them");
         }
 
-        _plan.WarnAboutHttp(_checks);
+        _plan.WarnAboutHttp(
+            _checks,
+            "unlike Gatus with its default settings, HTTP checks keep cookies across redirects, always read the body and warn of "
+                + "expiring certificates; compare the states and alerts in both products after the import");
         if (_receivers.Count > 0)
         {
-            _plan.Warn("an alert resolves after one successful probe instead of success-threshold, and receivers are always notified");
+            _plan.Warn(
+                "an alert resolves after one successful probe instead of success-threshold, and receivers are always notified; "
+                    + "to delay recovery, set \"clear-for\" in the rule service-down");
         }
 
         _plan.Warn("each check runs on up to 3 agents and is down when 2 of them fail; set \"from\" for targets that only some can reach");
@@ -266,7 +288,7 @@ internal sealed class GatusConverter
                     check.Body["enabled"] = false;
                 }
 
-                check.NoteLeftOut(endpoint.UnreadKeys);
+                check.NoteLeftOut(endpoint.UnreadKeys, "look for an equivalent in the settings of the check");
             });
         }
     }
@@ -298,12 +320,15 @@ internal sealed class GatusConverter
                 receivers.Add(AddReceiver(type, scope, provider, [groupOverride, alert.Value["provider-override"]]));
                 thresholds.Add(alert.GetNumber("failure-threshold") is >= 1 and var count ? (int)count : DefaultFailureThreshold);
                 alert.Ignore("type", "success-threshold", "send-on-resolved");
-                check.NoteLeftOut(alert.UnreadKeys.Select(key => $"alerts.{key}"));
+                check.NoteLeftOut(
+                    alert.UnreadKeys.Select(key => $"alerts.{key}"), "look for an equivalent in the settings of the check or its route");
             }
         }
 
         check.Body["retries"] = Math.Max(0, thresholds.Min - 1);
-        check.NoteIf(thresholds.Min > 1, $"is shown as down only after {thresholds.Min} failures, when its alert fires; see \"retries\"");
+        check.NoteIf(
+            thresholds.Min > 1,
+            $"is shown as down only after {thresholds.Min} failures, when its alert fires; lower \"retries\" to make both happen sooner");
         check.NoteIf(thresholds.Count > 1, "all receivers are notified at the lowest failure-threshold; use \"escalate\" in a route");
         ImportPlan.Notify(check, receivers);
     }
@@ -332,6 +357,6 @@ internal sealed class GatusConverter
                 schedule.Body["enabled"] = false;
             }
 
-            schedule.NoteLeftOut(window.UnreadKeys);
+            schedule.NoteLeftOut(window.UnreadKeys, "review the schedule");
         });
 }

@@ -63,14 +63,14 @@ internal static partial class GatusProviderConverter
         }
 
         config.Ignore("default-alert", "overrides", "group");
-        receiver.NoteLeftOut(config.UnreadKeys);
+        receiver.NoteLeftOut(config.UnreadKeys, "send a test notification to review the result");
     }
 
     private static void ConvertCustom(SourceRecord config, PlannedEntry receiver)
     {
         if (config["method"].ToUpperInvariant() != "POST" || !config.Has("body") || PlaceholderRegex().IsMatch(config["url"]))
         {
-            throw Unsupported("a webhook must be a POST request with a body and a fixed URL");
+            throw Unsupported("a webhook must be a POST request with a body and a fixed URL; add a command receiver");
         }
 
         var body = PlaceholderRegex().Replace(config["body"], match => match.Value switch
@@ -82,7 +82,15 @@ internal static partial class GatusProviderConverter
             _ => "",
         });
         receiver.SetTemplate(config["url"], body, config.GetPairs("headers"));
-        receiver.Note("the state is sent as firing, reminder or resolved, the description is the subject, and the group and URL are empty");
+        NotePlaceholder("[ALERT_TRIGGERED_OR_RESOLVED]", "firing, reminder or resolved; update services that parse it");
+        NotePlaceholder("[ALERT_DESCRIPTION]", "the subject of the notification; edit \"body\" to change it");
+        NotePlaceholder("[RESULT_ERRORS]", "the list of alerts; update services that parse it");
+        NotePlaceholder("[RESULT_CONDITIONS]", "the list of alerts; update services that parse it");
+        NotePlaceholder("[ENDPOINT_GROUP]", "empty text; edit \"body\" to change it");
+        NotePlaceholder("[ENDPOINT_URL]", "empty text; edit \"body\" to change it");
+
+        void NotePlaceholder(string placeholder, string replacement) =>
+            receiver.NoteIf(config["body"].Contains(placeholder, StringComparison.Ordinal), $"{placeholder} becomes {replacement}");
     }
 
     [GeneratedRegex(@"\[(ENDPOINT_(NAME|GROUP|URL)|ALERT_(DESCRIPTION|TRIGGERED_OR_RESOLVED)|RESULT_(ERRORS|CONDITIONS))\]")]

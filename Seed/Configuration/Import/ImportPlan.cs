@@ -226,7 +226,8 @@ internal sealed class ImportPlan(ImportConfig request, ConfigService service)
             .ToList();
         if (obsolete.Count > 0)
         {
-            Warn($"{obsolete.Count} checks of an earlier import are not part of this one, and are kept: {string.Join(", ", obsolete)}");
+            Warn($"{obsolete.Count} checks of an earlier import are not part of this one, and are kept; remove any that are obsolete: "
+                + string.Join(", ", obsolete));
         }
     }
 
@@ -250,7 +251,7 @@ internal sealed class ImportPlan(ImportConfig request, ConfigService service)
             var route = Add(RulesDocument.RoutesKey, name, name, "0", Files[0].Name);
             route.Body["receivers"] = PlannedEntry.ToArray(existing);
             route.Body["order"] = 1000;
-            route.Note("added so that the existing receivers still get every alert");
+            route.Note("added so that the existing receivers still get every alert; edit it to limit their alerts");
         }
     }
 
@@ -301,7 +302,7 @@ internal sealed class ImportPlan(ImportConfig request, ConfigService service)
             .Select(field => field.Path is ["labels", var label] ? $"labels.{label}" : field.Path[0])
             .Distinct()
             .ToList();
-        entry.NoteIf(replaced.Count > 0, $"replaces the current value of {string.Join(", ", replaced)}");
+        entry.NoteIf(replaced.Count > 0, $"replaces the current value of {string.Join(", ", replaced)}; reapply any manual changes");
         return body;
     }
 }

@@ -148,7 +148,7 @@ internal sealed class KumaConverter
                 .ToList();
             page.Set("title", Clean(row.GetRaw("title"), 150));
             page.Body["enabled"] = row.IsTrue("published", defaultValue: true);
-            page.NoteIf(page.Name != row.GetRaw("slug"), $"the path of the page changes to /status/{page.Name}");
+            page.NoteIf(page.Name != row.GetRaw("slug"), $"the path of the page changes to /status/{page.Name}; update links to it");
             (string Name, bool IsSet)[] settings =
             [
                 ("description", row.Has("description")),
@@ -163,7 +163,8 @@ internal sealed class KumaConverter
                 ("domain names", domains.Contains(id)),
                 ("incidents", incidents.Contains(id)),
             ];
-            page.NoteLeftOut(settings.Where(setting => setting.IsSet).Select(setting => setting.Name));
+            page.NoteLeftOut(
+                settings.Where(setting => setting.IsSet).Select(setting => setting.Name), "review the page before you link to it");
             page.Complete = () => AddComponents(page, components);
         }
     }
@@ -184,7 +185,8 @@ internal sealed class KumaConverter
             if (_checks.GetValueOrDefault(link.GetRaw("monitor_id")) is not { IsSkipped: false } check)
             {
                 // Listing the members of a group would publish their names.
-                page.Note($"does not show \"{title}\", which {(monitor?.GetRaw("type") == "group" ? "is a group" : "was not imported")}");
+                var reason = monitor?.GetRaw("type") == "group" ? "is a group; add its members" : "was not imported; add a replacement";
+                page.Note($"does not show \"{title}\", which {reason} to the page");
                 continue;
             }
 
@@ -194,7 +196,7 @@ internal sealed class KumaConverter
                 name = $"{title} ({number})";
             }
 
-            page.NoteIf(name != title, $"shows \"{name}\", because component names must be unique");
+            page.NoteIf(name != title, $"shows \"{name}\", because component names must be unique; edit the page to rename it");
             (groups[Clean(group.GetRaw("name"), 150)] ??= new JsonObject())[name] = new JsonObject { ["check"] = check.Name };
         }
 
@@ -205,7 +207,7 @@ internal sealed class KumaConverter
     {
         if (_data.IsWalMissing)
         {
-            _plan.Warn("kuma.db-wal was not found; if the database was copied while Uptime Kuma was running, recent changes are missing");
+            _plan.Warn("kuma.db-wal was not found; if Uptime Kuma was running, copy that file too, because it contains recent changes");
         }
 
         if (_data.IsExport)
@@ -215,12 +217,18 @@ internal sealed class KumaConverter
 
         if (_monitors.Values.Where(row => row.GetRaw("type") == "group").ToList() is { Count: > 0 } groups)
         {
-            _plan.Warn("groups have no state, tags or retries of their own, and their notifications and maintenance apply to each member: "
+            _plan.Warn("groups have no state, tags or retries of their own, and their notifications and maintenance apply to each member; "
+                + "review the checks in: "
                 + string.Join(", ", groups.Select(group => group.GetRaw("name"))));
         }
 
-        _plan.WarnAboutHttp(_checks.Values);
-        _plan.Warn("history, users, API keys and settings are not imported, and reminders follow grouping.repeat (default 4h)");
+        _plan.WarnAboutHttp(
+            _checks.Values,
+            "unlike Uptime Kuma, HTTP checks keep cookies without TLS, decode Brotli, accept headers over 16 KiB, do not follow "
+                + "status 300, and do not extend the timeout by 10s for a slow body; compare the states in both products after the import");
+        _plan.Warn(
+            "history, users, API keys and settings are not imported, and reminders follow grouping.repeat (default 4h); "
+                + "add users and tokens again");
         _plan.Warn("each check runs on up to 3 agents and is down when 2 of them fail; set \"from\" for targets that only some can reach");
     }
 }

@@ -36,8 +36,10 @@ internal static class KumaMaintenanceConverter
         schedule.Set("for", FormatDuration(length.TotalSeconds));
         schedule.Set("zone", zoneName);
         schedule.Set("reason", Clean(row["title"], 200));
-        schedule.NoteIf(row["timezone"] is "" or "SAME_AS_SERVER" && serverZone.Length == 0, "uses UTC, because no time zone is set");
-        schedule.NoteIf(row.Has("description"), "not imported: description");
+        schedule.NoteIf(
+            row["timezone"] is "" or "SAME_AS_SERVER" && serverZone.Length == 0,
+            "uses UTC, because no time zone is set; set \"zone\" to change it");
+        schedule.NoteIf(row.Has("description"), "not imported: description; set \"public\" to show text on status pages");
         var isEarly = strategy != "single" && start > localNow;
         schedule.NoteIf(isEarly, $"paused, because a schedule has no start date; resume it on {start:yyyy-MM-dd}");
         schedule.NoteIf(strategy != "single" && end is not null, $"a schedule has no end date; remove it on {end:yyyy-MM-dd}");
@@ -80,7 +82,8 @@ internal static class KumaMaintenanceConverter
             || !(weekdays == "*" || weekdays.Split(',', '-').All(day => day is [>= '0' and <= '7'] or [>= 'A', >= 'A', >= 'A']))
             || weekdays.Contains("0-7", StringComparison.Ordinal))
         {
-            throw Unsupported("the cron expression must have one time of day, and lists of days of the week or month");
+            throw Unsupported(
+                "the cron expression must have one time of day, and lists of days of the week or month; add a schedule manually");
         }
 
         List<string> days =

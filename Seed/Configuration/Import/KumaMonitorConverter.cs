@@ -26,6 +26,9 @@ internal sealed partial class KumaMonitorConverter(SourceRecord monitor, Planned
     /// <summary>The Accept header of Uptime Kuma without its image and signed exchange types.</summary>
     private const string DefaultAccept = "text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8";
 
+    /// <summary>Uptime Kuma fails if a response stalls. With a size limit, a probe also waits for the end of the body.</summary>
+    private const string MaxResponseSize = "1GiB";
+
     private static readonly string[] PrivateSuffixes =
         ["arpa", "corp", "example", "home", "internal", "invalid", "lan", "local", "localdomain", "localhost", "svc", "test"];
 
@@ -55,8 +58,10 @@ internal sealed partial class KumaMonitorConverter(SourceRecord monitor, Planned
                 }
 
                 var size = monitor.GetNumber("packet_size", PingPayloadBytes);
-                check.NoteWeakerIf(size > PingPayloadBytes, $"sends {PingPayloadBytes} bytes instead of {size}");
-                check.NoteIf(size < PingPayloadBytes, $"sends {PingPayloadBytes} bytes instead of {size}");
+                check.NoteWeakerIf(
+                    size > PingPayloadBytes, $"sends {PingPayloadBytes} bytes instead of {size}; use a command check for other sizes");
+                check.NoteIf(
+                    size < PingPayloadBytes, $"sends {PingPayloadBytes} bytes instead of {size}; use a command check for other sizes");
                 break;
             case "dns":
                 ConvertDns();
@@ -74,7 +79,7 @@ internal sealed partial class KumaMonitorConverter(SourceRecord monitor, Planned
                 check.SetTarget("ntp", GetEndpoint("123"));
                 var maxOffsetMs = monitor.GetNumber("ntp_time_offset_threshold");
                 check.Set("max-offset", FormatDuration(maxOffsetMs > 0 ? maxOffsetMs / 1000 : 1));
-                check.Note("weaker condition: the limits for stratum and root dispersion are not checked");
+                check.Note("weaker condition: the limits for stratum and root dispersion are not checked; use a command check for them");
                 break;
             case "push":
                 check.Body["push"] = true;
@@ -94,7 +99,8 @@ internal sealed partial class KumaMonitorConverter(SourceRecord monitor, Planned
         SetRetries(interval, every);
         var description = monitor["description"];
         check.Set("description", description.Length > MaxDescriptionLength ? Clean(description, MaxDescriptionLength) : description);
-        check.NoteIf(description.Length > MaxDescriptionLength, $"the description is cut to {MaxDescriptionLength:N0} characters");
+        check.NoteIf(
+            description.Length > MaxDescriptionLength, $"the description is cut to {MaxDescriptionLength:N0} characters; shorten it");
         check.NoteIf(monitor.GetNumber("resend_interval") > 0, "the resend interval is not imported; set \"repeat\" in the route");
         check.NoteWeakerIf(
             monitor.IsTrue("domain_expiry_notification") && HasPublicDomain(type), "domain expiry is not checked; add a domain check");
@@ -141,7 +147,8 @@ internal sealed partial class KumaMonitorConverter(SourceRecord monitor, Planned
         // Each push that reports a failure uses up a retry, regardless of the retry interval.
         var retries = (int)Math.Min(delay / every, isPush ? Math.Min(count, MaxRetries) : MaxRetries);
         check.Body["retries"] = retries;
-        var change = $"retries = {retries} at the check interval instead of {count} within {FormatDuration(delay)}; see \"every\"";
+        var change = $"retries = {retries} at the check interval instead of {count} within {FormatDuration(delay)}; "
+            + "adjust \"every\" and \"retries\" if needed";
         check.NoteWeakerIf(retries > count, change);
         check.NoteIf(retries < count || (retries == count && !isPush && retries * every != delay), change);
         if (isPush)
@@ -172,7 +179,8 @@ internal sealed partial class KumaMonitorConverter(SourceRecord monitor, Planned
         }
 
         var redirects = monitor.GetNumber("maxredirects", 10);
-        check.NoteWeakerIf(redirects is > 0 and < 10, $"follows up to 10 redirects instead of {redirects}");
+        check.NoteWeakerIf(
+            redirects is > 0 and < 10, $"follows up to 10 redirects instead of {redirects}; to allow none, set follow-redirects = off");
         check.NoteStricterIf(redirects > 10, $"follows up to 10 redirects instead of {redirects}; use the final URL");
         if (redirects == 0)
         {
@@ -183,6 +191,7 @@ internal sealed partial class KumaMonitorConverter(SourceRecord monitor, Planned
         check.SetStatuses(statuses.Count > 0 ? statuses : throw Unsupported("it accepts no status code"));
         check.NoteWeakerIf(
             monitor.IsTrue("cache_bust"), "no cache-busting parameter is sent, so a cache can hide a failure; use an uncached URL");
+        check.Set("max-size", MaxResponseSize);
         check.Set("ip-family", monitor["ip_family"]);
         SetCredentials();
         check.NoteRedirects();
@@ -223,7 +232,7 @@ internal sealed partial class KumaMonitorConverter(SourceRecord monitor, Planned
                 check.Set("tls-key", monitor["tls_key"]);
                 break;
             case var method:
-                throw Unsupported($"the authentication method {Clean(method, 40)} is not supported");
+                throw Unsupported($"the authentication method {Clean(method, 40)} is not supported; add a command check");
         }
 
         check.SetHeaders(monitor.GetPairs("headers"));
@@ -238,6 +247,7 @@ internal sealed partial class KumaMonitorConverter(SourceRecord monitor, Planned
     {
         var keyword = monitor["keyword"];
         var prefix = !monitor.IsTrue("invert_keyword") ? "" : keyword.Length > 0 ? "not-" : throw Unsupported("the keyword is empty");
+        check.NoteCharset(keyword);
 
         var isFragment = JsonFragmentRegex().IsMatch(keyword) || JsonLiteralRegex().IsMatch(keyword);
         if (!isFragment && !JsonEscapableRegex().IsMatch(keyword))
@@ -269,11 +279,12 @@ internal sealed partial class KumaMonitorConverter(SourceRecord monitor, Planned
         {
             throw Unsupported(match.Success
                 ? $"the JSON operator {Clean(op, 20)} is not supported; add a check with \"regex\""
-                : $"the JSONata expression {Clean(monitor["json_path"], 80)} is not a plain path");
+                : $"the JSONata expression {Clean(monitor["json_path"], 80)} is not a plain path; add a check with \"json\" or \"regex\"");
         }
 
         var path = ToJsonPath(match.Groups["path"].Value);
-        JsonNode comparison = new JsonObject { ["path"] = path, ["op"] = op == "==" ? "=" : op, ["value"] = monitor["expected_value"] };
+        var expected = monitor["expected_value"];
+        JsonNode comparison = new JsonObject { ["path"] = path, ["op"] = op == "==" ? "=" : op, ["value"] = expected };
 
         // Uptime Kuma fails if the value is null, whatever the operator.
         check.Body["json"] = op == "!="
@@ -281,15 +292,22 @@ internal sealed partial class KumaMonitorConverter(SourceRecord monitor, Planned
             : new JsonArray(comparison);
         check.NoteWeakerIf(op == "!=", "an object or array at the JSON path counts as a different value, not as a failure; prefer =");
         check.NoteStricterIf(true, "the JSON path is not found if it crosses an array without an index; add one, as in data.0.status");
+        check.NoteStricterIf(match.Value.Contains("[0]", StringComparison.Ordinal), "index 0 requires an array; otherwise, remove it");
+        check.NoteIf(
+            op is "==" or "!=" && ComparedByValueRegex().IsMatch(expected),
+            "numbers, arrays and objects are compared by value instead of as text; review the value in \"json\"");
+        check.NoteCharset(expected);
         check.NoteStreaming();
-        check.NoteWeakerIf(monitor.IsTrue("retry_only_on_status_code_failure"), "retries also apply to a failed JSON comparison");
+        check.NoteWeakerIf(
+            monitor.IsTrue("retry_only_on_status_code_failure"),
+            "retries also apply to a failed JSON comparison; set retries = 0 to fail immediately");
     }
 
     private void ConvertPort()
     {
         if (monitor["expected_tls_alert"] is not ("" or "none"))
         {
-            throw Unsupported("a check cannot expect a TLS alert");
+            throw Unsupported("a check cannot expect a TLS alert; add a command check");
         }
 
         // The security setting applies only if the expiry notification is enabled.
@@ -332,7 +350,8 @@ internal sealed partial class KumaMonitorConverter(SourceRecord monitor, Planned
             || conditions.Exists(condition => condition["operator"] != "equals")
             || conditions.Skip(1).Any(condition => condition["andOr"] != "or"))
         {
-            throw Unsupported("DNS conditions must be \"equals\", joined by \"or\", on an A, AAAA, CNAME, NS, PTR or TXT record");
+            throw Unsupported(
+                "DNS conditions must be \"equals\", joined by \"or\", on an A, AAAA, CNAME, NS, PTR or TXT record; add the check manually");
         }
 
         check.Body["values"] = ToArray(conditions.Select(condition => condition["value"]));
@@ -343,16 +362,16 @@ internal sealed partial class KumaMonitorConverter(SourceRecord monitor, Planned
     {
         if (monitor.IsTrue("ws_ignore_sec_websocket_accept_header"))
         {
-            throw Unsupported("WebSocket checks require a valid Sec-WebSocket-Accept header");
+            throw Unsupported("WebSocket checks require a valid Sec-WebSocket-Accept header; add a TCP check");
         }
 
         check.SetTarget("websocket", monitor["url"]);
         SetCredentials();
-        check.Note("weaker condition: the close code is not checked");
+        check.Note("weaker condition: the close code is not checked; set \"send\" and \"expect\" to test the service");
         if (monitor.GetOptional("ws_subprotocol") is { } subprotocols)
         {
             check.SetHeaders([("Sec-WebSocket-Protocol", subprotocols)]);
-            check.Note("weaker condition: the server does not have to select a subprotocol");
+            check.Note("weaker condition: the server does not have to select a subprotocol; set \"send\" and \"expect\" to test it");
         }
 
         // Uptime Kuma ignores TLS errors of a WebSocket only if it uses a client certificate.
@@ -365,7 +384,7 @@ internal sealed partial class KumaMonitorConverter(SourceRecord monitor, Planned
         if (monitor["grpc_service_name"].Split('.')[^1] != "Health" || monitor["grpc_method"] is not ("check" or "Check")
             || monitor["keyword"].Trim('"') != "SERVING" || monitor.IsTrue("invert_keyword"))
         {
-            throw Unsupported("gRPC checks can only call Health.Check and expect SERVING");
+            throw Unsupported("gRPC checks can only call Health.Check and expect SERVING; add a command check");
         }
 
         check.SetTarget("grpc", monitor["grpc_url"]);
@@ -382,6 +401,10 @@ internal sealed partial class KumaMonitorConverter(SourceRecord monitor, Planned
     /// <summary>Matches the characters that the default JSON encoders of Python, PHP, Go or .NET escape.</summary>
     [GeneratedRegex(@"([^\x00-\x7F]+|[/<>&'+])")]
     private static partial Regex JsonEscapableRegex();
+
+    /// <summary>Matches arrays, objects, and numbers that JavaScript formats differently, such as 1.0 and 1e3.</summary>
+    [GeneratedRegex(@"\A([\[{]|-?[0-9]+(\.[0-9]*0|(\.[0-9]+)?[eE][-+]?[0-9]+)\z)")]
+    private static partial Regex ComparedByValueRegex();
 
     [GeneratedRegex(@"([:,{}\[\]])")]
     private static partial Regex JsonPunctuationRegex();

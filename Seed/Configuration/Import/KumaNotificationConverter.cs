@@ -26,7 +26,7 @@ internal static partial class KumaNotificationConverter
         }
 
         config.Ignore("id", "name", "active", "userId", "applyExisting", "config");
-        receiver.NoteLeftOut(config.UnreadKeys);
+        receiver.NoteLeftOut(config.UnreadKeys, "send a test notification to review the result");
 
         string Escape(string key) => Uri.EscapeDataString(config[key]);
     }
@@ -79,7 +79,8 @@ internal static partial class KumaNotificationConverter
                 var token = config["ntfyAuthenticationMethod"] switch
                 {
                     "accessToken" => config["ntfyaccesstoken"],
-                    "usernamePassword" => throw Unsupported("ntfy receivers require an access token instead of a password"),
+                    "usernamePassword" => throw Unsupported(
+                        "ntfy receivers require an access token instead of a password; add a receiver with a token"),
                     _ => null,
                 };
                 receiver.SetReceiver("ntfy", ("url", config["ntfyserverurl"]), ("topic", config["ntfytopic"]), ("token", token));
@@ -126,7 +127,7 @@ internal static partial class KumaNotificationConverter
                 var format = config["webhookContentType"];
                 if (format == "form-data" || config["httpMethod"].Equals("get", StringComparison.OrdinalIgnoreCase))
                 {
-                    throw Unsupported("webhooks support neither GET nor multipart/form-data");
+                    throw Unsupported("webhooks support neither GET nor multipart/form-data; add a command receiver");
                 }
 
                 var body = format == "custom" ? ConvertTemplate(config["webhookCustomBody"], receiver) : WebhookBody;
@@ -147,7 +148,7 @@ internal static partial class KumaNotificationConverter
                     $"{config["homeAssistantUrl"].Trim().TrimEnd('/')}/api/services/notify/{service}",
                     """{"title": "{{subject}}", "message": "{{details}}"}""",
                     [("Authorization", $"Bearer {config["longLivedAccessToken"]}")]);
-                receiver.Note("sends only a title and a message, without the data for automations");
+                receiver.Note("sends only a title and a message, without the data for automations; add it to \"body\"");
                 break;
             default:
                 return false;
@@ -171,9 +172,12 @@ internal static partial class KumaNotificationConverter
             "heartbeatJSON.time" or "heartbeatJSON['time']" => "{{time}}",
             "heartbeatJSON.status" or "heartbeatJSON['status']" => "{{resolved}}",
             "status" or "STATUS" => "{{kind}}",
-            var other => throw Unsupported($"the body has the placeholder {PlannedEntry.Clean(other, 60)}, which has no equivalent"),
+            var other => throw Unsupported(
+                $"the body has the placeholder {PlannedEntry.Clean(other, 60)}, which has no equivalent; remove it"),
         });
-        receiver.NoteIf(body.Contains("{{kind}}", StringComparison.Ordinal), "the status is sent as firing, reminder or resolved");
+        receiver.NoteIf(
+            body.Contains("{{kind}}", StringComparison.Ordinal),
+            "the status is sent as firing, reminder or resolved; update services that parse it");
         return body;
     }
 

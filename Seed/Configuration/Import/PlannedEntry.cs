@@ -79,10 +79,10 @@ internal sealed class PlannedEntry(ImportedEntry report, ImportOrigin origin)
         }
     }
 
-    public void NoteLeftOut(IEnumerable<string> settings)
+    public void NoteLeftOut(IEnumerable<string> settings, string advice)
     {
         var list = string.Join(", ", settings);
-        NoteIf(list.Length > 0, $"not imported: {list}");
+        NoteIf(list.Length > 0, $"not imported: {Clean(list, MaxTextLength / 2)}; {advice}");
     }
 
     public void Skip(string reason) => Report.Reason = Clean(reason, MaxTextLength);

@@ -22,7 +22,8 @@ internal static partial class PlannedEntryExtensions
     {
         check.Set("title", CleanTitle(title));
         check.Set("group", CleanTitle(group));
-        check.NoteIf(Math.Max(title.Length, group.Length) > MaxTitleLength, $"the title or group is cut to {MaxTitleLength} characters");
+        check.NoteIf(
+            Math.Max(title.Length, group.Length) > MaxTitleLength, $"the title or group is cut to {MaxTitleLength} characters; shorten it");
     }
 
     /// <returns>The interval and timeout in seconds, after limits have been applied.</returns>
@@ -32,12 +33,15 @@ internal static partial class PlannedEntryExtensions
         var limit = Math.Clamp(timeout, 0.1, Math.Min(every, MaxTimeoutSeconds));
         check.Set("every", FormatDuration(every));
         check.Set("timeout", FormatDuration(limit));
-        check.NoteIf(every != interval, $"runs every {FormatDuration(every)} instead of {FormatDuration(interval)}");
+        check.NoteIf(
+            every != interval,
+            $"runs every {FormatDuration(every)} instead of {FormatDuration(interval)}; use a push check for other schedules");
         check.NoteStricterIf(
             limit < timeout,
             $"times out after {FormatDuration(limit)} instead of {FormatDuration(timeout)}"
-                + (limit < MaxTimeoutSeconds ? "; raise \"every\" and \"timeout\" if needed" : ""));
-        check.NoteWeakerIf(limit > timeout, $"times out after {FormatDuration(limit)} instead of {FormatDuration(timeout)}");
+                + (limit < MaxTimeoutSeconds ? "; raise \"every\" and \"timeout\" if needed" : "; use a push check for slower targets"));
+        check.NoteWeakerIf(
+            limit > timeout, $"times out after {FormatDuration(limit)} instead of {FormatDuration(timeout)}; set \"slower-than\"");
         return (every, limit);
     }
 
@@ -90,21 +94,23 @@ internal static partial class PlannedEntryExtensions
             statuses.Select(code => followsRedirects && code is "301" or "302" or "303" or "307" or "308" ? $"{code}-{code}" : code));
     }
 
-    /// <summary>Gatus and Uptime Kuma parse the whole body, whereas a check stops early to support unbounded streams.</summary>
+    /// <summary>Gatus and Uptime Kuma parse the whole body, whereas a check stops parsing after the compared values.</summary>
     public static void NoteStreaming(this PlannedEntry check) => check.NoteWeakerIf(
         check.Body.ContainsKey("json"),
-        "a response that becomes invalid JSON or stalls after the compared values is accepted; compare its last value too");
+        "a response that becomes invalid JSON after the compared values is accepted; set \"not-text\" to detect appended errors");
 
-    public static void WarnAboutHttp(this ImportPlan plan, IReadOnlyCollection<PlannedEntry> checks)
+    /// <summary>Gatus and Uptime Kuma ignore the charset of a response.</summary>
+    public static void NoteCharset(this PlannedEntry check, string expectedText) => check.NoteIf(
+        !Ascii.IsValid(expectedText),
+        "the response is decoded with its declared charset instead of UTF-8; if the server declares the wrong one, use ASCII text");
+
+    /// <param name="clientDifferences">Describes how the HTTP client of the source product differs from a probe.</param>
+    public static void WarnAboutHttp(this ImportPlan plan, IEnumerable<PlannedEntry> checks, string clientDifferences)
     {
         if (checks.Any(check => !check.IsSkipped && check.Body.ContainsKey("http")))
         {
             plan.Warn("HTTP checks send the User-Agent ClusterMonitor by default; update firewall rules that depend on it");
-        }
-
-        if (checks.Any(check => !check.IsSkipped && check.Body.ContainsKey("text")))
-        {
-            plan.Warn("weaker condition: a response of unknown length that stalls after the expected text is accepted");
+            plan.Warn(clientDifferences);
         }
     }
 
@@ -150,12 +156,14 @@ internal static partial class PlannedEntryExtensions
         if (!LabelParser.TryParse($"{key}={value}", out _, out _) || key.StartsWith("notify-", StringComparison.Ordinal)
             || labels.ContainsKey(key))
         {
-            check.Note($"the tag {name}={value} is not imported, because it is not a valid label or its name is already in use");
+            check.Note(
+                $"the tag {name}={value} is not imported, because it is not a valid label or its name is already in use; "
+                    + "add a label manually");
             return;
         }
 
         labels[key] = value;
-        check.NoteIf(key != name, $"the tag {name} is the label {key}");
+        check.NoteIf(key != name, $"the tag {name} is the label {key}; use that name in filters and routes");
     }
 
     /// <summary>Converts a path such as <c>items[0].name</c> to <c>items.0.name</c>.</summary>

@@ -152,8 +152,10 @@ internal sealed class SourceRecord
 
         if (GatusVariables.FindNames(text).FirstOrDefault() is { } name)
         {
-            throw Unsupported(
-                $"{key} refers to the environment variable {PlannedEntry.Clean(name, 60)}; provide its value (CLI: --expand-env)");
+            var advice = name.Contains(':', StringComparison.Ordinal)
+                ? "remove the default value, which Gatus does not support"
+                : "provide its value, which can be empty (CLI: --expand-env)";
+            throw Unsupported($"{key} refers to the environment variable {PlannedEntry.Clean(name, 60)}; {advice}");
         }
 
         return GatusVariables.Unescape(text);

@@ -22,7 +22,11 @@ public abstract class CheckImportTestBase : ConfigTestBase
         var plan = format == "gatus"
             ? GatusConverter.Convert(request, Service)
             : KumaConverter.Convert(request, Service, TimeProvider.System.GetUtcNow());
-        return plan.Apply(caller ?? Admin);
+        var report = plan.Apply(caller ?? Admin);
+
+        // Every note has the form "difference; what to do".
+        Assert.All(report.Entries.SelectMany(entry => entry.Notes), note => Assert.Contains("; ", note, StringComparison.Ordinal));
+        return report;
     }
 
     /// <summary>Asserts that the stored entry has the given values. It can have other keys too.</summary>

@@ -43,9 +43,30 @@ public sealed class GatusImportTests : CheckImportTestBase
         AssertStored("maintenance", "gatus-maintenance", "days = [monday], for = 1h, nodes.labels.imported-from = gatus");
         var skipped = Assert.Single(report.Entries, entry => entry.Change.Length == 0);
         Assert.Contains("environment variable", skipped.Reason, StringComparison.Ordinal);
-        Assert.Contains("not imported: ui", report.Entries.Single(entry => entry.Name == "core-api").Notes);
-        Assert.Contains("these sections are not imported: storage", report.Warnings);
+        Assert.Contains(
+            "not imported: ui; look for an equivalent in the settings of the check",
+            report.Entries.Single(entry => entry.Name == "core-api").Notes);
+        Assert.Contains("these sections are not imported: storage; configure the seed separately if you need them", report.Warnings);
+        Assert.Empty(report.Entries.First(entry => entry.Name == "gatus-custom").Notes);
     }
+
+    [Fact]
+    public void Empty_alert_setting_keeps_the_default_of_the_provider()
+    {
+        Import("""
+            alerting: { slack: { webhook-url: "https://chat.example/", default-alert: { failure-threshold: 5 } } }
+            endpoints: [{ name: a, url: "tcp://a:1", conditions: ["[CONNECTED] == true"], alerts: [{ type: slack, failure-threshold: }] }]
+            """);
+
+        AssertStored("checks", "a", "retries = 4");
+    }
+
+    [Theory]
+    [InlineData("client: { proxy-url: $PROXY }", "variable PROXY; provide its value")]
+    [InlineData("client: { proxy-url: 'http://proxy.example' }", "an agent with direct access")]
+    [InlineData("enabled: '${ENABLED:false}'", "remove the default value")]
+    public void Reason_for_skipping_an_endpoint_names_the_fix(string settings, string expected) =>
+        Assert.Contains(expected, ImportEndpoint(Http, "[STATUS] == 200", settings).Reason, StringComparison.Ordinal);
 
     [Theory]
     [InlineData(Http, "[STATUS] < 300; [STATUS] >= 200; [STATUS] != 204", "status = [200-203, 205-299]")]

@@ -68,8 +68,8 @@ public sealed class KumaImportTests : CheckImportTestBase
             """);
         AssertStored("routes", "kuma-ops", "match.labels.notify-kuma-ops = yes, receivers = [kuma-ops], continue = true");
         AssertStored("status-pages", "shop", """groups.Web { "Front page".check = front-page }""");
-        Assert.Equal(["not imported: slackchannel"], report.Entries[0].Notes);
-        Assert.Equal(["does not show \"Game\", which was not imported"], report.Entries[4].Notes);
+        Assert.Equal(["not imported: slackchannel; send a test notification to review the result"], report.Entries[0].Notes);
+        Assert.Equal(["does not show \"Game\", which was not imported; add a replacement to the page"], report.Entries[4].Notes);
         var digest = Store.Current.Digest;
         Assert.All(ImportDatabase().Entries, entry => Assert.True(entry.Change is "unchanged" or "" && entry.Notes.Count <= 1));
         Assert.Equal(digest, Store.Current.Digest);
@@ -89,7 +89,7 @@ public sealed class KumaImportTests : CheckImportTestBase
         AssertStored("checks", "front-page", "http = \"https://shop.example/\", from = [web-1]");
         AssertStored("routes", "all-alerts", "receivers = [chat]");
         AssertStored("receivers", "kuma-ops", "restricted = true");
-        Assert.Equal(["replaces the current value of tcp"], entries["checks/front-page"].Notes);
+        Assert.Equal(["replaces the current value of tcp; reapply any manual changes"], entries["checks/front-page"].Notes);
         Assert.Contains("was not imported has this name", entries["checks/mine"].Reason, StringComparison.Ordinal);
         Assert.Contains("ask an admin", entries["status-pages/shop"].Reason, StringComparison.Ordinal);
     }
@@ -149,6 +149,7 @@ public sealed class KumaImportTests : CheckImportTestBase
     [InlineData("""url = "http://a.example/", ignoreTls = 1, expiryNotification = 1""", "tls-insecure = true, min-days-valid = 0")]
     [InlineData("""url = "http://a.example/", expiryNotification = 1""", "min-days-valid = 21")]
     [InlineData("method = GET", "headers.Accept = \"text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8\"")]
+    [InlineData("type = keyword, keyword = ok", "text = ok, max-size = 1GiB")]
     [InlineData("headers.Accept = text/plain", "headers.Accept = text/plain")]
     [InlineData("headers.Content-Type = application/json", "headers.Content-Type = application/json")]
     [InlineData("type = ping, hostname = a, timeout = 48", "timeout = 10s")]
@@ -200,6 +201,19 @@ public sealed class KumaImportTests : CheckImportTestBase
 
         Assert.Equal("created", entry.Change);
         Assert.Empty(entry.Notes);
+    }
+
+    [Theory]
+    [InlineData("type = keyword, keyword = läuft", "keyword = ok", "charset")]
+    [InlineData("type = json-query, jsonPath = a, expectedValue = \"1.0\"", "expectedValue = 10", "by value")]
+    [InlineData("type = json-query, jsonPath = a, expectedValue = \"[]\"", "expectedValue = ok", "by value")]
+    [InlineData("type = json-query, jsonPath = \"a[0]\", expectedValue = 1", "jsonPath = a", "index 0")]
+    public void Difference_is_reported_only_if_it_applies(string monitor, string change, string expected)
+    {
+        Assert.Contains(ImportExport(monitor).Entries[0].Notes, IsExpected);
+        Assert.DoesNotContain(ImportExport($"{monitor}, {change}").Entries[0].Notes, IsExpected);
+
+        bool IsExpected(string note) => note.Contains(expected, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -63,4 +63,34 @@ public sealed class GuidedFormTests : EntryFormTestBase
             File.Delete(path);
         }
     }
+
+    [Fact]
+    public void A_Gatus_directory_is_imported_with_only_the_variables_that_it_uses()
+    {
+        var directory = Directory.CreateTempSubdirectory().FullName;
+        try
+        {
+            var variables = Path.Combine(directory, ".env");
+            File.WriteAllText(variables, "# Hosts\nexport HOST=a");
+            _state.Form = new GatusImportForm();
+            Set("Config", directory);
+            Set("Variables file", variables);
+            Set("Apprise URL", "http://apprise.example");
+            _state.Form.Actions[0].Run(_state);
+            Assert.Contains("contains no .yaml", GetField("Config").Error, StringComparison.Ordinal);
+            Assert.Equal("line 2 must be NAME=value", GetField("Variables file").Error);
+            Assert.Empty(_state.PendingCommands);
+
+            File.WriteAllText(Path.Combine(directory, "a.yaml"), "endpoints: [{ url: $URL }]");
+            File.WriteAllText(Path.Combine(directory, "b.yml"), "alerting: {}");
+            File.WriteAllText(variables, "URL='http://a/?b=c'\r\nPASSWORD=unused\r\n");
+            var import = Run<ImportConfig>("Import", new ImportReport());
+            Assert.Equal(("gatus", 2, "http://apprise.example"), (import.Format, import.Files.Count, import.AppriseUrl));
+            Assert.Equal(KeyValuePair.Create("URL", "http://a/?b=c"), Assert.Single(import.Variables));
+        }
+        finally
+        {
+            Directory.Delete(directory, recursive: true);
+        }
+    }
 }
