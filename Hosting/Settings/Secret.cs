@@ -60,9 +60,15 @@ public sealed record Secret(string Reference)
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw new SecretException(
-                $"cannot read secret {Reference}: {(e is UnauthorizedAccessException ? "permission denied" : e.Message)}");
+                $"cannot read secret {Reference}: {(e is UnauthorizedAccessException ? "permission denied" : e.Message)}")
+            {
+                IsAccessDenied = e is UnauthorizedAccessException,
+            };
         }
     }
 }
 
-public sealed class SecretException(string message) : Exception(message);
+public sealed class SecretException(string message) : Exception(message)
+{
+    public bool IsAccessDenied { get; init; }
+}

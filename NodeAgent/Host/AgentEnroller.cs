@@ -17,9 +17,16 @@ internal sealed class AgentEnroller(AgentOptions options, AgentIdentity identity
     /// <summary>How long a join without <c>--wait</c> retries transient rejections.</summary>
     private static readonly TimeSpan TransientTimeout = TimeSpan.FromMinutes(1);
 
+    /// <summary>Keeps restarts below the start rate limit of systemd if the token file stays unreadable.</summary>
+    private static readonly TimeSpan AccessDeniedTimeout = TimeSpan.FromSeconds(30);
+
     private readonly CertificateFiles _files = options.Data.GetJoinedAgentCertificate(options.Name);
 
     public bool IsEnrollmentRequired => options.Token is not null && !File.Exists(_files.Certificate);
+
+    /// <summary>The systemd unit makes a file named <c>token</c> readable, but only before it starts the agent.</summary>
+    private bool CanRestartGrantAccess =>
+        context.Environment.ContainsKey("NOTIFY_SOCKET") && Path.GetFileName(options.Token?.FilePath) == "token";
 
     /// <summary>Determines whether a connection error can be resolved by enrolling again.</summary>
     public bool ShouldEnrollAgain(string connectionError)
@@ -36,7 +43,7 @@ internal sealed class AgentEnroller(AgentOptions options, AgentIdentity identity
 
     /// <param name="wait">Whether to retry after any error until canceled.</param>
     /// <returns>False if the agent already has a valid certificate.</returns>
-    /// <exception cref="UserError">The join failed and <paramref name="wait"/> is false.</exception>
+    /// <exception cref="UserError">The join failed and <paramref name="wait"/> is false, or a restart is required.</exception>
     public async Task<bool> EnrollAsync(bool wait, CancellationToken cancellationToken)
     {
         var startTimestamp = context.Time.GetTimestamp();
@@ -47,6 +54,11 @@ internal sealed class AgentEnroller(AgentOptions options, AgentIdentity identity
             try
             {
                 return await EnrollOnceAsync(options.Seeds[index], followRedirect: wait, cancellationToken).ConfigureAwait(false);
+            }
+            catch (SecretException e) when (
+                e.IsAccessDenied && CanRestartGrantAccess && context.Time.GetElapsedTime(startTimestamp) > AccessDeniedTimeout)
+            {
+                throw new UserError($"{e.Message}; restarting the service; if the error persists, grant the agent's user read access", e);
             }
             catch (Exception e) when (e is UserError or SecretException)
             {
