@@ -178,7 +178,7 @@ internal sealed partial class SeedTrustManager : IDisposable
         string? reason = null;
         if (registry.Certificates.GetValueOrDefault(peer.Serial) is { Revoked: { } revoked } entry)
         {
-            reason = $"the certificate of {peer.Name} was revoked at {revoked.UtcDateTime:u}; "
+            reason = $"{RejoinPolicy.FormatRevocation(peer.Name, revoked, _time.GetUtcNow())}; "
                 + (entry.Token.Length == 0 ? "restart the seed to reissue it" : "rejoin with a new token from this seed");
         }
         else if (registry.Retired.Contains(peer.Serial))

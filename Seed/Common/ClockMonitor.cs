@@ -137,6 +137,16 @@ internal sealed class ClockMonitor : TimeProvider
         }
     }
 
+    public bool IsBehindPeer()
+    {
+        lock (_lock)
+        {
+            var now = Update();
+            return _peers.Values.Any(
+                peer => GetElapsedTime(peer.Timestamp) is var age && age < PeerTimeout && peer.Time + age > now + MaxSkew);
+        }
+    }
+
     public ClockState GetState()
     {
         lock (_lock)

@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 
 namespace ClusterMonitor.Seed.Expiry;
 
-/// <summary>Periodically collects the warnings for the <c>seed-expiry</c> rule.</summary>
+/// <summary>Periodically collects the warnings for the <c>seed-expiry</c> rule, and corrects token lifetimes.</summary>
 /// <param name="webCertificatePath">The certificate of this seed's web UI, or null if it does not use TLS.</param>
 internal sealed class ExpiryMonitor(
     Func<IEnumerable<CertificateEntry>> getCertificates,
@@ -42,6 +42,7 @@ internal sealed class ExpiryMonitor(
     private void Check()
     {
         var now = time.GetUtcNow();
+        CorrectTokenLifetimes();
         ReportWebCertificate(now);
         _warnings =
         [
@@ -49,6 +50,18 @@ internal sealed class ExpiryMonitor(
             .. ExpiryWarnings.ForApiTokens(accounts.Current, now),
             .. ExpiryWarnings.ForClusterCertificates(getCertificates(), now),
         ];
+    }
+
+    private void CorrectTokenLifetimes()
+    {
+        try
+        {
+            accounts.CorrectTokenLifetimes(seedName);
+        }
+        catch (UserError e)
+        {
+            logger.LogWarning("Failed to update API tokens after a clock correction: {Error}", e.Message);
+        }
     }
 
     private void ReportWebCertificate(DateTimeOffset now)

@@ -2,7 +2,7 @@ using static ClusterMonitor.Messages.AvailabilityState;
 
 namespace ClusterMonitor.Seed.Certificates.Enrollment;
 
-/// <summary>Decides whether a host may join as a node that already exists. Each method returns a rejection, or null to allow it.</summary>
+/// <summary>Decides whether a host may join as a node that already exists. Each check returns a rejection, or null to allow it.</summary>
 internal static class RejoinPolicy
 {
     /// <summary>The time that a seed needs after startup to learn which nodes are connected to other seeds.</summary>
@@ -27,7 +27,7 @@ internal static class RejoinPolicy
         var previous = registry.Certificates.GetValueOrDefault(request.PreviousSerial);
         if (previous?.Revoked is { } revoked && (token.Fleet is not null || !IsCreatedAfter(token, revoked, now)))
         {
-            return new EnrolmentAnswer { Refusal = $"the certificate of {request.Name} was revoked at {revoked.UtcDateTime:u}; {Remedy}" };
+            return new EnrolmentAnswer { Refusal = $"{FormatRevocation(request.Name, revoked, now)}; {Remedy}" };
         }
 
         // The registry no longer records whether this certificate was revoked.
@@ -77,6 +77,11 @@ internal static class RejoinPolicy
             Transient = true,
         };
     }
+
+    /// <summary>Omits a revocation time in the future, which was recorded while the clock was ahead.</summary>
+    public static string FormatRevocation(string name, DateTimeOffset revoked, DateTimeOffset now) => revoked - now > ClockMonitor.MaxSkew
+        ? $"the certificate of {name} was revoked"
+        : $"the certificate of {name} was revoked at {revoked.UtcDateTime:u}";
 
     // A revocation that is dated in the future cannot be ordered. An unused single-use token is then treated as new.
     private static bool IsCreatedAfter(TokenEntry token, DateTimeOffset revoked, DateTimeOffset now) =>

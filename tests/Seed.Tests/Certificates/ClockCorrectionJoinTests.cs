@@ -78,6 +78,12 @@ public sealed class ClockCorrectionJoinTests
         Assert.Equal(hasLifetime, registry.Redeem(token.SecretHash, "web-1", now).Result.ErrorMessage is not null);
     }
 
+    [Theory]
+    [InlineData(0, "the certificate of web-1 was revoked at 1970-01-01 00:00:00Z")]
+    [InlineData(730, "the certificate of web-1 was revoked")]
+    public void A_rejection_omits_a_revocation_time_in_the_future(int daysAhead, string expected) => Assert.Equal(
+        expected, RejoinPolicy.FormatRevocation("web-1", DateTimeOffset.UnixEpoch.AddDays(daysAhead), DateTimeOffset.UnixEpoch));
+
     private sealed class OffsetTimeProvider : TimeProvider
     {
         public TimeSpan Offset { get; set; }

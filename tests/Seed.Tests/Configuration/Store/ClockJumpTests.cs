@@ -1,3 +1,5 @@
+using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Auth.Accounts;
 using ClusterMonitor.Seed.Configuration.Store;
 
 namespace ClusterMonitor.Seed.Tests.Configuration.Store;
@@ -76,6 +78,30 @@ public sealed class ClockJumpTests
 
         store.Clock.RecordPeerTime("b", database.NowMs + (long)Jump.TotalMilliseconds);
         Assert.Equal(database.NowMs, store.GetPurgeTimeMs());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Correction_restores_the_lifetime_of_an_API_token_unless_a_peer_is_ahead(bool isPeerAhead)
+    {
+        using var database = new TestControlDatabase(DatabaseKind.Sqlite);
+        var store = database.OpenStore();
+        var accounts = new AccountStore(store, store.Clock, Assert.Fail);
+        database.Time.Advance(ClockMonitor.StartupDelay);
+        var now = database.Time.GetUtcNow();
+        database.Time.AdjustWallClock(Jump);
+        accounts.CreateToken("ci", new AccessRights(Role.Viewer), now.AddHours(1) + Jump, "ann");
+        database.Time.AdjustWallClock(-Jump);
+        store.Clock.RecordPeerTime("b", (isPeerAhead ? now + Jump : now).ToUnixTimeMilliseconds());
+
+        accounts.CorrectTokenLifetimes("a");
+        database.Time.Advance(TimeSpan.FromMinutes(30));
+        accounts.CorrectTokenLifetimes("a");
+
+        var hash = Assert.Single(accounts.Current.Tokens.Values).Hash;
+        Assert.NotNull(accounts.Current.FindCredential(hash, now.AddMinutes(59)));
+        Assert.Equal(isPeerAhead, accounts.Current.FindCredential(hash, now.AddMinutes(61)) is not null);
     }
 
     private static ConfigStore CreateStoreWithToken(TestControlDatabase database)
