@@ -29,7 +29,14 @@ internal sealed class NodeRemovalHandler(ICanTell router, EnrollmentStore store,
 
     public async Task<IMessage> HandleAsync(RemoveNodes request)
     {
-        var matches = await NodeSelection.ResolveAsync(NodeSelection.CreateReader(router), request.Nodes, _ => true).ConfigureAwait(false);
+        var fleet = await NodeSelection.CreateReader(router)().ConfigureAwait(false);
+        if (!request.Retire && fleet is FleetFrame frame
+            && await FindRetiredAsync(request.Nodes, FleetState.From(frame)).ConfigureAwait(false) is { Total: > 0 } retired)
+        {
+            return await RemoveRetiredAsync(request, retired).ConfigureAwait(false);
+        }
+
+        var matches = await NodeSelection.ResolveAsync(() => Task.FromResult(fleet), request.Nodes, _ => true).ConfigureAwait(false);
         var nodes = matches.FindAll(node => !IsMonitored(node));
         var verb = request.Retire ? "retire" : "remove";
         if (nodes.Count == 0)
@@ -56,13 +63,69 @@ internal sealed class NodeRemovalHandler(ICanTell router, EnrollmentStore store,
         ? node.State != AvailabilityState.AvailabilityLeft
         : node.State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilityJoining;
 
-    private static string Describe(List<FleetRow> nodes)
+    private static string Describe(List<FleetRow> nodes) => Describe(nodes.ConvertAll(node => node.Name));
+
+    private static string Describe(List<string> nodes)
     {
-        var names = string.Join(", ", nodes.Take(MaxListedNames).Select(node => node.Name));
+        var names = string.Join(", ", nodes.Take(MaxListedNames));
         return nodes.Count > MaxListedNames ? $"{names} and {nodes.Count - MaxListedNames} more" : names;
     }
 
     private static QueryRefused CreateConflict(string text) => new() { Reason = QueryRefusal.Conflict, Text = text };
+
+    /// <returns>Null if an active node matches, or if a term matches no node and may be mistyped.</returns>
+    private async Task<RetiredNodeList?> FindRetiredAsync(IEnumerable<string> selectors, FleetState fleet)
+    {
+        var terms = NodeSelection.SplitTerms(selectors);
+        if (terms.Length == 0 || MatchesActiveNode(terms))
+        {
+            return null;
+        }
+
+        foreach (var term in terms.Select(text => NodeSelector.GetExcludedTerm(text) ?? text))
+        {
+            if (NodeSelector.GetExcludedTerm(term) is not null
+                || (!MatchesActiveNode([term]) && await ListRetiredAsync(term).ConfigureAwait(false) is { Total: 0 }))
+            {
+                return null;
+            }
+        }
+
+        // As in other commands, a name refers only to the newest node that had it.
+        var list = await ListRetiredAsync(string.Join(',', terms)).ConfigureAwait(false);
+        return terms is [var name] && list.Nodes is [var newest, ..] && newest.Name.Equals(name, StringComparison.OrdinalIgnoreCase)
+            ? new RetiredNodeList { Total = 1, Nodes = { newest } }
+            : list;
+
+        bool MatchesActiveNode(string[] selected)
+        {
+            var selector = NodeSelector.Parse(selected);
+            return fleet.Rows.Any(row => row.Id == selected[0] || selector.Matches(row.Name, row.Identity.Labels));
+        }
+    }
+
+    private async Task<RetiredNodeList> ListRetiredAsync(string selector)
+    {
+        var response = await router.Ask<IMessage>(new ListRetiredNodes { Selector = selector }, Timeout).ConfigureAwait(false);
+        return response as RetiredNodeList ?? throw new UserError($"cannot list the retired nodes: {(response as QueryRefused)?.Text}");
+    }
+
+    private async Task<IMessage> RemoveRetiredAsync(RemoveNodes request, RetiredNodeList list)
+    {
+        var summary = $"{Quantity.FormatCount(list.Nodes.Count, "retired node")}: {Describe(list.Nodes.Select(n => n.Name).ToList())}";
+        if (list.Total > list.Nodes.Count)
+        {
+            summary += $"; repeat the command for the remaining {list.Total - list.Nodes.Count}";
+        }
+
+        if (request.DryRun)
+        {
+            return new OperatorDone { Text = $"Would remove {summary}" };
+        }
+
+        var error = await RemoveAsync([.. list.Nodes.Select(node => node.NodeId)], request.Who).ConfigureAwait(false);
+        return error ?? new OperatorDone { Text = $"Removed {summary}" };
+    }
 
     /// <returns>An error, or null if all nodes were retired.</returns>
     private async Task<IMessage?> RetireAsync(List<string> ids, string user) =>

@@ -7,12 +7,15 @@ internal static class NodeSelection
 
     public static Func<Task<IMessage>> CreateReader(ICanTell fleet) => () => fleet.Ask<IMessage>(new FleetPull(), Timeout);
 
+    public static string[] SplitTerms(IEnumerable<string> selectors) =>
+        [.. selectors.SelectMany(text => text.Split([',', ' '], StringSplitOptions.RemoveEmptyEntries))];
+
     /// <summary>Returns the matching nodes in natural order.</summary>
     /// <exception cref="UserError">A term matches no node.</exception>
     public static async Task<List<FleetRow>> ResolveAsync(
         Func<Task<IMessage>> getFleet, IEnumerable<string> selectors, Func<FleetRow, bool> isCandidate)
     {
-        string[] terms = [.. selectors.SelectMany(text => text.Split([',', ' '], StringSplitOptions.RemoveEmptyEntries))];
+        var terms = SplitTerms(selectors);
         if (terms.Length == 0)
         {
             throw new UserError("\"nodes\" must not be empty; enter names, patterns such as web-*, or labels such as role=db");

@@ -87,6 +87,20 @@ public sealed class NodeCommandTests : UnifiedCliTestBase
     }
 
     [Fact]
+    public async Task A_selector_that_matches_only_retired_nodes_removes_them()
+    {
+        await _stopAgent();
+        await NodeRegistryHarness.WaitUntilAsync(async () => await GetStateAsync() == "left");
+        await RunSuccessfullyAsync("node", "retire", "web-*", "--yes");
+
+        Assert.Contains("exclusion", (await RunAsync("node", "remove", "web-*,!wbe-1", "--yes")).Error, StringComparison.Ordinal);
+        var declined = await RunAsync(["node", "remove", "web-*"], new(["n"]));
+        Assert.Contains("Would remove 1 retired node: web-1. History is deleted", declined.Error, StringComparison.Ordinal);
+        Assert.Equal("Removed 1 retired node: web-1\n", await RunSuccessfullyAsync("node", "remove", "web-*", "--yes"));
+        Assert.Empty(await RunSuccessfullyAsync("node", "retired", "--json"));
+    }
+
+    [Fact]
     public async Task Maintenance_is_started_and_ended()
     {
         var started = await RunSuccessfullyAsync("maintenance", "start", "web-*", "--for", "2h", "--reason", "Replace disk");
