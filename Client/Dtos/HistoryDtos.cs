@@ -58,6 +58,7 @@ internal readonly struct EventDto(EventLine line)
     public string Reason => line.Reason;
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool Service => line.IsCheck;
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public ActionDto? Action => ActionDto.From(line.Action);
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public DateTimeOffset? ScaledIn => Json.ToTimestamp(line.ScaledInMs);
 }
 
 internal readonly struct AuditEntryDto(AuditEntry entry)

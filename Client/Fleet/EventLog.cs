@@ -38,7 +38,10 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
             if (_eventKeys.Add((change.TimeMs, change.NodeId, (int)change.To)))
             {
                 var name = change.Name.Length > 0 ? change.Name : change.NodeId;
-                var line = new EventLine(change.TimeMs, change.NodeId, name, change.From, change.To, change.Reason, false, isCheck);
+                var line = new EventLine(change.TimeMs, change.NodeId, name, change.From, change.To, change.Reason, false, isCheck)
+                {
+                    ScaledInMs = change.ScaledInMs,
+                };
                 if (!deduplicate || !IsDuplicate(line))
                 {
                     newLines.Add(line);
@@ -159,6 +162,9 @@ internal sealed record EventLine(
     bool IsRejected,
     bool IsCheck = false)
 {
+    /// <inheritdoc cref="StateChanged.ScaledInMs"/>
+    public long ScaledInMs { get; init; }
+
     /// <summary>Gets the node action, or null if the event is not an action.</summary>
     public MachineAction? Action { get; init; }
 

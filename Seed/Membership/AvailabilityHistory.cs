@@ -108,18 +108,32 @@ internal sealed class AvailabilityHistory
         _transitions.Add(change);
     }
 
+    /// <summary>Excludes the current absence from the downtime, starting at a time. A value of 0 includes it again.</summary>
+    public void SetScaleInTime(long timeMs)
+    {
+        for (var i = _transitions.Count - 1; i >= 0 && _transitions[i].To != AvailabilityState.AvailabilityUp; i--)
+        {
+            if (_transitions[i].ScaledInMs != timeMs && _transitions[i].To is AvailabilityState.AvailabilitySuspect
+                or AvailabilityState.AvailabilityUnreachable or AvailabilityState.AvailabilityDown)
+            {
+                _transitions[i] = new StateChanged(_transitions[i]) { ScaledInMs = timeMs };
+            }
+        }
+    }
+
     /// <summary>Corrects the entries in the future. They are cloned because other threads may still read the originals.</summary>
     public void Correct(ClockCorrection correction)
     {
         for (var i = 0; i < _transitions.Count; i++)
         {
-            if (_transitions[i].TimeMs <= correction.TimeMs)
+            if (Math.Max(_transitions[i].TimeMs, _transitions[i].ScaledInMs) <= correction.TimeMs)
             {
                 continue;
             }
 
             var change = _transitions[i].Clone();
             change.TimeMs = Math.Max(correction.Apply(change.TimeMs), i > 0 ? _transitions[i - 1].TimeMs : 0);
+            change.ScaledInMs = correction.Apply(change.ScaledInMs);
             if (change.Evidence is { } evidence)
             {
                 evidence.LastHeartbeatMs = correction.Apply(evidence.LastHeartbeatMs);
@@ -239,11 +253,17 @@ internal sealed class AvailabilityHistory
         {
             var from = Math.Max(fromMs, _transitions[i].TimeMs);
             var to = i + 1 < _transitions.Count ? Math.Min(toMs, _transitions[i + 1].TimeMs) : toMs;
-            if (to > from)
+            var end = _transitions[i].ScaledInMs == 0 ? to : Math.Min(to, Math.Max(from, _transitions[i].ScaledInMs));
+            if (end > from)
             {
                 var isResuming = IsCheck && _transitions[i].To == AvailabilityState.AvailabilityJoining;
                 yield return new StateInterval(
-                    isResuming ? AvailabilityState.AvailabilityLeft : _transitions[i].To, from, to, _transitions[i].Reason);
+                    isResuming ? AvailabilityState.AvailabilityLeft : _transitions[i].To, from, end, _transitions[i].Reason);
+            }
+
+            if (to > end)
+            {
+                yield return new StateInterval(AvailabilityState.AvailabilityLeft, end, to, _transitions[i].Reason);
             }
         }
     }

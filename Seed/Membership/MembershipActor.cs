@@ -394,6 +394,7 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
 
     private void RefreshStatuses(long nowMs)
     {
+        ScaleInFilter.MarkStoppedNodes(State.Nodes.Values, nowMs);
         foreach (var (id, node) in State.Nodes)
         {
             var status = node.GetStatus(nowMs);

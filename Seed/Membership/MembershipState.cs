@@ -108,12 +108,13 @@ internal sealed class MembershipState : IEventSourcedState
                 break;
             case StateChanged change:
                 UpdateLastSeedActivity(change.TimeMs);
-                _nodes.GetValueOrDefault(change.NodeId)?.History.Add(change);
                 if (change.To == AvailabilityState.AvailabilityUp)
                 {
                     Find(change.NodeId)?.AbsentMs = 0;
+                    Find(change.NodeId)?.History.SetScaleInTime(0);
                 }
 
+                _nodes.GetValueOrDefault(change.NodeId)?.History.Add(change);
                 break;
             case ClaimRefused rejection:
                 UpdateLastSeedActivity(rejection.TimeMs);

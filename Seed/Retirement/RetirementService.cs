@@ -89,6 +89,7 @@ internal sealed class RetirementService(
             To = AvailabilityState.AvailabilityLeft,
             Reason = node.RetiredBy.Length > 0 ? $"retired by {node.RetiredBy}" : "retired",
             Evidence = ledger.Transitions.LastOrDefault()?.Evidence ?? new Evidence(),
+            ScaledInMs = transitions.LastOrDefault()?.ScaledInMs ?? 0,
         });
         ledger.Transitions.Clear();
         ledger.Transitions.Add(transitions.OrderBy(change => change.TimeMs));

@@ -163,6 +163,7 @@ internal sealed class ResponseFilter(ScopeMatcher scope)
         From = change.From,
         To = change.To,
         Reason = Redact(change.Reason),
+        ScaledInMs = change.ScaledInMs,
     };
 
     private AlertInfo Filter(AlertInfo alert) =>

@@ -142,6 +142,12 @@ public sealed class NodeScriptTests
         })
         """));
 
+    [Fact]
+    public void An_outage_ends_at_a_scale_in() => Assert.Equal("up 0-10,down 10-25,left 25-40", Evaluate("""
+        getPeriods([{ time: new Date(10).toISOString(), from: 'up', to: 'down', scaled_in: new Date(25).toISOString() }], {}, 0, 40)
+          .map(period => `${period.state} ${period.from}-${period.to}`)
+        """));
+
     private static string Evaluate(string expression) =>
         EmbeddedModuleLoader.Evaluate($"{Setup}\nexport const result = String({expression});");
 }

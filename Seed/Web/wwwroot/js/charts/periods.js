@@ -1,10 +1,26 @@
 // Converts state changes to periods for the uptime bars.
 
 /** @typedef {{ state: string, reason: string, from: number, to: number }} Period */
-/** @typedef {{ time: string, from: string, to: string, reason: string, service?: boolean }} StateChange */
+/** @typedef {{ time: string, from: string, to: string, reason: string, service?: boolean, scaled_in?: string }} StateChange */
 
 /** Ordered from worst to best. The "joining" state and the time before a node was added are treated as no data. */
 const STATES_BY_SEVERITY = ['down', 'unreachable', 'suspect', 'expected-off', 'left', 'unknown', 'up'];
+
+const ABSENT_STATES = ['down', 'unreachable', 'suspect'];
+
+/**
+ * Replaces the part of an outage that follows a scale-in with the "left" state.
+ * @template {Period & { scaledIn?: string }} T
+ * @param {T} period
+ * @returns {T[]}
+ */
+export function splitAtScaleIn(period) {
+  if (!period.scaledIn || !ABSENT_STATES.includes(period.state)) {
+    return [period];
+  }
+  const time = Math.min(period.to, Math.max(period.from, Date.parse(period.scaledIn)));
+  return [{ ...period, to: time }, { ...period, state: 'left', from: time }].filter(part => part.to > part.from);
+}
 
 /**
  * @param {StateChange[]} changes In chronological order.
@@ -15,10 +31,10 @@ const STATES_BY_SEVERITY = ['down', 'unreachable', 'suspect', 'expected-off', 'l
  */
 export function getPeriods(changes, node, from, to) {
   const starts = changes.length === 0 ? [{ state: node.state, reason: node.reason, from: Date.parse(node.since) }] : [
-    { state: changes[0].from, reason: '', from },
-    ...changes.map(change => ({ state: change.to, reason: change.reason, from: Date.parse(change.time) })),
+    { state: changes[0].from, reason: '', from, scaledIn: changes[0].scaled_in },
+    ...changes.map(change => ({ state: change.to, reason: change.reason, from: Date.parse(change.time), scaledIn: change.scaled_in })),
   ];
-  return starts.map((start, index) => ({ ...start, to: starts[index + 1]?.from ?? to }));
+  return starts.map((start, index) => ({ ...start, to: starts[index + 1]?.from ?? to })).flatMap(splitAtScaleIn);
 }
 
 /**

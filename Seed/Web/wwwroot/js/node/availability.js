@@ -43,7 +43,9 @@ export function initAvailability(card, initialNode) {
     render();
   });
   return newNode => {
-    const hasChanged = newNode.since !== node.since;
+    // A scale-in is detected after the state change, and raises the availability of a stopped node.
+    const isScaledIn = newNode.node.ephemeral && newNode.state !== 'up' && (newNode.availability_24h ?? 0) > (node.availability_24h ?? 0);
+    const hasChanged = newNode.since !== node.since || isScaledIn;
     node = newNode;
     if (hasChanged) {
       reload();

@@ -1,4 +1,5 @@
 // Shows the last 24 hours as 15-minute bars, each with the worst state across all nodes. Selecting a bar shows the page as of that time.
+import { splitAtScaleIn } from '../charts/periods.js';
 import { get } from '../lib/api.js';
 import { find, h, setText } from '../lib/dom.js';
 import { formatAvailability } from '../lib/format.js';
@@ -8,8 +9,8 @@ import { HOUR, MINUTE, formatDateTime, now } from '../lib/time.js';
 import { getPinnedTime, setPinnedTime } from '../lib/url.js';
 
 /** @typedef {import('./fleet.js').Fleet} Fleet */
-/** @typedef {{ node: string, state: string, reason: string, from: number, to: number }} StateInterval */
-/** @typedef {{ time: string, node: string, from: string, to: string, reason: string, service?: boolean }} StateChange */
+/** @typedef {{ node: string, state: string, reason: string, from: number, to: number, scaledIn?: string }} StateInterval */
+/** @typedef {import('../charts/periods.js').StateChange & { node: string }} StateChange */
 
 const BAR_COUNT = 96;
 const BAR_MS = 15 * MINUTE;
@@ -35,14 +36,16 @@ const KEY_STEPS = { ArrowLeft: -1, ArrowRight: 1, PageUp: -4, PageDown: 4, Home:
 function getIntervals(fleet, events, start) {
   /** @type {Map<string, StateInterval>} */
   const current = new Map();
-  const ended = events.map(({ time, node, from, to, reason }) => {
-    const previous = current.get(node) ?? { node, state: from, reason: '', from: start };
-    current.set(node, { node, state: to, reason, from: Date.parse(time), to: Infinity });
+  const ended = events.map(({ time, node, from, to, reason, scaled_in: scaledIn }) => {
+    const previous = current.get(node) ?? { node, state: from, reason: '', from: start, scaledIn };
+    current.set(node, { node, state: to, reason, from: Date.parse(time), to: Infinity, scaledIn });
     return { ...previous, to: Date.parse(time) };
   });
   const unchanged = fleet.name.flatMap((node, index) =>
     current.has(node) ? [] : [{ node, state: fleet.state[index], reason: fleet.reason[index], from: fleet.since[index], to: Infinity }]);
-  return [...ended, ...current.values(), ...unchanged].filter(({ state }) => state !== 'none' && state !== 'joining');
+  return [...ended, ...current.values(), ...unchanged]
+    .flatMap(splitAtScaleIn)
+    .filter(({ state }) => state !== 'none' && state !== 'joining');
 }
 
 /**

@@ -1,6 +1,6 @@
 using static ClusterMonitor.Messages.AvailabilityState;
 
-namespace ClusterMonitor.Seed.Retirement;
+namespace ClusterMonitor.Seed.Membership;
 
 /// <summary>Excludes the time that an ephemeral node waited for retirement from its downtime, unless its whole pool was down.</summary>
 internal sealed class ScaleInFilter(IEnumerable<StateTimeline> timelines)
@@ -10,6 +10,33 @@ internal sealed class ScaleInFilter(IEnumerable<StateTimeline> timelines)
         .GroupBy(timeline => timeline.Pool)
         .ToDictionary(pool => pool.Key, MergeUptime);
 
+    /// <summary>Records the scale-in time in the history of each stopped node whose pool has continued without it.</summary>
+    public static void MarkStoppedNodes(IEnumerable<NodeRecord> nodes, long nowMs)
+    {
+        foreach (var pool in nodes.Where(node => node.IsEphemeral).GroupBy(node => node.Pool))
+        {
+            var stopped = pool
+                .Where(node => node.History.Transitions is [.., { To: AvailabilityUnreachable or AvailabilityDown, ScaledInMs: 0 }])
+                .ToList();
+            if (stopped.Count == 0)
+            {
+                continue;
+            }
+
+            var fromMs = stopped.Min(node => node.Presence.LastSeenMs);
+            var filter = new ScaleInFilter(pool.Select(node =>
+                new StateTimeline(node.Hello.NodeId, node.Hello.Name, [.. node.History.GetIntervals(fromMs, nowMs)]) { Pool = pool.Key }));
+            foreach (var node in stopped)
+            {
+                if (filter.FindOutageEnd(pool.Key, node.Presence.LastSeenMs) is { } endMs)
+                {
+                    node.History.SetScaleInTime(endMs);
+                }
+            }
+        }
+    }
+
+    /// <summary>Adjusts the timeline of a node that may have retired before it could be marked.</summary>
     public StateTimeline Apply(StateTimeline timeline, long lastSeenMs)
     {
         if (FindOutageEnd(timeline.Pool, lastSeenMs) is not { } endMs)
