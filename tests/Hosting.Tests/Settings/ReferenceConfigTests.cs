@@ -48,6 +48,8 @@ public sealed class ReferenceConfigTests
         ["monitor.seed.web.status-page.title"] = "Status",
         ["monitor.seed.web.status-page.groups"] = "",
         ["monitor.seed.outputs"] = "",
+        ["monitor.agent.token"] = "",
+        ["monitor.agent.detect-clones"] = "on",
         ["monitor.agent.host"] = "",
         ["monitor.agent.port"] = "0",
         ["monitor.agent.root"] = "/",

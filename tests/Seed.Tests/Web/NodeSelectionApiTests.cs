@@ -51,9 +51,9 @@ public sealed class NodeSelectionApiTests : SeedApiTestBase
     });
 
     [Fact]
-    public Task A_selection_can_list_1000_long_names() => RunWithNodesAsync(async () =>
+    public Task A_selection_can_list_1000_long_terms() => RunWithNodesAsync(async () =>
     {
-        var nodes = Enumerable.Range(0, 1000).Select(i => $"!frontend-{i}.fra1.example.com").Prepend("web-1").ToList();
+        var nodes = Enumerable.Repeat("!web-2".PadRight(31, '*'), 1000).Prepend("web-1").ToList();
 
         Assert.Equal(200, (await PostAsync("node-labels", JsonSerializer.Serialize(new { nodes, labels = new { a = "1" } }))).Status);
         Assert.Equal(200, (await PostAsync("rollouts", JsonSerializer.Serialize(new { nodes, verb = "stop", target = "a" }))).Status);
