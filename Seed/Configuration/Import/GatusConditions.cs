@@ -101,7 +101,7 @@ internal sealed partial class GatusConditions(PlannedEntry check, string type, d
         check.NoteStricterIf(
             type == "dns" && !check.Body.ContainsKey("values"),
             "the answer must have a record of the queried type; correct \"type\" if needed");
-        check.NoteStricterIf(type == "grpc" && !_requiresServing, "the health status must be SERVING; use a TCP check to accept any");
+        check.NoteStricterIf(type == "grpc" && !_requiresServing, "the health status must be SERVING; use a TCP check to ignore it");
     }
 
     private bool TryAdd(string left, string op, string right, bool isOnly)
@@ -257,7 +257,7 @@ internal sealed partial class GatusConditions(PlannedEntry check, string type, d
             return TryAddLimit(path, op, right);
         }
 
-        // Gatus compares arrays and objects as formatted by Go, which is reliably the same as JSON only if they are empty.
+        // Gatus compares arrays and objects as formatted by Go, which is guaranteed to match JSON only if they are empty.
         var values = GetOptions(right);
         if (GetArgument("pat", right) is not null || Array.Exists(values, value => value is ['[' or '{', ..] and not ("[]" or "{}"))
             || (op == "==" && values is not [not "null"]))

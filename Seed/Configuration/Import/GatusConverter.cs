@@ -8,7 +8,7 @@ namespace ClusterMonitor.Seed.Configuration.Import;
 /// <summary>Converts a Gatus config, following config/endpoint/endpoint.go. See docs/reference/check-import.md.</summary>
 internal sealed class GatusConverter
 {
-    /// <summary>These settings are searched for each alert.</summary>
+    /// <summary>Bounds the cost of searching the overrides and defaults for each alert.</summary>
     private const int MaxProviderSettings = 100;
 
     private const int DefaultIntervalSeconds = 60;
@@ -22,6 +22,7 @@ internal sealed class GatusConverter
     private readonly SourceRecord _root;
     private readonly Dictionary<(string Type, string Scope), PlannedEntry> _receivers = [];
     private readonly List<PlannedEntry> _checks = [];
+    private readonly GatusKeyFilter _keys = new();
 
     private GatusConverter(ImportPlan plan, YamlValue root)
     {
@@ -230,9 +231,10 @@ internal sealed class GatusConverter
     private void Convert()
     {
         _root.Ignore("alerting", "maintenance");
-        foreach (var (type, provider) in _root.Value["alerting"]?.Fields ?? [])
+        var providers = _root.Value["alerting"]?.Fields ?? [];
+        foreach (var type in _keys.Filter("alerting", providers.Keys))
         {
-            AddReceiver(type, "", provider, []);
+            AddReceiver(type, "", providers[type], []);
         }
 
         AddEndpoints("endpoints", ConvertEndpoint);
@@ -243,9 +245,14 @@ internal sealed class GatusConverter
             AddMaintenance("maintenance", "0", new SourceRecord(maintenance, hasVariables: true), checks: null);
         }
 
-        if (string.Join(", ", _root.UnreadKeys) is { Length: > 0 } keys)
+        if (string.Join(", ", _keys.Filter("", _root.UnreadKeys)) is { Length: > 0 } keys)
         {
             _plan.Warn($"these sections are not imported: {keys}; configure the seed separately if you need them");
+        }
+
+        if (_keys.UnknownKeys.Count > 0)
+        {
+            _plan.Warn($"unknown keys are ignored, as they are in Gatus; check them for typos: {string.Join(", ", _keys.UnknownKeys)}");
         }
 
         _plan.WarnAboutHttp(
@@ -288,7 +295,7 @@ internal sealed class GatusConverter
                     check.Body["enabled"] = false;
                 }
 
-                check.NoteLeftOut(endpoint.UnreadKeys, "look for an equivalent in the settings of the check");
+                check.NoteLeftOut(_keys.Filter(key, endpoint.UnreadKeys), "look for an equivalent in the settings of the check");
             });
         }
     }
@@ -312,7 +319,7 @@ internal sealed class GatusConverter
             }
 
             var alert = Merge(provider["default-alert"], own.Value);
-            if (alert.IsTrue("enabled", defaultValue: true))
+            if (GatusKeyFilter.IsProvider(type) && alert.IsTrue("enabled", defaultValue: true))
             {
                 var group = endpoint["group"];
                 var groupOverride = provider["overrides"]?.Items?.Find(item => GetGroup(item) == group);
@@ -321,7 +328,8 @@ internal sealed class GatusConverter
                 thresholds.Add(alert.GetNumber("failure-threshold") is >= 1 and var count ? (int)count : DefaultFailureThreshold);
                 alert.Ignore("type", "success-threshold", "send-on-resolved");
                 check.NoteLeftOut(
-                    alert.UnreadKeys.Select(key => $"alerts.{key}"), "look for an equivalent in the settings of the check or its route");
+                    _keys.Filter("alerts", alert.UnreadKeys).Select(key => $"alerts.{key}"),
+                    "look for an equivalent in the settings of the check or its route");
             }
         }
 
@@ -338,7 +346,7 @@ internal sealed class GatusConverter
         if (!_receivers.TryGetValue((type, scope), out var receiver))
         {
             receiver = _receivers[(type, scope)] = _plan.AddReceiver($"{type} {scope}", $"{_receivers.Count + 1}", Locate(provider))
-                .Convert(entry => GatusProviderConverter.Convert(type, Merge([provider, .. overrides]), entry, _plan));
+                .Convert(entry => GatusProviderConverter.Convert(type, Merge([provider, .. overrides]), entry, _plan, _keys));
         }
 
         return receiver;
@@ -357,6 +365,7 @@ internal sealed class GatusConverter
                 schedule.Body["enabled"] = false;
             }
 
-            schedule.NoteLeftOut(window.UnreadKeys, "review the schedule");
+            schedule.NoteLeftOut(
+                _keys.Filter(checks is null ? "maintenance" : "maintenance-windows", window.UnreadKeys), "review the schedule");
         });
 }

@@ -6,7 +6,7 @@ namespace ClusterMonitor.Seed.Configuration.Import;
 /// <summary>Converts the settings of the providers in alerting/provider of Gatus.</summary>
 internal static partial class GatusProviderConverter
 {
-    public static void Convert(string type, SourceRecord config, PlannedEntry receiver, ImportPlan plan)
+    public static void Convert(string type, SourceRecord config, PlannedEntry receiver, ImportPlan plan, GatusKeyFilter keys)
     {
         switch (type)
         {
@@ -63,7 +63,7 @@ internal static partial class GatusProviderConverter
         }
 
         config.Ignore("default-alert", "overrides", "group");
-        receiver.NoteLeftOut(config.UnreadKeys, "send a test notification to review the result");
+        receiver.NoteLeftOut(keys.Filter($"alerting.{type}", config.UnreadKeys), "send a test notification to review the result");
     }
 
     private static void ConvertCustom(SourceRecord config, PlannedEntry receiver)

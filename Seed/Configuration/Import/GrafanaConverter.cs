@@ -16,6 +16,7 @@ internal sealed partial class GrafanaConverter(GrafanaResources resources, Query
 
     private readonly OrderedDictionary<string, List<string>> _dropped = [];
     private readonly List<RewrittenQuery> _queries = [];
+    private readonly List<(string Label, RewrittenQuery? Query)> _displayedLabels = [];
     private readonly HashSet<string> _multipleVariables = new(StringComparer.Ordinal);
     private readonly HashSet<string> _patternVariables = new(StringComparer.Ordinal);
     private QueryTemplate _samples = QueryTemplate.CreateSamples([]);
@@ -117,6 +118,7 @@ internal sealed partial class GrafanaConverter(GrafanaResources resources, Query
         {
             Title = title,
             Queries = _queries,
+            DisplayedLabels = _displayedLabels,
             SourceId = dashboard.At("uid").Text() is { Length: > 0 } uid ? uid : title,
         };
 
@@ -176,6 +178,7 @@ internal sealed partial class GrafanaConverter(GrafanaResources resources, Query
             DropIf(variable.At("regex").Text() is not ("" or ".*" or "/.*/"), "the regex of variables", name);
             result["label"] = match.Groups["label"].Value;
             result["from"] = isValid ? from : "";
+            _displayedLabels.Add((match.Groups["label"].Value, isValid && from.Length > 0 ? _queries[^1] : null));
 
             // The saved selection names the nodes of another installation.
             defaults.Clear();
@@ -279,6 +282,13 @@ internal sealed partial class GrafanaConverter(GrafanaResources resources, Query
             {
                 queries.Add(new JsonObject { ["query"] = expression });
                 SetText(queries[^1], "legend", legend);
+                if (table is null)
+                {
+                    foreach (Match label in LegendLabel().Matches(target.At("legendFormat").Text()))
+                    {
+                        _displayedLabels.Add((label.Groups[1].Value, _queries[^1]));
+                    }
+                }
 
                 // Arithmetic removes the name of the metric.
                 DropIf(ownDivisor != 1 && legend.Contains("{__name__}", StringComparison.Ordinal), "metric names in legends", place);

@@ -31,6 +31,12 @@ internal sealed class ImportPlan(ImportConfig request, ConfigService service)
         (BoardFormat.Kind, 1, []),
     ];
 
+    /// <summary>Includes credentials, because services such as PagerDuty and Gotify select the recipient by them.</summary>
+    private static readonly string[] DestinationKeys =
+        ["type", "url", "urls", "server", "to", "topic", "chat", "room", "device", "user", "token", "key"];
+
+    private static readonly string[] TargetKeys = [.. CheckCatalog.Types.Select(type => type.Key), "server"];
+
     private readonly Dictionary<string, OrderedDictionary<string, PlannedEntry>> _entries =
         Kinds.ToDictionary(kind => kind.Name, _ => new OrderedDictionary<string, PlannedEntry>(StringComparer.Ordinal));
 
@@ -109,7 +115,7 @@ internal sealed class ImportPlan(ImportConfig request, ConfigService service)
         var report = converted.Entry;
         var origin = new ImportOrigin(request.Format, PlannedEntry.Clean(converted.SourceId, 300), GetTitleHash(converted.Title));
 
-        // The name of a rule in another script consists of hyphens. It is kept only if 0.2.0 has already stored it.
+        // A non-Latin alert name is converted to hyphens. Such a name is kept only if 0.2.0 has already stored it.
         if (report.Name.StartsWith('-') && origin.TitleHash.Length > 0 && service.Snapshot.Find(report.Kind, report.Name) is null)
         {
             report.Name = $"rule-{origin.TitleHash}";
@@ -164,6 +170,37 @@ internal sealed class ImportPlan(ImportConfig request, ConfigService service)
             "the rule with this name has a different kind of condition; delete it, or rename the alert in the file");
         return new HoconObject([.. imported.Fields, .. added], default);
     }
+
+    /// <summary>Reports only the keys, because their values can be secret.</summary>
+    private static void NoteChanges(PlannedEntry entry, HoconObject imported, HoconObject stored)
+    {
+        var replaced = GetDifferingKeys(stored, imported).ToList();
+        var changed = replaced.Union(GetDifferingKeys(imported, stored));
+        if (entry.Report.Kind == RulesDocument.ReceiversKey)
+        {
+            NoteKeys(DestinationKeys, "destination", "if earlier imports need the previous one, add a receiver and a route for it");
+        }
+        else if (entry.Report.Kind == ChecksFile.Kind)
+        {
+            NoteKeys(TargetKeys, "target", "to monitor both targets, use different titles and import both files");
+        }
+
+        entry.NoteIf(replaced.Count > 0, $"replaces the current value of {string.Join(", ", replaced)}; reapply any manual changes");
+
+        void NoteKeys(string[] candidates, string subject, string advice)
+        {
+            var keys = changed.Intersect(candidates).ToList();
+            entry.NoteIf(keys.Count > 0, $"changes the {subject} ({string.Join(", ", keys)}); {advice}");
+            replaced.RemoveAll(keys.Contains);
+        }
+    }
+
+    /// <summary>Returns the keys of <paramref name="body"/> whose values are missing or different in <paramref name="other"/>.</summary>
+    private static IEnumerable<string> GetDifferingKeys(HoconObject body, HoconObject other) => body.GetDescendants()
+        .Where(field => field.Path[0] != "restricted" && field.Value is HoconScalar { Text: var text }
+            && (other.FindAt(field.Path) as HoconScalar)?.Text != text)
+        .Select(field => field.Path is ["labels", var label] ? $"labels.{label}" : field.Path[0])
+        .Distinct();
 
     private PlannedEntry Add(string kind, string name, string title, string id, string source)
     {
@@ -226,7 +263,7 @@ internal sealed class ImportPlan(ImportConfig request, ConfigService service)
             .ToList();
         if (obsolete.Count > 0)
         {
-            Warn($"{obsolete.Count} checks of an earlier import are not part of this one, and are kept; remove any that are obsolete: "
+            Warn($"previously imported checks that are not in this import ({obsolete.Count}) are kept; remove any that are obsolete: "
                 + string.Join(", ", obsolete));
         }
     }
@@ -296,13 +333,9 @@ internal sealed class ImportPlan(ImportConfig request, ConfigService service)
 
         var keptKeys = Array.Find(Kinds, known => known.Name == kind).KeptKeys;
         body = new HoconObject([.. body.Fields, .. stored.Fields.Where(field => keptKeys.Contains(field.Key))], default);
-        var replaced = stored.GetDescendants()
-            .Where(field => field.Path[0] != "restricted" && field.Value is HoconScalar { Text: var text }
-                && (body.FindAt(field.Path) is not HoconScalar value || (value.Text != text && text != ConfigSecrets.Placeholder)))
-            .Select(field => field.Path is ["labels", var label] ? $"labels.{label}" : field.Path[0])
-            .Distinct()
-            .ToList();
-        entry.NoteIf(replaced.Count > 0, $"replaces the current value of {string.Join(", ", replaced)}; reapply any manual changes");
+
+        // The current item is redacted, which would hide a changed secret such as a webhook URL.
+        NoteChanges(entry, body, service.Snapshot.Find(kind, entry.Name) is { } unredacted ? ConfigService.ReadBody(unredacted) : stored);
         return body;
     }
 }

@@ -225,7 +225,8 @@ internal sealed class KumaConverter
         _plan.WarnAboutHttp(
             _checks.Values,
             "unlike Uptime Kuma, HTTP checks keep cookies without TLS, decode Brotli, accept headers over 16 KiB, do not follow "
-                + "status 300, and do not extend the timeout by 10s for a slow body; compare the states in both products after the import");
+                + "redirects with status 300, and do not extend the timeout by 10s for a slow body; "
+                + "compare the states in both products after the import");
         _plan.Warn(
             "history, users, API keys and settings are not imported, and reminders follow grouping.repeat (default 4h); "
                 + "add users and tokens again");

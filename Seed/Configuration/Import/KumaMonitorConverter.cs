@@ -100,7 +100,7 @@ internal sealed partial class KumaMonitorConverter(SourceRecord monitor, Planned
         var description = monitor["description"];
         check.Set("description", description.Length > MaxDescriptionLength ? Clean(description, MaxDescriptionLength) : description);
         check.NoteIf(
-            description.Length > MaxDescriptionLength, $"the description is cut to {MaxDescriptionLength:N0} characters; shorten it");
+            description.Length > MaxDescriptionLength, $"the description is truncated to {MaxDescriptionLength:N0} characters; shorten it");
         check.NoteIf(monitor.GetNumber("resend_interval") > 0, "the resend interval is not imported; set \"repeat\" in the route");
         check.NoteWeakerIf(
             monitor.IsTrue("domain_expiry_notification") && HasPublicDomain(type), "domain expiry is not checked; add a domain check");

@@ -133,7 +133,8 @@ internal static partial class KumaNotificationConverter
                 var body = format == "custom" ? ConvertTemplate(config["webhookCustomBody"], receiver) : WebhookBody;
                 receiver.SetTemplate(config["webhookURL"], body, config.GetPairs("webhookAdditionalHeaders"));
                 receiver.NoteIf(
-                    format != "custom", "the payload has only msg, monitor.name and heartbeat.status, msg and time; set \"body\" for more");
+                    format != "custom",
+                    "the payload has only msg, monitor.name and heartbeat.status, msg and time; set \"body\" to add fields");
                 break;
             case "GoogleChat":
                 receiver.SetGoogleChat(config["googleChatWebhookURL"]);

@@ -23,7 +23,8 @@ internal static partial class PlannedEntryExtensions
         check.Set("title", CleanTitle(title));
         check.Set("group", CleanTitle(group));
         check.NoteIf(
-            Math.Max(title.Length, group.Length) > MaxTitleLength, $"the title or group is cut to {MaxTitleLength} characters; shorten it");
+            Math.Max(title.Length, group.Length) > MaxTitleLength,
+            $"the title or group is truncated to {MaxTitleLength} characters; shorten it");
     }
 
     /// <returns>The interval and timeout in seconds, after limits have been applied.</returns>

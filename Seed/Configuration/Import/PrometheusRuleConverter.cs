@@ -15,6 +15,9 @@ internal sealed record ConvertedEntry(ImportedEntry Entry, HoconObject? Body)
     public required string SourceId { get; init; }
 
     public IReadOnlyList<RewrittenQuery> Queries { get; init; } = [];
+
+    /// <summary>Gets the labels that legends and variables use. The query is null for a variable without a series filter.</summary>
+    public IReadOnlyList<(string Label, RewrittenQuery? Query)> DisplayedLabels { get; init; } = [];
 }
 
 /// <summary>Converts Prometheus rule files, and PrometheusRule resources of Kubernetes, to query rules.</summary>

@@ -9,6 +9,10 @@ namespace ClusterMonitor.Seed.Configuration.Import;
 internal sealed partial class QueryVerifier(Func<PromQLRequest, Task<PromQLResult>> send, long sinceMs)
 {
     private const int MaxListedNames = 5;
+    private const string AvailableMemory = "node_memory_MemAvailable_bytes";
+
+    /// <summary>Bounds the number of label requests for a dashboard.</summary>
+    private const int MaxDisplayedLabels = 2000;
 
     private readonly Dictionary<PromQLRequest, PromQLResult> _results = [];
     private HashSet<string>? _metrics;
@@ -42,6 +46,12 @@ internal sealed partial class QueryVerifier(Func<PromQLRequest, Task<PromQLResul
                 }
             }
 
+            if (selectors.Exists(selector => selector.Name == AvailableMemory)
+                && (await ListValuesAsync("fstype", "node_filesystem_size_bytes").ConfigureAwait(false)).Contains("zfs"))
+            {
+                notes.Add($"{AvailableMemory} includes the reclaimable ZFS cache (ARC); review any threshold, and do not add the ARC size");
+            }
+
             await VerifyHistogramsAsync(query.Parsed, missing, notes).ConfigureAwait(false);
             notes.AddRange(HostMetricNotes.Find(query.Parsed.Root));
             if (query.Parsed.Root.DescendantsAndSelf().Any(RequiresInstancePort))
@@ -50,6 +60,11 @@ internal sealed partial class QueryVerifier(Func<PromQLRequest, Task<PromQLResul
             }
 
             notes.AddRange(query.Subqueries.Select(name => $"a range of {name} became a subquery; shorten the range if it is slow"));
+        }
+
+        foreach (var (label, query) in converted.DisplayedLabels.Distinct().Take(MaxDisplayedLabels))
+        {
+            await VerifyDisplayedLabelAsync(label, query, notes).ConfigureAwait(false);
         }
 
         var testsAbsence = converted.Queries.SelectMany(query => query.Parsed.Root.DescendantsAndSelf())
@@ -64,6 +79,9 @@ internal sealed partial class QueryVerifier(Func<PromQLRequest, Task<PromQLResul
         entry.MissingMetrics.Add(missing);
         entry.Notes.Add(notes.Distinct());
     }
+
+    private static bool CanCreateLabel(Expression expression, string label) =>
+        LabelAnalysis.GetAssignedLabel(expression) == label || expression is AggregateExpression { Operator: "count_values" };
 
     private static bool RequiresInstancePort(Expression expression) =>
         expression is CallExpression { Name: "label_replace", Children: [_, _, _, StringLiteral source, StringLiteral pattern] }
@@ -177,6 +195,28 @@ internal sealed partial class QueryVerifier(Func<PromQLRequest, Task<PromQLResul
         }
     }
 
+    private async Task VerifyDisplayedLabelAsync(string label, RewrittenQuery? query, List<string> notes)
+    {
+        if (!LabelSet.IsLegacyName(label) || label == LabelSet.NameLabel || SeriesNames.IsTargetLabel(label)
+            || query?.Parsed.Root.DescendantsAndSelf().Any(expression => CanCreateLabel(expression, label)) == true)
+        {
+            return;
+        }
+
+        var metrics = QueryText.GetSelectors(QueryText.RemoveComments(query?.Text ?? "")).Select(s => s.Name).Distinct().ToList();
+        foreach (var metric in metrics.DefaultIfEmpty())
+        {
+            // The labels of a missing metric are unknown.
+            if ((metric is not null && !_metrics!.Contains(metric)) || await HasLabelAsync(label, metric).ConfigureAwait(false))
+            {
+                return;
+            }
+        }
+
+        var source = metrics.Count > 0 ? FormatNames(metrics) : "all metrics";
+        notes.Add($"a legend or variable uses the label \"{label}\", which is missing from {source}; add or replace the label");
+    }
+
     private async Task VerifyHistogramsAsync(PromQLQuery query, SortedSet<string> missing, List<string> notes)
     {
         foreach (var selector in query.GetSelectors(QueryRange.At(0)).Where(SummedHistograms.MayAffect))
@@ -192,7 +232,7 @@ internal sealed partial class QueryVerifier(Func<PromQLRequest, Task<PromQLResul
         }
     }
 
-    private async Task<bool> HasLabelAsync(string label, string selector) =>
+    private async Task<bool> HasLabelAsync(string label, string? selector) =>
         (await ListValuesAsync(label, selector, limit: 1).ConfigureAwait(false)).Count > 0;
 
     private async Task<PromQLResult> RequestAsync(PromQLOperation operation, string? selector, string label = "", int limit = 0)

@@ -51,6 +51,28 @@ public sealed class GatusImportTests : CheckImportTestBase
     }
 
     [Fact]
+    public void Keys_that_Gatus_ignores_cause_a_warning_instead_of_notes()
+    {
+        var report = Import("""
+            defaults: { interval: 1m }
+            alerting: { slack: { webhook-url: "https://chat.example/", channel: a }, webhook: { url: "https://a.example/" } }
+            endpoints:
+            - name: a
+              url: tcp://a.example:1
+              timeout: 5s
+              client: { retries: 1 }
+              conditions: ["[CONNECTED] == true"]
+              alerts: [{ type: slack, failure-threshold: 1, severity: high }, { type: webhook }]
+            """);
+
+        Assert.All(report.Entries, entry => Assert.Equal(("created", ""), (entry.Change, string.Concat(entry.Notes))));
+        Assert.Contains(
+            "unknown keys are ignored, as they are in Gatus; check them for typos: "
+                + "alerting.slack.channel, alerting.webhook, alerts.severity, defaults, endpoints.client.retries, endpoints.timeout",
+            report.Warnings);
+    }
+
+    [Fact]
     public void Empty_alert_setting_keeps_the_default_of_the_provider()
     {
         Import("""

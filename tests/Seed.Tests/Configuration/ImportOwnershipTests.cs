@@ -21,7 +21,7 @@ public sealed class ImportOwnershipTests : CheckImportTestBase
     }
 
     [Fact]
-    public void Titles_in_other_scripts_keep_distinct_names_across_imports()
+    public void Non_Latin_titles_keep_distinct_names_across_imports()
     {
         string[] titles = ["Почта", "Сайты", "Почта 2", "Сайты 2"];
 
@@ -60,6 +60,33 @@ public sealed class ImportOwnershipTests : CheckImportTestBase
         Assert.Equal("created", ImportBoard("b", "Базы").Change);
         Assert.Equal("updated", ImportBoard("a", "Серверы", "node_load1").Change);
         Assert.All(ImportGatus("Почта").Entries, entry => Assert.Equal("unchanged", entry.Change));
+    }
+
+    [Theory]
+    [InlineData("slack: { webhook-url: 'https://a.example/' }", "slack: { webhook-url: 'https://a.example/secret' }", "url", true)]
+    [InlineData("slack: { webhook-url: 'https://a.example/secret' }", "slack: { webhook-url: 'https://a.example/' }", "url", false)]
+    [InlineData("ntfy: { topic: a }", "ntfy: { topic: a, url: 'https://a.example/' }", "url", true)]
+    [InlineData("pagerduty: { integration-key: secret1 }", "pagerduty: { integration-key: secret2 }", "key", true)]
+    public void Changed_destination_and_target_are_noted_without_secrets(string first, string second, string key, bool isDryRun)
+    {
+        Import("gatus", CreateFile(first, 1));
+        Assert.Empty(Import("gatus", CreateFile(first, 1), isDryRun).Entries.SelectMany(entry => entry.Notes));
+
+        var report = Import("gatus", CreateFile(second, 2), isDryRun);
+
+        Assert.Equal(
+            [$"changes the destination ({key})", "changes the target (tcp)", "replaces the current value of every"],
+            report.Entries.SelectMany(entry => entry.Notes, (_, note) => note.Split(';')[0]));
+        Assert.DoesNotContain("secret", report.ToString(), StringComparison.Ordinal);
+
+        static ImportFile CreateFile(string provider, int instance) => new()
+        {
+            Name = "config.yaml",
+            Text = $$"""
+                alerting: { {{provider}} }
+                endpoints: [{ name: a, url: "tcp://a:{{instance}}", interval: {{instance}}m, conditions: ["[CONNECTED] == true"] }]
+                """,
+        };
     }
 
     private ImportReport ImportGatus(string title) => Import("gatus", new ImportFile

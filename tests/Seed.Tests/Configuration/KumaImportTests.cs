@@ -89,7 +89,9 @@ public sealed class KumaImportTests : CheckImportTestBase
         AssertStored("checks", "front-page", "http = \"https://shop.example/\", from = [web-1]");
         AssertStored("routes", "all-alerts", "receivers = [chat]");
         AssertStored("receivers", "kuma-ops", "restricted = true");
-        Assert.Equal(["replaces the current value of tcp; reapply any manual changes"], entries["checks/front-page"].Notes);
+        Assert.Equal(
+            ["changes the target (tcp, http); to monitor both targets, use different titles and import both files"],
+            entries["checks/front-page"].Notes);
         Assert.Contains("was not imported has this name", entries["checks/mine"].Reason, StringComparison.Ordinal);
         Assert.Contains("ask an admin", entries["status-pages/shop"].Reason, StringComparison.Ordinal);
     }

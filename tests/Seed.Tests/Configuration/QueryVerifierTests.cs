@@ -32,11 +32,47 @@ public sealed class QueryVerifierTests
         Assert.Matches(pattern, string.Join('\n', entry.Notes));
     }
 
+    [Theory]
+    [InlineData("node_uname_info", "{{ release }}", "instance", "\"release\", which is missing from node_uname_info;")]
+    [InlineData("node_load1", "", "node_uname_info, release", "\"release\", which is missing from node_uname_info;")]
+    [InlineData("node_load1", "", "cluster", "\"cluster\", which is missing from all metrics;")]
+    [InlineData("node_network_up{device='eth0'}", "{{device}}", "device", "^$")]
+    [InlineData("label_replace(node_load1, 'host', '$1', 'instance', '(.*)')", "{{host}}", "instance", "^$")]
+    [InlineData("mysql_up", "{{version}}", "instance", "^mysql_up: .*$")]
+    public async Task Missing_label_of_a_legend_or_variable_is_noted(string query, string legend, string variable, string pattern)
+    {
+        var converted = Boards.GrafanaConverterTests.ConvertFile($$"""
+            {
+              "templating": { "list": [{ "name": "v", "type": "query", "query": "label_values({{variable}})" }] },
+              "panels": [{ "type": "timeseries", "targets": [{ "expr": "{{query}}", "legendFormat": "{{legend}}" }] }]
+            }
+            """);
+
+        await new QueryVerifier(ListValuesAsync, 0).VerifyAsync(converted);
+
+        Assert.Matches(pattern, string.Join('\n', converted.Entry.Notes));
+    }
+
+    [Theory]
+    [InlineData("node_memory_MemAvailable_bytes", "zfs", true)]
+    [InlineData("node_memory_MemAvailable_bytes", "ext4", false)]
+    [InlineData("node_load1", "zfs", false)]
+    public async Task Available_memory_is_noted_only_if_a_node_uses_ZFS(string query, string fileSystem, bool isNoted)
+    {
+        var rewritten = new QueryRewriter(new JobMap([], []), []).Rewrite(query);
+        var converted = new ConvertedEntry(new ImportedEntry(), null) { Title = "a", SourceId = "a", Queries = [rewritten] };
+        var fileSystems = Task.FromResult(new PromQLResult { Strings = { fileSystem } });
+
+        await new QueryVerifier(request => request.Label == "fstype" ? fileSystems : ListValuesAsync(request), 0).VerifyAsync(converted);
+
+        Assert.Equal(isNoted, converted.Entry.Notes.Any(note => note.Contains("ZFS", StringComparison.Ordinal)));
+    }
+
     private static Task<PromQLResult> ListValuesAsync(PromQLRequest request)
     {
         string[] values = request.Label switch
         {
-            "__name__" => ["node_load1", "node_network_up", "node_uname_info", "process_open_fds"],
+            "__name__" => ["node_load1", "node_memory_MemAvailable_bytes", "node_network_up", "node_uname_info", "process_open_fds"],
             "device" => ["eth0"],
             "instance" => ["web-1"],
             "job" => ["shop"],
