@@ -116,7 +116,7 @@ internal sealed class WorkloadQueryHandler : ReceiveActor, IWithTimers
         var allNodes = new ScopeMatcher(query.Scope).Filter(await GetNodesAsync().ConfigureAwait(false));
         if (!_staleReaders.TryGetValue(query.Kind, out var staleReader))
         {
-            return new QueryRefused { Text = $"unknown workload kind {query.Kind}" };
+            return new QueryRefused { Text = $"unknown workload kind {(int)query.Kind}" };
         }
 
         if (query.Node.Length == 0)
