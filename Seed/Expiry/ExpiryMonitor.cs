@@ -56,7 +56,7 @@ internal sealed class ExpiryMonitor(
     {
         try
         {
-            accounts.CorrectTokenLifetimes(seedName);
+            TokenLifetimeCorrector.Correct(accounts, store.Clock, seedName);
         }
         catch (UserError e)
         {

@@ -96,30 +96,6 @@ internal sealed class AccountStore(ConfigStore store, TimeProvider time, Action<
         return secret;
     }
 
-    /// <summary>Restarts the lifetime of the tokens that were saved while the clock was ahead.</summary>
-    public void CorrectTokenLifetimes(string author)
-    {
-        // If this seed's clock were behind, valid tokens would expire early on all seeds.
-        var clock = store.Clock;
-        if (!clock.IsStarting && clock.GetWarning().Length == 0 && !clock.IsBehindPeer() && GetChanges(Current).Any())
-        {
-            Update(author, GetChanges);
-        }
-
-        IEnumerable<ConfigChange> GetChanges(AccountSnapshot snapshot)
-        {
-            var now = time.GetUtcNow();
-            foreach (var token in snapshot.Tokens.Values.Where(token => token.Origin != ApiToken.ImportOrigin))
-            {
-                var lead = DateTimeOffset.FromUnixTimeMilliseconds(snapshot.Config.Find(ApiToken.Kind, token.Key)!.UpdatedMs) - now;
-                if (lead > ClockMonitor.MaxSkew)
-                {
-                    yield return (token with { ExpiresAt = token.ExpiresAt - lead }).ToChange();
-                }
-            }
-        }
-    }
-
     /// <summary>Creates a sign-in link, and creates the user if necessary.</summary>
     /// <param name="validate">A callback that validates the updated user and throws to reject the change.</param>
     /// <exception cref="UserError">The role is incompatible with the scope, or the user signs in with an identity provider.</exception>

@@ -1,6 +1,7 @@
 using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Auth.Accounts;
 using ClusterMonitor.Seed.Configuration.Store;
+using ClusterMonitor.Seed.Expiry;
 
 namespace ClusterMonitor.Seed.Tests.Configuration.Store;
 
@@ -95,9 +96,9 @@ public sealed class ClockJumpTests
         database.Time.AdjustWallClock(-Jump);
         store.Clock.RecordPeerTime("b", (isPeerAhead ? now + Jump : now).ToUnixTimeMilliseconds());
 
-        accounts.CorrectTokenLifetimes("a");
+        TokenLifetimeCorrector.Correct(accounts, store.Clock, "a");
         database.Time.Advance(TimeSpan.FromMinutes(30));
-        accounts.CorrectTokenLifetimes("a");
+        TokenLifetimeCorrector.Correct(accounts, store.Clock, "a");
 
         var hash = Assert.Single(accounts.Current.Tokens.Values).Hash;
         Assert.NotNull(accounts.Current.FindCredential(hash, now.AddMinutes(59)));
