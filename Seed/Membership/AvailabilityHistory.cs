@@ -81,7 +81,9 @@ internal sealed class AvailabilityHistory
     }
 
     /// <summary>Returns the time at which the node last stopped being up, or null if no such transition is retained.</summary>
-    public long? GetLastSeenMs() => _transitions.FindLast(t => t.From == AvailabilityState.AvailabilityUp)?.TimeMs;
+    public long? GetLastSeenMs() => FindLastDeparture()?.TimeMs;
+
+    public StateChanged? FindLastDeparture() => _transitions.FindLast(t => t.From == AvailabilityState.AvailabilityUp);
 
     /// <summary>
     /// Returns the transitions that match a query, oldest first. If the limit is exceeded, only the newest transitions are returned.

@@ -11,6 +11,12 @@ internal sealed class RetirementPolicy(string localNodeName)
     /// <summary>The time that agents have to reconnect after an interruption.</summary>
     private const long ReconnectGraceMs = 120_000;
 
+    /// <summary>The time within which the seed notices all nodes behind one partition.</summary>
+    private const long PartitionWindowMs = 5_000;
+
+    /// <summary>Hosts that are powered off together look like a partition, so they must retire eventually.</summary>
+    private const long MaxPartitionMs = TimeSpan.MillisecondsPerDay;
+
     private long _lastUpdateMs = NodeObservations.UnsetTimestamp;
     private long _observingSinceMs;
 
@@ -27,6 +33,7 @@ internal sealed class RetirementPolicy(string localNodeName)
 
         var isInGracePeriod = monotonicMs - _observingSinceMs < Math.Min(retireAfterMs, ReconnectGraceMs);
         HashSet<string>? partitionedPools = null;
+        HashSet<NodeRecord>? partitionedNodes = null;
         var due = new List<NodeRecord>();
         foreach (var node in state.Nodes.Values)
         {
@@ -49,13 +56,46 @@ internal sealed class RetirementPolicy(string localNodeName)
             }
 
             node.AbsentMs += elapsedMs;
-            if (node.AbsentMs >= retireAfterMs && !isInGracePeriod)
+            if (node.AbsentMs < retireAfterMs || isInGracePeriod)
+            {
+                continue;
+            }
+
+            partitionedNodes ??= FindPartitionedNodes(state);
+            if (!partitionedNodes.Contains(node) || node.AbsentMs >= MaxPartitionMs)
             {
                 due.Add(node);
             }
         }
 
         return due;
+    }
+
+    /// <summary>Returns the nodes that stopped responding at the same time as another node, without closing their connections.</summary>
+    private static HashSet<NodeRecord> FindPartitionedNodes(MembershipState state)
+    {
+        var silent = new List<(NodeRecord Node, long TimeMs)>();
+        foreach (var node in state.Nodes.Values)
+        {
+            if (node is { IsDevice: false, Observations.State: AvailabilityDown }
+                && node.History.FindLastDeparture() is { Evidence.Link: LinkState.LinkSilent } departure)
+            {
+                silent.Add((node, departure.TimeMs));
+            }
+        }
+
+        silent.Sort((left, right) => left.TimeMs.CompareTo(right.TimeMs));
+        var partitioned = new HashSet<NodeRecord>();
+        foreach (var (earlier, later) in silent.Zip(silent.Skip(1)))
+        {
+            if (later.TimeMs - earlier.TimeMs <= PartitionWindowMs)
+            {
+                partitioned.Add(earlier.Node);
+                partitioned.Add(later.Node);
+            }
+        }
+
+        return partitioned;
     }
 
     /// <summary>Returns the pools that stopped responding as a whole, or all pools if every remote agent did.</summary>

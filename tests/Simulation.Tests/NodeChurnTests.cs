@@ -4,7 +4,7 @@ namespace ClusterMonitor.Simulation.Tests;
 
 public sealed class NodeChurnTests
 {
-    /// <summary>The limit that <see cref="MissedOutageChecker"/> applies to other nodes.</summary>
+    /// <summary>The maximum time to detect an outage, as in <see cref="MissedOutageChecker"/>.</summary>
     private const long DetectionTimeMs = 4_000;
 
     private const int PoolSize = 4;
@@ -72,6 +72,26 @@ public sealed class NodeChurnTests
 
         Assert.Empty(fleet.Retirement.Records);
         Assert.All(hosts, host => Assert.Equal(AvailabilityUp, GetState(fleet, host)));
+    }
+
+    [Fact]
+    public void A_partition_of_part_of_a_pool_retires_only_the_nodes_that_stopped()
+    {
+        var fleet = new Fleet(new SimulationOptions(1, Agents: 1));
+        fleet.StartEphemeral();
+        string[] partitioned = [fleet.StartEphemeral(), fleet.StartEphemeral()];
+        string[] stopped = [fleet.StartEphemeral(), fleet.StartEphemeral()];
+        fleet.Run(TimeSpan.FromSeconds(20));
+        Array.ForEach(partitioned, host => fleet.Network.Partition(host, Fleet.SeedHost));
+        Array.ForEach(stopped, host => fleet.Kill(host));
+
+        fleet.Run(4 * Fleet.RetireAfter);
+        fleet.Kill(Fleet.SeedHost);
+        fleet.Start(Fleet.SeedHost);
+        fleet.Run(4 * Fleet.RetireAfter);
+
+        Assert.Equal(stopped.Order(), fleet.Retirement.Records.Values.Select(record => record.Node.Name).Order());
+        Assert.All(partitioned, host => Assert.Equal(AvailabilityDown, GetState(fleet, host)));
     }
 
     /// <returns>The time at which each host was killed, in Unix milliseconds.</returns>
