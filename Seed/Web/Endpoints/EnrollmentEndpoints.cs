@@ -34,12 +34,13 @@ internal static class EnrollmentEndpoints
 
     private static async Task<JoinTokenDto> CreateTokenAsync(ApiRequest request, JoinTokenRequest body)
     {
+        var isFleet = body.Fleet is true || body.Ephemeral is true;
         var response = await request.AskAsync<OperatorDone>(new MakeToken
         {
             Role = body.Role ?? "",
-            ForMs = body is { Fleet: true, For: null } ? 0 : ApiRequest.ParseWindowMs(body.For ?? "1h"),
+            ForMs = isFleet && body.For is null ? 0 : ApiRequest.ParseWindowMs(body.For ?? "1h"),
             Names = body.Names ?? "",
-            Fleet = body.Fleet ?? false,
+            Fleet = isFleet,
             Ephemeral = body.Ephemeral ?? false,
             Who = request.Caller.Name,
         }).ConfigureAwait(false);

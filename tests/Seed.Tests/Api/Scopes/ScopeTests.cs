@@ -315,6 +315,38 @@ public sealed class ScopeTests : DataFolderTestBase
         await seed.StopAsync();
     }
 
+    [Fact]
+    public async Task An_ephemeral_token_is_a_fleet_token()
+    {
+        await using var seed = await StartAsync();
+        await PostAsync(_operator, "join-tokens", """{"ephemeral": true}""", 403);
+        await PostAsync(_admin, "join-tokens", """{"ephemeral": true}""");
+
+        var token = Assert.Single((await GetAsync(_admin, "join-tokens"))["tokens"]!.AsArray())!;
+        Assert.True((bool)token["fleet"]!);
+        Assert.True((bool)token["ephemeral"]!);
+        Assert.Null(token["expires"]);
+        await seed.StopAsync();
+    }
+
+    [Fact]
+    public async Task Retiring_requires_an_unscoped_operator_and_a_disconnected_node()
+    {
+        const string Body = """{"nodes": ["apple-1"]}""";
+        await using var seed = await StartAsync();
+        await PostAsync(_viewer, "retired-nodes", Body, 403);
+        await PostAsync(_scopedOperator, "retired-nodes", Body, 403);
+        await PostAsync(_operator, "retired-nodes", """{"nodes": [null]}""", 400);
+        await PostAsync(_operator, "retired-nodes", Body, 409);
+
+        seed.System.Stop(_agents["apple-1"]);
+        await WaitUntilAsync(async () => (await SendAsync(_operator, HttpMethod.Post, "retired-nodes", Body)).Status == 200);
+
+        var retired = Assert.Single((await GetAsync(_viewer, "retired-nodes"))["nodes"]!.AsArray())!;
+        Assert.Equal("apple-1", (string?)retired["name"]);
+        await seed.StopAsync();
+    }
+
     private static async Task<string> AskAsync(ClientWebSocket socket, string request)
     {
         using var timeout = new CancellationTokenSource(Timeout);
