@@ -209,8 +209,9 @@ internal static class AgentCommand
         var applications = CreateApplicationCollector(options.Settings, machine, timeProvider, trustedRoots);
         var helper = new HelperClient(GetHostRoot(options.Settings), timeProvider);
         var logRules = new LogRuleCollector(helper, Path.Combine(directory, "log-rules"), timeProvider);
+        var cloneWarning = new CloneWarningCollector(directory);
         ICollector[] additionalCollectors =
-            [new CheckCollector(checks), customMetrics, new JobCollector(jobs, timeProvider), applications, logRules];
+            [new CheckCollector(checks), customMetrics, new JobCollector(jobs, timeProvider), applications, logRules, cloneWarning];
         var source = new CollectorSet(
             CollectorCatalog.CreateAll(machine, watchedCommands, runningSystem, additionalCollectors), timeProvider, log);
 

@@ -139,6 +139,11 @@ internal sealed class AgentRunner(ProgramContext context, AgentOptions options, 
 
         try
         {
+            if (options.FindAmbiguousChange() is { } change)
+            {
+                CloneWarningCollector.WriteMarker(_directory, $"the {change} changed on {current.HostName}");
+            }
+
             current.Write(_directory);
         }
         catch (UserError e)

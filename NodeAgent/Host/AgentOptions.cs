@@ -145,6 +145,21 @@ internal sealed record AgentOptions(
         }
     }
 
+    /// <summary>Returns the name of a changed value that suggests a clone but does not prove it, or null if there is none.</summary>
+    public string? FindAmbiguousChange()
+    {
+        var directory = Data.GetAgentDirectory(Name);
+        if (HostFingerprint.Read(directory) is { } saved)
+        {
+            return Fingerprint?.FindAmbiguousChange(saved);
+        }
+
+        var joined = new FileInfo(Path.Combine(directory, SavedJoinSettings.FileName));
+        return joined.Exists
+            ? Fingerprint?.FindChangeSinceJoin(Settings.GetString("monitor.agent.root"), Name, joined.LastWriteTimeUtc)
+            : null;
+    }
+
     private static HostFingerprint? DetectFingerprint(MonitorSettings settings, string hostName) =>
         settings.GetBoolean("monitor.agent.detect-clones")
             ? HostFingerprint.Detect(hostName, settings.GetString("monitor.agent.root"))
@@ -174,7 +189,7 @@ internal sealed record AgentOptions(
             // The service is not restarted after a usage error, but a clone with a token can join as soon as its host name is set.
             var exitCode = Token is not null && HostName is not null ? ExitCodes.Failure : ExitCodes.Usage;
             throw new UserError(
-                $"this host appears to be a clone of {Name}: its machine ID, or its host name and MAC address, have changed. "
+                $"this host appears to be a clone of {Name}: its machine ID or hardware identifiers have changed. "
                     + $"Give it a unique name, delete {directory} and join again. If it is the same host, delete only "
                     + Path.Combine(directory, HostFingerprint.FileName))
             { ExitCode = exitCode };

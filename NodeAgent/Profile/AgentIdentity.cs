@@ -54,9 +54,9 @@ internal sealed class AgentIdentity(string nodeId, string name, ulong incarnatio
             .Where(folder => IsContainerId(Path.GetFileName(folder)) && File.Exists(Path.Combine(folder, IdFileName)))
             .ToList();
         return previousDirectories is [var single] ? Path.GetFileName(single) : hostName;
-
-        static bool IsContainerId(string name) => name.Length == 12 && name.All(char.IsAsciiHexDigitLower);
     }
+
+    public static bool IsContainerId(string name) => name.Length == 12 && name.All(char.IsAsciiHexDigitLower);
 
     /// <summary>Returns a random nonzero 64-bit number.</summary>
     public static ulong NewIncarnation(Random random)

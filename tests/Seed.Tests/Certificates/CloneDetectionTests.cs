@@ -1,3 +1,4 @@
+using ClusterMonitor.NodeAgent.Collectors;
 using ClusterMonitor.NodeAgent.Host;
 using ClusterMonitor.NodeAgent.Profile;
 
@@ -44,6 +45,91 @@ public sealed class CloneDetectionTests : IDisposable
     }
 
     [Fact]
+    public void A_vm_with_a_new_mac_address_and_uuid_is_a_clone()
+    {
+        SetMachine("id-1", "mac-2");
+        WriteFile("run/clustermonitor-product-uuid", "uuid-2");
+        Assert.Contains("clone of web-1", Assert.Throws<UserError>(() => ReadOptions("web-1")).Message);
+    }
+
+    [Fact]
+    public void An_lxc_container_is_identified_by_its_configured_mac_address()
+    {
+        WriteFile("etc/machine-id", "id-1");
+        WriteFile("run/systemd/container", "lxc");
+        WriteFile("run/clustermonitor-product-uuid", "uuid-2");
+        WriteFile("sys/class/net/eth0/addr_assign_type", "3");
+        WriteFile("sys/class/net/eth0/address", "mac-1");
+        var renamedAndMigrated = ReadOptions("web-2", hasToken: true);
+        Assert.Equal("web-1", renamedAndMigrated.Name);
+        Assert.Null(renamedAndMigrated.FindAmbiguousChange());
+
+        WriteFile("sys/class/net/eth0/address", "mac-2");
+        Assert.Contains("clone of web-1", Assert.Throws<UserError>(() => ReadOptions("web-2")).Message);
+    }
+
+    [Theory]
+    [InlineData("web-2", "id-1", "mac-1", "uuid-1", null)] // Renamed host
+    [InlineData("web-1", "id-1", "mac-1 mac-2", "uuid-1", null)] // Added NIC
+    [InlineData("0123456789ab", "id-1", "", "", null)] // Recreated Docker container
+    [InlineData("agent-7d4b9-x2x4z", "", "", "", null)] // Recreated pod
+    [InlineData("web-1", "id-1", "mac-2", "uuid-1", "MAC address")] // Replaced NIC
+    [InlineData("web-1", "id-1", "mac-2", "", "MAC address")]
+    [InlineData("web-1", "id-1", "mac-1", "uuid-2", "SMBIOS UUID")]
+    [InlineData("web-1", "id-2", "mac-1", "uuid-1", "machine ID")]
+    [InlineData("web-2", "id-1", "", "", "host name")]
+    public void A_single_change_keeps_the_node_and_is_reported_if_ambiguous(
+        string hostName, string machineId, string mac, string uuid, string? expected)
+    {
+        SetMachine(machineId, mac);
+        WriteFile("run/clustermonitor-product-uuid", uuid);
+        var options = ReadOptions(hostName);
+        Assert.Equal("web-1", options.Name);
+        Assert.Equal(expected, options.FindAmbiguousChange());
+    }
+
+    [Theory]
+    [InlineData("web-1", "etc/hostname", null)]
+    [InlineData("web-2", null, null)] // Joined with --name
+    [InlineData("web-2", "etc/hostname", "host name")]
+    [InlineData("web-1", "etc/machine-id", "machine ID")]
+    public void Without_a_fingerprint_changes_after_the_join_are_reported(string hostName, string? modifiedFile, string? expected)
+    {
+        SetMachine("id-1", "mac-1");
+        WriteFile("etc/hostname", hostName + ".example.org");
+        Join("web-1", "id-1", "mac-1");
+        File.Delete(Path.Combine(Data.GetAgentDirectory("web-1"), HostFingerprint.FileName));
+        if (modifiedFile is not null)
+        {
+            var path = Path.Combine(_root, modifiedFile);
+            File.SetLastWriteTimeUtc(path, File.GetLastWriteTimeUtc(path).AddDays(1));
+        }
+
+        Assert.Equal(expected, ReadOptions(hostName).FindAmbiguousChange());
+    }
+
+    [Fact]
+    public void A_possible_clone_is_a_collector_error_until_the_marker_is_deleted()
+    {
+        CloneWarningCollector.WriteMarker(_root, "the MAC address changed");
+        using var collectors = new CollectorSet([new CloneWarningCollector(_root)], TimeProvider.System, _ => { });
+        collectors.Collect();
+        collectors.Collect();
+        Assert.Contains("possible clone: the MAC address changed", Assert.Single(collectors.Failures));
+
+        File.Delete(Path.Combine(_root, CloneWarningCollector.FileName));
+        collectors.Collect();
+        Assert.Empty(collectors.Failures);
+    }
+
+    [Fact]
+    public void A_fingerprint_without_a_uuid_can_be_read()
+    {
+        WriteFile(HostFingerprint.FileName, "web-1,id-1,mac-1");
+        Assert.Equal(new HostFingerprint("web-1", "id-1", "mac-1"), HostFingerprint.Read(_root));
+    }
+
+    [Fact]
     public void A_transient_machine_id_is_ignored_unless_the_hardware_changed()
     {
         WriteFile("proc/self/mountinfo", $"31 26 0:25 /machine-id {_root}/etc/machine-id ro shared:5 - tmpfs tmpfs rw,mode=755");
@@ -67,7 +153,7 @@ public sealed class CloneDetectionTests : IDisposable
     [Fact]
     public void Unknown_values_do_not_replace_saved_values()
     {
-        var saved = new HostFingerprint("web-1", "id-1", "mac-1");
+        var saved = new HostFingerprint("web-1", "id-1", "mac-1", "uuid-1");
         Assert.Equal(saved, HostFingerprint.Detect("web-1", _root).Merge(saved));
     }
 
@@ -96,7 +182,7 @@ public sealed class CloneDetectionTests : IDisposable
 
     private void Join(string name, string machineId, string mac)
     {
-        new HostFingerprint(name, machineId, mac).Write(Directory.CreateDirectory(Data.GetAgentDirectory(name)).FullName);
+        new HostFingerprint(name, machineId, mac, "uuid-1").Write(Directory.CreateDirectory(Data.GetAgentDirectory(name)).FullName);
         new SavedJoinSettings([new HostPort("127.0.0.1", 4053)], ImmutableSortedDictionary<string, string>.Empty).Write(Data, name);
     }
 

@@ -221,6 +221,18 @@ public sealed class AvailabilityTrackerTests
     }
 
     [Fact]
+    public void A_node_retires_when_a_rebuilt_host_takes_its_name_with_a_new_id()
+    {
+        var policy = new RetirementPolicy("seed-1");
+        Admit(CreateHello("id-b", "b"), AddressB);
+        Advance(60_000);
+        Assert.Empty(policy.Update(_tracker.State, long.MaxValue, _now.MonotonicMs));
+
+        Assert.Null(Admit(CreateHello("id-c", "b"), AddressC));
+        Assert.Equal("id-b", Assert.Single(policy.Update(_tracker.State, long.MaxValue, _now.MonotonicMs)).Hello.NodeId);
+    }
+
+    [Fact]
     public void Renamed_node_keeps_its_availability_history()
     {
         Admit(CreateHello("id-b", "b"), AddressB);
