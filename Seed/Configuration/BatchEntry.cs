@@ -3,7 +3,7 @@ using ClusterMonitor.Seed.Configuration.Store;
 namespace ClusterMonitor.Seed.Configuration;
 
 /// <param name="GetBody">Returns the body, given the existing entry. Throws <see cref="ConfigError"/> to skip the entry.</param>
-internal sealed record BatchEntry(string Name, Func<ConfigItem?, HoconObject> GetBody)
+internal sealed record BatchEntry(string Name, Func<Lazy<ConfigItem?>, HoconObject> GetBody)
 {
     /// <summary>Gets the callback that receives the outcome before the next entry is prepared. A retried transaction repeats it.</summary>
     public Action<BatchOutcome>? OnPrepared { get; init; }

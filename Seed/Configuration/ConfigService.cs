@@ -112,9 +112,10 @@ internal sealed partial class ConfigService(IEnumerable<IConfigKind> kinds, Conf
             foreach (var group in entries.GroupBy(item => GetKind(item.Kind), item => item.Entry))
             {
                 List<ConfigChange> changes = [];
+                var fileEntries = group.Key.GetFileEntries(snapshot);
                 foreach (var entry in group)
                 {
-                    outcomes.Add(PrepareEntry(group.Key, entry, snapshot, changes));
+                    outcomes.Add(PrepareEntry(group.Key, entry, fileEntries, snapshot, changes));
                     entry.OnPrepared?.Invoke(outcomes[^1]);
                 }
 
@@ -126,7 +127,12 @@ internal sealed partial class ConfigService(IEnumerable<IConfigKind> kinds, Conf
         });
         return (outcomes, [.. result.Warnings]);
 
-        BatchOutcome PrepareEntry(IConfigKind kind, BatchEntry entry, ConfigSnapshot snapshot, List<ConfigChange> changes)
+        BatchOutcome PrepareEntry(
+            IConfigKind kind,
+            BatchEntry entry,
+            IReadOnlyDictionary<string, HoconObject> fileEntries,
+            ConfigSnapshot snapshot,
+            List<ConfigChange> changes)
         {
             if (!caller.Has(kind.WritePermission))
             {
@@ -135,8 +141,13 @@ internal sealed partial class ConfigService(IEnumerable<IConfigKind> kinds, Conf
 
             try
             {
-                var current = Find(kind, entry.Name, snapshot);
-                EnsureNotInFile(kind, current);
+                // Creating the item parses, redacts and serializes the stored body, which an unchanged entry does not need.
+                var current = new Lazy<ConfigItem?>(() => Find(kind, entry.Name, fileEntries, kind.GetProblems(snapshot), snapshot));
+                if (fileEntries.ContainsKey(entry.Name))
+                {
+                    EnsureNotInFile(kind, current.Value);
+                }
+
                 var prepared = PrepareBody(kind, entry.Name, entry.GetBody(current), snapshot, caller);
                 var isUnchanged = prepared.Changes.All(change => snapshot.Find(change.Kind, change.Name)?.Body == change.Body);
                 changes.AddRange(isUnchanged ? [] : prepared.Changes);
@@ -145,7 +156,7 @@ internal sealed partial class ConfigService(IEnumerable<IConfigKind> kinds, Conf
                     changes.AddRange(ImportOrigin.GetChanges(snapshot, kind.Name, entry.Name, entry.Origin));
                 }
 
-                return new BatchOutcome(isUnchanged ? "unchanged" : current is null ? "created" : "updated")
+                return new BatchOutcome(isUnchanged ? "unchanged" : current.Value is null ? "created" : "updated")
                 {
                     Warnings = prepared.Warnings,
                 };

@@ -23,7 +23,7 @@ internal sealed class LabelNodesHandler(ConfigService service, ICanTell router)
         List<BatchEntry> entries =
         [
             .. rows.Zip(current).Where(node => node.Second is not null || request.Labels.Count > 0)
-                .Select(node => new BatchEntry(node.Second?.Name ?? node.First.Name, item => Apply(request, item))),
+                .Select(node => new BatchEntry(node.Second?.Name ?? node.First.Name, item => Apply(request, item.Value))),
         ];
 
         // A batch skips invalid entries, so validate with a dry run first to prevent a partial update.

@@ -307,19 +307,19 @@ internal sealed class ImportPlan(ImportConfig request, ConfigService service)
         },
     };
 
-    private HoconObject GetBody(PlannedEntry entry, ConfigItem? current)
+    private HoconObject GetBody(PlannedEntry entry, Lazy<ConfigItem?> currentItem)
     {
         entry.Complete?.Invoke();
         var body = entry.ToHocon();
-        if (current is null)
+        var kind = entry.Report.Kind;
+        if (kind == ChecksFile.Kind && service.Snapshot.Find(kind, entry.Name) is { } check && check.Body == ConfigJson.Serialize(body))
         {
+            // An identical check has the origin label, and no keys to keep or report.
             return body;
         }
 
-        var kind = entry.Report.Kind;
-        if (kind == ChecksFile.Kind && service.Snapshot.Find(kind, entry.Name)?.Body == ConfigJson.Serialize(body))
+        if (currentItem.Value is not { } current)
         {
-            // An identical check has the origin label, and no keys to keep or report.
             return body;
         }
 
