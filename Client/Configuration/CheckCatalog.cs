@@ -164,6 +164,7 @@ internal static class CheckCatalog
                 Advanced("min-size", "Minimum size", "such as 1KiB") with { Unit = "bytes", DefaultDescription = "no limit" },
                 Advanced("max-size", "Maximum size", "such as 1MiB") with { Unit = "bytes", DefaultDescription = "no limit" },
                 Switch("follow-redirects", "Follow redirects", "on"),
+                Switch("kuma-compatible", "Uptime Kuma mode", "off"),
                 .. ServerCertificate,
                 .. ClientCertificate,
                 IpFamily,

@@ -16,7 +16,7 @@ internal sealed class DecompressingBodyReader
     /// <param name="maxBytes">
     /// The size limit for the raw body and for each decompression step, which guards against decompression bombs.
     /// </param>
-    public DecompressingBodyReader(Stream source, ICollection<string> encodings, long maxBytes)
+    public DecompressingBodyReader(Stream source, ICollection<string> encodings, long maxBytes, bool isKumaCompatible)
     {
         if (encodings.Count > MaxEncodings)
         {
@@ -25,12 +25,22 @@ internal sealed class DecompressingBodyReader
 
         _encodings = encodings;
         _layers = [new BoundedStream(source, maxBytes)];
+        if (isKumaCompatible)
+        {
+            if (IsDecodedByKuma(encodings))
+            {
+                _layers.Add(new BoundedStream(new FormatDetectingStream(_layers[0], OpenGzipOrZLib), maxBytes));
+            }
+
+            return;
+        }
+
         foreach (var encoding in encodings.Reverse())
         {
             Stream? decompressor = encoding.Trim().ToLowerInvariant() switch
             {
                 "gzip" or "x-gzip" => new GZipStream(_layers[^1], CompressionMode.Decompress),
-                "deflate" => new InflateStream(_layers[^1]),
+                "deflate" => new FormatDetectingStream(_layers[^1], OpenZLibOrDeflate),
                 "br" => new BrotliStream(_layers[^1], CompressionMode.Decompress),
                 _ => null,
             };
@@ -41,9 +51,10 @@ internal sealed class DecompressingBodyReader
         }
     }
 
-    /// <summary>Determines whether a content encoding can be decoded or is <c>identity</c>.</summary>
-    public static bool IsSupportedEncoding(string encoding) =>
-        encoding.ToLowerInvariant() is "gzip" or "x-gzip" or "deflate" or "br" or "identity";
+    /// <summary>Returns the content encodings that are not decoded, except <c>identity</c>.</summary>
+    public static IEnumerable<string> GetUnsupported(ICollection<string> encodings, bool isKumaCompatible) => isKumaCompatible
+        ? encodings.Where(encoding => encoding != "identity" && !IsDecodedByKuma(encodings))
+        : encodings.Where(encoding => encoding.ToLowerInvariant() is not ("gzip" or "x-gzip" or "deflate" or "br" or "identity"));
 
     public long BytesReceived => _layers[0].BytesRead;
 
@@ -64,11 +75,27 @@ internal sealed class DecompressingBodyReader
         }
     }
 
+    /// <summary>For exactly these header values, axios 0.32 calls zlib.createUnzip, which accepts the gzip and zlib formats.</summary>
+    private static bool IsDecodedByKuma(ICollection<string> encodings) => encodings.ToArray() is ["gzip" or "compress" or "deflate"];
+
+    /// <summary>A gzip header starts with 0x1F (RFC 1952, section 2.3.1).</summary>
+    private static Stream OpenGzipOrZLib(Stream input, byte firstByte) =>
+        firstByte == 0x1F ? new GZipStream(input, CompressionMode.Decompress) : new ZLibStream(input, CompressionMode.Decompress);
+
     /// <summary>
     /// Decodes "deflate", which RFC 9110, section 8.4.1.2 defines with a zlib wrapper. Some servers omit the wrapper, so the format is
     /// detected from the first byte.
     /// </summary>
-    private sealed class InflateStream(Stream compressed) : ReadFilterStream(compressed)
+    private static Stream OpenZLibOrDeflate(Stream input, byte firstByte)
+    {
+        // In a zlib header, the low nibble of the first byte is 8 (RFC 1950, section 2.2). A raw deflate stream starts this way
+        // only with a stored block, which is rare.
+        return (firstByte & 0x0F) == 8
+            ? new ZLibStream(input, CompressionMode.Decompress)
+            : new DeflateStream(input, CompressionMode.Decompress);
+    }
+
+    private sealed class FormatDetectingStream(Stream compressed, Func<Stream, byte, Stream> open) : ReadFilterStream(compressed)
     {
         private Stream? _decompressor;
 
@@ -78,13 +105,7 @@ internal sealed class DecompressingBodyReader
             {
                 var firstByte = new byte[1];
                 var bytesRead = await Inner.ReadAsync(firstByte, cancellationToken).ConfigureAwait(false);
-                var input = new PrefixedStream(firstByte.AsMemory(0, bytesRead), Inner);
-
-                // In a zlib header, the low nibble of the first byte is 8 (RFC 1950, section 2.2). A raw deflate stream starts this way
-                // only with a stored block, which is rare.
-                _decompressor = (firstByte[0] & 0x0F) == 8
-                    ? new ZLibStream(input, CompressionMode.Decompress)
-                    : new DeflateStream(input, CompressionMode.Decompress);
+                _decompressor = open(new PrefixedStream(firstByte.AsMemory(0, bytesRead), Inner), firstByte[0]);
             }
 
             return await _decompressor.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);

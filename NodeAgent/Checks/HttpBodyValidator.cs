@@ -52,14 +52,14 @@ internal sealed partial class HttpBodyValidator(HttpExpected expected, HttpConte
     /// Gets a value indicating whether the body may be an endless stream, such as audio, video or server-sent events. HTML and JSON
     /// responses are assumed to be finite unless the check has content expectations.
     /// </summary>
-    private bool MayBeUnbounded => !(headers.ContentLength <= MaxBodyBytes)
+    private bool MayBeUnbounded => !expected.KumaCompatible && !(headers.ContentLength <= MaxBodyBytes)
         && (expected.Text.Length > 0 || _jsonAssertions.Length > 0 || expected.MinBytes > 0
             || headers.ContentType?.MediaType is not ("text/html" or "application/xhtml+xml" or "application/json"));
 
     /// <summary>Reads until the body ends, the size limit is reached, or an unbounded body has met all expectations.</summary>
     public async Task ReadAsync(Stream stream, ProbeContext context)
     {
-        var body = new DecompressingBodyReader(stream, headers.ContentEncoding, MaxBodyBytes);
+        var body = new DecompressingBodyReader(stream, headers.ContentEncoding, MaxBodyBytes, expected.KumaCompatible);
         var buffer = ArrayPool<byte>.Shared.Rent(BufferBytes);
         using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(context.TimeoutToken);
         var resultFinalUs = 0L;
@@ -137,7 +137,7 @@ internal sealed partial class HttpBodyValidator(HttpExpected expected, HttpConte
 
         // The unwanted text or a JSON value could be in the part that was not searched.
         var needsWholeBody = expected.NotText.Length + expected.NotRegex.Length > 0 || _jsonAssertions.Any(assertion => !assertion.IsDone);
-        if (needsWholeBody && (_isTruncated || FormatUnsupportedEncodings().Length > 0))
+        if (needsWholeBody && (_isTruncated || (!expected.KumaCompatible && FormatUnsupportedEncodings().Length > 0)))
         {
             throw CheckException.Inconclusive(
                 $"cannot search the whole response body{(_isTruncated ? " (larger than 4 MiB)" : FormatUnsupportedEncodings())}");
@@ -159,10 +159,12 @@ internal sealed partial class HttpBodyValidator(HttpExpected expected, HttpConte
     }
 
     /// <summary>Returns a message suffix that lists unsupported content encodings, or an empty string if there are none.</summary>
-    private string FormatUnsupportedEncodings() =>
-        headers.ContentEncoding.Where(c => !DecompressingBodyReader.IsSupportedEncoding(c)).ToList() is { Count: > 0 } unsupported
-            ? $" (unsupported Content-Encoding {CheckReasonFormatter.Quote(string.Join(", ", unsupported))})"
-            : "";
+    private string FormatUnsupportedEncodings()
+    {
+        var unsupported = string.Join(", ", DecompressingBodyReader.GetUnsupported(headers.ContentEncoding, expected.KumaCompatible));
+        var mode = expected.KumaCompatible ? " with kuma-compatible = on" : "";
+        return unsupported.Length > 0 ? $" (unsupported Content-Encoding {CheckReasonFormatter.Quote(unsupported)}{mode})" : "";
+    }
 
     private void ProcessChunk(ReadOnlySpan<byte> chunk, bool isFinal)
     {

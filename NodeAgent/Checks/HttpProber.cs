@@ -52,7 +52,8 @@ internal sealed class HttpProber : IProber
         context.BeginStep("reading the response body");
         using var stream = await response.Content.ReadAsStreamAsync(context.TimeoutToken).ConfigureAwait(false);
         var body = new HttpBodyValidator(expected, response.Content.Headers, captureBody);
-        await body.ReadAsync(stream, context).ConfigureAwait(false);
+        var source = expected.KumaCompatible ? KumaCompatibility.WithIdleTimeout(stream, context) : stream;
+        await body.ReadAsync(source, context).ConfigureAwait(false);
         body.Validate();
         return body;
     }
@@ -64,7 +65,7 @@ internal sealed class HttpProber : IProber
         var method = expected.Method.Length == 0 ? HttpMethod.Get : HttpMethod.Parse(expected.Method);
         var originalUrl = ApplyHostHeader(target, expected);
         var url = originalUrl;
-        var cookies = new CookieJar();
+        var cookieJar = new CookieJar();
         for (var redirects = 0; ; redirects++)
         {
             var isSameOrigin = url.Authority == originalUrl.Authority && url.Scheme == originalUrl.Scheme;
@@ -76,6 +77,8 @@ internal sealed class HttpProber : IProber
                         + "request body to another origin; check that URL instead");
             }
 
+            // Uptime Kuma stores and sends cookies only over HTTPS.
+            var cookies = expected.KumaCompatible && url.Scheme == Uri.UriSchemeHttp ? new CookieJar() : cookieJar;
             using var request = CreateRequest(method, url, isSameOrigin ? expected : GetCrossOriginOptions(expected), hasBody, cookies);
             request.Options.Set(ConnectionInfoKey, new(context, url, new HostPort(endpoint.IdnHost, endpoint.Port), isSameOrigin));
             var startTimestamp = context.BeginStep(ProbeContext.HttpRequestStep);
@@ -84,6 +87,11 @@ internal sealed class HttpProber : IProber
             context.Result.Phases.FirstByteUs += Math.Max(
                 1, context.GetElapsedUs(startTimestamp) - (GetConnectionSetupUs(context) - connectionSetupUs));
             context.Result.Status = (int)response.StatusCode;
+            if (expected.KumaCompatible)
+            {
+                KumaCompatibility.ValidateHeaderSize(response);
+            }
+
             foreach (var cookie in GetHeaderValues(response, "Set-Cookie"))
             {
                 cookies.SetCookie(url, cookie, context.Now);
@@ -230,11 +238,14 @@ internal sealed class HttpProber : IProber
             : [];
 
     /// <summary>Returns the location to follow, or null if the response is not a redirect or the check expects this status code.</summary>
-    private static string? GetRedirectLocation(HttpResponseMessage response, HttpExpected expected) =>
-        (int)response.StatusCode is 301 or 302 or 303 or 307 or 308
-            && !expected.DisableRedirects && !expected.Statuses.Contains((int)response.StatusCode)
-            ? GetHeaderValues(response, "Location").FirstOrDefault(l => l.Length > 0)
-            : null;
+    private static string? GetRedirectLocation(HttpResponseMessage response, HttpExpected expected)
+    {
+        var status = (int)response.StatusCode;
+        var isRedirect = expected.KumaCompatible
+            ? status is >= 300 and <= 399
+            : status is 301 or 302 or 303 or 307 or 308 && !expected.Statuses.Contains(status);
+        return isRedirect && !expected.DisableRedirects ? GetHeaderValues(response, "Location").FirstOrDefault(l => l.Length > 0) : null;
+    }
 
     /// <summary>
     /// Redacts a URL for use in a check's reason, which is visible to viewers. Any query parameter or the fragment can contain a token.
@@ -305,6 +316,12 @@ internal sealed class HttpProber : IProber
         if (url.Scheme == Uri.UriSchemeHttps)
         {
             stream = await _dialer.TlsClient.AuthenticateAsync(stream, url.IdnHost, context, isSameOrigin).ConfigureAwait(false);
+        }
+
+        // Without redirects, axios uses the socket timeout of Node.js, which is an idle timeout for the headers too.
+        if (context.Task.Http is { KumaCompatible: true, DisableRedirects: true })
+        {
+            stream = KumaCompatibility.WithIdleTimeout(stream, context);
         }
 
         context.BeginStep(ProbeContext.HttpRequestStep);

@@ -1,7 +1,7 @@
 namespace ClusterMonitor.NodeAgent.Checks;
 
 /// <summary>Holds the task and the partial result of a running probe.</summary>
-internal sealed class ProbeContext(CheckTask task, TimeProvider timeProvider, CancellationToken timeoutToken)
+internal sealed class ProbeContext(CheckTask task, TimeProvider timeProvider, CancellationTokenSource timeoutSource)
 {
     /// <summary>The name of the step between sending an HTTP request and receiving the response headers.</summary>
     public const string HttpRequestStep = "HTTP request";
@@ -10,7 +10,10 @@ internal sealed class ProbeContext(CheckTask task, TimeProvider timeProvider, Ca
 
     public CheckTask Task { get; } = task;
 
-    public CancellationToken TimeoutToken { get; } = timeoutToken;
+    public CancellationToken TimeoutToken { get; } = timeoutSource.Token;
+
+    /// <summary>Gets the limit that cancels <see cref="TimeoutToken"/>, for use in error messages.</summary>
+    public int TimeoutMs { get; private set; } = task.TimeoutMs;
 
     public CheckResult Result { get; } = new()
     {
@@ -33,6 +36,15 @@ internal sealed class ProbeContext(CheckTask task, TimeProvider timeProvider, Ca
     {
         CurrentStep = step;
         return timeProvider.GetTimestamp();
+    }
+
+    /// <summary>Restarts the timeout, up to <paramref name="maxExtensionMs"/> after the original deadline.</summary>
+    public void RestartTimeout(int maxExtensionMs)
+    {
+        var totalMs = Task.TimeoutMs + maxExtensionMs;
+        var remainingMs = totalMs - (ElapsedUs / 1000);
+        TimeoutMs = remainingMs < Task.TimeoutMs ? totalMs : Task.TimeoutMs;
+        timeoutSource.CancelAfter((int)Math.Clamp(remainingMs, 0, Task.TimeoutMs));
     }
 
     /// <summary>Records a warning without failing the check.</summary>

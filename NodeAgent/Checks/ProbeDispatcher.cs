@@ -6,7 +6,7 @@ namespace ClusterMonitor.NodeAgent.Checks;
 internal sealed class ProbeDispatcher
 {
     /// <summary>The highest task version that the agent supports. See <see cref="CheckTask"/>.</summary>
-    public const int TaskVersion = 2;
+    public const int TaskVersion = 3;
 
     private readonly TimeProvider _timeProvider;
 
@@ -60,7 +60,7 @@ internal sealed class ProbeDispatcher
     public async Task<CheckResult> ProbeAsync(CheckTask task)
     {
         using var timeoutSource = new CancellationTokenSource(TimeSpan.FromMilliseconds(task.TimeoutMs), _timeProvider);
-        var context = new ProbeContext(task, _timeProvider, timeoutSource.Token);
+        var context = new ProbeContext(task, _timeProvider, timeoutSource);
         var result = context.Result;
         var startTimestamp = context.BeginStep("probe");
         try
@@ -99,7 +99,7 @@ internal sealed class ProbeDispatcher
 
         if (isTimedOut)
         {
-            return (CheckOutcome.Bad, $"{context.CurrentStep} timed out after {FormatSeconds(context.Task.TimeoutMs)}");
+            return (CheckOutcome.Bad, $"{context.CurrentStep} timed out after {FormatSeconds(context.TimeoutMs)}");
         }
 
         var cause = e.GetBaseException();

@@ -13,6 +13,9 @@ internal sealed class OnDemandCheckTracker
     /// <summary>The time added to the check timeout for communication with the agents.</summary>
     private const long RoundTripAllowanceMs = 3_000;
 
+    /// <summary>See <see cref="HttpExpected.KumaCompatible"/>.</summary>
+    private const long KumaTimeoutExtensionMs = 10_000;
+
     private readonly Dictionary<string, OnDemandRun> _runs = new(StringComparer.Ordinal);
     private int _lastRunId;
 
@@ -30,7 +33,8 @@ internal sealed class OnDemandCheckTracker
     {
         // Check names cannot contain '?', so this name is unique.
         var task = new CheckTask(check.Task) { Check = $"{check.Name}?{++_lastRunId}", Once = true, Poll = check.IsDevice };
-        var deadlineMs = now.MonotonicMs + task.TimeoutMs + RoundTripAllowanceMs;
+        var extensionMs = task.Http is { KumaCompatible: true } ? KumaTimeoutExtensionMs : 0;
+        var deadlineMs = now.MonotonicMs + task.TimeoutMs + extensionMs + RoundTripAllowanceMs;
         _runs.Add(task.Check, new OnDemandRun(check, task, locations, onCompleted, deadlineMs));
     }
 

@@ -28,6 +28,7 @@ internal static partial class HttpOptionsReader
             ? type
             : throw fields.CreateInvalidValueError("content-type", "a media type such as application/json");
         http.DisableRedirects = !fields.GetBoolean("follow-redirects", defaultValue: true);
+        http.KumaCompatible = fields.GetBoolean("kuma-compatible", defaultValue: false);
         http.Text = ReadText(fields, "text");
         http.NotText = ReadText(fields, "not-text");
         http.Regex = ReadRegex(fields, "regex");

@@ -28,8 +28,12 @@ internal sealed record ProbeLocation(
         : CheckKinds.Contains((int)kind);
 
     /// <summary>Returns false if the agent would ignore a setting of the task, and would therefore test a weaker condition.</summary>
-    public bool Supports(CheckTask task) =>
-        Supports(task.Kind) && (TaskVersion >= 1 || !RequiresVersion1(task)) && (TaskVersion >= 2 || !RequiresVersion2(task));
+    public bool Supports(CheckTask task) => Supports(task.Kind)
+        && (TaskVersion >= 1 || !RequiresVersion1(task))
+        && (TaskVersion >= 2 || !RequiresVersion2(task))
+        && (TaskVersion >= 3 || !RequiresVersion3(task));
+
+    private static bool RequiresVersion3(CheckTask task) => task.Http is { KumaCompatible: true };
 
     private static bool RequiresVersion2(CheckTask task) => task.Tls is { Insecure: true }
         || task.Exchange is { SendBytes.IsEmpty: false } or { ExpectBytes.IsEmpty: false }

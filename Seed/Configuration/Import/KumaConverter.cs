@@ -222,11 +222,7 @@ internal sealed class KumaConverter
                 + string.Join(", ", groups.Select(group => group.GetRaw("name"))));
         }
 
-        _plan.WarnAboutHttp(
-            _checks.Values,
-            "unlike Uptime Kuma, HTTP checks keep cookies without TLS, decode Brotli, accept headers over 16 KiB, do not follow "
-                + "redirects with status 300, and do not extend the timeout by 10s for a slow body; "
-                + "compare the states in both products after the import");
+        _plan.WarnAboutHttp(_checks.Values);
         _plan.Warn(
             "history, users, API keys and settings are not imported, and reminders follow grouping.repeat (default 4h); "
                 + "add users and tokens again");

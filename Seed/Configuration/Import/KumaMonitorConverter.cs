@@ -26,9 +26,6 @@ internal sealed partial class KumaMonitorConverter(SourceRecord monitor, Planned
     /// <summary>The Accept header of Uptime Kuma without its image and signed exchange types.</summary>
     private const string DefaultAccept = "text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8";
 
-    /// <summary>Uptime Kuma fails if a response stalls. With a size limit, a probe also waits for the end of the body.</summary>
-    private const string MaxResponseSize = "1GiB";
-
     private static readonly string[] PrivateSuffixes =
         ["arpa", "corp", "example", "home", "internal", "invalid", "lan", "local", "localdomain", "localhost", "svc", "test"];
 
@@ -191,7 +188,7 @@ internal sealed partial class KumaMonitorConverter(SourceRecord monitor, Planned
         check.SetStatuses(statuses.Count > 0 ? statuses : throw Unsupported("it accepts no status code"));
         check.NoteWeakerIf(
             monitor.IsTrue("cache_bust"), "no cache-busting parameter is sent, so a cache can hide a failure; use an uncached URL");
-        check.Set("max-size", MaxResponseSize);
+        check.Body["kuma-compatible"] = true;
         check.Set("ip-family", monitor["ip_family"]);
         SetCredentials();
         check.NoteRedirects();

@@ -106,12 +106,15 @@ internal static partial class PlannedEntryExtensions
         "the response is decoded with its declared charset instead of UTF-8; if the server declares the wrong one, use ASCII text");
 
     /// <param name="clientDifferences">Describes how the HTTP client of the source product differs from a probe.</param>
-    public static void WarnAboutHttp(this ImportPlan plan, IEnumerable<PlannedEntry> checks, string clientDifferences)
+    public static void WarnAboutHttp(this ImportPlan plan, IEnumerable<PlannedEntry> checks, string? clientDifferences = null)
     {
         if (checks.Any(check => !check.IsSkipped && check.Body.ContainsKey("http")))
         {
             plan.Warn("HTTP checks send the User-Agent ClusterMonitor by default; update firewall rules that depend on it");
-            plan.Warn(clientDifferences);
+            if (clientDifferences is not null)
+            {
+                plan.Warn(clientDifferences);
+            }
         }
     }
 

@@ -145,11 +145,7 @@ public sealed class HttpCompatibilityTests
         await ProbeHelpers.ProbeHttpAsync($"{server.Url}a/", e => e.Text = "hello").AssertPassedAsync();
     }
 
-    private static LoopbackServer CreateServer(string head, byte[] body) => LoopbackServer.StreamResponse(
-        $"{head}Content-Length: {body.Length}\r\n\r\n",
-        async (stream, cancellationToken) => await stream.WriteAsync(body, cancellationToken));
-
-    private static byte[] Compress(byte[] plain, string contentEncoding)
+    internal static byte[] Compress(byte[] plain, string contentEncoding)
     {
         var compressed = new MemoryStream();
         using (Stream compressor = contentEncoding switch
@@ -165,6 +161,10 @@ public sealed class HttpCompatibilityTests
 
         return compressed.ToArray();
     }
+
+    private static LoopbackServer CreateServer(string head, byte[] body) => LoopbackServer.StreamResponse(
+        $"{head}Content-Length: {body.Length}\r\n\r\n",
+        async (stream, cancellationToken) => await stream.WriteAsync(body, cancellationToken));
 
     /// <summary>Runs after the parallel tests, because it measures the allocations of the whole process.</summary>
     [Collection(nameof(MemoryTests))]

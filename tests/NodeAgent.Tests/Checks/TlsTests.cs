@@ -32,6 +32,21 @@ public sealed class TlsTests : IDisposable
     }
 
     [Fact]
+    public async Task Kuma_compatible_check_keeps_cookies_over_TLS()
+    {
+        await using var server = CreateServer(CreateCertificate(90), async (stream, cancellationToken) =>
+        {
+            var request = await LoopbackServer.ReadRequestAsync(stream, cancellationToken);
+            var response = request.Contains("Cookie: a=b", StringComparison.Ordinal)
+                ? "HTTP/1.1 204 No Content\r\n\r\n"
+                : "HTTP/1.1 302 Found\r\nLocation: /\r\nSet-Cookie: a=b\r\n\r\n";
+            await stream.WriteAsync(Encoding.ASCII.GetBytes(response), cancellationToken);
+        });
+        var task = ProbeHelpers.CreateHttpTask($"https://web.test:{server.Port}/", http => http.KumaCompatible = true);
+        await ProbeHelpers.ProbeAsync(task, caFiles: TrustedCaPath).AssertPassedAsync();
+    }
+
+    [Fact]
     public async Task Insecure_check_accepts_any_certificate_and_warns_only_on_request()
     {
         await using var server = CreateServer(CreateCertificate(-2.5, "router.test"));

@@ -99,6 +99,14 @@ public sealed class CheckOptionsTests : ConfigTestBase
     }
 
     [Fact]
+    public void Kuma_compatibility_requires_task_version_3()
+    {
+        var task = Read(Http + "kuma-compatible = on");
+        Assert.False((OldAgent with { TaskVersion = 2 }).Supports(task));
+        Assert.True((OldAgent with { TaskVersion = 3 }).Supports(task));
+    }
+
+    [Fact]
     public void Reads_the_options_of_other_types()
     {
         Assert.Equal("PING\r\n\\n\\d", Read("""tcp = "a:1", send = "PING\\r\\n\\\\n\\d" """).Exchange.Send);

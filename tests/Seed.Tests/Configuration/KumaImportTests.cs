@@ -151,7 +151,7 @@ public sealed class KumaImportTests : CheckImportTestBase
     [InlineData("""url = "http://a.example/", ignoreTls = 1, expiryNotification = 1""", "tls-insecure = true, min-days-valid = 0")]
     [InlineData("""url = "http://a.example/", expiryNotification = 1""", "min-days-valid = 21")]
     [InlineData("method = GET", "headers.Accept = \"text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8\"")]
-    [InlineData("type = keyword, keyword = ok", "text = ok, max-size = 1GiB")]
+    [InlineData("type = keyword, keyword = ok", "text = ok, kuma-compatible = true")]
     [InlineData("headers.Accept = text/plain", "headers.Accept = text/plain")]
     [InlineData("headers.Content-Type = application/json", "headers.Content-Type = application/json")]
     [InlineData("type = ping, hostname = a, timeout = 48", "timeout = 10s")]
