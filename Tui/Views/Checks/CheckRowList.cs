@@ -1,4 +1,5 @@
 using ClusterMonitor.Tui.Forms.Config;
+using ClusterMonitor.Tui.Views.Alerts;
 
 namespace ClusterMonitor.Tui.Views.Checks;
 
@@ -9,6 +10,8 @@ internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.N
 
     private readonly Dictionary<string, ServiceInfo> _byName = new(StringComparer.Ordinal);
     private List<ServiceInfo> _paused = [];
+    private HashSet<string> _alertingNames = [];
+    private int _alertsVersion = -1;
     private ulong _incarnation;
     private long _version;
     private string _nextPage = "";
@@ -82,6 +85,26 @@ internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.N
         UpdateRows();
     }
 
+    /// <summary>A custom rule can fire for a check that is up and has no warning.</summary>
+    public void SetAlerts(IEnumerable<AlertInfo> alerts, int version)
+    {
+        if (version == _alertsVersion)
+        {
+            return;
+        }
+
+        _alertsVersion = version;
+        var names = alerts.Where(alert => alert.State is AlertState.Firing or AlertState.Unknown)
+            .Select(AlertKeys.GetCheckName)
+            .OfType<string>()
+            .ToHashSet(StringComparer.Ordinal);
+        if (!names.SetEquals(_alertingNames))
+        {
+            _alertingNames = names;
+            UpdateRows();
+        }
+    }
+
     public void SetFilter(string text)
     {
         Filter = text;
@@ -117,11 +140,11 @@ internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.N
         }
     }
 
-    private static int GetSortRank(ServiceInfo check) => check.Standing.State switch
+    private int GetSortRank(ServiceInfo check) => check.Standing.State switch
     {
         _ when CheckFilter.IsPaused(check) => 4,
         AvailabilityDown => 0,
-        _ when CheckFilter.IsDegraded(check) || check.HasWarning => 1,
+        _ when CheckFilter.IsDegraded(check) || check.HasWarning || _alertingNames.Contains(check.Name) => 1,
         AvailabilityUp => 3,
         _ => 2,
     };

@@ -104,6 +104,7 @@ internal sealed class ChecksView : IView, IEntryList
         {
             if (response is ChecksFrame frame)
             {
+                _list.SetAlerts(state.Alerts.Alerts, state.Alerts.Version);
                 _list.ApplyFrame(frame);
                 if (_list.Selected is { } check && check.Name == _addedName)
                 {
@@ -151,6 +152,7 @@ internal sealed class ChecksView : IView, IEntryList
 
     public void Draw(Screen screen, Rect area, AppState state, Theme theme)
     {
+        _list.SetAlerts(state.Alerts.Alerts, state.Alerts.Version);
         _history.IsVisible = false;
         var (upper, lower) = area.Height >= MinHeightForLocations && ActiveCheck is { } current
             ? area.SplitTop(area.Height - 4 - Math.Clamp(LocationsTable.GetListed(current).Count, 1, area.Height / 5))

@@ -39,6 +39,21 @@ public sealed class ChecksViewTests : ViewTestBase
     }
 
     [Fact]
+    public void A_check_that_is_up_sorts_above_healthy_ones_while_it_has_an_alert()
+    {
+        string[] names = ["healthy-site", "slow-site"];
+        var checks = names.Select(name => new ServiceInfo { Name = name, Standing = new NodeStanding { State = AvailabilityUp } });
+        _state.View.GetRequests(_state).First().OnResponse(new ChecksFrame { Full = true, Services = { checks } });
+        var alert = new AlertInfo { Id = "a1", NodeId = "service:slow-site", State = AlertState.Firing };
+
+        _state.Alerts.Apply(new AlertsFrame { Full = true, Version = 1, Alerts = { alert } });
+        Assert.Matches("slow-site .*\n. healthy-site", ScreenText);
+
+        _state.Alerts.Apply(new AlertsFrame { Full = true, Version = 2 });
+        Assert.Matches("healthy-site .*\n. slow-site", ScreenText);
+    }
+
+    [Fact]
     public void A_check_that_is_up_sorts_above_healthy_ones_while_it_has_a_warning()
     {
         string[] names = ["healthy-site", "slow-site"];
