@@ -209,7 +209,7 @@ internal static class AgentCommand
         var applications = CreateApplicationCollector(options.Settings, machine, timeProvider, trustedRoots);
         var helper = new HelperClient(GetHostRoot(options.Settings), timeProvider);
         var logRules = new LogRuleCollector(helper, Path.Combine(directory, "log-rules"), timeProvider);
-        var cloneWarning = new CloneWarningCollector(directory);
+        var cloneWarning = new CloneWarningCollector(directory, isEnabled: options.Fingerprint is not null);
         ICollector[] additionalCollectors =
             [new CheckCollector(checks), customMetrics, new JobCollector(jobs, timeProvider), applications, logRules, cloneWarning];
         var source = new CollectorSet(

@@ -3,14 +3,14 @@ using ClusterMonitor.NodeAgent.Collectors;
 namespace ClusterMonitor.NodeAgent.Profile;
 
 /// <summary>Reports a possible clone as a collector error, which raises an alert until an operator deletes the marker file.</summary>
-internal sealed class CloneWarningCollector(string directory) : ICollector
+internal sealed class CloneWarningCollector(string directory, bool isEnabled) : ICollector
 {
     public const string FileName = "possible-clone";
 
     private readonly string _path = Path.GetFullPath(Path.Combine(directory, FileName));
 
     // The marker is only created before sampling starts, so a missing file is not polled.
-    private bool _hasMarker = true;
+    private bool _hasMarker = isEnabled;
 
     public string Name => "identity";
 

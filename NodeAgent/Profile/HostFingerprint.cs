@@ -122,8 +122,16 @@ internal sealed record HostFingerprint(string HostName, string MachineId, string
             return null;
         }
 
+        // DHCP can set the host name if there is no static one, and Docker mounts a new file for each container.
+        var staticName = ReadOptional(path).Split('\n').FirstOrDefault(line => line is [not '#', ..], "").Trim().Split('.')[0];
+        var isMounted = ReadOptional(Path.Combine(root, "proc/self/mountinfo")).Contains($" {path} ", StringComparison.Ordinal);
+        if (staticName is "" or "localhost" || isMounted)
+        {
+            return null;
+        }
+
         // A host name that predates the join means that the node name was chosen with --name.
-        return File.GetLastWriteTimeUtc(path) > joinedUtc || Differs(ReadOptional(path).Split('.')[0], HostName) ? "host name" : null;
+        return File.GetLastWriteTimeUtc(path) > joinedUtc || Differs(staticName, HostName) ? "host name" : null;
     }
 
     /// <summary>Returns null if the addresses are unknown. Adding or removing an interface does not prevent a match.</summary>

@@ -112,7 +112,7 @@ public sealed class CloneDetectionTests : IDisposable
     public void A_possible_clone_is_a_collector_error_until_the_marker_is_deleted()
     {
         CloneWarningCollector.WriteMarker(_root, "the MAC address changed");
-        using var collectors = new CollectorSet([new CloneWarningCollector(_root)], TimeProvider.System, _ => { });
+        using var collectors = new CollectorSet([new CloneWarningCollector(_root, isEnabled: true)], TimeProvider.System, _ => { });
         collectors.Collect();
         collectors.Collect();
         Assert.Contains("possible clone: the MAC address changed", Assert.Single(collectors.Failures));
@@ -120,6 +120,36 @@ public sealed class CloneDetectionTests : IDisposable
         File.Delete(Path.Combine(_root, CloneWarningCollector.FileName));
         collectors.Collect();
         Assert.Empty(collectors.Failures);
+    }
+
+    [Fact]
+    public void The_marker_is_ignored_if_clone_detection_is_off()
+    {
+        CloneWarningCollector.WriteMarker(_root, "the MAC address changed");
+        using var collectors = new CollectorSet([new CloneWarningCollector(_root, isEnabled: false)], TimeProvider.System, _ => { });
+        collectors.Collect();
+        collectors.Collect();
+        Assert.Empty(collectors.Failures);
+    }
+
+    [Theory]
+    [InlineData("localhost.localdomain", false)]
+    [InlineData("# Managed by Ansible\n\nhost-7", false)]
+    [InlineData("host-7", true)]
+    public void An_upgraded_node_with_a_custom_name_is_not_a_possible_clone(string staticName, bool isRecreatedContainer)
+    {
+        SetMachine("id-1", "mac-1");
+        WriteFile("etc/hostname", staticName);
+        Join("web-1", "id-1", "mac-1");
+        File.Delete(Path.Combine(Data.GetAgentDirectory("web-1"), HostFingerprint.FileName));
+        if (isRecreatedContainer)
+        {
+            var path = Path.Combine(_root, "etc/hostname");
+            WriteFile("proc/self/mountinfo", $"36 25 254:0 /var/lib/docker/containers/1/hostname {path} rw - ext4 /dev/vda1 rw");
+            File.SetLastWriteTimeUtc(path, File.GetLastWriteTimeUtc(path).AddDays(1));
+        }
+
+        Assert.Null(ReadOptions("host-7").FindAmbiguousChange());
     }
 
     [Fact]
