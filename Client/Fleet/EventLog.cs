@@ -26,6 +26,23 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
 
     public bool IsLoaded { get; private set; }
 
+    /// <summary>Clears the log if it has entries after the specified time, so that they are reloaded after a clock correction.</summary>
+    public void ResetIfAheadOf(long timeMs)
+    {
+        if (Lines.Count == 0 || Lines[0].TimeMs <= timeMs)
+        {
+            return;
+        }
+
+        Lines.Clear();
+        _alertKeys.Clear();
+        _changeKeys.Clear();
+        _eventKeys.Clear();
+        _actions.Clear();
+        _latestAlertMs = 0;
+        LatestTransitionMs = 0;
+    }
+
     /// <summary>Adds the events that are not yet in the log.</summary>
     /// <returns>The added entries, oldest first.</returns>
     public IReadOnlyList<EventLine> Append(EventsAnswer response)

@@ -7,11 +7,12 @@ namespace ClusterMonitor.Seed.Common;
 internal static class ClockFile
 {
     /// <summary>Creates a monitor that continues from the seed's previous run. Must be called before the databases are written.</summary>
-    public static ClockMonitor Load(DataFolder folder, TimeProvider time)
+    public static ClockMonitor Load(DataFolder folder, TimeProvider time, ReferenceClocks? references = null)
     {
         try
         {
-            return new ClockMonitor(time, JsonSerializer.Deserialize(File.ReadAllBytes(GetPath(folder)), ClockJson.Default.ClockState));
+            var saved = JsonSerializer.Deserialize(File.ReadAllBytes(GetPath(folder)), ClockJson.Default.ClockState);
+            return new ClockMonitor(time, saved, references);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException or ArgumentOutOfRangeException)
         {
@@ -19,11 +20,11 @@ internal static class ClockFile
             var journal = new FileInfo(folder.SeedDatabaseFile);
             if (!journal.Exists || journal.LastWriteTimeUtc > time.GetUtcNow())
             {
-                return new ClockMonitor(time);
+                return new ClockMonitor(time, saved: null, references);
             }
 
             var modifiedMs = new DateTimeOffset(journal.LastWriteTimeUtc).ToUnixTimeMilliseconds();
-            return new ClockMonitor(time, new ClockState(modifiedMs, 0, 0, 0, []));
+            return new ClockMonitor(time, new ClockState(modifiedMs, 0, 0, 0, []), references);
         }
     }
 

@@ -3,13 +3,16 @@ namespace ClusterMonitor.Seed.Common;
 /// <summary>The state of a <see cref="ClockMonitor"/> that survives a restart.</summary>
 /// <param name="TrustedMs">The last accepted system time, advanced by the time that the seed has run since then.</param>
 /// <param name="PendingJumpMs">The jump that is waiting to be accepted, which is negative if backward, or 0 if there is none.</param>
-/// <param name="WaitedMs">How long the seed has run since that jump.</param>
+/// <param name="WaitedMs">How long the seed has run since that jump, or since the reference clocks last contradicted it.</param>
 /// <param name="JumpStartMs">The trusted time at the last forward jump.</param>
 /// <param name="AcceptedJumpsMs">The most recently accepted forward jumps.</param>
 internal sealed record ClockState(long TrustedMs, long PendingJumpMs, long WaitedMs, long JumpStartMs, long[] AcceptedJumpsMs)
 {
     /// <summary>Gets the estimated error of the system clock, assuming that the last jump was wrong.</summary>
     public long LeadMs { get; init; }
+
+    /// <summary>Gets the system time at the seed's first start, or 0 if it is unknown.</summary>
+    public long FirstStartMs { get; init; }
 }
 
 /// <summary>
@@ -24,7 +27,7 @@ internal sealed class ClockMonitor : TimeProvider
     /// <summary>Allows time for NTP to correct the clock and for other seeds to connect.</summary>
     public static readonly TimeSpan StartupDelay = TimeSpan.FromMinutes(5);
 
-    /// <summary>The run time after which a forward clock jump is accepted as correct, for example because the host was off.</summary>
+    /// <summary>The run time before a confirmed jump is accepted. A faulty time server can mislead all hosts at once.</summary>
     public static readonly TimeSpan JumpTimeout = TimeSpan.FromDays(1);
 
     /// <summary>How far in the future a recorded time must be to trigger a correction.</summary>
@@ -32,29 +35,39 @@ internal sealed class ClockMonitor : TimeProvider
 
     private const int MaxAcceptedJumps = 16;
 
+    private const long MaxDriftTicks = TimeSpan.TicksPerSecond;
+
     private static readonly TimeSpan PeerTimeout = TimeSpan.FromHours(1);
 
     private readonly Lock _lock = new();
     private readonly TimeProvider _system;
     private readonly long _startTimestamp;
     private readonly long _previousLeadMs;
+    private readonly ReferenceClocks _references;
     private readonly Dictionary<string, (DateTimeOffset Time, long Timestamp)> _peers = new(StringComparer.Ordinal);
     private TimeSpan[] _acceptedJumps = [];
+    private DateTimeOffset _firstStart;
     private DateTimeOffset _trusted;
     private TimeSpan _uptime;
     private TimeSpan _pendingJump;
     private TimeSpan _waited;
     private long _jumpStartMs;
+    private volatile bool _hasJumped;
+
+    /// <summary>The system time minus the uptime at the last update, or 0 while a backward jump is ignored.</summary>
+    private long _originTicks;
 
     /// <summary>The part of the system clock's lead that already existed at startup.</summary>
     private TimeSpan _downtime;
 
     /// <param name="saved">The state of the previous run, or null to trust the system clock.</param>
-    public ClockMonitor(TimeProvider system, ClockState? saved = null)
+    public ClockMonitor(TimeProvider system, ClockState? saved = null, ReferenceClocks? references = null)
     {
         _system = system;
         _startTimestamp = system.GetTimestamp();
         _trusted = system.GetUtcNow();
+        _references = references ?? new ReferenceClocks(system);
+        _firstStart = saved is null ? _trusted : DateTimeOffset.FromUnixTimeMilliseconds(saved.FirstStartMs);
         if (saved is not null)
         {
             var trusted = DateTimeOffset.FromUnixTimeMilliseconds(saved.TrustedMs);
@@ -85,6 +98,8 @@ internal sealed class ClockMonitor : TimeProvider
 
     public override long TimestampFrequency => _system.TimestampFrequency;
 
+    private bool IsLastingForwardJump => _pendingJump > TimeSpan.Zero && _waited >= JumpTimeout;
+
     /// <summary>Returns <paramref name="time"/> if it is the seed's clock; otherwise, a monitor that starts now.</summary>
     public static ClockMonitor From(TimeProvider time) => time as ClockMonitor ?? new ClockMonitor(time);
 
@@ -96,6 +111,12 @@ internal sealed class ClockMonitor : TimeProvider
     /// <summary>Returns the system time, ignoring a backward jump that has not been accepted.</summary>
     public override DateTimeOffset GetUtcNow()
     {
+        var systemTime = _system.GetUtcNow();
+        if (Math.Abs(systemTime.UtcTicks - GetElapsedTime(_startTimestamp).Ticks - Volatile.Read(ref _originTicks)) < MaxDriftTicks)
+        {
+            return systemTime;
+        }
+
         lock (_lock)
         {
             var now = Update();
@@ -104,12 +125,20 @@ internal sealed class ClockMonitor : TimeProvider
     }
 
     /// <summary>Returns the earliest time that may be correct. Data may be deleted only if it has expired by this time.</summary>
-    public DateTimeOffset GetRetentionTime()
+    /// <param name="period">
+    /// The retention period, if known. Once a forward jump is older than that, all earlier data has expired whichever time is correct.
+    /// </param>
+    public DateTimeOffset GetRetentionTime(TimeSpan? period = null)
     {
         lock (_lock)
         {
             var now = Update();
             var earliest = now < _trusted ? now : _trusted;
+            if (_pendingJump > TimeSpan.Zero && _waited - JumpTimeout >= period)
+            {
+                earliest += _pendingJump;
+            }
+
             return FindPeerBehind(earliest)?.Time ?? earliest;
         }
     }
@@ -134,15 +163,35 @@ internal sealed class ClockMonitor : TimeProvider
         lock (_lock)
         {
             _peers[name] = (DateTimeOffset.FromUnixTimeMilliseconds(timeMs), GetTimestamp());
+
+            // A seed that ignores the same backward jump does not report its system time.
+            if (_pendingJump > TimeSpan.Zero)
+            {
+                _references.Record(name, timeMs);
+            }
         }
     }
 
-    public bool IsBehindPeer()
+    public void RecordAgentTime(string name, long timeMs)
+    {
+        if (!_hasJumped)
+        {
+            return;
+        }
+
+        lock (_lock)
+        {
+            _references.Record(name, timeMs);
+        }
+    }
+
+    /// <summary>Returns whether the system clock is behind the trusted time or another seed.</summary>
+    public bool IsBehind()
     {
         lock (_lock)
         {
             var now = Update();
-            return _peers.Values.Any(
+            return now < _trusted || _peers.Values.Any(
                 peer => GetElapsedTime(peer.Timestamp) is var age && age < PeerTimeout && peer.Time + age > now + MaxSkew);
         }
     }
@@ -155,7 +204,8 @@ internal sealed class ClockMonitor : TimeProvider
             return new ClockState(
                 _trusted.ToUnixTimeMilliseconds(), ToMs(_pendingJump), ToMs(_waited), _jumpStartMs, [.. _acceptedJumps.Select(ToMs)])
             {
-                LeadMs = ToMs(lead - _downtime > MaxSkew ? lead - _downtime : lead),
+                LeadMs = IsLastingForwardJump ? 0 : ToMs(lead - _downtime > MaxSkew ? lead - _downtime : lead),
+                FirstStartMs = _firstStart.ToUnixTimeMilliseconds(),
             };
         }
     }
@@ -189,18 +239,16 @@ internal sealed class ClockMonitor : TimeProvider
                     + "the clock or, if it is correct, stop the seed and delete seed/clock.json in the data directory";
             }
 
-            var remaining = Quantity.FormatCount((int)Math.Ceiling((JumpTimeout - _waited).TotalHours), "more hour");
-            if (lead - _downtime > MaxSkew)
+            if (lead - _downtime > MaxSkew && (!IsLastingForwardJump || lead > JumpTimeout))
             {
-                return $"the system clock jumped forward by more than {MaxSkew.TotalMinutes} minutes; expired data is kept until the "
-                    + $"clock is corrected or the seed has run for {remaining}";
+                return $"the system clock jumped forward by more than {MaxSkew.TotalMinutes} minutes; {DescribeRetentionDelay(now)}";
             }
 
             // A shorter downtime also delays retention, but is too common for a warning.
             if (lead > JumpTimeout)
             {
                 return $"the seed was offline for {Quantity.FormatCount((int)Math.Round(lead.TotalDays), "day")}, or the system clock is "
-                    + $"ahead; expired data is kept until the clock is corrected or the seed has run for {remaining}";
+                    + $"ahead; {DescribeRetentionDelay(now)}";
             }
 
             return FindPeerBehind(now) is { } peer
@@ -214,6 +262,15 @@ internal sealed class ClockMonitor : TimeProvider
 
     private static TimeSpan Min(TimeSpan a, TimeSpan b) => a < b ? a : b;
 
+    private string DescribeRetentionDelay(DateTimeOffset now) => _references.AgreeWith(now) switch
+    {
+        true => "expired data is kept until the clock is corrected or the seed has run for "
+            + Quantity.FormatCount((int)Math.Ceiling((JumpTimeout - _waited).TotalHours), "more hour"),
+        false => "expired data is kept longer because other hosts or NTP report a different time; synchronize the clocks",
+        null => "expired data is kept longer until NTP or another host confirms the time; to confirm it yourself, stop the seed and "
+            + "delete seed/clock.json in the data directory",
+    };
+
     /// <summary>Advances the trusted time, and returns the system time.</summary>
     private DateTimeOffset Update()
     {
@@ -226,9 +283,19 @@ internal sealed class ClockMonitor : TimeProvider
         if (lead.Duration() <= MaxSkew)
         {
             Accept(now);
-            return now;
+        }
+        else
+        {
+            UpdateJump(now, lead);
         }
 
+        Volatile.Write(ref _originTicks, now < _trusted ? 0 : now.UtcTicks - _uptime.Ticks);
+        return now;
+    }
+
+    private void UpdateJump(DateTimeOffset now, TimeSpan lead)
+    {
+        _hasJumped = true;
         if (Math.Sign(lead.Ticks) != Math.Sign(_pendingJump.Ticks))
         {
             _pendingJump = lead;
@@ -236,24 +303,41 @@ internal sealed class ClockMonitor : TimeProvider
             _jumpStartMs = lead > TimeSpan.Zero ? _trusted.ToUnixTimeMilliseconds() : 0;
         }
 
+        var isConfirmed = _references.AgreeWith(now);
+        if (isConfirmed == false)
+        {
+            _waited = TimeSpan.Zero;
+        }
+
         if (lead > TimeSpan.Zero)
         {
-            UpdateForwardJump(lead);
+            UpdateForwardJump(lead, isConfirmed == true);
         }
-        else if (-lead <= Min(_waited, JumpTimeout) || RevertsAcceptedJump(-lead))
+        else if ((isConfirmed == true && _waited >= JumpTimeout) || -lead <= Min(_waited, JumpTimeout)
+            || RevertsAcceptedJump(-lead) || HasOutlastedInitialTime())
         {
             Accept(now);
         }
-
-        return now;
     }
 
-    private void UpdateForwardJump(TimeSpan lead)
+    private void UpdateForwardJump(TimeSpan lead, bool isConfirmed)
     {
         _pendingJump = Min(_pendingJump, lead);
         _downtime = Min(_downtime, lead);
         if (_waited < JumpTimeout)
         {
+            return;
+        }
+
+        if (!isConfirmed)
+        {
+            // Restart the wait after a further jump, or retention would never catch up with it.
+            if (lead - _pendingJump > JumpTimeout)
+            {
+                _pendingJump = lead;
+                _waited = TimeSpan.Zero;
+            }
+
             return;
         }
 
@@ -269,8 +353,14 @@ internal sealed class ClockMonitor : TimeProvider
     private bool RevertsAcceptedJump(TimeSpan backwardJump) =>
         Array.Exists(_acceptedJumps, jump => backwardJump <= jump + MaxSkew && backwardJump >= jump * 0.9);
 
+    // The time at the first start was trusted without evidence, so it yields to a time that has been in effect for longer.
+    private bool HasOutlastedInitialTime() => _waited >= StartupDelay && _waited > _trusted - _waited - _firstStart;
+
     private void Accept(DateTimeOffset now)
     {
+        _hasJumped = false;
+        _references.Clear();
+        _firstStart = now < _firstStart ? now : _firstStart;
         _trusted = now;
         _pendingJump = TimeSpan.Zero;
         _downtime = TimeSpan.Zero;

@@ -9,7 +9,7 @@ internal static class TokenLifetimeCorrector
     public static void Correct(AccountStore accounts, ClockMonitor clock, string author)
     {
         // If this seed's clock were behind, valid tokens would expire early on all seeds.
-        if (clock.IsStarting || clock.GetWarning().Length > 0 || clock.IsBehindPeer())
+        if (clock.IsStarting || clock.IsBehind())
         {
             return;
         }

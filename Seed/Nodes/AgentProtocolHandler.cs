@@ -301,6 +301,11 @@ internal sealed class AgentProtocolHandler(
             return;
         }
 
+        if (sample.SentMs != 0 && Hello is { } hello && dependencies.Clock is ClockMonitor clock)
+        {
+            clock.RecordAgentTime(hello.Name, sample.SentMs);
+        }
+
         var now = NowMs;
         vitals.TakenToSeedMs = now - sample.TimeMs;
         var sampled = new NodeSampleReceived(nodeId, sample.Incarnation, schema, _sampleBuffer.LatestSample!, vitals)

@@ -1,4 +1,5 @@
 using ClusterMonitor.Hosting.Seeds;
+using ClusterMonitor.NodeAgent.Collectors.Linux;
 using ClusterMonitor.NodeAgent.Profile;
 using ClusterMonitor.Seed.Alerts;
 using ClusterMonitor.Seed.Configuration.Shared;
@@ -53,8 +54,9 @@ internal sealed record SeedOptions(MonitorSettings Settings, DataFolder Folder, 
                 "monitor.seed.storage.provider", "SQLite.MS unless monitor.seed.storage.connection-string is set");
         }
 
-        var clock = ClockFile.Load(folder, context.Time);
-        return new SeedOptions(settings, folder, settings.GetNodeName("monitor.name", hostName), clock, context.Random)
+        var name = settings.GetNodeName("monitor.name", hostName);
+        var clock = ClockFile.Load(folder, context.Time, new ReferenceClocks(context.Time, name, ClockStatus.GetSynchronizedTime));
+        return new SeedOptions(settings, folder, name, clock, context.Random)
         {
             GetEnvironmentVariable = context.Environment.GetValueOrDefault,
             GetDiskUsage = DataDiskUsage.CreateUsageProvider(folder),

@@ -27,8 +27,13 @@ internal static class EventsCommand
             var query = new EventsQuery { FromMs = from, ToMs = isFollowing ? long.MaxValue : to };
             async Task<IReadOnlyList<EventLine>> ReadEventsAsync()
             {
+                // An event that was recorded while the seed's clock was ahead must not hide the events after the correction.
+                var maxFromMs = Math.Max(from, run.Context.Time.GetUtcNow().AddMinutes(-1).ToUnixTimeMilliseconds());
+                var actionsQuery = log.CreateActionsQuery(from, query.ToMs);
+                actionsQuery.FromMs = Math.Min(actionsQuery.FromMs, maxFromMs);
+                query.FromMs = Math.Min(query.FromMs, maxFromMs);
                 var changes = await EventPager.ReadAllAsync(page => link.AskAsync<EventsAnswer>(page), query).ConfigureAwait(false);
-                var actions = await link.AskAsync<object>(log.CreateActionsQuery(from, query.ToMs)).ConfigureAwait(false);
+                var actions = await link.AskAsync<object>(actionsQuery).ConfigureAwait(false);
                 if (actions is QueryRefused refused)
                 {
                     run.Context.WriteError($"failed to load node actions: {refused.Text}");
@@ -40,6 +45,7 @@ internal static class EventsCommand
                 if (!isJson && actions is AlertsAnswer)
                 {
                     var alerts = log.CreateAlertsQuery(from, query.ToMs);
+                    alerts.FromMs = Math.Min(alerts.FromMs, maxFromMs);
                     added.AddRange(log.AppendAlerts(alerts, await link.AskAsync<AlertsAnswer>(alerts).ConfigureAwait(false)));
                 }
 

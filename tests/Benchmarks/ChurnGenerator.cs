@@ -71,7 +71,8 @@ internal sealed class ChurnGenerator(string path, ChurnSource source)
             using (var session = _history.Open())
             {
                 var job = new CompactionJob(TemplateNodeId, int.MaxValue, schemas);
-                change = new NodeCompactor(session, job, Retention, Console.Error.WriteLine).CreateChange(endMs, hourMs + HourMs)!;
+                change = new NodeCompactor(session, job, Retention, Console.Error.WriteLine)
+                    .CreateChange(endMs, hourMs + HourMs, hourMs + HourMs)!;
             }
 
             new ArchiveWriter(_history.Database).Write(change with { CompactedToSequenceNr = 0 });

@@ -43,7 +43,7 @@ internal sealed class HistoryGenerator(string database)
             // Compact as of the end of the simulated hour. Retention eventually leaves only rollups for older days.
             var hourEndMs = hour + ArchiveIntervals.HourMs;
             var job = new CompactionJob(TemplateNodeId, long.MaxValue / 2, SchemaLog.Create(session.SchemasByHash.Values));
-            var change = new NodeCompactor(session, job, Retention, Console.WriteLine).CreateChange(hourEndMs, hourEndMs)!;
+            var change = new NodeCompactor(session, job, Retention, Console.WriteLine).CreateChange(hourEndMs, hourEndMs, hourEndMs)!;
             session.Apply(change);
             writer.Write(change with { CompactedToSequenceNr = 0 });
         }

@@ -120,7 +120,9 @@ internal static unsafe partial class NativeMethods
         fields.Clear();
         fixed (long* p = fields)
         {
-            return sizeof(nint) == 8 && adjtimex(p) is >= 0 and var state ? ClockStatus.FromTimex(state, fields) : null;
+            return sizeof(nint) == 8 && adjtimex(p) is >= 0 and var state
+                ? ClockStatus.FromTimex(state, fields) with { UnixSeconds = fields[9] }
+                : null;
         }
     }
 

@@ -7,6 +7,15 @@ internal readonly record struct ClockStatus(bool IsSynchronized, long OffsetUs, 
     private const int TimeError = 5;
     private const long NanosecondResolution = 0x2000;
 
+    /// <summary>Gets the kernel's time, from the time.tv_sec field.</summary>
+    public long UnixSeconds { get; init; }
+
+    /// <summary>Returns the kernel's time, or null if it is not known to be synchronized.</summary>
+    public static DateTimeOffset? GetSynchronizedTime() =>
+        OperatingSystem.IsLinux() && NativeMethods.GetClockStatus() is { IsSynchronized: true } status
+            ? DateTimeOffset.FromUnixTimeSeconds(status.UnixSeconds)
+            : null;
+
     /// <param name="state">The return value of adjtimex.</param>
     /// <param name="fields">The first six fields of a struct timex: modes, offset, freq, maxerror, esterror and status.</param>
     public static ClockStatus FromTimex(int state, ReadOnlySpan<long> fields) =>

@@ -67,7 +67,7 @@ internal sealed class ConfigStore(ControlDatabase database, TimeProvider time) :
     public bool IsDatabaseDeleted => database.SqliteFile is { IsDeleted: true };
 
     // With a shared database, expiry is also checked against the server's clock, so no startup delay is needed.
-    private bool CanPurge => Clock.GetWarning().Length == 0 && (IsShared || !Clock.IsStarting);
+    private bool CanPurge => IsShared || !Clock.IsStarting;
 
     private long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -77,7 +77,7 @@ internal sealed class ConfigStore(ControlDatabase database, TimeProvider time) :
     };
 
     /// <summary>
-    /// Returns the current time to use for retention, or null if the system clock is unreliable. Blocks the calling thread.
+    /// Returns the current time to use for retention, or null during the startup delay. Blocks the calling thread.
     /// </summary>
     /// <exception cref="DatabaseUnavailableError">The database cannot be read.</exception>
     public long? GetPurgeTimeMs()

@@ -228,6 +228,7 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
 
     private async Task<CompactionResult> CompactAsync(CompactionJob job, long boundaryMs, long retentionMs, ILoggingAdapter log)
     {
+        var retention = _settings.GetRetention().RelativeTo(retentionMs, ClockMonitor.From(_clock));
         var blocksBeforeMs = _isUrgent ? long.MaxValue : boundaryMs;
         var startTimestamp = _clock.GetTimestamp();
         var (change, hasMore, previousSequenceNr) = await LowPriorityThread.Run(() =>
@@ -235,7 +236,7 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
             using var session = _history.Open();
             var corruptBlocks = session.CorruptBlockCount;
             var hasSkippedData = false;
-            var compaction = new NodeCompactor(session, job, _settings.GetRetention(), text =>
+            var compaction = new NodeCompactor(session, job, retention, text =>
             {
                 hasSkippedData = true;
                 log.Warning("{Text}", text);
@@ -249,7 +250,7 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
             return (result, compaction.HasMore, session.GetCompactedSequenceNr(job.NodeId));
         }).ConfigureAwait(false);
 
-        _writer.Write(change ?? NodeCompactor.CreateExpirationChange(job.NodeId, _settings.GetRetention(), retentionMs));
+        _writer.Write(change ?? NodeCompactor.CreateExpirationChange(job.NodeId, retention, retentionMs));
         _writer.MigrateSchemas(job.NodeId, _history);
         _writer.ReclaimSpace(maxPages: 256);
         return new CompactionResult(

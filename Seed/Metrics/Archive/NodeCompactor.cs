@@ -14,6 +14,15 @@ internal sealed record ArchiveRetention(TimeSpan Raw, TimeSpan Minutes, TimeSpan
     /// </summary>
     private static readonly TimeSpan LateArrivalMargin = TimeSpan.FromHours(1);
 
+    /// <summary>Returns the periods relative to <paramref name="retentionMs"/>. Each tier catches up with a jump separately.</summary>
+    public ArchiveRetention RelativeTo(long retentionMs, ClockMonitor clock)
+    {
+        return new ArchiveRetention(Adjust(Raw), Adjust(Minutes), Adjust(Hours));
+
+        TimeSpan Adjust(TimeSpan period) =>
+            period - (clock.GetRetentionTime(period) - DateTimeOffset.FromUnixTimeMilliseconds(retentionMs));
+    }
+
     /// <summary>Returns the time before which raw samples are deleted.</summary>
     public long GetRawCutoffMs(long nowMs) =>
         ArchiveIntervals.Floor(nowMs - (long)(Raw + LateArrivalMargin).TotalMilliseconds, ArchiveIntervals.HourMs);
@@ -63,8 +72,8 @@ internal sealed class NodeCompactor(IHistorySession session, CompactionJob job, 
 
     /// <summary>Returns the change to write, or null if there is nothing to compact.</summary>
     /// <param name="boundaryMs">The start of the current hour. Blocks from this hour remain in the journal.</param>
-    /// <param name="retentionMs">The time from which retention is measured, if it differs from the current time.</param>
-    public ArchiveChange? CreateChange(long boundaryMs, long nowMs, long? retentionMs = null)
+    /// <param name="retentionMs">The time from which retention is measured. See <see cref="ClockMonitor.GetRetentionTime"/>.</param>
+    public ArchiveChange? CreateChange(long boundaryMs, long nowMs, long retentionMs)
     {
         var from = session.GetCompactedSequenceNr(job.NodeId);
         var (blocks, to) = ReadBlocks(from, boundaryMs, nowMs);
@@ -73,12 +82,12 @@ internal sealed class NodeCompactor(IHistorySession session, CompactionJob job, 
             return null;
         }
 
-        var change = CreateExpirationChange(job.NodeId, retention, retentionMs ?? nowMs) with
+        var change = CreateExpirationChange(job.NodeId, retention, retentionMs) with
         {
             CompactedToSequenceNr = to,
             CompactedFromSequenceNr = from,
         };
-        var rawCutoffMs = retention.GetRawCutoffMs(retentionMs ?? nowMs);
+        var rawCutoffMs = retention.GetRawCutoffMs(retentionMs);
         var hours = blocks
             .SelectMany(block => CountByHour(block.Times).Select(hour => (HourMs: hour.Key, Count: hour.Value, block.Run)))
             .ToLookup(h => h.HourMs);

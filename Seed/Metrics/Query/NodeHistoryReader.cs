@@ -96,8 +96,14 @@ internal sealed class NodeHistoryReader(IHistorySession session, HistoryContext 
         Func<MetricDescriptor, bool> include, CancellationToken cancellationToken)
     {
         var fromMs = Math.Max(context.NewestTimestampMs, session.GetTimeRange(NodeId, ArchiveTier.RawDetail)?.Last ?? 0);
-        var runs = new SampleReader(session, context, logWarning, SelectColumns)
-            .Read(fromMs, fromMs + ArchiveIntervals.HourMs, cancellationToken);
+        var toMs = fromMs + ArchiveIntervals.HourMs;
+        if (fromMs - context.NowMs > ClockMonitor.MaxSkew.TotalMilliseconds && FindLastPastSampleMs(cancellationToken) is { } pastMs)
+        {
+            fromMs = pastMs;
+            toMs = pastMs + 1;
+        }
+
+        var runs = new SampleReader(session, context, logWarning, SelectColumns).Read(fromMs, toMs, cancellationToken);
         if (runs.MaxBy(run => run.LastTimestampMs) is not { } last)
         {
             return (0, []);
@@ -178,5 +184,25 @@ internal sealed class NodeHistoryReader(IHistorySession session, HistoryContext 
                 yield return schema;
             }
         }
+    }
+
+    /// <summary>
+    /// Skips the samples that were recorded while the clock was temporarily ahead. Returns null if there are no others, or if the samples
+    /// continue through the current time, which means that the node's clock was always ahead.
+    /// </summary>
+    private long? FindLastPastSampleMs(CancellationToken cancellationToken)
+    {
+        const long MaxAgeMs = 7 * TimeSpan.MillisecondsPerDay;
+        var reader = new SampleReader(session, context, logWarning, _ => []);
+        var endMs = context.NowMs + (long)ClockMonitor.MaxSkew.TotalMilliseconds;
+        for (var toMs = endMs; toMs > endMs - MaxAgeMs; toMs -= ArchiveIntervals.HourMs)
+        {
+            if (reader.Read(toMs - ArchiveIntervals.HourMs, toMs, cancellationToken).MaxBy(run => run.LastTimestampMs) is { } last)
+            {
+                return endMs - last.LastTimestampMs > PointInTimeReader.MaxSampleAgeMs ? last.LastTimestampMs : null;
+            }
+        }
+
+        return null;
     }
 }

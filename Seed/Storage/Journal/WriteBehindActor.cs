@@ -49,6 +49,7 @@ internal abstract class WriteBehindActor<TState>(
     private int _failureCount;
     private int _eventsSinceSnapshot;
     private bool _isRequiredSnapshotPending;
+    private bool _isSnapshotRequested;
 
     private enum RetryJournal
     {
@@ -187,6 +188,9 @@ internal abstract class WriteBehindActor<TState>(
         if (latestMs - nowMs > ClockMonitor.CorrectionThresholdMs)
         {
             OnClockCorrected(ClockMonitor.From(clock).CreateCorrection(latestMs, nowMs, isRecovered));
+
+            // Releases before 0.3.0 ignore the correction, and cannot replay the events that follow it.
+            _isSnapshotRequested = true;
         }
     }
 
@@ -256,8 +260,9 @@ internal abstract class WriteBehindActor<TState>(
     private void SaveSnapshotIfDue()
     {
         // The state is ahead of the journal while events are pending, and a snapshot must not include uncommitted events.
-        if (_writer is { } writer && _pendingEvents.IsEmpty && _eventsSinceSnapshot >= options.EventsPerSnapshot)
+        if (_writer is { } writer && _pendingEvents.IsEmpty && (_isSnapshotRequested || _eventsSinceSnapshot >= options.EventsPerSnapshot))
         {
+            _isSnapshotRequested = false;
             _eventsSinceSnapshot = 0;
             writer.Tell(new WriteSnapshot(State.ToSnapshot(Now), IsRequired: false), Self);
         }

@@ -31,10 +31,12 @@ internal sealed class EventsView : IView
     {
         var log = state.Events;
         var nowMs = state.Clock.SeedNowMs;
+        var toMs = nowMs + 60_000;
+        log.ResetIfAheadOf(toMs);
         var query = new EventsQuery
         {
             FromMs = log.LatestTransitionMs > 0 ? log.LatestTransitionMs : nowMs - HistoryWindowMs,
-            ToMs = nowMs + 60_000,
+            ToMs = toMs,
             Limit = 1000,
         };
         yield return new SeedRequest("events", query, response =>

@@ -17,6 +17,21 @@ public sealed class EventLogTests
     }
 
     [Fact]
+    public void Events_are_reloaded_after_a_clock_correction()
+    {
+        var log = new EventLog();
+        log.Append(new EventsAnswer { Transitions = { new StateChanged { TimeMs = 5 }, new StateChanged { TimeMs = 900 } } });
+        log.ResetIfAheadOf(900);
+        Assert.Equal(900, log.LatestTransitionMs);
+
+        log.ResetIfAheadOf(100);
+        log.Append(new EventsAnswer { Transitions = { new StateChanged { TimeMs = 5 }, new StateChanged { TimeMs = 9 } } });
+
+        Assert.Equal([9L, 5L], log.Lines.Select(line => line.TimeMs));
+        Assert.Equal(9, log.LatestTransitionMs);
+    }
+
+    [Fact]
     public void An_alert_has_one_entry_for_firing_and_one_for_resolving()
     {
         var log = new EventLog();

@@ -1,3 +1,4 @@
+using Akka.Persistence;
 using ClusterMonitor.Seed.Membership;
 
 namespace ClusterMonitor.Seed.Tests.Membership;
@@ -20,11 +21,32 @@ public sealed class MembershipActorTests : IDisposable
         Directory.Delete(_directory, recursive: true);
     }
 
-    private MembershipHarness Start(int snapshotEvery = 1_000, long overdueMs = 600)
+    private MembershipHarness Start(int snapshotEvery = 1_000, long overdueMs = 600, TimeProvider? time = null)
     {
-        var harness = new MembershipHarness(_directory, snapshotEvery, overdueMs: overdueMs);
+        var harness = new MembershipHarness(_directory, snapshotEvery, overdueMs: overdueMs, time: time);
         _harnesses.Add(harness);
         return harness;
+    }
+
+    [Fact]
+    public void Saves_a_snapshot_after_a_clock_correction()
+    {
+        var time = new ManualTimeProvider(DateTimeOffset.UtcNow);
+        var harness = Start(snapshotEvery: int.MaxValue, time: time);
+        harness.ConnectNode();
+        var store = Persistence.Instance.Apply(harness.Sys).SnapshotStoreFor(null);
+        var probe = harness.CreateTestProbe();
+        Assert.False(HasSnapshot());
+
+        time.AdjustWallClock(TimeSpan.FromDays(-1));
+
+        harness.AwaitAssert(() => Assert.True(HasSnapshot()));
+
+        bool HasSnapshot()
+        {
+            store.Tell(new LoadSnapshot(SeedPaths.Membership, SnapshotSelectionCriteria.Latest, long.MaxValue), probe.Ref);
+            return probe.ExpectMsg<LoadSnapshotResult>().Snapshot is not null;
+        }
     }
 
     [Fact]

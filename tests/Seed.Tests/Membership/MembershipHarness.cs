@@ -11,14 +11,15 @@ internal sealed class MembershipHarness : AkkaTestKit
 
     private readonly List<Address> _downedAddresses = [];
 
-    public MembershipHarness(string directory, int snapshotEvery = 1_000, int maxPendingEvents = 10_000, long overdueMs = 600)
+    public MembershipHarness(
+        string directory, int snapshotEvery = 1_000, int maxPendingEvents = 10_000, long overdueMs = 600, TimeProvider? time = null)
         : base(TestJournal.CreateSetup(directory))
     {
         Nodes = CreateTestProbe();
         Fleet = CreateTestProbe();
         ICanTell nodes = Nodes.Ref;
         ICanTell fleet = Fleet.Ref;
-        var dependencies = new MembershipDependencies(nodes, fleet, new NullPeerEvidence(), OnDowned, null, TimeProvider.System)
+        var dependencies = new MembershipDependencies(nodes, fleet, new NullPeerEvidence(), OnDowned, null, time ?? TimeProvider.System)
         {
             Peers = null,
             Retirement = new(new InMemoryRetirementService(() => true), _ => null, () => TimeSpan.FromHours(1), () => [], ""),

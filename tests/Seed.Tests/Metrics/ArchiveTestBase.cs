@@ -54,7 +54,7 @@ public abstract class ArchiveTestBase : IDisposable
         using var session = History.Open();
         var job = new CompactionJob("n1", toSequenceNr, SchemaLog.Create([CompactionSchema]));
         return new NodeCompactor(session, job, Retention, Warnings.Add) { MaxDecodedValues = MaxDecodedValues }
-            .CreateChange(boundaryMs, nowMs);
+            .CreateChange(boundaryMs, nowMs, nowMs);
     }
 
     /// <summary>Runs the same steps as the compactor and returns the sequence number of the last compacted block.</summary>

@@ -37,6 +37,18 @@ public sealed class HistoryReaderTests
 
     private static IEnumerable<long> GetSeconds(HistorySeries series) => series.TimeMs.Select(t => (t - T0) / 1000);
 
+    [Theory]
+    [InlineData(0, 9)]
+    [InlineData(415, 90_009)]
+    public void A_future_sample_is_the_last_one_only_if_the_clock_was_always_ahead(int otherBlockSecond, int expectedSecond)
+    {
+        StoreBlock(90_000, 10);
+        StoreBlock(otherBlockSecond, 10);
+        var reader = new NodeHistoryReader(_journal.Open(), CreateContext() with { NewestTimestampMs = T0 + 90_009_000 }, Assert.Fail);
+
+        Assert.Equal(T0 + (expectedSecond * 1000L), reader.GetLastRun(CancellationToken.None)?.LastTimestampMs);
+    }
+
     [Fact]
     public async Task Joins_blocks_and_the_live_tail_without_gaps_or_duplicates()
     {

@@ -173,7 +173,7 @@ public sealed class SeriesChurnTests : ArchiveTestBase
         using (var session = History.Open())
         {
             var job = new CompactionJob("n1", limit.ToSequenceNr, limit.Schemas);
-            change = new NodeCompactor(session, job, Retention, Warnings.Add).CreateChange(boundaryMs, boundaryMs)!;
+            change = new NodeCompactor(session, job, Retention, Warnings.Add).CreateChange(boundaryMs, boundaryMs, boundaryMs)!;
         }
 
         new ArchiveWriter(History.Database).Write(change);

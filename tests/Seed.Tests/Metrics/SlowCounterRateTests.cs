@@ -36,7 +36,7 @@ public sealed class SlowCounterRateTests : ArchiveTestBase
         {
             var job = new CompactionJob(
                 "n1", await WaitForCompactionLimitAsync(NextDayMs), SchemaLog.Create([Schema]));
-            change = new NodeCompactor(session, job, Retention, Warnings.Add).CreateChange(NextDayMs, NextDayMs)!;
+            change = new NodeCompactor(session, job, Retention, Warnings.Add).CreateChange(NextDayMs, NextDayMs, NextDayMs)!;
         }
 
         new ArchiveWriter(History.Database).Write(change);

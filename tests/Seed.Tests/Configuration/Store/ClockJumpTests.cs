@@ -21,7 +21,8 @@ public sealed class ClockJumpTests
         Assert.Empty(store.Refresh().GetAll("tokens"));
         store.Flush();
         store.Update("ann", _ => []);
-        Assert.Null(store.GetPurgeTimeMs());
+        Assert.Equal(1, database.Count("config_entry"));
+        Assert.True(store.GetPurgeTimeMs() <= database.NowMs - (long)Jump.TotalMilliseconds);
         Assert.Equal((long)Jump.TotalMilliseconds, database.NowMs - store.Clock.GetRetentionTimeMs());
         Assert.Contains("jumped forward", store.Clock.GetWarning(), StringComparison.Ordinal);
 
@@ -44,14 +45,15 @@ public sealed class ClockJumpTests
     }
 
     [Fact]
-    public void Lasting_jump_is_accepted()
+    public void Lasting_jump_is_accepted_if_another_seed_confirms_it()
     {
         using var database = new TestControlDatabase(DatabaseKind.Sqlite);
         var store = CreateStoreWithToken(database);
         database.Time.AdjustWallClock(Jump);
-        Assert.Null(store.GetPurgeTimeMs());
+        Assert.Equal(database.NowMs - (long)Jump.TotalMilliseconds, store.GetPurgeTimeMs());
 
         database.Time.Advance(ClockMonitor.JumpTimeout);
+        store.Clock.RecordPeerTime("b", database.NowMs);
 
         Assert.Equal(database.NowMs, store.GetPurgeTimeMs());
     }
@@ -68,13 +70,13 @@ public sealed class ClockJumpTests
     }
 
     [Fact]
-    public void Seed_that_is_ahead_of_a_peer_suspends_purges()
+    public void Seed_that_is_ahead_of_a_peer_purges_by_the_time_of_the_peer()
     {
         using var database = new TestControlDatabase(DatabaseKind.Sqlite);
         var store = CreateStoreWithToken(database);
 
         store.Clock.RecordPeerTime("b", database.NowMs - (long)Jump.TotalMilliseconds);
-        Assert.Null(store.GetPurgeTimeMs());
+        Assert.Equal(database.NowMs - (long)Jump.TotalMilliseconds, store.GetPurgeTimeMs());
         Assert.Contains("ahead of seed b", store.Clock.GetWarning(), StringComparison.Ordinal);
 
         store.Clock.RecordPeerTime("b", database.NowMs + (long)Jump.TotalMilliseconds);

@@ -171,7 +171,7 @@ public sealed class HistoryQuerierTests : ArchiveTestBase
         using (var session = History.Open())
         {
             var job = new CompactionJob("n1", toSequenceNr, SchemaLog.Create([NodeTestData.Schema, other]));
-            change = new NodeCompactor(session, job, Retention, Warnings.Add).CreateChange(NextDayMs, T0)!;
+            change = new NodeCompactor(session, job, Retention, Warnings.Add).CreateChange(NextDayMs, T0, T0)!;
         }
 
         new ArchiveWriter(History.Database).Write(change);

@@ -71,7 +71,7 @@ public sealed class PrometheusDifferentialTests : ArchiveTestBase
             using (var session = History.Open())
             {
                 var job = new CompactionJob("n1", limit.ToSequenceNr, limit.Schemas);
-                change = new NodeCompactor(session, job, Retention, Warnings.Add).CreateChange(NextDayMs, EndMs)!;
+                change = new NodeCompactor(session, job, Retention, Warnings.Add).CreateChange(NextDayMs, EndMs, EndMs)!;
             }
 
             new ArchiveWriter(History.Database).Write(change);
