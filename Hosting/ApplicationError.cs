@@ -46,6 +46,9 @@ public enum ApplicationError
 
     /// <summary>The server rejects commands until it has loaded its data.</summary>
     Loading = 13,
+
+    /// <summary>A Kubernetes cluster has more objects than the agent can track.</summary>
+    TooManyObjects = 14,
 }
 
 /// <summary>
@@ -73,6 +76,7 @@ public static class ApplicationErrorMetric
         ApplicationError.ConnectionLimit => "connection limit reached",
         ApplicationError.NoQuorum => "not in a cluster with quorum",
         ApplicationError.Loading => "loading data",
+        ApplicationError.TooManyObjects => "object limit exceeded",
         _ => value is >= 100 and <= 999 ? $"HTTP {(int)value}" : "unknown reason",
     };
 }

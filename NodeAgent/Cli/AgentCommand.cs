@@ -227,6 +227,7 @@ internal static class AgentCommand
             CheckRunner = checks,
             Jobs = jobs,
             Applications = applications,
+            KubernetesObjects = applications.KubernetesTable,
             ActionRunner = new NodeActionRunner(helper, timeProvider),
             JobReportListener = options.Settings.GetOptionalString(JobReportSocket.SocketPathKey) is { } endpoint
                 ? new JobReportSocket(machine.Programs, endpoint).Listen(jobs, log)

@@ -44,6 +44,8 @@ internal sealed class AgentState(AgentProfile profile, ISampleSource source, Out
     /// <summary>The status of the applications, or null if the agent does not monitor applications.</summary>
     public ILiveTable? Applications { get; init; }
 
+    public ILiveTable? KubernetesObjects { get; init; }
+
     /// <summary>The runner for operator actions, or null if the agent does not support actions.</summary>
     public NodeActionRunner? ActionRunner { get; init; }
 

@@ -71,6 +71,7 @@ internal sealed class WorkloadLister : ReceiveActor, IWithTimers
             WorkloadKind.WorkloadJobs => "jobs",
             WorkloadKind.WorkloadUnits => "units",
             WorkloadKind.WorkloadApplications => "applications",
+            WorkloadKind.WorkloadKubernetes => "kubernetes",
             _ => "containers",
         };
         return GetOrCreate(uplink, name, time, () => CreateTable(kind, state), (requestId, list) =>
@@ -81,6 +82,7 @@ internal sealed class WorkloadLister : ReceiveActor, IWithTimers
     {
         WorkloadKind.WorkloadJobs => new LiveJobTable(state.Jobs!),
         WorkloadKind.WorkloadApplications when state.Applications is { } applications => applications,
+        WorkloadKind.WorkloadKubernetes when state.KubernetesObjects is { } objects => objects,
         WorkloadKind.WorkloadUnits => state.Machine!.CreateUnitTable(),
         _ => state.Machine!.CreateContainerTable(),
     };

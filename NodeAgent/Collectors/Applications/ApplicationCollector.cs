@@ -1,4 +1,5 @@
 using ClusterMonitor.NodeAgent.Collectors.Applications.Discovery;
+using ClusterMonitor.NodeAgent.Collectors.Applications.Kubernetes;
 using ClusterMonitor.NodeAgent.Collectors.Applications.Prometheus;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Applications;
@@ -34,6 +35,8 @@ internal sealed class ApplicationCollector(ApplicationSettings settings, Applica
 
     public bool HasBaseline => true;
 
+    public KubernetesTable KubernetesTable { get; } = new();
+
     /// <summary>Gets a task that completes when the work started by the last <see cref="Read"/> has finished or failed.</summary>
     public Task PendingWork =>
         Task.WhenAny(Task.WhenAll(_applications.Select(a => a.PendingPoll).Append(_scan ?? Task.CompletedTask)));
@@ -61,6 +64,7 @@ internal sealed class ApplicationCollector(ApplicationSettings settings, Applica
         {
             UpdateLayout();
             UpdateStatus();
+            KubernetesTable.Update(_applications);
         }
     }
 

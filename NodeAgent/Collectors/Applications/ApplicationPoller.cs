@@ -10,6 +10,8 @@ internal sealed record PollResult(
 {
     /// <summary>Gets the regular time between polls, or null if the poll failed.</summary>
     public TimeSpan? Interval { get; init; }
+
+    public IReadOnlyList<WorkloadLine>? KubernetesObjects { get; init; }
 }
 
 /// <summary>Runs one reader with a timeout, and determines when to retry. Polls must not overlap.</summary>
@@ -64,7 +66,11 @@ internal sealed class ApplicationPoller(ApplicationTarget target, ApplicationCon
             ReadAt = (v.ReadAt == default ? pollTime : v.ReadAt) with { Generation = _generation },
         });
         var interval = GetDelay(reading, TimeSpan.Zero);
-        return new PollResult(reading.Status, [.. values], reading.Address, reading.Version, interval) { Interval = interval };
+        return new PollResult(reading.Status, [.. values], reading.Address, reading.Version, interval)
+        {
+            Interval = interval,
+            KubernetesObjects = reading.KubernetesObjects,
+        };
     }
 
     public void Dispose()

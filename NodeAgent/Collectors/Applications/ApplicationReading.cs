@@ -25,6 +25,9 @@ internal sealed class ApplicationReading(string application)
 
     public string? Version { get; set; }
 
+    /// <summary>Gets or sets the workloads and nodes of a Kubernetes cluster, or null if they were not read.</summary>
+    public IReadOnlyList<WorkloadLine>? KubernetesObjects { get; set; }
+
     /// <summary>Gets or sets the server's uptime in seconds, which is used to detect counter resets.</summary>
     public double UptimeSeconds { get; set; } = double.NaN;
 

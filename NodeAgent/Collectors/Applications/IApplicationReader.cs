@@ -23,6 +23,9 @@ internal sealed record ApplicationContext(
 {
     public ScrapeBudget ScrapeBudget { get; } = new();
 
+    /// <summary>Gets the directory in which the kubelet mounts the credentials of a pod.</summary>
+    public string ServiceAccountDirectory { get; init; } = "/var/run/secrets/kubernetes.io/serviceaccount";
+
     /// <summary>Resolves a secret. Call this method for each login so that a rotated secret takes effect without a restart.</summary>
     /// <exception cref="SecretException">The secret is missing or unreadable.</exception>
     public string? ReadSecret(Secret? secret) => secret?.Read(GetEnvironmentVariable, "agent");

@@ -56,6 +56,9 @@ internal sealed class MonitoredApplication : IDisposable
     /// <summary>Gets the entry for the application list. The instance is replaced instead of modified.</summary>
     public WorkloadLine Line { get; private set; }
 
+    /// <summary>Gets the workloads and nodes from the last successful poll of a Kubernetes cluster.</summary>
+    public IReadOnlyList<WorkloadLine> KubernetesObjects { get; private set; } = [];
+
     /// <summary>Gets the series followed by their read clock, or nothing before the first poll.</summary>
     public ImmutableArray<MetricDescriptor> Descriptors { get; private set; } = [];
 
@@ -168,6 +171,7 @@ internal sealed class MonitoredApplication : IDisposable
         _hasResponded |= !result.Values.IsEmpty || result.Status.HasResponded;
         _hasHung |= result.Status.IsHung;
         Status = result.Status;
+        KubernetesObjects = result.KubernetesObjects ?? KubernetesObjects;
         var isUnknown = Status.IsSecretError || !IsAvailabilityKnown;
         var up = new CustomMetricValue(_upMetric, isUnknown ? double.NaN : IsDown ? 0 : 1);
         var errorCode = new CustomMetricValue(_errorMetric, isUnknown ? double.NaN : (int)Status.Error);

@@ -1,0 +1,61 @@
+namespace ClusterMonitor.NodeAgent.Collectors.Applications.Kubernetes;
+
+/// <param name="Namespace">The namespace, or an empty string for a node.</param>
+internal sealed record ObjectKey(string Namespace, string Kind, string Name)
+{
+    public const string Node = "Node";
+    public const string Deployment = "Deployment";
+    public const string StatefulSet = "StatefulSet";
+    public const string DaemonSet = "DaemonSet";
+    public const string CronJob = "CronJob";
+    public const string Job = "Job";
+
+    /// <summary>Returns the key shared by the pods of a namespace that belong to no known workload.</summary>
+    public static ObjectKey ForStandalonePods(string @namespace) => new(@namespace, "Pod", "(standalone)");
+
+    public (string Key, string Value)[] GetAttributes() =>
+        Kind == Node ? [("kubernetes_node", Name)] : [("namespace", Namespace), ("kind", Kind), ("workload", Name)];
+}
+
+/// <summary>The state of a workload or node in one poll.</summary>
+internal sealed class ClusterObject(ObjectKey key, string state)
+{
+    public ObjectKey Key => key;
+
+    /// <summary>Gets or sets the state to display if the object has no failure.</summary>
+    public string State { get; set; } = state;
+
+    /// <summary>Gets or sets the reason from the object's own conditions.</summary>
+    public string Reason { get; set; } = "";
+
+    /// <summary>Gets the desired number of replicas, or -1 if the kind has no replicas.</summary>
+    public int Desired { get; init; } = -1;
+
+    public int Available { get; init; } = -1;
+
+    public bool IsMissingReplicas => Available < Desired;
+
+    public bool IsRollingOut { get; init; }
+
+    public bool IsDeadlineExceeded { get; init; }
+
+    public TimeSpan MinReadyTime { get; init; }
+
+    /// <summary>Gets whether the running pods are needed to evaluate the workload.</summary>
+    public bool NeedsPods => IsMissingReplicas || IsRollingOut || IsDeadlineExceeded;
+
+    /// <summary>Gets or sets a label selector that matches at least the pods of the workload.</summary>
+    public string Selector { get; set; } = "";
+
+    public PodSummary? Pods { get; set; }
+
+    public bool HasJobFailed { get; set; }
+
+    /// <summary>Gets or sets the time at which the latest run of a CronJob finished.</summary>
+    public DateTimeOffset LastFinishTime { get; set; }
+
+    public bool IsNodeNotReady { get; init; }
+
+    /// <summary>Gets whether a node is cordoned, joining or being removed.</summary>
+    public bool IsNodeInMaintenance { get; init; }
+}

@@ -1,0 +1,164 @@
+using System.Text.Json;
+
+namespace ClusterMonitor.NodeAgent.Collectors.Applications.Kubernetes;
+
+/// <summary>Reads the nodes and workloads of a cluster once, and attributes Jobs and pods to their workloads.</summary>
+internal sealed class ClusterSnapshot(KubernetesClient client, DateTimeOffset now)
+{
+    /// <summary>If more workloads need their running pods, one list of all pods replaces the individual requests.</summary>
+    private const int MaxPodQueries = 20;
+
+    private const string PendingQuery = "fieldSelector=status.phase%3DPending";
+    private const string RunningQuery = "fieldSelector=status.phase%3DRunning";
+
+    private readonly Dictionary<ObjectKey, ClusterObject> _objects = [];
+    private readonly Dictionary<ObjectKey, ClusterObject> _cronJobsByActiveJob = [];
+
+    public IReadOnlyCollection<ClusterObject> Objects => _objects.Values;
+
+    public IReadOnlyDictionary<string, int> PendingPodsByNamespace { get; private set; } = ImmutableDictionary<string, int>.Empty;
+
+    public async Task LoadAsync(CancellationToken cancellationToken)
+    {
+        (string Path, Func<JsonElement, ClusterObject?> Parse)[] collections =
+        [
+            ("api/v1/nodes", item => ObjectParser.ParseNode(item, now)),
+            ("apis/apps/v1/deployments", item => ObjectParser.ParseWorkload(item, ObjectKey.Deployment)),
+            ("apis/apps/v1/statefulsets", item => ObjectParser.ParseWorkload(item, ObjectKey.StatefulSet)),
+            ("apis/apps/v1/daemonsets", item => ObjectParser.ParseWorkload(item, ObjectKey.DaemonSet)),
+            ("apis/batch/v1/cronjobs", ObjectParser.ParseCronJob),
+            ("apis/batch/v1/jobs", ParseJob),
+        ];
+        foreach (var (path, parse) in collections)
+        {
+            foreach (var item in await client.ListAsync(path, "", parse, cancellationToken).ConfigureAwait(false))
+            {
+                _objects[item.Key] = item;
+            }
+
+            KubernetesClient.EnsureWithinLimit(_objects.Count, "workloads and nodes");
+        }
+
+        var namespaces = await client.ListAsync("api/v1/pods", PendingQuery, AddPendingPod, cancellationToken).ConfigureAwait(false);
+        PendingPodsByNamespace = namespaces.CountBy(name => name).ToDictionary();
+        foreach (var (path, query) in GetRunningPodQueries())
+        {
+            await client.ForEachAsync(path, query, AddRunningPod, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private List<(string Path, string Query)> GetRunningPodQueries()
+    {
+        var workloads = _objects.Values.Where(item => item.NeedsPods).ToList();
+        if (workloads.Count > MaxPodQueries)
+        {
+            return [("api/v1/pods", RunningQuery)];
+        }
+
+        return workloads.ConvertAll(workload => (
+            $"api/v1/namespaces/{Uri.EscapeDataString(workload.Key.Namespace)}/pods",
+            $"{RunningQuery}&labelSelector={Uri.EscapeDataString(workload.Selector)}"));
+    }
+
+    /// <summary>Returns null for a completed Job, and for a run of a CronJob, which updates the CronJob instead.</summary>
+    private ClusterObject? ParseJob(JsonElement item)
+    {
+        var key = ObjectParser.GetKey(item, ObjectKey.Job);
+        var result = item.Get("status").GetItems("conditions")
+            .FirstOrDefault(condition => condition.GetText("type") is "Complete" or "Failed" && condition.GetText("status") == "True");
+        var isFinished = result.ValueKind == JsonValueKind.Object;
+        var hasFailed = result.GetText("type") == "Failed";
+        var reason = hasFailed ? result.FormatReason() : "";
+        var state = item.Get("spec").IsTrue("suspend") ? "suspended" : "running";
+        var owner = item.GetController();
+        if (owner.GetText("kind") != ObjectKey.CronJob)
+        {
+            return isFinished && !hasFailed ? null : new ClusterObject(key, state) { HasJobFailed = hasFailed, Reason = reason };
+        }
+
+        if (!_objects.TryGetValue(new ObjectKey(key.Namespace, ObjectKey.CronJob, owner.GetText("name")), out var cronJob))
+        {
+            return null;
+        }
+
+        if (!isFinished)
+        {
+            cronJob.State = state;
+            _cronJobsByActiveJob[key] = cronJob;
+            KubernetesClient.EnsureWithinLimit(_cronJobsByActiveJob.Count, "active jobs");
+        }
+        else if (result.GetTime("lastTransitionTime") is { } time && time > cronJob.LastFinishTime)
+        {
+            cronJob.LastFinishTime = time;
+            cronJob.HasJobFailed = hasFailed;
+            cronJob.Reason = reason;
+        }
+
+        return null;
+    }
+
+    /// <summary>Returns the namespace of the pod.</summary>
+    private string AddPendingPod(JsonElement pod)
+    {
+        var podKey = ObjectParser.GetKey(pod, "Pod");
+        var state = PodState.Parse(pod, now);
+        if (FindWorkload(pod) is { } workload)
+        {
+            AddPod(workload, pod, state);
+        }
+        else if (state.Health == PodHealth.Pending)
+        {
+            var key = ObjectKey.ForStandalonePods(podKey.Namespace);
+            _objects.TryAdd(key, new ClusterObject(key, "progressing"));
+            AddPod(_objects[key], pod, state with { Reason = $"{state.Reason} (pod {podKey.Name})" });
+        }
+
+        return podKey.Namespace;
+    }
+
+    private void AddRunningPod(JsonElement pod)
+    {
+        if (FindWorkload(pod) is { NeedsPods: true } workload)
+        {
+            AddPod(workload, pod, PodState.Parse(pod, now));
+        }
+    }
+
+    private void AddPod(ClusterObject workload, JsonElement pod, PodState state)
+    {
+        workload.Pods ??= new PodSummary();
+        var node = pod.Get("spec").GetText("nodeName");
+        if (node.Length > 0 && _objects.GetValueOrDefault(new ObjectKey("", ObjectKey.Node, node)) is not { IsNodeNotReady: false })
+        {
+            // A DaemonSet pod cannot move to another node, so the alert for the node covers it.
+            if (workload.Key.Kind == ObjectKey.DaemonSet)
+            {
+                workload.Pods.HasPodOnStoppedNode = true;
+                return;
+            }
+
+            if (state.Health >= PodHealth.NotReady)
+            {
+                state = state with { Reason = $"NodeNotReady: {node}" };
+            }
+        }
+
+        workload.Pods.Add(state, pod.Get("metadata").GetTime("creationTimestamp") ?? default);
+    }
+
+    private ClusterObject? FindWorkload(JsonElement pod)
+    {
+        var metadata = pod.Get("metadata");
+        var owner = pod.GetController();
+        var key = new ObjectKey(metadata.GetText("namespace"), owner.GetText("kind"), owner.GetText("name"));
+
+        // A Deployment names its ReplicaSets NAME-HASH, so the ReplicaSets do not have to be listed.
+        var suffix = $"-{metadata.Get("labels").GetText("pod-template-hash")}";
+        if (key.Kind == "ReplicaSet" && key.Name.EndsWith(suffix, StringComparison.Ordinal))
+        {
+            key = key with { Kind = ObjectKey.Deployment, Name = key.Name[..^suffix.Length] };
+        }
+
+        return _objects.GetValueOrDefault(key) ?? _cronJobsByActiveJob.GetValueOrDefault(key);
+    }
+}

@@ -1,0 +1,70 @@
+namespace ClusterMonitor.NodeAgent.Collectors.Applications.Kubernetes;
+
+/// <summary>A way in which a workload or node can fail.</summary>
+/// <param name="State">The state of a failing object in the workload list.</param>
+/// <param name="GetDelay">
+/// Returns how long the object must remain in its current state to be reported, or null if the failure is absent.
+/// <see cref="TimeSpan.MaxValue"/> continues a reported failure but does not start one.
+/// </param>
+internal sealed record FailureType(string Metric, string State, Func<ClusterObject, DateTimeOffset, TimeSpan?> GetDelay)
+{
+    /// <summary>Covers controller latency and the time between the lists of a poll. It is just under two default intervals.</summary>
+    public static readonly TimeSpan DefaultDelay = TimeSpan.FromSeconds(55);
+
+    /// <summary>Limits an outage during which pods appear to be starting, for example because they are repeatedly evicted.</summary>
+    private static readonly TimeSpan MaxStartupOutage = TimeSpan.FromMinutes(5);
+
+    /// <summary>The default progress deadline of a Deployment. StatefulSets and DaemonSets have none of their own.</summary>
+    private static readonly TimeSpan ProgressDeadline = TimeSpan.FromMinutes(10);
+
+    /// <summary>Gets all types, most severe first.</summary>
+    public static ImmutableArray<FailureType> All { get; } =
+    [
+        new("kubernetes.node.not_ready", "not ready", (node, _) => GetNodeDelay(node)),
+        new("kubernetes.job.failed", "failed", (job, _) => job.HasJobFailed ? TimeSpan.Zero : null),
+        new("kubernetes.workload.unavailable", "unavailable", GetUnavailableDelay),
+        new("kubernetes.workload.pods_pending", "pods pending", (item, _) => item.Pods?.Health == PodHealth.Pending ? DefaultDelay : null),
+        new("kubernetes.workload.rollout_stuck", "rollout stuck", (item, now) => IsRolloutStuck(item, now) ? DefaultDelay : null),
+    ];
+
+    private static TimeSpan? GetNodeDelay(ClusterObject node)
+    {
+        if (!node.IsNodeNotReady)
+        {
+            return null;
+        }
+
+        return node.IsNodeInMaintenance ? TimeSpan.MaxValue : DefaultDelay;
+    }
+
+    private static TimeSpan? GetUnavailableDelay(ClusterObject workload, DateTimeOffset now)
+    {
+        if (!workload.IsMissingReplicas)
+        {
+            return null;
+        }
+
+        if (workload.Pods is not { Health: < PodHealth.NotReady } pods)
+        {
+            return DefaultDelay;
+        }
+
+        if (pods.Health == PodHealth.Progressing || now - pods.LastCreationTime < PodState.StartupTime + workload.MinReadyTime)
+        {
+            return workload.Available == 0 ? MaxStartupOutage + workload.MinReadyTime : TimeSpan.MaxValue;
+        }
+
+        return pods.HasPodOnStoppedNode ? null : DefaultDelay;
+    }
+
+    private static bool IsRolloutStuck(ClusterObject workload, DateTimeOffset now)
+    {
+        if (workload.Key.Kind == ObjectKey.Deployment)
+        {
+            return workload.IsDeadlineExceeded;
+        }
+
+        return workload is { IsRollingOut: true, Pods: { Health: not PodHealth.Progressing } pods }
+            && now - pods.LastCreationTime > ProgressDeadline + workload.MinReadyTime;
+    }
+}

@@ -1,0 +1,194 @@
+using ClusterMonitor.NodeAgent.Collectors.Custom;
+
+namespace ClusterMonitor.NodeAgent.Collectors.Applications.Kubernetes;
+
+/// <summary>Reports the state of workloads, nodes and namespaces. A poll reports nothing unless it can read every list.</summary>
+internal sealed class KubernetesReader(ApplicationTarget target, ApplicationContext context) : IApplicationReader
+{
+    private const int MaxReasonLength = 400;
+
+    /// <summary>Half of the columns of a schema, and less than half of the frame in which it is sent.</summary>
+    private static readonly SeriesSize MaxSize = new(10_000, 3 << 19);
+
+    /// <summary>Each reason is a series, so a message that keeps changing is updated only at this interval.</summary>
+    private static readonly TimeSpan ReasonInterval = TimeSpan.FromMinutes(5);
+
+    private readonly KubernetesClient _client = new(target, context);
+    private readonly FailureTracker _failures = new();
+    private Dictionary<ObjectKey, ReportedReason> _reasons = [];
+
+    public static ApplicationType Type { get; } =
+        new("kubernetes", AddressFormats.Url, (target, context) => new KubernetesReader(target, context))
+        {
+            Interval = TimeSpan.FromSeconds(30),
+            Timeout = TimeSpan.FromSeconds(25),
+        };
+
+    public async Task ReadAsync(ApplicationReading reading, CancellationToken cancellationToken)
+    {
+        var now = context.Time.GetUtcNow();
+        var elapsed = context.Time.GetElapsedTime(0);
+        var cluster = new ClusterSnapshot(_client, now);
+        try
+        {
+            await cluster.LoadAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (ApplicationStatusException e) when (e.Status.State == ApplicationState.ApplicationLoginRefused)
+        {
+            // Kubernetes does not lock accounts, and the login backoff would delay recovery by up to an hour.
+            reading.Status = e.Status;
+            return;
+        }
+
+        _failures.Update(cluster.Objects, now, elapsed);
+        reading.KubernetesObjects = [.. cluster.Objects.Select(CreateLine)];
+
+        // Failures are added first, so that they still raise alerts in a cluster that exceeds the series limit.
+        var series = new SeriesWriter(reading, target.Name);
+        AddFailures(series, cluster, elapsed);
+        AddNamespaces(series, cluster);
+        AddObjects(series, cluster);
+        reading.AddOmittedSeries(series.OmittedCount);
+        if (series.OmittedCount > 0)
+        {
+            reading.Status = ApplicationStatus.Ok with
+            {
+                Message = $"{series.OmittedCount} series omitted because the limit is {MaxSize.SeriesCount} series "
+                    + "or 1.5 MiB of names and labels; replica counts are omitted before failures",
+            };
+        }
+    }
+
+    public void Dispose() => _client.Dispose();
+
+    private static string GetReason(ClusterObject item, bool isFailing)
+    {
+        var reason = item.Reason.Length > 0 ? item.Reason : item.Pods?.Reason ?? "";
+        if (item.IsDeadlineExceeded)
+        {
+            reason = reason.Length > 0 ? $"ProgressDeadlineExceeded; {reason}" : "ProgressDeadlineExceeded";
+        }
+
+        if (reason.Length == 0 && isFailing)
+        {
+            return item switch
+            {
+                { IsMissingReplicas: true } => $"{item.Available} of {item.Desired} replicas available",
+                { IsRollingOut: true } => "outdated pods are not being replaced",
+                _ => "no reason reported",
+            };
+        }
+
+        return reason.Length == 0 ? "" : NameSanitizer.Sanitize(CredentialRedactor.Redact(reason), MaxReasonLength);
+    }
+
+    private static void AddObjects(SeriesWriter series, ClusterSnapshot cluster)
+    {
+        foreach (var item in cluster.Objects)
+        {
+            var attributes = item.Key.GetAttributes();
+            if (item.Key.Kind == ObjectKey.Node)
+            {
+                series.Add("kubernetes.node.ready", "1", item.IsNodeNotReady ? 0 : 1, attributes);
+            }
+            else if (item.Desired >= 0)
+            {
+                series.Add("kubernetes.workload.desired", "{pod}", item.Desired, attributes);
+                series.Add("kubernetes.workload.available", "{pod}", item.Available, attributes);
+            }
+        }
+    }
+
+    private void AddFailures(SeriesWriter series, ClusterSnapshot cluster, TimeSpan elapsed)
+    {
+        var previousReasons = _reasons;
+        _reasons = [];
+        foreach (var item in cluster.Objects)
+        {
+            var failures = _failures.GetActive(item.Key);
+            if (failures.Count == 0)
+            {
+                continue;
+            }
+
+            foreach (var failure in failures)
+            {
+                series.Add(failure.Metric, "1", 1, item.Key.GetAttributes());
+            }
+
+            var text = GetReason(item, isFailing: true);
+            var previous = previousReasons.GetValueOrDefault(item.Key);
+            _reasons[item.Key] = previous is not null && previous.Failures.SequenceEqual(failures)
+                && (previous.Text == text || elapsed - previous.Since < ReasonInterval)
+                ? previous
+                : new ReportedReason(text, failures, elapsed);
+        }
+
+        foreach (var (key, reason) in _reasons)
+        {
+            series.Add("kubernetes.reason", "1", 1, [.. key.GetAttributes(), ("reason", reason.Text)]);
+        }
+
+        foreach (var (key, failure) in _failures.Resolved)
+        {
+            series.Add(failure.Metric, "1", 0, key.GetAttributes());
+        }
+    }
+
+    private void AddNamespaces(SeriesWriter series, ClusterSnapshot cluster)
+    {
+        var workloads = cluster.Objects.Select(item => item.Key).Where(key => key.Kind != ObjectKey.Node).ToLookup(key => key.Namespace);
+        foreach (var name in workloads.Select(group => group.Key).Union(cluster.PendingPodsByNamespace.Keys))
+        {
+            var attribute = ("namespace", name);
+            series.Add("kubernetes.namespace.workloads", "{workload}", workloads[name].Count(), attribute);
+            series.Add("kubernetes.namespace.failing", "{workload}", workloads[name].Count(_reasons.ContainsKey), attribute);
+            series.Add("kubernetes.namespace.pending_pods", "{pod}", cluster.PendingPodsByNamespace.GetValueOrDefault(name), attribute);
+        }
+    }
+
+    private WorkloadLine CreateLine(ClusterObject item)
+    {
+        var failure = _failures.GetActive(item.Key).FirstOrDefault();
+        return new WorkloadLine
+        {
+            Name = item.Key.Name,
+            State = failure?.State ?? item.State,
+            InTrouble = failure is not null,
+            Output = GetReason(item, isFailing: failure is not null),
+            Kubernetes = new KubernetesInfo
+            {
+                Application = target.Name,
+                Namespace = item.Key.Namespace,
+                Kind = item.Key.Kind,
+                Desired = item.Desired,
+                Available = item.Available,
+            },
+        };
+    }
+
+    private sealed record ReportedReason(string Text, List<FailureType> Failures, TimeSpan Since);
+
+    /// <summary>Adds gauges up to <see cref="MaxSize"/>, and counts the rest.</summary>
+    private sealed class SeriesWriter(ApplicationReading reading, string application)
+    {
+        private SeriesSize _size;
+
+        public int OmittedCount { get; private set; }
+
+        public void Add(string name, string unit, int value, params ReadOnlySpan<(string Key, string Value)> attributes)
+        {
+            var metric = MetricDescriptor.Of(
+                name, unit, MetricKind.Gauge, 0, [(ApplicationReading.ApplicationAttribute, application), .. attributes]);
+            _size += SeriesSize.Measure(metric);
+            if (_size.FitsIn(MaxSize))
+            {
+                reading.Add(metric, value);
+            }
+            else
+            {
+                OmittedCount++;
+            }
+        }
+    }
+}

@@ -1,0 +1,109 @@
+using System.Text.Json;
+
+namespace ClusterMonitor.NodeAgent.Collectors.Applications.Kubernetes;
+
+/// <summary>Converts API objects. Rollouts are interpreted as in <c>kubectl rollout status</c>.</summary>
+internal static class ObjectParser
+{
+    private const int MaxNameLength = 253;
+
+    public static ObjectKey GetKey(JsonElement item, string kind)
+    {
+        var metadata = item.Get("metadata");
+        return new ObjectKey(
+            NameSanitizer.Sanitize(metadata.GetText("namespace")), kind, NameSanitizer.Sanitize(metadata.GetText("name"), MaxNameLength));
+    }
+
+    public static ClusterObject ParseNode(JsonElement item, DateTimeOffset now)
+    {
+        var spec = item.Get("spec");
+        var ready = item.GetCondition("Ready");
+        var isReady = ready.GetText("status") == "True";
+        var isJoining = now - item.Get("metadata").GetTime("creationTimestamp") < PodState.StartupTime;
+
+        // Autoscalers can taint a node instead of cordoning it before they remove it.
+        var isCordoned = spec.IsTrue("unschedulable") || IsBeingDeleted(item)
+            || spec.GetItems("taints").Any(taint => taint.GetText("key") is "ToBeDeletedByClusterAutoscaler" or "karpenter.sh/disrupted");
+        var readiness = isReady ? "ready" : "not ready";
+        return new ClusterObject(GetKey(item, ObjectKey.Node), isCordoned ? "cordoned" : readiness)
+        {
+            IsNodeNotReady = !isReady,
+            IsNodeInMaintenance = isCordoned || isJoining,
+            Reason = isReady ? "" : ready.FormatReason(),
+        };
+    }
+
+    /// <summary>Converts a Deployment, StatefulSet or DaemonSet. Returns null if it is being deleted.</summary>
+    public static ClusterObject? ParseWorkload(JsonElement item, string kind)
+    {
+        if (IsBeingDeleted(item))
+        {
+            return null;
+        }
+
+        var spec = item.Get("spec");
+        var status = item.Get("status");
+        var isDaemonSet = kind == ObjectKey.DaemonSet;
+        var desired = (int)(isDaemonSet ? status.GetNumber("desiredNumberScheduled") : spec.GetNumber("replicas"));
+        var isPaused = spec.IsTrue("paused");
+
+        // Until the controller observes the new generation, the status describes the previous rollout.
+        var isObserved = status.GetNumber("observedGeneration") >= item.Get("metadata").GetNumber("generation");
+        var canProgress = isObserved && !isPaused && desired > 0;
+        var failure = item.GetCondition("ReplicaFailure");
+        var workload = new ClusterObject(GetKey(item, kind), "available")
+        {
+            Desired = desired,
+            Available = (int)status.GetNumber(isDaemonSet ? "numberAvailable" : "availableReplicas"),
+            IsRollingOut = canProgress && HasOutdatedPods(kind, spec, status, desired),
+            IsDeadlineExceeded = canProgress && item.GetCondition("Progressing").GetText("reason") == "ProgressDeadlineExceeded",
+            MinReadyTime = TimeSpan.FromSeconds(spec.GetNumber("minReadySeconds")),
+            Reason = failure.GetText("status") == "True" ? failure.FormatReason() : "",
+        };
+        if (workload.NeedsPods && spec.Get("selector").Get("matchLabels") is { ValueKind: JsonValueKind.Object } labels)
+        {
+            workload.Selector = string.Join(',', labels.EnumerateObject().Select(label => $"{label.Name}={label.Value}"));
+        }
+
+        if (desired == 0)
+        {
+            workload.State = "scaled to zero";
+        }
+        else if (isPaused)
+        {
+            workload.State = "paused";
+        }
+        else if (workload.NeedsPods || !isObserved)
+        {
+            workload.State = "progressing";
+        }
+
+        return workload;
+    }
+
+    // The status records a success even if the history limit or a TTL has removed its Job.
+    public static ClusterObject ParseCronJob(JsonElement item) =>
+        new(GetKey(item, ObjectKey.CronJob), item.Get("spec").IsTrue("suspend") ? "suspended" : "scheduled")
+        {
+            LastFinishTime = item.Get("status").GetTime("lastSuccessfulTime") ?? default,
+        };
+
+    private static bool IsBeingDeleted(JsonElement item) => item.Get("metadata").GetTime("deletionTimestamp") is not null;
+
+    private static bool HasOutdatedPods(string kind, JsonElement spec, JsonElement status, int desired)
+    {
+        var strategy = spec.Get("updateStrategy");
+        if (strategy.GetText("type") == "OnDelete")
+        {
+            return false;
+        }
+
+        return kind switch
+        {
+            ObjectKey.DaemonSet => status.GetNumber("updatedNumberScheduled") < status.GetNumber("currentNumberScheduled"),
+            ObjectKey.StatefulSet => status.GetText("updateRevision") != status.GetText("currentRevision")
+                && status.GetNumber("updatedReplicas") < desired - strategy.Get("rollingUpdate").GetNumber("partition"),
+            _ => status.GetNumber("updatedReplicas") < status.GetNumber("replicas"),
+        };
+    }
+}

@@ -1,0 +1,145 @@
+using System.Text.Json;
+
+namespace ClusterMonitor.NodeAgent.Collectors.Applications.Kubernetes;
+
+internal enum PodHealth
+{
+    Ready,
+
+    /// <summary>The pod is starting or terminating normally.</summary>
+    Progressing,
+
+    /// <summary>The pod has an error or has not become ready in time.</summary>
+    NotReady,
+
+    /// <summary>The pod cannot be scheduled, or its containers cannot start.</summary>
+    Pending,
+}
+
+/// <summary>The health of a pending or running pod.</summary>
+internal readonly record struct PodState(PodHealth Health, string Reason = "")
+{
+    /// <summary>The time allowed for adding a node, pulling images and passing the readiness probe.</summary>
+    public static readonly TimeSpan StartupTime = TimeSpan.FromMinutes(3);
+
+    public static PodState Parse(JsonElement pod, DateTimeOffset now)
+    {
+        // The deletion timestamp is the end of the grace period.
+        var metadata = pod.Get("metadata");
+        if (metadata.GetTime("deletionTimestamp") is { } deadline)
+        {
+            return now < deadline ? new(PodHealth.Progressing) : new(PodHealth.NotReady, "Terminating: the grace period has expired");
+        }
+
+        var ready = pod.GetCondition("Ready");
+        if (ready.GetText("status") == "True")
+        {
+            return new(PodHealth.Ready);
+        }
+
+        var status = pod.Get("status");
+        var isPending = status.GetText("phase") == "Pending";
+        List<JsonElement> containers = [.. status.GetItems("initContainerStatuses"), .. status.GetItems("containerStatuses")];
+        if (FindError(containers) is { } error)
+        {
+            return new(isPending ? PodHealth.Pending : PodHealth.NotReady, error);
+        }
+
+        if (now - metadata.GetTime("creationTimestamp") < StartupTime || (!isPending && containers.Exists(IsInStartupProbe)))
+        {
+            return new(PodHealth.Progressing);
+        }
+
+        return isPending ? ParsePending(pod, containers) : new(PodHealth.NotReady, ready.FormatReason());
+    }
+
+    // Scheduling gates and long-running init containers keep a pod pending by design.
+    private static PodState ParsePending(JsonElement pod, List<JsonElement> containers)
+    {
+        var scheduled = pod.GetCondition("PodScheduled");
+        if (scheduled.GetText("status") == "False")
+        {
+            return new(scheduled.GetText("reason") == "SchedulingGated" ? PodHealth.NotReady : PodHealth.Pending, scheduled.FormatReason());
+        }
+
+        if (containers.Exists(IsRunning))
+        {
+            return new(PodHealth.NotReady, "PodInitializing");
+        }
+
+        return new(PodHealth.Pending, containers.Count > 0 ? "ContainerCreating" : "Pending");
+    }
+
+    private static bool IsRunning(JsonElement container) => container.Get("state").Get("running").ValueKind == JsonValueKind.Object;
+
+    private static bool IsInStartupProbe(JsonElement container) =>
+        IsRunning(container) && !container.IsTrue("started") && container.GetNumber("restartCount") == 0;
+
+    /// <summary>Prefers a container that cannot start to one that crashes, because only the former keeps a pod pending.</summary>
+    private static string? FindError(List<JsonElement> containers)
+    {
+        string? crash = null;
+        foreach (var container in containers)
+        {
+            var waiting = container.Get("state").Get("waiting");
+            var terminated = container.Get("state").Get("terminated");
+            var reason = waiting.GetText("reason");
+
+            // The kubelet alternates between an error and its backoff state. Both get the same text, so that the reason is stable.
+            if (reason is "ErrImagePull" or "ImagePullBackOff")
+            {
+                return $"ImagePullBackOff: cannot pull {container.GetText("image")}";
+            }
+
+            if (reason == "CrashLoopBackOff" || (terminated.GetNumber("exitCode") != 0 && container.GetNumber("restartCount") > 0))
+            {
+                var exit = terminated.ValueKind == JsonValueKind.Object ? terminated : container.Get("lastState").Get("terminated");
+                crash ??= $"CrashLoopBackOff: container {container.GetText("name")} exited with code {exit.GetNumber("exitCode")} "
+                    + $"({exit.GetText("reason")})";
+            }
+            else if (reason is not ("" or "ContainerCreating" or "PodInitializing"))
+            {
+                return waiting.FormatReason();
+            }
+        }
+
+        return crash;
+    }
+}
+
+/// <summary>Summarizes the pods of a workload. Adding a pod twice has no effect, so a list can be restarted.</summary>
+internal sealed class PodSummary
+{
+    private const int MaxReasons = 2;
+
+    private readonly List<string> _reasons = [];
+
+    /// <summary>Gets the worst health of any pod.</summary>
+    public PodHealth Health { get; private set; }
+
+    public DateTimeOffset LastCreationTime { get; private set; }
+
+    /// <summary>Gets or sets whether a DaemonSet pod was ignored because its node is not ready.</summary>
+    public bool HasPodOnStoppedNode { get; set; }
+
+    public string Reason => string.Join("; ", _reasons);
+
+    public void Add(PodState pod, DateTimeOffset creationTime)
+    {
+        if (creationTime > LastCreationTime)
+        {
+            LastCreationTime = creationTime;
+        }
+
+        if (pod.Health > Health)
+        {
+            Health = pod.Health;
+            _reasons.Clear();
+        }
+
+        if (pod.Health == Health && pod.Reason.Length > 0 && _reasons.Count < MaxReasons && !_reasons.Contains(pod.Reason))
+        {
+            _reasons.Add(pod.Reason);
+        }
+    }
+}
