@@ -216,6 +216,7 @@ internal sealed record KnownMetric(string Name, string Description, string Unit,
         new("rabbitmq.memory.utilization", "Share of the RabbitMQ memory limit in use", "1", "application"),
         CreateRatio("rabbitmq.file_descriptors.utilization", "Share of file descriptors in use", "application"),
         CreateFlag("rabbitmq.alarm", "1 if a resource alarm blocks publishers", "application", "resource"),
+        .. CreateKubernetesMetrics(),
         CreateFlag("check.good", "1 if a check passes", "check"),
         new("check.duration", "Response time of a check by phase", "s", "check", "phase"),
         new("actor.remote.links", "Open connections to seeds", "{link}"),
@@ -248,6 +249,28 @@ internal sealed record KnownMetric(string Name, string Description, string Unit,
 
     private static KnownMetric CreateFlag(string name, string description, params string[] attributes) =>
         CreateRatio(name, description, attributes) with { IsFlag = true };
+
+    private static IEnumerable<KnownMetric> CreateKubernetesMetrics()
+    {
+        string[] workload = ["application", "kind", "namespace", "workload"];
+        return
+        [
+            new("kubernetes.workload.desired", "Desired replicas", "{pod}", workload),
+            new("kubernetes.workload.available", "Available replicas", "{pod}", workload),
+            CreateFlag("kubernetes.workload.unavailable", "1 if a workload is unavailable", workload),
+            CreateFlag("kubernetes.workload.rollout_stuck", "1 if a rollout is stuck", workload),
+            CreateFlag("kubernetes.workload.pods_pending", "1 if pods cannot start", workload),
+            CreateFlag("kubernetes.job.failed", "1 if a Job has failed", workload),
+            CreateFlag("kubernetes.node.ready", "1 if a node is ready", "application", "kubernetes_node"),
+            CreateFlag("kubernetes.node.not_ready", "1 if a node is neither ready nor cordoned", "application", "kubernetes_node"),
+            new("kubernetes.namespace.workloads", "Workloads", "{workload}", "application", "namespace"),
+            new("kubernetes.namespace.failing", "Failing workloads", "{workload}", "application", "namespace"),
+            new("kubernetes.namespace.pending_pods", "Pending pods", "{pod}", "application", "namespace"),
+            CreateFlag(
+                "kubernetes.reason", "1 for the current failure reason",
+                "application", "kind", "kubernetes_node", "namespace", "reason", "workload"),
+        ];
+    }
 
     private static IEnumerable<KnownMetric> CreateWorkloadMetrics(string prefix, string attribute) =>
     [

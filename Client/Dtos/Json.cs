@@ -66,6 +66,7 @@ internal static class Json
 [JsonSerializable(typeof(ChangesDto))]
 [JsonSerializable(typeof(BacktestRequest))]
 [JsonSerializable(typeof(BacktestDto))]
+[JsonSerializable(typeof(KubernetesDto))]
 [JsonSerializable(typeof(WorkloadsDto))]
 [JsonSerializable(typeof(ApplicationsDto))]
 [JsonSerializable(typeof(IEnumerable<EventDto>))]

@@ -39,6 +39,7 @@ internal static class CommandCatalog
         new(Monitoring, "container", "List containers"),
         new(Monitoring, "unit", "List systemd units"),
         new(Monitoring, "job", "List scheduled jobs"),
+        new(Monitoring, "kubernetes", "List Kubernetes workloads and nodes"),
         new(Monitoring, "report", "Generate an availability and capacity report"),
         new(Alerting, "alert", "List, acknowledge and silence alerts"),
         new(Alerting, "rule", "Manage alert rules"),

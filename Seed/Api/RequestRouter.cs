@@ -53,7 +53,8 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
         var localNodeName = dependencies.LocalNodeName;
         var boards = new ApplicationBoardService(new BoardQuerySender(Self).SendAsync, dependencies.Clock);
         var workloads = Context.ActorOf(
-            Props.Create(() => new WorkloadQueryHandler(nodes, membership, history, boards, localNodeName, dependencies.Clock)),
+            Props.Create(() => new WorkloadQueryHandler(
+                nodes, membership, dependencies.Fleet, history, boards, localNodeName, dependencies.Clock)),
             "workloads");
         Receive<DashboardHello>(HandleHello);
         Receive<SeedsKnown>(known => _seeds = known);

@@ -20,7 +20,7 @@ internal sealed class StaleWorkloadReader(INodeHistory history, WorkloadKind kin
 
     public void RecordList(string nodeId, WorkloadList list, long nowMs)
     {
-        if (kind != WorkloadKind.WorkloadApplications)
+        if (kind is not (WorkloadKind.WorkloadApplications or WorkloadKind.WorkloadKubernetes))
         {
             _lists[nodeId] = new LastList(nowMs, Encoding.UTF8.GetBytes(string.Join('\0', list.Workloads.Select(w => w.Name))));
         }
@@ -78,6 +78,7 @@ internal sealed class StaleWorkloadReader(INodeHistory history, WorkloadKind kin
     private string? GetName(MetricDescriptor metric) => (kind, metric.Name) switch
     {
         (WorkloadKind.WorkloadApplications, "application.up") => metric.Attribute("application"),
+        (WorkloadKind.WorkloadKubernetes, _) when KubernetesSeries.IsUpMetric(metric) => metric.Attribute("application"),
         (WorkloadKind.WorkloadJobs, "job.exit_code" or "job.overdue") => metric.Attribute("job"),
         (WorkloadKind.WorkloadContainers, "container.cpu.time" or "container.crashed") => metric.Attribute("container"),
         (WorkloadKind.WorkloadUnits, "systemd.unit.cpu.time" or "systemd.unit.failed") => metric.Attribute("unit"),
@@ -109,6 +110,12 @@ internal sealed class StaleWorkloadReader(INodeHistory history, WorkloadKind kin
             // A node has dozens of units and containers, which would displace those of reporting nodes from a truncated list.
             line.InTrouble = kind is WorkloadKind.WorkloadApplications or WorkloadKind.WorkloadJobs
                 && state is AvailabilityState.AvailabilityDown or AvailabilityState.AvailabilityUnreachable;
+            if (kind == WorkloadKind.WorkloadKubernetes)
+            {
+                line.Kubernetes = new() { Application = line.Name, Kind = KubernetesObjects.ClusterKind, Desired = -1, Available = -1 };
+                line.Output = $"reader {line.Node} {message}";
+                line.InTrouble = true;
+            }
         }
 
         return new WorkloadList { TimeMs = nowMs, Total = lines.Count, Workloads = { lines } };

@@ -21,6 +21,7 @@ internal sealed class WorkloadQueryHandler : ReceiveActor, IWithTimers
 
     private readonly IActorRef _nodes;
     private readonly IActorRef _membership;
+    private readonly IActorRef _fleetProjection;
     private readonly Dictionary<WorkloadKind, StaleWorkloadReader> _staleReaders;
     private readonly ApplicationBoardService _boards;
     private readonly TimeProvider _clock;
@@ -30,6 +31,7 @@ internal sealed class WorkloadQueryHandler : ReceiveActor, IWithTimers
     public WorkloadQueryHandler(
         IActorRef nodes,
         IActorRef membership,
+        IActorRef fleetProjection,
         INodeHistory history,
         ApplicationBoardService boards,
         string localNodeName,
@@ -37,6 +39,7 @@ internal sealed class WorkloadQueryHandler : ReceiveActor, IWithTimers
     {
         _nodes = nodes;
         _membership = membership;
+        _fleetProjection = fleetProjection;
         _staleReaders = Enum.GetValues<WorkloadKind>().ToDictionary(kind => kind, kind => new StaleWorkloadReader(history, kind));
         _boards = boards;
         _clock = clock;
@@ -119,6 +122,11 @@ internal sealed class WorkloadQueryHandler : ReceiveActor, IWithTimers
             return new QueryRefused { Text = $"unknown workload kind {(int)query.Kind}" };
         }
 
+        if (query.Kind == WorkloadKind.WorkloadKubernetes)
+        {
+            return await ListKubernetesAsync(query, [.. allNodes.Where(HasAgent)]).ConfigureAwait(false);
+        }
+
         if (query.Node.Length == 0)
         {
             var live = Task.WhenAll(allNodes.Where(n => HasAgent(n) && IsReporting(n)).Select(n => QueryNodeAsync(n, query.Kind)));
@@ -146,6 +154,24 @@ internal sealed class WorkloadQueryHandler : ReceiveActor, IWithTimers
             : await QueryNodeAsync(node, query.Kind).ConfigureAwait(false);
 
         static bool IsStale(FleetNode n) => HasAgent(n) && !IsReporting(n);
+    }
+
+    private async Task<IMessage> ListKubernetesAsync(WorkloadsQuery query, List<FleetNode> nodes)
+    {
+        if (query.Node.Length > 0)
+        {
+            if (FindNode(nodes, query.Node) is not { } node)
+            {
+                return CreateNodeNotFound(query.Node);
+            }
+
+            nodes = [node];
+        }
+
+        var readers = await _fleetProjection.Ask<IReadOnlySet<string>>(new KubernetesReadersQuery(), RequestTimeout).ConfigureAwait(false);
+        var live = Task.WhenAll(nodes.Where(n => IsReporting(n) && readers.Contains(n.NodeId)).Select(n => QueryNodeAsync(n, query.Kind)));
+        var stale = await _staleReaders[query.Kind].ReadAsync(nodes.FindAll(n => !IsReporting(n)), NowMs).ConfigureAwait(false);
+        return KubernetesListMerger.Merge([.. await live.ConfigureAwait(false), .. stale], query.Namespace, MaxWorkloads, NowMs);
     }
 
     private static bool HasAgent(FleetNode node) => !DeviceNode.IsDeviceId(node.NodeId);

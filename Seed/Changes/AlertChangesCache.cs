@@ -20,7 +20,10 @@ internal sealed class AlertChangesCache(
     public void Prefetch(IEnumerable<AlertInfo> firedAlerts)
     {
         _recentReads.RemoveAll(r => r.Task.IsCompleted && clock.GetElapsedTime(r.Timestamp) >= TimeSpan.FromMinutes(1));
-        var alertsByNode = firedAlerts.OrderByDescending(a => a.Severity).GroupBy(GetReadKey);
+
+        // Changes on the host of a Kubernetes reader are unrelated to the workloads that it reports.
+        var hostAlerts = firedAlerts.Where(a => !KubernetesObjects.IsMetric(a.Metric));
+        var alertsByNode = hostAlerts.OrderByDescending(a => a.Severity).GroupBy(GetReadKey);
         foreach (var alerts in alertsByNode.Where(g => g.Key.NodeId.Length > 0))
         {
             if (_recentReads.Count >= MaxReadsPerMinute || _recentReads.Count(r => !r.Task.IsCompleted) >= MaxPendingReads)

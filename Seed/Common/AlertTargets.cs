@@ -14,6 +14,7 @@ internal static class AlertTargets
     public static (string Check, string NodeId) GetCheckOrNodeId(AlertInfo alert) =>
         alert.NodeId.StartsWith(CheckPrefix, StringComparison.Ordinal) ? (alert.NodeId[CheckPrefix.Length..], "") : ("", alert.NodeId);
 
-    /// <summary>Returns the title of the check that an alert is about, or otherwise the name of its node.</summary>
-    public static string GetTitle(AlertInfo alert) => alert.CheckTitle.Length > 0 ? alert.CheckTitle : alert.Node;
+    /// <summary>Returns the check title or Kubernetes object that an alert is about, or otherwise the name of its node.</summary>
+    public static string GetTitle(AlertInfo alert) =>
+        alert.CheckTitle.Length > 0 ? alert.CheckTitle : KubernetesObjects.GetName(alert) ?? alert.Node;
 }

@@ -91,6 +91,7 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
         Receive<FleetPull>(pull => Sender.Tell(WithStatus(CreateScopedFrame(pull), pull)), pull => pull.Scope is not null);
         Receive<FleetPull>(HandlePull);
         Receive<ApplicationSeriesQuery>(HandleApplicationSeriesQuery);
+        Receive<KubernetesReadersQuery>(_ => Sender.Tell(_table.GetKubernetesReaders()));
         Receive<ScopeMatchQuery>(query => Sender.Tell(_table.Match(query)));
         Receive<FleetNodeQuery>(q => Sender.Tell((object?)_table.Find(q.NameOrId) ?? MembershipQueries.CreateUnknownNodeError(q.NameOrId)));
         Receive<NodeRequest>(request => request.Forward(_table.FindId(request.NameOrId), Sender));

@@ -118,6 +118,13 @@ internal sealed class FleetTable
         [.. _rows.Values.Where(r => r is { IsConnected: true, ApplicationSample: not null })
             .Select(r => (r.Identity!.Name, r.ApplicationSample!))];
 
+    /// <summary>Includes the nodes that have not sent a sample yet, because they may be readers.</summary>
+    public IReadOnlySet<string> GetKubernetesReaders() => _rows.Values
+        .Where(r => r.SummaryMetrics is null
+            || (r.ApplicationSample is { } latest && KubernetesSeries.ForSchema(latest.Schema).UpMetrics.Count > 0))
+        .Select(r => r.NodeId)
+        .ToHashSet(StringComparer.Ordinal);
+
     public List<NodeStatus> GetStatuses() =>
         [.. _rows.Values.Where(r => r is { Identity: not null, Status: not null })
             .Select(r => new NodeStatus(r.NodeId, r.Identity!, r.Status!))];

@@ -58,7 +58,7 @@ internal static partial class ProblemGrouper
             where alert.Severity >= Severity.Warning && !IsSilenced(alert) && !reportedAlerts.Contains(alert.Id)
                 && !(nodes.TryGetValue(nodeId, out var node) && node.IsUnavailable)
             let cause = new Cause(ProblemKind.Alert, alert.Severity, alert.Rule, Reason: "")
-            select new Failure(cause, alert.Node, alert.FiredMs, alert.Text, nodeId, alert));
+            select new Failure(cause, KubernetesObjects.GetName(alert) ?? alert.Node, alert.FiredMs, alert.Text, nodeId, alert));
         return
         [
             .. failures.GroupBy(failure => (failure.Cause, failure.Category))
@@ -102,6 +102,11 @@ internal static partial class ProblemGrouper
                 checkCount > 0 ? $"{Quantity.FormatCount(checkCount, "check")} down" : "",
             ];
             text = string.Join("; ", parts.Where(part => part.Length > 0));
+        }
+        else if (KubernetesObjects.GetName(first.Alert) is { } name && text.Split($" {name} ", 2) is [_, var description])
+        {
+            // Omit the reader and the kind, to leave room for the reason.
+            text = targets.Count == 1 ? description : $"{name} {description}";
         }
         else if (targets.Count == 1)
         {

@@ -1,3 +1,4 @@
+using ClusterMonitor.NodeAgent.Collectors.Applications.Kubernetes;
 using ClusterMonitor.NodeAgent.Collectors.Applications.Prometheus;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Applications;
@@ -15,5 +16,6 @@ internal static class ApplicationCatalog
         HaproxyReader.Type,
         RabbitMqReader.Type,
         PrometheusReader.Type,
+        KubernetesReader.Type,
     ];
 }

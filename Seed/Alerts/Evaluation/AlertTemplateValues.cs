@@ -33,6 +33,8 @@ internal static class AlertTemplateValues
             node.QueryRules?.Find(rule)?.Status?.Error,
         "reason" when instance?.Target is { Rule.Metric: "application.up", Attributes: var attributes } =>
             ApplicationErrorMetric.Format(node.AgentMetricsEvaluator.GetLatestValue(ApplicationErrorMetric.Name, attributes)),
+        "reason" when KubernetesObjects.IsMetric(state.Rule.Metric) && instance is not null && node.LatestSample is { } latest =>
+            KubernetesSeries.ForSchema(latest.Schema).GetReason(latest.Sample, instance.Target.Attributes),
         "reason" when instance?.Target is { Rule.Metric: ConfigProblemSeries.Metric } target => node.ConfigProblems?.GetReason(target),
         "reason" when instance?.Target is { Rule.Metric: SeedMetrics.BackupMetric } => node.ConfigProblems?.Texts.Backup,
         "reason" when instance?.Target is { Rule.Metric: SeedMetrics.ExpiryMetric } => node.ConfigProblems?.Texts.Expiry,

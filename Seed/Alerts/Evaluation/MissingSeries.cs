@@ -52,6 +52,18 @@ internal static class MissingSeries
         return IsFailing(collector, latest) ? MissingReason.SourceFailed : MissingReason.Stopped;
     }
 
+    /// <summary>Returns whether a metric is absent from a node's schema because its source cannot be read.</summary>
+    public static bool IsUnavailable(NodeEvaluationState node, string? metric)
+    {
+        // A reader that restarts during an API server outage reports no objects, although they may still be failing.
+        if (KubernetesObjects.IsMetric(metric) && node.LatestSample is { } latest)
+        {
+            return KubernetesSeries.ForSchema(latest.Schema).UpMetrics.Any(up => GetReason(up, latest) == MissingReason.SourceFailed);
+        }
+
+        return node.IsDeviceMetricUnavailable(metric);
+    }
+
     /// <summary>Returns the collector of a metric that has a value for as long as its object exists, or null for other metrics.</summary>
     private static string? GetCollector(string metric)
     {

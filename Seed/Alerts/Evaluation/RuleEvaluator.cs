@@ -70,7 +70,7 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
             return null;
         }
 
-        return node.IsDeviceMetricUnavailable(Rules.Find(key.Rule)?.Metric) ? null : false;
+        return MissingSeries.IsUnavailable(node, Rules.Find(key.Rule)?.Metric) ? null : false;
     }
 
     /// <summary>Returns whether an alert's rule applies to its node, using the node's current labels if available.</summary>
@@ -265,7 +265,7 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
             foreach (var source in (NodeSampleEvaluator[])[node.AgentMetricsEvaluator, node.DerivedMetricsEvaluator])
             {
                 foreach (var ruleInstance in source.MissingInstances.Where(s => now.MonotonicMs - s.MissingSinceMs >= StaleTimeoutMs)
-                    .Where(s => !s.State.IsFiring || !node.IsDeviceMetricUnavailable(s.State.Rule.Metric))
+                    .Where(s => !s.State.IsFiring || !MissingSeries.IsUnavailable(node, s.State.Rule.Metric))
                     .ToList())
                 {
                     source.Remove(ruleInstance.State.Key);

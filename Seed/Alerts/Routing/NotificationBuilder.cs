@@ -68,11 +68,19 @@ internal static class NotificationBuilder
     /// <summary>Returns text such as "2 nodes" or "1 node and 3 checks". Devices count as nodes.</summary>
     private static string FormatSubjectCounts(IReadOnlyList<AlertInfo> alerts) => string.Join(
         " and ",
-        alerts.Select(a => (
-                Title: AlertTargets.GetTitle(a),
-                IsCheck: a.CheckTitle.Length > 0 || a.NodeId.StartsWith(AlertSubject.CheckPrefix, StringComparison.Ordinal)))
+        alerts.Select(a => (Title: AlertTargets.GetTitle(a), Noun: GetSubjectNoun(a)))
             .Distinct()
-            .CountBy(subject => subject.IsCheck)
-            .OrderBy(count => count.Key)
-            .Select(count => Quantity.FormatCount(count.Value, count.Key ? "check" : "node")));
+            .CountBy(subject => subject.Noun)
+            .OrderByDescending(count => count.Key, StringComparer.Ordinal)
+            .Select(count => Quantity.FormatCount(count.Value, count.Key)));
+
+    private static string GetSubjectNoun(AlertInfo alert)
+    {
+        if (alert.CheckTitle.Length > 0 || alert.NodeId.StartsWith(AlertSubject.CheckPrefix, StringComparison.Ordinal))
+        {
+            return "check";
+        }
+
+        return KubernetesObjects.IsMetric(alert.Metric) && alert.Attributes.ContainsKey("workload") ? "workload" : "node";
+    }
 }

@@ -108,6 +108,18 @@ internal sealed class WebApi(IActorRef router, AccountEndpoints accounts, TimePr
         MapWorkloads("/containers", "List the current containers on all nodes, busiest first", WorkloadKind.WorkloadContainers);
         MapWorkloads("/units", "List the current systemd units on all nodes, busiest first", WorkloadKind.WorkloadUnits);
         MapWorkloads("/jobs", "List the last run of each job, failing jobs first", WorkloadKind.WorkloadJobs);
+        routes.Get(
+            Permission.Read,
+            "/kubernetes",
+            "List Kubernetes workloads and nodes, failing ones first",
+            async request => new KubernetesDto(await request.AskAsync<WorkloadList>(new WorkloadsQuery
+            {
+                Kind = WorkloadKind.WorkloadKubernetes,
+                Node = request.GetQueryValue("node"),
+                Namespace = request.GetQueryValue("namespace"),
+            }).ConfigureAwait(false)),
+            ("namespace", "Filter by namespace"),
+            ("node", "Filter by the node that reads the cluster"));
         routes.PostCommand<JobRequest>(
             Permission.ReportJobs,
             "/jobs/{name}",

@@ -50,5 +50,6 @@ internal static class ClientCommands
         LogSearchCommand.AddTo(root.GetOrAddGroup("log"));
         ApplicationCommand.AddTo(root);
         WorkloadsCommand.AddTo(root);
+        KubernetesCommand.AddTo(root.GetOrAddGroup("kubernetes"));
     }
 }

@@ -58,11 +58,52 @@ public sealed class WorkloadQueryHandlerTests : AkkaTestKit
         Assert.Equal(["a", "a", "b", "b"], ReceiveN(4).Cast<AgentRequest>().Select(request => request.NodeId));
     }
 
+    [Fact]
+    public void Kubernetes_objects_are_requested_only_from_readers()
+    {
+        var handler = CreateHandler(TestActor, TestActor);
+        handler.Tell(new WorkloadsQuery { Kind = WorkloadKind.WorkloadKubernetes }, TestActor);
+        ExpectMsg<FleetStatusQuery>();
+        LastSender.Tell(new FleetStatus([CreateNode("web"), CreateNode("reader")]), TestActor);
+        ExpectMsg<KubernetesReadersQuery>();
+        LastSender.Tell(new HashSet<string> { "reader" }, TestActor);
+
+        Assert.Equal("reader", ExpectMsg<AgentRequest>().NodeId);
+        LastSender.Tell(new QueryRefused(), TestActor);
+        Assert.Equal(1, ExpectMsg<WorkloadList>().Silent);
+    }
+
+    [Theory]
+    [InlineData("", 4, "prod db blog")]
+    [InlineData("shop", 3, "prod db cart")]
+    [InlineData("sho", 1, "prod")]
+    public void A_Kubernetes_list_is_filtered_before_truncation_and_keeps_unreadable_clusters(string filter, int total, string names)
+    {
+        var reader = new WorkloadList
+        {
+            Total = 4,
+            Workloads =
+            {
+                new WorkloadLine { Name = "cart", Kubernetes = new() { Namespace = "shop" } },
+                new WorkloadLine { Name = "blog", Kubernetes = new() { Namespace = "news" } },
+                new WorkloadLine { Name = "db", InTrouble = true, Kubernetes = new() { Namespace = "shop" } },
+                new WorkloadLine { Name = "prod", Kubernetes = new() { Kind = "Cluster" } },
+            },
+        };
+        var olderAgent = new WorkloadList { Total = 1, Workloads = { new WorkloadLine { Name = "container" } } };
+
+        var list = KubernetesListMerger.Merge([reader, olderAgent], filter, maxCount: 3, nowMs: 0);
+
+        Assert.Equal((total, names), (list.Total, string.Join(' ', list.Workloads.Select(line => line.Name))));
+        Assert.Equal(["news", "shop"], list.Namespaces);
+    }
+
     private static FleetNode CreateNode(string id) => new() { NodeId = id, Standing = new NodeStanding { State = AvailabilityUp } };
 
     private IActorRef CreateHandler(IActorRef nodes, IActorRef membership)
     {
         var boards = new ApplicationBoardService(_ => Task.FromResult(new PromQLResult()), TimeProvider.System);
-        return Sys.ActorOf(Props.Create(() => new WorkloadQueryHandler(nodes, membership, null!, boards, "seed", TimeProvider.System)));
+        return Sys.ActorOf(
+            Props.Create(() => new WorkloadQueryHandler(nodes, membership, TestActor, null!, boards, "seed", TimeProvider.System)));
     }
 }

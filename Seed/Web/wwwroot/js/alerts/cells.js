@@ -24,10 +24,16 @@ export function renderSeverity({ severity }) {
 }
 
 /**
- * Renders a link to the node or check. For a resolved alert, the link opens the node page at the time the alert fired.
+ * Renders a link to the node, check or workload. For a resolved alert, the link opens the node page at the time the alert fired.
  * @param {Alert} alert
  */
 export function renderTarget(alert) {
+  const { namespace, workload, kubernetes_node: kubernetesNode } = alert.attributes;
+  const name = workload ? `${namespace}/${workload}` : kubernetesNode;
+  if (name && alert.metric.startsWith('kubernetes.')) {
+    const query = { kind: 'kubernetes', namespace: namespace ?? null, filter: name };
+    return h('a', { class: 'name', href: getPageUrl('containers', query, null) }, name);
+  }
   const href = isCheckAlert(alert) ? getPageUrl('checks', { name: alert.node }, null)
     : getPageUrl('node', { name: alert.node }, alert.resolved ? getStartTime(alert) : null);
   return alert.node_id === 'seed' ? h('b', {}, alert.node) : h('a', { class: 'name', href }, alert.node);

@@ -69,7 +69,8 @@ function formatSeconds(value) {
 /** The metrics whose value is either 0 or 1. Keep in sync with `KnownMetric.IsFlag`. */
 export const FLAG_METRICS = new Set([
   'application.up', 'check.good', 'container.crashed', 'container.unhealthy', 'exporter.target.up', 'haproxy.backend.up', 'hw.network.up',
-  'hw.printer.status',
+  'hw.printer.status', 'kubernetes.job.failed', 'kubernetes.node.not_ready', 'kubernetes.node.ready', 'kubernetes.reason',
+  'kubernetes.workload.pods_pending', 'kubernetes.workload.rollout_stuck', 'kubernetes.workload.unavailable',
   'hw.status', 'mysql.replication.stopped', 'postgresql.archive.failed', 'postgresql.replication.link_down', 'rabbitmq.alarm',
   'redis.cluster.failed', 'redis.persistence.failed', 'redis.replication.link_down', 'redis.sentinel.primary.up', 'system.reboot.required',
   'system.filesystem.error', 'system.filesystem.forced_read_only', 'system.filesystem.read_only', 'system.linux.clock.synchronized',

@@ -1,11 +1,11 @@
-import { find, setText } from '../lib/dom.js';
+import { find, h, setText } from '../lib/dom.js';
 import { pluralize } from '../lib/format.js';
 import { createTextFilter } from '../lib/list.js';
 import { subscribe } from '../lib/live.js';
 import { poll } from '../lib/poll.js';
 import { initShell } from '../lib/shell.js';
 import { bindParam, getParam, onUrlChange } from '../lib/url.js';
-import { createWorkloadTable, getStateLabel, loadWorkloads } from '../workloads/tables.js';
+import { createWorkloadTable, getQualifiedName, getStateLabel, loadWorkloads } from '../workloads/tables.js';
 
 /** @typedef {import('../workloads/tables.js').WorkloadKind} WorkloadKind */
 /** @typedef {import('../workloads/tables.js').WorkloadList} WorkloadList */
@@ -16,11 +16,15 @@ const POLL_INTERVAL_MS = 2000;
 const EMPTY_TEXTS = {
   applications: 'No applications found. Agents detect common databases, web servers and Prometheus exporters automatically.',
   containers: 'No containers found. Agents detect Docker, Podman and Kubernetes containers automatically.',
+  kubernetes: 'No Kubernetes objects found. To monitor a cluster, apply the manifests in packaging/kubernetes.',
   units: 'No systemd units found.',
   jobs: 'No jobs found. systemd timers are detected automatically. To monitor a cron job, run it with "clustermonitor agent job".',
 };
 
+const namespaceSelect = /** @type {HTMLSelectElement} */ (find('select[name=namespace]'));
+
 let kind = getKind();
+let namespace = getNamespace();
 let table = showTable();
 /** @type {WorkloadList | null} */
 let list = null;
@@ -28,7 +32,23 @@ let list = null;
 /** @returns {WorkloadKind} */
 function getKind() {
   const value = getParam('kind');
-  return value === 'applications' || value === 'units' || value === 'jobs' ? value : 'containers';
+  return value === 'applications' || value === 'units' || value === 'jobs' || value === 'kubernetes' ? value : 'containers';
+}
+
+function getNamespace() {
+  return getKind() === 'kubernetes' ? getParam('namespace') : '';
+}
+
+/** @param {string[]} namespaces */
+function renderNamespaces(namespaces) {
+  const values = [...new Set(['', ...namespaces, namespace])];
+  namespaceSelect.hidden = values.length === 1;
+
+  // Replacing the options would close an open list.
+  if (String(values) !== String([...namespaceSelect.options].map(option => option.value))) {
+    namespaceSelect.replaceChildren(...values.map(value => h('option', { value }, value || 'All namespaces')));
+    namespaceSelect.value = namespace;
+  }
 }
 
 function showTable() {
@@ -44,9 +64,11 @@ function render() {
   const { workloads, total, silent } = list;
   const failing = workloads.filter(workload => workload.trouble).length;
   const needingSetup = workloads.filter(workload => workload.state === 'needs setup').length;
-  const count = pluralize(total, kind.slice(0, -1));
+  const noun = kind === 'kubernetes' ? 'Kubernetes object' : kind.slice(0, -1);
+  const count = pluralize(total, noun);
+  renderNamespaces(list.namespaces ?? []);
   setText(find('h1'),
-    total === 0 ? `No ${kind}` : failing ? `${failing} of ${count} ${failing === 1 ? 'needs' : 'need'} attention` : count);
+    total === 0 ? `No ${noun}s` : failing ? `${failing} of ${count} ${failing === 1 ? 'needs' : 'need'} attention` : count);
   setText(find('#summary'), [
     workloads.length < total && `Showing the first ${workloads.length.toLocaleString('en')}.`,
     needingSetup > 0 && `${pluralize(needingSetup, 'application needs', 'applications need')} setup.`,
@@ -54,20 +76,24 @@ function render() {
   ].filter(Boolean).join(' '));
   const matches = createTextFilter(getParam('filter'));
   table.update(
-    workloads.filter(item => matches(item.name, item.node, item.state, getStateLabel(item), item.image, item.type, item.address)),
-    total === 0 ? EMPTY_TEXTS[kind] : `No ${kind} match the filter.`);
+    // A Cluster row explains why the other rows are stale or missing.
+    workloads.filter(item => item.kind === 'Cluster' || matches(
+      getQualifiedName(item), item.node, item.state, getStateLabel(item), item.image, item.type, item.address, item.kind, item.reason)),
+    total === 0 && !namespace ? EMPTY_TEXTS[kind] : `No ${noun}s match the filter.`);
 }
 
 initShell('workloads');
 bindParam('kind', 'containers');
 bindParam('filter');
+bindParam('namespace');
 subscribe(() => 'time', () => {});
 const reload = poll(POLL_INTERVAL_MS, async signal => {
-  list = await loadWorkloads(kind, {}, signal);
+  list = await loadWorkloads(kind, namespace ? { namespace } : {}, signal);
   render();
 });
 onUrlChange(() => {
-  if (getKind() !== kind) {
+  if (getKind() !== kind || getNamespace() !== namespace) {
+    namespace = getNamespace();
     kind = getKind();
     table = showTable();
     list = null;

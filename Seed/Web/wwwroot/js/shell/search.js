@@ -12,7 +12,7 @@ import { TASKS } from './tasks.js';
 /** @typedef {{ name: string, kind: string, href: string, keywords?: string, open?: () => unknown }} SearchItem */
 
 const MAX_RESULTS = 10;
-const WORKLOAD_PAGES = ['Applications', 'Containers', 'Units', 'Jobs'];
+const WORKLOAD_PAGES = ['Applications', 'Containers', 'Units', 'Jobs', 'Kubernetes'];
 
 /** @type {(() => Promise<SearchItem[]>)[]} */
 const SOURCES = [

@@ -7,10 +7,11 @@ import { renderStatus } from '../lib/states.js';
 import { SECOND, formatDateTime, formatDuration } from '../lib/time.js';
 import { getPageUrl } from '../lib/url.js';
 
-/** @typedef {'applications' | 'containers' | 'units' | 'jobs'} WorkloadKind */
+/** @typedef {'applications' | 'containers' | 'units' | 'jobs' | 'kubernetes'} WorkloadKind */
 
 /**
- * An item of /api/v1/containers, /units, /jobs or /applications. Applications have only the names, the state and the optional properties.
+ * An item of /api/v1/containers, /units, /jobs, /applications or /kubernetes. The last two have only the names, the state and the optional
+ * properties.
  * @typedef {object} Workload
  * @property {string} node
  * @property {string} name
@@ -27,6 +28,12 @@ import { getPageUrl } from '../lib/url.js';
  * @property {number | null} duration Seconds.
  * @property {string | null} image
  * @property {string | null} output
+ * @property {string} [application]
+ * @property {string | null} [namespace]
+ * @property {string} [kind]
+ * @property {number | null} [desired]
+ * @property {number | null} [available]
+ * @property {string | null} [reason]
  * @property {string} [type]
  * @property {string | null} [version]
  * @property {string | null} [address]
@@ -36,22 +43,22 @@ import { getPageUrl } from '../lib/url.js';
  * @property {{ title: string, text: string, level: 'warning' | 'critical' | null }[]} [figures]
  */
 
-/** @typedef {{ workloads: Workload[], total: number, silent: number }} WorkloadList */
+/** @typedef {{ workloads: Workload[], total: number, silent: number, namespaces?: string[] }} WorkloadList */
 
 /** @typedef {{ title: string, className?: string, render: (workload: Workload) => import('../lib/dom.js').Child }} Column */
 
 const STATE_LABELS = new Map([['good', 'Succeeded'], ['ok', 'OK'], ['waiting', 'Pending']]);
-const HEALTHY_STATES = ['running', 'healthy', 'good', 'ok'];
+const HEALTHY_STATES = ['running', 'healthy', 'good', 'ok', 'available', 'ready'];
 
 /**
  * @param {WorkloadKind} kind
- * @param {{ node?: string }} query
+ * @param {{ node?: string, namespace?: string }} query
  * @param {AbortSignal} signal
  * @returns {Promise<WorkloadList>}
  */
 export async function loadWorkloads(kind, query, signal) {
-  const { applications, workloads = applications, total, silent } = await get(kind, query, signal);
-  return { workloads, total, silent };
+  const { applications, workloads = applications, total, silent, namespaces } = await get(kind, query, signal);
+  return { workloads, total, silent, namespaces };
 }
 
 /** @param {string | null} time */
@@ -73,6 +80,20 @@ function renderState(workload) {
 /** @param {Workload} application */
 function renderBoardLink({ node, name }) {
   return h('a', { class: 'name', href: `${getPageUrl('node', { name: node, q: name }, null)}#applications` }, name);
+}
+
+/** @param {Workload} workload */
+export const getQualifiedName = ({ namespace, name }) => namespace ? `${namespace}/${name}` : name;
+
+/** @param {Workload} workload */
+const formatReplicas = ({ available, desired }) => desired === null ? '' : `${available}/${desired}`;
+
+/** @param {Workload} workload */
+function renderKubernetesName(workload) {
+  return h('div', {},
+    h('span', { class: 'name' }, getQualifiedName(workload)),
+    h('span', { class: 'sub only-narrow' }, `${workload.kind} ${formatReplicas(workload)}`),
+    workload.reason && h('span', { class: 'sub only-narrow' }, workload.reason));
 }
 
 /** @param {Workload} workload */
@@ -118,6 +139,19 @@ const COLUMNS = {
   ],
   containers: [...RESOURCE_COLUMNS, { title: 'Image', className: 'wrap p3', render: workload => workload.image }],
   units: RESOURCE_COLUMNS,
+  kubernetes: [
+    { title: 'Name', className: 'wrap', render: renderKubernetesName },
+    { title: 'Kind', className: 'p2', render: workload => workload.kind },
+    { title: 'Status', render: renderState },
+    { title: 'Pods', className: 'num p2', render: formatReplicas },
+    { title: 'Reason', className: 'wrap p2', render: workload => workload.reason },
+    {
+      title: 'Reader',
+      className: 'p3',
+      render: ({ node, application = '' }) =>
+        h('a', { href: `${getPageUrl('node', { name: node, q: application }, null)}#applications` }, node),
+    },
+  ],
   jobs: [
     { title: 'Last run', render: job => formatOptionalTime(job.started) },
     { title: 'Duration', className: 'num p2', render: job => job.duration !== null && formatDuration(job.duration * SECOND) },
@@ -127,7 +161,7 @@ const COLUMNS = {
 };
 
 /**
- * Creates a card with a table of applications, containers, units or jobs.
+ * Creates a card with a table of applications, containers, units, jobs or Kubernetes objects.
  * @param {WorkloadKind} kind
  * @param {{ showNode?: boolean }} [options]
  * @returns {{ element: HTMLElement, update: (workloads: Workload[], emptyText?: string) => void }}
@@ -137,7 +171,7 @@ export function createWorkloadTable(kind, { showNode = false } = {}) {
   const renderNodeLink = (/** @type {Workload} */ { node }) =>
     node && h('a', { href: `${getPageUrl('node', { name: node }, null)}#${kind}` }, node);
   /** @type {Column[]} */
-  const columns = [
+  const columns = kind === 'kubernetes' ? COLUMNS.kubernetes : [
     {
       title: 'Name',
       className: 'wrap',
@@ -158,7 +192,8 @@ export function createWorkloadTable(kind, { showNode = false } = {}) {
       columns.map(({ title, className }) => h('th', { class: className }, title)),
       hasActions && h('th', { class: 'fit' }, h('span', { class: 'sr' }, 'Actions')))),
     body);
-  const getKey = (/** @type {Workload} */ { node, name, id }) => JSON.stringify([node, name, id]);
+  const getKey = (/** @type {Workload} */ item) =>
+    JSON.stringify([item.node, item.name, item.id, item.application, item.namespace, item.kind]);
   const updateRows = createList(body, getKey, workload => h('tr', {},
     columns.map(({ className, render }) => h('td', { class: className }, render(workload))),
     hasActions && h('td', { class: 'fit' }, workload.state !== 'stale' && renderActionsButton(workload))));

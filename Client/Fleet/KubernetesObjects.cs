@@ -1,0 +1,36 @@
+namespace ClusterMonitor.Client.Fleet;
+
+/// <summary>Names the Kubernetes objects in alerts and lists. A workload is named <c>NAMESPACE/NAME</c>.</summary>
+internal static class KubernetesObjects
+{
+    /// <summary>The kind of the row that explains why a cluster cannot be read. Filters must not hide this row.</summary>
+    public const string ClusterKind = "Cluster";
+
+    /// <summary>Seeds before version 0.3 respond to a Kubernetes query with containers.</summary>
+    public const string UnsupportedMessage = "the seed does not support Kubernetes; upgrade the seed";
+
+    public static bool IsMetric(string? name) => name is not null && name.StartsWith("kubernetes.", StringComparison.Ordinal);
+
+    public static bool IsCluster(WorkloadLine line) => line.Kubernetes?.Kind == ClusterKind;
+
+    /// <summary>Returns the workload or Kubernetes node that an alert is about, or null for other alerts.</summary>
+    public static string? GetName(AlertInfo? alert)
+    {
+        if (alert is null || !IsMetric(alert.Metric))
+        {
+            return null;
+        }
+
+        return alert.Attributes.TryGetValue("workload", out var workload)
+            ? $"{alert.Attributes.GetValueOrDefault("namespace")}/{workload}"
+            : alert.Attributes.GetValueOrDefault("kubernetes_node");
+    }
+
+    public static string GetName(WorkloadLine line) =>
+        line.Kubernetes is { Namespace.Length: > 0 } info ? $"{info.Namespace}/{line.Name}" : line.Name;
+
+    public static bool HasReplicas(WorkloadLine line) => line is { State: not "stale", Kubernetes.Desired: >= 0 };
+
+    public static string FormatReplicas(WorkloadLine line) =>
+        HasReplicas(line) ? $"{line.Kubernetes.Available}/{line.Kubernetes.Desired}" : "";
+}

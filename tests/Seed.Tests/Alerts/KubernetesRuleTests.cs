@@ -1,0 +1,70 @@
+namespace ClusterMonitor.Seed.Tests.Alerts;
+
+public sealed class KubernetesRuleTests
+{
+    private static readonly (string, string)[] Workload =
+        [("application", "prod"), ("kind", "Deployment"), ("namespace", "shop"), ("workload", "web")];
+
+    private static readonly MetricDescriptor Up = CreateMetric("application.up", ("application", "prod"), ("type", "kubernetes"));
+
+    private readonly AlertScenario _scenario =
+        AlertScenario.WithOpsRoute(File.ReadAllText(Path.Combine(RepositoryPaths.Root, "hocon", "rules.conf"))).AddNodes("a");
+
+    [Theory]
+    [InlineData("is unavailable", "workload.unavailable", "workload.pods_pending", "workload.rollout_stuck")]
+    [InlineData("has pending pods", "workload.pods_pending", "workload.rollout_stuck")]
+    [InlineData("has a stuck rollout", "workload.rollout_stuck")]
+    [InlineData("failed", "job.failed")]
+    public void A_failure_notifies_once_and_resolves_even_if_its_reason_changes(string description, params string[] flags)
+    {
+        Report(1, "ErrImagePull", flags).Advance(200);
+        Report(1, "ImagePullBackOff", flags).Advance(100);
+
+        Assert.Single(_scenario.Notifications);
+        Assert.Contains(
+            $"a: Deployment shop/web {description}: ImagePullBackOff", _scenario.EngineState.OpenAlerts.Values.Select(alert => alert.Text));
+
+        Assert.Empty(Report(0, "ImagePullBackOff", flags).Advance(200).EngineState.OpenAlerts);
+        Assert.Equal(2, _scenario.Notifications.Count);
+    }
+
+    [Fact]
+    public void Each_node_has_its_own_reason()
+    {
+        _scenario.SetMetrics(
+            "a",
+            (CreateMetric("kubernetes.reason", ("kubernetes_node", "w1"), ("reason", "KubeletNotReady")), 1),
+            (CreateMetric("kubernetes.reason", ("kubernetes_node", "w2"), ("reason", "KubeletNotReady")), MetricValue.Missing),
+            (CreateMetric("kubernetes.reason", ("kubernetes_node", "w2"), ("reason", "NodeStatusUnknown")), 1),
+            (CreateMetric("kubernetes.node.not_ready", ("kubernetes_node", "w2")), 1));
+
+        Assert.Equal("a: Kubernetes node w2 is not ready: NodeStatusUnknown", _scenario.Advance(70).GetAlert("a1").Text);
+    }
+
+    [Fact]
+    public void An_unreachable_API_server_raises_one_alert()
+    {
+        _scenario.SetOnlyMetric("a", Up, 0).Advance(200);
+
+        Assert.Equal("kubernetes-api-down", Assert.Single(_scenario.EngineState.OpenAlerts.Values).Rule);
+    }
+
+    [Fact]
+    public void After_a_reader_restart_an_alert_resolves_only_when_the_cluster_can_be_read()
+    {
+        Report(1, "CrashLoopBackOff", "workload.unavailable").Advance(70);
+
+        Assert.Equal(AlertState.Unknown, _scenario.SetOnlyMetric("a", Up, 0).Advance(100).Sweep().GetAlert("a1").State);
+        Assert.Equal(AlertState.Resolved, _scenario.SetOnlyMetric("a", Up, 1).Advance(5).Sweep().GetAlert("a1").State);
+    }
+
+    private static MetricDescriptor CreateMetric(string name, params (string, string)[] attributes) =>
+        MetricDescriptor.Of(name, "1", MetricKind.Gauge, 0, attributes);
+
+    private AlertScenario Report(long value, string reason, params string[] flags) => _scenario.SetMetrics("a",
+    [
+        (Up, 1),
+        (CreateMetric("kubernetes.reason", [.. Workload, ("reason", reason)]), value),
+        .. flags.Select(flag => (CreateMetric($"kubernetes.{flag}", Workload), value)),
+    ]);
+}
