@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace ClusterMonitor.NodeAgent.Collectors.Applications.Kubernetes;
 
 /// <summary>Reads optional fields. Kubernetes omits most fields that have their zero value.</summary>
-internal static class JsonElementExtensions
+internal static class KubernetesJsonExtensions
 {
     /// <summary>Returns a property, or an undefined element if it does not exist.</summary>
     public static JsonElement Get(this JsonElement element, string name) =>
