@@ -8,6 +8,7 @@ internal static class EntryTypes
     {
         "checks" => CheckCatalog.Types.Select(type => Describe(type.Key, type.Label, CheckSections.Arrange(type.Fields))),
         "rules" => RuleCatalog.Types.Select(type => Describe(type.Key, type.Label, type.Fields)),
+        ScrapeTargetCatalog.Kind => [Describe(ScrapeTargetCatalog.UrlKey, "Prometheus endpoint", ScrapeTargetCatalog.Fields)],
         "receivers" => ChannelCatalog.Types
             .Where(type => !type.Value.AccessesSeedHost)
             .OrderBy(type => type.Key, StringComparer.Ordinal)

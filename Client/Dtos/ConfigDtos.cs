@@ -9,6 +9,10 @@ internal sealed record ConfigKindDto(string Name, bool Writable);
 /// <param name="Warning">The reason why a custom rule matches no series.</param>
 internal sealed record RuleStatusDto(string State, int Series, string? Warning, bool Unused);
 
+/// <param name="Matched">The number of nodes that match the selector.</param>
+/// <param name="Scraping">The number of nodes whose last scrape succeeded.</param>
+internal sealed record ScrapeStatusDto(string State, int Matched, int Scraping, IEnumerable<string> Messages);
+
 /// <param name="Body">The entry, with a placeholder for each secret.</param>
 /// <param name="Source"><c>store</c>, <c>file</c> or <c>default</c>.</param>
 /// <param name="Revision">The ETag without its quotes.</param>
@@ -30,6 +34,10 @@ internal sealed record ConfigItemDto(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public RuleStatusDto? Status { get; init; }
 
+    /// <summary>Gets the status of a scrape target. Only present in the list of applications.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ScrapeStatusDto? Scrape { get; init; }
+
     public static ConfigItemDto From(ConfigItem item) => new(
         item.Name,
         JsonElement.Parse(item.Body),
@@ -42,6 +50,9 @@ internal sealed record ConfigItemDto(
         item.DefaultBody.Length > 0 ? JsonElement.Parse(item.DefaultBody) : null,
         Json.NullIfEmpty(item.Problem))
     {
+        Scrape = item.ScrapeStatus is { } scrape
+            ? new ScrapeStatusDto(scrape.State, scrape.Matched, scrape.Scraping, scrape.Messages)
+            : null,
         Status = item.RuleStatus is { } status
             ? new RuleStatusDto(status.State, status.Series, Json.NullIfEmpty(status.Warning), status.Unused)
             : null,

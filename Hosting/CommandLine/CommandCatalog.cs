@@ -35,7 +35,7 @@ internal static class CommandCatalog
         new(Monitoring, "wall", "Manage links that show a board on a wall screen"),
         new(Monitoring, "event", "List state changes, alerts and node actions"),
         new(Monitoring, "log", "Search node logs"),
-        new(Monitoring, "application", "List applications and show their metrics"),
+        new(Monitoring, "application", "Show applications and manage scrape targets"),
         new(Monitoring, "container", "List containers"),
         new(Monitoring, "unit", "List systemd units"),
         new(Monitoring, "job", "List scheduled jobs"),

@@ -157,7 +157,11 @@ internal static class AgentCommand
                 timeProvider);
 
     private static ApplicationCollector CreateApplicationCollector(
-        MonitorSettings settings, IMachine machine, TimeProvider timeProvider, TrustedRootStore trustedRoots)
+        MonitorSettings settings,
+        IMachine machine,
+        TimeProvider timeProvider,
+        TrustedRootStore trustedRoots,
+        Func<ApplicationSettings, AssignedTargets>? createAssignedTargets = null)
     {
         var applications = ApplicationSettings.FromSettings(settings, ApplicationCatalog.Types);
         var context = new ApplicationContext(GetHostRoot(settings), timeProvider, trustedRoots, Environment.GetEnvironmentVariable);
@@ -165,7 +169,7 @@ internal static class AgentCommand
             ? ApplicationDiscovery.Create(
                 applications, ApplicationCatalog.Types, context, linux.Containers, ListeningSockets.ReadOpenInodes)
             : null;
-        return new ApplicationCollector(applications, context, discovery);
+        return new ApplicationCollector(applications, context, discovery) { AssignedTargets = createAssignedTargets?.Invoke(applications) };
     }
 
     /// <summary>
@@ -197,8 +201,9 @@ internal static class AgentCommand
             ? new Outbox(OutboxLimits.OneDayRetention) { Log = log }
             : new Outbox(OutboxLimits.OneDayRetention, savedOutbox.State) { Log = log };
         var trustedRoots = TrustedRootStore.CreateDefault();
+        var permissions = CheckPermissions.FromSettings(options.Settings);
         var prober = new ProbeDispatcher(
-            CheckPermissions.FromSettings(options.Settings),
+            permissions,
             SystemHostResolver.CreateDefault(),
             trustedRoots,
             machine,
@@ -206,7 +211,12 @@ internal static class AgentCommand
         var checks = new AgentCheckRunner(
             prober.ProbeAsync, timeProvider, identity.NodeId.Aggregate(0, (sum, c) => ((sum * 31) + c) % 1000));
         var customMetrics = CreateCustomMetricsCollector(options.Settings, machine, timeProvider, hasSocket: true);
-        var applications = CreateApplicationCollector(options.Settings, machine, timeProvider, trustedRoots);
+        var applications = CreateApplicationCollector(
+            options.Settings,
+            machine,
+            timeProvider,
+            trustedRoots,
+            local => new AssignedTargets(local, permissions.Egress, Path.Combine(directory, AssignedTargets.FileName), log));
         var helper = new HelperClient(GetHostRoot(options.Settings), timeProvider);
         var logRules = new LogRuleCollector(helper, Path.Combine(directory, "log-rules"), timeProvider);
         var cloneWarning = new CloneWarningCollector(directory, isEnabled: options.Fingerprint is not null);
@@ -223,6 +233,7 @@ internal static class AgentCommand
             LastSampleTimestamp = timeProvider.GetTimestamp(),
             WatchList = watchedCommands,
             LogRules = logRules,
+            ScrapeTargets = applications.AssignedTargets,
             ActorSystems = runningSystem,
             CheckRunner = checks,
             Jobs = jobs,

@@ -2,6 +2,7 @@ using ClusterMonitor.Hosting.Seeds;
 using ClusterMonitor.NodeAgent.Actions;
 using ClusterMonitor.NodeAgent.Checks;
 using ClusterMonitor.NodeAgent.Collectors;
+using ClusterMonitor.NodeAgent.Collectors.Applications;
 using ClusterMonitor.NodeAgent.Collectors.Jobs;
 using ClusterMonitor.NodeAgent.Collectors.Logs;
 using ClusterMonitor.NodeAgent.Buffering;
@@ -37,6 +38,8 @@ internal sealed class AgentState(AgentProfile profile, ISampleSource source, Out
     public WatchList WatchList { get; init; } = new();
 
     public LogRuleCollector? LogRules { get; init; }
+
+    public AssignedTargets? ScrapeTargets { get; init; }
 
     /// <summary>The job registry, or null if the agent does not accept job reports.</summary>
     public JobRegistry? Jobs { get; init; }
@@ -157,6 +160,7 @@ internal sealed class AgentState(AgentProfile profile, ISampleSource source, Out
             ListsApplications = Applications is not null,
             TakesActions = ActionRunner is not null,
             PollsDevices = CheckRunner is not null,
+            SupportsScrapeTargets = ScrapeTargets is not null,
         };
         hello.CheckKinds.Add(CheckRunner is null ? [] : ProbeDispatcher.SupportedKinds);
         hello.CheckTaskVersion = ProbeDispatcher.TaskVersion;

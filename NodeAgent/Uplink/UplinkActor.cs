@@ -65,6 +65,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
             _hasWatchList = true;
         });
         Receive<ChecksAssigned>(assigned => _state.CheckRunner?.Assign(_settings.SeedKey, assigned.Tasks.Concat(assigned.Peers)));
+        Receive<ScrapeAssignment>(assignment => _state.ScrapeTargets?.Assign(_settings.SeedKey, assignment));
         Receive<SeedsKnown>(known =>
         {
             _state.Seeds.Update(seeds => seeds.Apply(known));
@@ -120,6 +121,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
     {
         Context.System.EventStream.Unsubscribe(Self);
         _state.Detach(Self);
+        _state.ScrapeTargets?.OnDisconnected(_settings.SeedKey);
         _outboxCursor.EndSession();
     }
 
@@ -244,6 +246,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         {
             Context.Unwatch(_seed);
             _seed = null;
+            _state.ScrapeTargets?.OnDisconnected(_settings.SeedKey);
             _onReport(UplinkReport.ConnectionLost);
             if (reason is not null)
             {

@@ -37,6 +37,7 @@ internal static class RequestCatalog
         Query<MaintenanceQuery>(Read, RequestTarget.Alerts, NodeScopeRules.ApplyAsync),
         Query<ReceiverStatusQuery>(Read, RequestTarget.Alerts),
         Query<RuleStatusQuery>(Read, RequestTarget.Alerts),
+        Query<ScrapeStatusQuery>(Read, RequestTarget.Router),
         Query<ChecksPull>(Read, RequestTarget.Checks, NodeScopeRules.ApplyAsync),
         Query<CheckTimelinesQuery>(Read, RequestTarget.Checks, NodeScopeRules.ApplyAsync),
         Query<MeshPull>(Read, RequestTarget.Checks, NodeScopeRules.ApplyAsync),

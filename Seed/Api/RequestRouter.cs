@@ -67,6 +67,8 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
             JobListReader.ReadAsync(q, workloads, dependencies.Checks)
                 .PipeTo(Sender, Self, failure: e => ReadFailure.ToRefusal("failed to list jobs", e));
         });
+        Receive<ScrapeStatusQuery>(_ => ScrapeStatusReader.ReadAsync(nodes, membership, dependencies.Clock)
+            .PipeTo(Sender, Self, failure: e => ReadFailure.ToRefusal("failed to read the status of the scrape targets", e)));
         Receive<NodeQuery>(HandleNodeQuery);
         Receive<EventsQuery>(q => q.Node.Length == 0, HandleAllEventsQuery);
         RouteByNode<EventsQuery>(q => q.Node, (q, id) => q.Node = id, membership, dependencies.Checks);

@@ -14,5 +14,6 @@ internal static class ConfigKindCatalog
         ApiToken.Kind, BoardFormat.Kind, ChecksFile.Kind, ListenersKind.Kind, NodeLabelsKind.Kind, RulesDocument.MaintenanceKey,
         RulesDocument.ReceiversKey, RulesDocument.RoutesKey, RulesDocument.RulesKey, SecondFactor.Kind, SharedKinds.Incidents,
         SharedKinds.Outputs, SharedKinds.SeedSettings, SharedKinds.Settings, SharedKinds.StatusPages, User.Kind, WallLink.Kind,
+        ScrapeTargetCatalog.Kind,
     ];
 }

@@ -8,7 +8,7 @@ namespace ClusterMonitor.Seed.Nodes;
 /// Accepts agent handshakes, supervises one aggregate per node, routes requests to the aggregates, and reports storage failures as a single
 /// warning.
 /// </summary>
-internal sealed class NodeRegistry : ReceiveActor
+internal sealed class NodeRegistry : ReceiveActor, IWithTimers
 {
     private readonly NodeRegistrySettings _settings;
     private readonly NodeRegistryDependencies _dependencies;
@@ -25,6 +25,7 @@ internal sealed class NodeRegistry : ReceiveActor
     private JournalWritabilityChanged _storageStatus = new(true);
     private SeedsKnown? _seedList;
     private CheckAssignmentsChanged? _checkAssignments;
+    private ScrapeTargetSet? _scrapeTargets;
 
     public NodeRegistry(NodeRegistrySettings settings, NodeRegistryDependencies dependencies)
     {
@@ -42,6 +43,19 @@ internal sealed class NodeRegistry : ReceiveActor
         RegisterHandshakeHandlers();
         RegisterRequestHandlers();
         RegisterLifecycleHandlers();
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    private IEnumerable<AgentAdmitted> Agents => _nodes.Values.Select(node => node.Admission).OfType<AgentAdmitted>();
+
+    protected override void PreStart()
+    {
+        if (_settings.GetScrapeTargets is not null)
+        {
+            RefreshScrapeTargets();
+            Timers.StartPeriodicTimer(nameof(RefreshTick), new RefreshTick(), TimeSpan.FromSeconds(1));
+        }
     }
 
     /// <inheritdoc/>
@@ -79,7 +93,9 @@ internal sealed class NodeRegistry : ReceiveActor
             SendProcessWatches(node);
             SendCheckAssignments(admission.Hello.NodeId, node, isNewConnection: true);
             SendSeedList(node);
+            _scrapeTargets?.SendTo(admission, Self);
         });
+        Receive<RefreshTick>(_ => RefreshScrapeTargets());
         Receive<SeedsKnown>(message =>
         {
             _seedList = message;
@@ -101,6 +117,7 @@ internal sealed class NodeRegistry : ReceiveActor
             if (_nodes.TryGetValue(change.NodeId, out var node) && node.Admission is { } admission)
             {
                 node.Admission = admission with { AssignedLabels = change.Labels };
+                _scrapeTargets?.SendTo(node.Admission, Self);
                 SendProcessWatches(node);
             }
         });
@@ -144,6 +161,11 @@ internal sealed class NodeRegistry : ReceiveActor
             Receive<GetHistoryContext>(q => retired.GetContext(q.NodeId, Sender), q => !_nodes.ContainsKey(q.NodeId));
         }
 
+        Receive<GetScrapePlan>(_ =>
+        {
+            RefreshScrapeTargets();
+            Sender.Tell(new ScrapePlan(_scrapeTargets?.Targets ?? [], [.. Agents]), Self);
+        });
         Receive<AggregateQuery>(q => Forward(q.NodeId, q));
         Receive<HistoryQuery>(q => Forward(q.Node, q));
         Receive<AgentRequest>(q => Forward(q.NodeId, q));
@@ -322,6 +344,18 @@ internal sealed class NodeRegistry : ReceiveActor
         }
     }
 
+    private void RefreshScrapeTargets()
+    {
+        if (_settings.GetScrapeTargets?.Invoke() is { } targets && !ReferenceEquals(targets, _scrapeTargets))
+        {
+            _scrapeTargets = targets;
+            foreach (var agent in Agents)
+            {
+                targets.SendTo(agent, Self);
+            }
+        }
+    }
+
     /// <summary>Sends the seed list so that the agent can report to every seed. Does nothing in single-seed deployments.</summary>
     private void SendSeedList(NodeEntry node)
     {
@@ -390,6 +424,8 @@ internal sealed class NodeRegistry : ReceiveActor
             _dependencies.Fleet.Tell(new WarningRaised(SeedPaths.Nodes, text), Self);
         }
     }
+
+    private sealed record RefreshTick;
 
     /// <summary>The state of a registered node. Its aggregate actor may not be running.</summary>
     private sealed class NodeEntry

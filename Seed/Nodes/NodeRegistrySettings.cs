@@ -31,6 +31,11 @@ internal sealed record NodeRegistrySettings(string SeedName, ulong SeedIncarnati
     /// <summary>Returns the memory limit for the schemas of one node's unarchived blocks.</summary>
     public Func<long> GetMaxSchemaBytes { get; init; } = () => SeedMemory.HeapBytes / 4;
 
+    /// <summary>
+    /// Returns the same instance until the scrape targets change. Returns null until they are loaded, so that agents keep their targets.
+    /// </summary>
+    public Func<ScrapeTargetSet?>? GetScrapeTargets { get; init; }
+
     public LateSampleSignal LateSamples { get; init; } = new();
 
     /// <summary>The maximum time to delay the handshake response while waiting for journal recovery.</summary>

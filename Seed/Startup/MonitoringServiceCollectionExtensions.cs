@@ -132,6 +132,7 @@ internal static class MonitoringServiceCollectionExtensions
             GetRawRetention = provider.WatchSetting(s => s.GetDuration(SettingDefinition.KeepRaw)),
             MaxArchiveLag = TimeSpan.FromHours(6),
             LateSamples = provider.GetRequiredService<LateSampleSignal>(),
+            GetScrapeTargets = provider.WatchScrapeTargets(),
         })
         .AddActor(SeedPaths.Nodes, (provider, options, context) =>
         {

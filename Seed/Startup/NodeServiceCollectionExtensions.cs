@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterMonitor.Seed.Startup;
 
-/// <summary>Registers the settings for remote agents and node labels.</summary>
+/// <summary>Registers the settings for remote agents, node labels and scrape targets.</summary>
 internal static class NodeServiceCollectionExtensions
 {
     public static IServiceCollection AddNodeSettings(this IServiceCollection services, SeedOptions options)
@@ -15,6 +15,7 @@ internal static class NodeServiceCollectionExtensions
             .AddSingleton<NodeLabelsKind>()
             .AddSingleton<IConfigKind>(provider => provider.GetRequiredService<NodeLabelsKind>())
             .AddSingleton<IConfigKind>(listeners)
+            .AddSingleton<IConfigKind, ApplicationsKind>()
             .AddDeferredHostedService(provider => new RemoteAgentsService(
                 listeners,
                 provider.GetRequiredService<IConfigSource>(),
@@ -24,6 +25,14 @@ internal static class NodeServiceCollectionExtensions
                 provider.GetRequiredService<WarningRegistry>(),
                 options.Time,
                 provider.GetLogger<RemoteAgentsService>()));
+    }
+
+    public static Func<ScrapeTargetSet?> WatchScrapeTargets(this IServiceProvider provider)
+    {
+        // Use a separate instance, because dry runs replace the cache of the registered one.
+        var kind = new ApplicationsKind();
+        var store = provider.GetRequiredService<ConfigStore>();
+        return () => store.IsSynchronized ? kind.GetTargets(store.Current) : null;
     }
 
     public static Func<AssignedLabels> WatchAssignedLabels(this IServiceProvider provider)

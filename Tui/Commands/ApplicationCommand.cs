@@ -1,4 +1,5 @@
 using System.CommandLine;
+using ClusterMonitor.Tui.Commands.Entries;
 
 namespace ClusterMonitor.Tui.Commands;
 
@@ -17,10 +18,22 @@ internal static class ApplicationCommand
     {
         var node = new Option<string>("--node") { HelpName = "NODE", Description = "Filter by node" };
         var json = JsonLinesOutput.CreateOption();
-        command.Add(node, json);
+        var targetsOnly = new Option<bool>("--targets") { Description = "List only the scrape targets" };
+        command.Add(node, targetsOnly, json);
         command.SetHandler(async run =>
         {
+            var hasNode = run.Arguments.GetValue(node) is not null;
+            if (hasNode && run.Arguments.GetValue(targetsOnly))
+            {
+                throw new UsageError("--targets cannot be combined with --node");
+            }
+
             await using var link = SeedLink.Open(run);
+            if (run.Arguments.GetValue(targetsOnly))
+            {
+                return await ScrapeTargetCommands.PrintListAsync(run, link, run.Arguments.GetValue(json)).ConfigureAwait(false);
+            }
+
             var list = await ListAsync(link, run.Arguments.GetValue(node)).ConfigureAwait(false);
             var applications = new ApplicationsDto(list).Applications.ToList();
             if (run.Arguments.GetValue(json))
@@ -44,6 +57,12 @@ internal static class ApplicationCommand
                 run.Context.Out.WriteLine("run `clustermonitor application show NAME --node NODE` to see the required setup");
             }
 
+            if (!hasNode && await ScrapeTargetCommands.ListVisibleAsync(link).ConfigureAwait(false) is [_, ..] targets)
+            {
+                run.Context.Out.WriteLine();
+                ScrapeTargetCommands.WriteTable(run.Context, targets);
+            }
+
             return ExitCodes.Success;
         });
     }
@@ -58,6 +77,7 @@ internal static class ApplicationCommand
         {
             await using var link = SeedLink.Open(run);
             var list = await ListAsync(link, run.Arguments.GetValue(node)).ConfigureAwait(false);
+            await ThrowIfNotScrapedAsync(link, list, run.Arguments.GetRequiredValue(name)).ConfigureAwait(false);
             var line = Find(list, run.Arguments.GetRequiredValue(name));
             var detail = await link.AskAsync<NodeDetail>(new NodeQuery { Node = run.Arguments.GetValue(node) ?? line.Node })
                 .ConfigureAwait(false);
@@ -79,6 +99,21 @@ internal static class ApplicationCommand
 
     private static Task<WorkloadList> ListAsync(SeedLink link, string? node) =>
         link.AskAsync<WorkloadList>(new WorkloadsQuery { Node = node ?? "", Kind = WorkloadKind.WorkloadApplications });
+
+    private static async Task ThrowIfNotScrapedAsync(SeedLink link, WorkloadList list, string name)
+    {
+        if (list.Workloads.Any(line => line.Name == name))
+        {
+            return;
+        }
+
+        var targets = await ScrapeTargetCommands.ListVisibleAsync(link).ConfigureAwait(false);
+        if (targets.Find(target => target.Name == name)?.Status is { Scraping: 0 } status)
+        {
+            var reasons = string.Join("; ", status.Messages.DefaultIfEmpty(status.State));
+            throw new UserError($"no agent scrapes application \"{name}\": {reasons}");
+        }
+    }
 
     private static WorkloadLine Find(WorkloadList list, string name)
     {

@@ -72,6 +72,7 @@ internal sealed class UnmatchedNameReporter(List<FleetRow> rows, ChecksFrame fra
     {
         "checks" => FindInTerms("node", Nodes, GetTerms(body, "from").Where(term => term != "all").Concat(GetTerms(body, "runs-on"))),
         "rules" => FindInRule(body),
+        ScrapeTargetCatalog.Kind => FindInTerms("node", Nodes, GetNodeTerms(body)),
         "routes" => FindInRoute(body.Find(["match"]) as HoconObject),
         "maintenance" => FindInTerms("node or check", Nodes.Concat(Checks), GetNodeTerms(body)),
         "status-pages" => GetFields(body.Find(["groups"])).SelectMany(g => GetFields(g.Value)).Select(c => FindInComponent(c.Value)),

@@ -27,7 +27,11 @@ internal sealed record ApplicationAddress(string Host, int Port)
     public Uri GetUrl(string path) => Url ?? new Uri($"http://{this}{path}");
 
     /// <summary>Opens a connection, and performs a TLS handshake if <paramref name="tls"/> is not null.</summary>
-    public async Task<Stream> ConnectAsync(SslClientAuthenticationOptions? tls, CancellationToken cancellationToken)
+    public Task<Stream> ConnectAsync(SslClientAuthenticationOptions? tls, CancellationToken cancellationToken) =>
+        ConnectAsync(tls, egress: null, cancellationToken);
+
+    /// <summary>Opens a connection to an address that <paramref name="egress"/> allows, or to any address if it is null.</summary>
+    public async Task<Stream> ConnectAsync(SslClientAuthenticationOptions? tls, EgressPolicy? egress, CancellationToken cancellationToken)
     {
         var socket = SocketPath is null
             ? new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true }
@@ -35,9 +39,20 @@ internal sealed record ApplicationAddress(string Host, int Port)
         SslStream? encrypted = null;
         try
         {
-            await (SocketPath is null
-                ? socket.ConnectAsync(Host, Port, cancellationToken)
-                : socket.ConnectAsync(new UnixDomainSocketEndPoint(SocketPath), cancellationToken)).ConfigureAwait(false);
+            if (egress is not null)
+            {
+                var addresses = await ResolveAllowedAsync(egress, cancellationToken).ConfigureAwait(false);
+                await socket.ConnectAsync(addresses, Port, cancellationToken).ConfigureAwait(false);
+            }
+            else if (SocketPath is null)
+            {
+                await socket.ConnectAsync(Host, Port, cancellationToken).ConfigureAwait(false);
+            }
+            else
+            {
+                await socket.ConnectAsync(new UnixDomainSocketEndPoint(SocketPath), cancellationToken).ConfigureAwait(false);
+            }
+
             var stream = new NetworkStream(socket, ownsSocket: true);
             if (tls is null)
             {
@@ -76,4 +91,25 @@ internal sealed record ApplicationAddress(string Host, int Port)
 
     /// <summary>Formats the address for display. The query of a URL is omitted because it can contain a secret.</summary>
     public override string ToString() => SocketPath ?? Url?.GetLeftPart(UriPartial.Path) ?? new HostPort(Host, Port).ToString();
+
+    /// <summary>The caller must connect to the returned addresses, because a second lookup could return different ones.</summary>
+    private async Task<IPAddress[]> ResolveAllowedAsync(EgressPolicy egress, CancellationToken cancellationToken)
+    {
+        var addresses = IPAddress.TryParse(Host, out var literal)
+            ? [literal]
+            : await Dns.GetHostAddressesAsync(Host, cancellationToken).ConfigureAwait(false);
+        if (addresses.Length == 0)
+        {
+            throw new SocketException((int)SocketError.HostNotFound);
+        }
+
+        var allowed = Array.FindAll(addresses, address => egress.GetDenialReason(Host, address, Port) is null);
+        if (allowed.Length == 0)
+        {
+            var hint = EgressPolicy.IsBlocked(addresses[0]) ? "" : "; add it to that list in agent.conf and restart the agent";
+            throw new ApplicationStatusException(ApplicationStatus.Unreachable(egress.GetDenialReason(Host, addresses[0], Port) + hint));
+        }
+
+        return allowed;
+    }
 }

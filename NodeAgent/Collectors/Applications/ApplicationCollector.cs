@@ -26,8 +26,12 @@ internal sealed class ApplicationCollector(ApplicationSettings settings, Applica
     private bool _hasStoppedProcesses;
     private bool _isRecovering;
     private string? _discoveryError;
+    private AssignedTargetSet _assigned = AssignedTargetSet.Empty;
 
     public string Name => "applications";
+
+    /// <summary>Gets the scrape targets from seeds, or null if the collector runs without a seed.</summary>
+    public AssignedTargets? AssignedTargets { get; init; }
 
     public ImmutableArray<MetricDescriptor> Descriptors { get; private set; } = [];
 
@@ -54,7 +58,8 @@ internal sealed class ApplicationCollector(ApplicationSettings settings, Applica
 
     public void Read(in CollectorTick tick)
     {
-        var hasChanged = UpdateDiscovery(tick.Number) || _lines.Length != _applications.Count;
+        var hasChanged = UpdateAssignedTargets();
+        hasChanged |= UpdateDiscovery(tick.Number) || _lines.Length != _applications.Count + _assigned.Rejected.Length;
         foreach (var application in _applications)
         {
             hasChanged |= application.Update(tick.Number);
@@ -103,6 +108,39 @@ internal sealed class ApplicationCollector(ApplicationSettings settings, Applica
         Task.WaitAny([Task.WhenAll(_applications.Select(a => a.Closed))], CloseTimeout);
     }
 
+    /// <returns>True if the targets have changed.</returns>
+    private bool UpdateAssignedTargets()
+    {
+        if (AssignedTargets?.Current is not { } assigned || ReferenceEquals(assigned, _assigned))
+        {
+            return false;
+        }
+
+        _assigned = assigned;
+        var added = assigned.Targets.ToList();
+        foreach (var application in _applications.ToList())
+        {
+            var target = added.Find(t => t.Name == application.Target.Name);
+            var wasAssigned = application.Target.Assignment is not null;
+            if (wasAssigned && target is not null)
+            {
+                application.UpdateAssignment(target);
+                added.Remove(target);
+            }
+            else if (wasAssigned || target is not null)
+            {
+                application.Dispose();
+                _applications.Remove(application);
+            }
+        }
+
+        _applications.AddRange(added.Select(target => new MonitoredApplication(target, context)));
+
+        // Scan again, because a target replaces the discovered application at its address.
+        _lastScanTick = -ScanIntervalTicks;
+        return true;
+    }
+
     /// <summary>Applies the result of a completed scan, and starts the next scan if it is due.</summary>
     /// <returns>True if a scan has completed.</returns>
     private bool UpdateDiscovery(long tick)
@@ -125,6 +163,7 @@ internal sealed class ApplicationCollector(ApplicationSettings settings, Applica
         if (_scan is null && discovery is not null && tick - _lastScanTick >= interval)
         {
             _lastScanTick = tick;
+            discovery.AssignedTargets = _assigned.Targets;
             _scan = Task.Run(discovery.ScanAsync);
         }
 
@@ -133,6 +172,8 @@ internal sealed class ApplicationCollector(ApplicationSettings settings, Applica
 
     private void ApplyScan(List<DiscoveredApplication> found, long tick)
     {
+        // The scan may have started before a target was assigned.
+        found.RemoveAll(f => _assigned.Targets.Any(target => target.Name == f.Target.Name));
         _hasStoppedProcesses = found.Exists(f => f.State == ProcessState.Stopped);
         foreach (var application in _applications.FindAll(a => a.Target.Process is not null))
         {
@@ -169,12 +210,13 @@ internal sealed class ApplicationCollector(ApplicationSettings settings, Applica
 
     private void UpdateStatus()
     {
-        _lines = [.. _applications.Select(a => a.Line)];
+        _lines = [.. _applications.Select(a => a.Line), .. _assigned.Rejected];
         _isRecovering = _hasStoppedProcesses || _applications.Exists(a => a.IsDown && a.Target.Process is not null);
         string[] errors =
         [
             .. _applications.Where(a => a.Status.State == ApplicationState.ApplicationLoginRefused)
                 .Select(a => $"{a.Target.Name} (login refused: {a.Status.Message})"),
+            .. _assigned.Rejected.Where(line => line.InTrouble).Take(1).Select(line => $"{line.Name} ({line.Application.Message})"),
             .. _discoveryError is null ? [] : new[] { $"application discovery ({_discoveryError})" },
         ];
         if (!errors.SequenceEqual(Errors))

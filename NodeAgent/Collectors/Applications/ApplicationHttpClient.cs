@@ -119,6 +119,8 @@ internal sealed class ApplicationHttpClient : IDisposable
         var reason = $"HTTP {code} {response.ReasonPhrase}".TrimEnd();
         throw new ApplicationStatusException(code switch
         {
+            401 or 403 when _target.Assignment is not null => ApplicationStatus.LoginRefused(
+                $"{reason}; check the credentials of the scrape target and the server's access rules"),
             401 or 403 when _target.Process is null => ApplicationStatus.LoginRefused(
                 $"{reason}; check the credentials in agent.conf and the server's access rules"),
             401 or 403 => ApplicationStatus.NeedsSetup(
@@ -139,7 +141,8 @@ internal sealed class ApplicationHttpClient : IDisposable
 
         // Skip verification for discovered servers: the host name is unknown and no credentials are sent.
         var tls = url.Scheme == Uri.UriSchemeHttps ? _target.Tls ?? new ApplicationTls(SkipVerify: _target.Process is not null) : null;
-        return await ApplicationAddress.FromUrl(url).ConnectAsync(tls?.CreateOptions(url.IdnHost, _context), cancellationToken)
+        return await ApplicationAddress.FromUrl(url)
+            .ConnectAsync(tls?.CreateOptions(url.IdnHost, _context), _target.Assignment?.Egress, cancellationToken)
             .ConfigureAwait(false);
     }
 }

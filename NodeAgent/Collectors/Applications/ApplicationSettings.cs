@@ -13,7 +13,7 @@ internal sealed record ApplicationSettings(bool IsEnabled, ImmutableArray<Applic
     private const int MinSeriesLimit = 2_000;
 
     // A counter takes two of the 20,000 columns that a schema can have.
-    private const int MaxTotalSeriesLimit = 8_000;
+    public const int MaxTotalSeriesLimit = 8_000;
 
     /// <summary>The type of an entry that consists only of a URL.</summary>
     private const string UrlTypeName = "prometheus";
@@ -61,7 +61,8 @@ internal sealed record ApplicationSettings(bool IsEnabled, ImmutableArray<Applic
         return new ApplicationSettings(IsEnabled: true, targets.ToImmutable(), ignoredNames.ToImmutable());
     }
 
-    private static ApplicationTarget ReadTarget(string name, ConfigBlock block, ImmutableArray<ApplicationType> types)
+    /// <exception cref="HoconException">The entry is invalid.</exception>
+    public static ApplicationTarget ReadTarget(string name, ConfigBlock block, ImmutableArray<ApplicationType> types)
     {
         var typeNames = types.Select(t => t.Name).ToList();
         var type = types.Where(t => block.Keys.Contains(t.Name)).ToList() switch

@@ -20,6 +20,9 @@ internal sealed record ApplicationTarget(string Name, ApplicationType Type, Immu
     /// <summary>Gets whether the discovered application responded before its process restarted or its addresses changed.</summary>
     public bool HasResponded { get; init; }
 
+    /// <summary>Gets the assignment from a seed, or null if the application is discovered or configured locally.</summary>
+    public TargetAssignment? Assignment { get; init; }
+
     public string? User { get; init; }
 
     public Secret? Password { get; init; }

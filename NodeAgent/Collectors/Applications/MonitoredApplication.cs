@@ -108,6 +108,16 @@ internal sealed class MonitoredApplication : IDisposable
         }
     }
 
+    /// <summary>Reconnects if the seed has changed the settings. The series are kept so that their alerts do not resolve.</summary>
+    public void UpdateAssignment(ApplicationTarget target)
+    {
+        if (target.Assignment != Target.Assignment)
+        {
+            Dispose();
+            Target = target;
+        }
+    }
+
     /// <summary>Stops polling, because another process can take over the port.</summary>
     public void MarkExited(long tick)
     {
@@ -226,6 +236,7 @@ internal sealed class MonitoredApplication : IDisposable
             Version = NameSanitizer.Sanitize(version, MaxVersionLength),
             Container = Target.Process?.Container ?? "",
             Discovered = Target.Process is not null,
+            Assigned = Target.Assignment is not null,
             SinceMs = sinceMs,
         },
     };

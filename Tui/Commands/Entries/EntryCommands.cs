@@ -29,6 +29,7 @@ internal static class EntryCommands
     {
         CheckCommands.AddTo(root);
         RuleCommands.AddTo(root);
+        ScrapeTargetCommands.AddTo(root);
         ReceiverCommands.AddTo(root, seedHost);
         foreach (var kind in new[] { Routes, StatusPages })
         {

@@ -59,6 +59,7 @@ internal static class ConfigEditor
 
     private static EntryForm CreateForm(AppState state, ConfigKind kind, ConfigItem? item) =>
         kind == ConfigKind.Checks ? new CheckForm(item)
+        : kind == ConfigKind.ScrapeTargets ? new ScrapeTargetForm(item)
         : kind == ConfigKind.Receivers ? new ReceiverForm(state.LiveFleet.Seed.Name, item)
         : item is null ? RuleForm.CreateForType("metric")
         : new RuleForm(item);

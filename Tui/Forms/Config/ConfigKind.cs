@@ -8,4 +8,5 @@ internal sealed record ConfigKind(string Name, string Noun)
     public static readonly ConfigKind Checks = new("checks", "check");
     public static readonly ConfigKind Rules = new("rules", "rule");
     public static readonly ConfigKind Receivers = new("receivers", "receiver");
+    public static readonly ConfigKind ScrapeTargets = new(ScrapeTargetCatalog.Kind, "scrape target");
 }

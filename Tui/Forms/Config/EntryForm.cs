@@ -49,7 +49,7 @@ internal abstract partial class EntryForm : ConfigChangeForm
         {
             Options = types.ConvertAll(type => type.Name),
             OptionLabels = types.ConvertAll(type => type.Description),
-            IsApplicable = () => currentType is null,
+            IsApplicable = () => types.Count > 1,
         };
         foreach (var type in types)
         {

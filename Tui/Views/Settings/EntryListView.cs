@@ -18,7 +18,7 @@ internal abstract class EntryListView<TRow>(ConfigKind kind) : IView, IEntryList
     private string _error = "";
     private Func<TRow, bool>? _pendingSelection;
 
-    public string Name => kind.Name;
+    public virtual string Name => kind.Name;
 
     public string ArgumentName => "FILTER";
 
@@ -112,7 +112,7 @@ internal abstract class EntryListView<TRow>(ConfigKind kind) : IView, IEntryList
         var details = Selected is { } current && area.Height >= MinHeightForDetail ? WrapDetails(current, state, area.Width) : [];
         var (upper, lower) = area.SplitTop(area.Height - (details.Count > 0 ? DetailHeight : 0));
         var position = _list.Rows.Count > 0 ? $"{_list.SelectedIndex + 1}/{_list.Rows.Count}" : "";
-        var inner = Panel.Draw(screen, upper, theme, _filter.Length > 0 ? $"{kind.Name}: {_filter}" : kind.Name, position);
+        var inner = Panel.Draw(screen, upper, theme, _filter.Length > 0 ? $"{Name}: {_filter}" : Name, position);
         var error = GetError(state);
         if (Selected is not { } selected)
         {

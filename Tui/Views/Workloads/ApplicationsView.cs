@@ -1,4 +1,5 @@
 using ClusterMonitor.Tui.Views.Boards;
+using ClusterMonitor.Tui.Views.Settings;
 
 namespace ClusterMonitor.Tui.Views.Workloads;
 
@@ -24,6 +25,7 @@ internal sealed class ApplicationsView : WorkloadsView
         : base("applications", WorkloadKind.WorkloadApplications, CreateTable(), SortOrders)
     {
         Keys.Add("open the node", new KeyboardShortcut('o', "node", 2, OpenNode) { IsVisible = _ => Rows.Selected is not null });
+        Keys.Add("manage scrape targets", new KeyboardShortcut('N', "targets", 5, static state => state.ShowView<ScrapeTargetsView>()));
         Keys.Add("copy the setup snippet of an application", new KeyboardShortcut('c', "copy setup", 1, CopySetup)
         {
             IsVisible = _ => Rows.Selected?.Application is { Setup.Length: > 0 },

@@ -94,6 +94,17 @@ internal static class SampleSettings
             Create("chat", """{"type":"slack","url":"<secret>"}"""),
             Create("ops", """{"type":"email","to":["ops@example.org"],"password":"<secret>","enabled":false}"""),
         ],
+        "applications" =>
+        [
+            new ConfigItem(Create("billing", """{"prometheus":"http://localhost:9000/metrics","nodes":["db-1"]}"""))
+            {
+                ScrapeStatus = new ScrapeStatus { State = "not scraped", Matched = 1, Messages = { "db-1: connection refused" } },
+            },
+            new ConfigItem(Create("shop", """{"prometheus":"http://localhost:8080/metrics","nodes":["role=web"]}"""))
+            {
+                ScrapeStatus = new ScrapeStatus { State = "ok", Matched = 12, Scraping = 12 },
+            },
+        ],
         "routes" =>
         [
             Create("critical", """

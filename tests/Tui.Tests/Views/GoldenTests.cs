@@ -71,6 +71,7 @@ public sealed class GoldenTests
         ("checks", [Show<ChecksView>, SampleViews.LoadChecks]),
         ("rules", [ApplySampleAlerts, Type("9"), SampleConfig.LoadRules]),
         ("receivers", [Type(":receivers\n"), SampleSettings.Load]),
+        ("targets", [Type(":targets\n"), SampleSettings.Load]),
         ("routes", [Type(":routes\n"), SampleSettings.Load]),
         ("maintenance", [Type(":maintenance\n"), SampleSettings.Load]),
         ("users", [Type(":users\n"), SampleSettings.Load]),

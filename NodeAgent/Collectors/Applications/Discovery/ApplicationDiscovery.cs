@@ -32,6 +32,11 @@ internal sealed class ApplicationDiscovery(ProcessFinder finder, AddressResolver
     /// <summary>Gets the number of applications that the last scan omitted because of <see cref="MaxApplications"/>.</summary>
     public int OmittedCount { get; private set; }
 
+    /// <summary>Gets or sets the scrape targets from seeds. Must not be set during a scan.</summary>
+    public ImmutableArray<ApplicationTarget> AssignedTargets { get; set; } = [];
+
+    private IEnumerable<ApplicationTarget> ConfiguredTargets => settings.Targets.Concat(AssignedTargets);
+
     /// <param name="readOpenInodes">Returns the socket inodes of a process directory in /proc, or throws if access is denied.</param>
     public static ApplicationDiscovery Create(
         ApplicationSettings settings,
@@ -55,7 +60,7 @@ internal sealed class ApplicationDiscovery(ProcessFinder finder, AddressResolver
         Update([.. processes.Zip(addresses, (process, resolved) => new Instance(process, resolved)).Where(IsServer)]);
         return
         [
-            .. _tracked.Where(t => !settings.IgnoredNames.Contains(t.Name) && !settings.Targets.Any(target => IsConfiguredAs(t, target)))
+            .. _tracked.Where(t => !settings.IgnoredNames.Contains(t.Name) && !ConfiguredTargets.Any(target => IsConfiguredAs(t, target)))
                 .Select(t => new DiscoveredApplication(CreateTarget(t), t.State)),
         ];
     }
@@ -98,6 +103,8 @@ internal sealed class ApplicationDiscovery(ProcessFinder finder, AddressResolver
 
     private void Update(List<Instance> instances)
     {
+        // An application needs a new name if a target of another type has taken its name.
+        _tracked.RemoveAll(t => AssignedTargets.Any(target => target.Name == t.Name && target.Type != t.Instance.Type));
         var unmatched = _tracked.ToList();
         Match((a, b) => a.Found.Process.Pid == b.Found.Process.Pid && a.Found.Process.StartTicks == b.Found.Process.StartTicks);
         Match((a, b) => a.Addresses.Any(x => b.Addresses.Any(y => x.ListenPort == y.ListenPort && x.SocketPath == y.SocketPath)));
@@ -138,7 +145,7 @@ internal sealed class ApplicationDiscovery(ProcessFinder finder, AddressResolver
     {
         var baseName = GetBaseName(instance.Found);
         var usedNames =
-            settings.Targets.Where(t => t.Type != instance.Type).Select(t => t.Name).Concat(_tracked.Select(t => t.Name)).ToList();
+            ConfiguredTargets.Where(t => t.Type != instance.Type).Select(t => t.Name).Concat(_tracked.Select(t => t.Name)).ToList();
         if (!usedNames.Contains(baseName) && (!hasSiblings || instance.UsesDefaultPort || instance.Port is null))
         {
             return baseName;

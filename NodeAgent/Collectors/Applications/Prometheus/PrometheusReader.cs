@@ -152,6 +152,9 @@ internal sealed class PrometheusReader(ApplicationTarget target, ApplicationCont
         var families = result.Omitted.Select(f => $"{f.Family} ({f.SeriesCount})").ToList();
         var length = 0;
         var listedCount = families.TakeWhile(f => (length += f.Length + "# \n".Length) <= MaxFamilyListLength).Count();
+        var example = target.Assignment is null
+            ? target.FormatConfig(address, "keep = [\"PREFIX_*\"]")
+            : $"{UnifiedCli.Name} application edit {target.Name} --keep 'PREFIX_*'";
         return new ApplicationStatus(
             ApplicationState.ApplicationOk,
             $"{result.Omitted.Sum(f => f.SeriesCount)} series omitted (limit: {limit.SeriesCount} series, {limit.Bytes >> 10} KiB of names "
@@ -159,6 +162,6 @@ internal sealed class PrometheusReader(ApplicationTarget target, ApplicationCont
                 + $"Omitted: {string.Join(", ", Truncate(families, MaxFamiliesInMessage))}"
                 + (result.InvalidLines is null ? "" : $"; {result.InvalidLines}"),
             string.Concat(Truncate(families, listedCount).Prepend("Omitted metrics and their series counts:").Select(f => $"# {f}\n"))
-                + target.FormatConfig(address, "keep = [\"PREFIX_*\"]"));
+                + example);
     }
 }

@@ -13,12 +13,13 @@ internal sealed class ApplicationHarness : IDisposable
 
     /// <param name="applications">The contents of the <c>monitor.agent.applications</c> block.</param>
     /// <param name="host">The host on which to discover applications, or null to turn discovery off.</param>
-    public ApplicationHarness(string applications, ImmutableArray<ApplicationType>? types = null, DiscoveryHost? host = null)
+    public ApplicationHarness(
+        string applications, ImmutableArray<ApplicationType>? types = null, DiscoveryHost? host = null, AssignedTargets? assigned = null)
     {
         var context = new ApplicationContext(host?.Root ?? "/nonexistent", _clock, new TrustedRootStore(), _ => null);
         var settings = LoadSettings($"{{\n{applications}\n}}", types);
         var discovery = host?.CreateDiscovery(settings, types ?? ApplicationCatalog.Types, context);
-        Collector = new ApplicationCollector(settings, context, discovery);
+        Collector = new ApplicationCollector(settings, context, discovery) { AssignedTargets = assigned };
         _collectors = new CollectorSet([Collector], _clock, _ => { });
     }
 

@@ -14,6 +14,7 @@ const DEFAULT_TAB = 'receivers';
 const TABS = new Map([
   ['receivers', { permission: 'read', importModule: () => import('../settings/receivers.js') }],
   ['routes', { permission: 'read', importModule: () => import('../settings/routes.js') }],
+  ['targets', { permission: 'read', importModule: () => import('../settings/targets.js') }],
   ['users', { permission: 'administer', importModule: () => import('../settings/users.js') }],
   ['tokens', { permission: 'administer', importModule: () => import('../settings/tokens.js') }],
   ['general', { permission: 'read', importModule: () => import('../settings/general.js') }],

@@ -78,7 +78,7 @@ const BLOCKS = [
 ];
 
 /** The config kinds that can be defined in a file. */
-const EXPORTABLE_KINDS = ['checks', 'rules', 'receivers', 'routes', 'maintenance', 'status-pages', 'outputs', 'settings'];
+const EXPORTABLE_KINDS = ['checks', 'rules', 'receivers', 'routes', 'maintenance', 'applications', 'status-pages', 'outputs', 'settings'];
 
 /** @param {Block} block */
 function editBlock({ name, title, fields, isRemovable, entry }) {
