@@ -12,6 +12,7 @@ internal static class BoardFormat
     public const string NodeVariable = "node";
     public const string ApplicationVariable = "application";
     public const string DevicesBoard = "devices";
+    public const string KubernetesBoard = "kubernetes";
     public const string StoredMetricField = "stored-metric";
     public const int GridColumns = 24;
 

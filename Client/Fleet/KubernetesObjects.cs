@@ -29,6 +29,10 @@ internal static class KubernetesObjects
     public static string GetName(WorkloadLine line) =>
         line.Kubernetes is { Namespace.Length: > 0 } info ? $"{info.Namespace}/{line.Name}" : line.Name;
 
+    /// <summary>Returns the alert text after the object's name, which leaves room for the reason, or null for other alerts.</summary>
+    public static string? GetSummary(AlertInfo? alert) =>
+        alert is not null && GetName(alert) is { } name && alert.Text.Split($" {name} ", 2) is [_, var summary] ? summary : null;
+
     public static bool HasReplicas(WorkloadLine line) => line is { State: not "stale", Kubernetes.Desired: >= 0 };
 
     public static string FormatReplicas(WorkloadLine line) =>

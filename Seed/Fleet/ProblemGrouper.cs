@@ -103,10 +103,9 @@ internal static partial class ProblemGrouper
             ];
             text = string.Join("; ", parts.Where(part => part.Length > 0));
         }
-        else if (KubernetesObjects.GetName(first.Alert) is { } name && text.Split($" {name} ", 2) is [_, var description])
+        else if (KubernetesObjects.GetSummary(first.Alert) is { } summary)
         {
-            // Omit the reader and the kind, to leave room for the reason.
-            text = targets.Count == 1 ? description : $"{name} {description}";
+            text = targets.Count == 1 ? summary : $"{first.Name} {summary}";
         }
         else if (targets.Count == 1)
         {

@@ -35,6 +35,7 @@ internal sealed class NodeDetailMetrics
         CustomMetrics = [.. _values.Where(m => !m.Metric.Name.Contains('.', StringComparison.Ordinal))
             .Where(m => !applications.Contains(GetAttribute(m.Metric, "application") ?? ""))
             .Select(CreateCustomMetric)];
+        ReadsKubernetes = GetAttributeValues("application.up", "type").Contains("kubernetes");
         UpdateStatus = FormatUpdateStatus();
         Containers = GetWorkloads("container", "container");
         Units = GetWorkloads("systemd.unit", "unit");
@@ -43,6 +44,7 @@ internal sealed class NodeDetailMetrics
             .Select(GetCoreUtilization)];
     }
 
+    public bool ReadsKubernetes { get; }
     public IReadOnlyList<double> CoreUtilization { get; }
     public IReadOnlyList<FilesystemUsage> Filesystems { get; }
     public IReadOnlyList<DiskActivity> Disks { get; }

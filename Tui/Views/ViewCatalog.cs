@@ -80,6 +80,7 @@ internal static class ViewCatalog
             new("containers", "Docker, Podman and other containers", static () => new ContainersView(), 'd'),
             new("units", "systemd units and Windows services", static () => new UnitsView(), 'U'),
             new("jobs", "scheduled jobs", static () => new JobsView(), 'J'),
+            new("kubernetes", "Kubernetes workloads and nodes", static () => new KubernetesView()),
         ])
         { ShortName = "apps" },
         new('5', "metrics",

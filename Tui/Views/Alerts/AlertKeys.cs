@@ -82,7 +82,7 @@ internal sealed class AlertKeys(Func<AppState, IEnumerable<AlertInfo>> getTarget
     private static string Describe(List<AlertInfo> alerts)
     {
         var subject = alerts is [var alert] ? alert.Rule : $"{alerts.Count} alerts";
-        var targets = alerts.Select(a => a.CheckTitle.Length > 0 ? a.CheckTitle : a.Node);
+        var targets = alerts.Select(a => a.CheckTitle.Length > 0 ? a.CheckTitle : KubernetesObjects.GetName(a) ?? a.Node);
         return targets.Where(title => title.Length > 0).Distinct().ToList() switch
         {
             [] => subject,

@@ -15,7 +15,7 @@ internal sealed class AlertsTable
             new("SINCE", 8, 8, 15, 2),
             (cell, alert, state) => cell.DrawText(FormatStartTime(cell, AlertList.GetStartMs(alert), state.Clock), cell.MutedStyle)
         },
-        { new("NODE", 8, 16, 26, 0), (cell, alert, _) => cell.DrawText(alert.Node, cell.NameStyle) },
+        { new("NODE", 8, 16, 26, 0), (cell, alert, _) => cell.DrawText(KubernetesObjects.GetName(alert) ?? alert.Node, cell.NameStyle) },
         {
             new("SUMMARY", 20, 70, 400, 1),
             (cell, alert, _) => cell.DrawText(FormatSummary(alert), alert.State == AlertState.Firing ? cell.DefaultStyle : cell.MutedStyle)
@@ -47,10 +47,13 @@ internal sealed class AlertsTable
             ? cell.FormatTime(timeMs, clock)
             : Durations.WriteAgo(clock.GetAge(timeMs), cell.Buffer);
 
-    private string FormatSummary(AlertInfo alert) =>
-        _table[NoteColumn].IsVisible || alert.State is AlertState.Firing or AlertState.Resolved
-            ? AlertText.GetSummary(alert)
-            : $"{alert.State.Word()}: {AlertText.GetSummary(alert)}";
+    private string FormatSummary(AlertInfo alert)
+    {
+        var summary = KubernetesObjects.GetSummary(alert) ?? AlertText.GetSummary(alert);
+        return _table[NoteColumn].IsVisible || alert.State is AlertState.Firing or AlertState.Resolved
+            ? summary
+            : $"{alert.State.Word()}: {summary}";
+    }
 
     private static string GetNoteTitle(AlertCategory category) => category switch
     {

@@ -2,6 +2,7 @@ using ClusterMonitor.Tui.Forms;
 using ClusterMonitor.Tui.Views.Actions;
 using ClusterMonitor.Tui.Views.Changes;
 using Terminal.Gui.Drawing;
+using ClusterMonitor.Tui.Views.Workloads;
 
 namespace ClusterMonitor.Tui.Views.Alerts;
 
@@ -198,6 +199,11 @@ internal sealed class AlertsView : IView
     private void OpenNode(AppState state, bool atAlertTime)
     {
         if (_list.Selected is not { } alert)
+        {
+            return;
+        }
+
+        if (!atAlertTime && KubernetesView.TryOpen(state, alert))
         {
             return;
         }

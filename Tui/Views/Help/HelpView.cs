@@ -125,7 +125,7 @@ internal sealed class HelpView : IView
 
     private static IEnumerable<HelpLine> CreateOtherViewLines(IView subject, AppState state, Theme theme) => state.Views
         .Where(v => v is not HelpView && v != subject)
-        .GroupBy(v => v is WorkloadsView and not ApplicationsView ? "containers, units, jobs" : v.Name)
+        .GroupBy(v => v is WorkloadsView and not (ApplicationsView or KubernetesView) ? "containers, units, jobs" : v.Name)
         .SelectMany(views => CreateSections(views.Key, views.First(), state, theme));
 
     /// <summary>The first screen has two lists. The one with the selection comes first.</summary>

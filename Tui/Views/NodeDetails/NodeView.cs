@@ -12,7 +12,7 @@ internal sealed class NodeView : IView
         new(", .", "prev/next", 0, (',', static state => OpenAdjacentNode(state, -1)), ('.', static state => OpenAdjacentNode(state, 1)));
 
     private readonly NodeDetailRenderer _detailRenderer = new();
-    private readonly BoardView _deviceBoard = new();
+    private readonly BoardView _board = new();
     private bool _showDiagnostics;
 
     public NodeView() => Keys = new KeyMap
@@ -30,8 +30,8 @@ internal sealed class NodeView : IView
         },
         { "show the node's applications", new KeyboardShortcut('P', "applications", 2) { ShortLabel = "apps" } },
         {
-            "open the board of an SNMP device",
-            new KeyboardShortcut(Key.Enter, "board", 2, OpenBoard) { IsVisible = static state => FindDevice(state) is not null }
+            "open the board of an SNMP device or Kubernetes reader",
+            new KeyboardShortcut(Key.Enter, "board", 2, OpenBoard) { IsVisible = static state => FindBoard(state) is not null }
         },
         { "mute the node: start maintenance", Settings.NodeKeys.Maintenance.WithPosition(5) },
         { "edit the node's labels", Settings.NodeKeys.Labels.WithPosition(6) },
@@ -54,7 +54,7 @@ internal sealed class NodeView : IView
     public IEnumerable<SeedRequest> GetRequests(AppState state) =>
         state.Node.GetRequests()
             .Concat(state.Node.Consumers.GetRequests(NodeAlertLines.GetAlerts(state.Node.Id, state)))
-            .Concat(GetDeviceBoard(state)?.GetRequests(state) ?? []);
+            .Concat(GetBoard(state)?.GetRequests(state) ?? []);
 
     public long? GetArrowStepMs(AppState state) => state.Node.Range.PanStepMs;
 
@@ -79,7 +79,7 @@ internal sealed class NodeView : IView
         return null;
     }
 
-    public bool IsReady(AppState state) => NodeDetailRenderer.IsReady(state) && GetDeviceBoard(state)?.IsReady(state) != false
+    public bool IsReady(AppState state) => NodeDetailRenderer.IsReady(state) && GetBoard(state)?.IsReady(state) != false
         && state.Node.Consumers.IsLoaded(NodeAlertLines.GetAlerts(state.Node.Id, state));
 
     public void OnMouse(AppState state, Mouse mouse) => _detailRenderer.Scroll(Math.Sign(mouse.WheelDelta));
@@ -97,33 +97,39 @@ internal sealed class NodeView : IView
             return;
         }
 
-        _detailRenderer.Draw(screen, area, row, state, theme, GetDeviceBoard(state));
+        _detailRenderer.Draw(screen, area, row, state, theme, GetBoard(state));
         if (_showDiagnostics)
         {
             NodeDiagnosticsPanel.Draw(screen, area, row, state, theme);
         }
     }
 
-    private static FleetRow? FindDevice(AppState state) => state.Fleet.Find(state.Node.Id) is { Identity.IsDevice: true } row ? row : null;
+    /// <summary>Returns the board that replaces the charts of a node without host metrics. Such an agent reports no cores.</summary>
+    private static (string Name, string Node)? FindBoard(AppState state) => state.Fleet.Find(state.Node.Id) switch
+    {
+        { Identity.IsDevice: true } row => (BoardFormat.DevicesBoard, row.Name),
+        { Identity.Cores: 0 } row when state.Node.Metrics is { ReadsKubernetes: true } => (BoardFormat.KubernetesBoard, row.Name),
+        _ => null,
+    };
 
     private static void OpenBoard(AppState state)
     {
-        if (FindDevice(state) is { } device)
+        if (FindBoard(state) is { } board)
         {
-            BoardView.Open(state, BoardFormat.DevicesBoard, device.Name);
+            BoardView.Open(state, board.Name, board.Node);
         }
     }
 
-    private BoardView? GetDeviceBoard(AppState state)
+    private BoardView? GetBoard(AppState state)
     {
-        if (FindDevice(state) is not { } device)
+        if (FindBoard(state) is not { } board)
         {
             return null;
         }
 
-        _deviceBoard.SelectInstance(BoardFormat.DevicesBoard, device.Name);
-        _deviceBoard.ZoomTo(state.Node.RangeIndex);
-        return _deviceBoard;
+        _board.SelectInstance(board.Name, board.Node);
+        _board.ZoomTo(state.Node.RangeIndex);
+        return _board;
     }
 
     private static void OpenAdjacentNode(AppState state, int offset)

@@ -4,6 +4,7 @@ using ClusterMonitor.Tui.Views.Actions;
 using ClusterMonitor.Tui.Views.Alerts;
 using ClusterMonitor.Tui.Views.Changes;
 using ClusterMonitor.Tui.Views.Settings;
+using ClusterMonitor.Tui.Views.Workloads;
 
 namespace ClusterMonitor.Tui.Views.Nodes;
 
@@ -12,10 +13,15 @@ internal sealed class ProblemKeys(ProblemsPanel panel)
 {
     private (StatusProblem? Problem, int Version, List<AlertInfo> Alerts) _cache = (null, -1, []);
 
-    /// <summary>Opens the view that explains a problem: its check, its node, or its alerts if there are several.</summary>
+    /// <summary>Opens the view that explains a problem: its check, node or workload, or its alerts if there are several.</summary>
     public static void Open(StatusProblem problem, AppState state)
     {
         var alert = ProblemsPanel.FindAlert(problem, state);
+        if (problem.Count == 1 && KubernetesView.TryOpen(state, alert))
+        {
+            return;
+        }
+
         var hasNode = state.Fleet.Find(problem.NodeId) is not null;
         if (GetCheckName(problem, state) is { } check)
         {
@@ -121,7 +127,8 @@ internal sealed class ProblemKeys(ProblemsPanel panel)
         .OfType<AlertInfo>();
 
     private bool IsSingleNode(AppState state) =>
-        panel.Selected is { Count: 1, NodeId.Length: > 0 } problem && GetCheckName(problem, state) is null;
+        panel.Selected is { Count: 1, NodeId.Length: > 0 } problem && GetCheckName(problem, state) is null
+        && KubernetesObjects.GetName(ProblemsPanel.FindAlert(problem, state)) is null;
 
     private ActionTarget? GetActionTarget(AppState state)
     {

@@ -18,7 +18,7 @@ internal sealed class WorkloadRowList : RowList<WorkloadLine>
     private WorkloadList? _list;
 
     public WorkloadRowList()
-        : base(static (a, b) => (a.Node, a.Name, a.Id) == (b.Node, b.Name, b.Id)) => PinsFirstRow = true;
+        : base(static (a, b) => GetKey(a) == GetKey(b)) => PinsFirstRow = true;
 
     public WorkloadOrder Order { get; private set; }
     public bool IsReversed { get; private set; }
@@ -27,6 +27,9 @@ internal sealed class WorkloadRowList : RowList<WorkloadLine>
         Order is WorkloadOrder.Cpu or WorkloadOrder.Memory or WorkloadOrder.Read or WorkloadOrder.Write ? !IsReversed : IsReversed;
 
     public string Filter { get; private set; } = "";
+
+    /// <summary>Gets the Kubernetes namespace of a filter such as <c>shop/web</c>, or an empty string.</summary>
+    public string Namespace => Filter[..Math.Max(0, Filter.IndexOf('/', StringComparison.Ordinal))];
 
     /// <summary>Returns the state text used for display, filtering and sorting. Only job states are renamed.</summary>
     public static string FormatState(WorkloadLine workload) => workload.State switch
@@ -67,11 +70,29 @@ internal sealed class WorkloadRowList : RowList<WorkloadLine>
         UpdateRows();
     }
 
+    private static (string, string, string, string?, string?, string?) GetKey(WorkloadLine line) =>
+        (line.Node, line.Name, line.Id, line.Kubernetes?.Application, line.Kubernetes?.Namespace, line.Kubernetes?.Kind);
+
     private void UpdateRows()
     {
-        var workloads = (_list?.Workloads ?? []).Where(MatchesFilter).ToList();
-        workloads.Sort(Compare);
-        SetRows(workloads);
+        var workloads = (_list?.Workloads ?? []).Where(line => line.Kubernetes is null ? MatchesFilter(line) : MatchesKubernetes(line));
+        SetRows(workloads.Order(Comparer<WorkloadLine>.Create(Compare)).ToList());
+    }
+
+    private bool MatchesKubernetes(WorkloadLine line)
+    {
+        if (Filter.Length == 0 || KubernetesObjects.IsCluster(line))
+        {
+            return true;
+        }
+
+        if (Namespace.Length > 0)
+        {
+            return KubernetesObjects.GetName(line).StartsWith(Filter, StringComparison.Ordinal);
+        }
+
+        return new[] { KubernetesObjects.GetName(line), line.Kubernetes.Kind, line.Node, line.State, line.Output }
+            .Any(text => text.Contains(Filter, StringComparison.OrdinalIgnoreCase));
     }
 
     private bool MatchesFilter(WorkloadLine workload) =>
@@ -89,7 +110,7 @@ internal sealed class WorkloadRowList : RowList<WorkloadLine>
             WorkloadOrder.Read => b.ReadBytesPerS.CompareTo(a.ReadBytesPerS),
             WorkloadOrder.Write => b.WriteBytesPerS.CompareTo(a.WriteBytesPerS),
             WorkloadOrder.Age => b.StartedMs.CompareTo(a.StartedMs),
-            WorkloadOrder.Name => NaturalOrder.Comparer.Compare(a.Name, b.Name),
+            WorkloadOrder.Name => NaturalOrder.Comparer.Compare(KubernetesObjects.GetName(a), KubernetesObjects.GetName(b)),
             WorkloadOrder.Node => NaturalOrder.Comparer.Compare(a.Node, b.Node),
             _ => string.CompareOrdinal(FormatState(a), FormatState(b)),
         };
@@ -98,7 +119,8 @@ internal sealed class WorkloadRowList : RowList<WorkloadLine>
             order = -order;
         }
 
-        return order != 0 ? order
+        // The sort is stable, so Kubernetes objects keep the order in which the seed listed them.
+        return order != 0 || a.Kubernetes is not null ? order
             : a.InTrouble != b.InTrouble ? b.InTrouble.CompareTo(a.InTrouble)
             : a.Name != b.Name ? NaturalOrder.Comparer.Compare(a.Name, b.Name)
             : string.CompareOrdinal(a.Node + a.Id, b.Node + b.Id);

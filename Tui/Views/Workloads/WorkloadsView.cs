@@ -4,8 +4,8 @@ using ClusterMonitor.Tui.Views.CommandPalette;
 namespace ClusterMonitor.Tui.Views.Workloads;
 
 /// <summary>
-/// Base class for the views that list applications, containers, units or jobs on one node or on all nodes. Agents send this data only
-/// while a view requests it.
+/// Base class for the views that list applications, containers, units, jobs or Kubernetes objects on one node or on all nodes. Agents
+/// send this data only while a view requests it.
 /// </summary>
 internal abstract class WorkloadsView : IView
 {
@@ -18,6 +18,7 @@ internal abstract class WorkloadsView : IView
     private string _loadedNodeName = "?";
     private WorkloadList? _list;
     private string _error = "";
+    private bool _hasRefreshFailed;
 
     /// <param name="sortOrders">The sort order for each column, or null for a column that cannot be sorted.</param>
     protected WorkloadsView(string name, WorkloadKind kind, ViewTable<WorkloadLine> table, WorkloadOrder?[] sortOrders)
@@ -26,7 +27,8 @@ internal abstract class WorkloadsView : IView
         _kind = kind;
         _table = table;
         _sortOrders = sortOrders;
-        var open = new KeyboardShortcut(Key.Enter, kind == WorkloadKind.WorkloadApplications ? "board" : "node", 1, Open)
+        var opensBoard = kind is WorkloadKind.WorkloadApplications or WorkloadKind.WorkloadKubernetes;
+        var open = new KeyboardShortcut(Key.Enter, opensBoard ? "board" : "node", 1, Open)
         {
             GetLabel = () => OpenLabel,
             IsVisible = _ => Rows.Selected is not null,
@@ -41,10 +43,14 @@ internal abstract class WorkloadsView : IView
                 new('r', "", 0, _ => Rows.Reverse())
             },
             { "", new KeyboardShortcut('/', "filter", 2, BeginFilter) },
-            { "run an action", ActionKeys.CreateActionKey(GetSelectedTarget, 3) with { IsVisible = IsNodeReporting } },
-            { "follow the log", ActionKeys.CreateLogKey(GetSelectedTarget, 3) with { IsVisible = IsNodeReporting } },
-            { "", CommonKeys.CreateBackKey(() => Rows.Filter.Length > 0, () => Rows.SetFilter("")) },
         };
+        if (kind != WorkloadKind.WorkloadKubernetes)
+        {
+            Keys.Add("run an action", ActionKeys.CreateActionKey(GetSelectedTarget, 3) with { IsVisible = IsNodeReporting });
+            Keys.Add("follow the log", ActionKeys.CreateLogKey(GetSelectedTarget, 3) with { IsVisible = IsNodeReporting });
+        }
+
+        Keys.Add("", CommonKeys.CreateBackKey(() => Rows.Filter.Length > 0, () => Rows.SetFilter("")));
     }
 
     public string Name { get; }
@@ -61,6 +67,10 @@ internal abstract class WorkloadsView : IView
     protected WorkloadRowList Rows { get; } = new();
 
     protected virtual string OpenLabel => "node";
+
+    protected virtual string ItemsName => Name;
+
+    protected virtual string FilterHint => "search by name, node, image or state";
 
     public string? GetSelectedNodeId(AppState state) => state.Fleet.FindByName(Rows.Selected?.Node ?? NodeName)?.Id;
 
@@ -90,8 +100,13 @@ internal abstract class WorkloadsView : IView
     public virtual IEnumerable<SeedRequest> GetRequests(AppState state)
     {
         var node = NodeName;
-        yield return new SeedRequest(
-            $"{Name} {node}", new WorkloadsQuery { Node = node, Kind = _kind }, response => HandleResponse(node, response))
+        var query = new WorkloadsQuery { Node = node, Kind = _kind };
+        if (_kind == WorkloadKind.WorkloadKubernetes)
+        {
+            query.Namespace = Rows.Namespace;
+        }
+
+        yield return new SeedRequest($"{Name} {node} {query.Namespace}", query, response => HandleResponse(node, response))
         {
             Interval = PollInterval,
             Timeout = RequestTimeout,
@@ -116,24 +131,26 @@ internal abstract class WorkloadsView : IView
         var list = _loadedNodeName == NodeName ? _list : null;
         var note = list is null ? "" : Rows.Rows.Count == list.Total ? $"{list.Total}" : $"{Rows.Rows.Count} of {list.Total}";
         var unresponsiveSuffix = list is { Silent: > 0 } ? $", {list.Silent} not responding" : "";
-        var title = $"{Name} on {(NodeName.Length > 0 ? NodeName : "all nodes")}{(Rows.Filter.Length > 0 ? $": {Rows.Filter}" : "")}";
-        var inner = Panel.Draw(screen, area, theme, title, note + unresponsiveSuffix);
+        var title = $"{ItemsName} on {(NodeName.Length > 0 ? NodeName : "all nodes")}{(Rows.Filter.Length > 0 ? $": {Rows.Filter}" : "")}";
+        var staleSuffix = list is not null && _hasRefreshFailed ? ", stale" : "";
+        var inner = Panel.Draw(screen, area, theme, title, note + unresponsiveSuffix + staleSuffix);
         if (list is null || Rows.Rows.Count == 0)
         {
             var text = _loadedNodeName != NodeName ? $"loading from {(NodeName.Length > 0 ? NodeName : "all nodes")} {theme.Ellipsis}"
                 : _error.Length > 0 ? _error
-                : Rows.Filter.Length > 0 ? $"no {Name} match the filter"
-                : $"no {Name} found";
+                : Rows.Filter.Length > 0 ? $"no {ItemsName} match the filter"
+                : $"no {ItemsName} found";
             Panel.DrawMessage(screen, inner, text, theme);
             return;
         }
 
         var sortIndicator = Rows.IsDescending ? theme.SortDescendingGlyph : theme.SortAscendingGlyph;
         _table.Draw(screen, inner, Rows, state, theme, Array.IndexOf(_sortOrders, Rows.Order), sortIndicator);
-
-        // The output explains a failure or gives the age of a stale row, and most screens have no room for it in a column.
-        Panel.DrawFooter(screen, area, Rows.Selected?.Output ?? "", theme.Text, theme);
+        Panel.DrawFooter(screen, area, GetFooter(), theme.Text, theme);
     }
+
+    /// <summary>The output explains a failure or gives the age of a stale row, and most screens have no room for it in a column.</summary>
+    protected virtual string GetFooter() => Rows.Selected?.Output ?? "";
 
     protected virtual void Open(AppState state) => OpenNode(state);
 
@@ -147,7 +164,8 @@ internal abstract class WorkloadsView : IView
 
     private void HandleResponse(string node, object response)
     {
-        if (response is RequestFailed && _loadedNodeName == node && _list is not null)
+        _hasRefreshFailed = response is RequestFailed;
+        if (_hasRefreshFailed && _loadedNodeName == node && _list is not null)
         {
             return; // Keep showing the previous result if a refresh fails.
         }
@@ -155,6 +173,8 @@ internal abstract class WorkloadsView : IView
         _loadedNodeName = node;
         (_list, _error) = response switch
         {
+            WorkloadList { Workloads: [{ Kubernetes: null }, ..] } when _kind == WorkloadKind.WorkloadKubernetes =>
+                (null, KubernetesObjects.UnsupportedMessage),
             WorkloadList list => (list, ""),
             QueryRefused refused => (null, refused.Text),
             _ => (null, "no response from the seed"),
@@ -168,5 +188,5 @@ internal abstract class WorkloadsView : IView
     private ActionTarget? GetSelectedTarget(AppState state) => Rows.Selected is { } workload ? ActionTarget.From(workload, state) : null;
 
     private void BeginFilter(AppState state) =>
-        state.ShowPrompt(new Prompt("filter", "search by name, node, image or state") { OnTextChanged = Rows.SetFilter }, Rows.Filter);
+        state.ShowPrompt(new Prompt("filter", FilterHint) { OnTextChanged = Rows.SetFilter }, Rows.Filter);
 }

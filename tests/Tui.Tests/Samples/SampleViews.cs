@@ -114,6 +114,30 @@ internal static class SampleViews
         },
     });
 
+    public static void LoadKubernetes(AppState state)
+    {
+        state.View.GetRequests(state).Single(q => q.Request is WorkloadsQuery).OnResponse(new WorkloadList
+        {
+            Total = 3,
+            Workloads =
+            {
+                CreateDeployment("checkout", 0, "ImagePullBackOff: cannot pull registry.example/checkout:2"),
+                CreateDeployment("cart", 3, ""),
+                CreateDeployment("catalog", 3, ""),
+            },
+        });
+
+        WorkloadLine CreateDeployment(string name, int available, string reason) => new()
+        {
+            Node = state.Fleet.Rows.First().Name,
+            Name = name,
+            State = available > 0 ? "available" : "unavailable",
+            InTrouble = available == 0,
+            Output = reason,
+            Kubernetes = new() { Application = "cluster", Namespace = "shop", Kind = "Deployment", Desired = 3, Available = available },
+        };
+    }
+
     public static void LoadJobs(AppState state)
     {
         var now = SampleFleet.Now.ToUnixTimeMilliseconds();

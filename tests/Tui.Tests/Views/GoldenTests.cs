@@ -90,6 +90,7 @@ public sealed class GoldenTests
         ("containers", [Type("d"), SampleViews.LoadContainers]),
         ("units", [Type("U"), SampleViews.LoadContainers]),
         ("jobs", [Show<JobsView>, SampleViews.LoadJobs]),
+        ("kubernetes", [Show<KubernetesView>, SampleViews.LoadKubernetes]),
         ("logs", [Type("8/refused\n"), SampleViews.LoadLogs]),
         ("changes", [Type("W"), SampleChanges.Load]),
         ("actions", [Show<ActionsView>, SampleActions.LoadActionList]),

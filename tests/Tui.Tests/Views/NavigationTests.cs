@@ -64,7 +64,7 @@ public sealed class NavigationTests : ViewTestBase
     {
         Type("\nP");
         Press(Key.Tab.WithShift);
-        Assert.Equal("nodes node jobs", Path);
+        Assert.Equal("nodes node kubernetes", Path);
         Click("units");
         Assert.Contains($"units on {_state.Nodes.Selected!.Name}", ScreenText, StringComparison.Ordinal);
         Click(_state.Nodes.Selected.Name);

@@ -18,6 +18,9 @@ liveEvents.addEventListener('message', () =>
   findAll('[data-since]').forEach(element => setText(element, formatDuration(now() - Number(element.dataset.since)))));
 
 /** @param {Alert} alert */
+const isKubernetesAlert = alert => /^kubernetes\./.test(alert.metric);
+
+/** @param {Alert} alert */
 export function renderSeverity({ severity }) {
   const { label, tone } = SEVERITIES[severity];
   return h('span', { class: `status ${tone}` }, h('span', { class: 'word' }, label));
@@ -30,7 +33,7 @@ export function renderSeverity({ severity }) {
 export function renderTarget(alert) {
   const { namespace, workload, kubernetes_node: kubernetesNode } = alert.attributes;
   const name = workload ? `${namespace}/${workload}` : kubernetesNode;
-  if (name && alert.metric.startsWith('kubernetes.')) {
+  if (name && isKubernetesAlert(alert)) {
     const query = { kind: 'kubernetes', namespace: namespace ?? null, filter: name };
     return h('a', { class: 'name', href: getPageUrl('containers', query, null) }, name);
   }
@@ -66,7 +69,7 @@ export function renderCompactDetails(alert) {
 function renderChangesButton(alert) {
   const onclick = () => import('../changes/dialog.js').then(dialog => dialog.openAlertChangesDialog(alert)).catch(showErrorToast);
   const hasNode = isCheckAlert(alert) ? alert.machine_id !== null : alert.node_id !== 'seed';
-  return hasNode ? [' ', h('button', { 'data-changes': true, onclick }, 'What changed')] : [];
+  return hasNode && !isKubernetesAlert(alert) ? [' ', h('button', { 'data-changes': true, onclick }, 'What changed')] : [];
 }
 
 /** @param {Alert} alert */
@@ -87,7 +90,7 @@ export function renderSummary(alert) {
     ...badges.filter(Boolean).flatMap(text => [' ', h('span', { class: 'badge' }, text)]),
     ...renderChangesButton(alert),
     ' ',
-    renderLogsLink(alert),
+    isKubernetesAlert(alert) ? '' : renderLogsLink(alert),
     ...notes.filter(Boolean).map(note => h('span', { class: 'sub' }, note)),
   ];
 }

@@ -59,6 +59,7 @@ function createView(initialNode) {
   const { name } = initialNode;
   let node = initialNode;
   let index = indexMetrics(node.metrics);
+  const hasHostMetrics = () => !isDevice(node) && (node.cores > 0 || findSeries(index, 'system.memory.limit').length > 0);
   let chartsKey = '';
   let scrollsToProcesses = location.hash === '#processes';
   const overview = createChartGrid(find('#charts'), name, removeChart);
@@ -80,7 +81,7 @@ function createView(initialNode) {
     }
     chartsKey = key;
     if (tab === 'metrics') {
-      const standard = isDevice(node) ? [] : getOverviewCharts(index, node);
+      const standard = hasHostMetrics() ? getOverviewCharts(index, node) : [];
       overview.setCharts([...added.map(selector => getAddedChart(index, selector)), ...standard]);
       find('#charts').hidden = added.length + standard.length === 0;
     } else if (tab in CHART_TABS) {
@@ -148,6 +149,12 @@ function createView(initialNode) {
     });
   }
   setTitle(name);
+  if (!hasHostMetrics() && findSeries(index, 'application.up').length > 0) {
+    ['storage', 'network', 'containers', 'units'].forEach(tab => find(`#tabs [href="#${tab}"]`).hidden = true);
+    if (!location.hash && getAddedSelectors().length === 0) {
+      history.replaceState(history.state, '', `${location.pathname}${location.search}#applications`);
+    }
+  }
   initTabs(name, initBoard(name, isDevice(node), getTab));
   if (isDevice(node)) {
     initDevice(name);

@@ -92,7 +92,7 @@ const formatReplicas = ({ available, desired }) => desired === null ? '' : `${av
 function renderKubernetesName(workload) {
   return h('div', {},
     h('span', { class: 'name' }, getQualifiedName(workload)),
-    h('span', { class: 'sub only-narrow' }, `${workload.kind} ${formatReplicas(workload)}`),
+    h('span', { class: 'sub only-narrow' }, `${workload.kind} ${formatReplicas(workload)} · ${workload.node}`),
     workload.reason && h('span', { class: 'sub only-narrow' }, workload.reason));
 }
 
@@ -104,11 +104,12 @@ function renderName({ name, engine }) {
 }
 
 /** @param {Workload} application */
-function renderDetails({ address, message, setup, figures = [] }) {
+function renderDetails({ type, address, message, setup, figures = [] }) {
   return h('div', { class: 'stack tight' },
     figures.length > 0 && h('div', { class: 'figures' }, figures.map(({ title, text, level }) => h('span', {},
       h('span', { class: 'quiet' }, `${title} `),
       h('strong', { class: level && `status ${level === 'critical' ? 'crit' : 'warn'}`, title: level }, text)))),
+    type === 'kubernetes' && h('a', { href: getPageUrl('containers', { kind: type }, null) }, 'View workloads'),
     address && h('span', { class: 'sub only-compact' }, address), message && h('p', {}, message), setup && renderCopyable(setup));
 }
 
@@ -147,7 +148,7 @@ const COLUMNS = {
     { title: 'Reason', className: 'wrap p2', render: workload => workload.reason },
     {
       title: 'Reader',
-      className: 'p3',
+      className: 'p2',
       render: ({ node, application = '' }) =>
         h('a', { href: `${getPageUrl('node', { name: node, q: application }, null)}#applications` }, node),
     },
