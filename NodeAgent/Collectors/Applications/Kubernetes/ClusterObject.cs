@@ -51,11 +51,22 @@ internal sealed class ClusterObject(ObjectKey key, string state)
 
     public bool HasJobFailed { get; set; }
 
-    /// <summary>Gets or sets the time at which the latest run of a CronJob finished.</summary>
-    public DateTimeOffset LastFinishTime { get; set; }
+    /// <summary>Gets the time at which the latest run of a CronJob finished.</summary>
+    public DateTimeOffset LastFinishTime { get; private set; }
 
     public bool IsNodeNotReady { get; init; }
 
     /// <summary>Gets whether a node is cordoned, joining or being removed.</summary>
     public bool IsNodeInMaintenance { get; init; }
+
+    /// <summary>Records the result of a CronJob run, unless a later run is known.</summary>
+    public void RecordRun(DateTimeOffset? finishTime, bool hasFailed, string reason)
+    {
+        if (finishTime is { } time && time > LastFinishTime)
+        {
+            LastFinishTime = time;
+            HasJobFailed = hasFailed;
+            Reason = reason;
+        }
+    }
 }

@@ -3,7 +3,8 @@ using System.Text.Json;
 namespace ClusterMonitor.NodeAgent.Collectors.Applications.Kubernetes;
 
 /// <summary>Reads the nodes and workloads of a cluster once, and attributes Jobs and pods to their workloads.</summary>
-internal sealed class ClusterSnapshot(KubernetesClient client, DateTimeOffset now)
+/// <param name="failedJobs">The Jobs and CronJobs that were failing in the previous poll.</param>
+internal sealed class ClusterSnapshot(KubernetesClient client, DateTimeOffset now, IReadOnlyDictionary<ObjectKey, ClusterObject> failedJobs)
 {
     /// <summary>If more workloads need their running pods, one list of all pods replaces the individual requests.</summary>
     private const int MaxPodQueries = 20;
@@ -26,7 +27,7 @@ internal sealed class ClusterSnapshot(KubernetesClient client, DateTimeOffset no
             ("apis/apps/v1/deployments", item => ObjectParser.ParseWorkload(item, ObjectKey.Deployment)),
             ("apis/apps/v1/statefulsets", item => ObjectParser.ParseWorkload(item, ObjectKey.StatefulSet)),
             ("apis/apps/v1/daemonsets", item => ObjectParser.ParseWorkload(item, ObjectKey.DaemonSet)),
-            ("apis/batch/v1/cronjobs", ObjectParser.ParseCronJob),
+            ("apis/batch/v1/cronjobs", ParseCronJob),
             ("apis/batch/v1/jobs", ParseJob),
         ];
         foreach (var (path, parse) in collections)
@@ -60,6 +61,20 @@ internal sealed class ClusterSnapshot(KubernetesClient client, DateTimeOffset no
             $"{RunningQuery}&labelSelector={Uri.EscapeDataString(workload.Selector)}"));
     }
 
+    /// <summary>Restores the result of the last run, whose Job may have been removed by a TTL or a history limit.</summary>
+    private ClusterObject ParseCronJob(JsonElement item)
+    {
+        var key = ObjectParser.GetKey(item, ObjectKey.CronJob);
+        var cronJob = new ClusterObject(key, item.Get("spec").IsTrue("suspend") ? "suspended" : "scheduled");
+        cronJob.RecordRun(item.Get("status").GetTime("lastSuccessfulTime"), hasFailed: false, reason: "");
+        if (failedJobs.TryGetValue(key, out var previous))
+        {
+            cronJob.RecordRun(previous.LastFinishTime, hasFailed: true, previous.Reason);
+        }
+
+        return cronJob;
+    }
+
     /// <summary>Returns null for a completed Job, and for a run of a CronJob, which updates the CronJob instead.</summary>
     private ClusterObject? ParseJob(JsonElement item)
     {
@@ -87,11 +102,9 @@ internal sealed class ClusterSnapshot(KubernetesClient client, DateTimeOffset no
             _cronJobsByActiveJob[key] = cronJob;
             KubernetesClient.EnsureWithinLimit(_cronJobsByActiveJob.Count, "active jobs");
         }
-        else if (result.GetTime("lastTransitionTime") is { } time && time > cronJob.LastFinishTime)
+        else
         {
-            cronJob.LastFinishTime = time;
-            cronJob.HasJobFailed = hasFailed;
-            cronJob.Reason = reason;
+            cronJob.RecordRun(result.GetTime("lastTransitionTime"), hasFailed, reason);
         }
 
         return null;

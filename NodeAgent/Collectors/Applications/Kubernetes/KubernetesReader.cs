@@ -16,6 +16,7 @@ internal sealed class KubernetesReader(ApplicationTarget target, ApplicationCont
     private readonly KubernetesClient _client = new(target, context);
     private readonly FailureTracker _failures = new();
     private Dictionary<ObjectKey, ReportedReason> _reasons = [];
+    private Dictionary<ObjectKey, ClusterObject> _failedJobs = [];
 
     public static ApplicationType Type { get; } =
         new("kubernetes", AddressFormats.Url, (target, context) => new KubernetesReader(target, context))
@@ -28,7 +29,7 @@ internal sealed class KubernetesReader(ApplicationTarget target, ApplicationCont
     {
         var now = context.Time.GetUtcNow();
         var elapsed = context.Time.GetElapsedTime(0);
-        var cluster = new ClusterSnapshot(_client, now);
+        var cluster = new ClusterSnapshot(_client, now, _failedJobs);
         try
         {
             await cluster.LoadAsync(cancellationToken).ConfigureAwait(false);
@@ -40,6 +41,7 @@ internal sealed class KubernetesReader(ApplicationTarget target, ApplicationCont
             return;
         }
 
+        _failedJobs = cluster.Objects.Where(item => item.HasJobFailed).ToDictionary(item => item.Key);
         _failures.Update(cluster.Objects, now, elapsed);
         reading.KubernetesObjects = [.. cluster.Objects.Select(CreateLine)];
 

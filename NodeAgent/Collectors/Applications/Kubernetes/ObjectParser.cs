@@ -81,13 +81,6 @@ internal static class ObjectParser
         return workload;
     }
 
-    // The status records a success even if the history limit or a TTL has removed its Job.
-    public static ClusterObject ParseCronJob(JsonElement item) =>
-        new(GetKey(item, ObjectKey.CronJob), item.Get("spec").IsTrue("suspend") ? "suspended" : "scheduled")
-        {
-            LastFinishTime = item.Get("status").GetTime("lastSuccessfulTime") ?? default,
-        };
-
     private static bool IsBeingDeleted(JsonElement item) => item.Get("metadata").GetTime("deletionTimestamp") is not null;
 
     private static bool HasOutdatedPods(string kind, JsonElement spec, JsonElement status, int desired)
