@@ -14,9 +14,14 @@ internal sealed class ApplicationHarness : IDisposable
     /// <param name="applications">The contents of the <c>monitor.agent.applications</c> block.</param>
     /// <param name="host">The host on which to discover applications, or null to turn discovery off.</param>
     public ApplicationHarness(
-        string applications, ImmutableArray<ApplicationType>? types = null, DiscoveryHost? host = null, AssignedTargets? assigned = null)
+        string applications,
+        ImmutableArray<ApplicationType>? types = null,
+        DiscoveryHost? host = null,
+        AssignedTargets? assigned = null,
+        Func<ApplicationContext, ApplicationContext>? configure = null)
     {
         var context = new ApplicationContext(host?.Root ?? "/nonexistent", _clock, new TrustedRootStore(), _ => null);
+        context = configure?.Invoke(context) ?? context;
         var settings = LoadSettings($"{{\n{applications}\n}}", types);
         var discovery = host?.CreateDiscovery(settings, types ?? ApplicationCatalog.Types, context);
         Collector = new ApplicationCollector(settings, context, discovery) { AssignedTargets = assigned };
