@@ -116,7 +116,7 @@ public sealed class KubernetesApiServerTests : IDisposable
         using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(3));
         while (await GetStatusAsync("readyz", _adminToken) != 200)
         {
-            await Task.Delay(TimeSpan.FromMilliseconds(200), TimeProvider.System, timeout.Token);
+            Assert.False(timeout.IsCancellationRequested, "The API server did not become ready");
         }
     }
 
