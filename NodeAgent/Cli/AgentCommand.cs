@@ -145,7 +145,10 @@ internal static class AgentCommand
         string? crashFile = null) =>
         OperatingSystem.IsWindows()
             ? new WindowsMachine(new WindowsApi(), new WindowsProgramRunner(), timeProvider)
-            : new LinuxMachine(GetHostRoot(settings), timeProvider, jobs, inventory, crashFile);
+            : new LinuxMachine(GetHostRoot(settings), timeProvider, jobs, inventory, crashFile)
+            {
+                HasHostMetrics = settings.GetBoolean("monitor.agent.host-metrics"),
+            };
 
     private static CustomMetricsCollector CreateCustomMetricsCollector(
         MonitorSettings settings, IMachine machine, TimeProvider timeProvider, bool hasSocket) =>
@@ -165,9 +168,10 @@ internal static class AgentCommand
     {
         var applications = ApplicationSettings.FromSettings(settings, ApplicationCatalog.Types);
         var context = new ApplicationContext(GetHostRoot(settings), timeProvider, trustedRoots, Environment.GetEnvironmentVariable);
+        var pods = settings.GetOptionalString(PodDiscovery.ConfigKey) is { } nodeName ? PodDiscovery.Create(nodeName, context) : null;
         var discovery = settings.GetBoolean(ApplicationDiscovery.ConfigKey) && applications.IsEnabled && machine is LinuxMachine linux
             ? ApplicationDiscovery.Create(
-                applications, ApplicationCatalog.Types, context, linux.Containers, ListeningSockets.ReadOpenInodes)
+                applications, ApplicationCatalog.Types, context, linux.Containers, ListeningSockets.ReadOpenInodes, pods)
             : null;
         return new ApplicationCollector(applications, context, discovery) { AssignedTargets = createAssignedTargets?.Invoke(applications) };
     }

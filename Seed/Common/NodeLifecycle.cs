@@ -13,6 +13,9 @@ internal static class NodeLifecycle
     public static bool MayBeOff(IReadOnlyDictionary<string, string> labels) =>
         labels.GetValueOrDefault(MayBeOffLabel)?.ToLowerInvariant() is "true" or "yes" or "on";
 
+    /// <summary>Determines whether an agent has opted out of the ephemeral lifecycle of its fleet token.</summary>
+    public static bool IsPermanent(IReadOnlyDictionary<string, string> labels) => labels.GetValueOrDefault("ephemeral") == "false";
+
     /// <summary>Returns the suffix that distinguishes a node from a later one with the same name.</summary>
     public static string GetNameSuffix(string nodeId) => $"~{nodeId[..Math.Min(8, nodeId.Length)]}";
 

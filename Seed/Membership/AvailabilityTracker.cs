@@ -361,11 +361,13 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
         }
     }
 
+    public string? FindPool(NodeHello hello) => NodeLifecycle.IsPermanent(hello.Labels) ? null : GetPool(hello.NodeId);
+
     public void RegisterNode(
         NodeHello hello, NodeHello? previousHello, Address? previousAddress, ClockReading now, MembershipEffects effects)
     {
         var previousNameOwner = state.FindByName(hello.Name) is { } owner && owner.Hello.NodeId != hello.NodeId ? owner : null;
-        RaiseEvent(CreateRegisteredEvent(hello, GetPool(hello.NodeId) ?? "", now), effects);
+        RaiseEvent(CreateRegisteredEvent(hello, FindPool(hello) ?? "", now), effects);
         effects.MarkIdentityChanged(hello.NodeId);
         if (previousNameOwner is not null)
         {

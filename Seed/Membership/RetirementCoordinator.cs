@@ -116,7 +116,7 @@ internal sealed class RetirementCoordinator(
         var effects = new MembershipEffects();
         foreach (var (id, node) in State.Nodes)
         {
-            if (tracker.GetPool(id) is { } pool && pool != node.Pool)
+            if (tracker.FindPool(node.Hello) is { } pool && pool != node.Pool)
             {
                 tracker.RaiseEvent(tracker.CreateRegisteredEvent(node.Hello, pool, now), effects);
                 effects.MarkIdentityChanged(id);

@@ -9,10 +9,13 @@ internal sealed class TokenForm : Form
     private const string SecretNotice = "The join command contains a secret token.";
     private const string Fleet = "fleet";
     private const string EphemeralFleet = "ephemeral fleet";
+    private const string Kubernetes = "Kubernetes";
+    private const string EphemeralKubernetes = "ephemeral Kubernetes";
 
     private readonly FormField _role;
     private readonly FormField _lifetime;
-    private readonly FormField _namePattern = new("Name", "*", "Pattern that the name must match, such as * or web-*");
+    private readonly FormField _namePattern;
+    private readonly FormField _cluster;
     private readonly FormField _allowLogs;
     private readonly FormField _address;
 
@@ -29,18 +32,26 @@ internal sealed class TokenForm : Form
             {
                 Options = ["agent", "dashboard"],
             }
-            : new FormField("Role", "agent", "Space selects agent, dashboard (viewer) or a reusable fleet token")
+            : new FormField("Role", "agent", "Space selects agent, dashboard, a reusable fleet token or Kubernetes")
             {
-                Options = ["agent", "dashboard", Fleet, EphemeralFleet],
+                Options = ["agent", "dashboard", Fleet, EphemeralFleet, Kubernetes, EphemeralKubernetes],
             };
         _lifetime = new FormField("Expires in", "1h", "Lifetime of the single-use token, such as 10m, 1h or 7d")
         {
             IsApplicable = () => !IsFleet,
         };
+        _namePattern = new FormField("Name", "*", "Pattern that the name must match, such as * or web-*")
+        {
+            IsApplicable = () => !IsKubernetes,
+        };
+        _cluster = new FormField("Cluster", "", "A name such as prod, which becomes the prefix of its node names")
+        {
+            IsApplicable = () => IsKubernetes,
+        };
         _allowLogs = new FormField("Allow logs", FormField.Off, "Lets operators read logs. Requires the Linux package")
         {
             IsCheckBox = true,
-            IsApplicable = () => _role.Text != "dashboard",
+            IsApplicable = () => _role.Text != "dashboard" && !IsKubernetes,
         };
         _isLocalOnly = HostAddress.IsLoopback(state.LiveFleet.Seed.Address);
         _address = new FormField("Seed address", "", "The DNS name or IP address at which other machines reach the seed")
@@ -48,7 +59,7 @@ internal sealed class TokenForm : Form
             Default = "local connections only",
             IsApplicable = () => _isLocalOnly && GetRemoteAccessBlocker(state) is null,
         };
-        Fields = [_role, _lifetime, _namePattern, _allowLogs, _address];
+        Fields = [_role, _lifetime, _namePattern, _cluster, _allowLogs, _address];
         foreach (var input in Fields)
         {
             input.OnEdited = () => ClearJoinCommand(state);
@@ -70,7 +81,9 @@ internal sealed class TokenForm : Form
 
     public override IReadOnlyList<FormAction> Actions { get; }
 
-    private bool IsFleet => _role.Text is Fleet or EphemeralFleet;
+    private bool IsFleet => _role.Text is Fleet or EphemeralFleet || IsKubernetes;
+
+    private bool IsKubernetes => _role.Text is Kubernetes or EphemeralKubernetes;
 
     public override IEnumerable<SeedRequest> GetRequests(AppState state)
     {
@@ -135,18 +148,26 @@ internal sealed class TokenForm : Form
             return;
         }
 
+        var cluster = IsKubernetes ? _cluster.Text.Trim() : null;
+        if (cluster is not null && KubernetesSetup.ValidateClusterName(cluster) is { } clusterError)
+        {
+            _cluster.Error = clusterError;
+            ShowFieldErrors();
+            return;
+        }
+
         var request = new MakeToken
         {
             Role = IsFleet ? "agent" : _role.Text,
             ForMs = (long)lifetime.TotalMilliseconds,
-            Names = _namePattern.Text.Trim(),
+            Names = cluster is null ? _namePattern.Text.Trim() : KubernetesSetup.GetNamePattern(cluster),
             Fleet = IsFleet,
-            Ephemeral = _role.Text == EphemeralFleet,
+            Ephemeral = _role.Text is EphemeralFleet or EphemeralKubernetes,
         };
         Message = new FormMessage("waiting for a response from the seed");
         if (!_address.IsApplicable() || _address.Text.Trim().Length == 0)
         {
-            RequestToken(state, request);
+            RequestToken(state, request, cluster);
             return;
         }
 
@@ -160,7 +181,7 @@ internal sealed class TokenForm : Form
         {
             if (response is ConfigResult)
             {
-                RequestToken(state, request);
+                RequestToken(state, request, cluster);
             }
             else if (response is QueryRefused refused && refused.Text.Split($"{allowRemoteAgents.Name}.address ", 2) is [_, var error])
             {
@@ -174,7 +195,7 @@ internal sealed class TokenForm : Form
         });
     }
 
-    private void RequestToken(AppState state, MakeToken request) => state.Send(state.WithUser(request), response =>
+    private void RequestToken(AppState state, MakeToken request, string? cluster) => state.Send(state.WithUser(request), response =>
     {
         if (response is not OperatorDone done)
         {
@@ -195,6 +216,12 @@ internal sealed class TokenForm : Form
             _ => lines[1..],
         };
         _joinCommand = _allowLogs.IsApplicable() && _allowLogs.IsChecked ? $"sudo {command} --allow-logs" : command;
+        if (cluster is not null)
+        {
+            _joinCommand = string.Join('\n', KubernetesSetup.FormatCommands(cluster, command));
+            notes = KubernetesSetup.ConvertNotes(notes);
+        }
+
         Message = new FormMessage(string.Join('\n', notes.Prepend(_joinCommand)), !(isLoopback && hasAddress));
     });
 

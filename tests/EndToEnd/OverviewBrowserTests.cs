@@ -6,6 +6,21 @@ public sealed class OverviewBrowserTests : WebUiTestBase
     private const string Names = "[...document.querySelectorAll('#table a.name')].map(link => link.textContent)";
 
     [FactRequires("chromium")]
+    public async Task An_admin_gets_the_steps_for_Kubernetes()
+    {
+        await StartAsync($"port = {MonitoredFleet.GetFreePort()}");
+        await SignInAsync("admin");
+        await ClickButtonAsync("Kubernetes");
+        await ClickButtonAsync("Create install commands");
+        await WaitForExpressionAsync("document.querySelector('dialog').textContent.includes('The cluster name must')");
+        await Page.TypeAsync("dialog input", "prod");
+        await ClickButtonAsync("Create install commands");
+
+        await WaitForExpressionAsync("/=cluster=prod .*=token=cm1/.test(document.querySelector('dialog .command pre')?.textContent)");
+        await AssertAccessibleAsync();
+    }
+
+    [FactRequires("chromium")]
     public async Task An_admin_creates_and_revokes_a_fleet_token_that_agents_join_with_at_startup()
     {
         await StartAsync($"port = {MonitoredFleet.GetFreePort()}");

@@ -34,6 +34,7 @@ internal sealed class ApacheReader : IApplicationReader
     {
         DefaultPort = 80,
         MatchesProgram = name => name is "apache2" or "httpd" or "httpd-prefork" or "httpd-worker" or "httpd-event",
+        MatchesCommandLine = arguments => !IsBusyBox(arguments),
     };
 
     public async Task ReadAsync(ApplicationReading reading, CancellationToken cancellationToken)
@@ -60,6 +61,11 @@ internal sealed class ApacheReader : IApplicationReader
     }
 
     public void Dispose() => _client.Dispose();
+
+    /// <summary>BusyBox also has an httpd. Apache has no -p option, exits after -h and -v, and requires a file name after -f.</summary>
+    private static bool IsBusyBox(ImmutableArray<string> arguments) => arguments is [.., "-f"]
+        || Path.GetFileName(arguments.FirstOrDefault()) == "busybox"
+        || arguments.Any(argument => argument is ['-', 'p' or 'h' or 'v', ..] or "-fp" or "-fv" or "-fvv");
 
     /// <summary>
     /// Estimates MaxRequestWorkers. The scoreboard lists that many slots, followed by any higher slots that are in use, which the event MPM

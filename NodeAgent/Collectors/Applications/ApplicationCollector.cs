@@ -148,9 +148,7 @@ internal sealed class ApplicationCollector(ApplicationSettings settings, Applica
         if (_scan is { IsCompleted: true } scan)
         {
             _scan = null;
-            _discoveryError = scan.Exception?.GetBaseException().Message ?? (discovery!.OmittedCount == 0
-                ? null
-                : $"{discovery.OmittedCount} applications omitted because the limit is {ApplicationDiscovery.MaxApplications}");
+            _discoveryError = scan.Exception?.GetBaseException().Message ?? discovery!.Error;
             if (scan.IsCompletedSuccessfully)
             {
                 ApplyScan(scan.GetAwaiter().GetResult(), tick);

@@ -79,7 +79,10 @@ internal sealed record DiscoveredProcess(int Pid, string Program, long StartTick
     /// <summary>Gets the container name, or null if the process runs on the host.</summary>
     public string? Container { get; init; }
 
-    /// <summary>Gets the <c>prometheus.io/*</c> labels of the container.</summary>
+    /// <summary>Gets the pod if the application was found by its annotations, in which case the PID and program are unknown.</summary>
+    public Discovery.DiscoveredPod? Pod { get; init; }
+
+    /// <summary>Gets the <c>prometheus.io/*</c> labels of the container, or the annotations of the pod.</summary>
     public IReadOnlyDictionary<string, string> Labels { get; init; } = ImmutableDictionary<string, string>.Empty;
 
     /// <summary>Gets the address resolution error, or null if the process has an address or is not listening.</summary>

@@ -1,4 +1,5 @@
 using ClusterMonitor.NodeAgent.Collectors.Custom;
+using ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Applications;
 
@@ -30,12 +31,18 @@ internal sealed class MonitoredApplication : IDisposable
     private bool _hasExited;
     private bool _hasResponded;
     private bool _hasHung;
+    private bool _isPodFailureConfirmed;
 
     public MonitoredApplication(ApplicationTarget target, ApplicationContext context)
     {
         _context = context;
-        _upMetric = MetricDescriptor.Of(
-            "application.up", "1", MetricKind.Gauge, 0, (ApplicationReading.ApplicationAttribute, target.Name), ("type", target.Type.Name));
+        List<(string, string)> attributes = [(ApplicationReading.ApplicationAttribute, target.Name), ("type", target.Type.Name)];
+        if (ContainerNameResolver.GetNamespace(target.Process?.Container) is { } podNamespace)
+        {
+            attributes.Add(("namespace", podNamespace));
+        }
+
+        _upMetric = MetricDescriptor.Of("application.up", "1", MetricKind.Gauge, 0, [.. attributes]);
         _errorMetric = _upMetric with { Name = ApplicationErrorMetric.Name, Unit = "" };
         _clockMetric = ReadClocks.ForApplication(target.Name, target.Interval);
         Target = target;
@@ -48,8 +55,11 @@ internal sealed class MonitoredApplication : IDisposable
 
     /// <summary>
     /// Gets whether <c>application.up</c> is reported. Until a discovered server responds or hangs, an error can be a setup problem.
+    /// A pod that fails may have been deleted, so it is down only once a later scan finds that it is still ready.
     /// </summary>
-    public bool IsAvailabilityKnown => Target.Process is null || _hasResponded || _hasHung;
+    public bool IsAvailabilityKnown => Target.Process?.Pod is null
+        ? Target.Process is null || _hasResponded || _hasHung
+        : Status.State == ApplicationState.ApplicationOk || (Status.IsDown && _isPodFailureConfirmed);
 
     public bool IsDown => Status.IsDown && IsAvailabilityKnown;
 
@@ -98,8 +108,11 @@ internal sealed class MonitoredApplication : IDisposable
     {
         var current = Target.Process!;
         var updated = target.Process!;
+        var isSamePod = current.Pod?.Uid == updated.Pod?.Uid;
+        _isPodFailureConfirmed = Status.IsDown && isSamePod && updated.Pod is { IsExpectedUp: true };
         if (_hasExited || (current.Pid, current.StartTicks, current.AddressError) != (updated.Pid, updated.StartTicks, updated.AddressError)
             || current.Labels.Count != updated.Labels.Count || !Target.Addresses.SequenceEqual(target.Addresses)
+            || !isSamePod || current.Labels.Any(label => updated.Labels.GetValueOrDefault(label.Key) != label.Value)
             || !current.SocketInodes.SequenceEqual(updated.SocketInodes))
         {
             Dispose();
@@ -180,6 +193,7 @@ internal sealed class MonitoredApplication : IDisposable
         var sinceMs = result.Status.State == Status.State ? Line.Application.SinceMs : _context.Time.GetUtcNow().ToUnixTimeMilliseconds();
         _hasResponded |= !result.Values.IsEmpty || result.Status.HasResponded;
         _hasHung |= result.Status.IsHung;
+        _isPodFailureConfirmed &= result.Status.IsDown;
         Status = result.Status;
         KubernetesObjects = result.KubernetesObjects ?? KubernetesObjects;
         var isUnknown = Status.IsSecretError || !IsAvailabilityKnown;

@@ -24,10 +24,22 @@ internal sealed class LinuxMachine(
 
     public ContainerNameResolver Containers => _containerNameResolver;
 
-    public MachineInfo GetMachineInfo() => MachineInfoReader.Read(time, root);
+    public bool HasHostMetrics { get; init; } = true;
+
+    public MachineInfo GetMachineInfo()
+    {
+        // Otherwise, the host's capacity would be counted twice, and a move to another host would look like a reboot.
+        var info = MachineInfoReader.Read(time, root);
+        return HasHostMetrics ? info : info with { Cores = 0, MemoryBytes = 0, BootTimeMs = 0 };
+    }
 
     public IEnumerable<ICollector> CreateCollectors(WatchList watched)
     {
+        if (!HasHostMetrics)
+        {
+            return [];
+        }
+
         var hardware = inventory ?? new HardwareInventory();
         var helper = new HelperClient(root, time);
         var network = new NetDevCollector(_procPath, _sysPath);

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using ClusterMonitor.Hosting.Links;
+using ClusterMonitor.Tui.Forms.Config;
 using static ClusterMonitor.Tui.Commands.Access.AccessCommands;
 
 namespace ClusterMonitor.Tui.Commands.Access;
@@ -53,7 +54,8 @@ internal static class EnrollmentCommands
         }.WithValidator(OptionValidators.ValidateAddress);
         command.Add(address);
         var options = new JoinTokenOptions(command, "--for");
-        command.SetHandler(run => CreateAsync(run, options.CreateRequest(run, getRole(run)), run.Arguments.GetValue(address)));
+        command.SetHandler(run => CreateAsync(
+            run, options.CreateRequest(run, getRole(run)), run.Arguments.GetValue(address), options.GetKubernetesCluster(run)));
     }
 
     public static string[] FormatRow(JoinTokenInfoDto token)
@@ -64,7 +66,7 @@ internal static class EnrollmentCommands
 
     public static string[] FormatRow(CertificateInfoDto c) => [c.Name, c.Role, c.State, FormatTime(c.Expires), c.Source, c.Serial];
 
-    private static async Task<int> CreateAsync(CommandInvocation run, MakeToken request, string? address)
+    private static async Task<int> CreateAsync(CommandInvocation run, MakeToken request, string? address, string? cluster)
     {
         if (address is not null && request.Role == PeerRoles.Seed)
         {
@@ -88,8 +90,19 @@ internal static class EnrollmentCommands
             words[2] = requested.ToString();
         }
 
-        await run.PrintAsync(UnifiedCli.ConvertJoinCommand(string.Join(' ', words))).ConfigureAwait(false);
+        string[] commands = [UnifiedCli.ConvertJoinCommand(string.Join(' ', words))];
         var notes = isLoopback ? lines[1..^1] : lines[1..];
+        if (cluster is not null)
+        {
+            commands = KubernetesSetup.FormatCommands(cluster, commands[0]);
+            notes = KubernetesSetup.ConvertNotes(notes);
+        }
+
+        foreach (var command in commands)
+        {
+            await run.PrintAsync(command).ConfigureAwait(false);
+        }
+
         foreach (var note in notes)
         {
             PrintNote(run, note);

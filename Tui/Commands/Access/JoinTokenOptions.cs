@@ -1,4 +1,5 @@
 using System.CommandLine;
+using ClusterMonitor.Tui.Forms.Config;
 using Hocon;
 
 namespace ClusterMonitor.Tui.Commands.Access;
@@ -33,6 +34,12 @@ internal sealed class JoinTokenOptions
         Description = "Retire nodes that go offline instead of alerting. Implies --fleet",
     };
 
+    private readonly Option<string> _cluster = new Option<string>("--kubernetes")
+    {
+        HelpName = "CLUSTER",
+        Description = "Print the commands that install agents in a Kubernetes cluster. Implies --fleet and --name 'CLUSTER-*'",
+    }.WithValidator(KubernetesSetup.ValidateClusterName);
+
     public JoinTokenOptions(ProgramCommand command, string lifetimeOption)
     {
         _lifetime = new Option<string>(lifetimeOption)
@@ -44,20 +51,28 @@ internal sealed class JoinTokenOptions
         command.Add(_lifetime, _uses, _pattern);
         if (command.Context.IsUnifiedCli)
         {
-            command.Add(_fleet, _ephemeral);
+            command.Add(_fleet, _ephemeral, _cluster);
         }
     }
 
+    public string? GetKubernetesCluster(CommandInvocation run) => run.Arguments.GetValue(_cluster);
+
     public MakeToken CreateRequest(CommandInvocation run, string role)
     {
+        var cluster = GetKubernetesCluster(run);
+        if (cluster is not null && run.Arguments.GetResult(_pattern) is { Implicit: false })
+        {
+            throw new UsageError("--name cannot be used with --kubernetes, because nodes are named after the cluster");
+        }
+
         var isEphemeral = run.Arguments.GetValue(_ephemeral);
-        var isFleet = isEphemeral || run.Arguments.GetValue(_fleet);
+        var isFleet = isEphemeral || cluster is not null || run.Arguments.GetValue(_fleet);
         HoconUnits.TryDuration(run.Arguments.GetRequiredValue(_lifetime), out var lifetime);
         return new MakeToken
         {
             Role = role,
             ForMs = IsUnlimited(_lifetime) ? 0 : (long)lifetime.TotalMilliseconds,
-            Names = run.Arguments.GetRequiredValue(_pattern),
+            Names = cluster is null ? run.Arguments.GetRequiredValue(_pattern) : KubernetesSetup.GetNamePattern(cluster),
             Fleet = isFleet,
             Ephemeral = isEphemeral,
             Uses = IsUnlimited(_uses) ? 0 : run.Arguments.GetValue(_uses),

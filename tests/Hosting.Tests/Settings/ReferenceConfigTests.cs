@@ -50,6 +50,8 @@ public sealed class ReferenceConfigTests
         ["monitor.seed.outputs"] = "",
         ["monitor.agent.token"] = "",
         ["monitor.agent.detect-clones"] = "on",
+        ["monitor.agent.host-metrics"] = "on",
+        ["monitor.agent.kubernetes-node"] = "",
         ["monitor.agent.host"] = "",
         ["monitor.agent.port"] = "0",
         ["monitor.agent.root"] = "/",

@@ -31,13 +31,16 @@ internal sealed class ContainerHost : IDisposable
     public Dictionary<string, long> Values { get; private set; } = [];
 
     public IEnumerable<string> Containers => Collector.Descriptors.Where(d => d.Name == "container.cpu.time")
-        .Select(d => d.Attributes.Single().Value);
+        .Select(d => d.Attribute("container")!);
 
     /// <summary>
     /// Returns the number of restarts visible to an alert rule, which is the sum of increases between consecutive samples with the same
     /// schema.
     /// </summary>
     public long GetRestartCount(string name) => _increases.GetValueOrDefault($"container.restarts{{container={name}}}");
+
+    public long GetRestartCount(string name, string podNamespace) =>
+        _increases.GetValueOrDefault($"container.restarts{{container={name},namespace={podNamespace}}}");
 
     public void AddCgroup(string path, int? pid = null) => Files
         .WithFile($"sys/fs/cgroup/{path}/cpu.stat", "usage_usec 5\n")

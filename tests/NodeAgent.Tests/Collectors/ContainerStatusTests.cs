@@ -220,7 +220,7 @@ public sealed class ContainerStatusTests : IDisposable
         CreateLogLink(5);
         CreateLogLink(6);
         _host.CollectFor(35);
-        Assert.Equal(2, _host.GetRestartCount("shop/web"));
+        Assert.Equal(2, _host.GetRestartCount("shop/web", "shop"));
 
         void CreateLogLink(int restartCount) =>
             File.CreateSymbolicLink(

@@ -85,6 +85,18 @@ public sealed class AccessCommandTests : UnifiedCliTestBase
     }
 
     [Fact]
+    public async Task Node_add_prints_the_steps_for_Kubernetes()
+    {
+        var (_, output, error) = await RunAsync("node", "add", "--kubernetes", "prod");
+
+        Assert.Matches(@"^kubectl apply -k \S+\nkubectl .*=cluster=prod .*=seeds='127\.0\.0\.1:\d+' .*=token=cm1\.\S+$", output.Trim());
+        Assert.Contains("kustomization.yaml", error, StringComparison.Ordinal);
+        Assert.DoesNotContain("launch template", error, StringComparison.Ordinal);
+        var token = Assert.Single(await ListAsync("join-token"));
+        Assert.Equal(("prod-*", true), ((string)token["names"]!, (bool)token["fleet"]!));
+    }
+
+    [Fact]
     public async Task Node_remove_requires_confirmation()
     {
         Assert.Equal(ExitCodes.Usage, (await RunAsync("node", "remove", "web-1")).Code);

@@ -48,6 +48,8 @@ public sealed class CommandErrorTests : UnifiedCliTestBase
     [Theory]
     [InlineData("node add --for 31d", "at most 30 days")]
     [InlineData("node add --name web-*,db-*", "must be a single pattern")]
+    [InlineData("node add --kubernetes prod-*", "such as prod")]
+    [InlineData("node add --kubernetes prod --name web-*", "--name cannot be used with --kubernetes")]
     [InlineData("token create a\tb", "invalid user name")]
     [InlineData("check add https://shop.example/ headers={hunter2", "invalid list or object for headers")]
     public async Task Invalid_arguments_exit_with_the_usage_code_and_do_not_reveal_secrets(string line, string expected)

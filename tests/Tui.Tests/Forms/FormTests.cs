@@ -189,6 +189,18 @@ public sealed class FormTests : WindowTestBase
     }
 
     [Fact]
+    public void The_token_form_shows_the_steps_for_Kubernetes()
+    {
+        Type("N    \tprod" + CtrlS);
+        var request = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<MakeToken>().Single();
+        Respond(request, new OperatorDone { Text = "NodeAgent join seed.example:4053 --token cm1.example" });
+
+        Assert.True(request is { Names: "prod-*", Fleet: true, Ephemeral: false });
+        Assert.Contains("kubectl apply -k packaging/kubernetes", ScreenText);
+        Assert.Contains("=seeds='seed.example:4053' --from-literal=token=cm1.example", _state.Form!.Message.Text);
+    }
+
+    [Fact]
     public void The_token_form_creates_lists_and_revokes_a_fleet_token()
     {
         var requests = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request);

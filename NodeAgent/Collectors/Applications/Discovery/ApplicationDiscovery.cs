@@ -1,3 +1,4 @@
+using ClusterMonitor.NodeAgent.Collectors.Applications.Prometheus;
 using ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
 using ClusterMonitor.NodeAgent.Helper;
 
@@ -17,7 +18,9 @@ internal enum ProcessState
 internal sealed record DiscoveredApplication(ApplicationTarget Target, ProcessState State);
 
 /// <summary>Tracks applications across scans, so that each keeps its name when it restarts. Scans must not overlap.</summary>
-internal sealed class ApplicationDiscovery(ProcessFinder finder, AddressResolver resolver, ApplicationSettings settings, TimeProvider time)
+/// <param name="pods">The source of annotated pods, or null outside Kubernetes.</param>
+internal sealed class ApplicationDiscovery(
+    ProcessFinder finder, AddressResolver resolver, PodDiscovery? pods, ApplicationSettings settings, TimeProvider time)
 {
     public const string ConfigKey = "monitor.agent.discovery";
 
@@ -28,9 +31,13 @@ internal sealed class ApplicationDiscovery(ProcessFinder finder, AddressResolver
     private static readonly TimeSpan ExitedRetention = TimeSpan.FromHours(1);
 
     private readonly List<TrackedApplication> _tracked = [];
+    private int _omittedCount;
 
-    /// <summary>Gets the number of applications that the last scan omitted because of <see cref="MaxApplications"/>.</summary>
-    public int OmittedCount { get; private set; }
+    /// <summary>Gets the reason why the last scan is incomplete, or null if it is complete.</summary>
+    public string? Error =>
+        _omittedCount > 0 ? $"{_omittedCount} applications omitted because the limit is {MaxApplications}" : pods?.Error;
+
+    private IReadOnlyList<ApplicationTarget> PodTargets => pods?.Targets ?? [];
 
     /// <summary>Gets or sets the scrape targets from seeds. Must not be set during a scan.</summary>
     public ImmutableArray<ApplicationTarget> AssignedTargets { get; set; } = [];
@@ -43,10 +50,12 @@ internal sealed class ApplicationDiscovery(ProcessFinder finder, AddressResolver
         ImmutableArray<ApplicationType> types,
         ApplicationContext context,
         ContainerNameResolver containers,
-        Func<string, HashSet<long>> readOpenInodes) =>
+        Func<string, HashSet<long>> readOpenInodes,
+        PodDiscovery? pods = null) =>
         new(
             new ProcessFinder(context.Root, types, containers, context.Time),
             new AddressResolver(context.Root, new HelperClient(context.Root, context.Time), readOpenInodes),
+            pods,
             settings,
             context.Time);
 
@@ -54,14 +63,23 @@ internal sealed class ApplicationDiscovery(ProcessFinder finder, AddressResolver
     {
         var processes = await finder.FindAsync().ConfigureAwait(false);
         processes.RemoveAll(p => settings.IgnoredNames.Contains(p.Type.Name) || settings.IgnoredNames.Contains(GetBaseName(p)));
-        OmittedCount = Math.Max(0, processes.Count - MaxApplications);
-        processes.RemoveRange(processes.Count - OmittedCount, OmittedCount);
+        if (pods is not null)
+        {
+            // Exporters in pods are selected by their annotations. Matching them by name as well would duplicate their series.
+            processes.RemoveAll(p => p.Type == PrometheusReader.Type && ContainerNameResolver.GetNamespace(p.Process.Container) != null);
+            var reservedNames = ConfiguredTargets.Select(t => t.Name).Concat(_tracked.Select(t => t.Name));
+            await pods.ScanAsync(reservedNames, settings.IgnoredNames).ConfigureAwait(false);
+        }
+
+        _omittedCount = Math.Max(0, processes.Count - MaxApplications);
+        processes.RemoveRange(processes.Count - _omittedCount, _omittedCount);
         var addresses = await resolver.ResolveAsync(processes).ConfigureAwait(false);
         Update([.. processes.Zip(addresses, (process, resolved) => new Instance(process, resolved)).Where(IsServer)]);
         return
         [
             .. _tracked.Where(t => !settings.IgnoredNames.Contains(t.Name) && !ConfiguredTargets.Any(target => IsConfiguredAs(t, target)))
                 .Select(t => new DiscoveredApplication(CreateTarget(t), t.State)),
+            .. PodTargets.Select(target => new DiscoveredApplication(target, ProcessState.Running)),
         ];
     }
 
@@ -146,6 +164,7 @@ internal sealed class ApplicationDiscovery(ProcessFinder finder, AddressResolver
         var baseName = GetBaseName(instance.Found);
         var usedNames =
             ConfiguredTargets.Where(t => t.Type != instance.Type).Select(t => t.Name).Concat(_tracked.Select(t => t.Name)).ToList();
+        usedNames.AddRange(PodTargets.Select(t => t.Name));
         if (!usedNames.Contains(baseName) && (!hasSiblings || instance.UsesDefaultPort || instance.Port is null))
         {
             return baseName;

@@ -77,7 +77,7 @@ internal static class EndpointLocator
         return null;
     }
 
-    private static int? ParsePort(string? text) =>
+    public static int? ParsePort(string? text) =>
         ushort.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var port) ? port : null;
 
     private static ApplicationStatusException CreateSetupError(string message) => new(ApplicationStatus.NeedsSetup(message));

@@ -152,9 +152,12 @@ internal sealed class PrometheusReader(ApplicationTarget target, ApplicationCont
         var families = result.Omitted.Select(f => $"{f.Family} ({f.SeriesCount})").ToList();
         var length = 0;
         var listedCount = families.TakeWhile(f => (length += f.Length + "# \n".Length) <= MaxFamilyListLength).Count();
-        var example = target.Assignment is null
-            ? target.FormatConfig(address, "keep = [\"PREFIX_*\"]")
-            : $"{UnifiedCli.Name} application edit {target.Name} --keep 'PREFIX_*'";
+        var example = target switch
+        {
+            { Assignment: not null } => $"{UnifiedCli.Name} application edit {target.Name} --keep 'PREFIX_*'",
+            { Process.Pod: not null } => $"# Annotate the pod template:\n{Discovery.PodDiscovery.KeepAnnotation}: \"PREFIX_*\"",
+            _ => target.FormatConfig(address, "keep = [\"PREFIX_*\"]"),
+        };
         return new ApplicationStatus(
             ApplicationState.ApplicationOk,
             $"{result.Omitted.Sum(f => f.SeriesCount)} series omitted (limit: {limit.SeriesCount} series, {limit.Bytes >> 10} KiB of names "

@@ -156,16 +156,20 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
             string metric, string unit, MetricKind kind, int scale, params ReadOnlySpan<(string Key, string Value)> extraAttributes) =>
                 isUnit
                     ? MetricDescriptor.Of($"systemd.unit.{metric}", unit, kind, scale, [("unit", name), .. extraAttributes])
-                    : MetricDescriptor.Of($"container.{metric}", unit, kind, scale, [("container", name), .. extraAttributes]);
+                    : MetricDescriptor.Of($"container.{metric}", unit, kind, scale, [.. GetAttributes(name), .. extraAttributes]);
     }
 
     /// <summary>Creates the additional descriptor for a container that has a health check.</summary>
     internal static MetricDescriptor CreateHealthDescriptor(string name) =>
-        MetricDescriptor.Of("container.unhealthy", "1", MetricKind.Gauge, 0, ("container", name));
+        MetricDescriptor.Of("container.unhealthy", "1", MetricKind.Gauge, 0, GetAttributes(name));
 
     /// <summary>Creates the additional descriptor for a container that has crashed at least once.</summary>
     internal static MetricDescriptor CreateCrashDescriptor(string name) =>
-        MetricDescriptor.Of("container.crashed", "1", MetricKind.Gauge, 0, ("container", name));
+        MetricDescriptor.Of("container.crashed", "1", MetricKind.Gauge, 0, GetAttributes(name));
+
+    private static (string Key, string Value)[] GetAttributes(string name) => ContainerNameResolver.GetNamespace(name) is { } podNamespace
+        ? [("container", name), ("namespace", podNamespace)]
+        : [("container", name)];
 
     /// <summary>Updates the container list. Returns true if a change is expected and discovery should run again soon.</summary>
     private bool Discover()

@@ -110,14 +110,18 @@ internal readonly record struct CgroupName(CgroupKind Kind, string Id, string Po
     private static string ParsePodUid(ReadOnlySpan<char> path)
     {
         var index = path.LastIndexOf("pod");
-        if (!path.Contains("kubepods", StringComparison.Ordinal) || index < 0)
+        if (index < 0)
         {
             return "";
         }
 
         var uid = path[(index + 3)..];
         var end = uid.IndexOfAny('.', '/');
-        return (end < 0 ? uid : uid[..end]).ToString().Replace('_', '-');
+        var text = (end < 0 ? uid : uid[..end]).ToString().Replace('_', '-');
+
+        // Inside a pod, /proc/PID/cgroup is relative to the agent's own cgroup, so the path can omit the kubepods directory.
+        var isPod = path.Contains("kubepods", StringComparison.Ordinal) || (path.StartsWith("../") && Guid.TryParse(text, out _));
+        return isPod ? text : "";
     }
 
     private static bool IsHexadecimal(ReadOnlySpan<char> text) => !text.ContainsAnyExcept("0123456789abcdef");

@@ -75,7 +75,10 @@ internal sealed class ContainerNameResolver(string root, EnginePoller engines)
         return workload == container ? $"{podNamespace}/{workload}" : $"{podNamespace}/{workload}/{container}";
     }
 
-    private static string GetWorkloadName(string pod)
+    /// <summary>Returns the namespace of a Kubernetes container, or null for other containers, whose names contain no slash.</summary>
+    public static string? GetNamespace(string? name) => name?.IndexOf('/') is > 0 and var length ? name[..length] : null;
+
+    public static string GetWorkloadName(string pod)
     {
         var segments = pod.Split('-').ToList();
         var lastSegment = segments[^1];

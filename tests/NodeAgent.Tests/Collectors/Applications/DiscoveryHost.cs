@@ -29,12 +29,16 @@ internal sealed class DiscoveryHost : IDisposable
 
     public List<ContainerInfo> Containers { get; } = [];
 
+    /// <summary>Gets or sets the source of annotated pods, or null if the host is not a Kubernetes node.</summary>
+    public Func<CancellationToken, Task<List<ApplicationTarget>>>? ListPods { get; set; }
+
     public ApplicationDiscovery CreateDiscovery(
         ApplicationSettings settings, ImmutableArray<ApplicationType> types, ApplicationContext context)
     {
         var engines = new EnginePoller(Root, context.Time, _ => Task.FromResult(new EngineReport([.. Containers])));
+        var pods = ListPods is null ? null : new PodDiscovery(ListPods, context.Time);
         return ApplicationDiscovery.Create(settings, types, context, new ContainerNameResolver(Root, engines), directory =>
-            IsPrivileged ? ListeningSockets.ReadOpenInodes(directory) : throw new UnauthorizedAccessException());
+            IsPrivileged ? ListeningSockets.ReadOpenInodes(directory) : throw new UnauthorizedAccessException(), pods);
     }
 
     /// <summary>Makes a real server visible, together with the directory that contains its files.</summary>

@@ -8,6 +8,7 @@ import { openDialog, runFormAction } from '../lib/form.js';
 import { getPageUrl } from '../lib/url.js';
 import { currentUser } from '../lib/user.js';
 import { openFleetTokensDialog } from './fleet-tokens.js';
+import { openKubernetesDialog } from './kubernetes.js';
 
 /** @typedef {import('../lib/config.js').ConfigEntry} ConfigEntry */
 /** @typedef {import('./fleet.js').Fleet} Fleet */
@@ -45,7 +46,8 @@ export function createJoinPanel(fleet) {
   const element = h('div', { class: 'stack tight' },
     h('p', { class: 'hint' }, 'The agent package is "clustermonitor-agent". For containers and other platforms, see docs/install.md.'),
     access, allowLogs, output, h('div', { class: 'row' }, createButton, lifetime,
-      h('button', { type: 'button', class: 'btn', 'data-needs': 'administer', onclick: openFleetTokensDialog }, 'Fleet tokens')));
+      h('button', { type: 'button', class: 'btn', 'data-needs': 'administer', onclick: openFleetTokensDialog }, 'Fleet tokens'),
+      h('button', { type: 'button', class: 'btn', 'data-needs': 'administer', onclick: openKubernetesDialog }, 'Kubernetes')));
   let arrivalTimer = 0;
   let joinCommand = '';
   allowLogs.addEventListener('change', renderCommand);

@@ -1,0 +1,34 @@
+namespace ClusterMonitor.Tui.Forms.Config;
+
+/// <summary>Formats the steps that install packaging/kubernetes with a fleet token.</summary>
+internal static class KubernetesSetup
+{
+    public const string ImageNotice =
+        "First set your agent image in packaging/kubernetes/kustomization.yaml of the source repository. See docs/kubernetes.md.";
+
+    /// <summary>Leaves room for the Kubernetes node name within the 63 characters of a node name.</summary>
+    private const int MaxClusterNameLength = 30;
+
+    /// <summary>Returns an error message, or null if the name is valid.</summary>
+    public static string? ValidateClusterName(string name) => NodeName.IsValid(name) && name.Length <= MaxClusterNameLength
+        ? null
+        : $"must be a name of 1 to {MaxClusterNameLength} ASCII letters, digits, '.', '-' or '_', such as prod";
+
+    public static string GetNamePattern(string cluster) => $"{cluster}-*";
+
+    /// <param name="joinCommand">A command that contains "HOST:PORT --token TOKEN".</param>
+    public static string[] FormatCommands(string cluster, string joinCommand)
+    {
+        var words = joinCommand.Split(' ');
+        var index = Array.IndexOf(words, "--token");
+        return
+        [
+            "kubectl apply -k packaging/kubernetes",
+            $"kubectl -n clustermonitor create secret generic clustermonitor --from-literal=cluster={cluster} "
+                + $"--from-literal=seeds='{words[index - 1]}' --from-literal=token={words[index + 1]}",
+        ];
+    }
+
+    /// <summary>Replaces the first note of a fleet token, which describes machine images.</summary>
+    public static string[] ConvertNotes(string[] notes) => [ImageNotice, .. notes.Skip(1)];
+}

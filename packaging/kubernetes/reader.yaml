@@ -1,0 +1,49 @@
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: clustermonitor-reader}
+spec:
+  replicas: 1
+  # A new pod can take over the node name only after the previous pod has disconnected.
+  strategy: {type: Recreate}
+  selector:
+    matchLabels: {app.kubernetes.io/name: clustermonitor-reader}
+  template:
+    metadata:
+      labels: {app.kubernetes.io/name: clustermonitor-reader}
+    spec:
+      serviceAccountName: clustermonitor-reader
+      nodeSelector: {kubernetes.io/os: linux}
+      # By default, a pod stays on a failed node for 5 minutes.
+      tolerations:
+        - {key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
+        - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
+      # Use the node's resolver, so that the seed is reachable while cluster DNS is down.
+      dnsPolicy: Default
+      # A Service named monitor-* would add variables that the agent reads as settings.
+      enableServiceLinks: false
+      securityContext:
+        runAsNonRoot: true
+        seccompProfile: {type: RuntimeDefault}
+      containers:
+        - name: reader
+          image: clustermonitor-agent
+          # With ephemeral=false, a missing reader raises an alert even if the token is ephemeral.
+          command: [clustermonitor, agent, run, --name, $(CLUSTER)-reader, --label, cluster=$(CLUSTER), --label, ephemeral=false]
+          env:
+            - {name: CLUSTER, valueFrom: {secretKeyRef: {name: clustermonitor, key: cluster}}}
+            - {name: MONITOR_AGENT_SEEDS, valueFrom: {secretKeyRef: {name: clustermonitor, key: seeds}}}
+            - {name: MONITOR_AGENT_ROOT, value: /}
+            - {name: MONITOR_CONFIG, value: /etc/clustermonitor/reader.conf}
+          resources:
+            requests: {cpu: 20m, memory: 64Mi}
+            limits: {memory: 128Mi}
+          # The data directory is in the container, because an emptyDir volume would block `kubectl drain`. Each container joins again.
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: config, mountPath: /etc/clustermonitor}
+            - {name: token, mountPath: /run/secrets/clustermonitor}
+      volumes:
+        - {name: config, configMap: {name: clustermonitor}}
+        - {name: token, secret: {secretName: clustermonitor}}

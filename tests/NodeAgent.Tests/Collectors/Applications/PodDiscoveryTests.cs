@@ -1,0 +1,179 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using ClusterMonitor.NodeAgent.Collectors.Applications;
+using ClusterMonitor.NodeAgent.Collectors.Applications.Discovery;
+using ClusterMonitor.NodeAgent.Collectors.Applications.Prometheus;
+using ClusterMonitor.NodeAgent.Tests.Checks;
+
+namespace ClusterMonitor.NodeAgent.Tests.Collectors.Applications;
+
+public sealed class PodDiscoveryTests : IAsyncLifetime
+{
+    private const int ScanAndScrapeSeconds = 80;
+
+    private readonly List<JsonNode> _pods = [];
+    private readonly DiscoveryHost _host = new() { IsPrivileged = false };
+    private readonly LoopbackServer _server;
+    private readonly ApplicationHarness _agent;
+    private volatile bool _isServing = true;
+    private ApplicationStatus? _apiError;
+
+    public PodDiscoveryTests()
+    {
+        _server = LoopbackServer.RespondWith(_ => _isServing ? "HTTP/1.1 200 OK\r\n\r\norders 7\ncarts 2\n" : "HTTP/1.1 503 Busy\r\n\r\n");
+        _host.ListPods = _ => _apiError is null
+            ? Task.FromResult(_pods.Select(Parse).OfType<ApplicationTarget>().ToList())
+            : throw new ApplicationStatusException(_apiError);
+        _agent = new ApplicationHarness("", host: _host);
+    }
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync()
+    {
+        _agent.Dispose();
+        _host.Dispose();
+        await _server.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task Rollouts_reuse_the_names_of_the_workload()
+    {
+        AddPod("x8z2k");
+        foreach (var suffix in new[] { "bbbbb", "ccccc", "ddddd" })
+        {
+            AddPod(suffix);
+            await _agent.TickAsync(ScanAndScrapeSeconds);
+            Assert.Equal(["shop/web", "shop/web#2"], _agent.Lines.Select(line => line.Name));
+            Assert.Equal(7, _agent.GetValue("orders", "shop/web#2"));
+            Assert.Equal(1, _agent.GetValue("application.up", "shop/web", "shop"));
+            _pods.RemoveAt(0);
+        }
+    }
+
+    [Theory]
+    [InlineData("True", true)]
+    [InlineData("False", false)]
+    public async Task A_pod_is_down_only_if_it_stays_ready(string ready, bool isDown)
+    {
+        var pod = AddPod("x8z2k");
+        await _agent.TickAsync(310);
+        _isServing = false;
+        pod["status"]!["conditions"]![0]!["status"] = ready;
+
+        Assert.Equal(isDown, await IsReportedDownAsync(ScanAndScrapeSeconds));
+    }
+
+    [Fact]
+    public async Task A_terminating_pod_and_its_slowly_starting_replacement_are_not_down()
+    {
+        var pod = AddPod("x8z2k");
+        await _agent.TickAsync(310);
+        _isServing = false;
+        pod["metadata"]!["deletionTimestamp"] = "1970-01-02T00:06:00Z";
+        AddPod("bbbbb");
+
+        Assert.False(await IsReportedDownAsync(290));
+        Assert.True(await IsReportedDownAsync(2 * ScanAndScrapeSeconds));
+
+        _pods.Clear();
+        await _agent.TickAsync(ScanAndScrapeSeconds);
+        Assert.Empty(_agent.Lines);
+    }
+
+    [Fact]
+    public async Task Scraping_continues_without_the_API_server_and_a_long_outage_is_reported()
+    {
+        AddPod("x8z2k");
+        await _agent.TickAsync(3);
+        _apiError = ApplicationStatus.Unreachable("connection refused");
+        await _agent.TickAsync(ScanAndScrapeSeconds);
+        Assert.Empty(_agent.Collector.Errors);
+
+        await _agent.TickAsync(300);
+        Assert.Equal(["application discovery (cannot find annotated pods: connection refused)"], _agent.Collector.Errors);
+        Assert.Equal(7, _agent.GetValue("orders"));
+    }
+
+    [Fact]
+    public async Task A_changed_keep_annotation_applies_to_a_running_pod()
+    {
+        var pod = AddPod("x8z2k");
+        await _agent.TickAsync(3);
+        pod["metadata"]!["annotations"]![PodDiscovery.KeepAnnotation] = "ord*, other";
+        await _agent.TickAsync(ScanAndScrapeSeconds);
+
+        Assert.Equal((7, double.NaN), (_agent.GetValue("orders"), _agent.GetValue("carts")));
+    }
+
+    [Theory]
+    [InlineData("kubepods/besteffort")]
+    [InlineData("../besteffort")]
+    public async Task An_exporter_in_a_pod_is_not_scraped_twice(string parentCgroup)
+    {
+        var id = new string('a', 64);
+        _host.IsPrivileged = true;
+        _host.Tree.WithFile($"var/log/containers/web-7d9c6bd5f-x8z2k_shop_exporter-{id}.log", "");
+        _host.AddProcess(10, "redis_exporter", $"127.0.0.1:{_server.Port}", cgroup: $"{parentCgroup}/pod{Guid.Empty}/{id}");
+        AddPod("x8z2k");
+        await _agent.TickAsync(3);
+
+        Assert.Equal("shop/web", Assert.Single(_agent.Lines).Name);
+    }
+
+    [Fact]
+    public void The_port_defaults_to_the_declared_TCP_port()
+    {
+        var pod = AddPod("x8z2k");
+        pod["metadata"]!["annotations"]!.AsObject().Remove("prometheus.io/port");
+        pod["status"]!["podIP"] = "fd00::7";
+
+        Assert.Equal("http://[fd00::7]:9153/metrics", EndpointLocator.GetUrl(Parse(pod)!).ToString());
+    }
+
+    [Theory]
+    [InlineData("httpd -f -p 8080 -h /tmp", false)]
+    [InlineData("httpd -f", false)]
+    [InlineData("httpd -f -v", false)]
+    [InlineData("busybox httpd", false)]
+    [InlineData("httpd -DFOREGROUND", true)]
+    [InlineData("/usr/sbin/httpd -f /etc/httpd.conf -k start", true)]
+    public void BusyBox_httpd_is_not_Apache(string commandLine, bool isApache) =>
+        Assert.Equal(isApache, ApacheReader.Type.MatchesCommandLine([.. commandLine.Split(' ')]));
+
+    private ApplicationTarget? Parse(JsonNode pod) =>
+        PodDiscovery.ParsePod(JsonElement.Parse(pod.ToJsonString()), _agent.Clock.GetUtcNow());
+
+    private async Task<bool> IsReportedDownAsync(int seconds)
+    {
+        for (var i = 0; i < seconds; i++)
+        {
+            await _agent.TickAsync(1);
+            if (_agent.GetValue("application.up") == 0)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    private JsonNode AddPod(string suffix)
+    {
+        var pod = JsonNode.Parse($$"""
+            {
+              "metadata": {
+                "name": "web-7d9c6bd5f-{{suffix}}", "namespace": "shop", "uid": "{{suffix}}",
+                "annotations": {"prometheus.io/scrape": "true", "prometheus.io/port": "{{_server.Port}}"}
+              },
+              "spec": {"containers": [{"ports": [{"containerPort": 53, "protocol": "UDP"}, {"containerPort": 9153, "protocol": "TCP"}]}]},
+              "status": {
+                "phase": "Running", "podIP": "127.0.0.1",
+                "conditions": [{"type": "Ready", "status": "True", "lastTransitionTime": "{{_agent.Clock.GetUtcNow():s}}Z"}]
+              }
+            }
+            """)!;
+        _pods.Add(pod);
+        return pod;
+    }
+}
