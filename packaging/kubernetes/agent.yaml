@@ -19,15 +19,15 @@ spec:
       enableServiceLinks: false
       securityContext:
         runAsNonRoot: true
-        # Many database images use 999, as this image does. With hostPID, sharing their UID would give access to their processes.
-        runAsUser: 40530
-        runAsGroup: 40530
+        # D-Bus rejects a UID that the node does not know, and many database images share 999 with this image. 65534 is nobody.
+        runAsUser: 65534
+        runAsGroup: 65534
         seccompProfile: {type: RuntimeDefault}
       initContainers:
         # The kubelet creates the directory as root, and fsGroup does not apply to a hostPath volume.
         - name: chown
           image: clustermonitor-agent
-          command: [chown, "40530:40530", /var/lib/clustermonitor]
+          command: [chown, "65534:65534", /var/lib/clustermonitor]
           securityContext:
             runAsNonRoot: false
             runAsUser: 0
