@@ -12,7 +12,7 @@ public sealed class OverviewBrowserTests : WebUiTestBase
         await SignInAsync("admin");
         await ClickButtonAsync("Kubernetes");
         await ClickButtonAsync("Create install commands");
-        await WaitForExpressionAsync("document.querySelector('dialog').textContent.includes('The cluster name must')");
+        await WaitForExpressionAsync("document.querySelector('dialog').textContent.includes('Cluster is required')");
         await Page.TypeAsync("dialog input", "prod");
         await ClickButtonAsync("Create install commands");
 
