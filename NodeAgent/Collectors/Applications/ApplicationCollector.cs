@@ -10,6 +10,7 @@ internal sealed class ApplicationCollector(ApplicationSettings settings, Applica
     : ICollector, ISlowCounterSource, ILiveTable
 {
     private const int ScanIntervalTicks = 60;
+    private const int CacheRetryIntervalTicks = 15;
 
     /// <summary>The scan interval while a discovered application is down, because it may have restarted at another address.</summary>
     private const int RecoveryScanIntervalTicks = 10;
@@ -26,6 +27,8 @@ internal sealed class ApplicationCollector(ApplicationSettings settings, Applica
     private bool _hasStoppedProcesses;
     private bool _isRecovering;
     private string? _discoveryError;
+    private string? _cacheError;
+    private Task _cacheRetry = Task.CompletedTask;
     private AssignedTargetSet _assigned = AssignedTargetSet.Empty;
 
     public string Name => "applications";
@@ -43,7 +46,7 @@ internal sealed class ApplicationCollector(ApplicationSettings settings, Applica
 
     /// <summary>Gets a task that completes when the work started by the last <see cref="Read"/> has finished or failed.</summary>
     public Task PendingWork =>
-        Task.WhenAny(Task.WhenAll(_applications.Select(a => a.PendingPoll).Append(_scan ?? Task.CompletedTask)));
+        Task.WhenAny(Task.WhenAll(_applications.Select(a => a.PendingPoll).Append(_scan ?? Task.CompletedTask).Append(_cacheRetry)));
 
     /// <summary>Waits for the first poll of each application. If used, this method must be called before <see cref="Read"/>.</summary>
     public async Task LoadAsync()
@@ -59,6 +62,7 @@ internal sealed class ApplicationCollector(ApplicationSettings settings, Applica
     public void Read(in CollectorTick tick)
     {
         var hasChanged = UpdateAssignedTargets();
+        hasChanged |= UpdateCacheError(tick.Number);
         hasChanged |= UpdateDiscovery(tick.Number) || _lines.Length != _applications.Count + _assigned.Rejected.Length;
         foreach (var application in _applications)
         {
@@ -106,6 +110,19 @@ internal sealed class ApplicationCollector(ApplicationSettings settings, Applica
         }
 
         Task.WaitAny([Task.WhenAll(_applications.Select(a => a.Closed))], CloseTimeout);
+    }
+
+    /// <returns>True if the error has changed.</returns>
+    private bool UpdateCacheError(long tick)
+    {
+        var previous = _cacheError;
+        _cacheError = AssignedTargets?.CacheError;
+        if (_cacheError is not null && tick % CacheRetryIntervalTicks == 0 && _cacheRetry.IsCompleted)
+        {
+            _cacheRetry = Task.Run(AssignedTargets!.RetryCacheWrite);
+        }
+
+        return _cacheError != previous;
     }
 
     /// <returns>True if the targets have changed.</returns>
@@ -215,6 +232,7 @@ internal sealed class ApplicationCollector(ApplicationSettings settings, Applica
             .. _applications.Where(a => a.Status.State == ApplicationState.ApplicationLoginRefused)
                 .Select(a => $"{a.Target.Name} (login refused: {a.Status.Message})"),
             .. _assigned.Rejected.Where(line => line.InTrouble).Take(1).Select(line => $"{line.Name} ({line.Application.Message})"),
+            .. _cacheError is null ? [] : new[] { $"scrape target cache ({_cacheError})" },
             .. _discoveryError is null ? [] : new[] { $"application discovery ({_discoveryError})" },
         ];
         if (!errors.SequenceEqual(Errors))

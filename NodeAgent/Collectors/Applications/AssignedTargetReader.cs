@@ -43,6 +43,11 @@ internal static class AssignedTargetReader
             }
         }
 
+        if (block.GetOptionalString("token") is { } token && token.AsSpan().ContainsAnyExceptInRange(' ', '~'))
+        {
+            throw block.CreateError("token", "must be a single line of printable ASCII characters");
+        }
+
         return ApplicationSettings.ReadTarget(name, block, [PrometheusReader.Type]);
     }
 }

@@ -32,8 +32,11 @@ internal sealed class AssignedTargets
 
     /// <summary>The assignment of each connected seed, most recently received first.</summary>
     private readonly List<(string Seed, ScrapeAssignment Assignment)> _received = [];
-    private ScrapeAssignment _applied = new();
-    private bool _isCacheStale;
+
+    /// <summary>The assignment in effect, or null until a seed has sent one.</summary>
+    private ScrapeAssignment? _applied;
+    private ScrapeAssignment _cached = new();
+    private volatile string? _cacheError;
     private volatile AssignedTargetSet _current = AssignedTargetSet.Empty;
 
     /// <param name="egress">The allowed destinations, or null if the node allows none.</param>
@@ -47,18 +50,33 @@ internal sealed class AssignedTargets
         {
             if (File.Exists(cacheFile))
             {
-                Apply(ScrapeAssignment.Parser.ParseFrom(File.ReadAllBytes(cacheFile)));
+                _cached = ScrapeAssignment.Parser.ParseFrom(File.ReadAllBytes(cacheFile));
+                Apply(_cached);
             }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            _isCacheStale = true;
+            _cacheError = $"failed to read {cacheFile}: {e.Message}";
             log($"Failed to read {cacheFile}; waiting for the seed to send the scrape targets: {e.Message}");
         }
     }
 
     /// <summary>Gets the targets. The same instance is returned until they change.</summary>
     public AssignedTargetSet Current => _current;
+
+    /// <summary>Gets the reason why the cache is out of date, or null if it is current.</summary>
+    public string? CacheError => _cacheError;
+
+    public void RetryCacheWrite()
+    {
+        lock (_lock)
+        {
+            if (_applied is not null && _cacheError is not null)
+            {
+                WriteCache();
+            }
+        }
+    }
 
     public void Assign(string seed, ScrapeAssignment assignment)
     {
@@ -100,36 +118,56 @@ internal sealed class AssignedTargets
     private void ApplyLatest()
     {
         var latest = _received.Select(entry => entry.Assignment).MaxBy(assignment => assignment.Revision)!;
-        if (!latest.Targets.Equals(_applied.Targets))
+        if (latest.Targets.Equals(_applied?.Targets))
         {
-            Apply(latest);
-            _isCacheStale = true;
+            return;
         }
 
-        if (!_isCacheStale)
+        Apply(latest);
+        _applied = latest;
+        WriteCache();
+    }
+
+    private void WriteCache()
+    {
+        // Rejected targets are omitted, because they could displace running ones after a restart.
+        var content = new ScrapeAssignment { Targets = { GetRunningSettings() } };
+        if (_cacheError is null && content.Targets.Equals(_cached.Targets))
         {
             return;
         }
 
         try
         {
-            FileModes.WriteAtomically(_cacheFile, latest.ToByteArray(), FileModes.OwnerFile);
-            _isCacheStale = false;
+            FileModes.WriteAtomically(_cacheFile, content.ToByteArray(), FileModes.OwnerFile);
+            _cached = content;
+            _cacheError = null;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or UserError)
         {
-            _log($"Failed to cache the scrape targets in {_cacheFile}: {e.Message}");
+            // Keep the first error, because the message can contain the random name of a temporary file.
+            if (_cacheError is null)
+            {
+                _cacheError = $"failed to write {_cacheFile}: {e.Message}";
+                _log($"Failed to cache the scrape targets in {_cacheFile}: {e.Message}");
+            }
         }
     }
+
+    private Dictionary<string, string> GetRunningSettings() =>
+        _current.Targets.ToDictionary(target => target.Name, target => target.Assignment!.Settings);
 
     private void Apply(ScrapeAssignment assignment)
     {
         List<ApplicationTarget> targets = [];
         List<WorkloadLine> rejected = [];
-        var running = _current.Targets.Select(target => target.Name).ToHashSet(StringComparer.Ordinal);
+        var running = GetRunningSettings();
 
-        // Running targets come first, so that a new target that exceeds a limit does not displace them.
-        foreach (var name in assignment.Targets.Keys.OrderByDescending(running.Contains).ThenBy(name => name, StringComparer.Ordinal))
+        // Unchanged targets come first, so that a new or edited target that exceeds a limit does not displace them.
+        var names = assignment.Targets.Keys.OrderByDescending(name => running.GetValueOrDefault(name) == assignment.Targets[name])
+            .ThenByDescending(running.ContainsKey)
+            .ThenBy(name => name, StringComparer.Ordinal);
+        foreach (var name in names)
         {
             if (_local.Targets.Any(target => target.Name == name))
             {
@@ -146,7 +184,6 @@ internal sealed class AssignedTargets
             }
         }
 
-        _applied = assignment;
         _current = new AssignedTargetSet([.. targets], [.. rejected]);
     }
 
@@ -162,12 +199,17 @@ internal sealed class AssignedTargets
             return $"{ApplicationSettings.ConfigKey}.{name}";
         }
 
-        return _egress is null ? "monitor.agent.checks" : null;
+        return null;
     }
 
     /// <returns>The reason why the target is rejected, or null if it was added.</returns>
     private string? TryAdd(List<ApplicationTarget> targets, string name, string settings)
     {
+        if (_egress is null)
+        {
+            return "monitor.agent.checks is off in agent.conf; change it and restart the agent, or exclude this node from the target";
+        }
+
         if (targets.Count == MaxTargets)
         {
             return $"too many scrape targets on this node (max {MaxTargets}); select another node";
@@ -190,7 +232,7 @@ internal sealed class AssignedTargets
             return $"max-series raises the total on this node to {total}; the maximum is {ApplicationSettings.MaxTotalSeriesLimit}";
         }
 
-        targets.Add(target with { Assignment = new TargetAssignment(settings, _egress!) });
+        targets.Add(target with { Assignment = new TargetAssignment(settings, _egress) });
         return null;
     }
 }

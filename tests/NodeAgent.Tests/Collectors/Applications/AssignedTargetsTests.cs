@@ -61,6 +61,65 @@ public sealed class AssignedTargetsTests : IDisposable
         targets.Assign("a", Assignment([("billing", Url), .. existing]));
 
         Assert.Equal("billing", Assert.Single(targets.Current.Rejected).Name);
+
+        var restarted = Create();
+        restarted.Assign("a", Assignment([("billing", Url), .. existing]));
+        Assert.Equal("billing", Assert.Single(restarted.Current.Rejected).Name);
+    }
+
+    [Fact]
+    public void Raising_max_series_does_not_displace_another_target()
+    {
+        var targets = Create();
+        var shop = ("shop", Url + ", max-series = 4000");
+        targets.Assign("a", Assignment(("billing", Url), shop));
+
+        targets.Assign("a", Assignment(("billing", Url + ", max-series = 5000"), shop));
+
+        Assert.Equal("billing", Assert.Single(targets.Current.Rejected).Name);
+    }
+
+    [Fact]
+    public void Target_on_a_node_without_checks_is_an_error_and_is_not_cached()
+    {
+        var targets = new AssignedTargets(ApplicationHarness.LoadSettings("on"), egress: null, CacheFile, _log.Add);
+
+        targets.Assign("a", Assignment(("shop", Url + ", token = secret")));
+
+        Assert.True(Assert.Single(targets.Current.Rejected).InTrouble);
+        Assert.False(File.Exists(CacheFile));
+    }
+
+    [Theory]
+    [InlineData("secret\\n")]
+    [InlineData("sécret")]
+    public void Token_that_is_not_a_valid_header_value_is_rejected(string token)
+    {
+        var targets = Create();
+
+        targets.Assign("a", Assignment(("shop", $"{Url}, token = \"{token}\"")));
+
+        Assert.Contains("printable ASCII", Assert.Single(targets.Current.Rejected).Application.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Failed_cache_write_is_reported_and_retried()
+    {
+        await using var server = new FakeHttpServer((_, _) => ("200 OK", "orders 3\n"));
+        var targets = Create();
+        using var harness = new ApplicationHarness("", assigned: targets);
+        Directory.CreateDirectory(CacheFile);
+
+        targets.Assign("a", Assignment(("shop", $"prometheus = \"{server.Url}\"")));
+        await harness.TickAsync(20);
+        Assert.Equal(3, harness.GetValue("orders"));
+        Assert.Contains("failed to write", Assert.Single(harness.Collector.Errors), StringComparison.Ordinal);
+        Assert.Single(_log);
+
+        Directory.Delete(CacheFile);
+        await harness.TickAsync(20);
+        Assert.Empty(harness.Collector.Errors);
+        Assert.Single(Create().Current.Targets);
     }
 
     [Fact]
