@@ -64,6 +64,20 @@ internal sealed class KeyedPatterns(IEnumerable<KeyValuePair<string, Patterns>> 
     /// <param name="getValue">Returns the value for a key, or null if the key is missing.</param>
     public bool Matches(Func<string, string?> getValue) => _patterns.All(p => p.Value.Matches(getValue(p.Key) ?? ""));
 
+    // Avoid allocating a closure, because every scrape target is matched against every node.
+    public bool Matches(IReadOnlyDictionary<string, string> values)
+    {
+        foreach (var (key, keyPatterns) in _patterns)
+        {
+            if (!keyPatterns.Matches(values.GetValueOrDefault(key) ?? ""))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
     public override string ToString() => string.Join(", ", _patterns.Select(p => $"{p.Key}={string.Join('|', p.Value.All)}"));
 }
 
@@ -85,7 +99,7 @@ internal sealed record NodeSelector(Patterns Name, KeyedPatterns Labels)
             .Select(label => KeyValuePair.Create(label.Key, new Patterns(label)))));
 
     public bool Matches(string name, IReadOnlyDictionary<string, string> labels) =>
-        Name.Matches(name) && Labels.Matches(key => labels.GetValueOrDefault(key));
+        Name.Matches(name) && Labels.Matches(labels);
 
     /// <summary>Returns the term without its negation, or null if the term is not an exclusion.</summary>
     public static string? GetExcludedTerm(string term) => term.Split('=', 2, StringSplitOptions.TrimEntries) switch

@@ -32,6 +32,9 @@ internal sealed record AlertDependencies(
 
     public Func<IReadOnlyList<string>> GetExpiryWarnings { get; init; } = () => [];
 
+    /// <summary>Returns the scrape targets, or null until they are loaded.</summary>
+    public Func<ScrapeTargetSet?> GetScrapeTargets { get; init; } = () => null;
+
     /// <summary>The actor that generates scheduled reports.</summary>
     public required ICanTell Reports { get; init; }
 

@@ -8,6 +8,9 @@ internal sealed class SeedMonitor(AlertEngine engine, AlertDependencies dependen
     /// <summary>The time that nodes have to reopen their journals after a database outage, which has its own alert.</summary>
     private const long RecoveryGraceMs = 60_000;
 
+    private readonly ScrapeTargetMonitor _scrapeTargets =
+        new(dependencies.GetScrapeTargets, dependencies.Nodes, dependencies.Membership, log);
+
     private long _outageEndMs = long.MinValue;
     private string _configWarning = "";
     private bool _hadJournalError;
@@ -19,6 +22,7 @@ internal sealed class SeedMonitor(AlertEngine engine, AlertDependencies dependen
     {
         var problems = new ConfigProblemReport(dependencies.GetConfigProblems(), dependencies.RulesFile.Problems, CheckProblems)
         {
+            ScrapeTargets = _scrapeTargets.Poll(now),
             Backups = dependencies.GetBackupProblems(),
             ExpiryWarnings = dependencies.GetExpiryWarnings(),
         };

@@ -20,8 +20,8 @@ internal sealed class MuteListReader(ICanTell pipeline, Caller caller)
         var subjects = MaintenanceSubject.GetAll(FleetState.From(fleet), checks.Services);
         List<Mute> mutes = [.. FindSilences(alerts), .. FindMutedAlerts(alerts), .. FindMaintenance(subjects, fleet.TimeMs)];
 
-        // Rules, receivers and routes are hidden from callers with a scope.
-        string[] types = caller.Scope is null ? ["rule", "receiver", "route", "check"] : ["check"];
+        // Callers with a scope can list only checks.
+        string[] types = caller.Scope is null ? ["rule", "receiver", "route", "check", "application"] : ["check"];
         foreach (var type in types)
         {
             var request = new ListConfig { Kind = type + "s", DisabledOnly = type != "rule" };

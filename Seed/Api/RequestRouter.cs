@@ -67,7 +67,8 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
             JobListReader.ReadAsync(q, workloads, dependencies.Checks)
                 .PipeTo(Sender, Self, failure: e => ReadFailure.ToRefusal("failed to list jobs", e));
         });
-        Receive<ScrapeStatusQuery>(_ => ScrapeStatusReader.ReadAsync(nodes, membership, dependencies.Clock)
+        var scrapeStatus = new ScrapeStatusReader(nodes, membership, dependencies.Clock);
+        Receive<ScrapeStatusQuery>(_ => scrapeStatus.ReadAsync()
             .PipeTo(Sender, Self, failure: e => ReadFailure.ToRefusal("failed to read the status of the scrape targets", e)));
         Receive<NodeQuery>(HandleNodeQuery);
         Receive<EventsQuery>(q => q.Node.Length == 0, HandleAllEventsQuery);

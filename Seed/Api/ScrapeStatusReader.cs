@@ -3,13 +3,19 @@ using ClusterMonitor.Seed.Nodes;
 namespace ClusterMonitor.Seed.Api;
 
 /// <summary>Determines which of the matching nodes scrape each target, and why the others do not.</summary>
-internal static class ScrapeStatusReader
+internal sealed class ScrapeStatusReader(ICanTell registry, ICanTell membership, TimeProvider clock)
 {
     private const int MaxMessages = 5;
     private const int MaxMessageLength = 500;
     private const int MaxNamesPerMessage = 3;
 
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(2);
+
+    /// <summary>Limits agent requests to about 330 per second on average, regardless of the number of clients.</summary>
+    private static readonly TimeSpan CacheDurationPerAgent = TimeSpan.FromMilliseconds(3);
+
+    private readonly Lock _lock = new();
+    private CachedStatus? _cache;
 
     /// <summary>The outcomes in the order in which their messages are listed.</summary>
     private enum Outcome
@@ -20,9 +26,30 @@ internal static class ScrapeStatusReader
         Scraping,
     }
 
-    public static async Task<IMessage> ReadAsync(ICanTell registry, ICanTell membership, TimeProvider clock)
+    public async Task<IMessage> ReadAsync()
     {
         var plan = await registry.Ask<ScrapePlan>(new GetScrapePlan(), RequestTimeout).ConfigureAwait(false);
+        return await GetOrStartQueryAsync(plan).ConfigureAwait(false);
+    }
+
+    private Task<IMessage> GetOrStartQueryAsync(ScrapePlan plan)
+    {
+        lock (_lock)
+        {
+            if (_cache is null || _cache.Targets != plan.Targets || IsExpired(_cache))
+            {
+                _cache = new CachedStatus(plan.Targets, clock.GetTimestamp(), Task.Run(() => QueryAgentsAsync(plan)));
+            }
+
+            return _cache.Response;
+        }
+
+        bool IsExpired(CachedStatus cache) =>
+            cache.Response.IsCompleted && clock.GetElapsedTime(cache.Timestamp) >= CacheDurationPerAgent * plan.Agents.Length;
+    }
+
+    private async Task<IMessage> QueryAgentsAsync(ScrapePlan plan)
+    {
         var query = new FleetStatusQuery(clock.GetUtcNow().ToUnixTimeMilliseconds());
         if (await membership.Ask<object>(query, RequestTimeout).ConfigureAwait(false) is not FleetStatus fleet)
         {
@@ -31,7 +58,7 @@ internal static class ScrapeStatusReader
 
         var agents = plan.Agents.ToDictionary(agent => agent.Hello.NodeId);
         var results = await Task.WhenAll(fleet.Nodes.Where(node => node.Identity is { IsDevice: false })
-            .Select(node => ReadNodeAsync(registry, node, agents.GetValueOrDefault(node.NodeId), plan.Targets))).ConfigureAwait(false);
+            .Select(node => ReadNodeAsync(node, agents.GetValueOrDefault(node.NodeId), plan.Targets))).ConfigureAwait(false);
         var resultsByTarget = results.SelectMany(list => list).ToLookup(result => result.Target);
         return new ScrapeStatusList
         {
@@ -39,13 +66,17 @@ internal static class ScrapeStatusReader
         };
     }
 
-    private static async Task<List<NodeResult>> ReadNodeAsync(
-        ICanTell registry, FleetNode node, AgentAdmitted? agent, ImmutableArray<ScrapeTarget> targets)
+    private async Task<List<NodeResult>> ReadNodeAsync(FleetNode node, AgentAdmitted? agent, ImmutableArray<ScrapeTarget> targets)
     {
         List<NodeResult> results = [];
         Task<WorkloadList?>? applications = null;
         var name = node.Identity.Name;
         var isReporting = node.Standing.State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect;
+        if (!isReporting && node.Standing.Ephemeral)
+        {
+            return results;
+        }
+
         foreach (var target in targets.Where(target => target.IsEnabled && target.Nodes.Matches(name, node.Identity.Labels)))
         {
             if (agent is null || !isReporting)
@@ -58,7 +89,7 @@ internal static class ScrapeStatusReader
             }
             else
             {
-                applications ??= ListApplicationsAsync(registry, node.NodeId);
+                applications ??= ListApplicationsAsync(node.NodeId);
                 var (outcome, message) = GetOutcome(target.Name, await applications.ConfigureAwait(false));
                 results.Add(new NodeResult(target.Name, name, outcome, message[..Math.Min(message.Length, MaxMessageLength)]));
             }
@@ -67,7 +98,7 @@ internal static class ScrapeStatusReader
         return results;
     }
 
-    private static async Task<WorkloadList?> ListApplicationsAsync(ICanTell registry, string nodeId)
+    private async Task<WorkloadList?> ListApplicationsAsync(string nodeId)
     {
         try
         {
@@ -137,6 +168,8 @@ internal static class ScrapeStatusReader
 
     private static string FormatNames(List<string> names) => string.Join(", ", names.Take(MaxNamesPerMessage))
         + (names.Count > MaxNamesPerMessage ? $" and {names.Count - MaxNamesPerMessage} more" : "");
+
+    private sealed record CachedStatus(ImmutableArray<ScrapeTarget> Targets, long Timestamp, Task<IMessage> Response);
 
     private sealed record NodeResult(string Target, string Node, Outcome Outcome, string Message);
 }

@@ -34,7 +34,8 @@ internal sealed class ScrapeTarget
 }
 
 /// <param name="Revision">The revision of the last change, including deletions.</param>
-internal sealed record ScrapeTargetSet(ImmutableArray<ScrapeTarget> Targets, long Revision)
+/// <param name="Errors">The error of each invalid entry, by name.</param>
+internal sealed record ScrapeTargetSet(ImmutableArray<ScrapeTarget> Targets, long Revision, IReadOnlyDictionary<string, string> Errors)
 {
     /// <summary>Sends even an empty assignment, because the agent may have cached targets that have since been removed.</summary>
     public void SendTo(AgentAdmitted agent, IActorRef sender)

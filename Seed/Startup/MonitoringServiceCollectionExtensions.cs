@@ -88,6 +88,7 @@ internal static class MonitoringServiceCollectionExtensions
                 Journal = provider.GetRequiredService<JournalHealth>(),
                 GetConfigProblems = () => !options.HasPeers ? [] : ConfigProblems.GetAll(
                     provider.GetRequiredService<IConfigSource>().Current, options.Time.GetUtcNow().ToUnixTimeMilliseconds()),
+                GetScrapeTargets = provider.GetRequiredService<NodeRegistrySettings>().GetScrapeTargets ?? (() => null),
                 GetExpiryWarnings = () => provider.GetService<ExpiryMonitor>()?.Warnings ?? [],
                 GetBackupProblems = () => BackupStatus.GetProblems(
                     provider.GetRequiredService<IConfigSource>().Current,

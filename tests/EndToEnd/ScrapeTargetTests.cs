@@ -62,6 +62,14 @@ public sealed class ScrapeTargetTests : WebUiTestBase
         await AssertAccessibleAsync();
         Assert.Contains("token = \"<secret>\"", await RunAsync("config", "export", "applications"), StringComparison.Ordinal);
 
+        await RunAsync("application", "edit", "shop", "enabled=off");
+        await NavigateAsync("alerts");
+        await WaitForTextAsync("#silences", "application shop");
+        await ClickButtonAsync("Unmute");
+        await WaitForListAsync("shop +ok +1 of 1");
+        await NavigateAsync("settings#targets");
+        await WaitForTextAsync("#targets-tab", "1 of 1 node");
+
         await ClickAsync("#targets-tab [popovertarget]");
         await ClickButtonAsync("Delete");
         await SaveAsync();

@@ -18,6 +18,7 @@ internal sealed class ConfigProblemSeries
     private Dictionary<string, string> _reasons = [];
     private List<string> _sources = [];
     private bool _isComplete;
+    private bool _areScrapeTargetsKnown;
     private (MetricSchema Base, MetricSchema Extended)? _schemas;
 
     /// <summary>Gets the descriptions of the problems that have a single series each.</summary>
@@ -28,8 +29,11 @@ internal sealed class ConfigProblemSeries
     public bool Update(ConfigProblemReport report, IEnumerable<AlertInfo> openAlerts)
     {
         var previous = _reasons;
-        _reasons = report.Rules.Concat(report.Checks ?? []).DistinctBy(p => p.Source).ToDictionary(p => p.Source, p => p.Text);
+        _reasons = report.Rules.Concat(report.Checks ?? []).Concat(report.ScrapeTargets ?? [])
+            .DistinctBy(p => p.Source)
+            .ToDictionary(p => p.Source, p => p.Text);
         _isComplete = report.Checks is not null;
+        _areScrapeTargetsKnown = report.ScrapeTargets is not null;
         List<string> sources =
         [
             .. openAlerts.Where(alert => alert.Metric == Metric).Select(alert => alert.Attributes.GetValueOrDefault(SourceAttribute))
@@ -67,7 +71,7 @@ internal sealed class ConfigProblemSeries
                 _sources.Select(source => MetricDescriptor.Of(Metric, "{seed}", MetricKind.Gauge, 0, (SourceAttribute, source))))));
         }
 
-        var values = _sources.Select(source => _reasons.ContainsKey(source) ? 1 : _isComplete ? 0 : MetricValue.Missing);
+        var values = _sources.Select(source => _reasons.ContainsKey(source) ? 1 : IsKnown(source) ? 0 : MetricValue.Missing);
         return (_schemas!.Value.Extended, new Sample(sample.TimeMs, [.. sample.Values, .. values], []));
     }
 
@@ -76,4 +80,7 @@ internal sealed class ConfigProblemSeries
         var text = string.Join("; ", warnings.Take(MaxListedWarnings));
         return warnings.Count > MaxListedWarnings ? $"{text}; and {warnings.Count - MaxListedWarnings} more" : text;
     }
+
+    private bool IsKnown(string source) =>
+        source.StartsWith(ScrapeTargetCatalog.Kind, StringComparison.Ordinal) ? _areScrapeTargetsKnown : _isComplete;
 }

@@ -53,7 +53,7 @@ internal sealed class ApplicationsKind : IConfigKind
         return KindHelpers.CreateChange(Name, name, body, warnings);
     }
 
-    public IReadOnlyDictionary<string, string> GetProblems(ConfigSnapshot snapshot) => Load(snapshot).Problems;
+    public IReadOnlyDictionary<string, string> GetProblems(ConfigSnapshot snapshot) => GetTargets(snapshot).Errors;
 
     /// <summary>Returns the valid targets. The result is cached until an entry changes.</summary>
     public ScrapeTargetSet GetTargets(ConfigSnapshot snapshot) => Load(snapshot).Targets;
@@ -105,9 +105,8 @@ internal sealed class ApplicationsKind : IConfigKind
         }
 
         var revision = snapshot.EntriesAndTombstones.Where(entry => entry.Kind == Kind).Max(entry => (long?)entry.Revision) ?? 0;
-        return _cache = new Cache(entries, new ScrapeTargetSet([.. targets], revision), problems);
+        return _cache = new Cache(entries, new ScrapeTargetSet([.. targets], revision, problems));
     }
 
-    private sealed record Cache(
-        ImmutableSortedDictionary<string, ConfigEntry> Entries, ScrapeTargetSet Targets, Dictionary<string, string> Problems);
+    private sealed record Cache(ImmutableSortedDictionary<string, ConfigEntry> Entries, ScrapeTargetSet Targets);
 }

@@ -5,6 +5,9 @@ namespace ClusterMonitor.Seed.Configuration.Store;
 internal sealed record ConfigProblemReport(
     IReadOnlyList<string> Seeds, IReadOnlyList<ConfigProblem> Rules, IReadOnlyList<ConfigProblem>? Checks)
 {
+    /// <summary>Gets the problems with scrape targets, or null until the agents have reconnected after a restart.</summary>
+    public IReadOnlyList<ConfigProblem>? ScrapeTargets { get; init; } = [];
+
     /// <summary>Gets the scheduled backups that have failed or are overdue.</summary>
     public IReadOnlyList<string> Backups { get; init; } = [];
 
@@ -44,10 +47,21 @@ internal static class ConfigProblems
             .. (fallback?.Skipped ?? []).Select(entry => new ConfigProblem($"{fileName} ({entry.Source})", prefix + entry.Text)),
             .. skippedStoredEntries,
         ];
-        return problems.Count <= MaxProblemsPerFile ? problems :
+        return Truncate(fileName, problems);
+    }
+
+    /// <summary>Replaces the problems that exceed the limit with a summary.</summary>
+    public static IReadOnlyList<ConfigProblem> Truncate(string source, IReadOnlyList<ConfigProblem> problems)
+    {
+        if (problems.Count <= MaxProblemsPerFile)
+        {
+            return problems;
+        }
+
+        return
         [
             .. problems.Take(MaxProblemsPerFile),
-            new($"{fileName} (other entries)", $"{problems[MaxProblemsPerFile].Text} (and {problems.Count - MaxProblemsPerFile - 1} more)"),
+            new($"{source} (other entries)", $"{problems[MaxProblemsPerFile].Text} (and {problems.Count - MaxProblemsPerFile - 1} more)"),
         ];
     }
 

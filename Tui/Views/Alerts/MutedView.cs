@@ -148,6 +148,10 @@ internal sealed class MutedView : IView
                 state.Show(state.GetView(mute.TargetType + "s"));
                 state.View.ShowItem(state, mute.Target);
                 break;
+            case { TargetType: "application" } mute:
+                state.Show(state.GetView("targets"));
+                state.View.ShowItem(state, mute.Target);
+                break;
             case { } mute when state.Alerts.Alerts.FirstOrDefault(a => a.Id == mute.Target || a.SilenceId == mute.Target) is { } alert:
                 ((AlertsView)state.GetView("alerts")).Open(state, alert, filter: "");
                 break;

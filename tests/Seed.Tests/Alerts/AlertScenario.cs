@@ -54,6 +54,8 @@ internal sealed class AlertScenario
 
     public IReadOnlyList<ConfigProblem>? CheckProblems { get; set; } = [];
 
+    public IReadOnlyList<ConfigProblem>? ScrapeProblems { get; set; } = [];
+
     public Dictionary<string, long?> RoundTripsMs { get; } = [];
 
     public ClockReading Now => new(WallMs, MonotonicMs);
@@ -185,7 +187,8 @@ internal sealed class AlertScenario
             (WallMs, MonotonicMs) = (WallMs + stepMs, MonotonicMs + stepMs);
             if (MonotonicMs % 1000 == 0)
             {
-                _engine.RecordSeedMetrics(diskUsed: 0.5, Now, problems: new(ConfigProblems, [], CheckProblems));
+                _engine.RecordSeedMetrics(
+                    diskUsed: 0.5, Now, problems: new(ConfigProblems, [], CheckProblems) { ScrapeTargets = ScrapeProblems });
                 SendSamples();
             }
 

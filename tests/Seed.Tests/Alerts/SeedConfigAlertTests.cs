@@ -50,6 +50,23 @@ public sealed class SeedConfigAlertTests
     }
 
     [Fact]
+    public void Scrape_target_alert_stays_open_while_agents_reconnect()
+    {
+        ConfigProblem[] problems = [new("applications/shop", "shop matches no node")];
+        var scenario = new AlertScenario(DefaultRules.RuleSet) { ScrapeProblems = problems }.Advance(120);
+
+        scenario.ScrapeProblems = null;
+        scenario.Restart(TimeSpan.FromSeconds(10)).Advance(90);
+        scenario.ScrapeProblems = problems;
+        scenario.Advance(120);
+        Assert.Single(scenario.EngineState.OpenAlerts);
+        Assert.Single(scenario.Journal.OfType<AlertFired>());
+
+        scenario.ScrapeProblems = [];
+        Assert.Empty(scenario.Advance(5).EngineState.OpenAlerts);
+    }
+
+    [Fact]
     public void Problems_with_checks_and_rules_notify_on_a_single_seed()
     {
         using var folder = new TemporaryFolder();

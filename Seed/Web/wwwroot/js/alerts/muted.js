@@ -40,6 +40,7 @@ function getUrl({ target_type: type, target: name }) {
     node: withQuery('node', { name }),
     check: withQuery('checks', { name }),
     rule: withQuery('rule', { name }),
+    application: 'settings#targets',
   }[type] ?? `settings#${type}s`;
 }
 

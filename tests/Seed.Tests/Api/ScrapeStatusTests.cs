@@ -1,0 +1,126 @@
+using ClusterMonitor.Client.Configuration;
+using ClusterMonitor.Seed.Alerts;
+using ClusterMonitor.Seed.Api;
+using ClusterMonitor.Seed.Configuration.Kinds;
+using ClusterMonitor.Seed.Configuration.Store;
+
+namespace ClusterMonitor.Seed.Tests.Api;
+
+public sealed class ScrapeStatusTests : AkkaTestKit
+{
+    private readonly ManualTimeProvider _clock = new(DateTimeOffset.UnixEpoch);
+    private readonly List<FleetNode> _nodes = [];
+    private readonly List<AgentAdmitted> _agents = [];
+    private readonly ScrapeStatusReader _reader;
+    private readonly ScrapeTargetMonitor _monitor;
+    private ScrapeTargetSet _targets = CreateTargets("nodes = \"role=web\"");
+    private int _requestCount;
+
+    public ScrapeStatusTests()
+    {
+        Func<object, object> respond = Respond;
+        var seed = Sys.ActorOf(Props.Create(() => new ResponderActor(respond)));
+        _reader = new ScrapeStatusReader(seed, seed, _clock);
+        _monitor = new ScrapeTargetMonitor(() => _targets, seed, seed, Log);
+        AddNode("web-1");
+    }
+
+    [Theory]
+    [InlineData("nodes = \"role=web\"", "^$")]
+    [InlineData("nodes = \"role=db\", enabled = off", "^$")]
+    [InlineData("nodes = \"role=db\"", "shop matches no node")]
+    [InlineData("nodes = \"role=web\", token = a", "shop is not scraped on web-1: .* must be set on the seed")]
+    [InlineData("nodes = []", "shop is invalid")]
+    public async Task Targets_that_are_not_sent_are_reported(string settings, string pattern)
+    {
+        _targets = CreateTargets(settings);
+
+        Assert.Null(await PollAsync(0));
+        Assert.Matches(pattern, string.Concat((await PollAsync(60_000))!.Select(problem => problem.Text)));
+    }
+
+    [Fact]
+    public async Task Old_agent_is_reported_until_it_is_upgraded()
+    {
+        var upgraded = _agents[0];
+        _agents[0] = upgraded with { Hello = new NodeHello(upgraded.Hello) { SupportsScrapeTargets = false } };
+        await PollAsync(0);
+        Assert.Single((await PollAsync(60_000))!);
+
+        _agents.Clear();
+        Assert.Single((await PollAsync(90_000))!);
+
+        _agents.Add(upgraded);
+        Assert.Empty((await PollAsync(120_000))!);
+    }
+
+    [Theory]
+    [InlineData(true, "ok")]
+    [InlineData(false, "partial")]
+    public async Task Stopped_node_counts_unless_it_is_ephemeral(bool isEphemeral, string state)
+    {
+        AddNode("web-2");
+        _nodes[1].Standing = new NodeStanding { State = AvailabilityDown, Ephemeral = isEphemeral };
+
+        Assert.Equal(state, await ReadStateAsync());
+    }
+
+    [Fact]
+    public async Task Status_is_shared_until_it_expires_or_a_target_changes()
+    {
+        await Task.WhenAll(ReadStateAsync(), ReadStateAsync());
+        await ReadStateAsync();
+        Assert.Equal(1, _requestCount);
+
+        _clock.Advance(TimeSpan.FromSeconds(1));
+        await ReadStateAsync();
+        Assert.Equal(2, _requestCount);
+
+        _targets = CreateTargets("nodes = web-1, enabled = off");
+        Assert.Equal("paused", await ReadStateAsync());
+    }
+
+    private static ScrapeTargetSet CreateTargets(string settings) => new ApplicationsKind().GetTargets(ConfigSnapshot.Empty.With(
+        new ConfigEntry(ScrapeTargetCatalog.Kind, "shop", 1, "test", 1, $"prometheus = \"https://shop.invalid\", {settings}", 0)));
+
+    private async Task<string> ReadStateAsync() => Assert.IsType<ScrapeStatusList>(await _reader.ReadAsync()).Targets["shop"].State;
+
+    private async Task<IReadOnlyList<ConfigProblem>?> PollAsync(long timeMs)
+    {
+        var now = new ClockReading(timeMs, timeMs);
+        _monitor.Poll(now);
+        await _monitor.PendingRefresh;
+        return _monitor.Poll(now);
+    }
+
+    private void AddNode(string name)
+    {
+        _agents.Add(new AgentAdmitted(new NodeHello { NodeId = name, Name = name, SupportsScrapeTargets = true }, ActorRefs.Nobody));
+        _nodes.Add(new FleetNode
+        {
+            NodeId = name,
+            Identity = new NodeIdentity { Name = name, Labels = { ["role"] = "web" } },
+            Standing = new NodeStanding { State = AvailabilityUp },
+        });
+    }
+
+    private object Respond(object request)
+    {
+        switch (request)
+        {
+            case GetScrapePlan:
+                return new ScrapePlan(_targets.Targets, [.. _agents]);
+            case FleetStatusQuery:
+                return new FleetStatus([.. _nodes]);
+            default:
+                _requestCount++;
+                var application = new ApplicationInfo { Assigned = true, State = ApplicationState.ApplicationOk };
+                return new WorkloadList { Workloads = { new WorkloadLine { Name = "shop", Application = application } } };
+        }
+    }
+
+    private sealed class ResponderActor : ReceiveActor
+    {
+        public ResponderActor(Func<object, object> respond) => ReceiveAny(request => Sender.Tell(respond(request), Self));
+    }
+}
