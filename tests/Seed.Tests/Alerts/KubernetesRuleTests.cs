@@ -11,7 +11,7 @@ public sealed class KubernetesRuleTests
         AlertScenario.WithOpsRoute(File.ReadAllText(Path.Combine(RepositoryPaths.Root, "hocon", "rules.conf"))).AddNodes("a");
 
     [Theory]
-    [InlineData("is unavailable", "workload.unavailable", "workload.pods_pending", "workload.rollout_stuck")]
+    [InlineData("has unavailable replicas", "workload.unavailable", "workload.pods_pending", "workload.rollout_stuck")]
     [InlineData("has pending pods", "workload.pods_pending", "workload.rollout_stuck")]
     [InlineData("has a stuck rollout", "workload.rollout_stuck")]
     [InlineData("failed", "job.failed")]
@@ -39,6 +39,21 @@ public sealed class KubernetesRuleTests
             (CreateMetric("kubernetes.node.not_ready", ("kubernetes_node", "w2")), 1));
 
         Assert.Equal("a: Kubernetes node w2 is not ready: NodeStatusUnknown", _scenario.Advance(70).GetAlert("a1").Text);
+    }
+
+    [Theory]
+    [InlineData("prod", "w1", 1)]
+    [InlineData("prod", "w2", 2)]
+    [InlineData("test", "w1", 2)]
+    public void An_unreachable_agent_inhibits_only_the_alert_for_its_own_Kubernetes_node(string cluster, string node, int notifications)
+    {
+        _scenario.AddNode("reader", ("cluster", "prod")).AddNode("worker", ("cluster", cluster), ("kubernetes_node", node));
+        _scenario.SetNodeState("worker", AvailabilityUnreachable);
+        _scenario.SetOnlyMetric("reader", CreateMetric("kubernetes.node.not_ready", ("kubernetes_node", "w1")), 1).Advance(100);
+        Assert.Equal(notifications, _scenario.Notifications.Count);
+
+        _scenario.SetNodeState("worker", AvailabilityUp).Advance(100);
+        Assert.Equal(3, _scenario.Notifications.Count);
     }
 
     [Fact]

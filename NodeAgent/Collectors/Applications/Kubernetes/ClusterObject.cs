@@ -20,6 +20,9 @@ internal sealed record ObjectKey(string Namespace, string Kind, string Name)
 /// <summary>The state of a workload or node in one poll.</summary>
 internal sealed class ClusterObject(ObjectKey key, string state)
 {
+    /// <summary>The default progress deadline of a Deployment. StatefulSets and DaemonSets have none of their own.</summary>
+    public static readonly TimeSpan DefaultProgressDeadline = TimeSpan.FromMinutes(10);
+
     public ObjectKey Key => key;
 
     /// <summary>Gets or sets the state to display if the object has no failure.</summary>
@@ -39,6 +42,11 @@ internal sealed class ClusterObject(ObjectKey key, string state)
 
     public bool IsDeadlineExceeded { get; init; }
 
+    /// <summary>Gets whether the controller has yet to observe the current generation.</summary>
+    public bool IsAwaitingController { get; init; }
+
+    public TimeSpan ProgressDeadline { get; init; }
+
     public TimeSpan MinReadyTime { get; init; }
 
     /// <summary>Gets whether the running pods are needed to evaluate the workload.</summary>
@@ -55,6 +63,8 @@ internal sealed class ClusterObject(ObjectKey key, string state)
     public DateTimeOffset LastFinishTime { get; private set; }
 
     public bool IsNodeNotReady { get; init; }
+
+    public DateTimeOffset ReadyTransitionTime { get; init; }
 
     /// <summary>Gets whether a node is cordoned, joining or being removed.</summary>
     public bool IsNodeInMaintenance { get; init; }

@@ -10,7 +10,7 @@ internal sealed class ClusterSnapshot(KubernetesClient client, DateTimeOffset no
     private const int MaxPodQueries = 20;
 
     private const string PendingQuery = "fieldSelector=status.phase%3DPending";
-    private const string RunningQuery = "fieldSelector=status.phase%3DRunning";
+    private const string RunningOrFailedQuery = "fieldSelector=status.phase!%3DPending,status.phase!%3DSucceeded";
 
     private readonly Dictionary<ObjectKey, ClusterObject> _objects = [];
     private readonly Dictionary<ObjectKey, ClusterObject> _cronJobsByActiveJob = [];
@@ -42,23 +42,23 @@ internal sealed class ClusterSnapshot(KubernetesClient client, DateTimeOffset no
 
         var namespaces = await client.ListAsync("api/v1/pods", PendingQuery, AddPendingPod, cancellationToken).ConfigureAwait(false);
         PendingPodsByNamespace = namespaces.CountBy(name => name).ToDictionary();
-        foreach (var (path, query) in GetRunningPodQueries())
+        foreach (var (path, query) in GetPodQueries())
         {
-            await client.ForEachAsync(path, query, AddRunningPod, cancellationToken).ConfigureAwait(false);
+            await client.ForEachAsync(path, query, AddRunningOrFailedPod, cancellationToken).ConfigureAwait(false);
         }
     }
 
-    private List<(string Path, string Query)> GetRunningPodQueries()
+    private List<(string Path, string Query)> GetPodQueries()
     {
         var workloads = _objects.Values.Where(item => item.NeedsPods).ToList();
         if (workloads.Count > MaxPodQueries)
         {
-            return [("api/v1/pods", RunningQuery)];
+            return [("api/v1/pods", RunningOrFailedQuery)];
         }
 
         return workloads.ConvertAll(workload => (
             $"api/v1/namespaces/{Uri.EscapeDataString(workload.Key.Namespace)}/pods",
-            $"{RunningQuery}&labelSelector={Uri.EscapeDataString(workload.Selector)}"));
+            $"{RunningOrFailedQuery}&labelSelector={Uri.EscapeDataString(workload.Selector)}"));
     }
 
     /// <summary>Restores the result of the last run, whose Job may have been removed by a TTL or a history limit.</summary>
@@ -88,7 +88,14 @@ internal sealed class ClusterSnapshot(KubernetesClient client, DateTimeOffset no
         var owner = item.GetController();
         if (owner.GetText("kind") != ObjectKey.CronJob)
         {
-            return isFinished && !hasFailed ? null : new ClusterObject(key, state) { HasJobFailed = hasFailed, Reason = reason };
+            if (isFinished)
+            {
+                return hasFailed ? new ClusterObject(key, state) { HasJobFailed = true, Reason = reason } : null;
+            }
+
+            var job = new ClusterObject(key, state);
+            DetectMissingPods(job, item);
+            return job;
         }
 
         if (!_objects.TryGetValue(new ObjectKey(key.Namespace, ObjectKey.CronJob, owner.GetText("name")), out var cronJob))
@@ -99,6 +106,7 @@ internal sealed class ClusterSnapshot(KubernetesClient client, DateTimeOffset no
         if (!isFinished)
         {
             cronJob.State = state;
+            DetectMissingPods(cronJob, item);
             _cronJobsByActiveJob[key] = cronJob;
             KubernetesClient.EnsureWithinLimit(_cronJobsByActiveJob.Count, "active jobs");
         }
@@ -110,38 +118,58 @@ internal sealed class ClusterSnapshot(KubernetesClient client, DateTimeOffset no
         return null;
     }
 
+    /// <summary>A Job has no condition for pods that a quota or admission policy rejects, and retries them indefinitely.</summary>
+    private void DetectMissingPods(ClusterObject workload, JsonElement job)
+    {
+        var spec = job.Get("spec");
+        var status = job.Get("status");
+        var shouldRun = !spec.IsTrue("suspend") && spec.GetNumber("parallelism") > 0;
+        var podCount = status.GetNumber("active") + status.GetNumber("succeeded") + status.GetNumber("failed")
+            + status.GetNumber("terminating");
+        if (shouldRun && podCount == 0 && now - status.GetTime("startTime") > PodState.StartupTime)
+        {
+            workload.Pods ??= new PodSummary();
+            workload.Pods.Add(new PodState(PodHealth.Pending, "no pod was created; see the events of the Job"), creationTime: default);
+        }
+    }
+
     /// <summary>Returns the namespace of the pod.</summary>
     private string AddPendingPod(JsonElement pod)
     {
         var podKey = ObjectParser.GetKey(pod, "Pod");
-        var state = PodState.Parse(pod, now);
         if (FindWorkload(pod) is { } workload)
         {
-            AddPod(workload, pod, state);
+            AddPod(workload, pod);
         }
-        else if (state.Health == PodHealth.Pending)
+        else if (PodState.Parse(pod, workload: null, node: null, now) is { Health: PodHealth.Pending })
         {
             var key = ObjectKey.ForStandalonePods(podKey.Namespace);
             _objects.TryAdd(key, new ClusterObject(key, "progressing"));
-            AddPod(_objects[key], pod, state with { Reason = $"{state.Reason} (pod {podKey.Name})" });
+            AddPod(_objects[key], pod, $" (pod {podKey.Name})");
         }
 
         return podKey.Namespace;
     }
 
-    private void AddRunningPod(JsonElement pod)
+    private void AddRunningOrFailedPod(JsonElement pod)
     {
         if (FindWorkload(pod) is { NeedsPods: true } workload)
         {
-            AddPod(workload, pod, PodState.Parse(pod, now));
+            AddPod(workload, pod);
         }
     }
 
-    private void AddPod(ClusterObject workload, JsonElement pod, PodState state)
+    private void AddPod(ClusterObject workload, JsonElement pod, string reasonSuffix = "")
     {
+        var nodeName = pod.Get("spec").GetText("nodeName");
+        var node = _objects.GetValueOrDefault(new ObjectKey("", ObjectKey.Node, nodeName));
+        if (PodState.Parse(pod, workload, node, now) is not { } state)
+        {
+            return;
+        }
+
         workload.Pods ??= new PodSummary();
-        var node = pod.Get("spec").GetText("nodeName");
-        if (node.Length > 0 && _objects.GetValueOrDefault(new ObjectKey("", ObjectKey.Node, node)) is not { IsNodeNotReady: false })
+        if (nodeName.Length > 0 && node is not { IsNodeNotReady: false })
         {
             // A DaemonSet pod cannot move to another node, so the alert for the node covers it.
             if (workload.Key.Kind == ObjectKey.DaemonSet)
@@ -150,13 +178,13 @@ internal sealed class ClusterSnapshot(KubernetesClient client, DateTimeOffset no
                 return;
             }
 
-            if (state.Health >= PodHealth.NotReady)
+            if (state.Health != PodHealth.Ready)
             {
-                state = state with { Reason = $"NodeNotReady: {node}" };
+                state = state with { Reason = $"NodeNotReady: {nodeName}" };
             }
         }
 
-        workload.Pods.Add(state, pod.Get("metadata").GetTime("creationTimestamp") ?? default);
+        workload.Pods.Add(state with { Reason = state.Reason + reasonSuffix }, pod.Get("metadata").GetTime("creationTimestamp") ?? default);
     }
 
     private ClusterObject? FindWorkload(JsonElement pod)

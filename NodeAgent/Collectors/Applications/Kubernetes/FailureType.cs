@@ -14,9 +14,6 @@ internal sealed record FailureType(string Metric, string State, Func<ClusterObje
     /// <summary>Limits an outage during which pods appear to be starting, for example because they are repeatedly evicted.</summary>
     private static readonly TimeSpan MaxStartupOutage = TimeSpan.FromMinutes(5);
 
-    /// <summary>The default progress deadline of a Deployment. StatefulSets and DaemonSets have none of their own.</summary>
-    private static readonly TimeSpan ProgressDeadline = TimeSpan.FromMinutes(10);
-
     /// <summary>Gets all types, most severe first.</summary>
     public static ImmutableArray<FailureType> All { get; } =
     [
@@ -24,7 +21,7 @@ internal sealed record FailureType(string Metric, string State, Func<ClusterObje
         new("kubernetes.job.failed", "failed", (job, _) => job.HasJobFailed ? TimeSpan.Zero : null),
         new("kubernetes.workload.unavailable", "unavailable", GetUnavailableDelay),
         new("kubernetes.workload.pods_pending", "pods pending", (item, _) => item.Pods?.Health == PodHealth.Pending ? DefaultDelay : null),
-        new("kubernetes.workload.rollout_stuck", "rollout stuck", (item, now) => IsRolloutStuck(item, now) ? DefaultDelay : null),
+        new("kubernetes.workload.rollout_stuck", "rollout stuck", GetRolloutDelay),
     ];
 
     private static TimeSpan? GetNodeDelay(ClusterObject node)
@@ -57,6 +54,16 @@ internal sealed record FailureType(string Metric, string State, Func<ClusterObje
         return pods.HasPodOnStoppedNode ? null : DefaultDelay;
     }
 
+    private static TimeSpan? GetRolloutDelay(ClusterObject workload, DateTimeOffset now)
+    {
+        if (workload.IsAwaitingController)
+        {
+            return ClusterObject.DefaultProgressDeadline;
+        }
+
+        return IsRolloutStuck(workload, now) ? DefaultDelay : null;
+    }
+
     private static bool IsRolloutStuck(ClusterObject workload, DateTimeOffset now)
     {
         if (workload.Key.Kind == ObjectKey.Deployment)
@@ -65,6 +72,6 @@ internal sealed record FailureType(string Metric, string State, Func<ClusterObje
         }
 
         return workload is { IsRollingOut: true, Pods: { Health: not PodHealth.Progressing } pods }
-            && now - pods.LastCreationTime > ProgressDeadline + workload.MinReadyTime;
+            && now - pods.LastCreationTime > workload.ProgressDeadline + workload.MinReadyTime;
     }
 }

@@ -76,6 +76,7 @@ internal sealed class KubernetesReader(ApplicationTarget target, ApplicationCont
             return item switch
             {
                 { IsMissingReplicas: true } => $"{item.Available} of {item.Desired} replicas available",
+                { IsAwaitingController: true } => "the controller has not observed the latest change",
                 { IsRollingOut: true } => "outdated pods are not being replaced",
                 _ => "no reason reported",
             };

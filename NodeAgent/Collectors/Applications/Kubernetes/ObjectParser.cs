@@ -7,6 +7,9 @@ internal static class ObjectParser
 {
     private const int MaxNameLength = 253;
 
+    /// <summary>A Deployment disables its progress deadline by setting it to the maximum integer.</summary>
+    private const int MaxProgressDeadlineSeconds = 3600;
+
     public static ObjectKey GetKey(JsonElement item, string kind)
     {
         var metadata = item.Get("metadata");
@@ -28,6 +31,7 @@ internal static class ObjectParser
         return new ClusterObject(GetKey(item, ObjectKey.Node), isCordoned ? "cordoned" : readiness)
         {
             IsNodeNotReady = !isReady,
+            ReadyTransitionTime = ready.GetTime("lastTransitionTime") ?? default,
             IsNodeInMaintenance = isCordoned || isJoining,
             Reason = isReady ? "" : ready.FormatReason(),
         };
@@ -57,6 +61,9 @@ internal static class ObjectParser
             Available = (int)status.GetNumber(isDaemonSet ? "numberAvailable" : "availableReplicas"),
             IsRollingOut = canProgress && HasOutdatedPods(kind, spec, status, desired),
             IsDeadlineExceeded = canProgress && item.GetCondition("Progressing").GetText("reason") == "ProgressDeadlineExceeded",
+            IsAwaitingController = !isObserved,
+            ProgressDeadline = TimeSpan.FromSeconds(Math.Clamp(
+                spec.GetNumber("progressDeadlineSeconds"), ClusterObject.DefaultProgressDeadline.TotalSeconds, MaxProgressDeadlineSeconds)),
             MinReadyTime = TimeSpan.FromSeconds(spec.GetNumber("minReadySeconds")),
             Reason = failure.GetText("status") == "True" ? failure.FormatReason() : "",
         };

@@ -16,28 +16,50 @@ internal enum PodHealth
     Pending,
 }
 
-/// <summary>The health of a pending or running pod.</summary>
 internal readonly record struct PodState(PodHealth Health, string Reason = "")
 {
-    /// <summary>The time allowed for adding a node, pulling images and passing the readiness probe.</summary>
+    /// <summary>The startup time of a node, and of a pod whose workload has no available replica.</summary>
     public static readonly TimeSpan StartupTime = TimeSpan.FromMinutes(3);
 
-    public static PodState Parse(JsonElement pod, DateTimeOffset now)
+    /// <summary>The time allowed for an autoscaler to add a node while other replicas are available.</summary>
+    private static readonly TimeSpan SchedulingTime = TimeSpan.FromMinutes(5);
+
+    /// <summary>Returns null if the pod no longer affects its workload.</summary>
+    public static PodState? Parse(JsonElement pod, ClusterObject? workload, ClusterObject? node, DateTimeOffset now)
     {
-        // The deletion timestamp is the end of the grace period.
         var metadata = pod.Get("metadata");
-        if (metadata.GetTime("deletionTimestamp") is { } deadline)
+        var status = pod.Get("status");
+        var creationTime = metadata.GetTime("creationTimestamp") ?? default;
+        if (status.GetText("phase") == "Failed")
         {
-            return now < deadline ? new(PodHealth.Progressing) : new(PodHealth.NotReady, "Terminating: the grace period has expired");
+            // Failed pods are kept until garbage collection. A recent one shows that replacements are evicted or rejected too.
+            var isRecent = now - creationTime < ClusterObject.DefaultProgressDeadline;
+            var isShutdown = status.GetText("reason") is "" or "Terminated" or "NodeShutdown";
+            return isRecent && !isShutdown ? new PodState(PodHealth.NotReady, status.FormatReason()) : null;
         }
 
+        // The deletion timestamp is the end of the grace period.
+        if (metadata.GetTime("deletionTimestamp") is { } deletionTime)
+        {
+            if (now < deletionTime)
+            {
+                return new(PodHealth.Progressing, "Terminating");
+            }
+
+            // A ReplicaSet replaces a pod without waiting for it to terminate.
+            var isReplaced = workload is { Key.Kind: ObjectKey.Deployment, Available: > 0 };
+            return isReplaced ? null : new PodState(PodHealth.NotReady, "Terminating: the grace period has expired");
+        }
+
+        var deadline = GetStartupDeadline(pod, creationTime, workload, node);
         var ready = pod.GetCondition("Ready");
         if (ready.GetText("status") == "True")
         {
-            return new(PodHealth.Ready);
+            var minReadyTime = workload?.MinReadyTime ?? TimeSpan.Zero;
+            var isWaiting = now - ready.GetTime("lastTransitionTime") < minReadyTime && now < deadline + minReadyTime;
+            return new(isWaiting ? PodHealth.Progressing : PodHealth.Ready);
         }
 
-        var status = pod.Get("status");
         var isPending = status.GetText("phase") == "Pending";
         List<JsonElement> containers = [.. status.GetItems("initContainerStatuses"), .. status.GetItems("containerStatuses")];
         if (FindError(containers) is { } error)
@@ -45,12 +67,32 @@ internal readonly record struct PodState(PodHealth Health, string Reason = "")
             return new(isPending ? PodHealth.Pending : PodHealth.NotReady, error);
         }
 
-        if (now - metadata.GetTime("creationTimestamp") < StartupTime || (!isPending && containers.Exists(IsInStartupProbe)))
+        var state = isPending ? ParsePending(pod, containers) : new PodState(PodHealth.NotReady, ready.FormatReason());
+        var isStarting = now < deadline || (!isPending && containers.Exists(IsInStartupProbe));
+        return isStarting ? state with { Health = PodHealth.Progressing } : state;
+    }
+
+    private static DateTimeOffset GetStartupDeadline(
+        JsonElement pod, DateTimeOffset creationTime, ClusterObject? workload, ClusterObject? node)
+    {
+        if (workload is { IsDeadlineExceeded: true })
         {
-            return new(PodHealth.Progressing);
+            return creationTime;
         }
 
-        return isPending ? ParsePending(pod, containers) : new(PodHealth.NotReady, ready.FormatReason());
+        if (workload is not { Available: > 0 })
+        {
+            return creationTime + StartupTime;
+        }
+
+        if (pod.GetCondition("PodScheduled").GetText("status") == "False")
+        {
+            return creationTime + SchedulingTime;
+        }
+
+        // Pods restart after their node reboots. If it fails, the node is reported and its pods are evicted after 5 minutes.
+        var start = node is not null && node.ReadyTransitionTime > creationTime ? node.ReadyTransitionTime : creationTime;
+        return start + workload.ProgressDeadline;
     }
 
     // Scheduling gates and long-running init containers keep a pod pending by design.

@@ -48,7 +48,7 @@ internal sealed class FakeCluster : IAsyncDisposable
     private (string Status, string Body) List(string target)
     {
         var items = _items.GetValueOrDefault(target.Split('?')[0].Split('/')[^1], []);
-        var isPending = target.Contains("Pending", StringComparison.Ordinal);
+        var isPending = target.Contains("phase%3DPending", StringComparison.Ordinal);
         return CreatePage(items.Where(item => item.Contains("'phase':'Pending'", StringComparison.Ordinal) == isPending));
     }
 }

@@ -68,7 +68,7 @@ public sealed class KubernetesApiServerTests : IDisposable
         await PollUntilAsync(agent, "no permission to list cronjobs");
         Assert.Equal(double.NaN, agent.GetValue("kubernetes.job.failed"));
 
-        PatchStatus("deployment/web", "replicas: 1, readyReplicas: 1, availableReplicas: 1, updatedReplicas: 1");
+        PatchStatus("deployment/web", "observedGeneration: 1, replicas: 1, readyReplicas: 1, availableReplicas: 1, updatedReplicas: 1");
         Kubectl("delete", "--namespace=shop", "job/backup", "pod/large", "node/node-0");
         ApplyRbac();
         await PollUntilAsync(agent, error: null);

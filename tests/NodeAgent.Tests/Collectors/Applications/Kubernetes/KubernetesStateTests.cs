@@ -165,7 +165,105 @@ public sealed class KubernetesStateTests
         cluster.Set("pods", CreatePod(NotReady, LongAgo));
         await cluster.PollAsync();
         Assert.Equal(["ContainersNotReady", "0 of 1 replicas available"], cluster.Lines.Select(line => line.Output).Distinct());
-        Assert.Single(cluster.Server.Requests, request => request.Target.Contains("Running", StringComparison.Ordinal));
+        Assert.Single(cluster.Server.Requests, request => request.Target.Contains("Succeeded", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(NotReady, 600, 10)]
+    [InlineData(Creating, 60, 10)]
+    [InlineData(Creating, 900, 15)]
+    [InlineData(Unschedulable, 600, 5)]
+    public async Task A_pod_has_longer_to_start_while_other_replicas_are_available(string pod, int deadlineSeconds, int minutes)
+    {
+        await using var cluster = new FakeCluster();
+        cluster.Set(
+            "deployments", CreateObject("web", $"'replicas':4,'progressDeadlineSeconds':{deadlineSeconds}", "'availableReplicas':3"));
+        cluster.Set("pods", CreatePod(pod, cluster.Now));
+        await cluster.PollAsync(2 * minutes);
+        Assert.Equal("progressing", Assert.Single(cluster.Lines).State);
+
+        await cluster.PollAsync(3);
+        Assert.Equal("unavailable", Assert.Single(cluster.Lines).State);
+    }
+
+    [Fact]
+    public async Task The_minimum_ready_time_starts_when_a_pod_becomes_ready()
+    {
+        await using var cluster = new FakeCluster();
+        var ready = $"'conditions':[{{'type':'Ready','status':'True','lastTransitionTime':'{cluster.Now}'}}]";
+        cluster.Set("deployments", CreateObject("web", "'replicas':2,'minReadySeconds':300", "'availableReplicas':1"));
+        cluster.Set("pods", CreatePod(ready, $"{cluster.Agent.Clock.GetUtcNow().AddMinutes(-8):O}"));
+        await cluster.PollAsync(9);
+        Assert.Equal("progressing", Assert.Single(cluster.Lines).State);
+    }
+
+    [Theory]
+    [InlineData("Evicted", true, "unavailable: Evicted")]
+    [InlineData("OutOfcpu", true, "unavailable: OutOfcpu")]
+    [InlineData("Evicted", false, "progressing: ContainerCreating")]
+    [InlineData("Terminated", true, "progressing: ContainerCreating")]
+    public async Task A_replacement_does_not_hide_the_eviction_of_a_recent_pod(string reason, bool isRecent, string expected)
+    {
+        await using var cluster = new FakeCluster();
+        var failed = CreatePod($"'phase':'Failed','reason':'{reason}'", isRecent ? cluster.Now : LongAgo);
+        cluster.Set("deployments", CreateObject("web", "'replicas':2", "'availableReplicas':1"));
+        cluster.Set("pods", failed, CreatePod(Creating, cluster.Now));
+        await cluster.PollAsync();
+        Assert.Equal(expected, $"{cluster.Lines[0].State}: {cluster.Lines[0].Output}");
+    }
+
+    [Theory]
+    [InlineData("deployments", "Deployment", "progressing")]
+    [InlineData("statefulsets", "StatefulSet", "unavailable")]
+    public async Task A_pod_that_cannot_terminate_is_ignored_if_it_is_replaced(string list, string kind, string state)
+    {
+        await using var cluster = new FakeCluster();
+        var terminating = CreateObject("web-0", "", NotReady, $"'deletionTimestamp':'{LongAgo}',{FormatOwner(kind, "web")}");
+        cluster.Set(list, CreateObject("web", "'replicas':2", "'availableReplicas':1"));
+        cluster.Set("pods", terminating, CreatePod(Creating, cluster.Now));
+        await cluster.PollAsync();
+        Assert.Equal(state, Assert.Single(cluster.Lines).State);
+    }
+
+    [Theory]
+    [InlineData(0, 1, "unavailable")]
+    [InlineData(1, 14, "progressing")]
+    [InlineData(1, 23, "unavailable")]
+    public async Task A_workload_that_survives_a_node_failure_has_time_to_recover(int available, int polls, string state)
+    {
+        await using var cluster = new FakeCluster();
+        cluster.Set("nodes", CreateNode("Unknown", "", cluster.Now));
+        cluster.Set("statefulsets", CreateObject("web", "'replicas':2", $"'availableReplicas':{available}"));
+        cluster.Set("pods", CreateObject("web-0", "'nodeName':'worker'", NotReady, FormatOwner("StatefulSet", "web")));
+        await cluster.PollAsync(polls);
+        var line = Assert.Single(cluster.Lines, item => item.Name == "web");
+        Assert.Equal((state, "NodeNotReady: worker"), (line.State, line.Output));
+    }
+
+    [Theory]
+    [InlineData("'parallelism':1", "'ready':0", "pods pending")]
+    [InlineData("'parallelism':1", "'active':1", "running")]
+    [InlineData("'parallelism':1", "'failed':1", "running")]
+    [InlineData("'parallelism':0", "'ready':0", "running")]
+    [InlineData("'parallelism':1,'suspend':true", "'ready':0", "suspended")]
+    public async Task A_Job_that_cannot_create_its_first_pod_is_pending(string spec, string status, string state)
+    {
+        await using var cluster = new FakeCluster();
+        status += $",'startTime':'{LongAgo}'";
+        cluster.Set("cronjobs", CreateObject("backup"));
+        cluster.Set("jobs", CreateObject("import", spec, status), CreateObject("backup-1", spec, status, FormatOwner("CronJob", "backup")));
+        await cluster.PollAsync();
+        Assert.Equal([state, state], cluster.Lines.Select(line => line.State));
+    }
+
+    [Fact]
+    public async Task A_change_that_no_controller_observes_is_a_stuck_rollout()
+    {
+        await using var cluster = new FakeCluster();
+        cluster.Set("deployments", CreateObject("web", "'replicas':1", "'availableReplicas':1,'observedGeneration':1", "'generation':2"));
+        await cluster.PollAsync(22);
+        var line = Assert.Single(cluster.Lines);
+        Assert.Equal(("rollout stuck", "the controller has not observed the latest change"), (line.State, line.Output));
     }
 
     private static string FormatOwner(string kind, string name) =>
@@ -174,6 +272,7 @@ public sealed class KubernetesStateTests
     private static string CreatePod(string status, string created) => CreateObject("web-5d-x", "", status,
         $"'creationTimestamp':'{created}','labels':{{'pod-template-hash':'5d'}},{FormatOwner("ReplicaSet", "web-5d")}");
 
-    private static string CreateNode(string ready, string spec) =>
-        $"{{'metadata':{{'name':'worker'}},'spec':{{{spec}}},'status':{{'conditions':[{{'type':'Ready','status':'{ready}'}}]}}}}";
+    private static string CreateNode(string ready, string spec, string since = LongAgo) =>
+        $"{{'metadata':{{'name':'worker'}},'spec':{{{spec}}},"
+        + $"'status':{{'conditions':[{{'type':'Ready','status':'{ready}','lastTransitionTime':'{since}'}}]}}}}";
 }
