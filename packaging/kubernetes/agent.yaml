@@ -46,7 +46,8 @@ spec:
             - |
               name=$CLUSTER-$MONITOR_AGENT_KUBERNETES_NODE
               if [ ${#name} -gt 63 ]; then name=$(printf %.54s-%.8s "$name" "$(echo "$name" | sha256sum)"); fi
-              exec clustermonitor agent run --name "$name" --label "cluster=$CLUSTER"
+              exec clustermonitor agent run --name "$name" --label "cluster=$CLUSTER" \
+                --label "kubernetes_node=$MONITOR_AGENT_KUBERNETES_NODE"
           env:
             - {name: CLUSTER, valueFrom: {secretKeyRef: {name: clustermonitor, key: cluster}}}
             - {name: MONITOR_AGENT_SEEDS, valueFrom: {secretKeyRef: {name: clustermonitor, key: seeds}}}
