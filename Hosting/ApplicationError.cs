@@ -49,6 +49,9 @@ public enum ApplicationError
 
     /// <summary>A Kubernetes cluster has more objects than the agent can track.</summary>
     TooManyObjects = 14,
+
+    /// <summary>The credentials for a Kubernetes cluster could not be read.</summary>
+    CredentialsUnreadable = 15,
 }
 
 /// <summary>
@@ -77,6 +80,7 @@ public static class ApplicationErrorMetric
         ApplicationError.NoQuorum => "not in a cluster with quorum",
         ApplicationError.Loading => "loading data",
         ApplicationError.TooManyObjects => "object limit exceeded",
+        ApplicationError.CredentialsUnreadable => "credentials unreadable",
         _ => value is >= 100 and <= 999 ? $"HTTP {(int)value}" : "unknown reason",
     };
 }

@@ -266,6 +266,7 @@ internal sealed record KnownMetric(string Name, string Description, string Unit,
             new("kubernetes.namespace.workloads", "Workloads", "{workload}", "application", "namespace"),
             new("kubernetes.namespace.failing", "Failing workloads", "{workload}", "application", "namespace"),
             new("kubernetes.namespace.pending_pods", "Pending pods", "{pod}", "application", "namespace"),
+            new("kubernetes.series.omitted", "Series that exceed the limit", "{series}", "application"),
             CreateFlag(
                 "kubernetes.reason", "1 for the current failure reason",
                 "application", "kind", "kubernetes_node", "namespace", "reason", "workload"),

@@ -229,7 +229,7 @@ internal sealed class ApplicationCollector(ApplicationSettings settings, Applica
         _isRecovering = _hasStoppedProcesses || _applications.Exists(a => a.IsDown && a.Target.Process is not null);
         string[] errors =
         [
-            .. _applications.Where(a => a.Status.State == ApplicationState.ApplicationLoginRefused)
+            .. _applications.Where(a => a.Status.State == ApplicationState.ApplicationLoginRefused && !a.IsDown)
                 .Select(a => $"{a.Target.Name} (login refused: {a.Status.Message})"),
             .. _assigned.Rejected.Where(line => line.InTrouble).Take(1).Select(line => $"{line.Name} ({line.Application.Message})"),
             .. _cacheError is null ? [] : new[] { $"scrape target cache ({_cacheError})" },

@@ -16,14 +16,15 @@ internal sealed record ApplicationStatus(ApplicationState State, string Message 
     /// <summary>Gets whether the server is unresponsive. Unlike other errors, this is an outage even if it has never responded.</summary>
     public bool IsHung { get; private init; }
 
-    public ApplicationError Error { get; private init; }
+    public ApplicationError Error { get; init; }
 
     /// <summary>Gets whether a secret was unreadable, in which case the server was not contacted.</summary>
     public bool IsSecretError { get; private init; }
 
     /// <summary>Gets whether the application failed to respond properly, which sets <c>application.up</c> to 0.</summary>
     public bool IsDown => State is ApplicationState.ApplicationUnreachable or ApplicationState.ApplicationTimedOut
-        or ApplicationState.ApplicationInvalidResponse or ApplicationState.ApplicationStopped;
+        or ApplicationState.ApplicationInvalidResponse or ApplicationState.ApplicationStopped
+        || Error != ApplicationError.None;
 
     /// <summary>Gets whether the poll returned every gauge, so that a missing gauge no longer exists.</summary>
     public bool IsComplete => this == Ok || Message == NoticeMessage;

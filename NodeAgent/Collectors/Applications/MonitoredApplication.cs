@@ -1,3 +1,4 @@
+using ClusterMonitor.NodeAgent.Collectors.Applications.Kubernetes;
 using ClusterMonitor.NodeAgent.Collectors.Custom;
 using ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
 
@@ -24,7 +25,7 @@ internal sealed class MonitoredApplication : IDisposable
     private MetricDescriptor _clockMetric;
     private ImmutableArray<MetricDescriptor> _seriesDescriptors;
     private long _tick;
-    private (long Tick, long StartMs) _lastResult;
+    private (long Tick, long StartMs) _lastResult = (-1, 0);
     private long _pollStartMs;
     private long _pollStartTick;
     private long _nextPollTick;
@@ -47,6 +48,12 @@ internal sealed class MonitoredApplication : IDisposable
         _clockMetric = ReadClocks.ForApplication(target.Name, target.Interval);
         Target = target;
         Line = CreateLine(target.Addresses.FirstOrDefault()?.ToString() ?? "", "", context.Time.GetUtcNow().ToUnixTimeMilliseconds());
+        if (target.Type == KubernetesReader.Type)
+        {
+            // The first poll of a large cluster is slow. While this series has no value, the seed keeps the cluster's alerts open.
+            _series.ApplyValues(0, [new CustomMetricSource(target.Name, [new CustomMetricValue(_upMetric, double.NaN)])]);
+            Descriptors = _series.Descriptors.Add(_clockMetric);
+        }
     }
 
     public ApplicationTarget Target { get; private set; }
@@ -69,7 +76,7 @@ internal sealed class MonitoredApplication : IDisposable
     /// <summary>Gets the workloads and nodes from the last successful poll of a Kubernetes cluster.</summary>
     public IReadOnlyList<WorkloadLine> KubernetesObjects { get; private set; } = [];
 
-    /// <summary>Gets the series followed by their read clock, or nothing before the first poll.</summary>
+    /// <summary>Gets the series followed by their read clock. The array can be empty before the first poll.</summary>
     public ImmutableArray<MetricDescriptor> Descriptors { get; private set; } = [];
 
     /// <summary>Gets the poll in progress, or a completed task if there is none.</summary>

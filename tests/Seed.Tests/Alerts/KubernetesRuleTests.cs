@@ -73,6 +73,26 @@ public sealed class KubernetesRuleTests
         Assert.Equal(AlertState.Resolved, _scenario.SetOnlyMetric("a", Up, 1).Advance(5).Sweep().GetAlert("a1").State);
     }
 
+    [Fact]
+    public void A_failure_without_a_value_keeps_its_alert_open()
+    {
+        Report(1, "BackoffLimitExceeded", "job.failed").Advance(10);
+        _scenario.SetOnlyMetric("a", Up, MetricValue.Missing).Advance(100).Sweep();
+
+        var alert = Report(MetricValue.Missing, "", "job.failed").Advance(400).Sweep().GetAlert("a1");
+        Assert.Equal(AlertState.Unknown, alert.State);
+        Assert.Contains("BackoffLimitExceeded", alert.Text, StringComparison.Ordinal);
+        Assert.Equal(AlertState.Resolved, Report(0, "", "job.failed").Advance(5).GetAlert("a1").State);
+    }
+
+    [Fact]
+    public void The_series_limit_raises_a_Kubernetes_alert()
+    {
+        _scenario.SetOnlyMetric("a", CreateMetric("kubernetes.series.omitted", ("application", "prod")), 7).Advance(40);
+
+        Assert.Equal("kubernetes-series-omitted", Assert.Single(_scenario.EngineState.OpenAlerts.Values).Rule);
+    }
+
     private static MetricDescriptor CreateMetric(string name, params (string, string)[] attributes) =>
         MetricDescriptor.Of(name, "1", MetricKind.Gauge, 0, attributes);
 

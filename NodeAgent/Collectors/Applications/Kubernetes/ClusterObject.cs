@@ -52,8 +52,8 @@ internal sealed class ClusterObject(ObjectKey key, string state)
     /// <summary>Gets whether the running pods are needed to evaluate the workload.</summary>
     public bool NeedsPods => IsMissingReplicas || IsRollingOut || IsDeadlineExceeded;
 
-    /// <summary>Gets or sets a label selector that matches at least the pods of the workload.</summary>
-    public string Selector { get; set; } = "";
+    /// <summary>Gets or sets the labels that all pods of the workload have.</summary>
+    public (string Key, string Value)[] MatchLabels { get; set; } = [];
 
     public PodSummary? Pods { get; set; }
 
@@ -61,6 +61,12 @@ internal sealed class ClusterObject(ObjectKey key, string state)
 
     /// <summary>Gets the time at which the latest run of a CronJob finished.</summary>
     public DateTimeOffset LastFinishTime { get; private set; }
+
+    /// <summary>Gets or sets the last schedule time of a CronJob as of the first poll.</summary>
+    public DateTimeOffset? InitialScheduleTime { get; set; }
+
+    /// <summary>Gets whether a failed Job of this CronJob may have been deleted before the first poll.</summary>
+    public bool IsResultUnknown => InitialScheduleTime > LastFinishTime;
 
     public bool IsNodeNotReady { get; init; }
 

@@ -3,17 +3,17 @@ using System.Text.Json;
 namespace ClusterMonitor.NodeAgent.Collectors.Applications.Kubernetes;
 
 /// <summary>Reads the nodes and workloads of a cluster once, and attributes Jobs and pods to their workloads.</summary>
-/// <param name="failedJobs">The Jobs and CronJobs that were failing in the previous poll.</param>
-internal sealed class ClusterSnapshot(KubernetesClient client, DateTimeOffset now, IReadOnlyDictionary<ObjectKey, ClusterObject> failedJobs)
+/// <param name="previousJobs">The CronJobs whose result was failed or unknown in the previous poll, or null in the first poll.</param>
+internal sealed class ClusterSnapshot(KubernetesClient client, IReadOnlyDictionary<ObjectKey, ClusterObject>? previousJobs)
 {
-    /// <summary>If more workloads need their running pods, one list of all pods replaces the individual requests.</summary>
-    private const int MaxPodQueries = 20;
+    /// <summary>The largest number of pods that Kubernetes supports in a cluster.</summary>
+    private const int MaxPendingPods = 150_000;
 
     private const string PendingQuery = "fieldSelector=status.phase%3DPending";
-    private const string RunningOrFailedQuery = "fieldSelector=status.phase!%3DPending,status.phase!%3DSucceeded";
 
     private readonly Dictionary<ObjectKey, ClusterObject> _objects = [];
     private readonly Dictionary<ObjectKey, ClusterObject> _cronJobsByActiveJob = [];
+    private readonly Dictionary<string, string> _namespaceNames = [];
 
     public IReadOnlyCollection<ClusterObject> Objects => _objects.Values;
 
@@ -23,7 +23,7 @@ internal sealed class ClusterSnapshot(KubernetesClient client, DateTimeOffset no
     {
         (string Path, Func<JsonElement, ClusterObject?> Parse)[] collections =
         [
-            ("api/v1/nodes", item => ObjectParser.ParseNode(item, now)),
+            ("api/v1/nodes", item => ObjectParser.ParseNode(item, client.ServerTime)),
             ("apis/apps/v1/deployments", item => ObjectParser.ParseWorkload(item, ObjectKey.Deployment)),
             ("apis/apps/v1/statefulsets", item => ObjectParser.ParseWorkload(item, ObjectKey.StatefulSet)),
             ("apis/apps/v1/daemonsets", item => ObjectParser.ParseWorkload(item, ObjectKey.DaemonSet)),
@@ -40,25 +40,13 @@ internal sealed class ClusterSnapshot(KubernetesClient client, DateTimeOffset no
             KubernetesClient.EnsureWithinLimit(_objects.Count, "workloads and nodes");
         }
 
-        var namespaces = await client.ListAsync("api/v1/pods", PendingQuery, AddPendingPod, cancellationToken).ConfigureAwait(false);
+        var namespaces = await client.ListAsync("api/v1/pods", PendingQuery, AddPendingPod, MaxPendingPods, cancellationToken)
+            .ConfigureAwait(false);
         PendingPodsByNamespace = namespaces.CountBy(name => name).ToDictionary();
-        foreach (var (path, query) in GetPodQueries())
+        foreach (var (path, query) in PodQueries.Create(Objects.Where(item => item.NeedsPods)))
         {
             await client.ForEachAsync(path, query, AddRunningOrFailedPod, cancellationToken).ConfigureAwait(false);
         }
-    }
-
-    private List<(string Path, string Query)> GetPodQueries()
-    {
-        var workloads = _objects.Values.Where(item => item.NeedsPods).ToList();
-        if (workloads.Count > MaxPodQueries)
-        {
-            return [("api/v1/pods", RunningOrFailedQuery)];
-        }
-
-        return workloads.ConvertAll(workload => (
-            $"api/v1/namespaces/{Uri.EscapeDataString(workload.Key.Namespace)}/pods",
-            $"{RunningOrFailedQuery}&labelSelector={Uri.EscapeDataString(workload.Selector)}"));
     }
 
     /// <summary>Restores the result of the last run, whose Job may have been removed by a TTL or a history limit.</summary>
@@ -67,9 +55,14 @@ internal sealed class ClusterSnapshot(KubernetesClient client, DateTimeOffset no
         var key = ObjectParser.GetKey(item, ObjectKey.CronJob);
         var cronJob = new ClusterObject(key, item.Get("spec").IsTrue("suspend") ? "suspended" : "scheduled");
         cronJob.RecordRun(item.Get("status").GetTime("lastSuccessfulTime"), hasFailed: false, reason: "");
-        if (failedJobs.TryGetValue(key, out var previous))
+        if (previousJobs is null)
         {
-            cronJob.RecordRun(previous.LastFinishTime, hasFailed: true, previous.Reason);
+            cronJob.InitialScheduleTime = item.Get("status").GetTime("lastScheduleTime");
+        }
+        else if (previousJobs.TryGetValue(key, out var previous))
+        {
+            cronJob.InitialScheduleTime = previous.InitialScheduleTime;
+            cronJob.RecordRun(previous.LastFinishTime, previous.HasJobFailed, previous.Reason);
         }
 
         return cronJob;
@@ -126,14 +119,14 @@ internal sealed class ClusterSnapshot(KubernetesClient client, DateTimeOffset no
         var shouldRun = !spec.IsTrue("suspend") && spec.GetNumber("parallelism") > 0;
         var podCount = status.GetNumber("active") + status.GetNumber("succeeded") + status.GetNumber("failed")
             + status.GetNumber("terminating");
-        if (shouldRun && podCount == 0 && now - status.GetTime("startTime") > PodState.StartupTime)
+        if (shouldRun && podCount == 0 && client.ServerTime - status.GetTime("startTime") > PodState.StartupTime)
         {
             workload.Pods ??= new PodSummary();
             workload.Pods.Add(new PodState(PodHealth.Pending, "no pod was created; see the events of the Job"), creationTime: default);
         }
     }
 
-    /// <summary>Returns the namespace of the pod.</summary>
+    /// <summary>Returns the namespace of the pod. The string is shared to save memory.</summary>
     private string AddPendingPod(JsonElement pod)
     {
         var podKey = ObjectParser.GetKey(pod, "Pod");
@@ -141,14 +134,16 @@ internal sealed class ClusterSnapshot(KubernetesClient client, DateTimeOffset no
         {
             AddPod(workload, pod);
         }
-        else if (PodState.Parse(pod, workload: null, node: null, now) is { Health: PodHealth.Pending })
+        else if (PodState.Parse(pod, workload: null, node: null, client.ServerTime) is { Health: PodHealth.Pending })
         {
             var key = ObjectKey.ForStandalonePods(podKey.Namespace);
             _objects.TryAdd(key, new ClusterObject(key, "progressing"));
             AddPod(_objects[key], pod, $" (pod {podKey.Name})");
         }
 
-        return podKey.Namespace;
+        _namespaceNames.TryAdd(podKey.Namespace, podKey.Namespace);
+        KubernetesClient.EnsureWithinLimit(_namespaceNames.Count, "namespaces");
+        return _namespaceNames[podKey.Namespace];
     }
 
     private void AddRunningOrFailedPod(JsonElement pod)
@@ -163,7 +158,7 @@ internal sealed class ClusterSnapshot(KubernetesClient client, DateTimeOffset no
     {
         var nodeName = pod.Get("spec").GetText("nodeName");
         var node = _objects.GetValueOrDefault(new ObjectKey("", ObjectKey.Node, nodeName));
-        if (PodState.Parse(pod, workload, node, now) is not { } state)
+        if (PodState.Parse(pod, workload, node, client.ServerTime) is not { } state)
         {
             return;
         }

@@ -11,7 +11,11 @@ internal sealed class FailureTracker
     private readonly Dictionary<(ObjectKey Key, FailureType Type), TimeSpan> _lastActiveTimes = [];
     private Dictionary<(ObjectKey Key, FailureType Type), (TimeSpan Start, TimeSpan Delay)> _pending = [];
     private HashSet<(ObjectKey Key, FailureType Type)> _active = [];
+    private HashSet<(ObjectKey Key, FailureType Type)> _unknown = [];
     private bool _isFirstPoll = true;
+
+    /// <summary>Gets the conditions that have been pending since the first poll, and may have been reported before a restart.</summary>
+    public IEnumerable<(ObjectKey Key, FailureType Type)> Unknown => _unknown;
 
     /// <summary>Gets the failures that ended in the last hour, including those of deleted objects, most recent first.</summary>
     public IEnumerable<(ObjectKey Key, FailureType Type)> Resolved =>
@@ -54,8 +58,10 @@ internal sealed class FailureTracker
             }
         }
 
+        var previousUnknown = _unknown;
+        _unknown = [.. _pending.Keys.Where(failure => _isFirstPoll || previousUnknown.Contains(failure))];
         _isFirstPoll = false;
-        foreach (var failure in previousActive)
+        foreach (var failure in previousActive.Concat(previousUnknown.Except(_unknown)))
         {
             _lastActiveTimes[failure] = elapsed;
         }

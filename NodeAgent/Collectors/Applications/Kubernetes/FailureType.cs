@@ -18,11 +18,21 @@ internal sealed record FailureType(string Metric, string State, Func<ClusterObje
     public static ImmutableArray<FailureType> All { get; } =
     [
         new("kubernetes.node.not_ready", "not ready", (node, _) => GetNodeDelay(node)),
-        new("kubernetes.job.failed", "failed", (job, _) => job.HasJobFailed ? TimeSpan.Zero : null),
+        new("kubernetes.job.failed", "failed", (job, _) => GetJobDelay(job)),
         new("kubernetes.workload.unavailable", "unavailable", GetUnavailableDelay),
         new("kubernetes.workload.pods_pending", "pods pending", (item, _) => item.Pods?.Health == PodHealth.Pending ? DefaultDelay : null),
         new("kubernetes.workload.rollout_stuck", "rollout stuck", GetRolloutDelay),
     ];
+
+    private static TimeSpan? GetJobDelay(ClusterObject job)
+    {
+        if (job.HasJobFailed)
+        {
+            return TimeSpan.Zero;
+        }
+
+        return job.IsResultUnknown ? TimeSpan.MaxValue : null;
+    }
 
     private static TimeSpan? GetNodeDelay(ClusterObject node)
     {

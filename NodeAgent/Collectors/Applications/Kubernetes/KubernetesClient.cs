@@ -18,6 +18,7 @@ internal sealed class KubernetesClient : IDisposable
     private readonly TimeProvider _time;
     private readonly string _baseUrl;
     private (long Timestamp, TimeSpan Duration) _throttle;
+    private TimeSpan _clockSkew;
 
     public KubernetesClient(ApplicationTarget target, ApplicationContext context)
     {
@@ -27,6 +28,9 @@ internal sealed class KubernetesClient : IDisposable
         _http = new ApplicationHttpClient(target, context);
         _http.Headers.TryAddWithoutValidation("Accept", "application/json");
     }
+
+    /// <summary>Gets the current time on the API server, which is the reference for the timestamps of objects.</summary>
+    public DateTimeOffset ServerTime => _time.GetUtcNow() + _clockSkew;
 
     /// <summary>Creates a client for the API server of the pod in which the agent runs.</summary>
     /// <exception cref="ApplicationStatusException">The agent is not running in a pod.</exception>
@@ -41,7 +45,11 @@ internal sealed class KubernetesClient : IDisposable
     /// <param name="query">Escaped query parameters, or an empty string.</param>
     /// <param name="select">Converts an item, or returns null to skip it. The element is valid only during the call.</param>
     /// <exception cref="ApplicationStatusException">The server rejected a request, or the list is invalid or too long.</exception>
-    public async Task<List<T>> ListAsync<T>(string path, string query, Func<JsonElement, T?> select, CancellationToken cancellationToken)
+    public Task<List<T>> ListAsync<T>(string path, string query, Func<JsonElement, T?> select, CancellationToken cancellationToken)
+        where T : class => ListAsync(path, query, select, MaxItems, cancellationToken);
+
+    public async Task<List<T>> ListAsync<T>(
+        string path, string query, Func<JsonElement, T?> select, int maxItems, CancellationToken cancellationToken)
         where T : class
     {
         var resource = path[(path.LastIndexOf('/') + 1)..];
@@ -62,6 +70,7 @@ internal sealed class KubernetesClient : IDisposable
             }
 
             EnsureSuccess(response, resource);
+            _clockSkew = (response.Headers.Date - TimeProvider.System.GetUtcNow()) ?? TimeSpan.Zero;
             continueToken = await ReadPageAsync(response, resource, AddItem, cancellationToken).ConfigureAwait(false);
             if (continueToken.Length == 0)
             {
@@ -74,7 +83,7 @@ internal sealed class KubernetesClient : IDisposable
             if (select(element) is { } item)
             {
                 items.Add(item);
-                EnsureWithinLimit(items.Count, resource);
+                EnsureWithinLimit(items.Count, resource, maxItems);
             }
         }
     }
@@ -91,13 +100,13 @@ internal sealed class KubernetesClient : IDisposable
         }
     }
 
-    /// <exception cref="ApplicationStatusException">The count exceeds <see cref="MaxItems"/>.</exception>
-    public static void EnsureWithinLimit(int count, string resource)
+    /// <exception cref="ApplicationStatusException">The count exceeds the limit.</exception>
+    public static void EnsureWithinLimit(int count, string resource, int limit = MaxItems)
     {
-        if (count > MaxItems)
+        if (count > limit)
         {
             throw new ApplicationStatusException(ApplicationStatus.InvalidResponse(
-                $"the cluster exceeds the limit of {MaxItems} {resource}", ApplicationError.TooManyObjects));
+                $"the cluster exceeds the limit of {limit} {resource}", ApplicationError.TooManyObjects));
         }
     }
 
@@ -191,16 +200,14 @@ internal sealed class KubernetesClient : IDisposable
             HttpStatusCode.Forbidden => ApplicationStatus.LoginRefused(
                 $"HTTP 403; no permission to list {resource}; check the token and apply packaging/kubernetes/rbac.yaml"),
             HttpStatusCode.NotFound => ApplicationStatus.InvalidResponse(
-                $"HTTP 404 for the list of {resource}; check that the URL is a Kubernetes API server",
-                (ApplicationError)response.StatusCode),
+                $"HTTP 404 for the list of {resource}; check that the URL is a Kubernetes API server"),
             HttpStatusCode.Gone => ApplicationStatus.InvalidResponse(
-                $"HTTP 410; the list of {resource} expired {MaxAttempts} times before its last page",
-                (ApplicationError)response.StatusCode),
+                $"HTTP 410; the list of {resource} expired {MaxAttempts} times before its last page"),
             _ => null,
         };
         if (status is not null)
         {
-            throw new ApplicationStatusException(status);
+            throw new ApplicationStatusException(status with { Error = (ApplicationError)response.StatusCode });
         }
 
         _http.EnsureSuccess(response);

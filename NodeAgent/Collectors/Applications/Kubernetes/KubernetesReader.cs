@@ -13,10 +13,13 @@ internal sealed class KubernetesReader(ApplicationTarget target, ApplicationCont
     /// <summary>Each reason is a series, so a message that keeps changing is updated only at this interval.</summary>
     private static readonly TimeSpan ReasonInterval = TimeSpan.FromMinutes(5);
 
+    /// <summary>Extends the interval in a large outage, so that updates use under a tenth of the hourly limit for new series.</summary>
+    private static readonly TimeSpan ReasonIntervalPerObject = TimeSpan.FromSeconds(2);
+
     private readonly KubernetesClient _client = new(target, context);
     private readonly FailureTracker _failures = new();
     private Dictionary<ObjectKey, ReportedReason> _reasons = [];
-    private Dictionary<ObjectKey, ClusterObject> _failedJobs = [];
+    private Dictionary<ObjectKey, ClusterObject>? _previousJobs;
 
     public static ApplicationType Type { get; } =
         new("kubernetes", AddressFormats.Url, (target, context) => new KubernetesReader(target, context))
@@ -27,30 +30,33 @@ internal sealed class KubernetesReader(ApplicationTarget target, ApplicationCont
 
     public async Task ReadAsync(ApplicationReading reading, CancellationToken cancellationToken)
     {
-        var now = context.Time.GetUtcNow();
         var elapsed = context.Time.GetElapsedTime(0);
-        var cluster = new ClusterSnapshot(_client, now, _failedJobs);
+        var cluster = new ClusterSnapshot(_client, _previousJobs);
         try
         {
             await cluster.LoadAsync(cancellationToken).ConfigureAwait(false);
         }
-        catch (ApplicationStatusException e) when (e.Status.State == ApplicationState.ApplicationLoginRefused)
+        catch (Exception e) when (ApplicationStatus.FromException(e) is { State: ApplicationState.ApplicationLoginRefused } status)
         {
             // Kubernetes does not lock accounts, and the login backoff would delay recovery by up to an hour.
-            reading.Status = e.Status;
+            // The error code marks the application as down, because no workload is monitored.
+            var error = status.IsSecretError ? ApplicationError.CredentialsUnreadable : status.Error;
+            reading.Status = ApplicationStatus.LoginRefused(status.Message) with { Error = error };
             return;
         }
 
-        _failedJobs = cluster.Objects.Where(item => item.HasJobFailed).ToDictionary(item => item.Key);
-        _failures.Update(cluster.Objects, now, elapsed);
+        _previousJobs = cluster.Objects.Where(item => item.Key.Kind == ObjectKey.CronJob && (item.HasJobFailed || item.IsResultUnknown))
+            .ToDictionary(item => item.Key);
+        _failures.Update(cluster.Objects, _client.ServerTime, elapsed);
+        UpdateReasons(cluster, elapsed);
         reading.KubernetesObjects = [.. cluster.Objects.Select(CreateLine)];
 
         // Failures are added first, so that they still raise alerts in a cluster that exceeds the series limit.
         var series = new SeriesWriter(reading, target.Name);
-        AddFailures(series, cluster, elapsed);
+        AddFailures(series);
         AddNamespaces(series, cluster);
         AddObjects(series, cluster);
-        reading.AddOmittedSeries(series.OmittedCount);
+        reading.AddGauge("kubernetes.series.omitted", "{series}", series.OmittedCount);
         if (series.OmittedCount > 0)
         {
             reading.Status = ApplicationStatus.Ok with
@@ -102,8 +108,9 @@ internal sealed class KubernetesReader(ApplicationTarget target, ApplicationCont
         }
     }
 
-    private void AddFailures(SeriesWriter series, ClusterSnapshot cluster, TimeSpan elapsed)
+    private void UpdateReasons(ClusterSnapshot cluster, TimeSpan elapsed)
     {
+        var interval = TimeSpan.FromTicks(Math.Max(ReasonInterval.Ticks, ReasonIntervalPerObject.Ticks * _reasons.Count));
         var previousReasons = _reasons;
         _reasons = [];
         foreach (var item in cluster.Objects)
@@ -114,17 +121,28 @@ internal sealed class KubernetesReader(ApplicationTarget target, ApplicationCont
                 continue;
             }
 
-            foreach (var failure in failures)
-            {
-                series.Add(failure.Metric, "1", 1, item.Key.GetAttributes());
-            }
-
             var text = GetReason(item, isFailing: true);
             var previous = previousReasons.GetValueOrDefault(item.Key);
             _reasons[item.Key] = previous is not null && previous.Failures.SequenceEqual(failures)
-                && (previous.Text == text || elapsed - previous.Since < ReasonInterval)
+                && (previous.Text == text || elapsed - previous.Since < interval)
                 ? previous
                 : new ReportedReason(text, failures, elapsed);
+        }
+    }
+
+    private void AddFailures(SeriesWriter series)
+    {
+        // The most severe failure of every object comes first, because it inhibits the others.
+        var failures = _reasons.SelectMany(entry => entry.Value.Failures.Select((type, rank) => (entry.Key, Type: type, Rank: rank)));
+        foreach (var (key, type, _) in failures.OrderBy(failure => failure.Rank))
+        {
+            series.Add(type.Metric, "1", 1, key.GetAttributes());
+        }
+
+        // A series without a value neither raises nor resolves an alert.
+        foreach (var (key, type) in _failures.Unknown)
+        {
+            series.Add(type.Metric, "1", double.NaN, key.GetAttributes());
         }
 
         foreach (var (key, reason) in _reasons)
@@ -179,8 +197,14 @@ internal sealed class KubernetesReader(ApplicationTarget target, ApplicationCont
 
         public int OmittedCount { get; private set; }
 
-        public void Add(string name, string unit, int value, params ReadOnlySpan<(string Key, string Value)> attributes)
+        public void Add(string name, string unit, double value, params ReadOnlySpan<(string Key, string Value)> attributes)
         {
+            if (OmittedCount > 0)
+            {
+                OmittedCount++;
+                return;
+            }
+
             var metric = MetricDescriptor.Of(
                 name, unit, MetricKind.Gauge, 0, [(ApplicationReading.ApplicationAttribute, application), .. attributes]);
             _size += SeriesSize.Measure(metric);

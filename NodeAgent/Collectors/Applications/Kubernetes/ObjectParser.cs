@@ -69,7 +69,7 @@ internal static class ObjectParser
         };
         if (workload.NeedsPods && spec.Get("selector").Get("matchLabels") is { ValueKind: JsonValueKind.Object } labels)
         {
-            workload.Selector = string.Join(',', labels.EnumerateObject().Select(label => $"{label.Name}={label.Value}"));
+            workload.MatchLabels = [.. labels.EnumerateObject().Select(label => (label.Name, label.Value.ToString()))];
         }
 
         if (desired == 0)

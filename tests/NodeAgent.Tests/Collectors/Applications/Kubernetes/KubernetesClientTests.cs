@@ -29,7 +29,9 @@ public sealed class KubernetesClientTests
         Assert.Contains(message, cluster.Lines[0].Output, StringComparison.Ordinal);
         Assert.Equal("stale", cluster.Lines[1].State);
         Assert.Equal(double.NaN, cluster.Agent.GetValue(Unavailable));
-        Assert.True(cluster.Agent.GetValue("application.up") == 0 || cluster.Agent.Collector.Errors.Count == 1);
+        Assert.Equal(0, cluster.Agent.GetValue("application.up"));
+        Assert.Equal(body.Length == 0 ? $"HTTP {status[..3]}" : "invalid response", cluster.Agent.Reason);
+        Assert.Empty(cluster.Agent.Collector.Errors);
 
         cluster.Intercept = null;
         await cluster.PollAsync();
@@ -67,7 +69,7 @@ public sealed class KubernetesClientTests
         string[] workloads = [.. Enumerable.Range(0, 5000).Select(i => CreateObject($"app-{i}")), CreateObject("web", "'replicas':1")];
         cluster.Set("deployments", workloads);
         await cluster.PollAsync();
-        Assert.Equal((1, 7), (cluster.Agent.GetValue(Unavailable), cluster.Agent.GetValue("application.series.omitted")));
+        Assert.Equal((1, 7), (cluster.Agent.GetValue(Unavailable), cluster.Agent.GetValue("kubernetes.series.omitted")));
         Assert.StartsWith("7 series omitted", cluster.Lines[0].Output, StringComparison.Ordinal);
         Assert.Equal(workloads.Length + 1, cluster.Lines.Count);
 
@@ -75,6 +77,81 @@ public sealed class KubernetesClientTests
         await cluster.PollAsync();
         Assert.Equal("object limit exceeded", cluster.Agent.Reason);
         Assert.Equal(double.NaN, cluster.Agent.GetValue(Unavailable));
+    }
+
+    [Fact]
+    public async Task An_unreadable_token_is_an_outage()
+    {
+        await using var cluster = new FakeCluster();
+        using var agent = new ApplicationHarness($"cluster {{ kubernetes = \"{cluster.Server.Url}\", token = \"file:/nonexistent\" }}");
+        await agent.TickAsync(2);
+        Assert.Equal((0, "credentials unreadable"), (agent.GetValue("application.up"), agent.Reason));
+    }
+
+    [Theory]
+    [InlineData(-1, 10, "pods pending")]
+    [InlineData(1, 0, "")]
+    public async Task The_age_of_a_pod_is_measured_with_the_clock_of_the_API_server(int aheadHours, int ageMinutes, string state)
+    {
+        await using var cluster = new FakeCluster();
+        var now = TimeProvider.System.GetUtcNow();
+        var serverTime = now.AddHours(-aheadHours);
+        cluster.Agent.Clock.Advance(now - cluster.Agent.Clock.GetUtcNow());
+        var pod = CreateObject("a", "", "'phase':'Pending'", $"'creationTimestamp':'{serverTime.AddMinutes(-ageMinutes):O}'");
+        cluster.Intercept = target =>
+            ($"200 OK\r\nDate: {serverTime:R}", CreatePage(target.Contains("/pods", StringComparison.Ordinal) ? [pod] : []).Body);
+        await cluster.PollAsync();
+        Assert.Equal(state, string.Concat(cluster.Lines.Select(line => line.State)));
+    }
+
+    [Fact]
+    public async Task Pending_pods_do_not_count_toward_the_object_limit()
+    {
+        await using var cluster = new FakeCluster();
+        cluster.Set("pods", [.. Enumerable.Repeat(CreateObject("a", "", "'phase':'Pending'"), 10_001)]);
+        await cluster.PollAsync();
+        Assert.Equal(10_001, cluster.Agent.GetValue("kubernetes.namespace.pending_pods"));
+    }
+
+    [Fact]
+    public async Task Every_failing_workload_is_reported_before_any_second_failure()
+    {
+        const string TimedOut = "'conditions':[{'type':'Progressing','reason':'ProgressDeadlineExceeded'}]";
+        await using var cluster = new FakeCluster();
+        cluster.Set("deployments", [.. Enumerable.Range(0, 5100).Select(i => CreateObject($"app-{i}", "'replicas':1", TimedOut))]);
+        await cluster.PollAsync();
+        Assert.Equal(5100, cluster.Agent.Schema.Descriptors.Count(metric => metric.Name == Unavailable));
+    }
+
+    [Fact]
+    public async Task Reasons_are_updated_less_often_in_a_large_outage()
+    {
+        await using var cluster = new FakeCluster();
+        var schemas = new List<MetricSchema>();
+        for (var desired = 1; desired <= 3; desired++)
+        {
+            cluster.Set("deployments", [.. Enumerable.Range(0, 300).Select(i => CreateObject($"app-{i}", $"'replicas':{desired}"))]);
+            cluster.Agent.Clock.Advance(TimeSpan.FromMinutes(6));
+            await cluster.PollAsync();
+            schemas.Add(cluster.Agent.Schema);
+        }
+
+        Assert.Equal(schemas[0].Hash, schemas[1].Hash);
+        Assert.Equal(1, cluster.Agent.GetValue("kubernetes.reason", "app-0", "0 of 3 replicas available"));
+    }
+
+    [Fact]
+    public void Workloads_share_a_pod_query_if_they_have_the_same_namespace_and_label_keys()
+    {
+        var queries = PodQueries.Create(
+            [Create("shop", "app", "a"), Create("shop", "app", "b"), Create("shop", "name", "c"), Create("ci", "app", "d")]);
+        Assert.Equal(
+            ["shop: app in (a,b)", "shop: name in (c)", "ci: app in (d)"],
+            queries.Select(query => $"{query.Path.Split('/')[3]}: {Uri.UnescapeDataString(query.Query.Split('=')[^1])}"));
+        Assert.Equal("api/v1/pods", Assert.Single(PodQueries.Create(Enumerable.Range(0, 101).Select(i => Create($"n{i}", "a", "b")))).Path);
+
+        static ClusterObject Create(string @namespace, string label, string name) =>
+            new(new ObjectKey(@namespace, ObjectKey.Deployment, name), "") { MatchLabels = [(label, name)] };
     }
 
     [Fact]

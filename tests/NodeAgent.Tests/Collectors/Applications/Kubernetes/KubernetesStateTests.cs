@@ -147,6 +147,31 @@ public sealed class KubernetesStateTests
     }
 
     [Fact]
+    public async Task After_a_restart_a_possible_failure_has_no_value_until_it_ends()
+    {
+        string[] metrics = [Unavailable, "kubernetes.node.not_ready", "kubernetes.job.failed"];
+        await using var cluster = new FakeCluster();
+        cluster.Set("nodes", CreateNode("Unknown", "'unschedulable':true"));
+        cluster.Set("deployments", CreateObject("web", "'replicas':2", "'availableReplicas':1"));
+        cluster.Set("pods", CreatePod(Creating, cluster.Now));
+        cluster.Set("cronjobs", CreateObject("backup", "", $"'lastSuccessfulTime':'{LongAgo}','lastScheduleTime':'{cluster.Now}'"));
+        await cluster.Agent.TickAsync(1);
+        Assert.Equal(double.NaN, cluster.Agent.GetValue("application.up"));
+
+        await cluster.Agent.TickAsync(1);
+        await cluster.PollAsync(3);
+        var finishTime = cluster.Now;
+        await cluster.PollAsync();
+        Assert.All(metrics, metric => Assert.Equal(double.NaN, cluster.Agent.GetValue(metric)));
+
+        cluster.Set("nodes");
+        cluster.Set("deployments", CreateObject("web", "'replicas':2", "'availableReplicas':2"));
+        cluster.Set("cronjobs", CreateObject("backup", "", $"'lastSuccessfulTime':'{finishTime}','lastScheduleTime':'{cluster.Now}'"));
+        await cluster.PollAsync();
+        Assert.All(metrics, metric => Assert.Equal(0, cluster.Agent.GetValue(metric)));
+    }
+
+    [Fact]
     public async Task Standalone_pods_share_one_series_per_namespace()
     {
         await using var cluster = new FakeCluster();
