@@ -84,10 +84,11 @@ public sealed class ProgramLog : IDisposable
         var level = entry.LogLevel();
         var isRemoting = entry.LogSource.Contains("endpointManager", StringComparison.Ordinal)
             || entry.LogSource.StartsWith("remoting", StringComparison.Ordinal);
+        var isAssociationFailure = entry.Cause?.GetType() is { Namespace: "Akka.Remote", Name: not "OversizedPayloadException" };
         var isInternal = entry.LogClass == typeof(CoordinatedShutdown)
             || (level < LogLevel.ErrorLevel && IsSeedClusterNamespace(entry.LogClass.Namespace ?? ""))
             || IsUnreachableMemberWarning(entry)
-            || (isRemoting && (level < LogLevel.ErrorLevel || entry.Cause?.GetType().Namespace == "Akka.Remote"));
+            || (isRemoting && (level < LogLevel.ErrorLevel || isAssociationFailure));
         return isInternal ? LogLevel.DebugLevel : level;
     }
 

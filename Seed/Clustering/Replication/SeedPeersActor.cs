@@ -45,6 +45,7 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
         _startTimestamp = clock.GetTimestamp();
         var maxFrameBytes = Context.System.Settings.Config.GetInt(LinkSettings.Section + ".maximum-frame-size");
         _replicator = new ConfigReplicator(dependencies.Config, maxFrameBytes, clock, SendToPeer, RaiseWarning);
+        var chunker = new AlertMessageChunker(maxFrameBytes);
         Receive<ConfigStoreChanged>(_replicator.OnLocalChange);
         ReceiveFromPeers<ConfigEntriesChanged>((_, message) => _replicator.Handle(message));
         ReceiveFromPeers<ConfigSyncRequest>(_replicator.Handle);
@@ -66,14 +67,23 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
         {
             foreach (var peer in _activePeers.Values.Where(p => message.TargetSeed is null || message.TargetSeed == p.Name))
             {
-                peer.Actor.Tell(message.Message, Self);
+                foreach (var chunk in chunker.Split(message.Message))
+                {
+                    peer.Actor.Tell(chunk, Self);
+                }
             }
         });
         Receive<ChecksHashReported>(read => _checksHash = read.Hash);
         ForwardFromPeers<NodesSeen>(dependencies.Replicated?.Membership);
         ForwardFromPeers<OperatorsSaid>(dependencies.Replicated?.Membership);
         ForwardFromPeers<CertificatesNoted>(dependencies.Trust);
-        ForwardFromPeers<AlertsSaid>(dependencies.Replicated?.Alerts);
+        ReceiveFromPeers<AlertsSaid>((peer, chunk) =>
+        {
+            if (chunker.Reassemble(peer, chunk) is { } message)
+            {
+                dependencies.Replicated?.Alerts.Tell(new PeerMessage(peer, message), Self);
+            }
+        });
         ForwardFromPeers<AuditPull>(dependencies.Replicated?.Audit);
         ForwardFromPeers<AuditBatch>(dependencies.Replicated?.Audit);
     }
