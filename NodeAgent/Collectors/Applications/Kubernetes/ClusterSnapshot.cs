@@ -65,6 +65,16 @@ internal sealed class ClusterSnapshot(KubernetesClient client, IReadOnlyDictiona
             cronJob.RecordRun(previous.LastFinishTime, previous.HasJobFailed, previous.Reason);
         }
 
+        // A Job can fail and be deleted between two polls. If it still exists, its later finish time takes precedence.
+        var spec = item.Get("spec");
+        var deletesFailedJobs = spec.Get("jobTemplate").Get("spec").Get("ttlSecondsAfterFinished").ValueKind == JsonValueKind.Number
+            || (spec.Get("failedJobsHistoryLimit") is { ValueKind: JsonValueKind.Number } limit && limit.GetInt64() == 0);
+        var status = item.Get("status");
+        if (deletesFailedJobs && !status.GetItems("active").Any())
+        {
+            cronJob.RecordRun(status.GetTime("lastScheduleTime"), hasFailed: true, "the last Job was deleted without a recorded success");
+        }
+
         return cronJob;
     }
 
