@@ -17,6 +17,9 @@ internal sealed record EntryKind(string Name, string Command, string Example, pa
     /// <summary>Gets a function that maps the name of an added entry to a sentence that tells the user how to see the result.</summary>
     public Func<string, string>? GetNextStep { get; init; }
 
+    /// <summary>Gets a sentence that is appended to the error for an unknown name.</summary>
+    public string? NotFoundHint { get; init; }
+
     /// <summary>Gets a function that expands the shorthands in <c>KEY=VALUE</c> arguments.</summary>
     public Func<IEnumerable<EntryChange>, IEnumerable<EntryChange>> ExpandShorthands { get; init; } = changes => changes;
 }

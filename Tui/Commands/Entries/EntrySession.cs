@@ -157,7 +157,8 @@ internal sealed class EntrySession(CommandInvocation run, EntryKind kind, bool i
     /// <param name="error">The seed's error, which starts with <c>KIND/NAME</c> and may end with a spelling suggestion.</param>
     private string FormatNotFound(string error) =>
         (error.StartsWith($"{kind.Name}/", StringComparison.Ordinal) ? $"{kind.Noun} {error[(kind.Name.Length + 1)..]}" : error)
-            + $"{(error.EndsWith('?') ? " Run" : "; run")} `{UnifiedCli.Name} {kind.Command} list` to list {kind.Noun}s";
+            + $"{(error.EndsWith('?') ? " Run" : "; run")} `{UnifiedCli.Name} {kind.Command} list` to list {kind.Noun}s"
+            + (kind.NotFoundHint is { } hint ? $". {hint}" : "");
 
     private string FormatAlreadyExists(string name) =>
         $"{kind.Noun} {name} already exists; run `{UnifiedCli.Name} {kind.Command} edit {name} KEY=VALUE` to change it, "

@@ -10,6 +10,9 @@ internal sealed class ScrapeTargetCommands
     private static readonly EntryKind Kind = new(ScrapeTargetCatalog.Kind, "application", "interval=30s")
     {
         GetNextStep = _ => $"Run `{UnifiedCli.Name} application list` to see its status",
+        NotFoundHint = "Only scrape targets can be changed here; configure other applications in the node's agent.conf",
+        ExpandShorthands = changes =>
+            changes.Select(change => change.Path is ["url"] ? change with { Path = [ScrapeTargetCatalog.UrlKey] } : change),
     };
 
     private readonly EntryVerbs _verbs;
@@ -87,11 +90,19 @@ internal sealed class ScrapeTargetCommands
         return new EntryChange([key], new HoconArray([.. items.Select(item => new HoconScalar(item, quoted: true, default))], default));
     }
 
+    private static bool IsUrl(string text) =>
+        text.StartsWith("http://", StringComparison.Ordinal) || text.StartsWith("https://", StringComparison.Ordinal);
+
     private void AddAdd()
     {
         var url = new Argument<string>("URL") { Description = "Prometheus endpoint, as seen from each node" };
         _verbs.Add("add", "Add a scrape target", [_verbs.Name, url, .. CommonSymbols], session =>
         {
+            if (IsUrl(_verbs.GetName(session)))
+            {
+                throw new UsageError("specify the name before the URL");
+            }
+
             var body = EntryChange.ApplyAll(GetChanges(session, session.Run.Arguments.GetRequiredValue(url)), HoconObject.Empty);
             if (body.Find([ScrapeTargetCatalog.NodesKey]) is null)
             {
@@ -109,6 +120,11 @@ internal sealed class ScrapeTargetCommands
         _verbs.Add("edit", "Update a scrape target", [_verbs.Name, url, unset, .. CommonSymbols], async session =>
         {
             var arguments = session.Run.Arguments;
+            if ((arguments.GetValue(_verbs.Settings) ?? []).Any(IsUrl))
+            {
+                throw new UsageError("use --url to change the URL");
+            }
+
             List<EntryChange> changes =
                 [.. (arguments.GetValue(unset) ?? []).Select(EntryChange.Unset), .. GetChanges(session, arguments.GetValue(url))];
             if (changes.Count == 0)

@@ -23,6 +23,18 @@ public sealed class CommandErrorTests : UnifiedCliTestBase
     }
 
     [Fact]
+    public async Task Application_commands_change_only_scrape_targets()
+    {
+        await RunSuccessfullyAsync("application", "add", "shop", "http://old.invalid/", "--node", "web-1");
+        await RunSuccessfullyAsync("application", "edit", "shop", "url=http://new.invalid/");
+        var (_, output, _) = await RunAsync("application", "list", "--targets");
+        Assert.Contains("http://new.invalid/", output, StringComparison.Ordinal);
+
+        await RunSuccessfullyAsync("application", "remove", "shop");
+        Assert.Contains("agent.conf", (await RunAsync("application", "remove", "nginx")).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Restoring_an_invalid_file_does_not_create_the_data_directory()
     {
         var file = Path.Combine(Folder.Path, "notes.txt");
@@ -50,6 +62,8 @@ public sealed class CommandErrorTests : UnifiedCliTestBase
     [InlineData("node add --name web-*,db-*", "must be a single pattern")]
     [InlineData("node add --kubernetes prod-*", "such as prod")]
     [InlineData("node add --kubernetes prod --name web-*", "--name cannot be used with --kubernetes")]
+    [InlineData("application add http://shop.invalid/?token=hunter2 shop --node web-1", "the name before the URL")]
+    [InlineData("application edit shop http://shop.invalid/?token=hunter2", "use --url")]
     [InlineData("token create a\tb", "invalid user name")]
     [InlineData("check add https://shop.example/ headers={hunter2", "invalid list or object for headers")]
     public async Task Invalid_arguments_exit_with_the_usage_code_and_do_not_reveal_secrets(string line, string expected)
