@@ -94,10 +94,16 @@ internal sealed class TokenForm : Form
             {
                 if (response is ConfigItem item)
                 {
+                    var hadAddressField = _address.IsApplicable();
                     _listener = item;
 
                     // A stored entry replaces the default one, which is disabled, instead of inheriting from it.
                     _isLocalOnly &= !ConfigValueText.ParseBody(item.Body).IsEnabled();
+                    if (hadAddressField && !_address.IsApplicable())
+                    {
+                        FieldToFocus = _role;
+                    }
+
                     if (Message.IsSuccess is null)
                     {
                         Message = CreateInitialMessage(state);

@@ -16,6 +16,7 @@ internal static class KubernetesSetup
 
     public static string GetNamePattern(string cluster) => $"{cluster}-*";
 
+    /// <summary>The commands can be repeated. Unlike client-side apply, they do not copy the token into an annotation.</summary>
     /// <param name="joinCommand">A command that contains "HOST:PORT --token TOKEN".</param>
     public static string[] FormatCommands(string cluster, string joinCommand)
     {
@@ -25,7 +26,8 @@ internal static class KubernetesSetup
         [
             "kubectl apply -k packaging/kubernetes",
             $"kubectl -n clustermonitor create secret generic clustermonitor --from-literal=cluster={cluster} "
-                + $"--from-literal=seeds='{words[index - 1]}' --from-literal=token={words[index + 1]}",
+                + $"--from-literal=seeds='{words[index - 1]}' --from-literal=token={words[index + 1]} "
+                + "--dry-run=client -o yaml | kubectl apply --server-side -f -",
         ];
     }
 

@@ -89,7 +89,8 @@ public sealed class AccessCommandTests : UnifiedCliTestBase
     {
         var (_, output, error) = await RunAsync("node", "add", "--kubernetes", "prod");
 
-        Assert.Matches(@"^kubectl apply -k \S+\nkubectl .*=cluster=prod .*=seeds='127\.0\.0\.1:\d+' .*=token=cm1\.\S+$", output.Trim());
+        Assert.Matches(@"^kubectl apply -k \S+\nkubectl .*=cluster=prod .*=seeds='127\.0\.0\.1:\d+' .*=token=cm1\.\S+ --", output);
+        Assert.EndsWith(" --dry-run=client -o yaml | kubectl apply --server-side -f -", output.Trim(), StringComparison.Ordinal);
         Assert.Contains("kustomization.yaml", error, StringComparison.Ordinal);
         Assert.DoesNotContain("launch template", error, StringComparison.Ordinal);
         var token = Assert.Single(await ListAsync("join-token"));

@@ -245,6 +245,19 @@ public sealed class FormTests : WindowTestBase
     }
 
     [Fact]
+    public void The_token_form_focuses_the_role_if_the_seed_address_is_not_needed()
+    {
+        (_state.LiveFleet.Seed.Address, _state.LiveFleet.Seed.SupportsConfig) = ("127.0.0.1:4053", true);
+        Type("N");
+        Assert.Contains("Seed address", ScreenText);
+        Respond(GetActiveRequest<GetConfig>(), new ConfigItem { Source = ConfigItemSource.Store, Body = """{"address":"seed.example"}""" });
+
+        Type("    ");
+
+        Assert.Contains("[Kubernetes]", ScreenText);
+    }
+
+    [Fact]
     public void The_join_command_of_a_local_seed_has_the_address_that_it_listens_on()
     {
         (_state.LiveFleet.Seed.Address, _state.LiveFleet.Seed.SupportsConfig) = ("127.0.0.1:4053", true);

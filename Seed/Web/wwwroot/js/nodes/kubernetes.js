@@ -36,7 +36,8 @@ export function openKubernetesDialog() {
       h('p', {}, 'Then run these commands. The token is shown only once.'),
       renderCopyable('kubectl apply -k packaging/kubernetes\n'
         + `kubectl -n clustermonitor create secret generic clustermonitor --from-literal=cluster=${cluster} `
-        + `--from-literal=seeds='${address}' --from-literal=token=${token}`));
+        + `--from-literal=seeds='${address}' --from-literal=token=${token} `
+        + '--dry-run=client -o yaml | kubectl apply --server-side -f -'));
     if (loopback) {
       output.append(h('p', { class: 'notice warn' }, 'This address works only on the seed host. Allow remote agents first.'));
     }

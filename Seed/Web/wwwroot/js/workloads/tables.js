@@ -188,7 +188,8 @@ export function createWorkloadTable(kind, { showNode = false } = {}) {
   const body = h('tbody');
   const empty = h('p', { class: 'empty' }, 'Loading…');
   const table = h('table', { class: `workloads ${kind}`, hidden: true },
-    h('caption', { class: 'sr' }, `List of ${kind}, ${hasActions ? 'busiest' : 'failing'} first`),
+    h('caption', { class: 'sr' },
+      `List of ${kind === 'kubernetes' ? 'Kubernetes objects' : kind}, ${hasActions ? 'busiest' : 'failing'} first`),
     h('thead', {}, h('tr', {},
       columns.map(({ title, className }) => h('th', { class: className }, title)),
       hasActions && h('th', { class: 'fit' }, h('span', { class: 'sr' }, 'Actions')))),
