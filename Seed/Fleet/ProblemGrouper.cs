@@ -88,7 +88,12 @@ internal static partial class ProblemGrouper
     private static StatusProblem CreateProblem(
         List<Failure> failures, Dictionary<string, NodeStatus> nodes, Dictionary<string, int> hostedCheckCounts)
     {
-        var targets = failures.OrderBy(failure => failure.SinceMs).DistinctBy(failure => failure.Name).ToList();
+        // The node of a Kubernetes alert is the reader, which identifies the cluster but is not the subject of the problem.
+        var isKubernetes = KubernetesObjects.IsMetric(failures[0].Alert?.Metric);
+        var targets = failures
+            .OrderBy(failure => failure.SinceMs)
+            .DistinctBy(failure => (failure.Name, Cluster: isKubernetes ? failure.NodeId : ""))
+            .ToList();
         var named = targets.OrderBy(failure => failure.Name, NaturalOrder.Comparer).Take(MaxNames).ToList();
         var first = named[0];
         var text = ReasonFormatter.FormatCurrent(first.Text);
@@ -142,7 +147,7 @@ internal static partial class ProblemGrouper
             Silenced = first.Category == AlertCategory.Silenced,
             AlertId = first.Alert?.Id ?? "",
             AlertIds = { failures.Select(failure => failure.Alert?.Id).OfType<string>().Take(MaxAlertIds) },
-            NodeId = nodes.ContainsKey(first.NodeId) ? first.NodeId : "",
+            NodeId = !isKubernetes && nodes.ContainsKey(first.NodeId) ? first.NodeId : "",
         };
     }
 

@@ -23,6 +23,12 @@ internal static class NotificationBuilder
             return $"{prefix}: {single.Text}";
         }
 
+        // Workload names do not identify the cluster.
+        if (alerts.Count > 0 && alerts.All(a => KubernetesObjects.GetName(a) is not null && a.Node == alerts[0].Node))
+        {
+            prefix += $": {alerts[0].Node}";
+        }
+
         var rules = alerts.Select(a => a.Rule).Distinct(StringComparer.Ordinal).ToList();
         var nodes = alerts.Select(AlertTargets.GetTitle).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal).ToList();
         var nodeList = string.Join(", ", nodes.Take(MaxListedNodes))

@@ -12,9 +12,14 @@ internal sealed record ActionTarget(FleetRow Node, string Target)
 
     public string Name => Process is { } process ? $"process {process.Pid} ({process.Name}, user {process.User})" : Target;
 
-    /// <summary>Returns the unit or container that an alert refers to, or null if the alert's node is unknown to the seed.</summary>
+    /// <summary>Returns the unit or container that an alert refers to, or null if the alert is not about a known node.</summary>
     public static ActionTarget? From(AlertInfo alert, AppState state)
     {
+        if (KubernetesObjects.IsMetric(alert.Metric))
+        {
+            return null;
+        }
+
         var target = alert.Attributes.TryGetValue("unit", out var unit) ? unit
             : alert.Attributes.TryGetValue("container", out var container) ? FormatContainerTarget(container)
             : "";

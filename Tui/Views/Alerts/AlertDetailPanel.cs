@@ -11,7 +11,18 @@ internal static class AlertDetailPanel
 
         area = AlertMetricChart.Draw(screen, area.SplitTop(1).Below, alert, state, theme);
         var y = area.Y;
-        DrawLine(AlertText.GetText(alert), new Style(theme.Text).Bold);
+        var summary = AlertText.GetText(alert);
+
+        // The text ends with the reason, so it continues on the row that is reserved for an action.
+        if (alert.Actions.Count == 0 && summary.Length > area.Width - 2
+            && TextWrapper.Wrap(summary, area.Width - 2).FirstOrDefault() is { } firstLine
+            && summary.StartsWith(firstLine, StringComparison.Ordinal))
+        {
+            DrawLine(firstLine, new Style(theme.Text).Bold);
+            summary = summary[firstLine.Length..].TrimStart();
+        }
+
+        DrawLine(summary, new Style(theme.Text).Bold);
         DrawLine(FormatStatus(alert, state), new Style(theme.Text));
         DrawLine(FormatNotificationStatus(alert, state), new Style(theme.Text));
         if (alert.Actions is [.., var action])

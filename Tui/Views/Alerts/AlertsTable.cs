@@ -1,3 +1,5 @@
+using ClusterMonitor.Tui.Views.Workloads;
+
 namespace ClusterMonitor.Tui.Views.Alerts;
 
 internal sealed class AlertsTable
@@ -15,7 +17,7 @@ internal sealed class AlertsTable
             new("SINCE", 8, 8, 15, 2),
             (cell, alert, state) => cell.DrawText(FormatStartTime(cell, AlertList.GetStartMs(alert), state.Clock), cell.MutedStyle)
         },
-        { new("NODE", 8, 16, 26, 0), (cell, alert, _) => cell.DrawText(KubernetesObjects.GetName(alert) ?? alert.Node, cell.NameStyle) },
+        { new("TARGET", 8, 16, 26, 0), DrawTarget },
         {
             new("SUMMARY", 20, 70, 400, 1),
             (cell, alert, _) => cell.DrawText(FormatSummary(alert), alert.State == AlertState.Firing ? cell.DefaultStyle : cell.MutedStyle)
@@ -40,6 +42,18 @@ internal sealed class AlertsTable
     {
         var color = state.IsStale ? cell.Theme.Muted : AlertColors.GetColor(alert, cell.Theme);
         cell.Screen.Put(cell.Position.X, cell.Y, AlertColors.GetGlyph(alert.Severity), cell.GetStyle(color).Bold);
+    }
+
+    private static void DrawTarget(TableCell cell, AlertInfo alert, AppState state)
+    {
+        if (KubernetesObjects.GetName(alert) is { } name)
+        {
+            KubernetesView.DrawName(cell, name);
+        }
+        else
+        {
+            cell.DrawText(alert.Node, cell.NameStyle);
+        }
     }
 
     private static ReadOnlySpan<char> FormatStartTime(TableCell cell, long timeMs, Clock clock) =>

@@ -1,8 +1,8 @@
 using ClusterMonitor.Tui.Forms;
 using ClusterMonitor.Tui.Views.Actions;
 using ClusterMonitor.Tui.Views.Changes;
-using Terminal.Gui.Drawing;
 using ClusterMonitor.Tui.Views.Workloads;
+using Terminal.Gui.Drawing;
 
 namespace ClusterMonitor.Tui.Views.Alerts;
 
@@ -39,7 +39,10 @@ internal sealed class AlertsView : IView
             {
                 "open the node or check, live or at the alert time",
                 new(Key.Enter, "open", 1, state => OpenNode(state, atAlertTime: false)) { IsVisible = CanOpen },
-                new('t', "node history", 9, state => OpenNode(state, atAlertTime: true)) { IsVisible = CanOpen }
+                new('t', "node history", 9, state => OpenNode(state, atAlertTime: true))
+                {
+                    IsVisible = state => CanOpen(state) && KubernetesObjects.GetName(_list.Selected) is null,
+                }
             },
             {
                 "show what changed before the alert",
@@ -71,8 +74,9 @@ internal sealed class AlertsView : IView
 
     public AlertInfo? SelectedAlert => _list.Selected;
 
-    public string? GetSelectedNodeId(AppState state) =>
-        _list.Selected is { } alert ? state.LiveFleet.Find(ChangesQueries.GetNodeId(alert))?.Id : null;
+    public string? GetSelectedNodeId(AppState state) => _list.Selected is { } alert && !KubernetesObjects.IsMetric(alert.Metric)
+        ? state.LiveFleet.Find(ChangesQueries.GetNodeId(alert))?.Id
+        : null;
 
     public IEnumerable<SeedRequest> GetRequests(AppState state)
     {
@@ -203,7 +207,7 @@ internal sealed class AlertsView : IView
             return;
         }
 
-        if (!atAlertTime && KubernetesView.TryOpen(state, alert))
+        if (KubernetesView.TryOpen(state, alert))
         {
             return;
         }

@@ -54,7 +54,7 @@ internal sealed class ChangesView : IView
         }
 
         var query = ChangesQueries.ForAlert(alert);
-        if (state.LiveFleet.Find(query.Node) is null)
+        if (state.LiveFleet.Find(query.Node) is null || KubernetesObjects.IsMetric(alert.Metric))
         {
             state.Notice = ("this alert does not belong to a monitored node", false);
             return;

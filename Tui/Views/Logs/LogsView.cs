@@ -64,6 +64,7 @@ internal sealed class LogsView : IView
     public static string? GetUnavailableReason(AppState state) => GetSelection(state) switch
     {
         (_, { Identity.IsDevice: true }) => "log search is not available for SNMP devices",
+        ({ } alert, _) when KubernetesObjects.IsMetric(alert.Metric) => "log search is not available for Kubernetes; use kubectl logs",
         ({ NodeId: not "seed" }, null) => "this alert does not belong to a monitored node; press 8 to search all logs",
         (null, null) when state.View is Nodes.NodesView { SelectedProblem: not null } =>
             "this problem does not belong to a monitored node; press 8 to search all logs",

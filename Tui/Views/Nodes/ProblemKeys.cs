@@ -127,8 +127,7 @@ internal sealed class ProblemKeys(ProblemsPanel panel)
         .OfType<AlertInfo>();
 
     private bool IsSingleNode(AppState state) =>
-        panel.Selected is { Count: 1, NodeId.Length: > 0 } problem && GetCheckName(problem, state) is null
-        && KubernetesObjects.GetName(ProblemsPanel.FindAlert(problem, state)) is null;
+        panel.Selected is { Count: 1, NodeId.Length: > 0 } problem && GetCheckName(problem, state) is null;
 
     private ActionTarget? GetActionTarget(AppState state)
     {

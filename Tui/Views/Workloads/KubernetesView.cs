@@ -29,16 +29,36 @@ internal sealed class KubernetesView : WorkloadsView
     /// <summary>Shows the object that an alert is about. Returns false if it is not a Kubernetes alert.</summary>
     public static bool TryOpen(AppState state, AlertInfo? alert)
     {
-        if (KubernetesObjects.GetName(alert) is not { } name)
+        if (alert is null || KubernetesObjects.GetName(alert) is not { } name)
         {
             return false;
         }
 
-        var view = state.GetView(ViewName);
+        var view = (KubernetesView)state.GetView(ViewName);
         view.ShowItem(state, name);
+
+        // The filter also matches longer names, reasons, other kinds and other clusters.
+        var kind = alert.Attributes.GetValueOrDefault("kind");
+        view.Rows.SelectWhenListed(line =>
+            line.Node == alert.Node && KubernetesObjects.GetName(line) == name && (kind is null || line.Kubernetes.Kind == kind));
         state.Show(view);
         return true;
     }
+
+    /// <summary>Truncates a long name in the middle, because the objects of a namespace or Helm release share a prefix.</summary>
+    public static void DrawName(TableCell cell, string name)
+    {
+        var length = cell.Position.Width - 1;
+        if (name.Length > cell.Position.Width && length > 0)
+        {
+            var prefixLength = length / 3;
+            name = $"{name[..prefixLength]}{cell.Theme.Ellipsis}{name[^(length - prefixLength)..]}";
+        }
+
+        cell.DrawText(name, cell.NameStyle);
+    }
+
+    public override string? GetSelectedNodeId(AppState state) => null;
 
     public override void Draw(Screen screen, Rect area, AppState state, Theme theme)
     {
@@ -73,7 +93,7 @@ internal sealed class KubernetesView : WorkloadsView
 
     private static ViewTable<WorkloadLine> CreateTable() => new()
     {
-        { new("NAME", 16, 32, 56, 0), (cell, line, _) => cell.DrawText(KubernetesObjects.GetName(line), cell.NameStyle) },
+        { new("NAME", 16, 32, 56, 0), (cell, line, _) => DrawName(cell, KubernetesObjects.GetName(line)) },
         { new("KIND", 11, 11, 11, 3, MinTableWidth: 100), (cell, line, _) => cell.DrawText(line.Kubernetes.Kind, cell.MutedStyle) },
         { new("READER", 8, 12, 20, 4, MinTableWidth: 120), (cell, line, _) => cell.DrawText(line.Node, cell.MutedStyle) },
         { new("STATE", 14, 14, 16, 0), (cell, line, _) => cell.DrawText(line.State, cell.GetStyle(GetStateColor(line, cell.Theme))) },

@@ -16,6 +16,7 @@ internal enum WorkloadOrder
 internal sealed class WorkloadRowList : RowList<WorkloadLine>
 {
     private WorkloadList? _list;
+    private Func<WorkloadLine, bool>? _pendingSelection;
 
     public WorkloadRowList()
         : base(static (a, b) => GetKey(a) == GetKey(b)) => PinsFirstRow = true;
@@ -67,6 +68,14 @@ internal sealed class WorkloadRowList : RowList<WorkloadLine>
     public void SetFilter(string text)
     {
         Filter = text;
+        _pendingSelection = null;
+        UpdateRows();
+    }
+
+    /// <summary>Selects the first matching row as soon as it is loaded, unless the filter changes first.</summary>
+    public void SelectWhenListed(Func<WorkloadLine, bool> predicate)
+    {
+        _pendingSelection = predicate;
         UpdateRows();
     }
 
@@ -77,6 +86,11 @@ internal sealed class WorkloadRowList : RowList<WorkloadLine>
     {
         var workloads = (_list?.Workloads ?? []).Where(line => line.Kubernetes is null ? MatchesFilter(line) : MatchesKubernetes(line));
         SetRows(workloads.Order(Comparer<WorkloadLine>.Create(Compare)).ToList());
+        if (_pendingSelection is not null && Rows.FirstOrDefault(_pendingSelection) is { } row)
+        {
+            TrySelect(row);
+            _pendingSelection = null;
+        }
     }
 
     private bool MatchesKubernetes(WorkloadLine line)

@@ -72,7 +72,7 @@ internal abstract class WorkloadsView : IView
 
     protected virtual string FilterHint => "search by name, node, image or state";
 
-    public string? GetSelectedNodeId(AppState state) => state.Fleet.FindByName(Rows.Selected?.Node ?? NodeName)?.Id;
+    public virtual string? GetSelectedNodeId(AppState state) => state.Fleet.FindByName(Rows.Selected?.Node ?? NodeName)?.Id;
 
     public IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) =>
         completedArgs.Length == 0 ? PaletteCommands.GetNodeNames(state) : [];

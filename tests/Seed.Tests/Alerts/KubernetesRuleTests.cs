@@ -1,3 +1,5 @@
+using ClusterMonitor.Seed.Alerts.Routing;
+
 namespace ClusterMonitor.Seed.Tests.Alerts;
 
 public sealed class KubernetesRuleTests
@@ -26,6 +28,20 @@ public sealed class KubernetesRuleTests
 
         Assert.Empty(Report(0, "ImagePullBackOff", flags).Advance(200).EngineState.OpenAlerts);
         Assert.Equal(2, _scenario.Notifications.Count);
+    }
+
+    [Fact]
+    public void The_title_of_a_group_names_the_reader()
+    {
+        _scenario.SetMetrics(
+            "a",
+            (CreateMetric("kubernetes.job.failed", ("namespace", "shop"), ("workload", "backup")), 1),
+            (CreateMetric("kubernetes.job.failed", ("namespace", "shop"), ("workload", "import")), 1));
+        var alerts = _scenario.Advance(70).EngineState.OpenAlerts.Values.ToList();
+
+        Assert.Equal(
+            "warning: a: kubernetes-job-failed on 2 workloads: shop/backup, shop/import",
+            NotificationBuilder.FormatTitle(NotificationKind.Firing, Severity.Warning, alerts));
     }
 
     [Fact]

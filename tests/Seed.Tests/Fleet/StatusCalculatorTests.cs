@@ -233,6 +233,21 @@ public sealed class StatusCalculatorTests
         };
     }
 
+    [Fact]
+    public void Workloads_with_the_same_name_count_once_per_cluster_and_have_no_node()
+    {
+        foreach (var reader in new[] { "n0", "n1" })
+        {
+            var alert = AddAlert(reader, "kubernetes-job-failed");
+            alert.Metric = "kubernetes.job.failed";
+            alert.Attributes["namespace"] = "shop";
+            alert.Attributes["workload"] = "backup";
+        }
+
+        var problem = Assert.Single(Current.Problems);
+        Assert.Equal((2, ""), (problem.Count, problem.NodeId));
+    }
+
     private static string[] Describe(StatusSummary status) =>
         [.. status.Problems.Select(problem => $"{string.Join(',', problem.Names)} {problem.Cause} {problem.AcknowledgedBy}".TrimEnd())];
 

@@ -18,17 +18,7 @@ public sealed class KubernetesViewTests() : WindowTestBase(80, 24)
     [Fact]
     public void An_alert_opens_its_workload_with_the_full_reason()
     {
-        var alert = new AlertInfo
-        {
-            Id = "a70",
-            NodeId = _state.Fleet.Rows.First().Id,
-            State = AlertState.Firing,
-            Metric = "kubernetes.workload.unavailable",
-            Attributes = { ["namespace"] = "shop", ["workload"] = "web" },
-        };
-        _window.Post(s => s.Alerts.Apply(new AlertsFrame { SeedIncarnation = 77, Version = 1, Full = true, Alerts = { alert } }));
-        Type("3");
-        Assert.Contains("a70", ScreenText);
+        ShowAlert();
         _window.NewKeyDownEvent(Key.Enter);
         Respond(GetActiveRequest<WorkloadsQuery>(), _list);
 
@@ -53,9 +43,68 @@ public sealed class KubernetesViewTests() : WindowTestBase(80, 24)
         Assert.DoesNotContain("workshop", ScreenText);
     }
 
+    [Fact]
+    public void An_alert_selects_its_workload_among_similar_ones()
+    {
+        var otherCluster = CreateLine("shop", "web", "CrashLoopBackOff");
+        otherCluster.Node = "staging-reader";
+        var otherKind = CreateLine("shop", "web", "BackoffLimitExceeded");
+        otherKind.Kubernetes.Kind = "Job";
+        var list = new WorkloadList { Workloads = { otherCluster, otherKind, CreateLine("shop", "web-admin"), _list.Workloads[0] } };
+
+        ShowAlert();
+        _window.NewKeyDownEvent(Key.Enter);
+        Respond(GetActiveRequest<WorkloadsQuery>(), list);
+
+        Assert.Contains("3 Insufficient cpu.", ScreenText);
+    }
+
+    [Theory]
+    [InlineData("W", "W changes")]
+    [InlineData("L", "L logs")]
+    [InlineData("x", "x action")]
+    [InlineData("p", "p proc")]
+    public void Node_keys_do_not_act_on_the_reader(string key, string hint)
+    {
+        ShowAlert();
+        Assert.DoesNotContain(hint, ScreenText);
+
+        Type(key);
+
+        Assert.Equal("alerts", _state.View.Name);
+        Assert.Null(_state.Form);
+    }
+
+    [Fact]
+    public void A_long_alert_shows_the_end_of_its_name_and_its_reason()
+    {
+        ShowAlert("recommendation-service-worker");
+
+        Assert.Contains("shop/…ice-worker", ScreenText);
+        Assert.Contains("3 Insufficient memory.", ScreenText);
+    }
+
+    private void ShowAlert(string workload = "web")
+    {
+        var alert = new AlertInfo
+        {
+            Id = "a70",
+            NodeId = _state.Fleet.Rows.First(row => row.HasCurrentMetrics).Id,
+            Node = "prod-reader",
+            State = AlertState.Firing,
+            Metric = "kubernetes.workload.unavailable",
+            Attributes = { ["namespace"] = "shop", ["kind"] = "Deployment", ["workload"] = workload },
+            Text = $"Deployment shop/{workload} is unavailable: Unschedulable: 0/3 nodes are available: 3 Insufficient memory.",
+        };
+        _window.Post(s => s.Alerts.Apply(new AlertsFrame { SeedIncarnation = 77, Version = 1, Full = true, Alerts = { alert } }));
+        Type("3");
+        Assert.Contains("a70", ScreenText);
+    }
+
     private static WorkloadLine CreateLine(string namespaceName, string name, string reason = "") => new()
     {
         Name = name,
+        Node = "prod-reader",
         State = reason.Length > 0 ? "unavailable" : "available",
         Output = reason,
         Kubernetes = new() { Namespace = namespaceName, Kind = "Deployment" },
