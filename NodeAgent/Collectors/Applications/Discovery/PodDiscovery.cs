@@ -18,11 +18,12 @@ internal sealed class PodDiscovery(Func<CancellationToken, Task<List<Application
     /// <summary>The default pod limit of the kubelet.</summary>
     public const int MaxPods = 110;
 
+    private const string ParameterPrefix = "prometheus.io/param_";
+    private const string PathAnnotation = "prometheus.io/path";
     private const string PortAnnotation = "prometheus.io/port";
     private const string SchemeAnnotation = "prometheus.io/scheme";
 
-    private static readonly string[] Annotations =
-        ["prometheus.io/scrape", "prometheus.io/path", PortAnnotation, SchemeAnnotation, KeepAnnotation];
+    private static readonly string[] Annotations = ["prometheus.io/scrape", PortAnnotation, SchemeAnnotation, KeepAnnotation];
 
     private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(20);
 
@@ -65,6 +66,7 @@ internal sealed class PodDiscovery(Func<CancellationToken, Task<List<Application
             return null;
         }
 
+        annotations[PathAnnotation] = GetPathAndQuery(metadata.Get("annotations"));
         var name = $"{metadata.GetText("namespace")}/{ContainerNameResolver.GetWorkloadName(metadata.GetText("name"))}";
         var addresses = GetPorts(pod, annotations).Select(port => new ApplicationAddress(address.ToString(), port));
         var patterns = annotations[KeepAnnotation].Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
@@ -108,25 +110,51 @@ internal sealed class PodDiscovery(Func<CancellationToken, Task<List<Application
         Targets = AssignNames(pods, reservedNames);
     }
 
+    /// <summary>Returns the candidate ports. <see cref="EndpointLocator"/> reports an error if there are several.</summary>
     private static List<int> GetPorts(JsonElement pod, Dictionary<string, string> annotations)
     {
-        if (EndpointLocator.ParsePort(annotations[PortAnnotation]) is { } annotatedPort)
+        var annotation = annotations[PortAnnotation];
+        if (EndpointLocator.ParsePort(annotation) is { } annotatedPort)
         {
             return [annotatedPort];
         }
 
-        var ports = pod.Get("spec").GetItems("containers")
+        var spec = pod.Get("spec");
+        var sidecars = spec.GetItems("initContainers").Where(container => container.GetText("restartPolicy") == "Always");
+        var ports = spec.GetItems("containers").Concat(sidecars)
             .SelectMany(container => container.GetItems("ports"))
             .Where(port => port.GetText("protocol") == "TCP")
-            .Select(port => port.Get("containerPort").GetInt32())
-            .Distinct()
             .ToList();
         if (ports.Count == 0)
         {
-            ports.Add(annotations[SchemeAnnotation] == Uri.UriSchemeHttps ? 443 : 80);
+            return [annotations[SchemeAnnotation] == Uri.UriSchemeHttps ? 443 : 80];
         }
 
-        return ports;
+        // As in Prometheus, an invalid annotation leaves the declared ports.
+        if (ports.FindAll(port => IsPreferred(port.GetText("name"))) is { Count: > 0 } preferredPorts)
+        {
+            ports = preferredPorts;
+        }
+
+        return [.. ports.Select(port => port.Get("containerPort").GetInt32()).Distinct()];
+
+        bool IsPreferred(string name) => annotation.Length > 0 ? name == annotation : name.EndsWith("metrics", StringComparison.Ordinal);
+    }
+
+    /// <summary>Appends the query parameters, as the kubernetes-pods job of the Prometheus Helm chart does.</summary>
+    private static string GetPathAndQuery(JsonElement annotations)
+    {
+        var path = annotations.GetText(PathAnnotation) is { Length: > 0 } annotatedPath ? annotatedPath : ScrapeClient.DefaultPath;
+        foreach (var annotation in annotations.EnumerateObject())
+        {
+            if (annotation.Name.StartsWith(ParameterPrefix, StringComparison.Ordinal))
+            {
+                var separator = path.Contains('?', StringComparison.Ordinal) ? '&' : '?';
+                path += $"{separator}{annotation.Name[ParameterPrefix.Length..]}={Uri.EscapeDataString(annotation.Value.ToString())}";
+            }
+        }
+
+        return path;
     }
 
     private static DateTimeOffset? GetReadyTime(JsonElement pod)

@@ -22,7 +22,7 @@ internal static class EndpointLocator
         var scheme = GetLabel(process, "scheme") ?? Uri.UriSchemeHttp;
         if (scheme is not ("http" or "https"))
         {
-            throw CreateSetupError($"the label {LabelPrefix}scheme must be http or https");
+            throw CreateSetupError($"the {(process.Pod is null ? "label" : "annotation")} {LabelPrefix}scheme must be http or https");
         }
 
         // The path is appended after a slash so that it cannot change the host.
@@ -39,6 +39,13 @@ internal static class EndpointLocator
         if (HasScrapeLabel(process.Labels, "false"))
         {
             throw CreateSetupError($"scraping is disabled by the label {LabelPrefix}scrape");
+        }
+
+        if (process.Pod is not null)
+        {
+            return target.Addresses is [var address]
+                ? address
+                : throw CreateSetupError($"the pod declares multiple ports; set the {LabelPrefix}port annotation to one of them");
         }
 
         var listeners = target.Addresses.Where(a => a.SocketPath is null).ToList();

@@ -132,6 +132,35 @@ public sealed class PodDiscoveryTests : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData("", "http-metrics", 9102)]
+    [InlineData("admin", "admin", 9102)]
+    [InlineData("8081", "metrics", 8081)]
+    public void One_of_several_ports_is_selected_by_annotation_or_name(string annotation, string sidecarPortName, int expected) =>
+        Assert.Equal(expected, GetUrlWithSidecar(annotation, sidecarPortName).Port);
+
+    [Theory]
+    [InlineData("", "admin")]
+    [InlineData("9102,9153", "metrics")]
+    public void An_ambiguous_port_is_reported(string annotation, string sidecarPortName)
+    {
+        var error = Assert.Throws<ApplicationStatusException>(() => GetUrlWithSidecar(annotation, sidecarPortName));
+
+        Assert.Contains("the pod declares multiple ports", ApplicationStatus.FromException(error).Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("", "/metrics?format=a%26b")]
+    [InlineData("stats?usedonly", "/stats?usedonly&format=a%26b")]
+    public void Parameter_annotations_are_added_to_the_query(string path, string expected)
+    {
+        var pod = AddPod("x8z2k");
+        pod["metadata"]!["annotations"]!["prometheus.io/path"] = path;
+        pod["metadata"]!["annotations"]!["prometheus.io/param_format"] = "a&b";
+
+        Assert.Equal(expected, EndpointLocator.GetUrl(Parse(pod)!).PathAndQuery);
+    }
+
+    [Theory]
     [InlineData("httpd -f -p 8080 -h /tmp", false)]
     [InlineData("httpd -f", false)]
     [InlineData("httpd -f -v", false)]
@@ -140,6 +169,19 @@ public sealed class PodDiscoveryTests : IAsyncLifetime
     [InlineData("/usr/sbin/httpd -f /etc/httpd.conf -k start", true)]
     public void BusyBox_httpd_is_not_Apache(string commandLine, bool isApache) =>
         Assert.Equal(isApache, ApacheReader.Type.MatchesCommandLine([.. commandLine.Split(' ')]));
+
+    private Uri GetUrlWithSidecar(string portAnnotation, string portName)
+    {
+        var pod = AddPod("x8z2k");
+        pod["metadata"]!["annotations"]!["prometheus.io/port"] = portAnnotation;
+        pod["spec"]!["initContainers"] = JsonNode.Parse($$"""
+            [
+              {"ports": [{"name": "init-metrics", "containerPort": 9000, "protocol": "TCP"}]},
+              {"restartPolicy": "Always", "ports": [{"name": "{{portName}}", "containerPort": 9102, "protocol": "TCP"}]}
+            ]
+            """);
+        return EndpointLocator.GetUrl(Parse(pod)!);
+    }
 
     private ApplicationTarget? Parse(JsonNode pod) =>
         PodDiscovery.ParsePod(JsonElement.Parse(pod.ToJsonString()), _agent.Clock.GetUtcNow());
