@@ -231,6 +231,8 @@ internal sealed class ApplicationCollector(ApplicationSettings settings, Applica
         [
             .. _applications.Where(a => a.Status.State == ApplicationState.ApplicationLoginRefused && !a.IsDown)
                 .Select(a => $"{a.Target.Name} (login refused: {a.Status.Message})"),
+            .. _applications.Where(a => a.Status.State == ApplicationState.ApplicationNeedsSetup && a.Target.Process?.Pod is not null)
+                .Select(a => $"{a.Target.Name} ({a.Status.Message})"),
             .. _assigned.Rejected.Where(line => line.InTrouble).Take(1).Select(line => $"{line.Name} ({line.Application.Message})"),
             .. _cacheError is null ? [] : new[] { $"scrape target cache ({_cacheError})" },
             .. _discoveryError is null ? [] : new[] { $"application discovery ({_discoveryError})" },

@@ -103,9 +103,24 @@ internal sealed class ApplicationDiscovery(
 
     private static bool IsConfiguredAs(TrackedApplication application, ApplicationTarget target)
     {
+        if (target.Type != application.Instance.Type)
+        {
+            return false;
+        }
+
+        if (target.Name == application.Name)
+        {
+            return true;
+        }
+
+        // One port can serve several endpoints, such as /metrics and /probe.
+        if (target.Assignment is not null && !EndpointLocator.HasSamePath(target, application.Instance.Found.Process))
+        {
+            return false;
+        }
+
         var configured = target.Addresses[0];
-        return target.Type == application.Instance.Type && (target.Name == application.Name || application.LastKnownAddresses.Any(
-            a => IsSame(a) || (a.Published is { } published && IsSame(published))));
+        return application.LastKnownAddresses.Any(a => IsSame(a) || (a.Published is { } published && IsSame(published)));
 
         bool IsSame(ApplicationAddress a) => a.SocketPath == configured.SocketPath && a.Port == configured.Port
             && (a.Host == configured.Host || (IsLoopback(a.Host) && IsLoopback(configured.Host)));

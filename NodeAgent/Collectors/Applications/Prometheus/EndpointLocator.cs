@@ -26,10 +26,15 @@ internal static class EndpointLocator
         }
 
         // The path is appended after a slash so that it cannot change the host.
-        var address = SelectAddress(target, process);
-        var path = GetLabel(process, "path") ?? GetFlag(process, "web.telemetry-path") ?? ScrapeClient.DefaultPath;
-        return new Uri($"{scheme}://{address}/{path.TrimStart('/')}");
+        return new Uri($"{scheme}://{SelectAddress(target, process)}/{GetPathAndQuery(process).TrimStart('/')}");
     }
+
+    /// <summary>Returns whether a configured target has the path of a discovered endpoint, ignoring the query.</summary>
+    public static bool HasSamePath(ApplicationTarget configured, DiscoveredProcess process) =>
+        GetUrl(configured).AbsolutePath.Trim('/') == GetPathAndQuery(process).Split('?')[0].Trim('/');
+
+    private static string GetPathAndQuery(DiscoveredProcess process) =>
+        GetLabel(process, "path") ?? GetFlag(process, "web.telemetry-path") ?? ScrapeClient.DefaultPath;
 
     private static bool HasScrapeLabel(IReadOnlyDictionary<string, string> labels, string value) =>
         value.Equals(labels.GetValueOrDefault(LabelPrefix + "scrape"), StringComparison.OrdinalIgnoreCase);

@@ -147,6 +147,27 @@ public sealed class AssignedTargetsTests : IDisposable
         Assert.Empty(harness.Collector.Descriptors);
     }
 
+    [Theory]
+    [InlineData("", "shop")]
+    [InlineData("/metrics?format=text", "shop")]
+    [InlineData("/probe", "pdf_exporter,shop")]
+    public async Task Target_replaces_a_discovered_endpoint_only_if_the_path_matches(string path, string expectedNames)
+    {
+        await using var server = new FakeHttpServer((_, _) => ("200 OK", "orders 3\n"));
+        var authority = $"127.0.0.1:{new Uri($"{server.Url}").Port}";
+        using var host = new DiscoveryHost();
+        host.AddProcess(10, "pdf_exporter", authority);
+        var targets = Create();
+        using var harness = new ApplicationHarness("", host: host, assigned: targets);
+        await harness.TickAsync(3);
+        Assert.Equal("pdf_exporter", Assert.Single(harness.Lines).Name);
+
+        targets.Assign("a", Assignment(("shop", $"prometheus = \"http://{authority}{path}\"")));
+        await harness.TickAsync(3);
+
+        Assert.Equal(expectedNames.Split(','), harness.Lines.Select(line => line.Name));
+    }
+
     [Fact]
     public async Task Redirect_to_another_origin_is_not_followed()
     {

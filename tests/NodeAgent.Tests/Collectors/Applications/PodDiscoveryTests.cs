@@ -149,6 +149,23 @@ public sealed class PodDiscoveryTests : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData("")]
+    [InlineData("70000")]
+    public async Task A_pod_without_a_usable_port_is_a_collector_error_until_it_is_fixed(string annotation)
+    {
+        var pod = AddPod("x8z2k");
+        pod["metadata"]!["annotations"]!["prometheus.io/port"] = annotation;
+        pod["spec"]!["containers"]![0]!["ports"]![0]!["protocol"] = "TCP";
+        await _agent.TickAsync(3);
+        Assert.StartsWith("shop/web (the pod declares multiple ports", Assert.Single(_agent.Collector.Errors), StringComparison.Ordinal);
+
+        pod["metadata"]!["annotations"]!["prometheus.io/port"] = $"{_server.Port}";
+        await _agent.TickAsync(ScanAndScrapeSeconds);
+        Assert.Empty(_agent.Collector.Errors);
+        Assert.Equal(7, _agent.GetValue("orders"));
+    }
+
+    [Theory]
     [InlineData("", "/metrics?format=a%26b")]
     [InlineData("stats?usedonly", "/stats?usedonly&format=a%26b")]
     public void Parameter_annotations_are_added_to_the_query(string path, string expected)
