@@ -85,12 +85,19 @@ def start_seed() -> subprocess.Popen[bytes]:
     receiver = {"type": "webhook", "url": f"http://127.0.0.1:{server.server_port}/"}
     routes = [
         {"match": {"labels": {"namespace": "shop"}}, "receivers": "shop"},
+        # The emulated worker has no time source, and its clock falls behind during boot.
+        {"match": {"rule": "clock-skew"}, "receivers": "other"},
         {"match": {"node": "test-reader"}, "receivers": "reader"},
-        # Not verified, because emulation overloads the worker.
+        # Mostly not verified, because emulation overloads the worker.
         {"receivers": "other"},
     ]
     # The longest delays are shortened to save time.
-    rules = {"container-restarts": {"clear-for": "4m"}, "container-out-of-memory": {"clear-for": "5m"}, "node-left": {"for": "90s"}}
+    rules = {
+        "container-restarts": {"clear-for": "4m"},
+        "out-of-memory": {"clear-for": "2m"},
+        "container-out-of-memory": {"clear-for": "5m"},
+        "node-left": {"for": "90s"},
+    }
     receivers = dict.fromkeys(["shop", "reader", "other"], receiver)
     (DATA / "rules.conf").write_text(json.dumps({"receivers": receivers, "routes": routes, "rules": rules}))
     os.environ["MONITOR_DATA"] = str(DATA)
@@ -133,7 +140,7 @@ def verify_notifications() -> None:
         expected.update(("shop", kind, *failure) for failure in FAILURES)
         expected["reader", kind, "node-left", "test-reader"] = 1
     wait_until("each alert resolves", lambda: notifications >= expected)
-    if unexpected := [key for key in notifications - expected if key[0] != "other"]:
+    if unexpected := [key for key in notifications - expected if key[0] != "other" or key[2] == "out-of-memory"]:
         sys.exit(f"FAIL  unexpected or repeated notifications: {unexpected}")
     log("ok    each failure notified once")
 

@@ -227,6 +227,42 @@ public sealed class ContainerStatusTests : IDisposable
                 $"{directory}/web-x8z2k_shop_web-{restartCount:x64}.log", $"/var/log/pods/shop_web-x8z2k_1/web/{restartCount}.log");
     }
 
+    [Fact]
+    public void OOM_kill_of_a_new_pod_container_is_attributed_only_to_that_container()
+    {
+        const string OomKills = "container.oom_kills{container=shop/web,namespace=shop}";
+        var directory = Directory.CreateDirectory($"{_host.Files.Root}/var/log/containers").FullName;
+        _host.Files.WithFile("proc/vmstat", "nr_free_pages 1\noom_kill 0\n");
+        _host.CollectFor(5);
+        var webPod = "kubepods/pod11111111-1111-1111-1111-111111111111";
+        var web = Start(webPod, "web-x8z2k_shop_web", 1);
+        var sidecar = Start(webPod, "web-x8z2k_shop_sidecar", 2);
+        var job = Start("kubepods/pod22222222-2222-2222-2222-222222222222", "backup-x8z2k_shop_backup", 3);
+        _host.CollectFor(6);
+
+        _host.Files.WithFile("proc/vmstat", "nr_free_pages 1\noom_kill 3\n")
+            .WithFile($"sys/fs/cgroup/{webPod}/memory.events", "oom 1\noom_kill 3\n");
+        _host.RemoveCgroup(job);
+        _host.RemoveCgroup(web);
+        _host.CollectFor(2);
+        Assert.Equal(0, _host.Values[OomKills]);
+        _host.RemoveCgroup(sidecar);
+        _host.CollectFor(5);
+
+        var values = _host.Values.Where(value => value.Key.StartsWith("container.oom_kills", StringComparison.Ordinal));
+        Assert.Equal(KeyValuePair.Create(OomKills, 1L), Assert.Single(values));
+
+        string Start(string pod, string logName, int id)
+        {
+            _host.AddCgroup($"{pod}/{id:x64}");
+            File.CreateSymbolicLink($"{directory}/{logName}-{id:x64}.log", $"/var/log/pods/{logName}/0.log");
+
+            // File timestamps are too coarse for changes in quick succession.
+            Directory.SetLastWriteTimeUtc(directory, DateTime.UnixEpoch.AddDays(id));
+            return $"{pod}/{id:x64}";
+        }
+    }
+
     private static string GetCgroupPath(DockerContainer container) => $"system.slice/docker-{container.Id}.scope";
 
     private DockerContainer StartContainer(string name, string health = "")

@@ -14,6 +14,25 @@ public sealed class ContainerAlertTests
         Assert.Equal("", inhibitor.FindInhibitingAlert(CreateAlert("container-restarts", "shop")));
     }
 
+    [Theory]
+    [InlineData(2, 115)]
+    [InlineData(300, 15)]
+    public void Single_OOM_kill_on_the_host_fires_after_a_delay(int uptimeSeconds, int maxDelaySeconds)
+    {
+        var kills = MetricDescriptor.Of("system.linux.memory.oom_kills", "{process}", MetricKind.Counter, 0);
+        var scenario = new AlertScenario(File.ReadAllText(Path.Combine(RepositoryPaths.Root, "hocon/rules.conf"))).AddNodes("web-1");
+        scenario.SetOnlyMetric("web-1", kills, 0).Advance(uptimeSeconds);
+
+        scenario.SetOnlyMetric("web-1", kills, 1).Advance(5);
+        Assert.DoesNotContain(scenario.EngineState.OpenAlerts.Values, alert => alert.FiredMs > 0);
+
+        scenario.Advance(maxDelaySeconds - 5);
+        Assert.Equal("out-of-memory", Assert.Single(scenario.EngineState.OpenAlerts.Values, alert => alert.FiredMs > 0).Rule);
+
+        scenario.Advance(300);
+        Assert.Empty(scenario.EngineState.OpenAlerts);
+    }
+
     [Fact]
     public void Reports_an_unknown_key_in_an_inhibition_list()
     {

@@ -17,8 +17,8 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
     // Containers that exit sooner than this are rarely reported, so their names do not need to be resolved.
     private const int NameResolutionDelaySeconds = 40;
 
-    // Restarts are published after a delay because alert rules detect a counter increase only if the series is present in two samples.
-    private const int RestartPublishDelaySeconds = 2;
+    // Events are published after a delay because alert rules detect a counter increase only if the series is present in two samples.
+    private const int EventPublishDelaySeconds = 2;
 
     private const int SeriesPerContainer = 8;
 
@@ -31,6 +31,7 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
     private readonly List<TrackedContainer> _containers = [];
     private readonly byte[] _buffer = new byte[16 * 1024];
     private ImmutableArray<TrackedContainer> _reportedContainers = [];
+    private ImmutableArray<TrackedContainer> _unreportedPodContainers = [];
     private ImmutableArray<TrackedContainer> _containersWithHealthCheck = [];
     private ImmutableArray<TrackedContainer> _containersWithCrash = [];
     private ImmutableArray<string> _units = [];
@@ -58,7 +59,7 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
         }
 
         _statusReader?.PollIfDue(tick.Number, _containers);
-        if (_reportedContainers.Length == 0)
+        if (_reportedContainers.IsEmpty && _unreportedPodContainers.IsEmpty)
         {
             return;
         }
@@ -70,7 +71,9 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
             _statusReader?.SchedulePoll(tick.Number + FastDiscoveryIntervalTicks);
         }
 
-        if (exitedContainers.Count > 0 || tick.Number % UsageIntervalTicks == 0)
+        // A container whose memory limit is too low is usually killed before it is old enough to be reported.
+        var unreportedExits = _unreportedPodContainers.Where(c => c.ReadCpu(_buffer, NowSeconds)).ToList();
+        if (exitedContainers.Count > 0 || unreportedExits.Count > 0 || tick.Number % UsageIntervalTicks == 0)
         {
             UpdateOomKills(tick.Number);
         }
@@ -78,9 +81,9 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
         for (var i = 0; i < _reportedContainers.Length; i++)
         {
             var container = _reportedContainers[i];
-            if (NowSeconds - _lastSeriesChangeSeconds >= RestartPublishDelaySeconds)
+            if (NowSeconds - _lastSeriesChangeSeconds >= EventPublishDelaySeconds)
             {
-                container.PublishRestarts();
+                container.PublishEvents();
             }
 
             if (container.ExitedAt is null
@@ -91,11 +94,7 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
             }
         }
 
-        foreach (var container in exitedContainers.Where(_ => _oomKills.Open > 0))
-        {
-            container.RecordOomKill();
-            _oomKills.Open--;
-        }
+        AttributeOomKills(exitedContainers, unreportedExits, tick.Number);
     }
 
     public void Write(Span<long> values)
@@ -183,7 +182,7 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
         _containers.AddRange(discovered.Where(c => !knownPaths.Contains(c.Path)).Select(c => new TrackedContainer(_tree, c, firstSeenAt)));
         foreach (var container in _containers)
         {
-            if (!_reportedContainers.Contains(container))
+            if (!_reportedContainers.Contains(container) && !_unreportedPodContainers.Contains(container))
             {
                 container.ReadCpu(_buffer, NowSeconds);
             }
@@ -195,7 +194,39 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
         _statusReader?.Apply(snapshot, _containers, NowSeconds);
         RemoveStaleContainers();
         UpdateDescriptors();
+        _unreportedPodContainers =
+            [.. _containers.Where(c => c.ExitedAt is null && _statusReader?.IsPodContainer(c) == true).Except(_reportedContainers)];
         return isChangePending;
+    }
+
+    private void AttributeOomKills(List<TrackedContainer> exitedContainers, List<TrackedContainer> unreportedExits, long tick)
+    {
+        var unattributedKills = _oomKills.Open;
+        foreach (var container in exitedContainers.Where(_ => _oomKills.Open > 0))
+        {
+            container.RecordOomKill();
+            _oomKills.Open--;
+        }
+
+        foreach (var container in unreportedExits.Where(c => _oomKills.Open > 0 && HasOomKillsInPod(c)))
+        {
+            _statusReader?.AddOomKill(container.Cgroup.Name.Id, _containers, NowSeconds);
+            _oomKills.Open--;
+            _nextDiscoveryTick = tick + 1;
+        }
+
+        // Kubernetes sets memory.oom.group, so the remaining kills are other processes of the same containers.
+        if (_oomKills.Open < unattributedKills && (unreportedExits.Count > 0 || exitedContainers.Exists(c => c.Cgroup.Name.Pod.Length > 0)))
+        {
+            _oomKills.Open = 0;
+        }
+    }
+
+    /// <summary>With cgroup v2, the counter of a pod includes its removed containers.</summary>
+    private bool HasOomKillsInPod(TrackedContainer container)
+    {
+        using var pod = new CgroupFiles(_tree, Path.GetDirectoryName(container.Cgroup.Path)!);
+        return pod.Read(_buffer, _diskFilter).OomKills > 0;
     }
 
     private void UpdateDescriptors()

@@ -11,8 +11,8 @@ internal sealed class ContainerStatusReader(string root, CgroupTree tree, Engine
     private EngineSnapshot? _appliedSnapshot;
     private long _nextPollTick;
 
-    /// <summary>Gets whether a poll has completed since the last call to <see cref="Apply"/>.</summary>
-    public bool HasUpdate => !ReferenceEquals(_appliedSnapshot, engines.Latest);
+    /// <summary>Gets whether a poll has completed or a pod has changed since the last call to <see cref="Apply"/>.</summary>
+    public bool HasUpdate => !ReferenceEquals(_appliedSnapshot, engines.Latest) || _kubeletRestartReader.HasChanged;
 
     /// <summary>
     /// Gets an error message if the container engine is unreachable while its containers are running, or if crashes cannot be saved.
@@ -81,6 +81,17 @@ internal sealed class ContainerStatusReader(string root, CgroupTree tree, Engine
         Errors = engines.OutageReason is { } outage && HasEngineContainers(containers) ? [$"container engine ({outage})"]
             : snapshot?.CrashFileError is { } error ? [$"crashed containers ({error})"]
             : [];
+    }
+
+    public bool IsPodContainer(TrackedContainer container) => _kubeletRestartReader.HasRestartCount(container.Cgroup.Name.Id);
+
+    /// <summary>Records the OOM kill of a pod container that has no series yet.</summary>
+    public void AddOomKill(string id, List<TrackedContainer> containers, long now)
+    {
+        if (_kubeletRestartReader.FindName(id) is { } name)
+        {
+            FindOrAdd(id, name, containers, now)?.AddOomKill(now);
+        }
     }
 
     private static bool HasEngineContainers(List<TrackedContainer> containers) =>

@@ -8,12 +8,18 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
 internal sealed class KubeletRestartReader(string root)
 {
     private readonly string _logDirectory = $"{root}/var/log/containers";
+    private readonly Dictionary<string, string> _namesById = new(StringComparer.Ordinal);
     private Dictionary<string, long>? _restartCounts;
-    private HashSet<string> _containerIds = [];
+    private DateTime? _lastWriteTime;
     private DateTime? _bootTime;
 
+    /// <summary>Gets whether the kubelet has started or removed a container since the last call to <see cref="Update"/>.</summary>
+    public bool HasChanged => _lastWriteTime is { } time && Directory.GetLastWriteTimeUtc(_logDirectory) != time;
+
+    public string? FindName(string id) => _namesById.GetValueOrDefault(id);
+
     /// <summary>Returns true if the last call to <see cref="Update"/> found a restart count for the container.</summary>
-    public bool HasRestartCount(string id) => _containerIds.Contains(id);
+    public bool HasRestartCount(string id) => _namesById.ContainsKey(id);
 
     /// <summary>Returns the restarts that occurred since the previous call.</summary>
     public List<ContainerRestart> Update()
@@ -34,7 +40,12 @@ internal sealed class KubeletRestartReader(string root)
         }
 
         _restartCounts = counts;
-        _containerIds = [.. links.Select(link => link.Id)];
+        _namesById.Clear();
+        foreach (var link in links)
+        {
+            _namesById[link.Id] = link.Name;
+        }
+
         return restarts;
     }
 
@@ -43,8 +54,11 @@ internal sealed class KubeletRestartReader(string root)
         var links = new List<LogLink>();
         if (!Directory.Exists(_logDirectory))
         {
+            _lastWriteTime = null;
             return links;
         }
+
+        _lastWriteTime = Directory.GetLastWriteTimeUtc(_logDirectory);
 
         // The kubelet counts a reboot as a restart, so containers from previous boots are ignored.
         var bootTime = _bootTime ??= ReadBootTime();

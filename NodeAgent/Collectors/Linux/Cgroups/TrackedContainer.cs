@@ -9,6 +9,7 @@ internal sealed class TrackedContainer(CgroupTree tree, Cgroup cgroup, long firs
 
     private CgroupFiles? _files = cgroup.Path.Length > 0 ? new(tree, cgroup.Path) : null;
     private long _pendingRestarts;
+    private long _pendingOomKills;
     private long? _lastUnhealthyAt;
     private long _previousOomKills;
     private long _previousCpuMicroseconds;
@@ -39,7 +40,7 @@ internal sealed class TrackedContainer(CgroupTree tree, Cgroup cgroup, long firs
     /// Gets the number of OOM kills across restarts, or <see cref="MetricValue.Missing"/> if the kernel does not track them.
     /// </summary>
     public long OomKills => Usage.OomKills != MetricValue.Missing ? _previousOomKills + Usage.OomKills
-        : _previousOomKills > 0 ? _previousOomKills
+        : _previousOomKills > 0 || _pendingOomKills > 0 ? _previousOomKills
         : MetricValue.Missing;
 
     /// <summary>Gets or sets whether the engine or the kubelet reports restarts. If false, restarts are inferred from the cgroup.</summary>
@@ -71,15 +72,24 @@ internal sealed class TrackedContainer(CgroupTree tree, Cgroup cgroup, long firs
 
     public bool WasRecentlyUnhealthy(long now) => now - _lastUnhealthyAt < UnhealthyRetentionSeconds;
 
-    /// <summary>Records restarts. They are not reflected in <see cref="Restarts"/> until <see cref="PublishRestarts"/> is called.</summary>
+    /// <summary>Records restarts. They are not reflected in <see cref="Restarts"/> until <see cref="PublishEvents"/> is called.</summary>
     public void AddRestarts(long count, long now)
     {
         _pendingRestarts += count;
         _lastUnhealthyAt = now;
     }
 
-    public void PublishRestarts()
+    /// <summary>Records an OOM kill that is not counted until <see cref="PublishEvents"/> is called.</summary>
+    public void AddOomKill(long now)
     {
+        _pendingOomKills++;
+        _lastUnhealthyAt = now;
+    }
+
+    public void PublishEvents()
+    {
+        _previousOomKills += _pendingOomKills;
+        _pendingOomKills = 0;
         Restarts += _pendingRestarts;
         _pendingRestarts = 0;
     }
