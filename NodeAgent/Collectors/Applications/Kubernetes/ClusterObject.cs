@@ -38,6 +38,8 @@ internal sealed class ClusterObject(ObjectKey key, string state)
 
     public bool IsMissingReplicas => Available < Desired;
 
+    public long Generation { get; init; }
+
     public bool IsRollingOut { get; init; }
 
     public bool IsDeadlineExceeded { get; init; }
@@ -57,7 +59,26 @@ internal sealed class ClusterObject(ObjectKey key, string state)
 
     public PodSummary? Pods { get; set; }
 
+    public bool HasJobWithoutPods { get; set; }
+
+    /// <summary>Gets whether only events can explain a failure. A Deployment has the ReplicaFailure condition instead.</summary>
+    public bool NeedsEvents => HasJobWithoutPods
+        || (Key.Kind is ObjectKey.StatefulSet or ObjectKey.DaemonSet && NeedsPods && Pods is null or { Health: PodHealth.Ready });
+
+    /// <summary>Gets or sets the text of the latest FailedCreate event, or the error from listing events.</summary>
+    public string EventReason { get; set; } = "";
+
+    public DateTimeOffset EventTime { get; set; }
+
     public bool HasJobFailed { get; set; }
+
+    /// <summary>Gets or sets whether the concurrency policy of a CronJob is Replace.</summary>
+    public bool ReplacesRuns { get; set; }
+
+    public DateTimeOffset? LastScheduleTime { get; set; }
+
+    /// <summary>Gets the earliest observed schedule time after which no run has finished.</summary>
+    public DateTimeOffset? UnfinishedSince { get; private set; }
 
     /// <summary>Gets the time at which the latest run of a CronJob finished.</summary>
     public DateTimeOffset LastFinishTime { get; private set; }
@@ -83,6 +104,30 @@ internal sealed class ClusterObject(ObjectKey key, string state)
             LastFinishTime = time;
             HasJobFailed = hasFailed;
             Reason = reason;
+        }
+    }
+
+    /// <summary>Records a failure if consecutive runs were replaced. The controller deletes such Jobs without a result.</summary>
+    public void DetectReplacedRuns(ClusterObject? previous)
+    {
+        if (!ReplacesRuns || LastScheduleTime is not { } scheduleTime || LastFinishTime >= scheduleTime)
+        {
+            return;
+        }
+
+        if (previous?.UnfinishedSince is not { } since || LastFinishTime >= since)
+        {
+            UnfinishedSince = scheduleTime;
+            return;
+        }
+
+        // A drain can delay one long run or several short ones.
+        UnfinishedSince = since;
+        var isReplacedAgain = since < previous.LastScheduleTime && previous.LastScheduleTime < scheduleTime;
+        if (isReplacedAgain && scheduleTime - since >= DefaultProgressDeadline)
+        {
+            var podReason = previous.Pods is { Reason.Length: > 0 } pods ? $"; {pods.Reason}" : "";
+            RecordRun(previous.LastScheduleTime, hasFailed: true, $"runs are replaced before they finish (concurrencyPolicy){podReason}");
         }
     }
 }

@@ -3,13 +3,17 @@ using System.Text.Json;
 namespace ClusterMonitor.NodeAgent.Collectors.Applications.Kubernetes;
 
 /// <summary>Reads the nodes and workloads of a cluster once, and attributes Jobs and pods to their workloads.</summary>
-/// <param name="previousJobs">The CronJobs whose result was failed or unknown in the previous poll, or null in the first poll.</param>
-internal sealed class ClusterSnapshot(KubernetesClient client, IReadOnlyDictionary<ObjectKey, ClusterObject>? previousJobs)
+/// <param name="previousJobs">The CronJobs with a failed, unknown or pending result in the previous poll, or null in the first.</param>
+internal sealed class ClusterSnapshot(
+    KubernetesClient client, IReadOnlyDictionary<ObjectKey, ClusterObject>? previousJobs, PodRecreationTracker recreations)
 {
     /// <summary>The largest number of pods that Kubernetes supports in a cluster.</summary>
     private const int MaxPendingPods = 150_000;
 
     private const string PendingQuery = "fieldSelector=status.phase%3DPending";
+
+    /// <summary>Controllers retry at least every 1,000 s, so an older event describes a problem that has ended.</summary>
+    private static readonly TimeSpan MaxEventAge = TimeSpan.FromMinutes(20);
 
     private readonly Dictionary<ObjectKey, ClusterObject> _objects = [];
     private readonly Dictionary<ObjectKey, ClusterObject> _cronJobsByActiveJob = [];
@@ -40,12 +44,37 @@ internal sealed class ClusterSnapshot(KubernetesClient client, IReadOnlyDictiona
             KubernetesClient.EnsureWithinLimit(_objects.Count, "workloads and nodes");
         }
 
+        recreations.RemoveExpired(client.ServerTime);
         var namespaces = await client.ListAsync("api/v1/pods", PendingQuery, AddPendingPod, MaxPendingPods, cancellationToken)
             .ConfigureAwait(false);
         PendingPodsByNamespace = namespaces.CountBy(name => name).ToDictionary();
         foreach (var (path, query) in PodQueries.Create(Objects.Where(item => item.NeedsPods)))
         {
             await client.ForEachAsync(path, query, AddRunningOrFailedPod, cancellationToken).ConfigureAwait(false);
+        }
+
+        foreach (var item in Objects)
+        {
+            item.DetectReplacedRuns(previousJobs?.GetValueOrDefault(item.Key));
+        }
+    }
+
+    public Task LoadEventsAsync(IEnumerable<ClusterObject> workloads, CancellationToken cancellationToken)
+    {
+        var namespaces = workloads.Select(workload => workload.Key.Namespace).Distinct().ToList();
+        var path = namespaces.Count == 1 ? $"api/v1/namespaces/{Uri.EscapeDataString(namespaces[0])}/events" : "api/v1/events";
+        return client.ForEachAsync(path, "fieldSelector=reason%3DFailedCreate", AddEvent, cancellationToken);
+    }
+
+    private void AddEvent(JsonElement item)
+    {
+        var involved = item.Get("involvedObject");
+        var workload = FindWorkload(new ObjectKey(involved.GetText("namespace"), involved.GetText("kind"), involved.GetText("name")));
+        var time = item.GetTime("lastTimestamp") ?? default;
+        if (workload is { NeedsEvents: true } && time > workload.EventTime && client.ServerTime - time < MaxEventAge)
+        {
+            workload.EventTime = time;
+            workload.EventReason = item.FormatReason(KubernetesReader.MaxReasonLength);
         }
     }
 
@@ -55,9 +84,11 @@ internal sealed class ClusterSnapshot(KubernetesClient client, IReadOnlyDictiona
         var key = ObjectParser.GetKey(item, ObjectKey.CronJob);
         var cronJob = new ClusterObject(key, item.Get("spec").IsTrue("suspend") ? "suspended" : "scheduled");
         cronJob.RecordRun(item.Get("status").GetTime("lastSuccessfulTime"), hasFailed: false, reason: "");
+        cronJob.ReplacesRuns = item.Get("spec").GetText("concurrencyPolicy") == "Replace";
+        cronJob.LastScheduleTime = item.Get("status").GetTime("lastScheduleTime");
         if (previousJobs is null)
         {
-            cronJob.InitialScheduleTime = item.Get("status").GetTime("lastScheduleTime");
+            cronJob.InitialScheduleTime = cronJob.LastScheduleTime;
         }
         else if (previousJobs.TryGetValue(key, out var previous))
         {
@@ -72,7 +103,7 @@ internal sealed class ClusterSnapshot(KubernetesClient client, IReadOnlyDictiona
         var status = item.Get("status");
         if (deletesFailedJobs && !status.GetItems("active").Any())
         {
-            cronJob.RecordRun(status.GetTime("lastScheduleTime"), hasFailed: true, "the last Job was deleted without a recorded success");
+            cronJob.RecordRun(cronJob.LastScheduleTime, hasFailed: true, "the last Job was deleted without a recorded success");
         }
 
         return cronJob;
@@ -131,8 +162,9 @@ internal sealed class ClusterSnapshot(KubernetesClient client, IReadOnlyDictiona
             + status.GetNumber("terminating");
         if (shouldRun && podCount == 0 && client.ServerTime - status.GetTime("startTime") > PodState.StartupTime)
         {
+            workload.HasJobWithoutPods = true;
             workload.Pods ??= new PodSummary();
-            workload.Pods.Add(new PodState(PodHealth.Pending, "no pod was created; see the events of the Job"), creationTime: default);
+            workload.Pods.Add(new PodState(PodHealth.Pending, "no pod was created"), creationTime: default);
         }
     }
 
@@ -179,7 +211,7 @@ internal sealed class ClusterSnapshot(KubernetesClient client, IReadOnlyDictiona
             // A DaemonSet pod cannot move to another node, so the alert for the node covers it.
             if (workload.Key.Kind == ObjectKey.DaemonSet)
             {
-                workload.Pods.HasPodOnStoppedNode = true;
+                workload.Pods.HasPodOnNotReadyNode = true;
                 return;
             }
 
@@ -189,7 +221,16 @@ internal sealed class ClusterSnapshot(KubernetesClient client, IReadOnlyDictiona
             }
         }
 
-        workload.Pods.Add(state with { Reason = state.Reason + reasonSuffix }, pod.Get("metadata").GetTime("creationTimestamp") ?? default);
+        var metadata = pod.Get("metadata");
+        var creationTime = metadata.GetTime("creationTimestamp") ?? default;
+        var isTracked = state.Health == PodHealth.Progressing && workload.Key.Kind is ObjectKey.StatefulSet or ObjectKey.DaemonSet
+            && node is { IsNodeNotReady: false, IsNodeInMaintenance: false };
+        if (isTracked && recreations.Record(workload, metadata.GetText("name"), nodeName, creationTime))
+        {
+            state = new PodState(PodHealth.NotReady, $"a pod is repeatedly evicted or deleted on node {nodeName}");
+        }
+
+        workload.Pods.Add(state with { Reason = state.Reason + reasonSuffix }, creationTime);
     }
 
     private ClusterObject? FindWorkload(JsonElement pod)
@@ -205,6 +246,8 @@ internal sealed class ClusterSnapshot(KubernetesClient client, IReadOnlyDictiona
             key = key with { Kind = ObjectKey.Deployment, Name = key.Name[..^suffix.Length] };
         }
 
-        return _objects.GetValueOrDefault(key) ?? _cronJobsByActiveJob.GetValueOrDefault(key);
+        return FindWorkload(key);
     }
+
+    private ClusterObject? FindWorkload(ObjectKey key) => _objects.GetValueOrDefault(key) ?? _cronJobsByActiveJob.GetValueOrDefault(key);
 }

@@ -32,11 +32,11 @@ internal static class KubernetesJsonExtensions
     public static JsonElement GetController(this JsonElement item) =>
         item.Get("metadata").GetItems("ownerReferences").FirstOrDefault(owner => owner.IsTrue("controller"));
 
-    /// <summary>Formats the reason and message of a condition or container state.</summary>
-    public static string FormatReason(this JsonElement element)
+    /// <summary>Formats the reason and message of a condition, event or container state.</summary>
+    public static string FormatReason(this JsonElement element, int maxLength = 200)
     {
         var reason = element.GetText("reason");
         var message = element.GetText("message").ReplaceLineEndings(" ");
-        return NameSanitizer.Sanitize(reason.Length > 0 && message.Length > 0 ? $"{reason}: {message}" : reason + message);
+        return NameSanitizer.Sanitize(reason.Length > 0 && message.Length > 0 ? $"{reason}: {message}" : reason + message, maxLength);
     }
 }

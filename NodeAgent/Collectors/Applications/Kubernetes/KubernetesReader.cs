@@ -2,10 +2,10 @@ using ClusterMonitor.NodeAgent.Collectors.Custom;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Applications.Kubernetes;
 
-/// <summary>Reports the state of workloads, nodes and namespaces. A poll reports nothing unless it can read every list.</summary>
+/// <summary>Reports the state of workloads, nodes and namespaces. A poll reports nothing unless it can list every object.</summary>
 internal sealed class KubernetesReader(ApplicationTarget target, ApplicationContext context) : IApplicationReader
 {
-    private const int MaxReasonLength = 400;
+    public const int MaxReasonLength = 400;
 
     /// <summary>Half of the columns of a schema, and less than half of the frame in which it is sent.</summary>
     private static readonly SeriesSize MaxSize = new(10_000, 3 << 19);
@@ -18,6 +18,7 @@ internal sealed class KubernetesReader(ApplicationTarget target, ApplicationCont
 
     private readonly KubernetesClient _client = new(target, context);
     private readonly FailureTracker _failures = new();
+    private readonly PodRecreationTracker _recreations = new();
     private Dictionary<ObjectKey, ReportedReason> _reasons = [];
     private Dictionary<ObjectKey, ClusterObject>? _previousJobs;
 
@@ -31,7 +32,7 @@ internal sealed class KubernetesReader(ApplicationTarget target, ApplicationCont
     public async Task ReadAsync(ApplicationReading reading, CancellationToken cancellationToken)
     {
         var elapsed = context.Time.GetElapsedTime(0);
-        var cluster = new ClusterSnapshot(_client, _previousJobs);
+        var cluster = new ClusterSnapshot(_client, _previousJobs, _recreations);
         try
         {
             await cluster.LoadAsync(cancellationToken).ConfigureAwait(false);
@@ -45,9 +46,11 @@ internal sealed class KubernetesReader(ApplicationTarget target, ApplicationCont
             return;
         }
 
-        _previousJobs = cluster.Objects.Where(item => item.Key.Kind == ObjectKey.CronJob && (item.HasJobFailed || item.IsResultUnknown))
+        _previousJobs = cluster.Objects.Where(item => item.Key.Kind == ObjectKey.CronJob)
+            .Where(item => item.HasJobFailed || item.IsResultUnknown || item.UnfinishedSince is not null)
             .ToDictionary(item => item.Key);
         _failures.Update(cluster.Objects, _client.ServerTime, elapsed);
+        await LoadEventsAsync(cluster, elapsed, cancellationToken).ConfigureAwait(false);
         UpdateReasons(cluster, elapsed);
         reading.KubernetesObjects = [.. cluster.Objects.Select(CreateLine)];
 
@@ -79,13 +82,18 @@ internal sealed class KubernetesReader(ApplicationTarget target, ApplicationCont
 
         if (reason.Length == 0 && isFailing)
         {
-            return item switch
+            reason = item switch
             {
                 { IsMissingReplicas: true } => $"{item.Available} of {item.Desired} replicas available",
                 { IsAwaitingController: true } => "the controller has not observed the latest change",
                 { IsRollingOut: true } => "outdated pods are not being replaced",
                 _ => "no reason reported",
             };
+        }
+
+        if (isFailing && item.EventReason.Length > 0)
+        {
+            reason = $"{item.EventReason}; {reason}";
         }
 
         return reason.Length == 0 ? "" : NameSanitizer.Sanitize(CredentialRedactor.Redact(reason), MaxReasonLength);
@@ -104,6 +112,32 @@ internal sealed class KubernetesReader(ApplicationTarget target, ApplicationCont
             {
                 series.Add("kubernetes.workload.desired", "{pod}", item.Desired, attributes);
                 series.Add("kubernetes.workload.available", "{pod}", item.Available, attributes);
+            }
+        }
+    }
+
+    /// <summary>Events only explain failures, so an error is reported in the reason and does not fail the poll.</summary>
+    private async Task LoadEventsAsync(ClusterSnapshot cluster, TimeSpan pollStart, CancellationToken cancellationToken)
+    {
+        var workloads = cluster.Objects.Where(item => item.NeedsEvents && _failures.GetActive(item.Key).Count > 0).ToList();
+        var remaining = target.Timeout - (context.Time.GetElapsedTime(0) - pollStart);
+        if (workloads.Count == 0 || remaining <= TimeSpan.Zero)
+        {
+            return;
+        }
+
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeout.CancelAfter(remaining / 2);
+        try
+        {
+            await cluster.LoadEventsAsync(workloads, timeout.Token).ConfigureAwait(false);
+        }
+        catch (Exception e) when (!cancellationToken.IsCancellationRequested)
+        {
+            var error = timeout.IsCancellationRequested ? "timed out" : ApplicationStatus.FromException(e).Message;
+            foreach (var workload in workloads.Where(item => item.EventReason.Length == 0))
+            {
+                workload.EventReason = $"cannot list events ({error})";
             }
         }
     }

@@ -52,11 +52,13 @@ internal static class ObjectParser
         var isPaused = spec.IsTrue("paused");
 
         // Until the controller observes the new generation, the status describes the previous rollout.
-        var isObserved = status.GetNumber("observedGeneration") >= item.Get("metadata").GetNumber("generation");
+        var generation = item.Get("metadata").GetNumber("generation");
+        var isObserved = status.GetNumber("observedGeneration") >= generation;
         var canProgress = isObserved && !isPaused && desired > 0;
         var failure = item.GetCondition("ReplicaFailure");
         var workload = new ClusterObject(GetKey(item, kind), "available")
         {
+            Generation = generation,
             Desired = desired,
             Available = (int)status.GetNumber(isDaemonSet ? "numberAvailable" : "availableReplicas"),
             IsRollingOut = canProgress && HasOutdatedPods(kind, spec, status, desired),
@@ -72,9 +74,10 @@ internal static class ObjectParser
             workload.MatchLabels = [.. labels.EnumerateObject().Select(label => (label.Name, label.Value.ToString()))];
         }
 
-        if (desired == 0)
+        // The desired count of a DaemonSet is also 0 before the controller first writes its status.
+        if (desired == 0 && (isObserved || !isDaemonSet))
         {
-            workload.State = "scaled to zero";
+            workload.State = isDaemonSet ? "no nodes match" : "scaled to zero";
         }
         else if (isPaused)
         {

@@ -162,7 +162,7 @@ internal sealed class PodSummary
     public DateTimeOffset LastCreationTime { get; private set; }
 
     /// <summary>Gets or sets whether a DaemonSet pod was ignored because its node is not ready.</summary>
-    public bool HasPodOnStoppedNode { get; set; }
+    public bool HasPodOnNotReadyNode { get; set; }
 
     public string Reason => string.Join("; ", _reasons);
 

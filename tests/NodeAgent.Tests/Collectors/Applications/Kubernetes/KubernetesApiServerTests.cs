@@ -143,6 +143,7 @@ public sealed class KubernetesApiServerTests : IDisposable
         var token = Kubectl("create", "token", "--namespace=clustermonitor", "clustermonitor-reader");
         await File.WriteAllTextAsync(_folder.File("token"), token);
         await PollUntilAsync(agent, error: null);
+        Assert.Equal(200, await GetStatusAsync("api/v1/events?fieldSelector=reason%3DFailedCreate", token.Trim()));
         Assert.Equal(403, await GetStatusAsync("api/v1/secrets", token.Trim()));
     }
 

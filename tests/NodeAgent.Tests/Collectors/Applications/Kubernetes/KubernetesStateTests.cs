@@ -87,6 +87,8 @@ public sealed class KubernetesStateTests
     [InlineData("deployments", "'replicas':2,'paused':true", TimedOut, 0, "paused")]
     [InlineData("deployments", "'replicas':2,'paused':true", "", 0, "unavailable")]
     [InlineData("deployments", "'replicas':0", TimedOut, 0, "scaled to zero")]
+    [InlineData("daemonsets", "", "", 0, "no nodes match")]
+    [InlineData("daemonsets", "", "", 1, "progressing")]
     [InlineData("statefulsets", "'replicas':2", HalfUpdated, 0, "rollout stuck")]
     [InlineData("statefulsets", "'replicas':2,'updateStrategy':{'type':'OnDelete'}", HalfUpdated, 0, "available")]
     [InlineData("statefulsets", "'replicas':2,'updateStrategy':{'rollingUpdate':{'partition':1}}", HalfUpdated, 0, "available")]
@@ -303,6 +305,98 @@ public sealed class KubernetesStateTests
         await cluster.PollAsync(22);
         var line = Assert.Single(cluster.Lines);
         Assert.Equal(("rollout stuck", "the controller has not observed the latest change"), (line.State, line.Output));
+    }
+
+    [Theory]
+    [InlineData("statefulsets", "StatefulSet", "", "0 of 1 replicas available")]
+    [InlineData("daemonsets", "DaemonSet", "", "0 of 1 replicas available")]
+    [InlineData("jobs", "Job", "", "no pod was created")]
+    [InlineData("jobs", "Job", "CronJob", "no pod was created")]
+    public async Task Events_are_listed_only_to_explain_a_failure(string list, string kind, string ownerKind, string reason)
+    {
+        await using var cluster = new FakeCluster();
+        await cluster.PollAsync();
+        var status = $"'desiredNumberScheduled':1,'startTime':'{LongAgo}'";
+        var earlier = cluster.Now;
+        cluster.Set("cronjobs", CreateObject("backup"));
+        cluster.Set(list, CreateObject("web", "'replicas':1,'parallelism':1", status, FormatOwner(ownerKind, "backup")));
+        await cluster.PollAsync(2);
+        Assert.DoesNotContain(cluster.Server.Requests, request => IsEventList(request.Target));
+
+        cluster.Set("events", CreateEvent("web", "exceeded quota", cluster.Now), CreateEvent("web", "denied", earlier));
+        await cluster.PollAsync();
+        Assert.Equal(1, cluster.Agent.GetValue("kubernetes.reason", $"FailedCreate: exceeded quota; {reason}"));
+
+        cluster.Set("events", CreateEvent("web", "denied", LongAgo), CreateEvent("other", "denied", cluster.Now));
+        await cluster.PollAsync();
+        Assert.Equal(reason, cluster.Lines[0].Output);
+
+        cluster.Intercept = target => IsEventList(target) ? ("403 Forbidden", "") : null;
+        await cluster.PollAsync();
+        Assert.Equal(1, cluster.Agent.GetValue("kubernetes.namespace.failing"));
+        Assert.Contains("no permission to list events", cluster.Lines[0].Output, StringComparison.Ordinal);
+
+        static bool IsEventList(string target) => target.Contains("/events?", StringComparison.Ordinal);
+
+        string CreateEvent(string name, string message, string time) =>
+            $"{{'involvedObject':{{'namespace':'shop','kind':'{kind}','name':'{name}'}},"
+            + $"'reason':'FailedCreate','message':'{message}','lastTimestamp':'{time}'}}";
+    }
+
+    [Theory]
+    [InlineData("Replace", 60, 3, false, true)]
+    [InlineData("Replace", 60, 2, false, false)]
+    [InlineData("Replace", 1, 11, false, true)]
+    [InlineData("Replace", 1, 10, false, false)]
+    [InlineData("Replace", 60, 5, true, false)]
+    [InlineData("Allow", 60, 5, false, false)]
+    public async Task A_CronJob_fails_while_its_runs_are_replaced(string policy, int minutes, int runs, bool succeeds, bool isFailure)
+    {
+        await using var cluster = new FakeCluster();
+        var scheduleTime = cluster.Agent.Clock.GetUtcNow().AddDays(-1);
+        for (var i = 0; i < runs; i++)
+        {
+            scheduleTime = scheduleTime.AddMinutes(minutes);
+            await PollAsync(succeeds ? scheduleTime.AddSeconds(-1) : DateTimeOffset.UnixEpoch);
+        }
+
+        Assert.Equal(isFailure, Assert.Single(cluster.Lines).InTrouble);
+        await PollAsync(scheduleTime.AddSeconds(1));
+        Assert.False(Assert.Single(cluster.Lines).InTrouble);
+
+        Task PollAsync(DateTimeOffset successTime)
+        {
+            var status = $"'lastScheduleTime':'{scheduleTime:O}','lastSuccessfulTime':'{successTime:O}'";
+            cluster.Set("cronjobs", CreateObject("backup", $"'concurrencyPolicy':'{policy}'", status));
+            return cluster.PollAsync(2);
+        }
+    }
+
+    [Theory]
+    [InlineData("statefulsets", "StatefulSet", "nothing", "unavailable")]
+    [InlineData("statefulsets", "StatefulSet", "name", "progressing")]
+    [InlineData("statefulsets", "StatefulSet", "node", "progressing")]
+    [InlineData("statefulsets", "StatefulSet", "generation", "progressing")]
+    [InlineData("daemonsets", "DaemonSet", "name", "unavailable")]
+    [InlineData("daemonsets", "DaemonSet", "node", "progressing")]
+    [InlineData("daemonsets", "DaemonSet", "cordon", "progressing")]
+    public async Task Recreated_pods_are_a_failure_except_in_a_rollout_or_drain(string list, string kind, string change, string state)
+    {
+        await using var cluster = new FakeCluster();
+        for (var i = 0; i < 6; i++)
+        {
+            var node = change == "node" ? $"worker-{i}" : "worker";
+            var nodeSpec = change == "cordon" ? "'unschedulable':true" : "";
+            var generation = change == "generation" ? i : 0;
+            var status = $"'availableReplicas':8,'desiredNumberScheduled':9,'numberAvailable':8,'observedGeneration':{generation}";
+            var metadata = $"'creationTimestamp':'{cluster.Now}',{FormatOwner(kind, "web")}";
+            cluster.Set("nodes", CreateNode("True", nodeSpec).Replace("worker", node, StringComparison.Ordinal));
+            cluster.Set(list, CreateObject("web", "'replicas':9", status, $"'generation':{generation}"));
+            cluster.Set("pods", CreateObject(change == "name" ? $"web-{i}" : "web-0", $"'nodeName':'{node}'", Creating, metadata));
+            await cluster.PollAsync(2);
+        }
+
+        Assert.Equal(state, Assert.Single(cluster.Lines, line => line.Name == "web").State);
     }
 
     private static string FormatOwner(string kind, string name) =>
