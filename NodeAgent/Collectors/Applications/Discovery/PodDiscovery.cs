@@ -96,7 +96,8 @@ internal sealed class PodDiscovery(Func<CancellationToken, Task<List<Application
         {
             var status = timeout.IsCancellationRequested ? ApplicationStatus.TimedOut(ListTimeout) : ApplicationStatus.FromException(e);
             _lastSuccessTimestamp ??= time.GetTimestamp();
-            if (!status.IsDown || time.GetElapsedTime(_lastSuccessTimestamp.Value) >= ErrorGracePeriod)
+            var isDenied = status.State == ApplicationState.ApplicationLoginRefused;
+            if (isDenied || time.GetElapsedTime(_lastSuccessTimestamp.Value) >= ErrorGracePeriod)
             {
                 Error = $"cannot find annotated pods: {status.Message}";
             }

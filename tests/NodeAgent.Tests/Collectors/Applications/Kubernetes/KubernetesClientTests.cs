@@ -1,5 +1,7 @@
 using System.Text;
 using System.Text.Json;
+using ClusterMonitor.NodeAgent.Collectors.Applications;
+using ClusterMonitor.NodeAgent.Collectors.Applications.Discovery;
 using ClusterMonitor.NodeAgent.Collectors.Applications.Kubernetes;
 using static ClusterMonitor.NodeAgent.Tests.Collectors.Applications.Kubernetes.FakeCluster;
 
@@ -48,6 +50,23 @@ public sealed class KubernetesClientTests
         ServeTwoPages(cluster, () => attempts++ == 0 ? (status, "") : CreatePage([CreateObject("web")]));
         await cluster.PollAsync();
         Assert.Equal(["api", "web"], cluster.Lines.Select(line => line.Name));
+    }
+
+    [Theory]
+    [InlineData("401 Unauthorized", true)]
+    [InlineData("403 Forbidden", true)]
+    [InlineData("500 Internal Server Error", false)]
+    public async Task Pod_discovery_reports_denied_access_without_a_grace_period(string status, bool isReported)
+    {
+        await using var cluster = new FakeCluster { Intercept = _ => (status, "") };
+        var address = ApplicationAddress.FromUrl(new Uri($"{cluster.Server.Url}"));
+        var context = new ApplicationContext("", cluster.Agent.Clock, TrustedRootStore.CreateDefault(), _ => null);
+        using var client = new KubernetesClient(new ApplicationTarget("cluster", KubernetesReader.Type, [address]), context);
+        var discovery = new PodDiscovery(token => client.ListAsync<ApplicationTarget>("api/v1/pods", "", _ => null, token), context.Time);
+
+        await discovery.ScanAsync([], new HashSet<string>());
+
+        Assert.Equal(isReported, discovery.Error is not null);
     }
 
     [Fact]
