@@ -143,8 +143,8 @@ public sealed class MetricsReferenceTests : IDisposable
 
         foreach (var (source, descriptors) in new (string, IEnumerable<MetricDescriptor>)[]
         {
-            ("containers", CgroupCollector.CreateDescriptors("x").Append(CgroupCollector.CreateHealthDescriptor("x"))),
-            ("containers", [CgroupCollector.CreateCrashDescriptor("x")]),
+            ("containers", CgroupCollector.CreateDescriptors("shop/web").Append(CgroupCollector.CreateHealthDescriptor("shop/web"))),
+            ("containers", [CgroupCollector.CreateCrashDescriptor("shop/web")]),
             ("units", CgroupCollector.CreateDescriptors("x", isUnit: true)),
             ("disk-writers", [RecentWrites.Describe(new("unit", "x", "sda")), RecentWrites.Describe(new("container", "x", "sda"))]),
             ("systemd", UnitCollector.CreateDescriptors(["x"], ["x"], ["x"])),

@@ -82,6 +82,8 @@ public sealed class RuleLinterTests
     [InlineData("metric = system.disk.io, above = 100MB")]
     [InlineData("metric = system.linux.memory.oom_kills, above = 0")]
     [InlineData("metric = hw.temperature, below = -5")]
+    [InlineData("metric = container.restarts, attributes { namespace = shop }, above = 0")]
+    [InlineData("metric = application.up, attributes { namespace = shop }, below = 1")]
     [InlineData("metric = backup_size_bytes, attributes { db = shop }, below = 1GiB")]
     [InlineData("process = \"* --port 80\"")]
     [InlineData("process = nginx, more-than = 90, labels { for = 60 }")]
