@@ -6,13 +6,16 @@ namespace ClusterMonitor.Client.Dtos;
 /// <summary>
 /// The active and recently resolved alerts, together with silences and alerting errors. Resolved alerts are included for one hour.
 /// </summary>
-internal readonly struct AlertsDto(AlertsFrame frame)
+internal readonly struct AlertsDto(AlertsFrame frame, IEnumerable<AlertInfo> alerts, int omittedCount)
 {
     public DateTimeOffset? Time => Json.ToTimestamp(frame.TimeMs);
     public int Firing => frame.Counts is { } counts ? AlertFormatter.CountFiring(counts) : 0;
-    public IEnumerable<AlertDto> Alerts => frame.Alerts.Select(a => new AlertDto(a));
+    public IEnumerable<AlertDto> Alerts => alerts.Select(a => new AlertDto(a));
     public IEnumerable<SilenceDto> Silences => frame.Silences.Select(s => new SilenceDto(s));
     public IEnumerable<string> Troubles => AlertFormatter.FormatErrors(frame.Troubles, frame.RulesProblem);
+
+    /// <summary>Gets the number of matching open alerts that exceed the limit of the list.</summary>
+    public int Omitted => omittedCount;
 }
 
 internal readonly struct AlertDto(AlertInfo alert)

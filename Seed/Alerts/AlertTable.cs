@@ -8,10 +8,6 @@ namespace ClusterMonitor.Seed.Alerts;
 internal sealed class AlertTable(ulong seedIncarnation)
 {
     private const int MaxTombstones = 2_000;
-    private const int MaxOpenAlerts = 2_000;
-    private const int MaxPendingAlerts = 1_000;
-    private const int MaxResolvedAlerts = 500;
-    private const long ResolvedRetentionMs = 3_600_000;
 
     private readonly List<(long Version, string Key)> _tombstones = [];
     private Dictionary<string, (AlertInfo Alert, long Version)> _rows = new(StringComparer.Ordinal);
@@ -83,16 +79,10 @@ internal sealed class AlertTable(ulong seedIncarnation)
 
     private static (List<AlertInfo> Alerts, AlertCounts Counts) SelectRows(AlertView view, List<AlertInfo> open, long nowMs)
     {
-        var pending = view.PendingAlerts.Take(MaxPendingAlerts).ToList();
-        var resolved = view.GetRecentlyResolved(nowMs - ResolvedRetentionMs).Take(MaxResolvedAlerts);
+        var pending = view.PendingAlerts.Take(AlertRows.MaxPendingAlerts).ToList();
+        var resolved = view.GetRecentlyResolved(nowMs - AlertRows.ResolvedRetentionMs).Take(AlertRows.MaxResolvedAlerts);
         var counts = AlertFormatter.Count(open.Concat(pending));
-        if (open.Count > MaxOpenAlerts)
-        {
-            // Limit the frame size. The counts still include all open alerts.
-            open = [.. open.OrderByDescending(a => a.Severity).ThenByDescending(a => a.FiredMs).Take(MaxOpenAlerts)];
-        }
-
-        return ([.. open, .. pending, .. resolved], counts);
+        return ([.. AlertRows.Truncate(open), .. pending, .. resolved], counts);
     }
 
     /// <summary>Replaces all rows. Returns true if anything changed.</summary>

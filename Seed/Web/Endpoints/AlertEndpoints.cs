@@ -61,17 +61,14 @@ internal static class AlertEndpoints
     private static async Task<AlertsDto> ListAsync(ApiRequest request)
     {
         var frame = await request.AskAsync<AlertsFrame>(new AlertsPull()).ConfigureAwait(false);
-        return new AlertsDto(request.GetQueryValue("node") is { Length: > 0 } node
-            ? new AlertsFrame
-            {
-                TimeMs = frame.TimeMs,
-                Counts = frame.Counts,
-                Alerts = { frame.Alerts.Where(a => a.NodeId == node || a.Node.Equals(node, StringComparison.OrdinalIgnoreCase)) },
-                Silences = { frame.Silences },
-                Troubles = { frame.Troubles },
-                RulesProblem = frame.RulesProblem,
-            }
-            : frame);
+        if (request.GetQueryValue("node") is not { Length: > 0 } node)
+        {
+            return new AlertsDto(frame, frame.Alerts, AlertRows.CountOmitted(frame));
+        }
+
+        var (alerts, omittedCount) =
+            await AlertRows.SelectNodeRowsAsync(frame, node, query => request.AskAsync<AlertsAnswer>(query)).ConfigureAwait(false);
+        return new AlertsDto(frame, alerts, omittedCount);
     }
 
     private static async Task<IEnumerable<AlertDto>> ListHistoryAsync(ApiRequest request)
