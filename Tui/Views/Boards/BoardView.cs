@@ -32,13 +32,18 @@ internal sealed class BoardView : IView
         { "", KeyboardShortcut.ForZoom((_, offset) => ZoomTo(_rangeIndex + offset), 3) },
         {
             "show the processes at the cursor",
-            new KeyboardShortcut('p', "processes", 4, state => Investigate(state, OpenProcesses)) { ShortLabel = "procs" }
+            new KeyboardShortcut('p', "processes", 4, state => Investigate(state, OpenProcesses))
+            {
+                ShortLabel = "procs",
+                IsVisible = _ => !IsKubernetesBoard,
+            }
         },
         {
             "show what changed before the cursor",
             new KeyboardShortcut('W', "what changed", 4, state => Investigate(state, (s, id) => ChangesView.Open(s, id, alert: null)))
             {
                 ShortLabel = "changes",
+                IsVisible = _ => !IsKubernetesBoard,
             }
         },
         { "add a panel after this one", CreateEditKey('N', "add", 5, state => Editor.AddPanel(state)) },
@@ -66,6 +71,8 @@ internal sealed class BoardView : IView
     public bool CapturesAllKeys => _picker is not null;
 
     private BoardEditor Editor => new(_board, _viewport);
+
+    private bool IsKubernetesBoard => _board.Source.Name == BoardFormat.KubernetesBoard;
 
     private ChartRange Range => ChartRange.All[_rangeIndex];
 
@@ -232,6 +239,12 @@ internal sealed class BoardView : IView
     /// <summary>Opens a view at the time of the cursor. If the panel covers several nodes, the user chooses one.</summary>
     private void Investigate(AppState state, Action<AppState, string> open)
     {
+        if (IsKubernetesBoard)
+        {
+            state.Notice = ("this board shows a Kubernetes cluster, not a node", false);
+            return;
+        }
+
         var variable = _board.Frame?.Variables.FirstOrDefault(v => v.Name == BoardFormat.NodeVariable);
         List<string> nodes = _viewport.SelectedPanel?.Data is { } data ? _cursor.RankNodes(_board.Frame!, data) : [];
         if (nodes.Count == 0)

@@ -1,4 +1,5 @@
 using ClusterMonitor.Tui.Views.Alerts;
+using ClusterMonitor.Tui.Views.Workloads;
 
 namespace ClusterMonitor.Tui.Views.Nodes;
 
@@ -7,6 +8,7 @@ internal sealed class ProblemsPanel
 {
     private const int MinAreaHeight = 12;
     private const int MaxRows = 8;
+    private const string KubernetesRulePrefix = "kubernetes-";
 
     private readonly RowList<Row> _list = new(static (a, b) => a.Key == b.Key);
     private TableColumns _table = new();
@@ -169,16 +171,17 @@ internal sealed class ProblemsPanel
         var style = line.GetStyle(isMuted ? theme.Muted : AlertColors.GetColor(problem.Severity, theme));
         screen.Put(_table[0].X, line.Y, AlertColors.GetGlyph(problem.Severity), style.Bold);
         var namesWidth = Math.Min(DisplayWidth.GetTextWidth(row.Names), _table[0].Width - 2 - row.Omitted.Length);
-        var x = screen.DrawField(_table[0].X + 2, line.Y, row.Names, namesWidth, line.NameStyle);
+        var names = row.IsKubernetes ? KubernetesView.TruncateName(row.Names, namesWidth, theme) : row.Names;
+        var x = screen.DrawField(_table[0].X + 2, line.Y, names, namesWidth, line.NameStyle);
         screen.DrawText(x, line.Y, row.Omitted, line.MutedStyle);
-        (line with { Position = _table[1] }).DrawText(problem.Cause, style);
+        (line with { Position = _table[1] }).DrawText(row.GetCause(_table[1].Width), style);
         var timeMs = state.TimeTravel.Fleet?.TimeMs ?? state.Clock.SeedNowMs;
         (line with { Position = _table[2] }).DrawNumber(FormatAge(timeMs - problem.SinceMs, line.Buffer), line.MutedStyle);
 
         var text = _table[3];
         var noteWidth = Math.Min(DisplayWidth.GetTextWidth(row.Note), text.Width / 2);
         var textWidth = Math.Max(0, text.Width - (noteWidth > 0 ? noteWidth + 1 : 0));
-        screen.DrawField(text.X, line.Y, problem.Text, textWidth, isMuted ? line.MutedStyle : line.DefaultStyle);
+        screen.DrawField(text.X, line.Y, row.GetText(textWidth), textWidth, isMuted ? line.MutedStyle : line.DefaultStyle);
         screen.DrawField(text.Right - noteWidth, line.Y, row.Note, noteWidth, line.GetStyle(theme.Accent));
     }
 
@@ -205,5 +208,22 @@ internal sealed class ProblemsPanel
 
         public string Note { get; } =
             Problem.AcknowledgedBy.Length > 0 ? $"ack: {Problem.AcknowledgedBy}" : Problem.Silenced ? "muted" : "";
+
+        public bool IsKubernetes => Problem.NodeId.Length == 0 && Problem.Cause.StartsWith(KubernetesRulePrefix, StringComparison.Ordinal);
+
+        public ReadOnlySpan<char> GetCause(int width) =>
+            Problem.Cause.AsSpan(IsKubernetes && Problem.Cause.Length > width ? KubernetesRulePrefix.Length : 0);
+
+        /// <summary>Shortens a Kubernetes problem to its reason if necessary, because other columns show the name and the rule.</summary>
+        public string GetText(int width)
+        {
+            if (!IsKubernetes || Problem.Text.Length <= width || Problem.Text.Split(": ", 2) is not [_, var reason])
+            {
+                return Problem.Text;
+            }
+
+            // The other objects in a group can have different reasons.
+            return Problem.Count > 1 ? $"e.g. {reason}" : reason;
+        }
     }
 }

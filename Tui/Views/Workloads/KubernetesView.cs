@@ -45,17 +45,20 @@ internal sealed class KubernetesView : WorkloadsView
         return true;
     }
 
+    public static void DrawName(TableCell cell, string name) =>
+        cell.DrawText(TruncateName(name, cell.Position.Width, cell.Theme), cell.NameStyle);
+
     /// <summary>Truncates a long name in the middle, because the objects of a namespace or Helm release share a prefix.</summary>
-    public static void DrawName(TableCell cell, string name)
+    public static string TruncateName(string name, int width, Theme theme)
     {
-        var length = cell.Position.Width - 1;
-        if (name.Length > cell.Position.Width && length > 0)
+        var length = width - 1;
+        if (name.Length <= width || length <= 0)
         {
-            var prefixLength = length / 3;
-            name = $"{name[..prefixLength]}{cell.Theme.Ellipsis}{name[^(length - prefixLength)..]}";
+            return name;
         }
 
-        cell.DrawText(name, cell.NameStyle);
+        var prefixLength = length / 3;
+        return $"{name[..prefixLength]}{theme.Ellipsis}{name[^(length - prefixLength)..]}";
     }
 
     public override string? GetSelectedNodeId(AppState state) => null;

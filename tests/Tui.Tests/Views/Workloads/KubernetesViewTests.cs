@@ -84,6 +84,41 @@ public sealed class KubernetesViewTests() : WindowTestBase(80, 24)
         Assert.Contains("3 Insufficient memory.", ScreenText);
     }
 
+    [Theory]
+    [InlineData("W", "W (what )?change")]
+    [InlineData("p", "p proc")]
+    public void The_board_has_no_node_keys(string key, string hintPattern)
+    {
+        Type(":board kubernetes");
+        _window.NewKeyDownEvent(Key.Enter);
+        Assert.DoesNotMatch(hintPattern, ScreenText);
+
+        Type(key);
+
+        Assert.Equal("board", _state.View.Name);
+        Assert.Contains("not a node", ScreenText);
+    }
+
+    [Fact]
+    public void A_grouped_problem_shows_the_end_of_its_name_and_its_reason()
+    {
+        var problem = new StatusProblem
+        {
+            Kind = ProblemKind.Alert,
+            Cause = "kubernetes-pods-pending",
+            Names = { "shop/recommendation-service-worker", "shop/web" },
+            Count = 2,
+            SinceMs = _state.Fleet.TimeMs,
+            Text = "shop/recommendation-service-worker has pending pods: ImagePullBackOff",
+        };
+        var status = new StatusSummary { Version = 2, ProblemCount = 1, Problems = { problem } };
+
+        _window.Post(s => s.Apply(new FleetFrame { SeedIncarnation = 77, Version = 1, TimeMs = s.Fleet.TimeMs, Status = status }));
+        Type("1");
+
+        Assert.Matches(@"shop/…\S*-worker \+1 +pods-pending .* e\.g\. ImagePullBackOff", ScreenText);
+    }
+
     private void ShowAlert(string workload = "web")
     {
         var alert = new AlertInfo

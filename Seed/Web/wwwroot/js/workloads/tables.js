@@ -89,10 +89,16 @@ export const getQualifiedName = ({ namespace, name }) => namespace ? `${namespac
 const formatReplicas = ({ available, desired }) => desired === null ? '' : `${available}/${desired}`;
 
 /** @param {Workload} workload */
+function renderReaderLink({ node, application = '' }) {
+  return h('a', { href: `${getPageUrl('node', { name: node, q: application }, null)}#applications` }, node);
+}
+
+/** @param {Workload} workload */
 function renderKubernetesName(workload) {
   return h('div', {},
     h('span', { class: 'name' }, getQualifiedName(workload)),
-    h('span', { class: 'sub only-narrow' }, `${workload.kind} ${formatReplicas(workload)} · ${workload.node}`),
+    h('span', { class: 'sub only-narrow' }, `${workload.kind} ${formatReplicas(workload)}`),
+    h('span', { class: 'sub only-narrow' }, renderReaderLink(workload)),
     workload.reason && h('span', { class: 'sub only-narrow' }, workload.reason));
 }
 
@@ -146,12 +152,7 @@ const COLUMNS = {
     { title: 'Status', render: renderState },
     { title: 'Pods', className: 'num p2', render: formatReplicas },
     { title: 'Reason', className: 'wrap p2', render: workload => workload.reason },
-    {
-      title: 'Reader',
-      className: 'p2',
-      render: ({ node, application = '' }) =>
-        h('a', { href: `${getPageUrl('node', { name: node, q: application }, null)}#applications` }, node),
-    },
+    { title: 'Reader', className: 'p2', render: renderReaderLink },
   ],
   jobs: [
     { title: 'Last run', render: job => formatOptionalTime(job.started) },
