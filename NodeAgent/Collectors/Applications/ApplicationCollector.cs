@@ -12,6 +12,9 @@ internal sealed class ApplicationCollector(ApplicationSettings settings, Applica
     private const int ScanIntervalTicks = 60;
     private const int CacheRetryIntervalTicks = 15;
 
+    /// <summary>Limits the size of live samples, each of which includes all errors.</summary>
+    private const int MaxPodErrors = 5;
+
     /// <summary>The scan interval while a discovered application is down, because it may have restarted at another address.</summary>
     private const int RecoveryScanIntervalTicks = 10;
 
@@ -232,6 +235,7 @@ internal sealed class ApplicationCollector(ApplicationSettings settings, Applica
             .. _applications.Where(a => a.Status.State == ApplicationState.ApplicationLoginRefused && !a.IsDown)
                 .Select(a => $"{a.Target.Name} (login refused: {a.Status.Message})"),
             .. _applications.Where(a => a.Status.State == ApplicationState.ApplicationNeedsSetup && a.Target.Process?.Pod is not null)
+                .Take(MaxPodErrors)
                 .Select(a => $"{a.Target.Name} ({a.Status.Message})"),
             .. _assigned.Rejected.Where(line => line.InTrouble).Take(1).Select(line => $"{line.Name} ({line.Application.Message})"),
             .. _cacheError is null ? [] : new[] { $"scrape target cache ({_cacheError})" },
