@@ -76,7 +76,7 @@ internal sealed class ScrapeTargetMonitor(Func<ScrapeTargetSet?> getTargets, ICa
     private ConfigProblem? FindProblem(ScrapeTarget target, List<FleetNode> nodes)
     {
         var hasMatch = false;
-        foreach (var node in nodes.Where(node => target.Nodes.Matches(node.Identity.Name, node.Identity.Labels)))
+        foreach (var node in nodes.Where(node => target.Matches(node.Identity)))
         {
             hasMatch = true;
             if (_agents.TryGetValue(node.NodeId, out var agent) && target.GetDenialReason(agent) is { } reason)

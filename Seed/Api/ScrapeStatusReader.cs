@@ -77,7 +77,7 @@ internal sealed class ScrapeStatusReader(ICanTell registry, ICanTell membership,
             return results;
         }
 
-        foreach (var target in targets.Where(target => target.IsEnabled && target.Nodes.Matches(name, node.Identity.Labels)))
+        foreach (var target in targets.Where(target => target.IsEnabled && target.Matches(node.Identity)))
         {
             if (agent is null || !isReporting)
             {

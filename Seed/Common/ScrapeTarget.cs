@@ -14,6 +14,22 @@ internal sealed class ScrapeTarget
 
     public required bool IsEnabled { get; init; }
 
+    public required bool IsLoopback { get; init; }
+
+    public bool Matches(NodeIdentity node) => Matches(node.Name, node.Labels, node.Cores);
+
+    /// <param name="cores">0 for an agent without host metrics, such as the Kubernetes reader.</param>
+    public bool Matches(string name, IReadOnlyDictionary<string, string> labels, int cores)
+    {
+        // Another agent monitors that host, and in a pod, a loopback address reaches only sidecars.
+        if (IsLoopback && cores == 0 && !Nodes.Name.Included.Contains(name, StringComparer.OrdinalIgnoreCase))
+        {
+            return false;
+        }
+
+        return Nodes.Matches(name, labels);
+    }
+
     /// <summary>Returns the reason why the target is not sent to a matching agent, or null if it is sent.</summary>
     public string? GetDenialReason(AgentAdmitted agent)
     {
@@ -52,7 +68,7 @@ internal sealed record ScrapeTargetSet(ImmutableArray<ScrapeTarget> Targets, lon
         var labels = AssignedLabels.Merge(agent.Hello, agent.AssignedLabels);
         foreach (var target in Targets)
         {
-            if (target.IsEnabled && target.Nodes.Matches(agent.Hello.Name, labels) && target.GetDenialReason(agent) is null)
+            if (target.IsEnabled && target.Matches(agent.Hello.Name, labels, agent.Hello.Cores) && target.GetDenialReason(agent) is null)
             {
                 assignment.Targets.Add(target.Name, target.Settings);
             }

@@ -79,6 +79,7 @@ internal sealed class ApplicationsKind : IConfigKind
             Settings = ConfigJson.Serialize(settings),
             HasSecrets = application.User is not null || application.Token is not null || HasSecretUrl(body),
             IsEnabled = block.GetBoolean(ConfigBody.EnabledKey, defaultValue: true),
+            IsLoopback = application.Addresses[0].Url is { IsLoopback: true },
         };
     }
 

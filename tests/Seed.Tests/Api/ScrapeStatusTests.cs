@@ -39,6 +39,26 @@ public sealed class ScrapeStatusTests : AkkaTestKit
         Assert.Matches(pattern, string.Concat((await PollAsync(60_000))!.Select(problem => problem.Text)));
     }
 
+    [Theory]
+    [InlineData("localhost", "*", 4, true)]
+    [InlineData("localhost", "*", 0, false)]
+    [InlineData("127.0.0.1", "role=web", 0, false)]
+    [InlineData("[::1]", "web-*", 0, false)]
+    [InlineData("localhost", "web-1", 0, true)]
+    [InlineData("shop.invalid", "role=web", 0, true)]
+    public async Task Loopback_target_matches_an_agent_without_host_metrics_only_by_name(string host, string nodes, int cores, bool isMatch)
+    {
+        _nodes[0].Identity.Cores = cores;
+        _agents[0].Hello.Cores = cores;
+        _agents[0].Hello.Labels["role"] = "web";
+        _targets = CreateTargets($"prometheus = \"http://{host}:8080\", nodes = \"{nodes}\"");
+        await PollAsync(0);
+
+        Assert.Equal(isMatch, _targets.CreateAssignment(_agents[0]).Targets.ContainsKey("shop"));
+        Assert.Equal(isMatch, await ReadStateAsync() == "ok");
+        Assert.Equal(isMatch ? 0 : 1, (await PollAsync(60_000))!.Count);
+    }
+
     [Fact]
     public async Task Old_agent_is_reported_until_it_is_upgraded()
     {
