@@ -157,7 +157,8 @@ internal sealed class KubernetesReader(ApplicationTarget target, ApplicationCont
 
             var text = GetReason(item, isFailing: true);
             var previous = previousReasons.GetValueOrDefault(item.Key);
-            _reasons[item.Key] = previous is not null && previous.Failures.SequenceEqual(failures)
+            var hasAdditionalCause = previous is not null && text != previous.Text && text.Split("; ").Contains(previous.Text);
+            _reasons[item.Key] = previous is not null && !hasAdditionalCause && previous.Failures.SequenceEqual(failures)
                 && (previous.Text == text || elapsed - previous.Since < interval)
                 ? previous
                 : new ReportedReason(text, failures, elapsed);

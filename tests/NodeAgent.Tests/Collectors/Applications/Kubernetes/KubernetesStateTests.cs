@@ -46,6 +46,19 @@ public sealed class KubernetesStateTests
     }
 
     [Fact]
+    public async Task An_additional_cause_is_added_to_the_reason_immediately()
+    {
+        await using var cluster = new FakeCluster();
+        cluster.Set("pods", CreateObject("a", "", BadImage));
+        await cluster.PollAsync();
+        cluster.Set("pods", CreateObject("a", "", BadImage), CreateObject("b", "", Unschedulable));
+        await cluster.PollAsync();
+
+        const string Reason = "ImagePullBackOff: cannot pull web:2 (pod a); Unschedulable: Insufficient cpu (pod b)";
+        Assert.Equal(1, cluster.Agent.GetValue("kubernetes.reason", Reason));
+    }
+
+    [Fact]
     public async Task A_failure_continues_while_its_pod_and_reason_change()
     {
         await using var cluster = new FakeCluster();
