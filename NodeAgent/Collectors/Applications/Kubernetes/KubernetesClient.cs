@@ -70,7 +70,7 @@ internal sealed class KubernetesClient : IDisposable
             }
 
             EnsureSuccess(response, resource);
-            _clockSkew = (response.Headers.Date - TimeProvider.System.GetUtcNow()) ?? TimeSpan.Zero;
+            _clockSkew = (response.Headers.Date - _time.GetUtcNow()) ?? TimeSpan.Zero;
             continueToken = await ReadPageAsync(response, resource, AddItem, cancellationToken).ConfigureAwait(false);
             if (continueToken.Length == 0)
             {

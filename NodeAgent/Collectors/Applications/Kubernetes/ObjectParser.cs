@@ -22,7 +22,8 @@ internal static class ObjectParser
         var spec = item.Get("spec");
         var ready = item.GetCondition("Ready");
         var isReady = ready.GetText("status") == "True";
-        var isJoining = now - item.Get("metadata").GetTime("creationTimestamp") < PodState.StartupTime;
+        var hasStoppedReporting = ready.GetText("reason") == "NodeStatusUnknown";
+        var isJoining = !hasStoppedReporting && now - item.Get("metadata").GetTime("creationTimestamp") < PodState.StartupTime;
 
         // Autoscalers can taint a node instead of cordoning it before they remove it.
         var isCordoned = spec.IsTrue("unschedulable") || IsBeingDeleted(item)

@@ -26,7 +26,7 @@ public sealed class KubernetesApiServerTests : IDisposable
               labels: {app: web, pod-template-hash: 5d}
               ownerReferences: [{apiVersion: apps/v1, kind: ReplicaSet, name: web-5d, uid: a, controller: true}]
             spec: {containers: [{name: app, image: web}]}
-          - {apiVersion: v1, kind: Pod, metadata: {name: large, namespace: shop}, spec: {containers: [{name: app, image: web}]}}
+          - {apiVersion: v1, kind: Pod, metadata: {name: debug, namespace: shop}, spec: {containers: [{name: app, image: web}]}}
           - apiVersion: batch/v1
             kind: Job
             metadata: {name: backup, namespace: shop}
@@ -57,9 +57,9 @@ public sealed class KubernetesApiServerTests : IDisposable
         Assert.Equal(
             [
                 "node-0 not ready: NodeStatusUnknown",
-                "(standalone) pods pending: Unschedulable: Insufficient cpu (pod large)",
+                "(standalone) pods pending: ImagePullBackOff: cannot pull web (pod debug)",
                 "backup failed: BackoffLimitExceeded",
-                "web unavailable: ContainersNotReady",
+                "web unavailable: RunContainerError",
             ],
             agent.GetKubernetesLines().Where(line => line.InTrouble).Select(line => $"{line.Name} {line.State}: {line.Output}"));
         await VerifyCredentialScopeAsync();
@@ -69,7 +69,7 @@ public sealed class KubernetesApiServerTests : IDisposable
         Assert.Equal(double.NaN, agent.GetValue("kubernetes.job.failed"));
 
         PatchStatus("deployment/web", "observedGeneration: 1, replicas: 1, readyReplicas: 1, availableReplicas: 1, updatedReplicas: 1");
-        Kubectl("delete", "--namespace=shop", "job/backup", "pod/large", "node/node-0");
+        Kubectl("delete", "--namespace=shop", "job/backup", "pod/debug", "node/node-0");
         ApplyRbac();
         await PollUntilAsync(agent, error: null);
         Assert.DoesNotContain(agent.GetKubernetesLines(), line => line.InTrouble);
@@ -165,15 +165,11 @@ public sealed class KubernetesApiServerTests : IDisposable
             ["KUBERNETES_SERVICE_HOST"] = "127.0.0.1",
             ["KUBERNETES_SERVICE_PORT"] = $"{podServerPort}",
         };
-        var agent = new ApplicationHarness($"cluster {{ {settings}, interval = 2s }}", configure: context => context with
+        return new ApplicationHarness($"cluster {{ {settings}, interval = 2s }}", configure: context => context with
         {
             GetEnvironmentVariable = name => environment.GetValueOrDefault(name),
             ServiceAccountDirectory = _folder.File("."),
         });
-
-        // Creation timestamps cannot be set, so the agent's clock skips the startup time.
-        agent.Clock.AdjustWallClock(TimeProvider.System.GetUtcNow().AddMinutes(5) - agent.Clock.GetUtcNow());
-        return agent;
     }
 
     private void ApplyRbac()
@@ -189,8 +185,10 @@ public sealed class KubernetesApiServerTests : IDisposable
         File.WriteAllText(_folder.File("objects.yaml"), Workloads + string.Concat(nodes));
         Kubectl("create", "--validate=false", "-f", _folder.File("objects.yaml"));
         PatchStatus("node/node-0", "conditions: [{type: Ready, status: Unknown, reason: NodeStatusUnknown}]");
-        PatchStatus("pod/web-5d-x", "phase: Running, conditions: [{type: Ready, status: 'False', reason: ContainersNotReady}]");
-        PatchStatus("pod/large", "conditions: [{type: PodScheduled, status: 'False', reason: Unschedulable, message: Insufficient cpu}]");
+
+        // Creation timestamps cannot be set, so the pods have errors, which are reported without waiting for the startup time.
+        PatchStatus("pod/web-5d-x", "phase: Running, containerStatuses: [{name: app, state: {waiting: {reason: RunContainerError}}}]");
+        PatchStatus("pod/debug", "containerStatuses: [{name: app, image: web, state: {waiting: {reason: ErrImagePull}}}]");
         PatchStatus("job/backup", "startTime: '2025-01-01T00:00:00Z', "
             + "conditions: [{type: FailureTarget, status: 'True'}, {type: Failed, status: 'True', reason: BackoffLimitExceeded}]");
     }
