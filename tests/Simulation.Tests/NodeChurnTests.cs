@@ -82,8 +82,15 @@ public sealed class NodeChurnTests
         string[] partitioned = [fleet.StartEphemeral(), fleet.StartEphemeral()];
         string[] stopped = [fleet.StartEphemeral(), fleet.StartEphemeral()];
         fleet.Run(TimeSpan.FromSeconds(20));
-        Array.ForEach(partitioned, host => fleet.Network.Partition(host, Fleet.SeedHost));
-        Array.ForEach(stopped, host => fleet.Kill(host));
+        foreach (var host in partitioned)
+        {
+            fleet.Network.Partition(host, Fleet.SeedHost);
+        }
+
+        foreach (var host in stopped)
+        {
+            fleet.Kill(host);
+        }
 
         fleet.Run(4 * Fleet.RetireAfter);
         fleet.Kill(Fleet.SeedHost);
