@@ -105,6 +105,11 @@ internal sealed class ApplicationPoller(ApplicationTarget target, ApplicationCon
     /// <summary>Returns the status of a failed read, or null on success.</summary>
     private async Task<ApplicationStatus?> ReadAsync(ApplicationReading reading, CancellationToken cancellationToken)
     {
+        if (target.Process is { Pod: not null, AddressError: { } portError })
+        {
+            return ApplicationStatus.NeedsSetup(portError);
+        }
+
         if (target is { Addresses.IsEmpty: true, Type.IsAddressOptional: false })
         {
             return CreateAddressSetupStatus(target.Process?.AddressError);

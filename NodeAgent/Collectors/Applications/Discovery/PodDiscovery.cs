@@ -9,21 +9,20 @@ namespace ClusterMonitor.NodeAgent.Collectors.Applications.Discovery;
 internal sealed record DiscoveredPod(string Uid, bool IsExpectedUp);
 
 /// <summary>Finds the pods of one Kubernetes node that have a <c>prometheus.io/scrape</c> annotation. Scans must not overlap.</summary>
-/// <param name="listPods">Returns the result of <see cref="ParsePod"/> for each annotated pod.</param>
+/// <param name="listPods">Returns the targets from <see cref="ParsePod"/> for all pods.</param>
 internal sealed class PodDiscovery(Func<CancellationToken, Task<List<ApplicationTarget>>> listPods, TimeProvider time)
 {
     public const string ConfigKey = "monitor.agent.kubernetes-node";
     public const string KeepAnnotation = "clustermonitor/keep";
 
-    /// <summary>The default pod limit of the kubelet.</summary>
-    public const int MaxPods = 110;
+    /// <summary>Allows two endpoints per pod at the kubelet's default limit of 110 pods.</summary>
+    public const int MaxTargets = 220;
 
     private const string ParameterPrefix = "prometheus.io/param_";
     private const string PathAnnotation = "prometheus.io/path";
-    private const string PortAnnotation = "prometheus.io/port";
     private const string SchemeAnnotation = "prometheus.io/scheme";
 
-    private static readonly string[] Annotations = ["prometheus.io/scrape", PortAnnotation, SchemeAnnotation, KeepAnnotation];
+    private static readonly string[] Annotations = ["prometheus.io/scrape", SchemeAnnotation, KeepAnnotation];
 
     private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(20);
 
@@ -33,6 +32,7 @@ internal sealed class PodDiscovery(Func<CancellationToken, Task<List<Application
     /// <summary>Prevents an alert for every node when the API server restarts.</summary>
     private static readonly TimeSpan ErrorGracePeriod = TimeSpan.FromMinutes(5);
 
+    private Dictionary<string, string> _namesByKey = [];
     private long? _lastSuccessTimestamp;
 
     /// <summary>Gets the result of the last successful scan, so that scraping continues while the API server is down.</summary>
@@ -48,14 +48,16 @@ internal sealed class PodDiscovery(Func<CancellationToken, Task<List<Application
 
         async Task<List<ApplicationTarget>> ListAsync(CancellationToken cancellationToken)
         {
-            using var client = KubernetesClient.CreateInCluster(context);
+            using var client = KubernetesClient.CreateInCluster(context) ?? throw new ApplicationStatusException(
+                ApplicationStatus.NeedsSetup($"{KubernetesClient.NotInPodMessage}; run the agent in a pod, or unset {ConfigKey}"));
             var now = context.Time.GetUtcNow();
-            return await client.ListAsync("api/v1/pods", query, pod => ParsePod(pod, now), cancellationToken).ConfigureAwait(false);
+            var pods = await client.ListAsync("api/v1/pods", query, pod => ParsePod(pod, now), cancellationToken).ConfigureAwait(false);
+            return [.. pods.SelectMany(targets => targets)];
         }
     }
 
-    /// <summary>Returns a target that is named after the pod's workload, or null if the pod should not be scraped.</summary>
-    public static ApplicationTarget? ParsePod(JsonElement pod, DateTimeOffset now)
+    /// <summary>Returns a target for each port to scrape, and one without an address if the port selection has an error.</summary>
+    public static List<ApplicationTarget> ParsePod(JsonElement pod, DateTimeOffset now)
     {
         var metadata = pod.Get("metadata");
         var status = pod.Get("status");
@@ -63,23 +65,41 @@ internal sealed class PodDiscovery(Func<CancellationToken, Task<List<Application
         if (!EndpointLocator.HasScrapeLabel(annotations) || metadata.GetText("deletionTimestamp").Length > 0
             || status.GetText("phase") != "Running" || !IPAddress.TryParse(status.GetText("podIP"), out var address))
         {
-            return null;
+            return [];
         }
 
         annotations[PathAnnotation] = GetPathAndQuery(metadata.Get("annotations"));
         var name = $"{metadata.GetText("namespace")}/{ContainerNameResolver.GetWorkloadName(metadata.GetText("name"))}";
-        var addresses = GetPorts(pod, annotations).Select(port => new ApplicationAddress(address.ToString(), port));
         var patterns = annotations[KeepAnnotation].Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        return new ApplicationTarget(NameSanitizer.Sanitize(name, ApplicationSettings.MaxNameLength), PrometheusReader.Type, [.. addresses])
+        var process = new DiscoveredProcess(Pid: 0, Program: "", StartTicks: 0, CommandLine: [])
         {
-            Options = new FamilyFilter([.. patterns]),
-            Process = new DiscoveredProcess(Pid: 0, Program: "", StartTicks: 0, CommandLine: [])
-            {
-                Container = name,
-                Labels = annotations,
-                Pod = new DiscoveredPod(metadata.GetText("uid"), now - GetReadyTime(pod) >= StartupGracePeriod),
-            },
+            Container = name,
+            Labels = annotations,
+            Pod = new DiscoveredPod(metadata.GetText("uid"), now - GetReadyTime(pod) >= StartupGracePeriod),
         };
+        var defaultPort = annotations[SchemeAnnotation] == Uri.UriSchemeHttps ? 443 : 80;
+        var (ports, error) = PodPortSelector.Select(pod, defaultPort);
+        var targets = new List<ApplicationTarget>();
+        foreach (var port in ports)
+        {
+            // Each of several ports has a suffix, so that names do not depend on the order of ports or containers.
+            var targetName = FormatName(name, ports.Count > 1 || error is not null ? $":{port}" : "");
+            targets.Add(new ApplicationTarget(targetName, PrometheusReader.Type, [new ApplicationAddress(address.ToString(), port)])
+            {
+                Options = new FamilyFilter([.. patterns]),
+                Process = process,
+            });
+        }
+
+        if (error is not null)
+        {
+            targets.Add(new ApplicationTarget(FormatName(name), PrometheusReader.Type, [])
+            {
+                Process = process with { AddressError = error },
+            });
+        }
+
+        return targets;
     }
 
     /// <param name="reservedNames">The names of the other applications.</param>
@@ -87,17 +107,17 @@ internal sealed class PodDiscovery(Func<CancellationToken, Task<List<Application
     public async Task ScanAsync(IEnumerable<string> reservedNames, IReadOnlySet<string> ignoredNames)
     {
         using var timeout = new CancellationTokenSource(ListTimeout, time);
-        List<ApplicationTarget> pods;
+        List<ApplicationTarget> found;
         try
         {
-            pods = await listPods(timeout.Token).ConfigureAwait(false);
+            found = await listPods(timeout.Token).ConfigureAwait(false);
         }
         catch (Exception e)
         {
             var status = timeout.IsCancellationRequested ? ApplicationStatus.TimedOut(ListTimeout) : ApplicationStatus.FromException(e);
             _lastSuccessTimestamp ??= time.GetTimestamp();
-            var isDenied = status.State == ApplicationState.ApplicationLoginRefused;
-            if (isDenied || time.GetElapsedTime(_lastSuccessTimestamp.Value) >= ErrorGracePeriod)
+            var isPermanent = status.State is ApplicationState.ApplicationLoginRefused or ApplicationState.ApplicationNeedsSetup;
+            if (isPermanent || time.GetElapsedTime(_lastSuccessTimestamp.Value) >= ErrorGracePeriod)
             {
                 Error = $"cannot find annotated pods: {status.Message}";
             }
@@ -106,41 +126,13 @@ internal sealed class PodDiscovery(Func<CancellationToken, Task<List<Application
         }
 
         _lastSuccessTimestamp = time.GetTimestamp();
-        pods.RemoveAll(pod => ignoredNames.Contains(pod.Name) || ignoredNames.Contains(pod.Type.Name));
-        Error = pods.Count > MaxPods ? $"{pods.Count} pods are annotated, but only {MaxPods} are scraped" : null;
-        Targets = AssignNames(pods, reservedNames);
+        found.RemoveAll(target => ignoredNames.Overlaps([target.Name, FormatName(target.Process!.Container!), target.Type.Name]));
+        Error = found.Count > MaxTargets ? $"annotated pods have {found.Count} endpoints, but only {MaxTargets} are scraped" : null;
+        Targets = AssignNames(found, reservedNames);
     }
 
-    /// <summary>Returns the candidate ports. <see cref="EndpointLocator"/> reports an error if there are several.</summary>
-    private static List<int> GetPorts(JsonElement pod, Dictionary<string, string> annotations)
-    {
-        var annotation = annotations[PortAnnotation];
-        if (EndpointLocator.ParsePort(annotation) is { } annotatedPort)
-        {
-            return [annotatedPort];
-        }
-
-        var spec = pod.Get("spec");
-        var sidecars = spec.GetItems("initContainers").Where(container => container.GetText("restartPolicy") == "Always");
-        var ports = spec.GetItems("containers").Concat(sidecars)
-            .SelectMany(container => container.GetItems("ports"))
-            .Where(port => port.GetText("protocol") == "TCP")
-            .ToList();
-        if (ports.Count == 0)
-        {
-            return [annotations[SchemeAnnotation] == Uri.UriSchemeHttps ? 443 : 80];
-        }
-
-        // As in Prometheus, an invalid annotation leaves the declared ports.
-        if (ports.FindAll(port => IsPreferred(port.GetText("name"))) is { Count: > 0 } preferredPorts)
-        {
-            ports = preferredPorts;
-        }
-
-        return [.. ports.Select(port => port.Get("containerPort").GetInt32()).Distinct()];
-
-        bool IsPreferred(string name) => annotation.Length > 0 ? name == annotation : name.EndsWith("metrics", StringComparison.Ordinal);
-    }
+    private static string FormatName(string workload, string suffix = "") =>
+        NameSanitizer.Sanitize(workload, ApplicationSettings.MaxNameLength - suffix.Length) + suffix;
 
     /// <summary>Appends the query parameters, as the kubernetes-pods job of the Prometheus Helm chart does.</summary>
     private static string GetPathAndQuery(JsonElement annotations)
@@ -164,19 +156,22 @@ internal sealed class PodDiscovery(Func<CancellationToken, Task<List<Application
         return condition.GetText("status") == "True" ? condition.GetTime("lastTransitionTime") : null;
     }
 
-    private static string GetUid(ApplicationTarget target) => target.Process!.Pod!.Uid;
+    private static string GetKey(ApplicationTarget target) => $"{target.Process!.Pod!.Uid}/{target.Name}";
 
     /// <summary>A pod keeps its name, and a new pod takes the first free name of its workload, so rollouts reuse the same series.</summary>
-    private List<ApplicationTarget> AssignNames(List<ApplicationTarget> pods, IEnumerable<string> reservedNames)
+    private List<ApplicationTarget> AssignNames(List<ApplicationTarget> found, IEnumerable<string> reservedNames)
     {
-        var previousNames = Targets.ToDictionary(GetUid, target => target.Name);
+        var previousNames = _namesByKey;
+        _namesByKey = [];
         var usedNames = reservedNames.ToHashSet(StringComparer.Ordinal);
         var targets = new List<ApplicationTarget>();
-        foreach (var pod in pods.OrderByDescending(pod => previousNames.ContainsKey(GetUid(pod))).Take(MaxPods))
+        foreach (var target in found.OrderByDescending(item => previousNames.ContainsKey(GetKey(item))).Take(MaxTargets))
         {
-            var name = previousNames.GetValueOrDefault(GetUid(pod)) ?? NameSanitizer.MakeUnique(pod.Name, usedNames);
+            var key = GetKey(target);
+            var name = previousNames.GetValueOrDefault(key) ?? NameSanitizer.MakeUnique(target.Name, usedNames);
+            _namesByKey[key] = name;
             usedNames.Add(name);
-            targets.Add(pod with { Name = name });
+            targets.Add(target with { Name = name });
         }
 
         return targets;

@@ -6,6 +6,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Applications.Kubernetes;
 internal sealed class KubernetesClient : IDisposable
 {
     public const int MaxItems = 10_000;
+    public const string NotInPodMessage = "KUBERNETES_SERVICE_HOST or KUBERNETES_SERVICE_PORT is not set";
 
     private const string InClusterHost = "kubernetes.default.svc";
     private const int PageSize = 500;
@@ -32,11 +33,15 @@ internal sealed class KubernetesClient : IDisposable
     /// <summary>Gets the current time on the API server, which is the reference for the timestamps of objects.</summary>
     public DateTimeOffset ServerTime => _time.GetUtcNow() + _clockSkew;
 
-    /// <summary>Creates a client for the API server of the pod in which the agent runs.</summary>
-    /// <exception cref="ApplicationStatusException">The agent is not running in a pod.</exception>
-    public static KubernetesClient CreateInCluster(ApplicationContext context)
+    /// <summary>Creates a client for the API server of the pod in which the agent runs, or returns null outside a pod.</summary>
+    public static KubernetesClient? CreateInCluster(ApplicationContext context)
     {
-        var address = ApplicationAddress.FromUrl(new Uri($"https://{InClusterHost}"));
+        if (GetPodServer(context) is not { } server)
+        {
+            return null;
+        }
+
+        var address = ApplicationAddress.FromUrl(server);
         return new KubernetesClient(new ApplicationTarget(KubernetesReader.Type.Name, KubernetesReader.Type, [address]), context);
     }
 
@@ -132,7 +137,7 @@ internal sealed class KubernetesClient : IDisposable
         if (podServer is null)
         {
             throw new ApplicationStatusException(ApplicationStatus.Unreachable(
-                "KUBERNETES_SERVICE_HOST or KUBERNETES_SERVICE_PORT is not set; outside a pod, set the API server URL, token and tls-ca"));
+                $"{NotInPodMessage}; outside a pod, set the API server URL, token and tls-ca"));
         }
 
         // The address from the environment also works while the cluster DNS is down.

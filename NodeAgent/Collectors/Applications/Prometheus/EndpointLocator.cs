@@ -48,9 +48,7 @@ internal static class EndpointLocator
 
         if (process.Pod is not null)
         {
-            return target.Addresses is [var address]
-                ? address
-                : throw CreateSetupError($"the pod declares multiple ports; set the {LabelPrefix}port annotation to one of them");
+            return target.Addresses[0];
         }
 
         var listeners = target.Addresses.Where(a => a.SocketPath is null).ToList();

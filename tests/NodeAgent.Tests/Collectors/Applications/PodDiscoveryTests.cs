@@ -22,7 +22,7 @@ public sealed class PodDiscoveryTests : IAsyncLifetime
     {
         _server = LoopbackServer.RespondWith(_ => _isServing ? "HTTP/1.1 200 OK\r\n\r\norders 7\ncarts 2\n" : "HTTP/1.1 503 Busy\r\n\r\n");
         _host.ListPods = _ => _apiError is null
-            ? Task.FromResult(_pods.Select(Parse).OfType<ApplicationTarget>().ToList())
+            ? Task.FromResult(_pods.SelectMany(Parse).ToList())
             : throw new ApplicationStatusException(_apiError);
         _agent = new ApplicationHarness("", host: _host);
     }
@@ -128,7 +128,7 @@ public sealed class PodDiscoveryTests : IAsyncLifetime
         pod["metadata"]!["annotations"]!.AsObject().Remove("prometheus.io/port");
         pod["status"]!["podIP"] = "fd00::7";
 
-        Assert.Equal("http://[fd00::7]:9153/metrics", EndpointLocator.GetUrl(Parse(pod)!).ToString());
+        Assert.Equal("http://[fd00::7]:9153/metrics", EndpointLocator.GetUrl(Assert.Single(Parse(pod))).ToString());
     }
 
     [Theory]
@@ -136,16 +136,71 @@ public sealed class PodDiscoveryTests : IAsyncLifetime
     [InlineData("admin", "admin", 9102)]
     [InlineData("8081", "metrics", 8081)]
     public void One_of_several_ports_is_selected_by_annotation_or_name(string annotation, string sidecarPortName, int expected) =>
-        Assert.Equal(expected, GetUrlWithSidecar(annotation, sidecarPortName).Port);
+        Assert.Equal(expected, EndpointLocator.GetUrl(Assert.Single(ParseWithSidecar(annotation, sidecarPortName))).Port);
 
     [Theory]
-    [InlineData("", "admin")]
-    [InlineData("9102,9153", "metrics")]
-    public void An_ambiguous_port_is_reported(string annotation, string sidecarPortName)
-    {
-        var error = Assert.Throws<ApplicationStatusException>(() => GetUrlWithSidecar(annotation, sidecarPortName));
+    [InlineData("9153, admin", "shop/web:9102 shop/web:9153")]
+    [InlineData("9102,9153,", "shop/web:9102 shop/web:9153")]
+    [InlineData("9102,admin", "shop/web")]
+    public void The_port_annotation_can_be_a_list(string annotation, string names) =>
+        Assert.Equal(names.Split(' '), ParseWithSidecar(annotation, "admin").Select(target => target.Name));
 
-        Assert.Contains("the pod declares multiple ports", ApplicationStatus.FromException(error).Message, StringComparison.Ordinal);
+    [Theory]
+    [InlineData("", 0, "the pod declares multiple ports")]
+    [InlineData("9153,amdin", 1, "\"amdin\" in the prometheus.io/port annotation")]
+    [InlineData("0,70000", 0, "\"0\" in the prometheus.io/port annotation")]
+    [InlineData("1,2,3,4,5,6,7,8,9,10,11", 10, "only 10 of 11 ports")]
+    public void A_port_error_is_reported_and_usable_ports_are_kept(string annotation, int usableCount, string error)
+    {
+        var targets = ParseWithSidecar(annotation, "admin");
+
+        Assert.Equal(usableCount, targets.Sum(target => target.Addresses.Length));
+        Assert.StartsWith(error, Assert.Single(targets, t => t.Name == "shop/web").Process!.AddressError, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Every_metrics_port_is_scraped_under_a_name_that_survives_a_rollout()
+    {
+        await using var sidecar = LoopbackServer.RespondWith(_ => "HTTP/1.1 200 OK\r\n\r\norders 3\n");
+        foreach (var (suffix, first, second) in new[] { ("bbbbb", _server, sidecar), ("ccccc", sidecar, _server) })
+        {
+            _pods.Clear();
+            var pod = AddPod(suffix);
+            pod["metadata"]!["annotations"]!.AsObject().Remove("prometheus.io/port");
+            pod["spec"]!["containers"] = JsonNode.Parse($$"""
+                [
+                  {"ports": [{"name": "metrics", "containerPort": {{first.Port}}, "protocol": "TCP"}]},
+                  {"ports": [{"name": "proxy-metrics", "containerPort": {{second.Port}}, "protocol": "TCP"}]}
+                ]
+                """);
+            await _agent.TickAsync(ScanAndScrapeSeconds);
+
+            Assert.Equal(7, _agent.GetValue("orders", $"shop/web:{_server.Port}"));
+            Assert.Equal(3, _agent.GetValue("orders", $"shop/web:{sidecar.Port}"));
+        }
+    }
+
+    [Theory]
+    [InlineData("shop/web", "")]
+    [InlineData("shop/web:9102", "shop/web:9153")]
+    public async Task A_workload_or_one_of_its_ports_can_be_turned_off(string ignoredName, string remaining)
+    {
+        var discovery = new PodDiscovery(_ => Task.FromResult(ParseWithSidecar("9102,9153", "admin")), _agent.Clock);
+
+        await discovery.ScanAsync([], new HashSet<string> { ignoredName });
+
+        Assert.Equal(remaining, string.Concat(discovery.Targets.Select(target => target.Name)));
+    }
+
+    [Fact]
+    public async Task Outside_a_pod_the_first_scan_names_the_setting_to_remove()
+    {
+        var context = new ApplicationContext("", _agent.Clock, TrustedRootStore.CreateDefault(), _ => null);
+        var discovery = PodDiscovery.Create("worker", context);
+
+        await discovery.ScanAsync([], new HashSet<string>());
+
+        Assert.EndsWith("run the agent in a pod, or unset monitor.agent.kubernetes-node", discovery.Error, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -174,7 +229,7 @@ public sealed class PodDiscoveryTests : IAsyncLifetime
         pod["metadata"]!["annotations"]!["prometheus.io/path"] = path;
         pod["metadata"]!["annotations"]!["prometheus.io/param_format"] = "a&b";
 
-        Assert.Equal(expected, EndpointLocator.GetUrl(Parse(pod)!).PathAndQuery);
+        Assert.Equal(expected, EndpointLocator.GetUrl(Assert.Single(Parse(pod))).PathAndQuery);
     }
 
     [Theory]
@@ -187,7 +242,7 @@ public sealed class PodDiscoveryTests : IAsyncLifetime
     public void BusyBox_httpd_is_not_Apache(string commandLine, bool isApache) =>
         Assert.Equal(isApache, ApacheReader.Type.MatchesCommandLine([.. commandLine.Split(' ')]));
 
-    private Uri GetUrlWithSidecar(string portAnnotation, string portName)
+    private List<ApplicationTarget> ParseWithSidecar(string portAnnotation, string portName)
     {
         var pod = AddPod("x8z2k");
         pod["metadata"]!["annotations"]!["prometheus.io/port"] = portAnnotation;
@@ -197,10 +252,10 @@ public sealed class PodDiscoveryTests : IAsyncLifetime
               {"restartPolicy": "Always", "ports": [{"name": "{{portName}}", "containerPort": 9102, "protocol": "TCP"}]}
             ]
             """);
-        return EndpointLocator.GetUrl(Parse(pod)!);
+        return Parse(pod);
     }
 
-    private ApplicationTarget? Parse(JsonNode pod) =>
+    private List<ApplicationTarget> Parse(JsonNode pod) =>
         PodDiscovery.ParsePod(JsonElement.Parse(pod.ToJsonString()), _agent.Clock.GetUtcNow());
 
     private async Task<bool> IsReportedDownAsync(int seconds)
