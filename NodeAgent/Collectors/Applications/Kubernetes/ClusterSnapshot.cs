@@ -211,7 +211,7 @@ internal sealed class ClusterSnapshot(
             // A DaemonSet pod cannot move to another node, so the alert for the node covers it.
             if (workload.Key.Kind == ObjectKey.DaemonSet)
             {
-                workload.Pods.HasPodOnNotReadyNode = true;
+                workload.Pods.AddNotReadyNode(node?.Key.Name ?? nodeName);
                 return;
             }
 

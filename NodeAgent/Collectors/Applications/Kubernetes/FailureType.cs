@@ -61,7 +61,7 @@ internal sealed record FailureType(string Metric, string State, Func<ClusterObje
             return workload.Available == 0 ? MaxStartupOutage + workload.MinReadyTime : TimeSpan.MaxValue;
         }
 
-        return pods.HasPodOnNotReadyNode ? null : DefaultDelay;
+        return workload.Available + pods.NotReadyNodeCount >= workload.Desired ? null : DefaultDelay;
     }
 
     private static TimeSpan? GetRolloutDelay(ClusterObject workload, DateTimeOffset now)

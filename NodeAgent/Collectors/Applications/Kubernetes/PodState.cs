@@ -155,16 +155,23 @@ internal sealed class PodSummary
     private const int MaxReasons = 2;
 
     private readonly List<string> _reasons = [];
+    private HashSet<string>? _notReadyNodes;
 
     /// <summary>Gets the worst health of any pod.</summary>
     public PodHealth Health { get; private set; }
 
     public DateTimeOffset LastCreationTime { get; private set; }
 
-    /// <summary>Gets or sets whether a DaemonSet pod was ignored because its node is not ready.</summary>
-    public bool HasPodOnNotReadyNode { get; set; }
+    /// <summary>Gets the number of nodes whose DaemonSet pod was ignored because the node is not ready.</summary>
+    public int NotReadyNodeCount => _notReadyNodes?.Count ?? 0;
 
     public string Reason => string.Join("; ", _reasons);
+
+    public void AddNotReadyNode(string name)
+    {
+        _notReadyNodes ??= [];
+        _notReadyNodes.Add(name);
+    }
 
     public void Add(PodState pod, DateTimeOffset creationTime)
     {

@@ -131,6 +131,17 @@ public sealed class KubernetesStateTests
     }
 
     [Fact]
+    public async Task A_stopped_node_does_not_hide_missing_DaemonSet_pods_on_other_nodes()
+    {
+        await using var cluster = new FakeCluster();
+        cluster.Set("nodes", CreateNode("Unknown", "'unschedulable':true"));
+        cluster.Set("daemonsets", CreateObject("proxy", "", "'desiredNumberScheduled':2"));
+        cluster.Set("pods", CreateObject("proxy-x", "'nodeName':'worker'", NotReady, FormatOwner("DaemonSet", "proxy")));
+        await cluster.PollAsync();
+        Assert.Equal(1, cluster.Agent.GetValue(Unavailable, "proxy"));
+    }
+
+    [Fact]
     public async Task A_CronJob_fails_until_a_later_run_succeeds_and_its_runs_add_no_series()
     {
         await using var cluster = new FakeCluster();
