@@ -231,13 +231,13 @@ public sealed class ContainerStatusTests : IDisposable
     public void OOM_kill_of_a_new_pod_container_is_attributed_only_to_that_container()
     {
         const string OomKills = "container.oom_kills{container=shop/web,namespace=shop}";
-        var directory = Directory.CreateDirectory($"{_host.Files.Root}/var/log/containers").FullName;
+        Directory.CreateDirectory($"{_host.Files.Root}/var/log/containers");
         _host.Files.WithFile("proc/vmstat", "nr_free_pages 1\noom_kill 0\n");
         _host.CollectFor(5);
         var webPod = "kubepods/pod11111111-1111-1111-1111-111111111111";
-        var web = Start(webPod, "web-x8z2k_shop_web", 1);
-        var sidecar = Start(webPod, "web-x8z2k_shop_sidecar", 2);
-        var job = Start("kubepods/pod22222222-2222-2222-2222-222222222222", "backup-x8z2k_shop_backup", 3);
+        var web = StartPodContainer(webPod, "web-x8z2k_shop_web", 1);
+        var sidecar = StartPodContainer(webPod, "web-x8z2k_shop_sidecar", 2);
+        var job = StartPodContainer("kubepods/pod22222222-2222-2222-2222-222222222222", "backup-x8z2k_shop_backup", 3);
         _host.CollectFor(6);
 
         _host.Files.WithFile("proc/vmstat", "nr_free_pages 1\noom_kill 3\n")
@@ -251,19 +251,49 @@ public sealed class ContainerStatusTests : IDisposable
 
         var values = _host.Values.Where(value => value.Key.StartsWith("container.oom_kills", StringComparison.Ordinal));
         Assert.Equal(KeyValuePair.Create(OomKills, 1L), Assert.Single(values));
+    }
 
-        string Start(string pod, string logName, int id)
-        {
-            _host.AddCgroup($"{pod}/{id:x64}");
-            File.CreateSymbolicLink($"{directory}/{logName}-{id:x64}.log", $"/var/log/pods/{logName}/0.log");
+    [Theory]
+    [InlineData("kubepods/burstable/pod11111111-1111-1111-1111-111111111111")]
+    [InlineData("kubepods.slice/kubepods-burstable.slice/kubepods-burstable-pod11111111_1111_1111_1111_111111111111.slice")]
+    [InlineData("kubepods/pod11111111111111111111111111111111")]
+    public void OOM_kill_is_not_attributed_to_an_init_container_or_another_pod(string webPod)
+    {
+        const string JobPod = "kubepods/pod22222222-2222-2222-2222-222222222222";
+        var job = StartPodContainer(JobPod, "backup-x8z2k_shop_backup", 1);
+        _host.Files.WithFile("proc/vmstat", "nr_free_pages 1\noom_kill 0\n")
+            .WithFile($"sys/fs/cgroup/{JobPod}/memory.events", "oom 0\noom_kill 0\n");
+        _host.CollectFor(11);
+        var init = StartPodContainer(webPod, "web-x8z2k_shop_init", 2);
+        _host.CollectFor(1);
+        _host.RemoveCgroup(init);
+        var web = StartPodContainer(webPod, "web-x8z2k_shop_web", 3);
+        _host.CollectFor(1);
 
-            // File timestamps are too coarse for changes in quick succession.
-            Directory.SetLastWriteTimeUtc(directory, DateTime.UnixEpoch.AddDays(id));
-            return $"{pod}/{id:x64}";
-        }
+        _host.Files.WithFile("proc/vmstat", "nr_free_pages 1\noom_kill 1\n")
+            .WithFile($"sys/fs/cgroup/{webPod}/memory.events", "oom 1\noom_kill 1\n");
+        _host.RemoveCgroup(job);
+        _host.RemoveCgroup(web);
+        _host.CollectFor(4);
+
+        var kills = _host.Values.Where(value => value.Key.StartsWith("container.oom_kills", StringComparison.Ordinal) && value.Value > 0);
+        Assert.Equal(KeyValuePair.Create("container.oom_kills{container=shop/web,namespace=shop}", 1L), Assert.Single(kills));
     }
 
     private static string GetCgroupPath(DockerContainer container) => $"system.slice/docker-{container.Id}.scope";
+
+    private string StartPodContainer(string podCgroup, string logName, int id)
+    {
+        var directory = Directory.CreateDirectory($"{_host.Files.Root}/var/log/containers").FullName;
+        var uid = podCgroup.Split("pod")[^1].Split('.')[0].Replace('_', '-');
+        var parts = logName.Split('_');
+        _host.AddCgroup($"{podCgroup}/{id:x64}");
+        File.CreateSymbolicLink($"{directory}/{logName}-{id:x64}.log", $"/var/log/pods/{parts[1]}_{parts[0]}_{uid}/{parts[2]}/0.log");
+
+        // File timestamps are too coarse for changes in quick succession.
+        Directory.SetLastWriteTimeUtc(directory, DateTime.UnixEpoch.AddDays(id));
+        return $"{podCgroup}/{id:x64}";
+    }
 
     private DockerContainer StartContainer(string name, string health = "")
     {

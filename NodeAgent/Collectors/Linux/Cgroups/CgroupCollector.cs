@@ -20,6 +20,9 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
     // Events are published after a delay because alert rules detect a counter increase only if the series is present in two samples.
     private const int EventPublishDelaySeconds = 2;
 
+    // The time that a container runtime has to remove the cgroup of an OOM-killed pod container.
+    private const int PodExitTimeoutTicks = 10;
+
     private const int SeriesPerContainer = 8;
 
     private readonly ContainerStatusReader? _statusReader =
@@ -51,31 +54,44 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
     public void Read(in CollectorTick tick)
     {
         _elapsedSeconds += tick.Elapsed.TotalSeconds;
-        if (tick.Number >= _nextDiscoveryTick || _statusReader is { HasUpdate: true }
-            || (watched is not null && watched.MeasuredUnits != _units))
+        var isDiscoveryDue = tick.Number >= _nextDiscoveryTick || _statusReader is { HasUpdate: true }
+            || (watched is not null && watched.MeasuredUnits != _units);
+
+        // The kubelet creates a log link after the cgroup, so links are read first.
+        var changedPods = isDiscoveryDue || _statusReader is { HasPodUpdate: true } ? _statusReader?.ReadChangedPods() : null;
+
+        // Exits are detected regularly, so that a later OOM kill is not attributed to them.
+        var isExitCheckDue = isDiscoveryDue || tick.Number % UsageIntervalTicks == 0;
+        var unreportedExits = FindExits(
+            _unreportedPodContainers.Where(c => isExitCheckDue || changedPods?.Contains(c.Cgroup.Name.Pod) == true));
+        if (isDiscoveryDue)
         {
             _units = watched?.MeasuredUnits ?? [];
             _nextDiscoveryTick = tick.Number + (Discover() ? FastDiscoveryIntervalTicks : DiscoveryIntervalTicks);
         }
+        else if (changedPods is { Count: > 0 })
+        {
+            AddContainers(_tree.Find(podUids: changedPods));
+            UpdateContainers();
+        }
 
         _statusReader?.PollIfDue(tick.Number, _containers);
-        if (_reportedContainers.IsEmpty && _unreportedPodContainers.IsEmpty)
+        var hasUnreportedContainers = !_unreportedPodContainers.IsEmpty || unreportedExits.Count > 0;
+        if (_reportedContainers.IsEmpty && !hasUnreportedContainers)
         {
             return;
         }
 
-        var exitedContainers = _reportedContainers.Where(c => c.ReadCpu(_buffer, NowSeconds)).ToList();
+        var exitedContainers = FindExits(_reportedContainers);
         if (exitedContainers.Count > 0)
         {
             _nextDiscoveryTick = Math.Min(_nextDiscoveryTick, tick.Number + FastDiscoveryIntervalTicks);
             _statusReader?.SchedulePoll(tick.Number + FastDiscoveryIntervalTicks);
         }
 
-        // A container whose memory limit is too low is usually killed before it is old enough to be reported.
-        var unreportedExits = _unreportedPodContainers.Where(c => c.ReadCpu(_buffer, NowSeconds)).ToList();
-        if (exitedContainers.Count > 0 || unreportedExits.Count > 0 || tick.Number % UsageIntervalTicks == 0)
+        if (exitedContainers.Count > 0 || hasUnreportedContainers || tick.Number % UsageIntervalTicks == 0)
         {
-            UpdateOomKills(tick.Number);
+            UpdateOomKills(tick.Number, hasUnreportedContainers ? PodExitTimeoutTicks : UsageIntervalTicks);
         }
 
         for (var i = 0; i < _reportedContainers.Length; i++)
@@ -94,7 +110,12 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
             }
         }
 
-        AttributeOomKills(exitedContainers, unreportedExits, tick.Number);
+        if (_oomKills.Open > 0)
+        {
+            // A container whose memory limit is too low is usually killed before it is old enough to be reported.
+            unreportedExits.AddRange(FindExits(_unreportedPodContainers));
+            AttributeOomKills(exitedContainers, unreportedExits, tick.Number);
+        }
     }
 
     public void Write(Span<long> values)
@@ -174,22 +195,33 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
     private bool Discover()
     {
         var discovered = watched is null ? _tree.Find() : _units.IsEmpty ? [] : _tree.Find(units: true).FindAll(c => ShouldMonitor(c.Name));
-        var snapshot = names.Poller.Latest;
+        AddContainers(discovered);
+        foreach (var container in _containers.Except(_reportedContainers).Except(_unreportedPodContainers))
+        {
+            container.ReadCpu(_buffer, NowSeconds);
+        }
+
+        foreach (var container in _containers)
+        {
+            container.UpdateRecentCpu();
+        }
+
+        return UpdateContainers();
+    }
+
+    private void AddContainers(List<Cgroup> discovered)
+    {
         var knownPaths = _containers.Select(c => c.Cgroup.Path).ToHashSet(StringComparer.Ordinal);
 
         // New containers can be short-lived and are reported after a delay. Units are reported immediately.
         var firstSeenAt = watched is null ? NowSeconds : 0;
         _containers.AddRange(discovered.Where(c => !knownPaths.Contains(c.Path)).Select(c => new TrackedContainer(_tree, c, firstSeenAt)));
-        foreach (var container in _containers)
-        {
-            if (!_reportedContainers.Contains(container) && !_unreportedPodContainers.Contains(container))
-            {
-                container.ReadCpu(_buffer, NowSeconds);
-            }
+    }
 
-            container.UpdateRecentCpu();
-        }
-
+    /// <summary>Updates the names, status and series of the containers. Returns true if a change is expected.</summary>
+    private bool UpdateContainers()
+    {
+        var snapshot = names.Poller.Latest;
         var isChangePending = ResolveNames();
         _statusReader?.Apply(snapshot, _containers, NowSeconds);
         RemoveStaleContainers();
@@ -199,16 +231,20 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
         return isChangePending;
     }
 
+    /// <summary>Reads the CPU time of each container, and returns those that have exited since their previous read.</summary>
+    private List<TrackedContainer> FindExits(IEnumerable<TrackedContainer> containers) =>
+        [.. containers.Where(c => c.ReadCpu(_buffer, NowSeconds))];
+
     private void AttributeOomKills(List<TrackedContainer> exitedContainers, List<TrackedContainer> unreportedExits, long tick)
     {
         var unattributedKills = _oomKills.Open;
-        foreach (var container in exitedContainers.Where(_ => _oomKills.Open > 0))
+        foreach (var container in exitedContainers.Where(c => _oomKills.Open > 0 && ReadPodOomKills(c) != 0))
         {
             container.RecordOomKill();
             _oomKills.Open--;
         }
 
-        foreach (var container in unreportedExits.Where(c => _oomKills.Open > 0 && HasOomKillsInPod(c)))
+        foreach (var container in unreportedExits.Where(c => _oomKills.Open > 0 && ReadPodOomKills(c) > 0))
         {
             _statusReader?.AddOomKill(container.Cgroup.Name.Id, _containers, NowSeconds);
             _oomKills.Open--;
@@ -222,11 +258,17 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
         }
     }
 
-    /// <summary>With cgroup v2, the counter of a pod includes its removed containers.</summary>
-    private bool HasOomKillsInPod(TrackedContainer container)
+    /// <summary>Returns the OOM kills of the container's pod, or <see cref="MetricValue.Missing"/> if they are unknown.</summary>
+    private long ReadPodOomKills(TrackedContainer container)
     {
+        // Only with cgroup v2 does the counter of a pod include its containers.
+        if (!_tree.IsV2 || container.Cgroup.Name.Pod.Length == 0)
+        {
+            return MetricValue.Missing;
+        }
+
         using var pod = new CgroupFiles(_tree, Path.GetDirectoryName(container.Cgroup.Path)!);
-        return pod.Read(_buffer, _diskFilter).OomKills > 0;
+        return pod.Read(_buffer, _diskFilter).OomKills;
     }
 
     private void UpdateDescriptors()
@@ -326,7 +368,7 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
     /// counter still increases. Kills that are not counted by any cgroup are attributed to a container that exits within the next few
     /// seconds.
     /// </summary>
-    private void UpdateOomKills(long tick)
+    private void UpdateOomKills(long tick, int timeoutTicks)
     {
         var totalKills = KernelTextReader.FindNumber(_vmstatFile.Read(_buffer), "\noom_kill "u8);
         if (totalKills > _oomKills.All && _oomKills.All >= 0)
@@ -335,7 +377,7 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
         }
         else
         {
-            _oomKills = (totalKills, tick - _oomKills.DetectedAtTick < UsageIntervalTicks ? _oomKills.Open : 0, _oomKills.DetectedAtTick);
+            _oomKills = (totalKills, tick - _oomKills.DetectedAtTick < timeoutTicks ? _oomKills.Open : 0, _oomKills.DetectedAtTick);
         }
     }
 }

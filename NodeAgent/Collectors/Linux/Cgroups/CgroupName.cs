@@ -25,6 +25,9 @@ internal readonly record struct CgroupName(CgroupKind Kind, string Id, string Po
     private const int IdLength = 64;
     private const int ShortIdLength = 12;
 
+    // The UID of a static pod has no dashes.
+    private const int MinPodUidLength = 32;
+
     private static readonly (string Prefix, CgroupKind Kind)[] EnginePrefixes =
     [
         ("docker-", CgroupKind.Docker),
@@ -78,6 +81,9 @@ internal readonly record struct CgroupName(CgroupKind Kind, string Id, string Po
             ? directory.StartsWith("user@") || directory is "docker.service" or "containerd.service" or "k3s.service"
             : !(directory.EndsWith(".scope") || directory.EndsWith(".mount") || directory.EndsWith(".socket") || directory.EndsWith(".swap")
                 || directory.Contains("conmon", StringComparison.Ordinal) || directory.StartsWith("lxc.monitor"));
+
+    /// <summary>Returns the UID of the pod that a cgroup belongs to, or null for other cgroups, such as QoS classes.</summary>
+    public static string? FindPodUid(string path) => ParsePodUid(path) is { Length: >= MinPodUidLength } uid ? uid : null;
 
     /// <summary>Returns null for unknown prefixes, including container monitors such as <c>libpod-conmon-</c>.</summary>
     private static CgroupKind? GetEngineKind(ReadOnlySpan<char> prefix)

@@ -37,7 +37,8 @@ internal sealed class CgroupTree(string sysPath)
     /// Returns all containers, or all system services if <paramref name="units"/> is true. User services and services inside containers are
     /// excluded.
     /// </summary>
-    public List<Cgroup> Find(bool units = false)
+    /// <param name="podUids">If set, other Kubernetes pods are skipped.</param>
+    public List<Cgroup> Find(bool units = false, IReadOnlySet<string>? podUids = null)
     {
         var results = new List<Cgroup>();
         var rootDirectory = GetDirectory("").TrimEnd('/');
@@ -54,6 +55,11 @@ internal sealed class CgroupTree(string sysPath)
             {
                 var name = Path.GetFileName(child);
                 var childPath = path.Length == 0 ? name : $"{path}/{name}";
+                if (podUids is not null && CgroupName.FindPodUid(childPath) is { } uid && !podUids.Contains(uid))
+                {
+                    continue;
+                }
+
                 var parsed = CgroupName.FromPath(childPath);
                 var isUnit = parsed?.Kind == CgroupKind.Unit;
                 if (parsed is { } cgroup && isUnit == units)

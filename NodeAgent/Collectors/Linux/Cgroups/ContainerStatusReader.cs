@@ -11,13 +11,18 @@ internal sealed class ContainerStatusReader(string root, CgroupTree tree, Engine
     private EngineSnapshot? _appliedSnapshot;
     private long _nextPollTick;
 
-    /// <summary>Gets whether a poll has completed or a pod has changed since the last call to <see cref="Apply"/>.</summary>
-    public bool HasUpdate => !ReferenceEquals(_appliedSnapshot, engines.Latest) || _kubeletRestartReader.HasChanged;
+    /// <summary>Gets whether a poll has completed since the last call to <see cref="Apply"/>.</summary>
+    public bool HasUpdate => !ReferenceEquals(_appliedSnapshot, engines.Latest);
+
+    public bool HasPodUpdate => _kubeletRestartReader.HasChanged;
 
     /// <summary>
     /// Gets an error message if the container engine is unreachable while its containers are running, or if crashes cannot be saved.
     /// </summary>
     public IReadOnlyList<string> Errors { get; private set; } = [];
+
+    /// <summary>Returns the UIDs of the pods that have started a container. Must be called before <see cref="Apply"/>.</summary>
+    public HashSet<string> ReadChangedPods() => _kubeletRestartReader.ReadLinks();
 
     public void PollIfDue(long tick, List<TrackedContainer> containers)
     {

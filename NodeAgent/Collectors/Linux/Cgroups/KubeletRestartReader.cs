@@ -9,11 +9,12 @@ internal sealed class KubeletRestartReader(string root)
 {
     private readonly string _logDirectory = $"{root}/var/log/containers";
     private readonly Dictionary<string, string> _namesById = new(StringComparer.Ordinal);
+    private Dictionary<string, LogLink> _linksByPath = [];
     private Dictionary<string, long>? _restartCounts;
     private DateTime? _lastWriteTime;
     private DateTime? _bootTime;
 
-    /// <summary>Gets whether the kubelet has started or removed a container since the last call to <see cref="Update"/>.</summary>
+    /// <summary>Gets whether the kubelet has started or removed a container since the last call to <see cref="ReadLinks"/>.</summary>
     public bool HasChanged => _lastWriteTime is { } time && Directory.GetLastWriteTimeUtc(_logDirectory) != time;
 
     public string? FindName(string id) => _namesById.GetValueOrDefault(id);
@@ -21,10 +22,10 @@ internal sealed class KubeletRestartReader(string root)
     /// <summary>Returns true if the last call to <see cref="Update"/> found a restart count for the container.</summary>
     public bool HasRestartCount(string id) => _namesById.ContainsKey(id);
 
-    /// <summary>Returns the restarts that occurred since the previous call.</summary>
+    /// <summary>Returns the restarts that <see cref="ReadLinks"/> has found since the previous call.</summary>
     public List<ContainerRestart> Update()
     {
-        var links = ReadLinks();
+        var links = _linksByPath.Values;
         var restarts = new List<ContainerRestart>();
         var counts = new Dictionary<string, long>(StringComparer.Ordinal);
         foreach (var instances in links.GroupBy(link => link.LogDirectory, StringComparer.Ordinal))
@@ -49,32 +50,50 @@ internal sealed class KubeletRestartReader(string root)
         return restarts;
     }
 
-    private List<LogLink> ReadLinks()
+    /// <summary>Returns the UIDs of the pods that have started a container since the previous call.</summary>
+    public HashSet<string> ReadLinks()
     {
-        var links = new List<LogLink>();
+        var previousLinks = _linksByPath;
+        _linksByPath = new(previousLinks.Count);
+        var podUids = new HashSet<string>();
         if (!Directory.Exists(_logDirectory))
         {
             _lastWriteTime = null;
-            return links;
+            return podUids;
         }
 
         _lastWriteTime = Directory.GetLastWriteTimeUtc(_logDirectory);
-
-        // The kubelet counts a reboot as a restart, so containers from previous boots are ignored.
-        var bootTime = _bootTime ??= ReadBootTime();
-        foreach (var file in new DirectoryInfo(_logDirectory).EnumerateFiles("*.log", new EnumerationOptions()))
+        foreach (var path in Directory.EnumerateFiles(_logDirectory, "*.log", new EnumerationOptions()))
         {
-            if (file.LastWriteTimeUtc >= bootTime
-                && file.LinkTarget is { } target
-                && long.TryParse(Path.GetFileNameWithoutExtension(target), NumberStyles.None, CultureInfo.InvariantCulture, out var count)
-                && ContainerNameResolver.ParseLogFileName(file.Name) is { } name)
+            // The file name contains the container ID, so a link never changes.
+            if (previousLinks.TryGetValue(path, out var knownLink))
             {
-                var id = file.Name[(file.Name.LastIndexOf('-') + 1)..^".log".Length];
-                links.Add(new LogLink(id, name, Path.GetDirectoryName(target)!, count));
+                _linksByPath[path] = knownLink;
+            }
+            else if (ReadLink(new FileInfo(path)) is { } link)
+            {
+                _linksByPath[path] = link;
+                podUids.Add(link.LogDirectory.Split('_')[^1].Split('/')[0]);
             }
         }
 
-        return links;
+        return podUids;
+    }
+
+    private LogLink? ReadLink(FileInfo file)
+    {
+        // The kubelet counts a reboot as a restart, so containers from previous boots are ignored.
+        _bootTime ??= ReadBootTime();
+        if (file.LastWriteTimeUtc >= _bootTime
+            && file.LinkTarget is { } target
+            && long.TryParse(Path.GetFileNameWithoutExtension(target), NumberStyles.None, CultureInfo.InvariantCulture, out var count)
+            && ContainerNameResolver.ParseLogFileName(file.Name) is { } name)
+        {
+            var id = file.Name[(file.Name.LastIndexOf('-') + 1)..^".log".Length];
+            return new LogLink(id, name, Path.GetDirectoryName(target)!, count);
+        }
+
+        return null;
     }
 
     private DateTime ReadBootTime()
