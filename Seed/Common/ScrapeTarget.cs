@@ -53,15 +53,6 @@ internal sealed class ScrapeTarget
 /// <param name="Errors">The error of each invalid entry, by name.</param>
 internal sealed record ScrapeTargetSet(ImmutableArray<ScrapeTarget> Targets, long Revision, IReadOnlyDictionary<string, string> Errors)
 {
-    /// <summary>Sends even an empty assignment, because the agent may have cached targets that have since been removed.</summary>
-    public void SendTo(AgentAdmitted agent, IActorRef sender)
-    {
-        if (agent.Hello.SupportsScrapeTargets)
-        {
-            agent.Agent.Tell(CreateAssignment(agent), sender);
-        }
-    }
-
     public ScrapeAssignment CreateAssignment(AgentAdmitted agent)
     {
         var assignment = new ScrapeAssignment { Revision = Revision };

@@ -18,6 +18,7 @@ internal sealed class NodeRegistry : ReceiveActor, IWithTimers
     private readonly Dictionary<string, NodeEntry> _nodes = new(StringComparer.Ordinal);
     private readonly HashSet<NodeEntry> _failedNodes = [];
     private readonly PendingHandshakes _handshakes;
+    private readonly ScrapeTargetDistributor _scrapeTargets;
     private readonly JoinRateLimiter _joinLimiter = new();
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private string _warning = "";
@@ -25,7 +26,6 @@ internal sealed class NodeRegistry : ReceiveActor, IWithTimers
     private JournalWritabilityChanged _storageStatus = new(true);
     private SeedsKnown? _seedList;
     private CheckAssignmentsChanged? _checkAssignments;
-    private ScrapeTargetSet? _scrapeTargets;
 
     public NodeRegistry(NodeRegistrySettings settings, NodeRegistryDependencies dependencies)
     {
@@ -37,6 +37,7 @@ internal sealed class NodeRegistry : ReceiveActor, IWithTimers
             dependencies.Checks,
             dependencies.Clock);
         _handshakes = new PendingHandshakes(dependencies.Clock);
+        _scrapeTargets = new ScrapeTargetDistributor(Self, nodeId => _nodes.GetValueOrDefault(nodeId)?.Admission);
         var log = _log;
         _historyReader = new HistoryReader(dependencies.Journal, text => log.Warning("{Text}", text));
         dependencies.Health.WriteFailures = NodeFailureSummary.None; // The failures of a previous instance would never be cleared.
@@ -93,9 +94,10 @@ internal sealed class NodeRegistry : ReceiveActor, IWithTimers
             SendProcessWatches(node);
             SendCheckAssignments(admission.Hello.NodeId, node, isNewConnection: true);
             SendSeedList(node);
-            _scrapeTargets?.SendTo(admission, Self);
+            _scrapeTargets.SendTo(admission);
         });
         Receive<RefreshTick>(_ => RefreshScrapeTargets());
+        Receive<ScrapeTargetDistributor.SendNextBatch>(_ => _scrapeTargets.SendBatch());
         Receive<SeedsKnown>(message =>
         {
             _seedList = message;
@@ -117,7 +119,7 @@ internal sealed class NodeRegistry : ReceiveActor, IWithTimers
             if (_nodes.TryGetValue(change.NodeId, out var node) && node.Admission is { } admission)
             {
                 node.Admission = admission with { AssignedLabels = change.Labels };
-                _scrapeTargets?.SendTo(node.Admission, Self);
+                _scrapeTargets.SendTo(node.Admission);
                 SendProcessWatches(node);
             }
         });
@@ -164,7 +166,7 @@ internal sealed class NodeRegistry : ReceiveActor, IWithTimers
         Receive<GetScrapePlan>(_ =>
         {
             RefreshScrapeTargets();
-            Sender.Tell(new ScrapePlan(_scrapeTargets?.Targets ?? [], [.. Agents]), Self);
+            Sender.Tell(new ScrapePlan(_scrapeTargets.Targets, [.. Agents]), Self);
         });
         Receive<AggregateQuery>(q => Forward(q.NodeId, q));
         Receive<HistoryQuery>(q => Forward(q.Node, q));
@@ -344,17 +346,7 @@ internal sealed class NodeRegistry : ReceiveActor, IWithTimers
         }
     }
 
-    private void RefreshScrapeTargets()
-    {
-        if (_settings.GetScrapeTargets?.Invoke() is { } targets && !ReferenceEquals(targets, _scrapeTargets))
-        {
-            _scrapeTargets = targets;
-            foreach (var agent in Agents)
-            {
-                targets.SendTo(agent, Self);
-            }
-        }
-    }
+    private void RefreshScrapeTargets() => _scrapeTargets.Update(_settings.GetScrapeTargets?.Invoke(), _nodes.Keys);
 
     /// <summary>Sends the seed list so that the agent can report to every seed. Does nothing in single-seed deployments.</summary>
     private void SendSeedList(NodeEntry node)
