@@ -4,7 +4,7 @@ using ClusterMonitor.Seed.Alerts.Rules;
 
 namespace ClusterMonitor.Seed.Configuration;
 
-/// <summary>Adds the status of rules and scrape targets to the responses of configuration requests.</summary>
+/// <summary>Adds the status of rules to the responses of configuration requests.</summary>
 /// <param name="router">The actor that routes requests to the monitoring actors.</param>
 internal sealed class RuleRequestHandler(ICanTell router)
 {
@@ -30,15 +30,6 @@ internal sealed class RuleRequestHandler(ICanTell router)
         if (request is { Kind: RulesDocument.RoutesKey, DisabledOnly: false })
         {
             list.OnCall.Add((await AskAsync(new RuleStatusQuery { OnCall = true }).ConfigureAwait(false) as RuleStatusList)?.OnCall ?? []);
-        }
-
-        if (request is { Kind: ScrapeTargetCatalog.Kind, DisabledOnly: false } && list.Items.Count > 0)
-        {
-            var response = await AskAsync(new ScrapeStatusQuery()).ConfigureAwait(false);
-            foreach (var item in list.Items)
-            {
-                item.ScrapeStatus = GetScrapeStatus(item, response);
-            }
         }
 
         if (request is not { Kind: RulesDocument.RulesKey, DisabledOnly: false })
@@ -73,14 +64,6 @@ internal sealed class RuleRequestHandler(ICanTell router)
         var warnings = await GetWarningsAsync(request.Name, request.Rule).ConfigureAwait(false);
         return new OperatorDone(result) { Text = result.Text + string.Concat(warnings.Select(warning => $". Warning: {warning}")) };
     }
-
-    private static ScrapeStatus GetScrapeStatus(ConfigItem item, IMessage response) => response switch
-    {
-        _ when item.Problem.Length > 0 => new ScrapeStatus { State = "not scraped", Messages = { item.Problem } },
-        ScrapeStatusList list when list.Targets.TryGetValue(item.Name, out var status) => status,
-        QueryRefused error => new ScrapeStatus { State = "unknown", Messages = { error.Text } },
-        _ => new ScrapeStatus { State = "pending" },
-    };
 
     private static RuleStatus? GetStatus(ConfigItem item, IReadOnlyDictionary<string, RuleStatus>? statuses)
     {

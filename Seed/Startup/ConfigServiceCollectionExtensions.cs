@@ -54,8 +54,13 @@ internal static class ConfigServiceCollectionExtensions
             .AddHandler<ConfigService, ListConfigKinds>((service, request, caller) => service.ListKinds(caller, request.TypesOf))
             .AddSingleton(provider =>
                 new RuleRequestHandler(provider.GetRequiredService<ActorSystem>().SelectTopLevelActor(SeedPaths.Router)))
-            .AddRequestHandler<ListConfig>((provider, request, _) => provider.GetRequiredService<RuleRequestHandler>()
-                .AddStatusAsync(request, provider.GetRequiredService<ConfigService>().List(request.Kind, request.DisabledOnly)))
+            .AddSingleton(provider => new ScrapeTargetRequestHandler(
+                provider.GetRequiredService<ConfigService>(),
+                provider.GetRequiredService<ActorSystem>().SelectTopLevelActor(SeedPaths.Router)))
+            .AddRequestHandler<ListConfig>((provider, request, _) => request.Kind == ScrapeTargetCatalog.Kind
+                ? provider.GetRequiredService<ScrapeTargetRequestHandler>().ListAsync(request)
+                : provider.GetRequiredService<RuleRequestHandler>()
+                    .AddStatusAsync(request, provider.GetRequiredService<ConfigService>().List(request.Kind, request.DisabledOnly)))
             .AddHandler<ConfigService, GetConfig>(
                 (service, request, _) => RuleRequestHandler.AdjustDefaults(request.Kind, service.Get(request.Kind, request.Name)))
             .AddHandler<ConfigService, ExportConfig>((service, request, _) => service.Export(request.Kind))
