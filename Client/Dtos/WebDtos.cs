@@ -82,11 +82,18 @@ internal sealed record SilenceRequest(string? Rule, string? Node, Dictionary<str
 internal sealed record JobRequest(string? Node, bool? Started, int? ExitCode, string? Duration, string? Output);
 
 /// <param name="Names">A pattern for the names that are allowed to join, or null to allow any name.</param>
-internal sealed record JoinTokenRequest(string? Role, string? For, string? Names, bool? Fleet, bool? Ephemeral);
+/// <param name="Kubernetes">The name of a Kubernetes cluster. Implies a fleet token for the nodes of that cluster.</param>
+internal sealed record JoinTokenRequest(string? Role, string? For, string? Names, bool? Fleet, bool? Ephemeral, string? Kubernetes);
 
 /// <param name="Command">The command to run on the joining host. It contains the secret.</param>
 /// <param name="Loopback">Set only if the seed listens only on loopback and is therefore unreachable from other hosts.</param>
-internal sealed record JoinTokenDto(string Command, IEnumerable<string> Warnings, LoopbackJoinDto? Loopback);
+/// <param name="Kubernetes">Set only if the request names a Kubernetes cluster.</param>
+internal sealed record JoinTokenDto(
+    string Command, IEnumerable<string> Warnings, LoopbackJoinDto? Loopback, KubernetesSetupDto? Kubernetes);
+
+/// <param name="Prerequisite">The step to complete before running the commands.</param>
+/// <param name="Commands">The commands that install the agents. They contain the token secret.</param>
+internal sealed record KubernetesSetupDto(string Prerequisite, IEnumerable<string> Commands);
 
 /// <param name="Command">The join command to run on the seed host. Contains the token secret.</param>
 /// <param name="Warning">The warning about the loopback address. Also included in the response's list of warnings.</param>

@@ -34,18 +34,45 @@ internal static class EnrollmentEndpoints
 
     private static async Task<JoinTokenDto> CreateTokenAsync(ApiRequest request, JoinTokenRequest body)
     {
-        var isFleet = body.Fleet is true || body.Ephemeral is true;
+        var isFleet = body.Fleet is true || body.Ephemeral is true || body.Kubernetes is not null;
         var response = await request.AskAsync<OperatorDone>(new MakeToken
         {
             Role = body.Role ?? "",
             ForMs = isFleet && body.For is null ? 0 : ApiRequest.ParseWindowMs(body.For ?? "1h"),
-            Names = body.Names ?? "",
+            Names = GetNamePattern(body),
             Fleet = isFleet,
             Ephemeral = body.Ephemeral ?? false,
             Who = request.Caller.Name,
         }).ConfigureAwait(false);
         var lines = response.Text.Split('\n');
         var loopback = response.LoopbackCommand.Length > 0 ? new LoopbackJoinDto(response.LoopbackCommand, lines[^1]) : null;
-        return new JoinTokenDto(lines[0], lines[1..], loopback);
+        KubernetesSetupDto? setup = null;
+        if (body.Kubernetes is { } cluster)
+        {
+            var commands = KubernetesSetup.FormatCommands(cluster, loopback?.Command ?? lines[0]);
+            setup = new KubernetesSetupDto(KubernetesSetup.ImageNotice, commands);
+        }
+
+        return new JoinTokenDto(lines[0], lines[1..], loopback, setup);
+    }
+
+    private static string GetNamePattern(JoinTokenRequest body)
+    {
+        if (body.Kubernetes is not { } cluster)
+        {
+            return body.Names ?? "";
+        }
+
+        if (body.Names is not null)
+        {
+            throw new UserError("names cannot be used with kubernetes, because nodes are named after the cluster");
+        }
+
+        if (KubernetesSetup.ValidateClusterName(cluster) is { } error)
+        {
+            throw new UserError($"the Kubernetes cluster {error}");
+        }
+
+        return KubernetesSetup.GetNamePattern(cluster);
     }
 }

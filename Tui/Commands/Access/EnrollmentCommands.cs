@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using ClusterMonitor.Hosting.Links;
-using ClusterMonitor.Tui.Forms.Config;
 using static ClusterMonitor.Tui.Commands.Access.AccessCommands;
 
 namespace ClusterMonitor.Tui.Commands.Access;

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using ClusterMonitor.Tui.Forms.Config;
 using Hocon;
 
 namespace ClusterMonitor.Tui.Commands.Access;

@@ -126,6 +126,8 @@ public sealed class AccountTests : WebTestKit
     [InlineData("POST", "invitations", """{"name":"hal","nodes":"beta"}""", BadRequest, "\"field\":\"nodes\"")]
     [InlineData("POST", "invitations?nodes=beta", """{"name":"hal"}""", BadRequest, "unknown query parameter")]
     [InlineData("POST", "join-tokens", """{"name":"web-*"}""", BadRequest, "did you mean names?")]
+    [InlineData("POST", "join-tokens", """{"kubernetes":"my cluster"}""", BadRequest, "such as prod")]
+    [InlineData("POST", "join-tokens", """{"kubernetes":"prod","names":"web-*"}""", BadRequest, "named after the cluster")]
     [InlineData("GET", "audit?usr=root", "", BadRequest, "did you mean user?")]
     [InlineData("GET", "config/checks?fromat=hocon", "", BadRequest, "did you mean format?")]
     [InlineData("DELETE", "nodes/web-1?dryrun", "", BadRequest, "unknown query parameter")]

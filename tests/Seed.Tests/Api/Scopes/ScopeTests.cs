@@ -142,6 +142,7 @@ public sealed class ScopeTests : DataFolderTestBase
         await PostAsync(_scopedOperator, "join-tokens", "{}", 403);
         await PostAsync(_operator, "join-tokens", """{"role": "seed"}""", 400);
         await PostAsync(_operator, "join-tokens", """{"fleet": true}""", 403);
+        await PostAsync(_operator, "join-tokens", """{"kubernetes": "prod"}""", 403);
         await PostAsync(_operator, "join-tokens?dry-run", "{}", 400);
         var token = JsonNode.Parse((await SendAsync(_operator, HttpMethod.Post, "join-tokens", "{}")).Body)!;
         Assert.Contains("NodeAgent join", (string?)token["command"]);

@@ -1,4 +1,4 @@
-namespace ClusterMonitor.Tui.Forms.Config;
+namespace ClusterMonitor.Client.Configuration;
 
 /// <summary>Formats the steps that install packaging/kubernetes with a fleet token.</summary>
 internal static class KubernetesSetup
