@@ -63,6 +63,9 @@ internal sealed class FleetRow(string id)
     public bool HasCurrentMetrics =>
         State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect && Metrics.TimeMs > 0;
 
+    /// <summary>Gets whether the agent runs with <c>host-metrics = off</c>, as the Kubernetes reader does.</summary>
+    public bool AreHostMetricsDisabled => Identity is { Cores: 0, IsDevice: false };
+
     /// <summary>Returns the value of a summary column, or NaN if the value is unknown.</summary>
     public double GetValue(SummaryColumn column) => HasCurrentMetrics ? column.Get(Metrics) : double.NaN;
 

@@ -10,6 +10,8 @@ namespace ClusterMonitor.Tui.Views;
 
 internal static class CommonKeys
 {
+    public const string NoHostMetricsNotice = "this agent does not collect host metrics";
+
     public static readonly KeyboardShortcut Help = new('?', "help", 0);
     public static readonly KeyboardShortcut Quit = new('q', "quit", 0);
     public static readonly KeyboardShortcut Back = CreateBackKey(static () => false, static () => { });
@@ -32,12 +34,16 @@ internal static class CommonKeys
 
     public static readonly KeyboardShortcut Processes = new('p', "processes", 0, static state =>
     {
-        if (Navigator.TrySelectNode(state))
+        if (GetProcessesUnavailableReason(state) is { } reason)
+        {
+            state.Notice = (reason, false);
+        }
+        else if (Navigator.TrySelectNode(state))
         {
             state.ShowView<ProcessesView>();
         }
     })
-    { IsVisible = static state => Navigator.GetTargetNodeId(state) is not null };
+    { IsVisible = static state => Navigator.GetTargetNodeId(state) is not null && GetProcessesUnavailableReason(state) is null };
 
     /// <summary>Creates the Esc key for a view that first dismisses something of its own, such as a filter, and then goes back.</summary>
     public static KeyboardShortcut CreateBackKey(Func<bool> canDismiss, Action dismiss) => new(Key.Esc, "back", 20, state =>
@@ -104,6 +110,13 @@ internal static class CommonKeys
         var values = metric.Column is { } column ? rows.Select(r => r.GetValue(column)).Where(v => !double.IsNaN(v)) : [];
         return new RuleForm(metric, values.DefaultIfEmpty(double.NaN).Max(), metric.Column?.Unit ?? "");
     }
+
+    private static string? GetProcessesUnavailableReason(AppState state) => state.Fleet.Find(Navigator.GetTargetNodeId(state)) switch
+    {
+        { Identity.IsDevice: true } => "processes are not available for SNMP devices",
+        { AreHostMetricsDisabled: true } => NoHostMetricsNotice,
+        _ => null,
+    };
 }
 
 internal interface IMetricView

@@ -77,6 +77,23 @@ public sealed class ScrapeTargetTests : WebUiTestBase
         AssertNoBrowserErrors();
     }
 
+    [FactRequires("chromium prometheus-node-exporter")]
+    public async Task Page_of_an_agent_without_host_metrics_omits_processes_and_changes()
+    {
+        var url = StartExporter();
+        await StartAsync($"port = {MonitoredFleet.GetFreePort()}");
+        var config = Path.Combine(Fleet.Folder, "agent.conf");
+        await File.WriteAllTextAsync(config, $"monitor.agent {{ host-metrics = off, applications.shop.prometheus = \"{url}\" }}");
+        Fleet.StartAgent("reader", "--config", config);
+        await SignInAsync("operator");
+        await WaitForListAsync("reader +shop +prometheus +ok");
+
+        await NavigateAsync("node?name=reader#metrics");
+
+        await WaitForExpressionAsync("document.querySelectorAll('#processes[hidden], [data-command=changes][hidden]').length === 2");
+        AssertNoBrowserErrors();
+    }
+
     private static async Task<int> CountScrapesAsync(string url)
     {
         using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false });

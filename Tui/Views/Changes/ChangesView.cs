@@ -38,13 +38,10 @@ internal sealed class ChangesView : IView
 
     public KeyMap Keys { get; }
 
-    public static KeyboardShortcut CreateNodeKey(int position) => CreateKey(position, static state =>
+    public static KeyboardShortcut CreateNodeKey(int position) => CreateKey(position, OpenForSelectedNode) with
     {
-        if ((state.View is NodeView ? state.Node.Id : state.Nodes.Selected?.Id) is { } id)
-        {
-            Open(state, id, alert: null);
-        }
-    });
+        IsVisible = static state => state.Fleet.Find(GetTargetNodeId(state)) is not { AreHostMetricsDisabled: true },
+    };
 
     public static KeyboardShortcut CreateAlertKey(Func<AlertInfo?> getAlert, int position) => CreateKey(position, state =>
     {
@@ -131,6 +128,21 @@ internal sealed class ChangesView : IView
             };
             screen.DrawText(inner.X + 1, inner.Y + i, row.Prefix, new Style(theme.Accent), width);
             screen.DrawText(inner.X + 1 + row.Prefix.Length, inner.Y + i, row.Text, style, width - row.Prefix.Length);
+        }
+    }
+
+    private static string? GetTargetNodeId(AppState state) => state.View is NodeView ? state.Node.Id : state.Nodes.Selected?.Id;
+
+    private static void OpenForSelectedNode(AppState state)
+    {
+        var id = GetTargetNodeId(state);
+        if (state.Fleet.Find(id) is { AreHostMetricsDisabled: true })
+        {
+            state.Notice = (CommonKeys.NoHostMetricsNotice, false);
+        }
+        else if (id is not null)
+        {
+            Open(state, id, alert: null);
         }
     }
 

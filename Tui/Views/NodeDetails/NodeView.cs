@@ -104,11 +104,12 @@ internal sealed class NodeView : IView
         }
     }
 
-    /// <summary>Returns the board that replaces the charts of a node without host metrics. Such an agent reports no cores.</summary>
+    /// <summary>Returns the board that replaces the charts of a node without host metrics.</summary>
     private static (string Name, string Node)? FindBoard(AppState state) => state.Fleet.Find(state.Node.Id) switch
     {
         { Identity.IsDevice: true } row => (BoardFormat.DevicesBoard, row.Name),
-        { Identity.Cores: 0 } row when state.Node.Metrics is { ReadsKubernetes: true } => (BoardFormat.KubernetesBoard, row.Name),
+        { AreHostMetricsDisabled: true } row when state.Node.Metrics is { ReadsKubernetes: true } =>
+            (BoardFormat.KubernetesBoard, row.Name),
         _ => null,
     };
 

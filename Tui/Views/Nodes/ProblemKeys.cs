@@ -72,7 +72,8 @@ internal sealed class ProblemKeys(ProblemsPanel panel)
                 CommonKeys.Processes with
                 {
                     Position = 6,
-                    IsVisible = state => state.Fleet.Find(panel.Selected?.NodeId) is { HasCurrentMetrics: true },
+                    IsVisible = state => state.Fleet.Find(panel.Selected?.NodeId) is { HasCurrentMetrics: true }
+                        && CommonKeys.Processes.IsVisible(state),
                 }
             },
             { "edit the check, or the node's labels", new KeyboardShortcut('E', "", 0, Edit) { RequiresOperator = true } },

@@ -99,6 +99,26 @@ public sealed class KubernetesViewTests() : WindowTestBase(80, 24)
         Assert.Contains("not a node", ScreenText);
     }
 
+    [Theory]
+    [InlineData("W", "W (what )?change")]
+    [InlineData("p", "p proc")]
+    public void The_node_view_of_the_reader_has_no_host_keys(string key, string hintPattern)
+    {
+        var nodes = _state.Fleet.Rows.Where(row => row.HasCurrentMetrics).ToList();
+        nodes[1].Identity.Cores = 0;
+        Type($":node {nodes[0].Name}");
+        _window.NewKeyDownEvent(Key.Enter);
+        Assert.Matches(hintPattern, ScreenText);
+
+        Type($":node {nodes[1].Name}");
+        _window.NewKeyDownEvent(Key.Enter);
+        Assert.DoesNotMatch(hintPattern, ScreenText);
+        Type(key);
+
+        Assert.Equal("node", _state.View.Name);
+        Assert.Contains("does not collect host metrics", ScreenText);
+    }
+
     [Fact]
     public void A_grouped_problem_shows_the_end_of_its_name_and_its_reason()
     {

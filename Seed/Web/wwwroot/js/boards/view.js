@@ -165,7 +165,8 @@ export function createBoardView(container, { getSource, getActions = () => [], o
     // Each value covers the step that ends at its time.
     const axis = { from, to, step: board.step_ms, start: board.start_ms - board.step_ms };
     board.panels.forEach(({ data }, index) => (data || (!isRefresh && indexes.includes(index))) && views[index].update?.(data, axis));
-    momentBar.update(board, clickedIndex);
+    // The only node of the Kubernetes board is the reader, which has no host metrics.
+    momentBar.update(source.name === 'kubernetes' ? undefined : board, clickedIndex);
   }
 
   const reload = poll(SECOND, load, { followUrl: true });

@@ -137,8 +137,9 @@ function createView(initialNode) {
       }
     },
   };
+  const changesButton = find('[data-command=changes]');
   addEventListener('keydown', event => {
-    if (event.key === 'w' && !event.repeat && !isReservedKey(event)) {
+    if (event.key === 'w' && !event.repeat && !isReservedKey(event) && !changesButton.hidden) {
       commands.changes().catch(showErrorToast);
     }
   });
@@ -149,6 +150,8 @@ function createView(initialNode) {
     });
   }
   setTitle(name);
+  changesButton.hidden = !hasHostMetrics() && !isDevice(node);
+  find('#processes').hidden = !hasHostMetrics();
   if (!hasHostMetrics() && findSeries(index, 'application.up').length > 0) {
     ['storage', 'network', 'containers', 'units'].forEach(tab => find(`#tabs [href="#${tab}"]`).hidden = true);
     if (!location.hash && getAddedSelectors().length === 0) {
