@@ -33,6 +33,7 @@ internal sealed class ApplicationCollector(ApplicationSettings settings, Applica
     private string? _cacheError;
     private Task _cacheRetry = Task.CompletedTask;
     private AssignedTargetSet _assigned = AssignedTargetSet.Empty;
+    private Dictionary<string, string> _replacementNotices = [];
 
     public string Name => "applications";
 
@@ -172,6 +173,7 @@ internal sealed class ApplicationCollector(ApplicationSettings settings, Applica
             if (scan.IsCompletedSuccessfully)
             {
                 ApplyScan(scan.GetAwaiter().GetResult(), tick);
+                _replacementNotices = discovery!.GetReplacementNotices();
             }
 
             return true;
@@ -226,9 +228,21 @@ internal sealed class ApplicationCollector(ApplicationSettings settings, Applica
         }
     }
 
+    private WorkloadLine GetLine(MonitoredApplication application)
+    {
+        if (application.Target.Assignment is null || !_replacementNotices.TryGetValue(application.Target.Name, out var notice))
+        {
+            return application.Line;
+        }
+
+        var line = application.Line.Clone();
+        line.Application.Message = line.Application.Message.Length == 0 ? notice : $"{line.Application.Message}; {notice}";
+        return line;
+    }
+
     private void UpdateStatus()
     {
-        _lines = [.. _applications.Select(a => a.Line), .. _assigned.Rejected];
+        _lines = [.. _applications.Select(GetLine), .. _assigned.Rejected];
         _isRecovering = _hasStoppedProcesses || _applications.Exists(a => a.IsDown && a.Target.Process is not null);
         string[] errors =
         [

@@ -83,6 +83,26 @@ internal sealed class ApplicationDiscovery(
         ];
     }
 
+    /// <summary>Describes the endpoint that each scrape target replaces, by target name. Must not be called during a scan.</summary>
+    public Dictionary<string, string> GetReplacementNotices()
+    {
+        Dictionary<string, string> notices = [];
+        foreach (var target in AssignedTargets)
+        {
+            var replaced = _tracked.FindAll(t => !settings.IgnoredNames.Contains(t.Name) && IsConfiguredAs(t, target));
+            if (replaced.Exists(t => !HasSameEndpoint(t, target)))
+            {
+                notices[target.Name] = "replaces a discovered endpoint of the same name; if they differ, rename the target";
+            }
+            else if (replaced.Count > 0)
+            {
+                notices[target.Name] = $"replaces the discovered endpoint {replaced[0].Name}";
+            }
+        }
+
+        return notices;
+    }
+
     // A new process without an address may be a short-lived command, such as `postgres -V` or `haproxy -c`. In addition, an
     // unprivileged agent cannot identify the sockets of a server while its launcher, such as pg_ctl, is still running.
     private static bool IsServer(Instance instance) => !instance.Addresses.IsEmpty
@@ -101,18 +121,11 @@ internal sealed class ApplicationDiscovery(
         };
     }
 
-    private static bool IsConfiguredAs(TrackedApplication application, ApplicationTarget target)
+    private static bool IsConfiguredAs(TrackedApplication application, ApplicationTarget target) =>
+        target.Type == application.Instance.Type && (target.Name == application.Name || HasSameEndpoint(application, target));
+
+    private static bool HasSameEndpoint(TrackedApplication application, ApplicationTarget target)
     {
-        if (target.Type != application.Instance.Type)
-        {
-            return false;
-        }
-
-        if (target.Name == application.Name)
-        {
-            return true;
-        }
-
         // One port can serve several endpoints, such as /metrics and /probe.
         if (target.Assignment is not null && !EndpointLocator.HasSamePath(target, application.Instance.Found.Process))
         {

@@ -148,10 +148,11 @@ public sealed class AssignedTargetsTests : IDisposable
     }
 
     [Theory]
-    [InlineData("", "shop")]
-    [InlineData("/metrics?format=text", "shop")]
-    [InlineData("/probe", "pdf_exporter,shop")]
-    public async Task Target_replaces_a_discovered_endpoint_only_if_the_path_matches(string path, string expectedNames)
+    [InlineData("shop", "", "shop", "replaces the discovered endpoint pdf_exporter")]
+    [InlineData("shop", "/metrics?format=text", "shop", "replaces the discovered endpoint pdf_exporter")]
+    [InlineData("shop", "/probe", "pdf_exporter,shop", "^$")]
+    [InlineData("pdf_exporter", "/probe", "pdf_exporter", "if they differ, rename the target")]
+    public async Task Target_replaces_a_discovered_endpoint_with_a_notice(string name, string path, string expectedNames, string pattern)
     {
         await using var server = new FakeHttpServer((_, _) => ("200 OK", "orders 3\n"));
         var authority = $"127.0.0.1:{new Uri($"{server.Url}").Port}";
@@ -162,10 +163,11 @@ public sealed class AssignedTargetsTests : IDisposable
         await harness.TickAsync(3);
         Assert.Equal("pdf_exporter", Assert.Single(harness.Lines).Name);
 
-        targets.Assign("a", Assignment(("shop", $"prometheus = \"http://{authority}{path}\"")));
+        targets.Assign("a", Assignment((name, $"prometheus = \"http://{authority}{path}\"")));
         await harness.TickAsync(3);
 
         Assert.Equal(expectedNames.Split(','), harness.Lines.Select(line => line.Name));
+        Assert.Matches(pattern, harness.Lines.Single(line => line.Name == name).Application.Message);
     }
 
     [Fact]
