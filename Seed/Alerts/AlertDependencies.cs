@@ -35,6 +35,9 @@ internal sealed record AlertDependencies(
     /// <summary>Returns the scrape targets, or null until they are loaded.</summary>
     public Func<ScrapeTargetSet?> GetScrapeTargets { get; init; } = () => null;
 
+    /// <summary>Reads the nodes that were retired after the specified time. Blocks on the database.</summary>
+    public Func<long, IEnumerable<RetiredNode>> ListRetiredNodes { get; init; } = _ => [];
+
     /// <summary>The actor that generates scheduled reports.</summary>
     public required ICanTell Reports { get; init; }
 

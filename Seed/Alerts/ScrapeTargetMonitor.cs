@@ -4,7 +4,8 @@ namespace ClusterMonitor.Seed.Alerts;
 
 /// <summary>Finds the scrape targets that are not sent to agents. They have no series, so no application rule can fire for them.</summary>
 /// <param name="getTargets">Returns null until the targets are loaded.</param>
-internal sealed class ScrapeTargetMonitor(Func<ScrapeTargetSet?> getTargets, ICanTell registry, ICanTell membership, ILoggingAdapter log)
+internal sealed class ScrapeTargetMonitor(
+    Func<ScrapeTargetSet?> getTargets, ICanTell registry, ICanTell membership, IdleScrapeTargetFinder idleTargets, ILoggingAdapter log)
 {
     private const long IntervalMs = 30_000;
 
@@ -13,7 +14,11 @@ internal sealed class ScrapeTargetMonitor(Func<ScrapeTargetSet?> getTargets, ICa
     /// <summary>The last handshake of each node, so that restarting an agent does not resolve an alert.</summary>
     private Dictionary<string, AgentAdmitted> _agents = [];
     private volatile IReadOnlyList<ConfigProblem>? _problems;
+    private volatile ConfigProblem? _error;
     private long? _nextRefreshMs;
+
+    /// <summary>Gets the error of the last refresh, or null if it succeeded. A failed refresh keeps the previous problems.</summary>
+    public ConfigProblem? Error => _error;
 
     public Task PendingRefresh { get; private set; } = Task.CompletedTask;
 
@@ -25,11 +30,12 @@ internal sealed class ScrapeTargetMonitor(Func<ScrapeTargetSet?> getTargets, ICa
         if (targets is { Targets.IsEmpty: true, Errors.Count: 0 })
         {
             _problems = [];
+            _error = null;
         }
         else if (targets is not null && now.MonotonicMs >= _nextRefreshMs && PendingRefresh.IsCompleted)
         {
             _nextRefreshMs = now.MonotonicMs + IntervalMs;
-            PendingRefresh = Task.Run(() => RefreshAsync(targets, now.WallMs));
+            PendingRefresh = Task.Run(() => RefreshAsync(targets, now));
         }
 
         return _problems;
@@ -38,24 +44,22 @@ internal sealed class ScrapeTargetMonitor(Func<ScrapeTargetSet?> getTargets, ICa
     private static ConfigProblem CreateProblem(string name, string text) =>
         new($"{ScrapeTargetCatalog.Kind}/{name}", $"scrape target {name} {text}");
 
-    private async Task RefreshAsync(ScrapeTargetSet targets, long nowMs)
+    private async Task RefreshAsync(ScrapeTargetSet targets, ClockReading now)
     {
         try
         {
             var plan = await registry.Ask<ScrapePlan>(new GetScrapePlan(), RequestTimeout).ConfigureAwait(false);
-            var fleet = await membership.Ask<FleetStatus>(new FleetStatusQuery(nowMs), RequestTimeout).ConfigureAwait(false);
+            var fleet = await membership.Ask<FleetStatus>(new FleetStatusQuery(now.WallMs), RequestTimeout).ConfigureAwait(false);
             var nodes = fleet.Nodes.Where(node => node.Identity is { IsDevice: false }).ToList();
             UpdateAgents(nodes, plan.Agents);
-            List<ConfigProblem> problems =
-            [
-                .. targets.Errors.Select(error => CreateProblem(error.Key, $"is invalid: {error.Value}")),
-                .. targets.Targets.Where(target => target.IsEnabled).Select(target => FindProblem(target, nodes)).OfType<ConfigProblem>(),
-            ];
+            var problems = await FindProblemsAsync(targets, nodes, now).ConfigureAwait(false);
             _problems = ConfigProblems.Truncate(ScrapeTargetCatalog.Kind, problems);
+            _error = null;
         }
         catch (Exception e)
         {
             log.Warning("Failed to check the scrape targets: {Error}", e.Message);
+            _error = new ConfigProblem($"{ScrapeTargetCatalog.Kind} (status)", $"failed to check the scrape targets: {e.Message}");
         }
     }
 
@@ -73,18 +77,42 @@ internal sealed class ScrapeTargetMonitor(Func<ScrapeTargetSet?> getTargets, ICa
         _agents = agents;
     }
 
-    private ConfigProblem? FindProblem(ScrapeTarget target, List<FleetNode> nodes)
+    private async Task<List<ConfigProblem>> FindProblemsAsync(ScrapeTargetSet targets, List<FleetNode> nodes, ClockReading now)
     {
-        var hasMatch = false;
-        foreach (var node in nodes.Where(node => target.Matches(node.Identity)))
+        var problems = targets.Errors.Select(error => CreateProblem(error.Key, $"is invalid: {error.Value}")).ToList();
+        List<ScrapeTarget> unmatched = [];
+        foreach (var target in targets.Targets.Where(target => target.IsEnabled))
         {
-            hasMatch = true;
+            var matches = nodes.FindAll(node => target.Matches(node.Identity));
+            if (matches.Count == 0)
+            {
+                unmatched.Add(target);
+            }
+            else if (FindDenial(target, matches) is { } problem)
+            {
+                problems.Add(problem);
+            }
+        }
+
+        var idle = await idleTargets.FindAsync(unmatched, nodes, now).ConfigureAwait(false);
+        foreach (var target in unmatched.Except(idle))
+        {
+            problems.Add(CreateProblem(target.Name, "matches no node; change its selector, or pause or remove it"));
+        }
+
+        return problems;
+    }
+
+    private ConfigProblem? FindDenial(ScrapeTarget target, List<FleetNode> nodes)
+    {
+        foreach (var node in nodes)
+        {
             if (_agents.TryGetValue(node.NodeId, out var agent) && target.GetDenialReason(agent) is { } reason)
             {
                 return CreateProblem(target.Name, $"is not scraped on {node.Identity.Name}: {reason}");
             }
         }
 
-        return hasMatch ? null : CreateProblem(target.Name, "matches no node; change its selector, or pause or remove it");
+        return null;
     }
 }

@@ -8,8 +8,12 @@ internal sealed class SeedMonitor(AlertEngine engine, AlertDependencies dependen
     /// <summary>The time that nodes have to reopen their journals after a database outage, which has its own alert.</summary>
     private const long RecoveryGraceMs = 60_000;
 
-    private readonly ScrapeTargetMonitor _scrapeTargets =
-        new(dependencies.GetScrapeTargets, dependencies.Nodes, dependencies.Membership, log);
+    private readonly ScrapeTargetMonitor _scrapeTargets = new(
+        dependencies.GetScrapeTargets,
+        dependencies.Nodes,
+        dependencies.Membership,
+        new IdleScrapeTargetFinder(dependencies.ListRetiredNodes),
+        log);
 
     private long _outageEndMs = long.MinValue;
     private string _configWarning = "";
@@ -40,6 +44,7 @@ internal sealed class SeedMonitor(AlertEngine engine, AlertDependencies dependen
         {
             problems = problems with
             {
+                ScrapeTargetError = _scrapeTargets.Error,
                 WriteFailures = dependencies.Journal.Peers.MergeWriteFailures(nodes.WriteFailures, now),
                 ReadFailures = dependencies.Journal.Peers.MergeReadFailures(nodes.GetReadFailures(now), now),
             };

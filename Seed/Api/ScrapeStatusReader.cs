@@ -136,7 +136,7 @@ internal sealed class ScrapeStatusReader(ICanTell registry, ICanTell membership,
 
         if (results.Count == 0)
         {
-            return new ScrapeStatus { State = "not scraped", Messages = { "no node matches; change the selector or label a node" } };
+            return new ScrapeStatus { State = "not scraped", Messages = { "no node matches; check the selector or start a node" } };
         }
 
         var scraping = results.Count(result => result.Outcome == Outcome.Scraping);

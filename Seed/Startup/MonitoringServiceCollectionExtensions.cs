@@ -89,6 +89,7 @@ internal static class MonitoringServiceCollectionExtensions
                 GetConfigProblems = () => !options.HasPeers ? [] : ConfigProblems.GetAll(
                     provider.GetRequiredService<IConfigSource>().Current, options.Time.GetUtcNow().ToUnixTimeMilliseconds()),
                 GetScrapeTargets = provider.GetRequiredService<NodeRegistrySettings>().GetScrapeTargets ?? (() => null),
+                ListRetiredNodes = fromMs => provider.GetRequiredService<RetiredNodeStore>().List(fromMs),
                 GetExpiryWarnings = () => provider.GetService<ExpiryMonitor>()?.Warnings ?? [],
                 GetBackupProblems = () => BackupStatus.GetProblems(
                     provider.GetRequiredService<IConfigSource>().Current,

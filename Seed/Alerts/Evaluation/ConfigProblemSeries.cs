@@ -32,6 +32,11 @@ internal sealed class ConfigProblemSeries
         _reasons = report.Rules.Concat(report.Checks ?? []).Concat(report.ScrapeTargets ?? [])
             .DistinctBy(p => p.Source)
             .ToDictionary(p => p.Source, p => p.Text);
+        if (report.ScrapeTargetError is { } error)
+        {
+            _reasons[error.Source] = error.Text;
+        }
+
         _isComplete = report.Checks is not null;
         _areScrapeTargetsKnown = report.ScrapeTargets is not null;
         List<string> sources =

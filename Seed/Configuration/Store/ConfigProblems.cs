@@ -8,6 +8,9 @@ internal sealed record ConfigProblemReport(
     /// <summary>Gets the problems with scrape targets, or null until the agents have reconnected after a restart.</summary>
     public IReadOnlyList<ConfigProblem>? ScrapeTargets { get; init; } = [];
 
+    /// <summary>Gets the reason why <see cref="ScrapeTargets"/> is out of date, unless the whole database is unavailable.</summary>
+    public ConfigProblem? ScrapeTargetError { get; init; }
+
     /// <summary>Gets the scheduled backups that have failed or are overdue.</summary>
     public IReadOnlyList<string> Backups { get; init; } = [];
 

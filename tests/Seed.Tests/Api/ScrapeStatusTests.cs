@@ -1,5 +1,6 @@
 using ClusterMonitor.Client.Configuration;
 using ClusterMonitor.Seed.Alerts;
+using ClusterMonitor.Seed.Alerts.Evaluation;
 using ClusterMonitor.Seed.Api;
 using ClusterMonitor.Seed.Configuration.Kinds;
 using ClusterMonitor.Seed.Configuration.Store;
@@ -11,17 +12,20 @@ public sealed class ScrapeStatusTests : AkkaTestKit
     private readonly ManualTimeProvider _clock = new(DateTimeOffset.UnixEpoch);
     private readonly List<FleetNode> _nodes = [];
     private readonly List<AgentAdmitted> _agents = [];
+    private readonly List<RetiredNode> _retired = [];
     private readonly ScrapeStatusReader _reader;
     private readonly ScrapeTargetMonitor _monitor;
     private ScrapeTargetSet _targets = CreateTargets("nodes = \"role=web\"");
     private int _requestCount;
+    private bool _isFailing;
 
     public ScrapeStatusTests()
     {
         Func<object, object> respond = Respond;
         var seed = Sys.ActorOf(Props.Create(() => new ResponderActor(respond)));
         _reader = new ScrapeStatusReader(seed, seed, _clock);
-        _monitor = new ScrapeTargetMonitor(() => _targets, seed, seed, Log);
+        var idleTargets = new IdleScrapeTargetFinder(fromMs => _retired.Where(node => node.RetiredMs >= fromMs));
+        _monitor = new ScrapeTargetMonitor(() => _targets, seed, seed, idleTargets, Log);
         AddNode("web-1");
     }
 
@@ -57,6 +61,43 @@ public sealed class ScrapeStatusTests : AkkaTestKit
         Assert.Equal(isMatch, _targets.CreateAssignment(_agents[0]).Targets.ContainsKey("shop"));
         Assert.Equal(isMatch, await ReadStateAsync() == "ok");
         Assert.Equal(isMatch ? 0 : 1, (await PollAsync(60_000))!.Count);
+    }
+
+    [Theory]
+    [InlineData("batch-1", "batch", true, 0)]
+    [InlineData("batch-1", "batch", false, 1)]
+    [InlineData("batch-1", "db", true, 1)]
+    [InlineData("web-1", "batch", true, 1)]
+    public async Task Target_of_a_pool_scaled_to_zero_is_not_reported_for_a_month(string name, string role, bool isEphemeral, int count)
+    {
+        _targets = CreateTargets("nodes = \"role=batch\"");
+        _retired.Add(new RetiredNode { NodeId = name, Name = name, Ephemeral = isEphemeral, Labels = { ["role"] = role } });
+        await PollAsync(0);
+
+        Assert.Equal(count, (await PollAsync(30 * TimeSpan.MillisecondsPerDay))!.Count);
+        Assert.Single((await PollAsync(32 * TimeSpan.MillisecondsPerDay))!);
+    }
+
+    [Fact]
+    public async Task Failed_refresh_is_reported_and_keeps_the_previous_problems()
+    {
+        _targets = CreateTargets("nodes = db-1");
+        _isFailing = true;
+        await PollAsync(0);
+        Assert.Null(await PollAsync(60_000));
+        Assert.Equal("failed to check the scrape targets: timed out", _monitor.Error?.Text);
+
+        var series = new ConfigProblemSeries();
+        series.Update(new ConfigProblemReport([], [], []) { ScrapeTargets = null, ScrapeTargetError = _monitor.Error }, []);
+        Assert.Equal(1, Assert.Single(series.Extend(new MetricSchema([]), new Sample(0, [], [])).Sample.Values));
+
+        _isFailing = false;
+        Assert.Single((await PollAsync(90_000))!);
+        Assert.Null(_monitor.Error);
+
+        _isFailing = true;
+        Assert.Single((await PollAsync(120_000))!);
+        Assert.NotNull(_monitor.Error);
     }
 
     [Fact]
@@ -128,6 +169,8 @@ public sealed class ScrapeStatusTests : AkkaTestKit
     {
         switch (request)
         {
+            case GetScrapePlan when _isFailing:
+                return new Akka.Actor.Status.Failure(new TimeoutException("timed out"));
             case GetScrapePlan:
                 return new ScrapePlan(_targets.Targets, [.. _agents]);
             case FleetStatusQuery:
