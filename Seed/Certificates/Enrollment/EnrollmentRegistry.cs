@@ -48,8 +48,7 @@ internal sealed record EnrollmentRegistry(
     {
         if (FindToken(secretHash) is not { } entry)
         {
-            return Reject(
-                null, TokenRejectionReason.UnknownToken, "unknown token; create one on this seed with `clustermonitor join-token create`");
+            return Reject(null, "unknown token; create one on this seed with `clustermonitor join-token create`");
         }
 
         var createCommand = entry.Fleet switch
@@ -60,49 +59,35 @@ internal sealed record EnrollmentRegistry(
         };
         if (entry.Revoked is not null)
         {
-            return Reject(
-                entry,
-                TokenRejectionReason.RevokedToken,
-                $"token {entry.Id} has been revoked; create a new one with `{createCommand}`");
+            return Reject(entry, $"token {entry.Id} has been revoked; create a new one with `{createCommand}`");
         }
 
         if (now >= entry.Expires)
         {
-            return Reject(
-                entry,
-                TokenRejectionReason.ExpiredToken,
-                $"token {entry.Id} expired at {entry.Expires.UtcDateTime:u}; create a new one with `{createCommand}`");
+            return Reject(entry, $"token {entry.Id} expired at {entry.Expires.UtcDateTime:u}; create a new one with `{createCommand}`");
         }
 
         if (entry.IsPostdated(now))
         {
-            return Reject(
-                entry,
-                TokenRejectionReason.ExpiredToken,
-                $"token {entry.Id} was created while the seed's clock was ahead; create a new one with `{createCommand}`");
+            return Reject(entry, $"token {entry.Id} was created while the seed's clock was ahead; create a new one with `{createCommand}`");
         }
 
         if (entry.Used >= entry.Uses)
         {
             return Reject(
                 entry,
-                TokenRejectionReason.ExhaustedToken,
                 $"token {entry.Id} has reached its usage limit ({entry.Uses}); create a new one with `clustermonitor join-token create`");
         }
 
         if (!NodeName.IsValid(name))
         {
-            return Reject(
-                entry,
-                TokenRejectionReason.InvalidName,
-                $"the name must be {NodeName.ExpectedFormat}; specify a different name with --name");
+            return Reject(entry, $"the name must be {NodeName.ExpectedFormat}; specify a different name with --name");
         }
 
         if (!NamePattern.MatchesHost(entry.Pattern, name))
         {
             return Reject(
                 entry,
-                TokenRejectionReason.InvalidName,
                 $"name \"{name}\" does not match the pattern \"{entry.Pattern}\" of token {entry.Id}; "
                     + $"specify a different name with --name");
         }
@@ -113,16 +98,15 @@ internal sealed record EnrollmentRegistry(
             var origin = entry.Fleet is null ? "" : " that this fleet token cannot replace";
             return Reject(
                 entry,
-                TokenRejectionReason.NameInUse,
                 $"{subject} already has a certificate{origin}; specify a different name with --name or, to rejoin the same host, "
                     + $"first run `clustermonitor cert revoke {holder.Name}`");
         }
 
         var updatedEntry = entry with { Used = entry.Used + 1 };
-        return (this with { Tokens = Tokens.SetItem(updatedEntry.Id, updatedEntry) }, new TokenRedemptionResult(updatedEntry, null, null));
+        return (this with { Tokens = Tokens.SetItem(updatedEntry.Id, updatedEntry) }, new TokenRedemptionResult(updatedEntry, null));
 
-        (EnrollmentRegistry, TokenRedemptionResult) Reject(TokenEntry? tokenEntry, TokenRejectionReason reason, string text) =>
-            (this, new TokenRedemptionResult(tokenEntry, reason, text));
+        (EnrollmentRegistry, TokenRedemptionResult) Reject(TokenEntry? tokenEntry, string text) =>
+            (this, new TokenRedemptionResult(tokenEntry, text));
     }
 
     /// <summary>Returns a certificate that has the name or node ID and that the token cannot replace, or null if there is none.</summary>
@@ -272,23 +256,6 @@ internal sealed record CertificateEntry(
 /// <param name="Pattern">The name pattern of the token. Tokens with the same pattern belong to the same fleet.</param>
 internal sealed record FleetGrant(string Pattern, bool IsEphemeral);
 
-internal enum TokenRejectionReason
-{
-    /// <summary>The token does not exist on this seed. It may be mistyped or belong to another cluster.</summary>
-    UnknownToken,
-
-    ExpiredToken,
-    ExhaustedToken,
-    RevokedToken,
-
-    /// <summary>The name is invalid, or the name or role does not match the token.</summary>
-    InvalidName,
-
-    /// <summary>An active certificate already exists for the name or node ID.</summary>
-    NameInUse,
-}
-
 /// <param name="Token">The token state after redemption, or null if the token is unknown.</param>
-/// <param name="TokenRejectionReason">The rejection reason, or null on success.</param>
 /// <param name="ErrorMessage">A single-line error message for the client, or null on success.</param>
-internal sealed record TokenRedemptionResult(TokenEntry? Token, TokenRejectionReason? TokenRejectionReason, string? ErrorMessage);
+internal sealed record TokenRedemptionResult(TokenEntry? Token, string? ErrorMessage);

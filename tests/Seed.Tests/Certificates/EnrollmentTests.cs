@@ -77,10 +77,10 @@ public sealed class EnrollmentTests : DataFolderTestBase
         Assert.True(NamePattern.MatchesHost("web-*", "WEB-1"));
         Assert.False(NamePattern.Matches("web-*", "WEB-1"));
         var registry = EnrollmentRegistry.Empty.AddToken(_token, PeerRoles.Agent, "Web-*", 9, TimeSpan.FromHours(1), Now);
-        Assert.Null(registry.Redeem(_token.SecretHash, "WEB-1", Now, "1").Result.TokenRejectionReason);
+        Assert.Null(registry.Redeem(_token.SecretHash, "WEB-1", Now, "1").Result.ErrorMessage);
 
         registry = registry.AddCertificate(new("01", "web-1", PeerRoles.Agent, "t", Now, Now.AddDays(1), null, "1"));
-        Assert.Equal(TokenRejectionReason.NameInUse, registry.Redeem(_token.SecretHash, "WEB-1", Now, "2").Result.TokenRejectionReason);
+        AssertRejected("already has a certificate", registry.Redeem(_token.SecretHash, "WEB-1", Now, "2").Result);
         Assert.Single(registry.RevokeCertificates("Web-1", Now).Revoked);
     }
 
@@ -91,21 +91,20 @@ public sealed class EnrollmentTests : DataFolderTestBase
         (registry, var first) = registry.Redeem(_token.SecretHash, "web-1", Now);
         (registry, var second) = registry.Redeem(_token.SecretHash, "web-2", Now);
         (_, var third) = registry.Redeem(_token.SecretHash, "web-3", Now);
-        Assert.Null(first.TokenRejectionReason);
+        Assert.Null(first.ErrorMessage);
         Assert.Equal(PeerRoles.Agent, second.Token!.Role);
-        Assert.Equal(TokenRejectionReason.ExhaustedToken, third.TokenRejectionReason);
+        AssertRejected("usage limit", third);
     }
 
     [Fact]
     public void A_token_is_rejected_after_expiry_or_revocation()
     {
         var registry = CreateRegistry();
-        Assert.Null(registry.Redeem(_token.SecretHash, "a", Now.AddHours(1).AddTicks(-1)).Result.TokenRejectionReason);
-        Assert.Equal(
-            TokenRejectionReason.ExpiredToken, registry.Redeem(_token.SecretHash, "a", Now.AddHours(1)).Result.TokenRejectionReason);
+        Assert.Null(registry.Redeem(_token.SecretHash, "a", Now.AddHours(1).AddTicks(-1)).Result.ErrorMessage);
+        AssertRejected("expired at", registry.Redeem(_token.SecretHash, "a", Now.AddHours(1)).Result);
         var (revoked, found) = registry.RevokeToken(_token.Id, Now);
         Assert.True(found);
-        Assert.Equal(TokenRejectionReason.RevokedToken, revoked.Redeem(_token.SecretHash, "a", Now).Result.TokenRejectionReason);
+        AssertRejected("has been revoked", revoked.Redeem(_token.SecretHash, "a", Now).Result);
         Assert.False(registry.RevokeToken("nothing", Now).Found);
     }
 
@@ -114,9 +113,8 @@ public sealed class EnrollmentTests : DataFolderTestBase
     {
         var similarHash = _token.SecretHash;
         similarHash[^1] ^= 1;
-        Assert.Equal(TokenRejectionReason.UnknownToken, CreateRegistry().Redeem(similarHash, "a", Now).Result.TokenRejectionReason);
-        Assert.Equal(
-            TokenRejectionReason.UnknownToken, EnrollmentRegistry.Empty.Redeem(_token.SecretHash, "a", Now).Result.TokenRejectionReason);
+        AssertRejected("unknown token", CreateRegistry().Redeem(similarHash, "a", Now).Result);
+        AssertRejected("unknown token", EnrollmentRegistry.Empty.Redeem(_token.SecretHash, "a", Now).Result);
     }
 
     [Fact]
@@ -124,11 +122,10 @@ public sealed class EnrollmentTests : DataFolderTestBase
     {
         var registry = CreateRegistry(pattern: "web-*");
         var (after, refused) = registry.Redeem(_token.SecretHash, "db-1", Now);
-        Assert.Equal(TokenRejectionReason.InvalidName, refused.TokenRejectionReason);
+        AssertRejected("does not match the pattern", refused);
         Assert.Same(registry, after);
-        Assert.Equal(
-            TokenRejectionReason.InvalidName, registry.Redeem(_token.SecretHash, "web-\u001b[2J", Now).Result.TokenRejectionReason);
-        Assert.Null(after.Redeem(_token.SecretHash, "web-1", Now).Result.TokenRejectionReason);
+        AssertRejected("the name must be", registry.Redeem(_token.SecretHash, "web-\u001b[2J", Now).Result);
+        Assert.Null(after.Redeem(_token.SecretHash, "web-1", Now).Result.ErrorMessage);
     }
 
     [Theory]
@@ -224,4 +221,7 @@ public sealed class EnrollmentTests : DataFolderTestBase
 
     private EnrollmentRegistry CreateRegistry(int uses = 1, string pattern = "*") =>
         EnrollmentRegistry.Empty.AddToken(_token, PeerRoles.Agent, pattern, uses, TimeSpan.FromHours(1), Now);
+
+    private static void AssertRejected(string expectedError, TokenRedemptionResult result) =>
+        Assert.Contains(expectedError, result.ErrorMessage, StringComparison.Ordinal);
 }
