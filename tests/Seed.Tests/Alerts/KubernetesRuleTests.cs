@@ -109,6 +109,22 @@ public sealed class KubernetesRuleTests
         Assert.Equal("kubernetes-series-omitted", Assert.Single(_scenario.EngineState.OpenAlerts.Values).Rule);
     }
 
+    [Theory]
+    [InlineData("prod", 7, "reason omitted because of the series limit; see the workload list")]
+    [InlineData("prod", 0, "no reason reported")]
+    [InlineData("staging", 7, "no reason reported")]
+    public void An_alert_explains_an_omitted_reason(string application, long omittedCount, string expected)
+    {
+        _scenario.SetMetrics(
+            "a",
+            (CreateMetric("kubernetes.series.omitted", ("application", application)), omittedCount),
+            (CreateMetric("kubernetes.job.failed", Workload), 1));
+
+        var alerts = _scenario.Advance(70).EngineState.OpenAlerts.Values;
+
+        Assert.Contains($"a: Deployment shop/web failed: {expected}", alerts.Select(alert => alert.Text));
+    }
+
     private static MetricDescriptor CreateMetric(string name, params (string, string)[] attributes) =>
         MetricDescriptor.Of(name, "1", MetricKind.Gauge, 0, attributes);
 
