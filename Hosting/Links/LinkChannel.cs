@@ -83,7 +83,7 @@ internal sealed class LinkChannel(
     {
         if (Volatile.Read(ref _listener) is { } listener)
         {
-            listener.Notify(handleEvent);
+            HeartbeatIsolation.Notify(listener, handleEvent, link.Peer.Role);
             return;
         }
 

@@ -20,7 +20,7 @@ public sealed class TimerScheduler : SchedulerBase, IDisposable
     {
         if (scheduler?.GetBoolean("akka.scheduler.punctual") == true)
         {
-            TimerThread.DisableInlining();
+            DisableInlining();
         }
     }
 
@@ -35,6 +35,8 @@ public sealed class TimerScheduler : SchedulerBase, IDisposable
         _disposed = true;
         TimerThread.RemoveCanceled();
     }
+
+    internal static void DisableInlining() => TimerThread.DisableInlining();
 
     protected override void InternalScheduleTellOnce(
         TimeSpan delay, ICanTell receiver, object message, IActorRef sender, ICancelable cancelable) =>

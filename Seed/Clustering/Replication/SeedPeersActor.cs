@@ -24,6 +24,7 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
     private readonly SeedPeersDependencies _dependencies;
     private readonly TimeProvider _clock;
     private readonly Dictionary<string, Peer> _activePeers = new(StringComparer.Ordinal);
+    private readonly Dictionary<Address, string> _peerNamesByAddress = [];
     private readonly Dictionary<string, long> _modeMismatchTimestamps = new(StringComparer.Ordinal);
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly long _startTimestamp;
@@ -77,9 +78,11 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
         ForwardFromPeers<NodesSeen>(dependencies.Replicated?.Membership);
         ForwardFromPeers<OperatorsSaid>(dependencies.Replicated?.Membership);
         ForwardFromPeers<CertificatesNoted>(dependencies.Trust);
-        ReceiveFromPeers<AlertsSaid>((peer, chunk) =>
+        Receive<AlertsSaid>(chunk =>
         {
-            if (chunker.Reassemble(peer, chunk) is { } message)
+            // Include peers that timed out. The leader does not resend its events, because it is unaware of the timeout.
+            if (_peerNamesByAddress.TryGetValue(Sender.Path.Address, out var peer) && !_removedSeeds.Contains(peer)
+                && chunker.Reassemble(peer, chunk) is { } message)
             {
                 dependencies.Replicated?.Alerts.Tell(new PeerMessage(peer, message), Self);
             }
@@ -319,6 +322,7 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
         };
         if (isNew)
         {
+            _peerNamesByAddress[Sender.Path.Address] = hello.Name;
             _log.Info("Connected to seed {Seed} at {Address}", hello.Name, hello.Address);
             ElectLeader();
             NotifySubscribers(new PeerConnected(hello.Name));
@@ -394,6 +398,11 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
 
         if (!Timers.IsTimerActive(nameof(Tick)))
         {
+            if (!_dependencies.SharesDatabase)
+            {
+                HeartbeatIsolation.Enable();
+            }
+
             Timers.StartPeriodicTimer(nameof(Tick), new Tick(), TimeSpan.Zero, HeartbeatInterval);
         }
 

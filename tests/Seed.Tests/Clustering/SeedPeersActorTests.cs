@@ -1,0 +1,66 @@
+using ClusterMonitor.Hosting.Seeds;
+using ClusterMonitor.Seed.Certificates;
+using ClusterMonitor.Seed.Clustering.Replication;
+using ClusterMonitor.Seed.Configuration.Store;
+using ClusterMonitor.Seed.Storage;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace ClusterMonitor.Seed.Tests.Clustering;
+
+public sealed class SeedPeersActorTests : DataFolderTestBase
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+
+    [Fact]
+    public async Task Alert_events_are_delivered_after_a_heartbeat_timeout()
+    {
+        var time = new ManualTimeProvider(DateTimeOffset.FromUnixTimeSeconds(1_797_900_000));
+        using var system = await StartSystemAsync();
+        var alerts = new TestProbe(system, new Akka.TestKit.Xunit2.XunitAssertions());
+        var peers = StartPeers(system, alerts, time);
+        await alerts.FishForMessageAsync(message => message is PeerConnected, Timeout);
+        time.Advance(TimeSpan.FromSeconds(4));
+        await alerts.FishForMessageAsync(message => message is PeerDisconnected, Timeout);
+
+        peers.Tell(new AlertsSaid(), alerts);
+
+        await alerts.FishForMessageAsync(message => message is PeerMessage { Name: "b", Message: AlertsSaid }, Timeout);
+    }
+
+    [Fact]
+    public async Task The_timer_thread_does_not_run_actors_once_a_peer_is_known()
+    {
+        using var system = await StartSystemAsync();
+        var alerts = new TestProbe(system, new Akka.TestKit.Xunit2.XunitAssertions());
+        StartPeers(system, alerts, TimeProvider.System);
+        await alerts.FishForMessageAsync(message => message is PeerConnected, Timeout);
+        var context = new TaskCompletionSource<SynchronizationContext?>(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        system.Scheduler.Advanced.ScheduleOnce(TimeSpan.Zero, () => context.SetResult(SynchronizationContext.Current));
+
+        Assert.IsType<NonInliningSynchronizationContext>(await context.Task.WaitAsync(Timeout));
+    }
+
+    private async Task<ActorSystem> StartSystemAsync()
+    {
+        Folder.CreateSubdirectory(Folder.SeedDirectory);
+        await SeedTrustManager.PrepareAsync(Folder, "a", TimeProvider.System, NullLogger.Instance);
+        var settings = SettingsLoader.Load(new Dictionary<string, string> { ["MONITOR_SEED_PORT"] = "0" }, HoconObject.Empty);
+        return ActorSystemFactory.Start(AkkaConfig.ForSeed(settings, Folder).WithFallback(TestKitBase.DefaultConfig), log: null);
+    }
+
+    private IActorRef StartPeers(ActorSystem system, IActorRef alerts, TimeProvider time)
+    {
+        var store = new ConfigStore(ControlDatabase.CreateSqlite(Path.Combine(Folder.Path, "config.db")), time);
+        store.Refresh();
+        var nobody = ActorRefs.Nobody;
+        var replicated = new ReplicatedActors(nobody, nobody, nobody, alerts, nobody, nobody);
+        var dependencies = new SeedPeersDependencies(nobody, nobody, replicated, HasCaKey: true, store);
+        var address = $"127.0.0.1:{Cluster.Get(system).SelfAddress.Port}";
+        var identity = new SeedIdentity("a", "", "", 2, 1);
+        var seeds = new SeedRosterStore(SeedRosterStore.Read(Folder.SeedListFile));
+        var peers = system.ActorOf(Props.Create(() => new SeedPeersActor(identity, seeds, dependencies, time)));
+        peers.Tell(new SeedHello { Name = "b", Address = address, StartedMs = 1 }, alerts);
+        return peers;
+    }
+}
