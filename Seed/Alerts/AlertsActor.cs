@@ -13,8 +13,6 @@ namespace ClusterMonitor.Seed.Alerts;
 /// </summary>
 internal sealed class AlertsActor : WriteBehindActor<AlertsState>
 {
-    private const long MaxThrottleMs = 3_000;
-
     private readonly AlertSettings _settings;
     private readonly AlertDependencies _dependencies;
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -31,7 +29,7 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
     private readonly QueryRuleFeed _queryRules;
     private readonly PostCommitQueue _postCommitQueue;
     private readonly IActorRef _deadMansSwitch;
-    private long _throttledUntilMs;
+    private readonly RefreshThrottle _throttle = new();
 
     /// <param name="pendingEvents">
     /// The events that have not been persisted yet. The instance survives actor restarts to prevent duplicate notifications.
@@ -228,7 +226,7 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
         {
             _dependencies.Fleet.Tell(new WarningRaised(SeedPaths.Alerts + "-rules", _rulesReloader.Warning), Self);
             _engine.MarkChanged();
-            _throttledUntilMs = 0; // Bypass the throttle, because a user is waiting for the change.
+            _throttle.Reset(); // Bypass the throttle, because a user is waiting for the change.
         }
 
         if (_peers.IsFollower && (hasReloaded || _publisher.IsOutdated))
@@ -267,6 +265,7 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
             _peers.ForwardToLeader, request => request is AckAlert or SetSilence or EndSilence or MachineAction or RuleStatusQuery);
         Receive<PeerMessage>(ApplyReplicatedState);
         Receive<TimerKind>(_ => ReloadRules(), timer => timer == TimerKind.Refresh);
+        Receive<TimerKind>(_ => RefreshFollowerView(), timer => timer == TimerKind.Tick);
         ReceiveAny(_ => { });
     }
 
@@ -295,7 +294,20 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
         }
 
         ApplyEvents(AlertReplicationMapper.GetEvents(alerts));
+        RefreshFollowerView();
+    }
+
+    private void RefreshFollowerView()
+    {
+        var startMs = Now.MonotonicMs;
+        if (_throttle.GetDelayMs(startMs) is > 0 and var delayMs)
+        {
+            Timers.StartSingleTimer(TimerKind.Tick, TimerKind.Tick, TimeSpan.FromMilliseconds(delayMs));
+            return;
+        }
+
         RefreshView();
+        _throttle.Record(startMs, Now.MonotonicMs);
     }
 
     /// <summary>Applies and persists events that originated outside the local engine.</summary>
@@ -373,7 +385,7 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
         _backfill.TryStartNext(_engine.Evaluator, now)?.PipeTo(Self, Self);
         _averageBackfill.TryStartNext(_engine.Evaluator, now)?.PipeTo(Self, Self);
         _queryRules.Tick(_engine.Evaluator, now);
-        if (_engine.Tick(now) && now.MonotonicMs >= _throttledUntilMs)
+        if (_engine.Tick(now) && _throttle.GetDelayMs(now.MonotonicMs) == 0)
         {
             if (JournalError is null)
             {
@@ -382,11 +394,7 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
 
             _engine.PlanNotifications(now);
             _publisher.Update(_rulesReloader.Error, now);
-
-            // Planning notifications is expensive with 10,000 alerts, so limit it to about 10% of wall-clock time. The delay is capped so
-            // that suspending the host during planning does not cause an additional long delay.
-            var end = Now.MonotonicMs;
-            _throttledUntilMs = end + Math.Min(8 * (end - now.MonotonicMs), MaxThrottleMs);
+            _throttle.Record(now.MonotonicMs, Now.MonotonicMs);
         }
 
         PersistEvents();

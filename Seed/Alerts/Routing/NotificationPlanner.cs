@@ -95,10 +95,20 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
             _groupWaitStartMs.Remove(staleKey);
         }
 
+        if (groups.Count == 0)
+        {
+            return;
+        }
+
+        var existingGroups = state.Groups.Values.ToLookup(g => g.GroupKey, StringComparer.Ordinal);
+        var pendingDueTimes = suppressions.PendingAlerts
+            .Where(p => p.DueMs <= now.MonotonicMs + suppressions.Rules.Grouping.MaxPendingWaitMs)
+            .SelectMany(p => AlertRouter.GetDestinations(p.Alert, suppressions.CurrentRules).Select(d => (d.GroupKey, p.DueMs)))
+            .ToLookup(p => p.GroupKey, p => p.DueMs, StringComparer.Ordinal);
         foreach (var (groupKey, alerts) in groups)
         {
             _groupWaitStartMs.TryAdd(groupKey, now.MonotonicMs);
-            var flushAtMs = GetFlushTimeMs(groupKey, _groupWaitStartMs[groupKey], suppressions);
+            var flushAtMs = GetFlushTimeMs(pendingDueTimes[groupKey], _groupWaitStartMs[groupKey], suppressions);
             if (now.MonotonicMs < flushAtMs)
             {
                 ScheduleRunAt(flushAtMs);
@@ -108,7 +118,7 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
             _groupWaitStartMs.Remove(groupKey);
             var joined = new IncidentJoined
             {
-                Id = FindJoinableGroup(groupKey, suppressions, now) ?? $"i{state.LastGroupNumber + 1}",
+                Id = FindJoinableGroup(existingGroups[groupKey], suppressions, now) ?? $"i{state.LastGroupNumber + 1}",
                 Group = groupKey,
                 TimeMs = now.WallMs,
             };
@@ -120,16 +130,15 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
     /// <summary>
     /// Returns the time at which a group is flushed. The flush is delayed if pending alerts in the same group are about to fire.
     /// </summary>
-    private static long GetFlushTimeMs(string groupKey, long waitStartMs, AlertSuppressions suppressions)
+    private static long GetFlushTimeMs(IEnumerable<long> pendingDueTimes, long waitStartMs, AlertSuppressions suppressions)
     {
         var grouping = suppressions.Rules.Grouping;
         var flushAtMs = waitStartMs + grouping.WaitMs;
-        foreach (var (alert, dueMs) in suppressions.PendingAlerts)
+        foreach (var dueMs in pendingDueTimes)
         {
             // Add a margin because the pending alert only fires on the next tick.
             var due = Math.Min(dueMs + grouping.WaitMs, waitStartMs + Math.Max(grouping.WaitMs, grouping.MaxPendingWaitMs));
-            if (due > flushAtMs && dueMs <= waitStartMs + grouping.MaxPendingWaitMs
-                && AlertRouter.GetDestinations(alert, suppressions.CurrentRules).Any(d => d.GroupKey == groupKey))
+            if (due > flushAtMs && dueMs <= waitStartMs + grouping.MaxPendingWaitMs)
             {
                 flushAtMs = due;
             }
@@ -139,13 +148,11 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
     }
 
     /// <summary>
-    /// Returns the ID of the newest joinable alert group with this key, or null if there is none. A group is joinable if it has sent no
+    /// Returns the ID of the newest joinable alert group, or null if there is none. A group is joinable if it has sent no
     /// notification yet or sent one within the group interval.
     /// </summary>
-    private string? FindJoinableGroup(string groupKey, AlertSuppressions suppressions, ClockReading now) => state.Groups.Values
-        .Where(i =>
-            i.GroupKey == groupKey
-                && (i.LastNotifiedMonotonicMs is not { } last || now.MonotonicMs - last < suppressions.Rules.Grouping.IntervalMs))
+    private static string? FindJoinableGroup(IEnumerable<AlertGroup> groups, AlertSuppressions suppressions, ClockReading now) => groups
+        .Where(i => i.LastNotifiedMonotonicMs is not { } last || now.MonotonicMs - last < suppressions.Rules.Grouping.IntervalMs)
         .MaxBy(i => i.OpenedMonotonicMs)?.Id;
 
     private bool IsAlreadyGrouped(AlertInfo alert, Destination destination) => state.GetGroups(alert.Id)
