@@ -6,7 +6,7 @@ namespace ClusterMonitor.Client.Dtos;
 /// <summary>
 /// The active and recently resolved alerts, together with silences and alerting errors. Resolved alerts are included for one hour.
 /// </summary>
-internal readonly struct AlertsDto(AlertsFrame frame, IEnumerable<AlertInfo> alerts, int omittedCount)
+internal readonly struct AlertsDto(AlertsFrame frame, IEnumerable<AlertInfo> alerts)
 {
     public DateTimeOffset? Time => Json.ToTimestamp(frame.TimeMs);
     public int Firing => frame.Counts is { } counts ? AlertFormatter.CountFiring(counts) : 0;
@@ -14,8 +14,20 @@ internal readonly struct AlertsDto(AlertsFrame frame, IEnumerable<AlertInfo> ale
     public IEnumerable<SilenceDto> Silences => frame.Silences.Select(s => new SilenceDto(s));
     public IEnumerable<string> Troubles => AlertFormatter.FormatErrors(frame.Troubles, frame.RulesProblem);
 
-    /// <summary>Gets the number of matching open alerts that exceed the limit of the list.</summary>
-    public int Omitted => omittedCount;
+    /// <summary>Gets the number of matching active alerts that exceed the limit of the list.</summary>
+    public int Omitted => AlertFormatter.CountActive(frame.Omitted);
+
+    public IEnumerable<OmittedAlertsDto> OmittedGroups => frame.Omitted.Select(group => new OmittedAlertsDto(group));
+}
+
+internal readonly struct OmittedAlertsDto(OmittedAlerts group)
+{
+    public string Rule => group.Rule;
+    public string State => group.State.Word();
+    public string Severity => group.Severity.Word();
+    public bool Acknowledged => group.Acknowledged;
+    public bool Muted => group.Muted;
+    public int Count => group.Count;
 }
 
 internal readonly struct AlertDto(AlertInfo alert)

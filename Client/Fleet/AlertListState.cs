@@ -24,6 +24,8 @@ internal sealed class AlertListState
     /// <summary>Gets the active alerts and the alerts that were resolved within the last hour.</summary>
     public Dictionary<string, AlertInfo>.ValueCollection Alerts => _alertsByKey.Values;
     public AlertCounts Counts { get; private set; } = new();
+    public IReadOnlyList<OmittedAlerts> Omitted { get; private set; } = [];
+    public IReadOnlyDictionary<string, int> OmittedFiringByNode { get; private set; } = new Dictionary<string, int>();
     public IReadOnlyList<SilenceInfo> Silences { get; private set; } = [];
     public IReadOnlyList<ReceiverTrouble> ReceiverErrors { get; private set; } = [];
     public string RulesError { get; private set; } = "";
@@ -31,6 +33,7 @@ internal sealed class AlertListState
     /// <summary>Gets the resolved alerts, newest first.</summary>
     public List<AlertInfo> History { get; } = [];
     public bool IsHistoryLoaded { get; private set; }
+    public int OmittedHistoryCount { get; private set; }
 
     /// <summary>Gets a counter that is incremented on every change so that views can detect when to rebuild.</summary>
     public int Version { get; private set; }
@@ -38,13 +41,13 @@ internal sealed class AlertListState
     /// <summary>Returns the key that identifies an alert in <see cref="AlertsFrame.Removed"/>.</summary>
     public static string GetKey(AlertInfo alert) => alert.Id.Length > 0 ? alert.Id : $"{alert.Rule}/{alert.NodeId}/{alert.Instance}";
 
-    public static AlertCategory GetCategory(AlertInfo alert) => alert switch
-    {
-        { State: AlertState.Resolved } => AlertCategory.History,
-        { Acknowledged: not null } => AlertCategory.Acknowledged,
-        { SilencedUntilMs: > 0 } or { Held: true } or { Cause.Length: > 0 } => AlertCategory.Silenced,
-        _ => AlertCategory.Firing,
-    };
+    public static bool IsMuted(AlertInfo alert) => alert is { SilencedUntilMs: > 0 } or { Held: true } or { Cause.Length: > 0 };
+
+    public static AlertCategory GetCategory(AlertInfo alert) => Categorize(alert.State, alert.Acknowledged is not null, IsMuted(alert));
+
+    public int CountOmitted(AlertCategory category) => category == AlertCategory.History && IsHistoryLoaded
+        ? OmittedHistoryCount
+        : Omitted.Where(g => Categorize(g.State, g.Acknowledged, g.Muted) == category).Sum(g => g.Count);
 
     /// <param name="maxWaitMs">The maximum time the seed waits for a change, or 0 to respond immediately.</param>
     public AlertsPull CreatePullRequest(int maxWaitMs = 0) =>
@@ -93,6 +96,8 @@ internal sealed class AlertListState
         _incarnation = frame.SeedIncarnation;
         _seedVersion = frame.Version;
         Counts = frame.Counts ?? new AlertCounts();
+        Omitted = frame.Omitted;
+        OmittedFiringByNode = frame.OmittedFiringByNode;
         Silences = frame.Silences;
         ReceiverErrors = frame.Troubles;
         RulesError = frame.RulesProblem;
@@ -104,10 +109,19 @@ internal sealed class AlertListState
     public void ApplyHistory(AlertsAnswer response)
     {
         IsHistoryLoaded = true;
+        OmittedHistoryCount = response.Omitted;
         History.Clear();
         History.AddRange(response.Alerts.OrderByDescending(a => a.FiredMs));
         Version++;
     }
 
     public AlertInfo? Find(string id) => _alertsByKey.GetValueOrDefault(id);
+
+    private static AlertCategory Categorize(AlertState state, bool isAcknowledged, bool isMuted) => state switch
+    {
+        AlertState.Resolved => AlertCategory.History,
+        _ when isAcknowledged => AlertCategory.Acknowledged,
+        _ when isMuted => AlertCategory.Silenced,
+        _ => AlertCategory.Firing,
+    };
 }

@@ -26,6 +26,9 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
 
     public bool IsLoaded { get; private set; }
 
+    /// <summary>Gets the largest number of alerts that a response has omitted.</summary>
+    public int OmittedAlertCount { get; private set; }
+
     /// <summary>Clears the log if it has entries after the specified time, so that they are reloaded after a clock correction.</summary>
     public void ResetIfAheadOf(long timeMs)
     {
@@ -113,6 +116,7 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
     /// <returns>The added entries, oldest first.</returns>
     public IReadOnlyList<EventLine> AppendAlerts(AlertsQuery query, AlertsAnswer response)
     {
+        OmittedAlertCount = Math.Max(OmittedAlertCount, response.Omitted);
         var newLines = new List<EventLine>();
         foreach (var alert in response.Alerts)
         {

@@ -12,6 +12,10 @@ internal static class AlertFormatter
     /// <summary>Returns the number of unacknowledged critical and warning alerts, as displayed in menus.</summary>
     public static int CountFiring(AlertCounts counts) => counts.Critical + counts.Warning;
 
+    public static int CountActive(IEnumerable<OmittedAlerts> groups) => groups.Where(g => g.State != AlertState.Resolved).Sum(g => g.Count);
+
+    public static string FormatOmitted(int count) => count == 0 ? "" : $"{Quantity.FormatCount(count, "more alert")} not shown";
+
     public static AlertCounts Count(IEnumerable<AlertInfo> alerts)
     {
         var counts = new AlertCounts();

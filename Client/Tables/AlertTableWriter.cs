@@ -5,7 +5,8 @@ namespace ClusterMonitor.Client.Tables;
 /// <summary>Writes alerts as human-readable tables.</summary>
 internal static class AlertTableWriter
 {
-    public static void WriteTable(ProgramContext context, IReadOnlyList<AlertInfo> alerts, AlertsFrame? currentFrame, Clock clock)
+    public static void WriteTable(
+        ProgramContext context, IReadOnlyList<AlertInfo> alerts, AlertsFrame? currentFrame, Clock clock, bool isFiltered = false)
     {
         var buffer = new char[Quantity.BufferSize];
         if (alerts.Count > 0)
@@ -31,7 +32,11 @@ internal static class AlertTableWriter
             }
         }
 
-        if (alerts.Count == 0)
+        if (alerts.Count == 0 && isFiltered)
+        {
+            context.Out.WriteLine("no alerts match the filter");
+        }
+        else if (alerts.Count == 0)
         {
             context.Out.WriteLine(currentFrame is null ? "no alerts in this time range" : "no active alerts");
         }

@@ -13,17 +13,17 @@ internal static class AlertHistoryQuery
             return new QueryRefused { Reason = QueryRefusal.BadRange, Text = "invalid time range: end is before start" };
         }
 
-        var view = new AlertView(suppressions, new ScopeMatcher(query.Scope));
+        var scope = new ScopeMatcher(query.Scope);
+        var view = new AlertView(suppressions, scope);
         var limit = query.Limit > 0 ? query.Limit : DefaultLimit;
-        var matches = view.ResolvedAlerts.Concat(view.OpenAlerts)
+        var candidates = suppressions.State.ResolvedAlerts.Concat(query.ResolvedOnly ? [] : suppressions.State.OpenAlerts.Values)
+            .Where(scope.ContainsAlert)
             .Where(a => query.Id.Length > 0
                 ? a.Id == query.Id
-                : a.FiredMs < query.ToMs && (a.ResolvedMs == 0 || a.ResolvedMs >= query.FromMs))
-            .Where(a => query.Node.Length == 0 || MatchesNode(query.Node, a.Node, a.NodeId))
-            .OrderBy(a => a.FiredMs)
-            .ToList();
-        var response = new AlertsAnswer();
-        response.Alerts.Add(matches.Skip(matches.Count - limit));
+                : a.FiredMs < query.ToMs && (a.ResolvedMs == 0 || a.ResolvedMs >= query.FromMs));
+        var matches = view.Filter(candidates, new AlertFilter(query.Node, query.Filter)).OrderBy(a => a.FiredMs).ToList();
+        var response = new AlertsAnswer { Omitted = Math.Max(0, matches.Count - limit) };
+        response.Alerts.Add(matches.Skip(response.Omitted).Select(view.ToView));
         response.Deeds.Add(
             view.AuditEntries.Where(d => d.Word.TimeMs >= query.FromMs && d.Word.TimeMs < query.ToMs
                 && (query.Id.Length == 0 || d.AlertId == query.Id)

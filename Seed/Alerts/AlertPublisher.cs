@@ -22,9 +22,9 @@ internal sealed class AlertPublisher
 
     public void HandlePoll(AlertsPull pull, IActorRef sender)
     {
-        if (pull.Scope is not null)
+        if (pull.Scope is not null || pull.Node.Length > 0 || pull.Filter.Length > 0)
         {
-            sender.Tell(_table.CreateScopedFrame(_engine.Suppressions, pull.Scope, NowMs));
+            sender.Tell(_table.CreateFilteredFrame(_engine.Suppressions, pull, NowMs));
             return;
         }
 

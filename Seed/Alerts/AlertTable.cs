@@ -8,6 +8,7 @@ namespace ClusterMonitor.Seed.Alerts;
 internal sealed class AlertTable(ulong seedIncarnation)
 {
     private const int MaxTombstones = 2_000;
+    private const long ResolvedRetentionMs = 3_600_000;
 
     private readonly List<(long Version, string Key)> _tombstones = [];
     private Dictionary<string, (AlertInfo Alert, long Version)> _rows = new(StringComparer.Ordinal);
@@ -32,7 +33,7 @@ internal sealed class AlertTable(ulong seedIncarnation)
     {
         var view = new AlertView(suppressions, ScopeMatcher.All);
         var open = view.OpenAlerts.ToList();
-        var (alerts, counts) = SelectRows(view, open, nowMs);
+        var alerts = GetAlerts(view, open, nowMs);
         if (!ReferenceEquals(_calendar?.Rules, suppressions.Rules) || !_calendar.IsValidAt(nowMs))
         {
             _calendar = new OnCallCalendar(suppressions.Rules, nowMs);
@@ -47,12 +48,14 @@ internal sealed class AlertTable(ulong seedIncarnation)
         var summary = new AlertsFrame
         {
             RulesProblem = rulesError,
-            Counts = counts,
+            Counts = AlertFormatter.Count(alerts),
             Silences = { view.Silences },
             Troubles = { receiverErrors },
             Warnings = { warnings },
         };
-        var hasChanged = Update(alerts, summary) || OpenAlerts.Alerts is null;
+        var hasChanged = Update(AlertRows.Truncate(alerts, summary), summary)
+            || OpenAlerts.Alerts is not { } previous
+            || (summary.Omitted.Count > 0 && !open.SequenceEqual(previous));
         if (hasChanged)
         {
             OpenAlerts = new OpenAlerts(open, warnings);
@@ -61,29 +64,32 @@ internal sealed class AlertTable(ulong seedIncarnation)
         return hasChanged;
     }
 
-    /// <summary>Creates a full frame for a scope. Does not reuse the shared rows, because they may have been truncated.</summary>
-    public AlertsFrame CreateScopedFrame(AlertSuppressions suppressions, ResolvedScope scope, long nowMs)
+    /// <summary>Creates a full frame for a scope or filter. The shared rows are not reused, because they may be truncated.</summary>
+    public AlertsFrame CreateFilteredFrame(AlertSuppressions suppressions, AlertsPull pull, long nowMs)
     {
-        var view = new AlertView(suppressions, new ScopeMatcher(scope));
-        var (alerts, counts) = SelectRows(view, [.. view.OpenAlerts], nowMs);
-        return new AlertsFrame
+        var view = new AlertView(suppressions, new ScopeMatcher(pull.Scope));
+        var alerts = GetAlerts(view, pull.Scope is null && OpenAlerts.Alerts is { } cached ? cached : view.OpenAlerts, nowMs);
+        var frame = new AlertsFrame
         {
             SeedIncarnation = seedIncarnation,
             Full = true,
             TimeMs = nowMs,
-            Alerts = { alerts },
-            Counts = counts,
+            Counts = AlertFormatter.Count(alerts),
             Silences = { view.Silences },
         };
+        if (pull.Scope is null)
+        {
+            frame.RulesProblem = _summary.RulesProblem;
+            frame.Troubles.Add(_summary.Troubles);
+            frame.Warnings.Add(_summary.Warnings);
+        }
+
+        frame.Alerts.Add(AlertRows.Truncate(view.Filter(alerts, new AlertFilter(pull.Node, pull.Filter)), frame));
+        return frame;
     }
 
-    private static (List<AlertInfo> Alerts, AlertCounts Counts) SelectRows(AlertView view, List<AlertInfo> open, long nowMs)
-    {
-        var pending = view.PendingAlerts.Take(AlertRows.MaxPendingAlerts).ToList();
-        var resolved = view.GetRecentlyResolved(nowMs - AlertRows.ResolvedRetentionMs).Take(AlertRows.MaxResolvedAlerts);
-        var counts = AlertFormatter.Count(open.Concat(pending));
-        return ([.. AlertRows.Truncate(open), .. pending, .. resolved], counts);
-    }
+    private static List<AlertInfo> GetAlerts(AlertView view, IEnumerable<AlertInfo> open, long nowMs) =>
+        [.. open, .. view.PendingAlerts, .. view.GetRecentlyResolved(nowMs - ResolvedRetentionMs)];
 
     /// <summary>Replaces all rows. Returns true if anything changed.</summary>
     private bool Update(IEnumerable<AlertInfo> alerts, AlertsFrame summary)

@@ -5,14 +5,10 @@ namespace ClusterMonitor.Seed.Alerts;
 /// <summary>A view of the alerts and silences within a scope. References to out-of-scope resources are removed.</summary>
 internal sealed class AlertView(AlertSuppressions suppressions, ScopeMatcher scope)
 {
-    public IEnumerable<AlertInfo> OpenAlerts =>
-        suppressions.State.OpenAlerts.Values.Where(scope.ContainsAlert).Select(a => RemoveHiddenReferences(suppressions.ToView(a)));
+    public IEnumerable<AlertInfo> OpenAlerts => suppressions.State.OpenAlerts.Values.Where(scope.ContainsAlert).Select(ToView);
 
     public IEnumerable<AlertInfo> PendingAlerts =>
         suppressions.PendingAlerts.Select(p => p.Alert).Where(scope.ContainsAlert).Select(RemoveHiddenReferences);
-
-    /// <summary>Gets the resolved alerts, oldest first.</summary>
-    public IEnumerable<AlertInfo> ResolvedAlerts => ToResolvedViews(suppressions.State.ResolvedAlerts);
 
     public IEnumerable<SilenceInfo> Silences => suppressions.ActiveSilences.Select(s => s.Info).Where(ContainsSilence);
 
@@ -22,10 +18,17 @@ internal sealed class AlertView(AlertSuppressions suppressions, ScopeMatcher sco
 
     /// <summary>Returns the alerts that were resolved at or after a time, newest first.</summary>
     public IEnumerable<AlertInfo> GetRecentlyResolved(long sinceMs) =>
-        ToResolvedViews(suppressions.State.ResolvedAlerts.Reverse().TakeWhile(a => a.ResolvedMs >= sinceMs));
+        suppressions.State.ResolvedAlerts.Reverse().TakeWhile(a => a.ResolvedMs >= sinceMs).Where(scope.ContainsAlert).Select(ToView);
 
-    private IEnumerable<AlertInfo> ToResolvedViews(IEnumerable<AlertInfo> alerts) =>
-        alerts.Where(scope.ContainsAlert).Select(a => RemoveHiddenReferences(suppressions.ToResolvedView(a)));
+    /// <summary>Searches the redacted text, because a match would otherwise reveal the name of a node outside the scope.</summary>
+    public IEnumerable<AlertInfo> Filter(IEnumerable<AlertInfo> alerts, AlertFilter filter)
+    {
+        Func<string, string>? redact = scope.IsUnlimited ? null : text => ReasonRedactor.Redact(text, scope);
+        return alerts.Where(alert => filter.Matches(alert, redact));
+    }
+
+    public AlertInfo ToView(AlertInfo alert) =>
+        RemoveHiddenReferences(alert.State == AlertState.Resolved ? suppressions.ToResolvedView(alert) : suppressions.ToView(alert));
 
     private bool ContainsAlert(string id) => suppressions.State.Find(id) is { } alert && scope.ContainsAlert(alert);
 

@@ -35,7 +35,9 @@ internal sealed class MuteListReader(ICanTell pipeline, Caller caller)
         }
 
         mutes.AddRange(FindOptionalNodes(subjects));
-        return new MuteList { Total = mutes.Count, Mutes = { mutes.GroupBy(m => m.Kind).SelectMany(kind => kind.Take(MaxMutesPerKind)) } };
+        var omitted = alerts.Omitted.Where(g => g.State != AlertState.Resolved).ToList();
+        var total = mutes.Count + omitted.Where(g => g.Acknowledged).Sum(g => g.Count) + omitted.Where(g => g.Inhibited).Sum(g => g.Count);
+        return new MuteList { Total = total, Mutes = { mutes.GroupBy(m => m.Kind).SelectMany(kind => kind.Take(MaxMutesPerKind)) } };
     }
 
     private static IEnumerable<Mute> FindSilences(AlertsFrame frame)

@@ -1,3 +1,5 @@
+using System.CommandLine;
+
 namespace ClusterMonitor.Tui.Commands;
 
 internal static class AlertsCommand
@@ -7,20 +9,31 @@ internal static class AlertsCommand
         var command = parent.AddCommand(name, "List active alerts by severity, or past alerts with --since or --from");
         var json = JsonLinesOutput.CreateOption();
         var rangeOptions = new TimeRangeOptions();
-        command.Add([.. rangeOptions.All, json]);
+        var filterOption = new Option<string>("--filter") { HelpName = "WORDS", Description = "Words that each alert must contain" };
+        command.Add([.. rangeOptions.All, filterOption, json]);
         command.SetHandler(async run =>
         {
             var time = run.Context.Time;
             (long FromMs, long ToMs)? range = rangeOptions.IsSpecified(run.Arguments) ? rangeOptions.GetRange(run.Arguments, time) : null;
             await using var link = SeedLink.Open(run);
-            var (alerts, currentFrame) = await QueryAlertsAsync(link, range).ConfigureAwait(false);
+            var search = run.Arguments.GetValue(filterOption) ?? "";
+            var (alerts, omittedCount, currentFrame) = await QueryAlertsAsync(link, range, search).ConfigureAwait(false);
+
+            // Seeds before version 0.3 ignore the filter.
+            var filter = new AlertFilter("", search);
+            alerts.RemoveAll(alert => !filter.Matches(alert));
             if (run.Arguments.GetValue(json))
             {
                 JsonLinesOutput.Write(run, alerts.Select(alert => new AlertDto(alert)));
             }
             else
             {
-                AlertTableWriter.WriteTable(run.Context, alerts, currentFrame, new Clock(time));
+                AlertTableWriter.WriteTable(run.Context, alerts, currentFrame, new Clock(time), isFiltered: search.Length > 0);
+            }
+
+            if (omittedCount > 0)
+            {
+                run.Context.WriteError($"warning: {AlertFormatter.FormatOmitted(omittedCount)}; narrow the list with --filter");
             }
 
             AlertTableWriter.WriteWarnings(run.Context, currentFrame?.Warnings ?? []);
@@ -28,19 +41,20 @@ internal static class AlertsCommand
         });
     }
 
-    private static async Task<(IReadOnlyList<AlertInfo> Alerts, AlertsFrame? Now)> QueryAlertsAsync(
-        SeedLink link, (long FromMs, long ToMs)? range)
+    private static async Task<(List<AlertInfo> Alerts, int OmittedCount, AlertsFrame? Now)> QueryAlertsAsync(
+        SeedLink link, (long FromMs, long ToMs)? range, string filter)
     {
         if (range is var (from, to))
         {
-            var history = await link.AskAsync<AlertsAnswer>(new AlertsQuery { FromMs = from, ToMs = to }).ConfigureAwait(false);
-            return ([.. history.Alerts], null);
+            var query = new AlertsQuery { FromMs = from, ToMs = to, Filter = filter };
+            var history = await link.AskAsync<AlertsAnswer>(query).ConfigureAwait(false);
+            return ([.. history.Alerts], history.Omitted, null);
         }
 
-        var currentFrame = await link.AskAsync<AlertsFrame>(new AlertsPull()).ConfigureAwait(false);
+        var currentFrame = await link.AskAsync<AlertsFrame>(new AlertsPull { Filter = filter }).ConfigureAwait(false);
         return ([.. currentFrame.Alerts
             .Where(a => a.State != AlertState.Resolved)
             .OrderByDescending(a => a.Severity)
-            .ThenByDescending(a => a.FiredMs)], currentFrame);
+            .ThenByDescending(a => a.FiredMs)], AlertFormatter.CountActive(currentFrame.Omitted), currentFrame);
     }
 }

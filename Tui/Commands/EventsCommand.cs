@@ -46,7 +46,12 @@ internal static class EventsCommand
                 {
                     var alerts = log.CreateAlertsQuery(from, query.ToMs);
                     alerts.FromMs = Math.Min(alerts.FromMs, maxFromMs);
+                    var previousCount = log.OmittedAlertCount;
                     added.AddRange(log.AppendAlerts(alerts, await link.AskAsync<AlertsAnswer>(alerts).ConfigureAwait(false)));
+                    if (log.OmittedAlertCount > previousCount)
+                    {
+                        run.Context.WriteError($"warning: {AlertFormatter.FormatOmitted(log.OmittedAlertCount)}");
+                    }
                 }
 
                 return [.. added.OrderBy(l => l.TimeMs)];

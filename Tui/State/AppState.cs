@@ -98,6 +98,7 @@ internal sealed class AppState
     public TopViewState Top { get; } = new();
     public EventLog Events { get; } = new(deduplicate: true);
     public AlertListState Alerts { get; } = new();
+    public FilteredAlerts FilteredAlerts { get; } = new();
     public AlertChartData AlertChartData { get; } = new();
 
     /// <summary>The status message shown in the footer, such as the result of a command, and whether it indicates success.</summary>

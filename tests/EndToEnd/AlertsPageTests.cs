@@ -7,6 +7,30 @@ public sealed class AlertsPageTests : WebUiTestBase
         "[...document.querySelectorAll('#alerts tr[data-id]')].find(row => row.innerText.includes('shop is down'))";
 
     [FactRequires("chromium")]
+    public async Task A_truncated_list_counts_and_searches_all_alerts()
+    {
+        var metrics = Directory.CreateDirectory(Path.Combine(Fleet.Folder, "metrics")).FullName;
+        var series = Enumerable.Range(0, 2_500).Select(i => $"queue_length{{queue=\"q{i:0000}\"}} 1");
+        await File.WriteAllLinesAsync(Path.Combine(metrics, "queues.prom"), series);
+        await StartAsync($"port = {MonitoredFleet.GetFreePort()}", $"monitor.agent.metrics-textfiles = [\"{metrics}\"]");
+        await SignInAsync("operator");
+        await SendAsync("PUT", "config/rules/backlog", """{"metric": "queue_length", "above": 0, "for": "1s"}""");
+
+        await NavigateAsync("alerts?filter=backlog&group=rule");
+        await WaitForTextAsync("[data-category=firing]", "2,500");
+        await WaitForTextAsync("#omitted", "500 more alerts not shown");
+
+        // The heading also counts the host's own alerts.
+        await WaitForTextAsync("h1", "2,5");
+        await NavigateAsync("alerts?filter=queue%3Dq24&group=rule");
+        await WaitForTextAsync("tr.group", "100 alerts");
+        await WaitForExpressionAsync("document.querySelector('#omitted').hidden");
+        await NavigateAsync("rules?filter=backlog");
+        await WaitForTextAsync("tbody", "2,500 firing");
+        Assert.Empty(BrowserErrors);
+    }
+
+    [FactRequires("chromium")]
     public async Task An_operator_acknowledges_silences_and_schedules_maintenance()
     {
         await StartAsync($"port = {MonitoredFleet.GetFreePort()}");

@@ -7,7 +7,7 @@ namespace ClusterMonitor.Seed.Api.Scopes;
 internal static class AlertScopeRules
 {
     public static Task<IMessage> ApplyAsync(AlertsPull pull, ScopeContext context) =>
-        context.SendAsync<AlertsFrame>(new AlertsPull { Scope = context.Resolved }, context.Responses.Filter);
+        context.SendAsync<AlertsFrame>(new AlertsPull(pull) { Scope = context.Resolved }, context.Responses.Filter);
 
     public static Task<IMessage> ApplyAsync(AlertsQuery query, ScopeContext context) =>
         context.SendAsync<AlertsAnswer>(new AlertsQuery(query) { Scope = context.Resolved }, context.Responses.Filter);

@@ -70,6 +70,8 @@ internal sealed class ResponseFilter(ScopeMatcher scope)
         TimeMs = frame.TimeMs,
         Alerts = { frame.Alerts.Where(scope.ContainsAlert).Select(Filter) },
         Silences = { frame.Silences },
+        Omitted = { frame.Omitted },
+        OmittedFiringByNode = { frame.OmittedFiringByNode },
         Counts = frame.Counts,
     };
 
@@ -77,6 +79,7 @@ internal sealed class ResponseFilter(ScopeMatcher scope)
     {
         Alerts = { answer.Alerts.Where(scope.ContainsAlert).Select(Filter) },
         Deeds = { answer.Deeds },
+        Omitted = answer.Omitted,
     };
 
     public ChecksFrame Filter(ChecksFrame frame) => new()

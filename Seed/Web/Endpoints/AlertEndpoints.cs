@@ -8,7 +8,8 @@ internal static class AlertEndpoints
     public static void Map(ApiRoutes routes)
     {
         var node = ("node", "Filter by node or check");
-        routes.Get(Permission.Read, "/alerts", "List active alerts, alerts from the last hour, and silences", ListAsync, node);
+        var filter = ("filter", "Space-separated words that each alert must contain");
+        routes.Get(Permission.Read, "/alerts", "List active alerts, alerts from the last hour, and silences", ListAsync, node, filter);
         routes.Get(
             Permission.Read,
             "/alerts/history",
@@ -17,6 +18,8 @@ internal static class AlertEndpoints
             ("since", "Start of the time range, as an absolute time or a duration before now. Defaults to 24h"),
             ("until", "End of the time range"),
             node,
+            filter,
+            ("state", "Set to resolved to exclude active alerts"),
             ("id", "Filter by alert ID"));
         routes.Get(Permission.Read, "/muted", "List everything that is muted, including why and until when", async request =>
             MutesDto.From(await request.AskAsync<MuteList>(new MutesQuery()).ConfigureAwait(false)));
@@ -60,15 +63,12 @@ internal static class AlertEndpoints
 
     private static async Task<AlertsDto> ListAsync(ApiRequest request)
     {
-        var frame = await request.AskAsync<AlertsFrame>(new AlertsPull()).ConfigureAwait(false);
-        if (request.GetQueryValue("node") is not { Length: > 0 } node)
-        {
-            return new AlertsDto(frame, frame.Alerts, AlertRows.CountOmitted(frame));
-        }
+        var pull = new AlertsPull { Node = request.GetQueryValue("node"), Filter = request.GetQueryValue("filter") };
+        var frame = await request.AskAsync<AlertsFrame>(pull).ConfigureAwait(false);
 
-        var (alerts, omittedCount) =
-            await AlertRows.SelectNodeRowsAsync(frame, node, query => request.AskAsync<AlertsAnswer>(query)).ConfigureAwait(false);
-        return new AlertsDto(frame, alerts, omittedCount);
+        // During a rolling upgrade, the frame can come from a seed that ignores the filter.
+        var filter = new AlertFilter(pull.Node, pull.Filter);
+        return new AlertsDto(frame, frame.Alerts.Where(alert => filter.Matches(alert)));
     }
 
     private static async Task<IEnumerable<AlertDto>> ListHistoryAsync(ApiRequest request)
@@ -80,7 +80,11 @@ internal static class AlertEndpoints
             ToMs = to + 1,
             Node = request.GetQueryValue("node"),
             Id = request.GetQueryValue("id"),
+            Filter = request.GetQueryValue("filter"),
+            ResolvedOnly = request.GetQueryValue("state") == "resolved",
         };
-        return (await request.AskAsync<AlertsAnswer>(query).ConfigureAwait(false)).Alerts.Select(alert => new AlertDto(alert));
+        var history = await request.AskAsync<AlertsAnswer>(query).ConfigureAwait(false);
+        request.SetOmittedCount(history.Omitted);
+        return history.Alerts.Select(alert => new AlertDto(alert));
     }
 }

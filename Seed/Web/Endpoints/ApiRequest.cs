@@ -81,6 +81,9 @@ internal sealed class ApiRequest(HttpContext context, IActorRef router, TimeProv
 
     public void SetNextLink(string url) => context.Response.Headers.Link = $"<{url}>; rel=\"next\"";
 
+    /// <summary>Reports the truncation of a response whose body is an array.</summary>
+    public void SetOmittedCount(int count) => context.Response.Headers["X-Omitted-Count"] = count.ToString(CultureInfo.InvariantCulture);
+
     /// <exception cref="BadHttpRequestException">The seed rejected the query, or its actors have stopped.</exception>
     public Task<T> AskAsync<T>(IMessage query, TimeSpan? timeout = null) => router is ActorRefWithCell { Underlying.IsTerminated: true }
         ? throw new BadHttpRequestException(

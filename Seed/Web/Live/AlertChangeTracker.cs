@@ -32,6 +32,7 @@ internal sealed class AlertChangeTracker
         var haveAlertsChanged = changes.Full
             ? !changes.Alerts.SequenceEqual(State.Alerts)
             : changes.Alerts.Count + changes.Removed.Count > 0;
+        haveAlertsChanged |= !changes.Omitted.SequenceEqual(State.Omitted);
         if (!State.Apply(changes))
         {
             return;
@@ -62,6 +63,10 @@ internal sealed class AlertChangeTracker
         {
             Json.Write(writer, "alerts", State.Alerts.Select(a => new AlertDto(a)));
             Json.Write(writer, "troubles", AlertFormatter.FormatErrors(State.ReceiverErrors, State.RulesError));
+            if (State.Omitted.Count > 0)
+            {
+                Json.Write(writer, "omitted_groups", State.Omitted.Select(group => new OmittedAlertsDto(group)));
+            }
         }
 
         if (_silencesChangedFrame > sinceFrame)

@@ -8,7 +8,7 @@ internal sealed record NodeAlertSummary(string Id, string Rule, Severity Severit
     public static Dictionary<string, NodeAlertSummary> GetByNodeId(AlertListState? alerts) => alerts is null ? [] : alerts.Alerts
         .Where(alert => alert.State == AlertState.Firing)
         .GroupBy(alert => alert.NodeId, StringComparer.Ordinal)
-        .ToDictionary(group => group.Key, Create, StringComparer.Ordinal);
+        .ToDictionary(g => g.Key, g => Create(g, alerts.OmittedFiringByNode.GetValueOrDefault(g.Key)), StringComparer.Ordinal);
 
     public static void Write(Utf8JsonWriter writer, NodeAlertSummary? summary)
     {
@@ -32,9 +32,10 @@ internal sealed record NodeAlertSummary(string Id, string Rule, Severity Severit
         writer.WriteEndObject();
     }
 
-    private static NodeAlertSummary Create(IEnumerable<AlertInfo> alerts)
+    private static NodeAlertSummary Create(IEnumerable<AlertInfo> alerts, int omittedCount)
     {
         var sorted = alerts.OrderBy(AlertListState.GetCategory).ThenByDescending(a => a.Severity).ThenBy(a => a.FiredMs).ToList();
-        return new NodeAlertSummary(sorted[0].Id, sorted[0].Rule, sorted[0].Severity, AlertListState.GetCategory(sorted[0]), sorted.Count);
+        var first = sorted[0];
+        return new NodeAlertSummary(first.Id, first.Rule, first.Severity, AlertListState.GetCategory(first), sorted.Count + omittedCount);
     }
 }

@@ -12,6 +12,7 @@ internal enum AlertOrder
 internal sealed class AlertList() : RowList<AlertInfo>(static (a, b) => AlertListState.GetKey(a) == AlertListState.GetKey(b))
 {
     private (int Version, AlertCategory Category, AlertOrder Order, string Filter, ulong? Status) _cacheKey = (-1, 0, 0, "", null);
+    private AlertListState? _source;
     private ILookup<string, int>? _problemIndexesByAlertId;
 
     public AlertCategory Category { get; private set; }
@@ -25,6 +26,8 @@ internal sealed class AlertList() : RowList<AlertInfo>(static (a, b) => AlertLis
         AlertOrder.Rule => "rule",
         _ => "severity",
     };
+
+    public int OmittedCount { get; private set; }
 
     public string Filter { get; set; } = "";
 
@@ -46,11 +49,13 @@ internal sealed class AlertList() : RowList<AlertInfo>(static (a, b) => AlertLis
     /// <summary>Rebuilds the list if the alerts, category, sort order or filter changed. The selection is preserved.</summary>
     public void Refresh(AlertListState alertState, StatusSummary? status)
     {
-        if (_cacheKey == (alertState.Version, Category, Order, Filter, status?.Version))
+        if (_source == alertState && _cacheKey == (alertState.Version, Category, Order, Filter, status?.Version))
         {
             return;
         }
 
+        _source = alertState;
+        OmittedCount = alertState.CountOmitted(Category);
         _cacheKey = (alertState.Version, Category, Order, Filter, status?.Version);
         _problemIndexesByAlertId = status?.Problems
             .SelectMany((problem, index) => problem.AlertIds.Select(id => (Id: id, Index: index)))
@@ -58,7 +63,9 @@ internal sealed class AlertList() : RowList<AlertInfo>(static (a, b) => AlertLis
         var all = Category == AlertCategory.History && alertState.IsHistoryLoaded
             ? alertState.History
             : (IEnumerable<AlertInfo>)alertState.Alerts;
-        var rows = all.Where(a => (Category == AlertCategory.History || AlertListState.GetCategory(a) == Category) && Matches(a)).ToList();
+        var filter = new AlertFilter("", Filter);
+        var rows = all.Where(a => (Category == AlertCategory.History || AlertListState.GetCategory(a) == Category) && filter.Matches(a))
+            .ToList();
         if (Category == AlertCategory.History && !alertState.IsHistoryLoaded)
         {
             rows.RemoveAll(a => AlertListState.GetCategory(a) != AlertCategory.History);
@@ -67,13 +74,6 @@ internal sealed class AlertList() : RowList<AlertInfo>(static (a, b) => AlertLis
         rows.Sort(Compare);
         SetRows(rows);
     }
-
-    private bool Matches(AlertInfo alert) => Filter.Length == 0
-        || ContainsFilter(alert.Node) || ContainsFilter(alert.Rule) || ContainsFilter(alert.Text) || ContainsFilter(alert.Id)
-        || ContainsFilter(alert.Severity.Word()) || ContainsFilter(alert.State.Word())
-        || alert.Labels.Any(l => ContainsFilter($"{l.Key}={l.Value}")) || alert.Attributes.Any(l => ContainsFilter($"{l.Key}={l.Value}"));
-
-    private bool ContainsFilter(string text) => text.Contains(Filter, StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Alerts of equal severity are sorted in the same order as in the problems panel.</summary>
     private int GetProblemIndex(AlertInfo alert) => _problemIndexesByAlertId?[alert.Id].FirstOrDefault(int.MaxValue) ?? int.MaxValue;

@@ -82,8 +82,15 @@ internal sealed class AlertsView : IView
     {
         var alertState = state.Alerts;
         var nowMs = state.Clock.SeedNowMs;
+        var historyQuery = new AlertsQuery { FromMs = nowMs - HistoryWindowMs, ToMs = nowMs + 60_000 };
+        var isHistory = _list.Category == AlertCategory.History;
+        foreach (var request in state.FilteredAlerts.GetRequests(alertState, "", _list.Filter, isHistory ? historyQuery : null))
+        {
+            yield return request;
+        }
+
         yield return new SeedRequest(
-            "alert history", new AlertsQuery { FromMs = nowMs - HistoryWindowMs, ToMs = nowMs + 60_000 }, response =>
+            "alert history", historyQuery, response =>
             {
                 if (response is AlertsAnswer pastAlerts)
                 {
@@ -125,7 +132,7 @@ internal sealed class AlertsView : IView
             _list.SelectCategory(AlertListState.GetCategory(alert));
         }
 
-        _list.Refresh(state.Alerts, state.LiveFleet.Status);
+        RefreshList(state);
         _list.TrySelect(alert);
         state.Show(this);
     }
@@ -134,14 +141,14 @@ internal sealed class AlertsView : IView
 
     public void OnKey(AppState state, Key key)
     {
-        _list.Refresh(state.Alerts, state.LiveFleet.Status);
+        RefreshList(state);
         state.Notice = ("", true);
         Keys.TryHandle(state, key);
     }
 
     public void OnMouse(AppState state, Mouse mouse)
     {
-        _list.Refresh(state.Alerts, state.LiveFleet.Status);
+        RefreshList(state);
         state.Notice = ("", true);
         if (_list.OnMouse(mouse))
         {
@@ -151,7 +158,7 @@ internal sealed class AlertsView : IView
 
     public void Draw(Screen screen, Rect area, AppState state, Theme theme)
     {
-        _list.Refresh(state.Alerts, state.LiveFleet.Status);
+        RefreshList(state);
         Span<char> buffer = stackalloc char[Quantity.BufferSize];
         var length = 0;
         if (_list.Rows.Count > 0)
@@ -160,6 +167,11 @@ internal sealed class AlertsView : IView
         }
 
         var title = _list.Filter.Length > 0 ? $"alerts: {_list.Filter}" : "alerts";
+        if (_list.OmittedCount > 0)
+        {
+            title += $" ({_list.OmittedCount} more not shown; / to filter)";
+        }
+
         var inner = Panel.Draw(screen, area, theme, title, buffer[..length]);
         DrawNotice(screen, area, state, theme);
         if (inner.Height < 2)
@@ -186,6 +198,9 @@ internal sealed class AlertsView : IView
             _table.Draw(screen, body, _list, state, theme);
         }
     }
+
+    private void RefreshList(AppState state) =>
+        _list.Refresh(state.FilteredAlerts.Select(state.Alerts, "", _list.Filter), state.LiveFleet.Status);
 
     private void BeginFilter(AppState state) => state.ShowPrompt(
         new Prompt("filter", "search by node, rule, text or label (rack=a7)") { OnTextChanged = text => _list.Filter = text },

@@ -94,6 +94,7 @@ internal sealed class EventsView : IView
         buffer.TryWrite($"{_lines.Rows.Count}", out var length);
         var title = _filter.Length > 0 ? $"events: {_filter}" : "events";
         var inner = Panel.Draw(screen, area, theme, title, _lines.Rows.Count > 0 ? buffer[..length] : "");
+        Panel.DrawFooter(screen, area, AlertFormatter.FormatOmitted(state.Events.OmittedAlertCount), theme.Warning, theme);
         if (_lines.Rows.Count == 0)
         {
             var text = !state.Events.IsLoaded ? $"loading {theme.Ellipsis}"

@@ -20,7 +20,7 @@ internal static class NodeAlertLines
 
         return
         [
-            .. state.Alerts.Alerts
+            .. state.FilteredAlerts.Select(state.Alerts, nodeId ?? "", "").Alerts
                 .Where(a => a.NodeId == nodeId && a.State == AlertState.Firing)
                 .OrderBy(AlertListState.GetCategory)
                 .ThenByDescending(a => a.Severity)
@@ -32,12 +32,13 @@ internal static class NodeAlertLines
     public static int Draw(Screen screen, Rect area, FleetRow row, AppState state, Theme theme)
     {
         var alerts = GetAlerts(row.Id, state);
+        var omittedCount = state.FilteredAlerts.Select(state.Alerts, row.Id, "").OmittedFiringByNode.GetValueOrDefault(row.Id);
         var shownConsumers = new HashSet<string>(StringComparer.Ordinal);
         var y = area.Y;
         var lineCount = Math.Min(alerts.Count, area.Height / RowsPerAlert);
         for (var i = 0; i < lineCount; i++)
         {
-            var hiddenCount = i == lineCount - 1 ? alerts.Count - lineCount : 0;
+            var hiddenCount = i == lineCount - 1 ? alerts.Count + omittedCount - lineCount : 0;
             var note = hiddenCount > 0 ? $"+{hiddenCount} more" : area.Width >= MinWidthForNote ? FormatNote(alerts[i], state) : "";
             DrawAlert(screen, new Rect(area.X + 1, y++, area.Width - 2, 1), alerts[i], note, state, theme);
             if (state.Node.Consumers.Find(alerts[i]) is { } consumers && shownConsumers.Add(consumers))

@@ -53,6 +53,7 @@ internal sealed class NodeView : IView
 
     public IEnumerable<SeedRequest> GetRequests(AppState state) =>
         state.Node.GetRequests()
+            .Concat(state.FilteredAlerts.GetRequests(state.Alerts, state.Node.Id ?? "", ""))
             .Concat(state.Node.Consumers.GetRequests(NodeAlertLines.GetAlerts(state.Node.Id, state)))
             .Concat(GetBoard(state)?.GetRequests(state) ?? []);
 

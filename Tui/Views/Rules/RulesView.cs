@@ -116,11 +116,15 @@ internal sealed class RulesView : EntryListView<RuleRow>
     private static void DrawState(TableCell cell, RuleRow rule, AppState state)
     {
         var firing = state.Alerts.Alerts.Where(a => a.Rule == rule.Name && a.State == AlertState.Firing).ToList();
-        var pendingCount = state.Alerts.Alerts.Count(a => a.Rule == rule.Name && a.State == AlertState.Pending);
+        var omitted = state.Alerts.Omitted.Where(g => g.Rule == rule.Name).ToLookup(g => g.State);
+        var firingCount = firing.Count + omitted[AlertState.Firing].Sum(g => g.Count);
+        var severities = firing.Select(a => a.Severity).Concat(omitted[AlertState.Firing].Select(g => g.Severity));
+        var pendingCount = state.Alerts.Alerts.Count(a => a.Rule == rule.Name && a.State == AlertState.Pending)
+            + omitted[AlertState.Pending].Sum(g => g.Count);
         var failingCount = GetLogRuleFailures(rule, state).Count();
         var (text, color) = rule.Item.Problem.Length > 0 ? ("invalid", cell.Theme.Error)
             : !rule.IsEnabled ? ("paused", cell.Theme.Muted)
-            : firing.Count > 0 ? ($"{firing.Count} firing", AlertColors.GetColor(firing.Max(a => a.Severity), cell.Theme))
+            : firingCount > 0 ? ($"{firingCount} firing", AlertColors.GetColor(severities.Max(), cell.Theme))
             : failingCount > 0 ? ($"{failingCount} unknown", cell.Theme.Warning)
             : pendingCount > 0 ? ($"{pendingCount} pending", cell.Theme.Warning)
             : rule.Item.RuleStatus is { Warning.Length: > 0 } ? (rule.IdleState, cell.Theme.Warning)

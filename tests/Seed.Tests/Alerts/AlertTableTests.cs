@@ -36,20 +36,59 @@ public sealed class AlertTableTests(ITestOutputHelper output)
     }
 
     [Theory]
-    [InlineData("WEB-1", 1, 0)]
-    [InlineData("reader", 2_000, 999)]
-    [InlineData("db-1", 0, 0)]
-    public async Task Node_filter_is_applied_before_truncation(string node, int expectedCount, int expectedOmittedCount)
+    [InlineData(AlertState.Firing, "", "", 2_000, 1_000)]
+    [InlineData(AlertState.Firing, "WEB-1", "", 1, 0)]
+    [InlineData(AlertState.Firing, "reader", "", 2_000, 999)]
+    [InlineData(AlertState.Firing, "db-1", "", 0, 0)]
+    [InlineData(AlertState.Firing, "", "A1 reader", 1_111, 0)]
+    [InlineData(AlertState.Pending, "reader", "", 1_000, 1_999)]
+    [InlineData(AlertState.Pending, "", "a5", 111, 0)]
+    public void Filters_are_applied_before_truncation(AlertState state, string node, string filter, int listedCount, int omittedCount)
+    {
+        var pull = new AlertsPull { Node = node, Filter = filter };
+
+        var frame = new AlertTable(1).CreateFilteredFrame(CreateAlertStorm(state), pull, Now.WallMs);
+
+        Assert.Equal((listedCount, omittedCount), (frame.Alerts.Count, frame.Omitted.Sum(group => group.Count)));
+        Assert.Equal(2_999, frame.Counts.Critical + frame.Counts.Pending);
+    }
+
+    [Fact]
+    public void A_storm_does_not_hide_other_nodes_or_acknowledged_alerts()
     {
         var suppressions = CreateAlertStorm(AlertState.Firing);
+        suppressions.State.Apply(new AlertAcknowledged { Id = "a1", Word = new AlertWord() }, Now);
+
         var frame = CreateFrame(suppressions);
-        Assert.DoesNotContain(frame.Alerts, alert => alert.Node == "web-1");
-        Assert.Equal(1_000, AlertRows.CountOmitted(frame));
 
-        var (alerts, omittedCount) = await AlertRows.SelectNodeRowsAsync(
-            frame, node, query => Task.FromResult((AlertsAnswer)AlertHistoryQuery.Execute(query, suppressions)));
+        Assert.Contains(frame.Alerts, alert => alert.Node == "web-1");
+        Assert.Contains(frame.Alerts, alert => alert.Id == "a1");
+        Assert.Equal(KeyValuePair.Create("reader", 1_000), Assert.Single(frame.OmittedFiringByNode));
+    }
 
-        Assert.Equal((expectedCount, expectedOmittedCount), (alerts.Count, omittedCount));
+    [Theory]
+    [InlineData("", false, 1_000, 2_000)]
+    [InlineData("web-1", false, 1, 0)]
+    [InlineData("", true, 0, 0)]
+    public void History_is_filtered_before_truncation(string filter, bool resolvedOnly, int listedCount, int omittedCount)
+    {
+        var query = new AlertsQuery { ToMs = Now.WallMs, Filter = filter, ResolvedOnly = resolvedOnly };
+
+        var history = (AlertsAnswer)AlertHistoryQuery.Execute(query, CreateAlertStorm(AlertState.Firing));
+
+        Assert.Equal((listedCount, omittedCount), (history.Alerts.Count, history.Omitted));
+    }
+
+    [Theory]
+    [InlineData("timeout", 1)]
+    [InlineData("db-1", 0)]
+    public void A_scoped_filter_does_not_match_redacted_text(string filter, int expectedCount)
+    {
+        var suppressions = CreateAlertStorm(AlertState.Firing);
+        suppressions.State.Apply(new AlertChanged { Id = "a0", State = AlertState.Firing, Text = "timeout (from db-1)" }, Now);
+        var pull = new AlertsPull { Filter = filter, Scope = new ResolvedScope { Nodes = { ["web-1"] = "web-1" } } };
+
+        Assert.Equal(expectedCount, new AlertTable(1).CreateFilteredFrame(suppressions, pull, Now.WallMs).Alerts.Count);
     }
 
     [Fact]
@@ -74,7 +113,7 @@ public sealed class AlertTableTests(ITestOutputHelper output)
         var suppressions = new AlertSuppressions(state, RuleSet.Empty, [], _ => false, new Dictionary<string, long>(), Now);
         var scope = new ResolvedScope { Nodes = { ["n0"] = "web-0" } };
 
-        var frame = new AlertTable(1).CreateScopedFrame(suppressions, scope, Now.WallMs);
+        var frame = new AlertTable(1).CreateFilteredFrame(suppressions, new AlertsPull { Scope = scope }, Now.WallMs);
         var history = AlertHistoryQuery.Execute(new AlertsQuery { ToMs = Now.WallMs, Limit = 1, Scope = scope }, suppressions);
 
         Assert.Equal("a0", Assert.Single(frame.Alerts).Id);
@@ -91,6 +130,7 @@ public sealed class AlertTableTests(ITestOutputHelper output)
 
     private static AlertSuppressions CreateAlertStorm(AlertState readerState)
     {
+        List<(AlertInfo, long)> pending = [];
         var state = new AlertsState();
         for (var i = 0; i < 3_000; i++)
         {
@@ -105,9 +145,16 @@ public sealed class AlertTableTests(ITestOutputHelper output)
                 Severity = i == 0 ? Severity.Warning : Severity.Critical,
                 State = i == 0 ? AlertState.Firing : readerState,
             };
-            state.Apply(new AlertFired { Alert = alert }, Now);
+            if (alert.State == AlertState.Pending)
+            {
+                pending.Add((alert, 0));
+            }
+            else
+            {
+                state.Apply(new AlertFired { Alert = alert }, Now);
+            }
         }
 
-        return new AlertSuppressions(state, RuleSet.Empty, [], _ => false, new Dictionary<string, long>(), Now);
+        return new AlertSuppressions(state, RuleSet.Empty, pending, _ => false, new Dictionary<string, long>(), Now);
     }
 }

@@ -1,5 +1,3 @@
-using ClusterMonitor.Seed.Api.Scopes;
-
 namespace ClusterMonitor.Seed.Tests.Api.Scopes;
 
 public sealed class ReasonRedactorTests

@@ -23,6 +23,24 @@ public sealed class AlertsViewTests : ViewTestBase
     }
 
     [Fact]
+    public void A_truncated_list_shows_the_omitted_count_and_is_filtered_by_the_seed()
+    {
+        var frame = SampleAlerts.CreateFrame();
+        frame.Omitted.Add(new OmittedAlerts { State = AlertState.Firing, Count = 700 });
+        frame.Omitted.Add(new OmittedAlerts { State = AlertState.Firing, Muted = true, Count = 5 });
+        _state.Alerts.Apply(frame);
+        Assert.Contains("(700 more not shown", ScreenText, StringComparison.Ordinal);
+
+        Type("/billing");
+        var alert = new AlertInfo { Id = "a900", Node = "billing", State = AlertState.Firing };
+        _state.GetRequests().Single(request => request.Request is AlertsPull { Filter: "billing" })
+            .OnResponse(new AlertsFrame { Full = true, Alerts = { alert } });
+
+        Assert.Contains("a900", ScreenText, StringComparison.Ordinal);
+        Assert.DoesNotContain("not shown", ScreenText, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Each_alert_belongs_to_exactly_one_category()
     {
         var categories = SampleAlerts.CreateFrame().Alerts.ToLookup(AlertListState.GetCategory, a => a.Id);

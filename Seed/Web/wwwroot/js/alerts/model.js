@@ -34,6 +34,7 @@ import { matchesPattern } from '../lib/patterns.js';
 /** @typedef {Matchers & { id: string, alert: string, until: string, who: string | null, why: string | null }} Silence */
 /** @typedef {'firing' | 'pending' | 'silenced' | 'resolved'} Category */
 /** @typedef {{ id: string, title: string, alerts: Alert[] }} AlertGroup */
+/** @typedef {{ rule: string, state: Alert['state'], acknowledged: boolean, muted: boolean, count: number }} OmittedAlerts */
 
 const SEVERITY_ORDER = ['critical', 'warning', 'info'];
 
@@ -43,7 +44,27 @@ const SEVERITY_ORDER = ['critical', 'warning', 'info'];
  * @returns {Category}
  */
 export function getCategory({ state, silenced_until: silencedUntil, maintenance, cause }) {
-  return state === 'pending' || state === 'resolved' ? state : silencedUntil || maintenance || cause ? 'silenced' : 'firing';
+  return categorize(state, Boolean(silencedUntil || maintenance || cause));
+}
+
+/**
+ * @param {Alert['state']} state
+ * @param {boolean} isMuted
+ * @returns {Category}
+ */
+function categorize(state, isMuted) {
+  return state === 'pending' || state === 'resolved' ? state : isMuted ? 'silenced' : 'firing';
+}
+
+/**
+ * Counts the listed and omitted alerts of a category.
+ * @param {Alert[]} alerts
+ * @param {OmittedAlerts[]} omitted
+ * @param {string | undefined} category
+ */
+export function countAlerts(alerts, omitted, category) {
+  return omitted.filter(group => categorize(group.state, group.muted) === category)
+    .reduce((sum, group) => sum + group.count, alerts.filter(alert => getCategory(alert) === category).length);
 }
 
 /** @param {Alert} alert */

@@ -30,11 +30,13 @@ function describeMatches(matches) {
  * Opens the dialog that silences the selected alerts or creates a matcher-based silence. As in Alertmanager, editing a silence creates a
  * new one and expires the original.
  * @param {object} options
- * @param {Alert[]} options.active All active alerts, for the preview.
+ * @param {Alert[]} options.active The active alerts, for the preview.
+ * @param {boolean} [options.isTruncated] Whether `active` is incomplete.
  * @param {Alert[]} [options.selected]
  * @param {Silence} [options.silence] The silence to edit.
  */
-export async function openSilenceDialog({ active, silence, selected = active.filter(alert => alert.id && alert.id === silence?.alert) }) {
+export async function openSilenceDialog(
+  { active, isTruncated, silence, selected = active.filter(alert => alert.id && alert.id === silence?.alert) }) {
   const { scoped } = await currentUser;
   const values = silence && !silence.alert ? silence : getCommonMatchers(selected);
   const suggest = (/** @type {'rule' | 'node'} */ key) => [...new Set(active.map(alert => alert[key]))];
@@ -66,7 +68,8 @@ export async function openSilenceDialog({ active, silence, selected = active.fil
     isConfirmed = false;
     try {
       const matches = matchers.hidden ? selected : getMatches();
-      setText(preview, matches ? describeMatches(matches) : 'Enter a rule, node or label');
+      const note = isTruncated && !matchers.hidden ? ' in the truncated list; other alerts may match' : '';
+      setText(preview, matches ? describeMatches(matches) + note : 'Enter a rule, node or label');
     } catch (error) {
       if (!(error instanceof FieldError)) {
         throw error;
@@ -80,7 +83,7 @@ export async function openSilenceDialog({ active, silence, selected = active.fil
     const { for: duration, why } = readFields(form);
     if (matchers.hidden) {
       showToast(`Silenced ${describeAlerts(await sendCommand(selected, 'silence', { for: duration, why }))} for ${duration}`);
-    } else if (getMatches()?.length === 0 && !isConfirmed) {
+    } else if (getMatches()?.length === 0 && !isTruncated && !isConfirmed) {
       isConfirmed = true;
       showFormNotice(form, 'warn', 'This silence matches no active alerts. Save again to create it anyway.');
       return false;

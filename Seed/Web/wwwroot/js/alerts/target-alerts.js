@@ -9,8 +9,10 @@ const MAX_ROWS = 10;
  * Renders the active alerts of one node or check.
  * @param {import('./model.js').Alert[]} alerts
  * @param {Map<string, string[]>} [consumers] The top consumers by alert ID.
+ * @param {import('./model.js').OmittedAlerts[]} [omitted]
  */
-export function renderTargetAlerts(alerts, consumers) {
+export function renderTargetAlerts(alerts, consumers, omitted = []) {
+  const total = omitted.filter(group => group.state === 'firing').reduce((sum, group) => sum + group.count, alerts.length);
   const isCritical = alerts.some(alert => alert.severity === 'critical');
   return h('section', { class: isCritical ? 'card firing' : 'card firing minor', 'aria-label': 'Active alerts' },
     h('table', {}, h('tbody', {}, alerts.toSorted(compareAlerts).slice(0, MAX_ROWS).map(alert => h('tr', {},
@@ -23,5 +25,5 @@ export function renderTargetAlerts(alerts, consumers) {
         h('a', { class: 'btn sm', href: getPageUrl('alerts', { id: alert.id }, null), 'aria-label': `View alert ${alert.id}` },
           'View')))))),
     alerts.length > MAX_ROWS
-      && h('footer', {}, h('a', { href: getPageUrl('alerts', { filter: alerts[0].node }, null) }, `Show all ${alerts.length} alerts`)));
+      && h('footer', {}, h('a', { href: getPageUrl('alerts', { filter: alerts[0].node }, null) }, `Show all ${total} alerts`)));
 }

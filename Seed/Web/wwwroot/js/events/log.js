@@ -48,6 +48,9 @@ export class EventLog {
   #olderPath;
   #loadedUntil = 0;
 
+  /** The largest number of alerts that a response has omitted. */
+  omittedAlertCount = 0;
+
   /** Whether older events can be loaded for the time range. */
   get hasOlder() {
     return this.#olderPath !== undefined;
@@ -86,7 +89,7 @@ export class EventLog {
     const [page, operations, alerts] = await Promise.all([
       loadPage(withQuery('events', { since, until }), signal),
       get('deeds', { since: [since, ...running.map(event => event.time)].sort()[0], until }, signal),
-      get('alerts/history', { since, until }, signal),
+      send('GET', withQuery('alerts/history', { since, until }), { signal }),
     ]);
     for (let path = isFirst ? undefined : page.olderPath; path;) {
       const older = await loadPage(path, signal);
@@ -97,7 +100,8 @@ export class EventLog {
       this.#olderPath = page.olderPath;
     }
     this.#loadedUntil = to;
-    const alertEvents = [...alerts].flatMap(getAlertEvents).filter(({ time }) => time >= since && time <= until);
+    this.omittedAlertCount = Math.max(this.omittedAlertCount, Number(alerts.headers.get('X-Omitted-Count')));
+    const alertEvents = [...alerts.json].flatMap(getAlertEvents).filter(({ time }) => time >= since && time <= until);
     return this.#add([...page.events, ...alertEvents, ...operations.map((/** @type {any} */ { time, who, what, why, action }) =>
       ({ time, node: who || 'unknown user', to: '', reason: why ? `${what}: ${why}` : what, action }))]) || isFirst;
   }

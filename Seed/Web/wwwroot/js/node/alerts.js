@@ -57,9 +57,9 @@ export function initAlerts(parent, nodeId) {
     const firing = response.alerts.filter((/** @type {{ state: string }} */ alert) => alert.state === 'firing');
     fleetCount = response.firing;
     parent.hidden = firing.length === 0;
-    updateChildren(parent, firing.length ? [renderTargetAlerts(firing, consumers)] : []);
+    updateChildren(parent, firing.length ? [renderTargetAlerts(firing, consumers, response.omitted_groups)] : []);
     if (firing.length) {
-      updateChildren(parent, [renderTargetAlerts(firing, await loadConsumers(firing, consumers, signal))]);
+      updateChildren(parent, [renderTargetAlerts(firing, await loadConsumers(firing, consumers, signal), response.omitted_groups)]);
     }
   });
   liveEvents.addEventListener('message', event => {

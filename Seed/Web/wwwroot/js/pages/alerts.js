@@ -1,10 +1,10 @@
 import { acknowledge, openAcknowledgeDialog, openIncidentDialog, sendCommand } from '../alerts/commands.js';
-import { compareAlerts, getAlertKey, getCategory, groupAlerts, isCheckAlert } from '../alerts/model.js';
+import { compareAlerts, countAlerts, getAlertKey, getCategory, groupAlerts, isCheckAlert } from '../alerts/model.js';
 import { initMuted } from '../alerts/muted.js';
 import { initSchedules } from '../alerts/schedules.js';
 import { openSilenceDialog } from '../alerts/silences.js';
 import { AlertTable } from '../alerts/table.js';
-import { get } from '../lib/api.js';
+import { get, send, withQuery } from '../lib/api.js';
 import { find, findAll, isReservedKey, setText } from '../lib/dom.js';
 import { pluralize } from '../lib/format.js';
 import { createOrderLock, createTextFilter } from '../lib/list.js';
@@ -17,24 +17,32 @@ import { currentUser } from '../lib/user.js';
 import { showReceiverNotice } from '../receivers/notice.js';
 
 /** @typedef {import('../alerts/model.js').Alert} Alert */
+/** @typedef {import('../alerts/model.js').OmittedAlerts} OmittedAlerts */
 
 const HISTORY_POLL_INTERVAL_MS = 30_000;
+const SEARCH_POLL_INTERVAL_MS = 3000;
+const SEARCH_DEBOUNCE_MS = 300;
 const DEFAULT_HISTORY_RANGE = '7d';
 
-/** The maximum number of alerts that /api/v1/alerts/history returns. */
-const MAX_HISTORY_ALERTS = 1000;
-
-/** @type {{ alerts: Alert[] | null, silences: import('../alerts/model.js').Silence[], frame: number }} */
-const live = { alerts: null, silences: [], frame: 0 };
+/** @type {{ alerts: Alert[] | null, omitted: OmittedAlerts[], silences: import('../alerts/model.js').Silence[], frame: number }} */
+const live = { alerts: null, omitted: [], silences: [], frame: 0 };
 /** @type {Alert[] | null} */
 let pastAlerts = null;
+let omittedHistoryCount = 0;
+/**
+ * The matches found by the seed while the live list is truncated.
+ * @type {{ filter: string, alerts: Alert[], omitted: OmittedAlerts[] } | null}
+ */
+let search = null;
 
 const table = new AlertTable(find('#alerts table'), renderBulkBar, alert => COMMANDS.silence.run([alert]).catch(showErrorToast));
 const lockOrder = createOrderLock(find('#alerts tbody'), getAlertKey);
 const getActive = () => (live.alerts ?? []).filter(alert => alert.state !== 'resolved');
+const getPreview = () => ({ active: getActive(), isTruncated: live.omitted.some(group => group.state !== 'resolved') });
 const reloadMuted = initMuted(find('#silences'),
-  id => openSilenceDialog({ active: getActive(), silence: live.silences.find(silence => silence.id === id) }));
+  id => openSilenceDialog({ ...getPreview(), silence: live.silences.find(silence => silence.id === id) }));
 const getMutedIds = () => [...live.silences, ...getActive().filter(alert => alert.acknowledged)].map(({ id }) => id).join();
+const getFilter = () => getParam('id') || getParam('filter').trim();
 const getHistoryKey = () => getParam('id') ? '365d' : getParam('state') === 'resolved' ? getParam('range', DEFAULT_HISTORY_RANGE) : '';
 
 /** @type {Record<string, { appliesTo: (selected: Alert[]) => boolean, run: (selected: Alert[]) => Promise<unknown> }>} */
@@ -47,7 +55,7 @@ const COMMANDS = {
     appliesTo: selected => selected.some(alert => alert.acknowledged),
     run: selected => sendCommand(selected.filter(alert => alert.acknowledged), 'unacknowledge'),
   },
-  silence: { appliesTo: selected => selected.length > 0, run: selected => openSilenceDialog({ active: getActive(), selected }) },
+  silence: { appliesTo: selected => selected.length > 0, run: selected => openSilenceDialog({ ...getPreview(), selected }) },
   incident: { appliesTo: selected => selected.length > 0, run: ([alert]) => openIncidentDialog(alert) },
   actions: {
     appliesTo: ([alert, other]) => alert && !other && (isCheckAlert(alert) ? alert.machine_id !== null : alert.node_id !== 'seed'),
@@ -67,11 +75,12 @@ function renderBulkBar() {
 
 /** @param {Alert[]} alerts */
 function renderHeading(alerts) {
-  const firing = alerts.filter(alert => getCategory(alert) === 'firing');
-  const unacknowledged = firing.filter(alert => !alert.acknowledged).length;
-  const silenced = alerts.filter(alert => getCategory(alert) === 'silenced').length;
-  setText(find('h1'), firing.length
-    ? `${pluralize(firing.length, 'alert')} firing${unacknowledged < firing.length ? `, ${unacknowledged} unacknowledged` : ''}`
+  const isUnacknowledged = (/** @type {Alert | OmittedAlerts} */ item) => !item.acknowledged;
+  const firing = countAlerts(alerts, live.omitted, 'firing');
+  const unacknowledged = countAlerts(alerts.filter(isUnacknowledged), live.omitted.filter(isUnacknowledged), 'firing');
+  const silenced = countAlerts(alerts, live.omitted, 'silenced');
+  setText(find('h1'), firing
+    ? `${pluralize(firing, 'alert')} firing${unacknowledged < firing ? `, ${unacknowledged.toLocaleString('en')} unacknowledged` : ''}`
     : silenced ? `${pluralize(silenced, 'alert')} muted` : 'No active alerts');
 }
 
@@ -95,16 +104,18 @@ function render() {
   const category = getParam('state', 'firing');
   const matches = createTextFilter(filter);
   const matchesFilter = (/** @type {Alert} */ alert) => matches(alert.id, alert.incident, alert.node, alert.rule, alert.text,
-    alert.severity, ...Object.entries(alert.labels).map(label => label.join('=')));
-  const filtered = live.alerts.filter(matchesFilter);
-  const linked = id ? findLinked(live.alerts, id) : [];
+    alert.severity, alert.state, ...[alert.labels, alert.attributes].flatMap(Object.entries).map(label => label.join('=')));
+  const isSearching = live.omitted.length > 0 && getFilter() !== '' && search?.filter !== getFilter();
+  const { alerts, omitted } = search?.filter === getFilter() ? search : { alerts: live.alerts, omitted: isSearching ? [] : live.omitted };
+  const filtered = alerts.filter(matchesFilter);
+  const linked = id ? findLinked(alerts, id) : [];
   const isHistory = category === 'resolved' && linked.length === 0;
   const visible = linked.length ? linked
     : (isHistory ? (pastAlerts ?? []).filter(matchesFilter) : filtered).filter(alert => getCategory(alert) === category);
 
   renderHeading(live.alerts);
   findAll('[data-category]').forEach(element =>
-    setText(element, String(filtered.filter(alert => getCategory(alert) === element.dataset.category).length)));
+    setText(element, isSearching ? '…' : countAlerts(filtered, omitted, element.dataset.category).toLocaleString('en')));
   table.update(groupAlerts(lockOrder(visible.toSorted(compareAlerts)), getParam('group', 'auto')));
   find('#linked').hidden = !id || (linked.length === 0 && !pastAlerts);
   setText(find('#linked span'), linked.length === 0 ? `${id} was not found. It may have been resolved long ago.`
@@ -115,10 +126,11 @@ function render() {
   find('#alerts table').hidden = visible.length === 0;
   find('#alerts .empty').hidden = visible.length > 0;
   setText(find('#alerts .empty'),
-    isHistory && !pastAlerts ? 'Loading…' : filter.trim() ? 'No alerts match the filter.'
+    (isHistory ? !pastAlerts : isSearching) ? 'Loading…' : filter.trim() ? 'No alerts match the filter.'
       : `No ${category === 'silenced' ? 'muted' : category} alerts`);
-  find('#alerts footer').hidden = !isHistory || pastAlerts?.length !== MAX_HISTORY_ALERTS;
-  setText(find('#alerts footer'), `Only the latest ${pluralize(MAX_HISTORY_ALERTS, 'alert')} of this time range were loaded.`);
+  const omittedCount = isHistory ? omittedHistoryCount : countAlerts([], omitted, category);
+  find('#omitted').hidden = omittedCount === 0 || linked.length === 1;
+  setText(find('#omitted'), `${pluralize(omittedCount, 'more alert')} not shown. Use the filter to search all alerts.`);
   if (linked.length === 1 && !linked[0].resolved && table.getSelection().length === 0) {
     table.select(linked, true);
   }
@@ -156,14 +168,33 @@ bindParam('filter');
 bindParam('group', 'auto');
 bindParam('range', DEFAULT_HISTORY_RANGE);
 addEventListener('keydown', handleShortcut);
-find('#new-silence').addEventListener('click', () => openSilenceDialog({ active: getActive() }));
+find('#new-silence').addEventListener('click', () => openSilenceDialog(getPreview()));
 findAll('[data-command]').forEach(button => button.addEventListener('click',
   () => COMMANDS[button.dataset.command ?? ''].run(table.getSelection()).catch(showErrorToast)));
 
-subscribe(isFirst => `alerts ${isFirst ? 0 : live.frame}`, ({ alerts, silences, troubles, error, frame }) => {
+const reloadSearch = poll(SEARCH_POLL_INTERVAL_MS, async signal => {
+  const filter = getFilter();
+  if (filter && live.omitted.length > 0) {
+    const { alerts, omitted_groups: omitted } = await get('alerts', { filter }, signal);
+    search = { filter, alerts, omitted };
+    render();
+  } else if (search) {
+    search = null;
+    render();
+  }
+});
+
+subscribe(isFirst => `alerts ${isFirst ? 0 : live.frame}`, ({ alerts, omitted_groups: omitted = [], silences, troubles, error, frame }) => {
   showPageNotice('alerts', error ?? null);
   if (troubles) {
     showPageNotice('troubles', troubles.join('; ') || null, 'warn');
+  }
+  if (alerts) {
+    const wasComplete = live.omitted.length === 0;
+    live.omitted = omitted;
+    if (wasComplete && omitted.length > 0) {
+      reloadSearch();
+    }
   }
   const previousIds = getMutedIds();
   Object.assign(live, { alerts: alerts ?? live.alerts, silences: silences ?? live.silences, frame: error ? 0 : frame });
@@ -178,11 +209,25 @@ subscribe(isFirst => `alerts ${isFirst ? 0 : live.frame}`, ({ alerts, silences, 
 let historyKey = getHistoryKey();
 const reloadHistory = poll(HISTORY_POLL_INTERVAL_MS, async signal => {
   if (historyKey) {
-    pastAlerts = await get('alerts/history', { since: historyKey, id: /^a\d+$/.test(getParam('id')) ? getParam('id') : null }, signal);
+    const id = /^a\d+$/.test(getParam('id')) ? getParam('id') : null;
+    const query = { since: historyKey, id, filter: getFilter(), state: id ? null : 'resolved' };
+    const { json, headers } = await send('GET', withQuery('alerts/history', query), { signal });
+    pastAlerts = json;
+    omittedHistoryCount = Number(headers.get('X-Omitted-Count'));
     render();
   }
 });
+let previousFilter = getFilter();
+let searchTimer = 0;
 onUrlChange(() => {
+  if (previousFilter !== getFilter()) {
+    previousFilter = getFilter();
+    clearTimeout(searchTimer);
+    searchTimer = window.setTimeout(() => {
+      reloadSearch();
+      reloadHistory();
+    }, SEARCH_DEBOUNCE_MS);
+  }
   if (historyKey !== getHistoryKey()) {
     historyKey = getHistoryKey();
     pastAlerts = null;

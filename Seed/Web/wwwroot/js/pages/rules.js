@@ -1,4 +1,4 @@
-import { getCategory } from '../alerts/model.js';
+import { countAlerts } from '../alerts/model.js';
 import { get, withQuery } from '../lib/api.js';
 import { deleteEntry, getNodeTerms, listEntries, putEntry } from '../lib/config.js';
 import { find, h, setText } from '../lib/dom.js';
@@ -33,6 +33,8 @@ const MAX_HISTORY_ALERTS = 1000;
 let rules = null;
 /** @type {Alert[]} */
 let activeAlerts = [];
+/** @type {import('../alerts/model.js').OmittedAlerts[]} */
+let omittedAlerts = [];
 /** @type {Alert[] | null} */
 let pastAlerts = null;
 let reloadRules = async () => {};
@@ -158,8 +160,9 @@ function render() {
   const [active, past] = [activeAlerts, pastAlerts ?? []].map(alerts => groupBy(alerts, alert => alert.rule));
   const logRuleFailures = groupBy(activeAlerts, alert => alert.attributes?.log_rule ?? '');
   const rows = rules.filter(createRuleFilter()).map(listed => {
-    const categories = (active.get(listed.entry.name) ?? []).map(getCategory);
-    const [firing, silenced, pending] = ['firing', 'silenced', 'pending'].map(key => categories.filter(other => other === key).length);
+    const alerts = active.get(listed.entry.name) ?? [];
+    const omitted = omittedAlerts.filter(group => group.rule === listed.entry.name);
+    const [firing, silenced, pending] = ['firing', 'silenced', 'pending'].map(category => countAlerts(alerts, omitted, category));
     const fired = pastAlerts ? `${past.get(listed.entry.name)?.length ?? 0}${pastAlerts.length < MAX_HISTORY_ALERTS ? '' : '+'}` : '';
     return { ...listed, counts: { firing, silenced, pending, unknown: logRuleFailures.get(listed.entry.name)?.length ?? 0 }, fired };
   });
@@ -196,7 +199,7 @@ if (await checkAccess()) {
   });
 
   let lastFrame = 0;
-  subscribe(isFirst => `alerts ${isFirst ? 0 : lastFrame}`, ({ alerts, troubles, error, frame }) => {
+  subscribe(isFirst => `alerts ${isFirst ? 0 : lastFrame}`, ({ alerts, omitted_groups: omitted = [], troubles, error, frame }) => {
     lastFrame = error ? 0 : frame;
     showPageNotice('alerts', error ?? null);
     if (troubles) {
@@ -204,6 +207,7 @@ if (await checkAccess()) {
     }
     if (alerts) {
       activeAlerts = alerts;
+      omittedAlerts = omitted;
       render();
     }
   });

@@ -1,0 +1,28 @@
+namespace ClusterMonitor.Client.Fleet;
+
+/// <summary>Selects alerts by node and by search words. An empty value matches all alerts.</summary>
+/// <param name="node">The name or ID of a node or check.</param>
+/// <param name="search">Space-separated words that each alert must contain.</param>
+internal sealed class AlertFilter(string node, string search)
+{
+    private readonly string[] _words = [.. search.Split(' ', StringSplitOptions.RemoveEmptyEntries).Distinct()];
+
+    /// <param name="redact">Removes the parts of the alert text that the user is not allowed to search.</param>
+    public bool Matches(AlertInfo alert, Func<string, string>? redact = null)
+    {
+        if (node.Length > 0 && alert.NodeId != node && !alert.Node.Equals(node, StringComparison.OrdinalIgnoreCase))
+        {
+            return false;
+        }
+
+        if (_words.Length == 0)
+        {
+            return true;
+        }
+
+        var labels = string.Join(' ', alert.Labels.Concat(alert.Attributes).Select(label => $"{label.Key}={label.Value}"));
+        var text = redact?.Invoke(alert.Text) ?? alert.Text;
+        var fields = $"{alert.Id} {alert.Incident} {alert.Node} {alert.Rule} {text} {alert.Severity.Word()} {alert.State.Word()} {labels}";
+        return _words.All(word => fields.Contains(word, StringComparison.OrdinalIgnoreCase));
+    }
+}
