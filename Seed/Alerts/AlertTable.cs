@@ -12,6 +12,7 @@ internal sealed class AlertTable(ulong seedIncarnation)
 
     private readonly List<(long Version, string Key)> _tombstones = [];
     private Dictionary<string, (AlertInfo Alert, long Version)> _rows = new(StringComparer.Ordinal);
+    private Dictionary<AlertInfo, AlertInfo> _viewsByAlert = new(ReferenceEqualityComparer.Instance);
     private AlertsFrame _summary = new() { Counts = new AlertCounts() };
     private long _minDeltaVersion;
     private OnCallCalendar? _calendar;
@@ -32,7 +33,7 @@ internal sealed class AlertTable(ulong seedIncarnation)
     public bool Update(AlertSuppressions suppressions, IEnumerable<ReceiverTrouble> receiverErrors, string rulesError, long nowMs)
     {
         var view = new AlertView(suppressions, ScopeMatcher.All);
-        var open = view.OpenAlerts.ToList();
+        var open = UpdateOpenViews(suppressions);
         var alerts = GetAlerts(view, open, nowMs);
         if (!ReferenceEquals(_calendar?.Rules, suppressions.Rules) || !_calendar.IsValidAt(nowMs))
         {
@@ -90,6 +91,20 @@ internal sealed class AlertTable(ulong seedIncarnation)
 
     private static List<AlertInfo> GetAlerts(AlertView view, IEnumerable<AlertInfo> open, long nowMs) =>
         [.. open, .. view.PendingAlerts, .. view.GetRecentlyResolved(nowMs - ResolvedRetentionMs)];
+
+    /// <summary>Reuses unchanged views, because cloning thousands of alerts on every update causes long GC pauses.</summary>
+    private List<AlertInfo> UpdateOpenViews(AlertSuppressions suppressions)
+    {
+        var views = new Dictionary<AlertInfo, AlertInfo>(suppressions.State.OpenAlerts.Count, ReferenceEqualityComparer.Instance);
+        foreach (var alert in suppressions.State.OpenAlerts.Values)
+        {
+            var previous = _viewsByAlert.GetValueOrDefault(alert);
+            views[alert] = previous is not null && suppressions.IsUpToDate(previous) ? previous : suppressions.ToView(alert);
+        }
+
+        _viewsByAlert = views;
+        return [.. views.Values];
+    }
 
     /// <summary>Replaces all rows. Returns true if anything changed.</summary>
     private bool Update(IEnumerable<AlertInfo> alerts, AlertsFrame summary)

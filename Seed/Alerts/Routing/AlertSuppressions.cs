@@ -90,12 +90,21 @@ internal sealed class AlertSuppressions
         view.Held = suppression.IsInMaintenance;
         view.Cause = suppression.InhibitedBy;
         view.Told.Add(State.GetNotifiedReceivers(alert.Id));
-        view.Incident = State.GetGroups(alert.Id) is [.., var newest] ? newest.Id : "";
+        view.Incident = GetGroupId(alert.Id);
         view.Actions.Add(_actions[alert.Id].TakeLast(MaxActionsPerAlert));
         return view;
     }
 
+    /// <summary>Returns true if the fields that <see cref="ToView"/> added to an unchanged alert are still up to date.</summary>
+    public bool IsUpToDate(AlertInfo view) =>
+        Get(view.Id) with { RemediationWaitMs = 0 } == new Suppression(view.SilenceId, view.SilencedUntilMs, view.Held, view.Cause)
+        && view.Incident == GetGroupId(view.Id)
+        && view.Told.SequenceEqual(State.GetNotifiedReceivers(view.Id))
+        && view.Actions.SequenceEqual(_actions[view.Id].TakeLast(MaxActionsPerAlert));
+
     /// <summary>Returns a resolved alert together with the actions that were run for it.</summary>
     public AlertInfo ToResolvedView(AlertInfo alert) =>
         _actions.Contains(alert.Id) ? new AlertInfo(alert) { Actions = { _actions[alert.Id].TakeLast(MaxActionsPerAlert) } } : alert;
+
+    private string GetGroupId(string alertId) => State.GetGroups(alertId) is [.., var newest] ? newest.Id : "";
 }

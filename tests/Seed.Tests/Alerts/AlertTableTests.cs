@@ -92,6 +92,22 @@ public sealed class AlertTableTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public void An_update_copies_only_the_alerts_that_changed()
+    {
+        var suppressions = CreateAlertStorm(AlertState.Firing);
+        var table = new AlertTable(1);
+        table.Update(suppressions, [], "", Now.WallMs);
+        var previous = table.OpenAlerts.Alerts!;
+        suppressions.State.Apply(new AlertChanged { Id = "a1", State = AlertState.Firing, Text = "changed" }, Now);
+        suppressions.State.Apply(new IncidentJoined { Id = "i1", Alerts = { "a2" } }, Now);
+
+        table.Update(suppressions, [], "", Now.WallMs);
+
+        var copies = table.OpenAlerts.Alerts!.Except<AlertInfo>(previous, ReferenceEqualityComparer.Instance);
+        Assert.Equal(["a1", "a2"], copies.Select(alert => alert.Id));
+    }
+
+    [Fact]
     public void Unknown_alerts_do_not_displace_firing_alerts()
     {
         var frame = CreateFrame(CreateAlertStorm(AlertState.Unknown));
