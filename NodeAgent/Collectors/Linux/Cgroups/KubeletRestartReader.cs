@@ -9,7 +9,7 @@ internal sealed class KubeletRestartReader(string root)
 {
     private readonly string _logDirectory = $"{root}/var/log/containers";
     private readonly Dictionary<string, string> _namesById = new(StringComparer.Ordinal);
-    private Dictionary<string, LogLink> _linksByPath = [];
+    private readonly Dictionary<string, LogLink> _linksByPath = [];
     private Dictionary<string, long>? _restartCounts;
     private DateTime? _lastWriteTime;
     private DateTime? _bootTime;
@@ -53,28 +53,29 @@ internal sealed class KubeletRestartReader(string root)
     /// <summary>Returns the UIDs of the pods that have started a container since the previous call.</summary>
     public HashSet<string> ReadLinks()
     {
-        var previousLinks = _linksByPath;
-        _linksByPath = new(previousLinks.Count);
         var podUids = new HashSet<string>();
         if (!Directory.Exists(_logDirectory))
         {
             _lastWriteTime = null;
+            _linksByPath.Clear();
             return podUids;
         }
 
         _lastWriteTime = Directory.GetLastWriteTimeUtc(_logDirectory);
+        var removedPaths = _linksByPath.Keys.ToHashSet();
         foreach (var path in Directory.EnumerateFiles(_logDirectory, "*.log", new EnumerationOptions()))
         {
             // The file name contains the container ID, so a link never changes.
-            if (previousLinks.TryGetValue(path, out var knownLink))
-            {
-                _linksByPath[path] = knownLink;
-            }
-            else if (ReadLink(new FileInfo(path)) is { } link)
+            if (!removedPaths.Remove(path) && ReadLink(new FileInfo(path)) is { } link)
             {
                 _linksByPath[path] = link;
                 podUids.Add(link.LogDirectory.Split('_')[^1].Split('/')[0]);
             }
+        }
+
+        foreach (var path in removedPaths)
+        {
+            _linksByPath.Remove(path);
         }
 
         return podUids;
