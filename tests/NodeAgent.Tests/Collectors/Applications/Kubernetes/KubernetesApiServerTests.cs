@@ -1,4 +1,5 @@
 using ClusterMonitor.NodeAgent.Collectors.Applications;
+using ClusterMonitor.NodeAgent.Collectors.Applications.Discovery;
 
 namespace ClusterMonitor.NodeAgent.Tests.Collectors.Applications.Kubernetes;
 
@@ -27,6 +28,14 @@ public sealed class KubernetesApiServerTests : IDisposable
               ownerReferences: [{apiVersion: apps/v1, kind: ReplicaSet, name: web-5d, uid: a, controller: true}]
             spec: {containers: [{name: app, image: web}]}
           - {apiVersion: v1, kind: Pod, metadata: {name: debug, namespace: shop}, spec: {containers: [{name: app, image: web}]}}
+          - apiVersion: v1
+            kind: Pod
+            metadata: {name: cache, namespace: shop, annotations: {prometheus.io/scrape: "true"}}
+            spec:
+              nodeName: node-1
+              containers:
+                - {name: app, image: cache, ports: [{name: metrics, containerPort: 9121}, {containerPort: 6379}]}
+                - {name: proxy, image: proxy, ports: [{name: proxy-metrics, containerPort: 9102}]}
           - apiVersion: batch/v1
             kind: Job
             metadata: {name: backup, namespace: shop}
@@ -50,6 +59,7 @@ public sealed class KubernetesApiServerTests : IDisposable
         await WaitUntilReadyAsync();
         ApplyRbac();
         CreateObjects();
+        PatchStatus("pod/cache", "phase: Running, podIP: 127.0.0.1");
 
         using var agent = CreateAgent("kubernetes = \"https://kubernetes.default.svc\"", _port);
         await VerifyRotationAsync(agent);
@@ -74,6 +84,8 @@ public sealed class KubernetesApiServerTests : IDisposable
         await PollUntilAsync(agent, error: null);
         Assert.DoesNotContain(agent.GetKubernetesLines(), line => line.InTrouble);
         Assert.Equal(0, agent.GetValue("kubernetes.job.failed"));
+
+        await VerifyPodDiscoveryAsync();
 
         server.Kill();
         await PollUntilAsync(agent, "connection refused");
@@ -158,18 +170,32 @@ public sealed class KubernetesApiServerTests : IDisposable
         await PollUntilAsync(own, error: null);
     }
 
-    private ApplicationHarness CreateAgent(string settings, int podServerPort)
+    private async Task VerifyPodDiscoveryAsync()
+    {
+        await File.WriteAllTextAsync(_folder.File("token"), Kubectl("create", "token", "-n", "clustermonitor", "clustermonitor-agent"));
+        var context = new ApplicationContext("/nonexistent", TimeProvider.System, new TrustedRootStore(), _ => null);
+        var discovery = PodDiscovery.Create("node-1", WithPodEnvironment(context, _port));
+
+        await discovery.ScanAsync([], new HashSet<string>());
+
+        Assert.Equal(["shop/cache:9102", "shop/cache:9121"], discovery.Targets.Select(target => target.Name));
+    }
+
+    private ApplicationHarness CreateAgent(string settings, int podServerPort) =>
+        new($"cluster {{ {settings}, interval = 2s }}", configure: context => WithPodEnvironment(context, podServerPort));
+
+    private ApplicationContext WithPodEnvironment(ApplicationContext context, int podServerPort)
     {
         var environment = new Dictionary<string, string>
         {
             ["KUBERNETES_SERVICE_HOST"] = "127.0.0.1",
             ["KUBERNETES_SERVICE_PORT"] = $"{podServerPort}",
         };
-        return new ApplicationHarness($"cluster {{ {settings}, interval = 2s }}", configure: context => context with
+        return context with
         {
             GetEnvironmentVariable = name => environment.GetValueOrDefault(name),
             ServiceAccountDirectory = _folder.File("."),
-        });
+        };
     }
 
     private void ApplyRbac()
