@@ -36,7 +36,8 @@ spec:
             - {name: MONITOR_CONFIG, value: /etc/clustermonitor/reader.conf}
           resources:
             requests: {cpu: 20m, memory: 64Mi}
-            limits: {memory: 128Mi}
+            # Sized for an outage of every workload in the largest supported cluster. See docs/dev/performance.md.
+            limits: {memory: 256Mi}
           # The data directory is in the container, because an emptyDir volume would block `kubectl drain`. Each container joins again.
           securityContext:
             allowPrivilegeEscalation: false
