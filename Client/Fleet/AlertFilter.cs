@@ -8,7 +8,8 @@ internal sealed class AlertFilter(string node, string search)
     private readonly string[] _words = [.. search.Split(' ', StringSplitOptions.RemoveEmptyEntries).Distinct()];
 
     /// <param name="redact">Removes the parts of the alert text that the user is not allowed to search.</param>
-    public bool Matches(AlertInfo alert, Func<string, string>? redact = null)
+    /// <param name="getGroupId">Returns the group of an alert ID. The seed stores alerts without their group.</param>
+    public bool Matches(AlertInfo alert, Func<string, string>? redact = null, Func<string, string>? getGroupId = null)
     {
         if (node.Length > 0 && alert.NodeId != node && !alert.Node.Equals(node, StringComparison.OrdinalIgnoreCase))
         {
@@ -22,7 +23,8 @@ internal sealed class AlertFilter(string node, string search)
 
         var labels = string.Join(' ', alert.Labels.Concat(alert.Attributes).Select(label => $"{label.Key}={label.Value}"));
         var text = redact?.Invoke(alert.Text) ?? alert.Text;
-        var fields = $"{alert.Id} {alert.Incident} {alert.Node} {alert.Rule} {text} {alert.Severity.Word()} {alert.State.Word()} {labels}";
+        var groupId = getGroupId is null || alert.State == AlertState.Resolved ? alert.Incident : getGroupId(alert.Id);
+        var fields = $"{alert.Id} {groupId} {alert.Node} {alert.Rule} {text} {alert.Severity.Word()} {alert.State.Word()} {labels}";
         return _words.All(word => fields.Contains(word, StringComparison.OrdinalIgnoreCase));
     }
 }

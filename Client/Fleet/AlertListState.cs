@@ -25,7 +25,7 @@ internal sealed class AlertListState
     public Dictionary<string, AlertInfo>.ValueCollection Alerts => _alertsByKey.Values;
     public AlertCounts Counts { get; private set; } = new();
     public IReadOnlyList<OmittedAlerts> Omitted { get; private set; } = [];
-    public IReadOnlyDictionary<string, int> OmittedFiringByNode { get; private set; } = new Dictionary<string, int>();
+    public IReadOnlyDictionary<string, OmittedAlerts> OmittedFiringByNode { get; private set; } = new Dictionary<string, OmittedAlerts>();
     public IReadOnlyList<SilenceInfo> Silences { get; private set; } = [];
     public IReadOnlyList<ReceiverTrouble> ReceiverErrors { get; private set; } = [];
     public string RulesError { get; private set; } = "";
@@ -45,9 +45,11 @@ internal sealed class AlertListState
 
     public static AlertCategory GetCategory(AlertInfo alert) => Categorize(alert.State, alert.Acknowledged is not null, IsMuted(alert));
 
+    public static AlertCategory GetGroupCategory(OmittedAlerts group) => Categorize(group.State, group.Acknowledged, group.Muted);
+
     public int CountOmitted(AlertCategory category) => category == AlertCategory.History && IsHistoryLoaded
         ? OmittedHistoryCount
-        : Omitted.Where(g => Categorize(g.State, g.Acknowledged, g.Muted) == category).Sum(g => g.Count);
+        : Omitted.Where(g => GetGroupCategory(g) == category).Sum(g => g.Count);
 
     /// <param name="maxWaitMs">The maximum time the seed waits for a change, or 0 to respond immediately.</param>
     public AlertsPull CreatePullRequest(int maxWaitMs = 0) =>
@@ -97,7 +99,11 @@ internal sealed class AlertListState
         _seedVersion = frame.Version;
         Counts = frame.Counts ?? new AlertCounts();
         Omitted = frame.Omitted;
-        OmittedFiringByNode = frame.OmittedFiringByNode;
+        if (frame.Full || frame.OmittedFiringByNode.Count > 0)
+        {
+            OmittedFiringByNode = frame.OmittedFiringByNode;
+        }
+
         Silences = frame.Silences;
         ReceiverErrors = frame.Troubles;
         RulesError = frame.RulesProblem;

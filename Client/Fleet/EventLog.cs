@@ -26,8 +26,10 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
 
     public bool IsLoaded { get; private set; }
 
-    /// <summary>Gets the largest number of alerts that a response has omitted.</summary>
-    public int OmittedAlertCount { get; private set; }
+    /// <summary>Gets whether any response has omitted alerts. Their number is unknown, because queries overlap.</summary>
+    public bool HasOmittedAlerts { get; private set; }
+
+    public bool IsFull => Lines.Count >= capacity;
 
     /// <summary>Clears the log if it has entries after the specified time, so that they are reloaded after a clock correction.</summary>
     public void ResetIfAheadOf(long timeMs)
@@ -44,6 +46,7 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
         _actions.Clear();
         _latestAlertMs = 0;
         LatestTransitionMs = 0;
+        HasOmittedAlerts = false;
     }
 
     /// <summary>Adds the events that are not yet in the log.</summary>
@@ -110,13 +113,13 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
 
     /// <summary>Creates a query for the alerts that may have fired or resolved since the last update.</summary>
     public AlertsQuery CreateAlertsQuery(long fromMs, long toMs) =>
-        new() { FromMs = Math.Min(Math.Max(fromMs, _latestAlertMs - AlertOverlapMs), toMs), ToMs = toMs };
+        new() { FromMs = Math.Min(Math.Max(fromMs, _latestAlertMs - AlertOverlapMs), toMs), ToMs = toMs, ChangedOnly = true };
 
     /// <summary>Adds an entry for each time that an alert fired or resolved within the range of the query.</summary>
     /// <returns>The added entries, oldest first.</returns>
     public IReadOnlyList<EventLine> AppendAlerts(AlertsQuery query, AlertsAnswer response)
     {
-        OmittedAlertCount = Math.Max(OmittedAlertCount, response.Omitted);
+        HasOmittedAlerts |= response.Omitted > 0;
         var newLines = new List<EventLine>();
         foreach (var alert in response.Alerts)
         {

@@ -14,8 +14,6 @@ internal static class AlertFormatter
 
     public static int CountActive(IEnumerable<OmittedAlerts> groups) => groups.Where(g => g.State != AlertState.Resolved).Sum(g => g.Count);
 
-    public static string FormatOmitted(int count) => count == 0 ? "" : $"{Quantity.FormatCount(count, "more alert")} not shown";
-
     public static AlertCounts Count(IEnumerable<AlertInfo> alerts)
     {
         var counts = new AlertCounts();

@@ -21,7 +21,14 @@ internal static class AlertHistoryQuery
             .Where(a => query.Id.Length > 0
                 ? a.Id == query.Id
                 : a.FiredMs < query.ToMs && (a.ResolvedMs == 0 || a.ResolvedMs >= query.FromMs));
-        var matches = view.Filter(candidates, new AlertFilter(query.Node, query.Filter)).OrderBy(a => a.FiredMs).ToList();
+        if (query.ChangedOnly)
+        {
+            candidates = candidates.Where(a => GetLastChangeMs(a, query.ToMs) >= query.FromMs);
+        }
+
+        var matches = view.Filter(candidates, new AlertFilter(query.Node, query.Filter))
+            .OrderBy(a => query.ChangedOnly ? GetLastChangeMs(a, query.ToMs) : a.FiredMs)
+            .ToList();
         var response = new AlertsAnswer { Omitted = Math.Max(0, matches.Count - limit) };
         response.Alerts.Add(matches.Skip(response.Omitted).Select(view.ToView));
         response.Deeds.Add(
@@ -30,6 +37,9 @@ internal static class AlertHistoryQuery
                 && (query.Node.Length == 0 || (d.Action is { } a && MatchesNode(query.Node, a.Node, a.NodeId)))));
         return response;
     }
+
+    private static long GetLastChangeMs(AlertInfo alert, long toMs) =>
+        alert.ResolvedMs > 0 && alert.ResolvedMs < toMs ? alert.ResolvedMs : alert.FiredMs;
 
     private static bool MatchesNode(string nodeFilter, string name, string id) =>
         name.Equals(nodeFilter, StringComparison.OrdinalIgnoreCase) || id == nodeFilter;

@@ -23,6 +23,9 @@ internal sealed class AlertPeers(IActorContext context, ICanTell? peers, bool re
     public void SendSnapshot(AlertsState state, string? seedName, ClockReading now) =>
         peers?.Tell(new SendToPeers(new AlertsSaid { All = (AlertsSnapshot)state.ToSnapshot(now) }, seedName), context.Self);
 
+    /// <summary>Needed after a takeover, because the leader resends its state only if it also noticed the disconnection.</summary>
+    public void RequestSnapshot() => peers?.Tell(new SendToPeers(new AlertsSaid { SnapshotRequested = true }, Leader?.Name), context.Self);
+
     /// <summary>Forwards the current request to the leader and pipes the response back to its sender.</summary>
     public void ForwardToLeader(object request)
     {

@@ -25,9 +25,15 @@ internal static class AlertRows
             frame.Omitted.Add(new OmittedAlerts(group) { Count = count });
         }
 
-        var listedNodes = rows.Select(a => a.NodeId).ToHashSet(StringComparer.Ordinal);
-        frame.OmittedFiringByNode.Add(
-            omitted.Where(a => a.State == AlertState.Firing && listedNodes.Contains(a.NodeId)).CountBy(a => a.NodeId).ToDictionary());
+        var omittedFiring = omitted.Where(a => a.State == AlertState.Firing && !AlertTargets.IsCheck(a.NodeId));
+        foreach (var node in omittedFiring.GroupBy(a => a.NodeId))
+        {
+            // Omitted alerts are already sorted by urgency.
+            var summary = GetGroup(node.First());
+            summary.Count = node.Count();
+            frame.OmittedFiringByNode[node.Key] = summary;
+        }
+
         return rows;
 
         void Add(List<AlertInfo> candidates, int limit)

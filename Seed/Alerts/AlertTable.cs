@@ -1,6 +1,7 @@
 using ClusterMonitor.Seed.Alerts.Lifecycle;
 using ClusterMonitor.Seed.Alerts.Routing;
 using ClusterMonitor.Seed.Alerts.Rules;
+using Google.Protobuf.Collections;
 
 namespace ClusterMonitor.Seed.Alerts;
 
@@ -14,6 +15,7 @@ internal sealed class AlertTable(ulong seedIncarnation)
     private Dictionary<string, (AlertInfo Alert, long Version)> _rows = new(StringComparer.Ordinal);
     private Dictionary<AlertInfo, AlertInfo> _viewsByAlert = new(ReferenceEqualityComparer.Instance);
     private AlertsFrame _summary = new() { Counts = new AlertCounts() };
+    private (MapField<string, OmittedAlerts> Value, long Version) _omittedByNode = (new(), 0);
     private long _minDeltaVersion;
     private OnCallCalendar? _calendar;
 
@@ -110,7 +112,19 @@ internal sealed class AlertTable(ulong seedIncarnation)
     private bool Update(IEnumerable<AlertInfo> alerts, AlertsFrame summary)
     {
         var nextVersion = Version + 1;
-        var changed = !summary.Equals(_summary);
+
+        // This map can have an entry for every node, so it is versioned separately from the summary that every frame includes.
+        if (!summary.OmittedFiringByNode.Equals(_omittedByNode.Value))
+        {
+            _omittedByNode = (summary.OmittedFiringByNode.Clone(), nextVersion);
+            if (_omittedByNode.Value.Count == 0)
+            {
+                _minDeltaVersion = nextVersion; // Only a full frame can clear the map.
+            }
+        }
+
+        summary.OmittedFiringByNode.Clear();
+        var changed = _omittedByNode.Version == nextVersion || !summary.Equals(_summary);
         var rows = new Dictionary<string, (AlertInfo, long)>(StringComparer.Ordinal);
         foreach (var alert in alerts)
         {
@@ -128,7 +142,7 @@ internal sealed class AlertTable(ulong seedIncarnation)
 
         if (_tombstones.Count > MaxTombstones)
         {
-            _minDeltaVersion = _tombstones[^MaxTombstones].Version;
+            _minDeltaVersion = Math.Max(_minDeltaVersion, _tombstones[^MaxTombstones].Version);
             _tombstones.RemoveRange(0, _tombstones.Count - MaxTombstones);
         }
 
@@ -153,6 +167,11 @@ internal sealed class AlertTable(ulong seedIncarnation)
         frame.Version = Version;
         frame.Full = isFullFrame;
         frame.Alerts.Add(_rows.Values.Where(r => r.Version > since).Select(r => r.Alert));
+        if (_omittedByNode.Version > since)
+        {
+            frame.OmittedFiringByNode.Add(_omittedByNode.Value);
+        }
+
         if (!isFullFrame)
         {
             frame.Removed.Add(_tombstones.Where(r => r.Version > since && !_rows.ContainsKey(r.Key)).Select(r => r.Key).Distinct());

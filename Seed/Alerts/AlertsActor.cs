@@ -203,11 +203,14 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
             ? "Seed {Seed} is the notification leader; this seed is a follower"
             : "This seed ({Seed}) is now the notification leader", elected.Name);
         SwitchToCurrentRole();
-        if (!_peers.IsFollower)
+        if (_peers.IsFollower)
         {
-            CorrectRecoveredTimes();
-            _peers.SendSnapshot(State, seedName: null, Now);
+            _peers.RequestSnapshot();
+            return;
         }
+
+        CorrectRecoveredTimes();
+        _peers.SendSnapshot(State, seedName: null, Now);
     }
 
     private void ApplyStoredChanges()
@@ -330,6 +333,8 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
             _engine.Apply(sampled, Now);
             _queryRules.Add(sampled);
         });
+        Receive<PeerMessage>(
+            peer => _peers.SendSnapshot(State, peer.Name, Now), peer => peer.Message is AlertsSaid { SnapshotRequested: true });
         Receive<QueryRuleResult>(result => _engine.Apply(result, Now));
         Receive<NodeStatusChanged>(changed => _engine.Apply(changed, Now));
         Receive<CheckStatusChanged>(checkStatus => _engine.Apply(checkStatus, Now));

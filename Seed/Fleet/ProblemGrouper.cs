@@ -134,6 +134,8 @@ internal static partial class ProblemGrouper
             text += failures.Count > 1 ? $" (+{failures.Count - 1} more)" : "";
         }
 
+        var alerts = failures.Select(failure => failure.Alert).OfType<AlertInfo>().DistinctBy(alert => alert.Id).ToList();
+        var listed = alerts.Take(MaxAlertIds).ToList();
         return new StatusProblem
         {
             Kind = first.Cause.Kind,
@@ -146,7 +148,9 @@ internal static partial class ProblemGrouper
             AcknowledgedBy = first.Alert?.Acknowledged?.Who ?? "",
             Silenced = first.Category == AlertCategory.Silenced,
             AlertId = first.Alert?.Id ?? "",
-            AlertIds = { failures.Select(failure => failure.Alert?.Id).OfType<string>().Take(MaxAlertIds) },
+            AlertIds = { listed.Select(alert => alert.Id) },
+            OmittedAlertCount = alerts.Count - listed.Count,
+            GroupIdsByAlert = { listed.Where(alert => alert.Incident.Length > 0).ToDictionary(alert => alert.Id, alert => alert.Incident) },
             NodeId = !isKubernetes && nodes.ContainsKey(first.NodeId) ? first.NodeId : "",
         };
     }

@@ -33,7 +33,8 @@ internal static class AlertsCommand
 
             if (omittedCount > 0)
             {
-                run.Context.WriteError($"warning: {AlertFormatter.FormatOmitted(omittedCount)}; narrow the list with --filter");
+                var omitted = Quantity.FormatCount(omittedCount, "more alert");
+                run.Context.WriteError($"warning: {omitted} not shown; narrow the list with --filter");
             }
 
             AlertTableWriter.WriteWarnings(run.Context, currentFrame?.Warnings ?? []);

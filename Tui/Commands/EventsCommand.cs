@@ -46,11 +46,12 @@ internal static class EventsCommand
                 {
                     var alerts = log.CreateAlertsQuery(from, query.ToMs);
                     alerts.FromMs = Math.Min(alerts.FromMs, maxFromMs);
-                    var previousCount = log.OmittedAlertCount;
+                    var hasWarned = log.HasOmittedAlerts;
                     added.AddRange(log.AppendAlerts(alerts, await link.AskAsync<AlertsAnswer>(alerts).ConfigureAwait(false)));
-                    if (log.OmittedAlertCount > previousCount)
+                    if (log.HasOmittedAlerts && !hasWarned)
                     {
-                        run.Context.WriteError($"warning: {AlertFormatter.FormatOmitted(log.OmittedAlertCount)}");
+                        run.Context.WriteError(
+                            "warning: some alerts are not shown; use `clustermonitor alert list` with --since and --filter");
                     }
                 }
 

@@ -106,5 +106,5 @@ internal sealed class AlertSuppressions
     public AlertInfo ToResolvedView(AlertInfo alert) =>
         _actions.Contains(alert.Id) ? new AlertInfo(alert) { Actions = { _actions[alert.Id].TakeLast(MaxActionsPerAlert) } } : alert;
 
-    private string GetGroupId(string alertId) => State.GetGroups(alertId) is [.., var newest] ? newest.Id : "";
+    public string GetGroupId(string alertId) => State.GetGroups(alertId) is [.., var newest] ? newest.Id : "";
 }

@@ -19,7 +19,7 @@ internal static class AlertEndpoints
             ("until", "End of the time range"),
             node,
             filter,
-            ("state", "Set to resolved to exclude active alerts"),
+            ("state", "Set to resolved to exclude active alerts, or to changed for alerts that fired or resolved in the time range"),
             ("id", "Filter by alert ID"));
         routes.Get(Permission.Read, "/muted", "List everything that is muted, including why and until when", async request =>
             MutesDto.From(await request.AskAsync<MuteList>(new MutesQuery()).ConfigureAwait(false)));
@@ -82,6 +82,7 @@ internal static class AlertEndpoints
             Id = request.GetQueryValue("id"),
             Filter = request.GetQueryValue("filter"),
             ResolvedOnly = request.GetQueryValue("state") == "resolved",
+            ChangedOnly = request.GetQueryValue("state") == "changed",
         };
         var history = await request.AskAsync<AlertsAnswer>(query).ConfigureAwait(false);
         request.SetOmittedCount(history.Omitted);

@@ -3,12 +3,25 @@ using System.Text.Json;
 namespace ClusterMonitor.Seed.Web.Live;
 
 /// <summary>A node's highest-priority firing alert and its total number of firing alerts.</summary>
+/// <param name="Id">Empty if the alert is omitted from the alert list.</param>
 internal sealed record NodeAlertSummary(string Id, string Rule, Severity Severity, AlertCategory Category, int Count)
 {
-    public static Dictionary<string, NodeAlertSummary> GetByNodeId(AlertListState? alerts) => alerts is null ? [] : alerts.Alerts
-        .Where(alert => alert.State == AlertState.Firing)
-        .GroupBy(alert => alert.NodeId, StringComparer.Ordinal)
-        .ToDictionary(g => g.Key, g => Create(g, alerts.OmittedFiringByNode.GetValueOrDefault(g.Key)), StringComparer.Ordinal);
+    public static Dictionary<string, NodeAlertSummary> GetByNodeId(AlertListState? alerts)
+    {
+        if (alerts is null)
+        {
+            return [];
+        }
+
+        var listed = alerts.Alerts
+            .Where(alert => alert.State == AlertState.Firing)
+            .OrderBy(alert => alert.FiredMs)
+            .Select(alert => (alert.NodeId, Summary: From(alert)));
+        var omitted = alerts.OmittedFiringByNode.Select(node => (NodeId: node.Key, Summary: From(node.Value)));
+        return listed.Concat(omitted)
+            .GroupBy(item => item.NodeId, item => item.Summary, StringComparer.Ordinal)
+            .ToDictionary(node => node.Key, node => node.Aggregate(Merge), StringComparer.Ordinal);
+    }
 
     public static void Write(Utf8JsonWriter writer, NodeAlertSummary? summary)
     {
@@ -32,10 +45,16 @@ internal sealed record NodeAlertSummary(string Id, string Rule, Severity Severit
         writer.WriteEndObject();
     }
 
-    private static NodeAlertSummary Create(IEnumerable<AlertInfo> alerts, int omittedCount)
+    private static NodeAlertSummary From(AlertInfo alert) =>
+        new(alert.Id, alert.Rule, alert.Severity, AlertListState.GetCategory(alert), Count: 1);
+
+    private static NodeAlertSummary From(OmittedAlerts group) =>
+        new(Id: "", group.Rule, group.Severity, AlertListState.GetGroupCategory(group), group.Count);
+
+    private static NodeAlertSummary Merge(NodeAlertSummary first, NodeAlertSummary second)
     {
-        var sorted = alerts.OrderBy(AlertListState.GetCategory).ThenByDescending(a => a.Severity).ThenBy(a => a.FiredMs).ToList();
-        var first = sorted[0];
-        return new NodeAlertSummary(first.Id, first.Rule, first.Severity, AlertListState.GetCategory(first), sorted.Count + omittedCount);
+        var isSecondMoreUrgent = second.Category == first.Category ? second.Severity > first.Severity : second.Category < first.Category;
+        var mostUrgent = isSecondMoreUrgent ? second : first;
+        return mostUrgent with { Count = first.Count + second.Count };
     }
 }

@@ -4,7 +4,8 @@ namespace ClusterMonitor.Tui.Views.Alerts;
 
 /// <summary>The keys that alerts and problems share. The footer offers a key only if it applies to the selection.</summary>
 /// <param name="getTargets">Returns the alerts of the marked rows, or of the highlighted row if none is marked.</param>
-internal sealed class AlertKeys(Func<AppState, IEnumerable<AlertInfo>> getTargets)
+/// <param name="countOmitted">Returns the number of further alerts in those rows, whose IDs are unknown.</param>
+internal sealed class AlertKeys(Func<AppState, IEnumerable<AlertInfo>> getTargets, Func<int>? countOmitted = null)
 {
     // For check alerts, the node ID consists of this prefix and the check name.
     private const string CheckIdPrefix = "service:";
@@ -72,9 +73,10 @@ internal sealed class AlertKeys(Func<AppState, IEnumerable<AlertInfo>> getTarget
     {
         if (GetActiveTargets(state, "silence") is [_, ..] alerts)
         {
+            var warning = FormatOmittedWarning("skipped");
             state.ShowPrompt(new Prompt($"silence {Describe(alerts)} for", "duration and reason, such as \"2h rack maintenance\"")
             {
-                OnSubmit = text => Silence(state, alerts, text),
+                OnSubmit = text => Silence(state, alerts, text, warning),
             });
         }
     }
@@ -83,9 +85,9 @@ internal sealed class AlertKeys(Func<AppState, IEnumerable<AlertInfo>> getTarget
     {
         var subject = alerts is [var alert] ? alert.Rule : $"{alerts.Count} alerts";
         var targets = alerts.Select(a => a.CheckTitle.Length > 0 ? a.CheckTitle : KubernetesObjects.GetName(a) ?? a.Node);
-        return targets.Where(title => title.Length > 0).Distinct().ToList() switch
+        return targets.Distinct().ToList() switch
         {
-            [] => subject,
+            var titles when titles.Contains("") => subject,
             [var title] => $"{subject} on {title}",
             var titles => $"{subject} on {titles[0]} and {titles.Count - 1} more",
         };
@@ -94,7 +96,7 @@ internal sealed class AlertKeys(Func<AppState, IEnumerable<AlertInfo>> getTarget
     private static bool IsActive(AlertInfo alert) => alert is { State: not AlertState.Resolved, Id.Length: > 0 };
 
     /// <param name="text">A duration, optionally followed by a reason.</param>
-    private static string? Silence(AppState state, List<AlertInfo> alerts, string text)
+    private static string? Silence(AppState state, List<AlertInfo> alerts, string text, string warning)
     {
         var parts = text.Split(' ', 2, StringSplitOptions.TrimEntries);
         if (!Hocon.HoconUnits.TryDuration(parts[0], out var duration) || duration <= TimeSpan.Zero)
@@ -109,12 +111,12 @@ internal sealed class AlertKeys(Func<AppState, IEnumerable<AlertInfo>> getTarget
 
         var durationMs = (long)duration.TotalMilliseconds;
         var reason = parts.ElementAtOrDefault(1) ?? "";
-        Send(state, [.. alerts.Select(alert => new SetSilence { AlertId = alert.Id, ForMs = durationMs, Why = reason })]);
+        Send(state, [.. alerts.Select(alert => new SetSilence { AlertId = alert.Id, ForMs = durationMs, Why = reason })], warning);
         return null;
     }
 
     /// <summary>Sends one command at a time, and reports the first error or else the last result.</summary>
-    private static void Send(AppState state, List<Google.Protobuf.IMessage> commands)
+    private static void Send(AppState state, List<Google.Protobuf.IMessage> commands, string warning)
     {
         state.View.Keys.FindList(state)?.ClearMarks();
         string? error = null;
@@ -133,12 +135,18 @@ internal sealed class AlertKeys(Func<AppState, IEnumerable<AlertInfo>> getTarget
             }
 
             var progress = commands.Count > 1 ? $"{doneCount} of {commands.Count} done: " : "";
-            state.Notice = (progress + (error ?? text), error is null);
+            state.Notice = (warning + progress + (error ?? text), error is null && warning.Length == 0);
             if (index + 1 < commands.Count)
             {
                 SendAt(index + 1);
             }
         });
+    }
+
+    private string FormatOmittedWarning(string outcome)
+    {
+        var count = countOmitted?.Invoke() ?? 0;
+        return count == 0 ? "" : $"{Quantity.FormatCount(count, "more alert")} {outcome}; ";
     }
 
     private bool HasActiveTarget(AppState state) => getTargets(state).Any(IsActive);
@@ -152,7 +160,8 @@ internal sealed class AlertKeys(Func<AppState, IEnumerable<AlertInfo>> getTarget
             var ids = alerts
                 .Where(alert => undo || alert.Acknowledged is null)
                 .Select(alert => includeGroup && alert.Incident.Length > 0 ? alert.Incident : alert.Id);
-            Send(state, [.. ids.Distinct().Select(id => new AckAlert { Id = id, Undo = undo })]);
+            var warning = FormatOmittedWarning(includeGroup ? "may be in other groups" : "skipped");
+            Send(state, [.. ids.Distinct().Select(id => new AckAlert { Id = id, Undo = undo })], warning);
         }
     }
 
@@ -161,11 +170,12 @@ internal sealed class AlertKeys(Func<AppState, IEnumerable<AlertInfo>> getTarget
         var ids = getTargets(state).Select(alert => alert.SilenceId).Where(id => id.Length > 0).Distinct().ToList();
         if (ids.Count == 0)
         {
-            state.Notice = ("the alert is not silenced", false);
+            var isTruncated = state.Alerts.Omitted.Any(group => group.Muted);
+            state.Notice = (isTruncated ? "no silence found in the truncated list; use :muted" : "the alert is not silenced", false);
             return;
         }
 
-        Send(state, [.. ids.Select(id => new EndSilence { Id = id })]);
+        Send(state, [.. ids.Select(id => new EndSilence { Id = id })], FormatOmittedWarning("may have other silences"));
     }
 
     private List<AlertInfo> GetActiveTargets(AppState state, string operation)

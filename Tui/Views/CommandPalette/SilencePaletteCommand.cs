@@ -84,6 +84,14 @@ internal static class SilencePaletteCommand
             return ("node", term);
         }
 
-        return state.Alerts.Alerts.Any(a => NamePattern.Matches(term, a.Rule)) ? ("rule", term) : null;
+        var rules = state.Alerts.Alerts.Select(a => a.Rule).Concat(state.Alerts.Omitted.Select(g => g.Rule));
+        if (rules.Any(rule => NamePattern.Matches(term, rule)))
+        {
+            return ("rule", term);
+        }
+
+        // Only the seed can validate the ID of an alert that the list omits.
+        var isAlertId = term is ['a', _, ..] && term.Skip(1).All(char.IsAsciiDigit);
+        return isAlertId && state.Alerts.Omitted.Count > 0 ? (AlertIdKey, term) : null;
     }
 }

@@ -94,7 +94,7 @@ internal sealed class EventsView : IView
         buffer.TryWrite($"{_lines.Rows.Count}", out var length);
         var title = _filter.Length > 0 ? $"events: {_filter}" : "events";
         var inner = Panel.Draw(screen, area, theme, title, _lines.Rows.Count > 0 ? buffer[..length] : "");
-        Panel.DrawFooter(screen, area, AlertFormatter.FormatOmitted(state.Events.OmittedAlertCount), theme.Warning, theme);
+        Panel.DrawFooter(screen, area, GetTruncationNotice(state.Events), theme.Warning, theme);
         if (_lines.Rows.Count == 0)
         {
             var text = !state.Events.IsLoaded ? $"loading {theme.Ellipsis}"
@@ -108,6 +108,13 @@ internal sealed class EventsView : IView
         var showDates = state.Clock.GetAge(_lines.Rows[^1].TimeMs) >= TimeSpan.FromHours(20);
         (showDates ? _tableWithDates : _table).Draw(screen, inner, _lines, state, theme);
     }
+
+    private static string GetTruncationNotice(EventLog log) => log switch
+    {
+        { HasOmittedAlerts: true } => "some alerts are not shown or searched; use the alert history",
+        { IsFull: true } => "older events are not shown or searched",
+        _ => "",
+    };
 
     private static ViewTable<EventLine> CreateTable(int timeColumnWidth) => new()
     {

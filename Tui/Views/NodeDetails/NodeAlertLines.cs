@@ -32,7 +32,7 @@ internal static class NodeAlertLines
     public static int Draw(Screen screen, Rect area, FleetRow row, AppState state, Theme theme)
     {
         var alerts = GetAlerts(row.Id, state);
-        var omittedCount = state.FilteredAlerts.Select(state.Alerts, row.Id, "").OmittedFiringByNode.GetValueOrDefault(row.Id);
+        var omittedCount = state.FilteredAlerts.Select(state.Alerts, row.Id, "").OmittedFiringByNode.GetValueOrDefault(row.Id)?.Count ?? 0;
         var shownConsumers = new HashSet<string>(StringComparer.Ordinal);
         var y = area.Y;
         var lineCount = Math.Min(alerts.Count, area.Height / RowsPerAlert);

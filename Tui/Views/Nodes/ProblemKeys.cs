@@ -43,7 +43,7 @@ internal sealed class ProblemKeys(ProblemsPanel panel)
 
     public KeyMap CreateMap()
     {
-        var alertKeys = new AlertKeys(GetAlerts);
+        var alertKeys = new AlertKeys(GetAlerts, () => panel.MarkedOrSelected.Sum(problem => problem.OmittedAlertCount));
         return new KeyMap
         {
             { "open the node, check or alerts", new KeyboardShortcut(Key.Enter, "open", 1, state => Open(panel.Selected!, state)) },
@@ -100,6 +100,27 @@ internal sealed class ProblemKeys(ProblemsPanel panel)
         return problem.Kind == ProblemKind.Check ? problem.Names[0] : null;
     }
 
+    /// <summary>Returns the listed alert, or a placeholder with the fields that commands need if the list is truncated.</summary>
+    private static AlertInfo? FindAlert(StatusProblem problem, string id, AlertListState alerts)
+    {
+        var alert = alerts.Find(id);
+        if (alert is not null || id.Length == 0 || alerts.Omitted.Count == 0)
+        {
+            return alert;
+        }
+
+        return new AlertInfo
+        {
+            Id = id,
+            State = AlertState.Firing,
+            Rule = problem.Cause,
+            Node = problem.Count == 1 ? problem.Names[0] : "",
+            Incident = problem.GroupIdsByAlert.GetValueOrDefault(id, ""),
+            Acknowledged = problem.AcknowledgedBy.Length > 0 ? new AlertWord { Who = problem.AcknowledgedBy } : null,
+            SilenceId = alerts.Silences.FirstOrDefault(silence => silence.AlertId == id)?.Id ?? "",
+        };
+    }
+
     private IEnumerable<AlertInfo> GetAlerts(AppState state)
     {
         if (state.TimeTravel.IsActive)
@@ -123,8 +144,7 @@ internal sealed class ProblemKeys(ProblemsPanel panel)
 
     /// <summary>Seeds before version 0.3 send only the first alert of a problem.</summary>
     private IEnumerable<AlertInfo> FindAlerts(AppState state) => panel.MarkedOrSelected
-        .SelectMany(problem => problem.AlertIds.DefaultIfEmpty(problem.AlertId))
-        .Select(state.Alerts.Find)
+        .SelectMany(problem => problem.AlertIds.DefaultIfEmpty(problem.AlertId), (problem, id) => FindAlert(problem, id, state.Alerts))
         .OfType<AlertInfo>();
 
     private bool IsSingleNode(AppState state) =>

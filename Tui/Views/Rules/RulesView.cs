@@ -57,6 +57,7 @@ internal sealed class RulesView : EntryListView<RuleRow>
     public override void Draw(Screen screen, Rect area, AppState state, Theme theme)
     {
         var firingRules = state.Alerts.Alerts.Where(a => a.State == AlertState.Firing).Select(a => a.Rule).ToHashSet();
+        firingRules.UnionWith(state.Alerts.Omitted.Where(g => g.State == AlertState.Firing).Select(g => g.Rule));
         if (!firingRules.SetEquals(_firingRules))
         {
             _firingRules = firingRules;

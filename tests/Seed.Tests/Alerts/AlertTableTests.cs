@@ -1,8 +1,10 @@
+using ClusterMonitor.Client.Fleet;
 using ClusterMonitor.Seed.Alerts;
 using ClusterMonitor.Seed.Alerts.Lifecycle;
 using ClusterMonitor.Seed.Alerts.Routing;
 using ClusterMonitor.Seed.Alerts.Rules;
 using ClusterMonitor.Seed.Tests.Notifications;
+using ClusterMonitor.Seed.Web.Live;
 using Xunit.Abstractions;
 
 namespace ClusterMonitor.Seed.Tests.Alerts;
@@ -63,7 +65,69 @@ public sealed class AlertTableTests(ITestOutputHelper output)
 
         Assert.Contains(frame.Alerts, alert => alert.Node == "web-1");
         Assert.Contains(frame.Alerts, alert => alert.Id == "a1");
-        Assert.Equal(KeyValuePair.Create("reader", 1_000), Assert.Single(frame.OmittedFiringByNode));
+        var omitted = Assert.Single(frame.OmittedFiringByNode);
+        Assert.Equal(("reader", 1_000), (omitted.Key, omitted.Value.Count));
+    }
+
+    [Fact]
+    public void Node_summaries_include_omitted_alerts_across_incremental_frames()
+    {
+        var suppressions = CreateAlertStorm(AlertState.Firing);
+        for (var i = 0; i < 500; i++)
+        {
+            var alert = new AlertInfo { Id = $"a{5_000 + i}", NodeId = $"n{i}", Severity = Severity.Warning, State = AlertState.Firing };
+            suppressions.State.Apply(new AlertFired { Alert = alert }, Now);
+        }
+
+        var table = new AlertTable(1);
+        var client = new AlertListState();
+        Synchronize();
+        suppressions.State.Apply(new AlertChanged { Id = "a2999", State = AlertState.Firing, Text = "changed" }, Now);
+        Assert.Empty(Synchronize().OmittedFiringByNode);
+        var summaries = NodeAlertSummary.GetByNodeId(client);
+        Assert.Equal((502, 3_500), (summaries.Count, summaries.Values.Sum(summary => summary.Count)));
+        Assert.Equal(Severity.Warning, summaries["n499"].Severity);
+
+        for (var i = 1; i <= 1_600; i++)
+        {
+            suppressions.State.Apply(new AlertChanged { Id = $"a{i}", State = AlertState.Resolved }, Now);
+        }
+
+        Synchronize();
+        Assert.Equal(1_900, NodeAlertSummary.GetByNodeId(client).Values.Sum(summary => summary.Count));
+
+        AlertsFrame Synchronize()
+        {
+            table.Update(suppressions, [], "", Now.WallMs);
+            var frame = table.GetFrameSince(client.CreatePullRequest().KnownVersion, Now.WallMs);
+            client.Apply(frame);
+            return frame;
+        }
+    }
+
+    [Fact]
+    public void Unchanged_alerts_do_not_displace_events()
+    {
+        var suppressions = CreateAlertStorm(AlertState.Firing);
+        suppressions.State.Apply(new AlertChanged { Id = "a0", State = AlertState.Resolved, TimeMs = 9_000 }, Now);
+        var log = new EventLog();
+        var query = log.CreateAlertsQuery(5_000, 10_000);
+
+        log.AppendAlerts(query, (AlertsAnswer)AlertHistoryQuery.Execute(query, suppressions));
+
+        Assert.Equal("resolved", Assert.Single(log.Lines).ToLabel);
+        Assert.False(log.HasOmittedAlerts);
+    }
+
+    [Fact]
+    public void The_history_filter_matches_the_group_of_an_open_alert()
+    {
+        var suppressions = CreateAlertStorm(AlertState.Firing);
+        suppressions.State.Apply(new IncidentJoined { Id = "i1", Alerts = { "a2" } }, Now);
+
+        var history = (AlertsAnswer)AlertHistoryQuery.Execute(new AlertsQuery { ToMs = Now.WallMs, Filter = "i1" }, suppressions);
+
+        Assert.Equal("a2", Assert.Single(history.Alerts).Id);
     }
 
     [Theory]

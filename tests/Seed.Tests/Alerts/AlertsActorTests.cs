@@ -42,6 +42,25 @@ public sealed class AlertsActorTests : AlertsActorTestBase
     }
 
     [Fact]
+    public void A_seed_that_steps_down_receives_the_alerts_that_it_missed()
+    {
+        var link = Start("link").FleetProbe;
+        var a = Start("a", link.Ref);
+        var b = Start("b", link.Ref);
+        a.FireDiskAlert();
+        b.AwaitRecovery();
+
+        b.Alerts.Tell(new LeaderElected("a", RemoteAddress), ActorRefs.NoSender);
+        a.Alerts.Tell(new PeerMessage("b", ExpectMessageTo("a")), ActorRefs.NoSender);
+        b.Alerts.Tell(new PeerMessage("a", ExpectMessageTo("b")), ActorRefs.NoSender);
+
+        Assert.Equal("a1", Assert.Single(b.GetAllAlerts()).Id);
+
+        IMessage ExpectMessageTo(string seed) =>
+            link.FishForMessage<SendToPeers>(message => message.TargetSeed == seed, TimeSpan.FromSeconds(90)).Message;
+    }
+
+    [Fact]
     public void Resends_an_undelivered_notification_with_the_same_key_after_a_restart()
     {
         var keys = new HashSet<string>();

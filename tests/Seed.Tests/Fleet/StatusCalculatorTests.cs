@@ -116,6 +116,18 @@ public sealed class StatusCalculatorTests
     }
 
     [Fact]
+    public void A_problem_counts_the_alerts_that_exceed_its_ID_limit()
+    {
+        for (var i = 0; i < 250; i++)
+        {
+            AddAlert("n0", "backlog").Incident = "i1";
+        }
+
+        var problem = Assert.Single(Current.Problems);
+        Assert.Equal((200, 50, "i1"), (problem.AlertIds.Count, problem.OmittedAlertCount, problem.GroupIdsByAlert["a0"]));
+    }
+
+    [Fact]
     public void A_large_fleet_is_recalculated_only_after_a_change_and_at_most_once_per_second()
     {
         var table = new FleetTable();

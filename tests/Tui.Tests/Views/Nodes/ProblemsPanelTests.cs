@@ -57,6 +57,26 @@ public sealed class ProblemsPanelTests : ViewTestBase
         Assert.Equal(["a17", "a12"], AnswerCommands<AckAlert>().Select(ack => ack.Id));
     }
 
+    [Theory]
+    [InlineData("a", "a900 a901", "300 more alerts skipped")]
+    [InlineData("I", "i90 a901", "300 more alerts may be in other groups")]
+    public void Acknowledging_a_large_problem_includes_unlisted_alerts_and_reports_the_remainder(string key, string ids, string warning)
+    {
+        ShowProblems();
+        var frame = SampleAlerts.CreateFrame();
+        frame.Omitted.Add(new OmittedAlerts { State = AlertState.Firing, Count = 700 });
+        _state.Alerts.Apply(frame);
+        var problem = _state.Fleet.Status!.Problems[3];
+        problem.AlertIds.Add(["a900", "a901"]);
+        problem.GroupIdsByAlert["a900"] = "i90";
+        problem.OmittedAlertCount = 300;
+
+        Type("jjj" + key);
+
+        Assert.Equal(ids.Split(' '), AnswerCommands<AckAlert>().Select(ack => ack.Id));
+        Assert.Contains(warning, ScreenText, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Muting_applies_to_the_marked_problems_instead_of_the_highlighted_one()
     {

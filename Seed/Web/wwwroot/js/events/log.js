@@ -48,8 +48,8 @@ export class EventLog {
   #olderPath;
   #loadedUntil = 0;
 
-  /** The largest number of alerts that a response has omitted. */
-  omittedAlertCount = 0;
+  /** Whether any response has omitted alerts. Their number is unknown, because queries overlap. */
+  hasOmittedAlerts = false;
 
   /** Whether older events can be loaded for the time range. */
   get hasOlder() {
@@ -89,7 +89,7 @@ export class EventLog {
     const [page, operations, alerts] = await Promise.all([
       loadPage(withQuery('events', { since, until }), signal),
       get('deeds', { since: [since, ...running.map(event => event.time)].sort()[0], until }, signal),
-      send('GET', withQuery('alerts/history', { since, until }), { signal }),
+      send('GET', withQuery('alerts/history', { since, until, state: 'changed' }), { signal }),
     ]);
     for (let path = isFirst ? undefined : page.olderPath; path;) {
       const older = await loadPage(path, signal);
@@ -100,7 +100,7 @@ export class EventLog {
       this.#olderPath = page.olderPath;
     }
     this.#loadedUntil = to;
-    this.omittedAlertCount = Math.max(this.omittedAlertCount, Number(alerts.headers.get('X-Omitted-Count')));
+    this.hasOmittedAlerts ||= Number(alerts.headers.get('X-Omitted-Count')) > 0;
     const alertEvents = [...alerts.json].flatMap(getAlertEvents).filter(({ time }) => time >= since && time <= until);
     return this.#add([...page.events, ...alertEvents, ...operations.map((/** @type {any} */ { time, who, what, why, action }) =>
       ({ time, node: who || 'unknown user', to: '', reason: why ? `${what}: ${why}` : what, action }))]) || isFirst;

@@ -12,12 +12,16 @@ import { createSparkline } from './sparkline.js';
 
 const MAX_LABELS = 3;
 
-/** @param {import('./fleet.js').NodeAlert | null} alert */
-function renderAlert(alert) {
+/**
+ * @param {import('./fleet.js').NodeAlert | null} alert
+ * @param {string} node
+ */
+function renderAlert(alert, node) {
   if (!alert) {
     return [];
   }
-  const href = getPageUrl('alerts', { id: alert.id }, null);
+  // An alert that the truncated list omits has no ID.
+  const href = alert.id ? getPageUrl('alerts', { id: alert.id }, null) : getPageUrl('node', { name: node }, null);
   const badge = alert.status === 'firing'
     ? h('a', { href, class: `badge status ${SEVERITIES[alert.severity].tone}`, title: `${alert.rule} (${alert.severity})` }, alert.rule)
     : h('a', { href, class: 'badge', title: alert.rule }, alert.status === 'silenced' ? 'Muted' : 'Acknowledged');
@@ -110,7 +114,7 @@ export function createNodeRow(name, marked) {
     status.title = isInMaintenance ? `In maintenance until ${formatDateTime(maintenanceEnd)}` : '';
     renderIfChanged(alerts, { alert: fleet.alert[index], isInMaintenance }, ({ alert }) =>
       // Narrow screens hide the status column.
-      !alert && isInMaintenance ? [h('span', { class: 'badge only-narrow' }, 'Maintenance')] : renderAlert(alert));
+      !alert && isInMaintenance ? [h('span', { class: 'badge only-narrow' }, 'Maintenance')] : renderAlert(alert, name));
     renderIfChanged(labels, fleet.label_map[index], renderLabels);
     reason.hidden = hasValues;
     cpu.element.hidden = memory.element.hidden = disk.element.hidden = !hasValues;

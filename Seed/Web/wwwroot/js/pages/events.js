@@ -58,7 +58,7 @@ function render() {
   setText(find('h1'), summarizeOutages(changes) + (log.hasOlder && oldest ? ` since ${formatDateTime(oldest.time)}` : ''));
   setText(find('#summary'), `${log.hasOlder ? 'Showing the latest ' : ''}${pluralize(changes.length, 'state change')}`
     + (alertCount > 0 ? `, ${pluralize(alertCount, 'alert')}` : '')
-    + (log.omittedAlertCount > 0 ? `, ${pluralize(log.omittedAlertCount, 'more alert')} not shown` : ''));
+    + (log.hasOmittedAlerts ? '. Further alerts are not shown or searched; use the Alerts page.' : ''));
   setText(find('.empty'), events.length ? 'No events match the filter.' : 'No events in this time range.');
   find('table').hidden = visible.length === 0;
   find('.empty').hidden = visible.length > 0;
