@@ -33,6 +33,10 @@ internal static class NameSanitizer
         return builder.ToString();
     }
 
+    /// <summary>Sanitizes a message, and ends it with an ellipsis if it is truncated.</summary>
+    public static string SanitizeMessage(string text, int maxChars) =>
+        text.Length <= maxChars ? Sanitize(text, maxChars) : $"{Sanitize(text, maxChars - 3)}...";
+
     /// <summary>Appends a suffix such as "#2" or "#3" if needed to make the text unique.</summary>
     public static string MakeUnique(string text, IReadOnlyCollection<string> existing)
     {

@@ -52,14 +52,19 @@ internal static class PodPortSelector
             return ([.. ports.Order().Take(MaxPorts)], error);
         }
 
-        // As in Prometheus, a missing or invalid annotation leaves the declared ports.
-        ports.UnionWith(declared.SelectMany(group => group).DefaultIfEmpty(defaultPort));
+        // As in Prometheus, a missing or non-numeric annotation falls back to the declared port.
+        ports.UnionWith(declared.SelectMany(group => group));
+        if (entries is [var invalid] && (ports.Count != 1 || invalid.All(char.IsAsciiDigit)))
+        {
+            return ([], error);
+        }
+
         if (ports.Count > 1)
         {
             return ([], $"the pod declares multiple ports; list those to scrape in the {Annotation} annotation");
         }
 
-        return ([.. ports], null);
+        return ([ports.SingleOrDefault(defaultPort)], null);
     }
 
     /// <summary>Returns the TCP ports by name. Several containers can use the same name.</summary>

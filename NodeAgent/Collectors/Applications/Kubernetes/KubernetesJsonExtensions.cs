@@ -37,6 +37,7 @@ internal static class KubernetesJsonExtensions
     {
         var reason = element.GetText("reason");
         var message = element.GetText("message").ReplaceLineEndings(" ");
-        return NameSanitizer.Sanitize(reason.Length > 0 && message.Length > 0 ? $"{reason}: {message}" : reason + message, maxLength);
+        var text = reason.Length > 0 && message.Length > 0 ? $"{reason}: {message}" : reason + message;
+        return NameSanitizer.SanitizeMessage(text, maxLength);
     }
 }

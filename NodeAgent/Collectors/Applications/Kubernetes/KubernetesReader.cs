@@ -96,7 +96,7 @@ internal sealed class KubernetesReader(ApplicationTarget target, ApplicationCont
             reason = $"{item.EventReason}; {reason}";
         }
 
-        return reason.Length == 0 ? "" : NameSanitizer.Sanitize(CredentialRedactor.Redact(reason), MaxReasonLength);
+        return reason.Length == 0 ? "" : NameSanitizer.SanitizeMessage(CredentialRedactor.Redact(reason), MaxReasonLength);
     }
 
     private static void AddObjects(SeriesWriter series, ClusterSnapshot cluster)

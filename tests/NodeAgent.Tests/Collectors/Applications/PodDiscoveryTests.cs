@@ -132,6 +132,23 @@ public sealed class PodDiscoveryTests : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData("80800", false, true)]
+    [InlineData("80800", true, true)]
+    [InlineData("htpp", false, true)]
+    [InlineData("htpp", true, false)]
+    public void Only_an_unknown_port_name_falls_back_to_the_declared_port(string annotation, bool declaresPort, bool isError)
+    {
+        var pod = AddPod("x8z2k");
+        pod["metadata"]!["annotations"]!["prometheus.io/port"] = annotation;
+        if (!declaresPort)
+        {
+            pod["spec"]!["containers"]![0]!.AsObject().Remove("ports");
+        }
+
+        Assert.Equal(isError, Assert.Single(Parse(pod)).Process!.AddressError is not null);
+    }
+
+    [Theory]
     [InlineData("", "http-metrics", 9102)]
     [InlineData("admin", "admin", 9102)]
     [InlineData("8081", "metrics", 8081)]
@@ -204,15 +221,16 @@ public sealed class PodDiscoveryTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("")]
-    [InlineData("70000")]
-    public async Task A_pod_without_a_usable_port_is_a_collector_error_until_it_is_fixed(string annotation)
+    [InlineData("", "the pod declares multiple ports")]
+    [InlineData("70000", "\"70000\" in the prometheus.io/port annotation")]
+    [InlineData("htpp", "\"htpp\" in the prometheus.io/port annotation")]
+    public async Task A_pod_without_a_usable_port_is_a_collector_error_until_it_is_fixed(string annotation, string error)
     {
         var pod = AddPod("x8z2k");
         pod["metadata"]!["annotations"]!["prometheus.io/port"] = annotation;
         pod["spec"]!["containers"]![0]!["ports"]![0]!["protocol"] = "TCP";
         await _agent.TickAsync(3);
-        Assert.StartsWith("shop/web (the pod declares multiple ports", Assert.Single(_agent.Collector.Errors), StringComparison.Ordinal);
+        Assert.StartsWith($"shop/web ({error}", Assert.Single(_agent.Collector.Errors), StringComparison.Ordinal);
 
         pod["metadata"]!["annotations"]!["prometheus.io/port"] = $"{_server.Port}";
         await _agent.TickAsync(ScanAndScrapeSeconds);

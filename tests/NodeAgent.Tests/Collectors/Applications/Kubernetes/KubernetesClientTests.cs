@@ -12,6 +12,12 @@ public sealed class KubernetesClientTests
     private const string Unavailable = "kubernetes.workload.unavailable";
 
     [Theory]
+    [InlineData(19, "Evicted: low memory")]
+    [InlineData(18, "Evicted: low me...")]
+    public void A_truncated_reason_ends_with_an_ellipsis(int maxLength, string expected) =>
+        Assert.Equal(expected, JsonElement.Parse("""{"reason":"Evicted","message":"low memory"}""").FormatReason(maxLength));
+
+    [Theory]
     [InlineData("401 Unauthorized", "", "the token is missing, expired or invalid")]
     [InlineData("403 Forbidden", "", "no permission to list deployments")]
     [InlineData("410 Gone", "", "the list of deployments expired 3 times")]
