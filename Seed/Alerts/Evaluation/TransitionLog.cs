@@ -86,6 +86,8 @@ internal sealed class TransitionLog(IReadOnlyDictionary<string, NodeEvaluationSt
         var renderer = new AlertTextRenderer(nodes, node, instance, state);
         var text = step switch
         {
+            // Keep the previous text, because a recovered condition no longer has a reason.
+            ConditionTransition.Confirmed when state is { Phase: ConditionPhase.Clearing, Rule.Text.HasValue: false } => "",
             ConditionTransition.BecamePending or ConditionTransition.Fired or ConditionTransition.Confirmed => renderer.RenderFiring(),
             ConditionTransition.Cleared => renderer.RenderResolved(),
             _ => "",

@@ -102,6 +102,18 @@ public sealed class KubernetesRuleTests
     }
 
     [Fact]
+    public void A_workload_that_recovers_during_an_API_outage_keeps_its_reason_until_the_alert_resolves()
+    {
+        Report(1, "CrashLoopBackOff", "workload.unavailable").Advance(70);
+        Assert.Equal(AlertState.Unknown, _scenario.SetOnlyMetric("a", Up, 0).Advance(100).Sweep().GetAlert("a1").State);
+
+        var alert = Report(0, "", "workload.unavailable").Advance(20).GetAlert("a1");
+
+        Assert.Equal(AlertState.Firing, alert.State);
+        Assert.EndsWith("CrashLoopBackOff", alert.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void The_series_limit_raises_a_Kubernetes_alert()
     {
         _scenario.SetOnlyMetric("a", CreateMetric("kubernetes.series.omitted", ("application", "prod")), 7).Advance(40);
