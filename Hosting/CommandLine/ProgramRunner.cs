@@ -172,7 +172,7 @@ public sealed class ProgramRunner
         {
             var error = parseResult.Errors[0];
             return error.SymbolResult is ArgumentResult { Parent: CommandResult, Tokens.Count: 0 } missing
-                ? $"missing argument {missing.Argument.Name}"
+                ? FormatMissingArgument(missing.Argument, parseResult.CommandResult.Command)
                 : error.Message;
         }
 
@@ -181,6 +181,14 @@ public sealed class ProgramRunner
         return unknownToken.StartsWith('-')
             ? $"unknown option {unknownToken}{SpellingSuggester.FormatHint(unknownToken.Split('=')[0], options)}"
             : $"unknown command or argument \"{unknownToken}\"{CommandSuggester.FormatHint(command, unknownToken)}";
+    }
+
+    /// <summary>Lists all required arguments, because the parser reports the last one when an earlier one is omitted.</summary>
+    private static string FormatMissingArgument(Argument missing, Command command)
+    {
+        var required = command.Arguments.Where(a => a.Arity.MinimumNumberOfValues > 0).Select(a => a.Name).ToList();
+        var hint = required.Count > 1 ? $"; expected {string.Join(' ', required)}" : "";
+        return $"missing argument {missing.Name}{hint}";
     }
 
     private void WriteExceptionDetails(ParseResult parseResult, Exception e)

@@ -136,7 +136,14 @@ internal sealed class ScrapeStatusReader(ICanTell registry, ICanTell membership,
 
         if (results.Count == 0)
         {
-            return new ScrapeStatus { State = "not scraped", Messages = { "no node matches; check the selector or start a node" } };
+            var detail = target.Nodes.Labels.Keys.Count() switch
+            {
+                > 0 when !target.Nodes.Name.Included.IsEmpty => " both the name and the labels",
+                > 1 => " all of the labels",
+                _ => "",
+            };
+            var message = $"no node matches{detail}; check the selector or start a node";
+            return new ScrapeStatus { State = "not scraped", Messages = { message } };
         }
 
         var scraping = results.Count(result => result.Outcome == Outcome.Scraping);

@@ -44,6 +44,19 @@ public sealed class ScrapeStatusTests : AkkaTestKit
     }
 
     [Theory]
+    [InlineData("role=db", "role=cache", "no node matches;")]
+    [InlineData("role=web", "db-1", "no node matches both the name and the labels;")]
+    [InlineData("role=web", "site=fra", "no node matches all of the labels;")]
+    public async Task Status_of_an_unmatched_target_explains_how_terms_are_combined(string first, string second, string expected)
+    {
+        _targets = CreateTargets($"nodes = [\"{first}\", \"{second}\"]");
+
+        var status = Assert.IsType<ScrapeStatusList>(await _reader.ReadAsync()).Targets["shop"];
+
+        Assert.StartsWith(expected, Assert.Single(status.Messages), StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("localhost", "*", 4, true)]
     [InlineData("localhost", "*", 0, false)]
     [InlineData("127.0.0.1", "role=web", 0, false)]

@@ -63,6 +63,7 @@ public sealed class CommandErrorTests : UnifiedCliTestBase
     [InlineData("node add --kubernetes prod-*", "such as prod")]
     [InlineData("node add --kubernetes prod --name web-*", "--name cannot be used with --kubernetes")]
     [InlineData("application add http://shop.invalid/?token=hunter2 shop --node web-1", "the name before the URL")]
+    [InlineData("application add http://shop.invalid/?token=hunter2 --node web-1", "expected NAME URL")]
     [InlineData("application edit shop http://shop.invalid/?token=hunter2", "use --url")]
     [InlineData("token create a\tb", "invalid user name")]
     [InlineData("check add https://shop.example/ headers={hunter2", "invalid list or object for headers")]

@@ -66,7 +66,7 @@ public sealed class DocumentationExampleTests
     [InlineData("Seed remove web-1", "unknown command or argument \"remove\"; did you mean forget?")]
     [InlineData("clustermonitor node list --jsno", "unknown option --jsno; did you mean --json?")]
     [InlineData("Seed checks add", "missing argument ADDRESS")]
-    [InlineData("Seed web incident update 7", "missing argument TEXT")]
+    [InlineData("Seed web incident update 7", "missing argument TEXT; expected ID TEXT")]
     [InlineData("Seed web incident update 7 -- --", null)]
     public void Validation_error_names_the_invalid_option(string line, string? error) => Assert.Equal(error, ValidateCommand(line));
 
