@@ -49,6 +49,7 @@ internal sealed class ClusterObject(ObjectKey key, string state)
 
     public TimeSpan ProgressDeadline { get; init; }
 
+    /// <summary>Gets the longest time for which a ready pod is not counted as available.</summary>
     public TimeSpan MinReadyTime { get; init; }
 
     /// <summary>Gets whether the running pods are needed to evaluate the workload.</summary>
@@ -61,11 +62,17 @@ internal sealed class ClusterObject(ObjectKey key, string state)
 
     public bool HasJobWithoutPods { get; set; }
 
+    /// <summary>Gets or sets whether polls found one replica restarting repeatedly, for an unknown reason.</summary>
+    public bool HasRecreationLoop { get; set; }
+
+    /// <summary>Gets or sets whether events show repeated evictions. The replicas may be available in between.</summary>
+    public bool HasEvictionLoop { get; set; }
+
     /// <summary>Gets whether only events can explain a failure. A Deployment has the ReplicaFailure condition instead.</summary>
-    public bool NeedsEvents => HasJobWithoutPods
+    public bool NeedsEvents => HasJobWithoutPods || (HasRecreationLoop && !HasEvictionLoop)
         || (Key.Kind is ObjectKey.StatefulSet or ObjectKey.DaemonSet && NeedsPods && Pods is null or { Health: PodHealth.Ready });
 
-    /// <summary>Gets or sets the text of the latest FailedCreate event, or the error from listing events.</summary>
+    /// <summary>Gets or sets the text of the latest FailedCreate or Evicted event, or the error from listing events.</summary>
     public string EventReason { get; set; } = "";
 
     public DateTimeOffset EventTime { get; set; }
@@ -74,6 +81,9 @@ internal sealed class ClusterObject(ObjectKey key, string state)
 
     /// <summary>Gets or sets whether the concurrency policy of a CronJob is Replace.</summary>
     public bool ReplacesRuns { get; set; }
+
+    /// <summary>Gets or sets the creation time of a CronJob. Earlier events belong to a deleted one with the same name.</summary>
+    public DateTimeOffset CreationTime { get; set; }
 
     public DateTimeOffset? LastScheduleTime { get; set; }
 

@@ -5,7 +5,11 @@ namespace ClusterMonitor.NodeAgent.Collectors.Applications.Kubernetes;
 /// <summary>Reads the nodes and workloads of a cluster once, and attributes Jobs and pods to their workloads.</summary>
 /// <param name="previousJobs">The CronJobs with a failed, unknown or pending result in the previous poll, or null in the first.</param>
 internal sealed class ClusterSnapshot(
-    KubernetesClient client, IReadOnlyDictionary<ObjectKey, ClusterObject>? previousJobs, PodRecreationTracker recreations)
+    KubernetesClient client,
+    IReadOnlyDictionary<ObjectKey, ClusterObject>? previousJobs,
+    PodRecreationTracker recreations,
+    IdleJobTracker idleJobs,
+    EventTracker events)
 {
     /// <summary>The largest number of pods that Kubernetes supports in a cluster.</summary>
     private const int MaxPendingPods = 150_000;
@@ -14,6 +18,9 @@ internal sealed class ClusterSnapshot(
 
     /// <summary>Controllers retry at least every 1,000 s, so an older event describes a problem that has ended.</summary>
     private static readonly TimeSpan MaxEventAge = TimeSpan.FromMinutes(20);
+
+    /// <summary>The longest time that the Job controller waits before it replaces a failed pod.</summary>
+    private static readonly TimeSpan MaxJobBackoff = TimeSpan.FromMinutes(10);
 
     private readonly Dictionary<ObjectKey, ClusterObject> _objects = [];
     private readonly Dictionary<ObjectKey, ClusterObject> _cronJobsByActiveJob = [];
@@ -34,6 +41,7 @@ internal sealed class ClusterSnapshot(
             ("apis/batch/v1/cronjobs", ParseCronJob),
             ("apis/batch/v1/jobs", ParseJob),
         ];
+        idleJobs.BeginPoll();
         foreach (var (path, parse) in collections)
         {
             foreach (var item in await client.ListAsync(path, "", parse, cancellationToken).ConfigureAwait(false))
@@ -59,17 +67,54 @@ internal sealed class ClusterSnapshot(
         }
     }
 
-    public Task LoadEventsAsync(IEnumerable<ClusterObject> workloads, CancellationToken cancellationToken)
+    public async Task DetectFailuresFromEventsAsync(TimeSpan elapsed, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        var namespaces = workloads.Select(workload => workload.Key.Namespace).Distinct().ToList();
-        var path = namespaces.Count == 1 ? $"api/v1/namespaces/{Uri.EscapeDataString(namespaces[0])}/events" : "api/v1/events";
-        return client.ForEachAsync(path, "fieldSelector=reason%3DFailedCreate", AddEvent, cancellationToken);
+        await events.UpdateAsync(this, elapsed, timeout, cancellationToken).ConfigureAwait(false);
+        foreach (var job in events.DeletedJobs)
+        {
+            _objects.TryAdd(job.Key, job);
+        }
+
+        foreach (var (key, reason) in events.EvictionLoops)
+        {
+            if (FindWorkload(key) is { Desired: > 0 } workload)
+            {
+                workload.HasEvictionLoop = true;
+                workload.Reason = $"pods are repeatedly evicted; {reason}";
+            }
+        }
+    }
+
+    public async Task LoadEventsAsync(IEnumerable<ClusterObject> workloads, CancellationToken cancellationToken)
+    {
+        foreach (var group in workloads.GroupBy(workload => workload.HasRecreationLoop ? "Evicted" : "FailedCreate"))
+        {
+            var namespaces = group.Select(workload => workload.Key.Namespace).Distinct().ToList();
+            var path = namespaces.Count == 1 ? $"api/v1/namespaces/{Uri.EscapeDataString(namespaces[0])}/events" : "api/v1/events";
+            await client.ForEachAsync(path, $"fieldSelector=reason%3D{group.Key}", AddEvent, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    public ClusterObject? FindWorkload(ObjectKey key) => _objects.GetValueOrDefault(key) ?? _cronJobsByActiveJob.GetValueOrDefault(key);
+
+    /// <summary>StatefulSets and DaemonSets name their pods NAME-SUFFIX, and Deployments NAME-HASH-SUFFIX.</summary>
+    public ClusterObject? FindWorkloadByPodName(ObjectKey pod)
+    {
+        var name = RemoveSuffix(pod.Name);
+        return FindWorkload(new ObjectKey(pod.Namespace, ObjectKey.StatefulSet, name))
+            ?? FindWorkload(new ObjectKey(pod.Namespace, ObjectKey.DaemonSet, name))
+            ?? (HasTemplateHash(name) ? FindWorkload(new ObjectKey(pod.Namespace, ObjectKey.Deployment, RemoveSuffix(name))) : null);
+
+        static string RemoveSuffix(string text) => text[..Math.Max(0, text.LastIndexOf('-'))];
+
+        // A hash is a decimal number encoded with these characters. This excludes the pods of a Job such as NAME-migrate.
+        static bool HasTemplateHash(string text) => text.AsSpan().TrimEnd("456789bcdf").EndsWith('-');
     }
 
     private void AddEvent(JsonElement item)
     {
-        var involved = item.Get("involvedObject");
-        var workload = FindWorkload(new ObjectKey(involved.GetText("namespace"), involved.GetText("kind"), involved.GetText("name")));
+        var key = ObjectParser.GetInvolvedKey(item);
+        var workload = key.Kind == "Pod" ? FindWorkloadByPodName(key) : FindWorkload(key);
         var time = item.GetTime("lastTimestamp") ?? default;
         if (workload is { NeedsEvents: true } && time > workload.EventTime && client.ServerTime - time < MaxEventAge)
         {
@@ -84,6 +129,7 @@ internal sealed class ClusterSnapshot(
         var key = ObjectParser.GetKey(item, ObjectKey.CronJob);
         var cronJob = new ClusterObject(key, item.Get("spec").IsTrue("suspend") ? "suspended" : "scheduled");
         cronJob.RecordRun(item.Get("status").GetTime("lastSuccessfulTime"), hasFailed: false, reason: "");
+        cronJob.CreationTime = item.Get("metadata").GetTime("creationTimestamp") ?? default;
         cronJob.ReplacesRuns = item.Get("spec").GetText("concurrencyPolicy") == "Replace";
         cronJob.LastScheduleTime = item.Get("status").GetTime("lastScheduleTime");
         if (previousJobs is null)
@@ -119,6 +165,11 @@ internal sealed class ClusterSnapshot(
         var hasFailed = result.GetText("type") == "Failed";
         var reason = hasFailed ? result.FormatReason() : "";
         var state = item.Get("spec").IsTrue("suspend") ? "suspended" : "running";
+        if (hasFailed)
+        {
+            events.RecordListedFailure(key, result.GetTime("lastTransitionTime") ?? default);
+        }
+
         var owner = item.GetController();
         if (owner.GetText("kind") != ObjectKey.CronJob)
         {
@@ -158,13 +209,22 @@ internal sealed class ClusterSnapshot(
         var spec = job.Get("spec");
         var status = job.Get("status");
         var shouldRun = !spec.IsTrue("suspend") && spec.GetNumber("parallelism") > 0;
-        var podCount = status.GetNumber("active") + status.GetNumber("succeeded") + status.GetNumber("failed")
-            + status.GetNumber("terminating");
-        if (shouldRun && podCount == 0 && client.ServerTime - status.GetTime("startTime") > PodState.StartupTime)
+        if (!shouldRun || status.GetNumber("active") + status.GetNumber("terminating") > 0)
         {
-            workload.HasJobWithoutPods = true;
+            return;
+        }
+
+        workload.HasJobWithoutPods = true;
+        var finishedPods = status.GetNumber("succeeded") + status.GetNumber("failed");
+        var idleSince = finishedPods == 0
+            ? status.GetTime("startTime")
+            : idleJobs.Record(ObjectParser.GetKey(job, ObjectKey.Job), finishedPods, client.ServerTime);
+        var backoff = status.GetNumber("failed") > 0 ? MaxJobBackoff : TimeSpan.Zero;
+        if (client.ServerTime - idleSince > PodState.StartupTime + backoff)
+        {
+            var reason = finishedPods == 0 ? "no pod was created" : "the next pod was not created";
             workload.Pods ??= new PodSummary();
-            workload.Pods.Add(new PodState(PodHealth.Pending, "no pod was created"), creationTime: default);
+            workload.Pods.Add(new PodState(PodHealth.Pending, reason), creationTime: default);
         }
     }
 
@@ -227,6 +287,7 @@ internal sealed class ClusterSnapshot(
             && node is { IsNodeNotReady: false, IsNodeInMaintenance: false };
         if (isTracked && recreations.Record(workload, metadata.GetText("name"), nodeName, creationTime))
         {
+            workload.HasRecreationLoop = true;
             state = new PodState(PodHealth.NotReady, $"a pod is repeatedly evicted or deleted on node {nodeName}");
         }
 
@@ -248,6 +309,4 @@ internal sealed class ClusterSnapshot(
 
         return FindWorkload(key);
     }
-
-    private ClusterObject? FindWorkload(ObjectKey key) => _objects.GetValueOrDefault(key) ?? _cronJobsByActiveJob.GetValueOrDefault(key);
 }

@@ -20,7 +20,7 @@ internal sealed record FailureType(string Metric, string State, Func<ClusterObje
         new("kubernetes.node.not_ready", "not ready", (node, _) => GetNodeDelay(node)),
         new("kubernetes.job.failed", "failed", (job, _) => GetJobDelay(job)),
         new("kubernetes.workload.unavailable", "unavailable", GetUnavailableDelay),
-        new("kubernetes.workload.pods_pending", "pods pending", (item, _) => item.Pods?.Health == PodHealth.Pending ? DefaultDelay : null),
+        new("kubernetes.workload.pods_pending", "pods pending", (item, _) => GetPendingDelay(item)),
         new("kubernetes.workload.rollout_stuck", "rollout stuck", GetRolloutDelay),
     ];
 
@@ -32,6 +32,16 @@ internal sealed record FailureType(string Metric, string State, Func<ClusterObje
         }
 
         return job.IsResultUnknown ? TimeSpan.MaxValue : null;
+    }
+
+    private static TimeSpan? GetPendingDelay(ClusterObject workload)
+    {
+        if (workload.Pods?.Health == PodHealth.Pending)
+        {
+            return DefaultDelay;
+        }
+
+        return workload.HasJobWithoutPods ? TimeSpan.MaxValue : null;
     }
 
     private static TimeSpan? GetNodeDelay(ClusterObject node)
@@ -46,6 +56,11 @@ internal sealed record FailureType(string Metric, string State, Func<ClusterObje
 
     private static TimeSpan? GetUnavailableDelay(ClusterObject workload, DateTimeOffset now)
     {
+        if (workload.HasEvictionLoop)
+        {
+            return TimeSpan.Zero;
+        }
+
         if (!workload.IsMissingReplicas)
         {
             return null;

@@ -19,6 +19,8 @@ internal sealed class KubernetesReader(ApplicationTarget target, ApplicationCont
     private readonly KubernetesClient _client = new(target, context);
     private readonly FailureTracker _failures = new();
     private readonly PodRecreationTracker _recreations = new();
+    private readonly IdleJobTracker _idleJobs = new();
+    private EventTracker? _events;
     private Dictionary<ObjectKey, ReportedReason> _reasons = [];
     private Dictionary<ObjectKey, ClusterObject>? _previousJobs;
 
@@ -32,10 +34,12 @@ internal sealed class KubernetesReader(ApplicationTarget target, ApplicationCont
     public async Task ReadAsync(ApplicationReading reading, CancellationToken cancellationToken)
     {
         var elapsed = context.Time.GetElapsedTime(0);
-        var cluster = new ClusterSnapshot(_client, _previousJobs, _recreations);
+        _events ??= new EventTracker(_client);
+        var cluster = new ClusterSnapshot(_client, _previousJobs, _recreations, _idleJobs, _events);
         try
         {
             await cluster.LoadAsync(cancellationToken).ConfigureAwait(false);
+            await cluster.DetectFailuresFromEventsAsync(elapsed, GetRemainingTime(elapsed) / 2, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception e) when (ApplicationStatus.FromException(e) is { State: ApplicationState.ApplicationLoginRefused } status)
         {
@@ -68,6 +72,13 @@ internal sealed class KubernetesReader(ApplicationTarget target, ApplicationCont
                     + "or 1.5 MiB of names and labels; replica counts are omitted before failures",
             };
         }
+        else if (_events.Error.Length > 0)
+        {
+            reading.Status = ApplicationStatus.Ok with
+            {
+                Message = $"cannot list events ({_events.Error}), so some failed Jobs and eviction loops are not detected",
+            };
+        }
     }
 
     public void Dispose() => _client.Dispose();
@@ -84,6 +95,8 @@ internal sealed class KubernetesReader(ApplicationTarget target, ApplicationCont
         {
             reason = item switch
             {
+                { IsRollingOut: true, Pods: { NotReadyNodeCount: > 0 } pods } =>
+                    $"outdated pods are not being replaced; NodeNotReady: {pods.NotReadyNodeNames}",
                 { IsMissingReplicas: true } => $"{item.Available} of {item.Desired} replicas available",
                 { IsAwaitingController: true } => "the controller has not observed the latest change",
                 { IsRollingOut: true } => "outdated pods are not being replaced",
@@ -116,11 +129,13 @@ internal sealed class KubernetesReader(ApplicationTarget target, ApplicationCont
         }
     }
 
-    /// <summary>Events only explain failures, so an error is reported in the reason and does not fail the poll.</summary>
+    private TimeSpan GetRemainingTime(TimeSpan pollStart) => target.Timeout - (context.Time.GetElapsedTime(0) - pollStart);
+
+    /// <summary>These events only explain failures, so an error is reported in the reason and does not fail the poll.</summary>
     private async Task LoadEventsAsync(ClusterSnapshot cluster, TimeSpan pollStart, CancellationToken cancellationToken)
     {
         var workloads = cluster.Objects.Where(item => item.NeedsEvents && _failures.GetActive(item.Key).Count > 0).ToList();
-        var remaining = target.Timeout - (context.Time.GetElapsedTime(0) - pollStart);
+        var remaining = GetRemainingTime(pollStart);
         if (workloads.Count == 0 || remaining <= TimeSpan.Zero)
         {
             return;

@@ -10,11 +10,13 @@ internal static class ObjectParser
     /// <summary>A Deployment disables its progress deadline by setting it to the maximum integer.</summary>
     private const int MaxProgressDeadlineSeconds = 3600;
 
-    public static ObjectKey GetKey(JsonElement item, string kind)
+    public static ObjectKey GetKey(JsonElement item, string kind) => CreateKey(item.Get("metadata"), kind);
+
+    /// <summary>Returns the key of the object that an event describes.</summary>
+    public static ObjectKey GetInvolvedKey(JsonElement item)
     {
-        var metadata = item.Get("metadata");
-        return new ObjectKey(
-            NameSanitizer.Sanitize(metadata.GetText("namespace")), kind, NameSanitizer.Sanitize(metadata.GetText("name"), MaxNameLength));
+        var involved = item.Get("involvedObject");
+        return CreateKey(involved, involved.GetText("kind"));
     }
 
     public static ClusterObject ParseNode(JsonElement item, DateTimeOffset now)
@@ -67,7 +69,9 @@ internal static class ObjectParser
             IsAwaitingController = !isObserved,
             ProgressDeadline = TimeSpan.FromSeconds(Math.Clamp(
                 spec.GetNumber("progressDeadlineSeconds"), ClusterObject.DefaultProgressDeadline.TotalSeconds, MaxProgressDeadlineSeconds)),
-            MinReadyTime = TimeSpan.FromSeconds(spec.GetNumber("minReadySeconds")),
+
+            // A controller that checks a pod just before minReadySeconds has elapsed can wait that long again.
+            MinReadyTime = TimeSpan.FromSeconds(2 * spec.GetNumber("minReadySeconds")),
             Reason = failure.GetText("status") == "True" ? failure.FormatReason() : "",
         };
         if (workload.NeedsPods && spec.Get("selector").Get("matchLabels") is { ValueKind: JsonValueKind.Object } labels)
@@ -91,6 +95,9 @@ internal static class ObjectParser
 
         return workload;
     }
+
+    private static ObjectKey CreateKey(JsonElement reference, string kind) =>
+        new(NameSanitizer.Sanitize(reference.GetText("namespace")), kind, NameSanitizer.Sanitize(reference.GetText("name"), MaxNameLength));
 
     private static bool IsBeingDeleted(JsonElement item) => item.Get("metadata").GetTime("deletionTimestamp") is not null;
 

@@ -136,8 +136,10 @@ internal readonly record struct PodState(PodHealth Health, string Reason = "")
             if (reason == "CrashLoopBackOff" || (terminated.GetNumber("exitCode") != 0 && container.GetNumber("restartCount") > 0))
             {
                 var exit = terminated.ValueKind == JsonValueKind.Object ? terminated : container.Get("lastState").Get("terminated");
-                crash ??= $"CrashLoopBackOff: container {container.GetText("name")} exited with code {exit.GetNumber("exitCode")} "
-                    + $"({exit.GetText("reason")})";
+                var detail = exit.ValueKind == JsonValueKind.Object
+                    ? $" with code {exit.GetNumber("exitCode")} ({exit.GetText("reason")})"
+                    : "";
+                crash ??= $"CrashLoopBackOff: container {container.GetText("name")} exited{detail}";
             }
             else if (reason is not ("" or "ContainerCreating" or "PodInitializing"))
             {
@@ -164,6 +166,8 @@ internal sealed class PodSummary
 
     /// <summary>Gets the number of nodes whose DaemonSet pod was ignored because the node is not ready.</summary>
     public int NotReadyNodeCount => _notReadyNodes?.Count ?? 0;
+
+    public string NotReadyNodeNames => string.Join(", ", (_notReadyNodes ?? []).Order(StringComparer.Ordinal));
 
     public string Reason => string.Join("; ", _reasons);
 

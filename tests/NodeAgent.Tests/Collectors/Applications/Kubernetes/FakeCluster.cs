@@ -29,6 +29,9 @@ internal sealed class FakeCluster : IAsyncDisposable
     public static string CreateObject(string name, string spec = "", string status = "", string metadata = "'generation':0") =>
         $"{{'metadata':{{'namespace':'shop','name':'{name}',{metadata}}},'spec':{{{spec}}},'status':{{{status}}}}}";
 
+    public static string FormatOwner(string kind, string name) =>
+        $"'ownerReferences':[{{'kind':'{kind}','name':'{name}','controller':true}}]";
+
     public void Set(string resource, params string[] items) => _items[resource] = items;
 
     public async Task PollAsync(int count = 1)

@@ -336,7 +336,7 @@ public sealed class KubernetesStateTests
     [InlineData("daemonsets", "DaemonSet", "", "0 of 1 replicas available")]
     [InlineData("jobs", "Job", "", "no pod was created")]
     [InlineData("jobs", "Job", "CronJob", "no pod was created")]
-    public async Task Events_are_listed_only_to_explain_a_failure(string list, string kind, string ownerKind, string reason)
+    public async Task FailedCreate_events_are_listed_only_to_explain_a_failure(string list, string kind, string ownerKind, string reason)
     {
         await using var cluster = new FakeCluster();
         await cluster.PollAsync();
@@ -360,7 +360,7 @@ public sealed class KubernetesStateTests
         Assert.Equal(1, cluster.Agent.GetValue("kubernetes.namespace.failing"));
         Assert.Contains("no permission to list events", cluster.Lines[0].Output, StringComparison.Ordinal);
 
-        static bool IsEventList(string target) => target.Contains("/events?", StringComparison.Ordinal);
+        static bool IsEventList(string target) => target.Contains("reason%3DFailedCreate", StringComparison.Ordinal);
 
         string CreateEvent(string name, string message, string time) =>
             $"{{'involvedObject':{{'namespace':'shop','kind':'{kind}','name':'{name}'}},"
@@ -422,9 +422,6 @@ public sealed class KubernetesStateTests
 
         Assert.Equal(state, Assert.Single(cluster.Lines, line => line.Name == "web").State);
     }
-
-    private static string FormatOwner(string kind, string name) =>
-        $"'ownerReferences':[{{'kind':'{kind}','name':'{name}','controller':true}}]";
 
     private static string CreatePod(string status, string created) => CreateObject("web-5d-x", "", status,
         $"'creationTimestamp':'{created}','labels':{{'pod-template-hash':'5d'}},{FormatOwner("ReplicaSet", "web-5d")}");

@@ -1,0 +1,172 @@
+using static ClusterMonitor.NodeAgent.Tests.Collectors.Applications.Kubernetes.FakeCluster;
+
+namespace ClusterMonitor.NodeAgent.Tests.Collectors.Applications.Kubernetes;
+
+/// <summary>Covers controller behavior that the status of a workload does not explain.</summary>
+public sealed class KubernetesControllerTests
+{
+    private const string JobFailed = "kubernetes.job.failed";
+    private const int PollsPerEventList = 10;
+
+    [Fact]
+    public async Task A_Job_that_is_deleted_on_failure_is_reported_once()
+    {
+        await using var cluster = new FakeCluster();
+        await cluster.PollAsync();
+        cluster.Set("events", CreateEvent("Job", "import-20200101", "BackoffLimitExceeded", cluster.Now));
+        await cluster.PollAsync(PollsPerEventList + 1);
+        Assert.Equal(1, cluster.Agent.GetValue(JobFailed, "import-20200101"));
+        Assert.Equal("BackoffLimitExceeded; the Job was deleted", Assert.Single(cluster.Lines).Output);
+
+        await cluster.PollAsync(PollsPerEventList);
+        Assert.Equal(0, cluster.Agent.GetValue(JobFailed));
+        Assert.Equal(3, cluster.Server.Requests.Count(request => request.Target.Contains("Warning", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public async Task Events_do_not_repeat_a_reported_failure()
+    {
+        await using var cluster = new FakeCluster();
+        var beforeRestart = CreateEvent("Job", "export", "DeadlineExceeded", $"{cluster.Agent.Clock.GetUtcNow().AddMinutes(-2):O}");
+        var failed = $"'conditions':[{{'type':'Failed','status':'True','lastTransitionTime':'{cluster.Now}'}}]";
+        cluster.Set("events", beforeRestart, CreateEvent("Job", "import", "DeadlineExceeded", cluster.Now));
+        cluster.Set("jobs", CreateObject("import", "", failed));
+        await cluster.PollAsync();
+        Assert.Equal("import", Assert.Single(cluster.Lines).Name);
+
+        cluster.Set("jobs");
+        await cluster.PollAsync(PollsPerEventList + 1);
+        Assert.Empty(cluster.Lines);
+    }
+
+    [Theory]
+    [InlineData("Job", "BackoffLimitExceeded", true, false, "failed")]
+    [InlineData("Job", "BackoffLimitExceeded", true, true, "running")]
+    [InlineData("Job", "FailedCreate", true, false, "running")]
+    [InlineData("CronJob", "FailedCreate", false, false, "failed")]
+    [InlineData("CronJob", "FailedCreate", false, true, "scheduled")]
+    [InlineData("CronJob", "FailedCreate", true, false, "running")]
+    public async Task A_CronJob_fails_if_its_Job_was_deleted_or_rejected(string kind, string reason, bool runs, bool isNew, string state)
+    {
+        await using var cluster = new FakeCluster();
+        var time = cluster.Agent.Clock.GetUtcNow().AddMinutes(-2);
+        var name = kind == "Job" ? $"backup-{time.ToUnixTimeSeconds() / 60}" : "backup";
+        cluster.Set("cronjobs", CreateObject("backup", metadata: $"'creationTimestamp':'{time.AddMinutes(isNew ? 1 : -1):O}'"));
+        cluster.Set("jobs", runs ? [CreateObject("backup-2", metadata: FormatOwner("CronJob", "backup"))] : []);
+        cluster.Set("events", CreateEvent(kind, name, reason, $"{time:O}"));
+        await cluster.PollAsync(2);
+        Assert.Equal(state, Assert.Single(cluster.Lines).State);
+
+        cluster.Set("cronjobs", CreateObject("backup", "", $"'lastSuccessfulTime':'{cluster.Now}'"));
+        await cluster.PollAsync(PollsPerEventList);
+        Assert.False(Assert.Single(cluster.Lines).InTrouble);
+    }
+
+    [Theory]
+    [InlineData("403 Forbidden", 0, "no permission to list events")]
+    [InlineData("500 Internal Server Error", 1, "cannot list events")]
+    public async Task An_error_from_listing_events_is_shown_in_the_status(string response, int up, string message)
+    {
+        await using var cluster = new FakeCluster();
+        cluster.Intercept = target => target.Contains("/events?", StringComparison.Ordinal) ? (response, "") : null;
+        await cluster.PollAsync(2);
+        Assert.Equal(up, cluster.Agent.GetValue("application.up"));
+        Assert.Contains(message, Assert.Single(cluster.Lines).Output, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("succeeded", 3)]
+    [InlineData("failed", 13)]
+    public async Task A_Job_that_cannot_create_its_next_pod_is_pending(string counter, int minutes)
+    {
+        await using var cluster = new FakeCluster();
+        for (var count = 1; count <= 2; count++)
+        {
+            cluster.Set("jobs", CreateObject("import", "'parallelism':1", $"'{counter}':{count}"));
+            await cluster.PollAsync(2 * minutes);
+            Assert.Equal("running", Assert.Single(cluster.Lines).State);
+        }
+
+        cluster.Set("events", CreateEvent("Job", "import", "FailedCreate", cluster.Now));
+        await cluster.PollAsync(4);
+        Assert.Equal(("pods pending", "FailedCreate; the next pod was not created"), (cluster.Lines[0].State, cluster.Lines[0].Output));
+    }
+
+    [Fact]
+    public async Task A_controller_can_take_twice_the_minimum_ready_time()
+    {
+        await using var cluster = new FakeCluster();
+        var ready = $"'conditions':[{{'type':'Ready','status':'True','lastTransitionTime':'{cluster.Now}'}}]";
+        cluster.Set("statefulsets", CreateObject("web", "'replicas':3,'minReadySeconds':300"));
+        cluster.Set("pods", CreateObject("web-0", "", ready, $"'creationTimestamp':'{cluster.Now}',{FormatOwner("StatefulSet", "web")}"));
+        await cluster.PollAsync(20);
+        Assert.Equal("progressing", Assert.Single(cluster.Lines).State);
+
+        await cluster.PollAsync(10);
+        Assert.Equal("unavailable", Assert.Single(cluster.Lines).State);
+    }
+
+    [Theory]
+    [InlineData("statefulsets", "StatefulSet")]
+    [InlineData("daemonsets", "DaemonSet")]
+    public async Task An_eviction_loop_has_the_reason_from_the_kubelet(string list, string kind)
+    {
+        await using var cluster = new FakeCluster();
+        cluster.Set("nodes", "{'metadata':{'name':'worker'},'status':{'conditions':[{'type':'Ready','status':'True'}]}}");
+        cluster.Set(list, CreateObject("web", "'replicas':1", "'desiredNumberScheduled':1"));
+        cluster.Set("events", CreateEvent("Pod", "web-0", "Evicted", cluster.Now));
+        for (var i = 0; i < 6; i++)
+        {
+            var metadata = $"'creationTimestamp':'{cluster.Now}',{FormatOwner(kind, "web")}";
+            cluster.Set("pods", CreateObject("web-0", "'nodeName':'worker'", "'phase':'Pending'", metadata));
+            await cluster.PollAsync();
+        }
+
+        Assert.Equal("Evicted; a pod is repeatedly evicted or deleted on node worker", cluster.Lines[0].Output);
+    }
+
+    [Theory]
+    [InlineData("deployments", "web-5b48fbd49c", 1, 60, "unavailable")]
+    [InlineData("statefulsets", "web", 1, 60, "unavailable")]
+    [InlineData("deployments", "web-5b48fbd49c", 2, 60, "available")]
+    [InlineData("deployments", "web-5b48fbd49c", 1, 1, "available")]
+    [InlineData("deployments", "web-5b48fbd49c", 1, 600, "available")]
+    [InlineData("deployments", "web-migrate", 1, 60, "available")]
+    public async Task An_eviction_loop_between_polls_is_a_failure(string list, string prefix, int replicas, int seconds, string state)
+    {
+        await using var cluster = new FakeCluster();
+        var times = Enumerable.Range(0, 3).Select(i => $"{cluster.Agent.Clock.GetUtcNow().AddSeconds(-i * seconds):O}");
+        cluster.Set(list, CreateObject("web", $"'replicas':{replicas}", $"'availableReplicas':{replicas}"));
+        cluster.Set("events", [.. times.Select(time => CreateEvent("Pod", $"{prefix}-0", "Evicted", time))]);
+        await cluster.PollAsync(2);
+        Assert.Equal(state, Assert.Single(cluster.Lines).State);
+
+        await cluster.PollAsync(PollsPerEventList);
+        Assert.Equal("available", Assert.Single(cluster.Lines).State);
+    }
+
+    [Fact]
+    public async Task A_stuck_DaemonSet_rollout_names_the_nodes_that_are_not_ready()
+    {
+        await using var cluster = new FakeCluster();
+        cluster.Set("daemonsets", CreateObject("proxy", "", "'desiredNumberScheduled':1,'currentNumberScheduled':1,'numberAvailable':1"));
+        cluster.Set("pods", CreateObject("proxy-x", "'nodeName':'worker'", "", FormatOwner("DaemonSet", "proxy")));
+        await cluster.PollAsync();
+        Assert.Equal("outdated pods are not being replaced; NodeNotReady: worker", Assert.Single(cluster.Lines).Output);
+    }
+
+    [Fact]
+    public async Task A_crash_loop_without_a_last_state_has_no_exit_code()
+    {
+        await using var cluster = new FakeCluster();
+        const string Status = "'containerStatuses':[{'name':'app','state':{'waiting':{'reason':'CrashLoopBackOff'}}}]";
+        cluster.Set("statefulsets", CreateObject("web", "'replicas':1"));
+        cluster.Set("pods", CreateObject("web-0", "", Status, FormatOwner("StatefulSet", "web")));
+        await cluster.PollAsync();
+        Assert.Equal("CrashLoopBackOff: container app exited", Assert.Single(cluster.Lines).Output);
+    }
+
+    private static string CreateEvent(string kind, string name, string reason, string time) =>
+        $"{{'involvedObject':{{'namespace':'shop','kind':'{kind}','name':'{name}'}},"
+        + $"'reason':'{reason}','firstTimestamp':'{time}','lastTimestamp':'{time}'}}";
+}
