@@ -87,8 +87,8 @@ internal sealed class ClusterObject(ObjectKey key, string state)
 
     public DateTimeOffset? LastScheduleTime { get; set; }
 
-    /// <summary>Gets the earliest observed schedule time after which no run has finished.</summary>
-    public DateTimeOffset? UnfinishedSince { get; private set; }
+    /// <summary>Gets or sets the earliest observed schedule time after which no run has finished.</summary>
+    public DateTimeOffset? UnfinishedSince { get; set; }
 
     /// <summary>Gets the time at which the latest run of a CronJob finished.</summary>
     public DateTimeOffset LastFinishTime { get; private set; }

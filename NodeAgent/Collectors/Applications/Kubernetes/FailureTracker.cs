@@ -24,6 +24,8 @@ internal sealed class FailureTracker
     /// <summary>Returns the reported failures of an object, most severe first.</summary>
     public List<FailureType> GetActive(ObjectKey key) => [.. FailureType.All.Where(type => _active.Contains((key, type)))];
 
+    public void RestartDelays() => _pending.Clear();
+
     /// <param name="elapsed">The monotonic time of the poll.</param>
     public void Update(IEnumerable<ClusterObject> objects, DateTimeOffset now, TimeSpan elapsed)
     {

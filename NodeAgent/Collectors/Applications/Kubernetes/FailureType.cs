@@ -86,17 +86,18 @@ internal sealed record FailureType(string Metric, string State, Func<ClusterObje
             return ClusterObject.DefaultProgressDeadline;
         }
 
-        return IsRolloutStuck(workload, now) ? DefaultDelay : null;
-    }
-
-    private static bool IsRolloutStuck(ClusterObject workload, DateTimeOffset now)
-    {
         if (workload.Key.Kind == ObjectKey.Deployment)
         {
-            return workload.IsDeadlineExceeded;
+            return workload.IsDeadlineExceeded ? DefaultDelay : null;
         }
 
-        return workload is { IsRollingOut: true, Pods: { Health: not PodHealth.Progressing } pods }
-            && now - pods.LastCreationTime > workload.ProgressDeadline + workload.MinReadyTime;
+        if (workload is not { IsRollingOut: true, Pods: { } pods }
+            || now - pods.LastCreationTime <= workload.ProgressDeadline + workload.MinReadyTime)
+        {
+            return null;
+        }
+
+        // Old pods also start again after their node recovers, so only a new pod ends the failure.
+        return pods.Health == PodHealth.Progressing ? TimeSpan.MaxValue : DefaultDelay;
     }
 }

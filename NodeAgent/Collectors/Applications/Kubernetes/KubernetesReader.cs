@@ -16,11 +16,15 @@ internal sealed class KubernetesReader(ApplicationTarget target, ApplicationCont
     /// <summary>Extends the interval in a large outage, so that updates use under a tenth of the hourly limit for new series.</summary>
     private static readonly TimeSpan ReasonIntervalPerObject = TimeSpan.FromSeconds(2);
 
+    /// <summary>The delay of the kubernetes-api-down rule. Shorter outages raise no alert, so they must not postpone others.</summary>
+    private static readonly TimeSpan MinOutage = TimeSpan.FromMinutes(2);
+
     private readonly KubernetesClient _client = new(target, context);
     private readonly FailureTracker _failures = new();
     private readonly PodRecreationTracker _recreations = new();
     private readonly IdleJobTracker _idleJobs = new();
     private EventTracker? _events;
+    private TimeSpan? _unreadableSince;
     private Dictionary<ObjectKey, ReportedReason> _reasons = [];
     private Dictionary<ObjectKey, ClusterObject>? _previousJobs;
 
@@ -34,6 +38,12 @@ internal sealed class KubernetesReader(ApplicationTarget target, ApplicationCont
     public async Task ReadAsync(ApplicationReading reading, CancellationToken cancellationToken)
     {
         var elapsed = context.Time.GetElapsedTime(0);
+        _unreadableSince ??= elapsed;
+        if (elapsed - _unreadableSince > MinOutage)
+        {
+            RestartDelays();
+        }
+
         _events ??= new EventTracker(_client);
         var cluster = new ClusterSnapshot(_client, _previousJobs, _recreations, _idleJobs, _events);
         try
@@ -50,6 +60,7 @@ internal sealed class KubernetesReader(ApplicationTarget target, ApplicationCont
             return;
         }
 
+        _unreadableSince = null;
         _previousJobs = cluster.Objects.Where(item => item.Key.Kind == ObjectKey.CronJob)
             .Where(item => item.HasJobFailed || item.IsResultUnknown || item.UnfinishedSince is not null)
             .ToDictionary(item => item.Key);
@@ -126,6 +137,16 @@ internal sealed class KubernetesReader(ApplicationTarget target, ApplicationCont
                 series.Add("kubernetes.workload.desired", "{pod}", item.Desired, attributes);
                 series.Add("kubernetes.workload.available", "{pod}", item.Available, attributes);
             }
+        }
+    }
+
+    /// <summary>Controllers cannot make progress while the API server is down.</summary>
+    private void RestartDelays()
+    {
+        _failures.RestartDelays();
+        foreach (var (_, cronJob) in _previousJobs ?? [])
+        {
+            cronJob.UnfinishedSince = null;
         }
     }
 

@@ -156,6 +156,50 @@ public sealed class KubernetesControllerTests
     }
 
     [Fact]
+    public async Task A_rollout_stays_stuck_until_a_pod_is_created()
+    {
+        await using var cluster = new FakeCluster();
+        const string Starting = "'containerStatuses':[{'state':{'running':{}}}]";
+        var owner = FormatOwner("StatefulSet", "web");
+        cluster.Set("statefulsets", CreateObject("web", "'replicas':1", "'availableReplicas':1,'updateRevision':'b'"));
+        foreach (var status in new[] { "'conditions':[{'type':'Ready','status':'True'}]", Starting })
+        {
+            cluster.Set("pods", CreateObject("web-0", "", status, owner));
+            await cluster.PollAsync();
+            Assert.Equal("rollout stuck", Assert.Single(cluster.Lines).State);
+        }
+
+        cluster.Set("pods", CreateObject("web-0", "", Starting, $"'creationTimestamp':'{cluster.Now}',{owner}"));
+        await cluster.PollAsync();
+        Assert.Equal("progressing", Assert.Single(cluster.Lines).State);
+    }
+
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(6, false)]
+    public async Task Delays_restart_after_a_long_API_outage(int failedPolls, bool isFailure)
+    {
+        await using var cluster = new FakeCluster();
+        var start = cluster.Agent.Clock.GetUtcNow().AddHours(-1);
+        await ScheduleAsync(0);
+        cluster.Set("deployments", CreateObject("web", "'replicas':1"));
+        await ScheduleAsync(1);
+
+        cluster.Intercept = _ => ("401 Unauthorized", "");
+        await cluster.PollAsync(failedPolls);
+        cluster.Intercept = null;
+        await ScheduleAsync(10);
+        Assert.Equal([isFailure, isFailure], cluster.Lines.Select(line => line.InTrouble));
+
+        Task ScheduleAsync(int minute)
+        {
+            var status = $"'lastScheduleTime':'{start.AddMinutes(minute):O}'";
+            cluster.Set("cronjobs", CreateObject("backup", "'concurrencyPolicy':'Replace'", status));
+            return cluster.PollAsync();
+        }
+    }
+
+    [Fact]
     public async Task A_crash_loop_without_a_last_state_has_no_exit_code()
     {
         await using var cluster = new FakeCluster();
