@@ -11,9 +11,12 @@ internal sealed class ChurnGuard
 {
     public const int MaxNewSeries = 20_000;
 
+    /// <summary>The separate hourly limit of each failure metric. It covers every object of the largest supported cluster.</summary>
+    public const int MaxNewSeriesPerFailureMetric = 10_000;
+
     private const int WindowSeconds = 3600;
 
-    // A reserve for metrics with few new series, so that one application cannot suppress the alert for a failed unit.
+    // A reserve for metrics with few new series, so that one application cannot hide a new disk or network interface.
     private const int ReservedSeries = 1000;
     private const int MaxReservedSeriesPerMetric = 100;
 
@@ -59,6 +62,22 @@ internal sealed class ChurnGuard
         }
 
         return _sourceColumns is null ? collected : collected with { Schema = _output, Values = Project(collected.Values, _sourceColumns) };
+    }
+
+    /// <summary>Dropping a new series of these metrics would suppress a default alert or its reason.</summary>
+    private static bool IsFailureMetric(string name) => name is "application.up" or "systemd.unit.failed" or "systemd.unit.crashes"
+        or "container.oom_kills" or "container.restarts" or "container.crashed" or "container.unhealthy"
+        or "kubernetes.workload.unavailable" or "kubernetes.workload.pods_pending" or "kubernetes.workload.rollout_stuck"
+        or "kubernetes.job.failed" or "kubernetes.node.not_ready" or "kubernetes.reason";
+
+    private bool TryUseReserve(string metric, int newSeriesCount)
+    {
+        if (IsFailureMetric(metric))
+        {
+            return newSeriesCount < MaxNewSeriesPerFailureMetric;
+        }
+
+        return newSeriesCount < MaxReservedSeriesPerMetric && ++_reserveUsed <= ReservedSeries;
     }
 
     private long[] Project(long[] input, int[] columns)
@@ -116,7 +135,7 @@ internal sealed class ChurnGuard
         foreach (var series in input.Descriptors.Where((series, column) => _output.IndexOf(series) < 0 && !input.Rates.IsRate(column)))
         {
             var metricCount = _newSeriesByMetric.GetValueOrDefault(series.Name);
-            if (isOverLimit && (metricCount >= MaxReservedSeriesPerMetric || ++_reserveUsed > ReservedSeries))
+            if (isOverLimit && !TryUseReserve(series.Name, metricCount))
             {
                 dropped.Add(series);
                 continue;

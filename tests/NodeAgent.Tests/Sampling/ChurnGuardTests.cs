@@ -1,3 +1,4 @@
+using ClusterMonitor.NodeAgent.Collectors.Applications.Kubernetes;
 using ClusterMonitor.NodeAgent.Sampling;
 
 namespace ClusterMonitor.NodeAgent.Tests.Sampling;
@@ -9,6 +10,26 @@ public sealed class ChurnGuardTests
     private static readonly MetricDescriptor Steady = MetricDescriptor.Of("steady", "", MetricKind.Gauge, 0);
 
     private readonly ChurnGuard _guard = new();
+
+    public static TheoryData<string> FailureMetrics =>
+        [.. FailureType.All.Select(type => type.Metric), "kubernetes.reason", "application.up", "container.crashed", "systemd.unit.failed"];
+
+    [Theory]
+    [MemberData(nameof(FailureMetrics))]
+    public void Failure_metrics_have_a_separate_limit(string metric)
+    {
+        for (var session = 0; session <= ChurnGuard.MaxNewSeries / RouteCount; session++)
+        {
+            _guard.Apply(Collect([.. CreateRequests(session)]), hasLegacySeed: false);
+        }
+
+        var failures = Enumerable.Range(0, ChurnGuard.MaxNewSeriesPerFailureMetric + 1)
+            .Select(i => MetricDescriptor.Of(metric, "1", MetricKind.Gauge, 0, ("workload", $"{i}")));
+        var output = _guard.Apply(Collect([.. CreateRequests(99), .. failures]), hasLegacySeed: false);
+
+        Assert.Equal(ChurnGuard.MaxNewSeriesPerFailureMetric, output.Schema.Descriptors.Count(series => series.Name == metric));
+        Assert.Equal(RouteCount + 1, output.Values[^1]);
+    }
 
     [Fact]
     public void Drops_only_the_new_series_of_the_churning_metric_and_names_its_label()
