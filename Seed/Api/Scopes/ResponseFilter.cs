@@ -119,8 +119,7 @@ internal sealed class ResponseFilter(ScopeMatcher scope)
     private string Redact(string text) => ReasonRedactor.Redact(text, scope);
 
     /// <summary>
-    /// Hides the name and address of a seed whose node is out of scope. The handlers have already limited the agent and container counts to
-    /// the scope.
+    /// Hides the name and address of a seed whose node is out of scope. The handlers have already limited the counts to the scope.
     /// </summary>
     private SeedInfo Filter(SeedInfo seed) => new()
     {
@@ -130,6 +129,7 @@ internal sealed class ResponseFilter(ScopeMatcher scope)
         StartedMs = seed.StartedMs,
         AgentsConnected = seed.AgentsConnected,
         Containers = seed.Containers,
+        Applications = seed.Applications,
     };
 
     /// <summary>Redacts the problems of a status that was computed for the scope.</summary>

@@ -16,9 +16,10 @@ internal sealed class FakeAgent : ReceiveActor, IWithTimers
         [
             MetricDescriptor.Of("system.cpu.utilization", "1", MetricKind.Gauge, -4, ("state", "user")),
             MetricDescriptor.Of("system.cpu.utilization", "1", MetricKind.Gauge, -4, ("state", "idle")),
+            MetricDescriptor.Of("application.up", "1", MetricKind.Gauge, 0, ("application", "cache")),
             .. references,
         ]);
-        _values = [(long)(cpu * 10_000), (long)((1 - cpu) * 10_000), .. references.Select(_ => 1L)];
+        _values = [(long)(cpu * 10_000), (long)((1 - cpu) * 10_000), 1, .. references.Select(_ => 1L)];
         _hello = new NodeHello
         {
             NodeId = GetId(name),

@@ -96,6 +96,9 @@ public sealed class ScopeTests : DataFolderTestBase
         Assert.Contains("apple-2", (await GetAsync(_scopedViewer, "audit?limit=1")).ToJsonString());
         Assert.Contains("zebra-2", (await GetAsync(_viewer, "audit?limit=1&outcome=succeeded")).ToJsonString());
         Assert.Contains("clustermonitor_seed_agents 2\n", (await SendAsync(_scopedViewer, HttpMethod.Get, "/metrics")).Body);
+        var exported = (await SendAsync(_scopedViewer, HttpMethod.Get, "/metrics?include=applications")).Body;
+        Assert.Contains("""{node="apple-1",application="cache"} 1""", exported);
+        Assert.DoesNotContain("zebra", exported);
         Assert.DoesNotContain("zebra-shop", (await SendAsync(_scopedViewer, HttpMethod.Get, "config/checks/zebra-shob")).Body);
         string[] routes = ["nodes/X", "nodes/X/history?metric=system.cpu.utilization", "nodes/X/changes", "events?node=X", "jobs?node=X"];
         foreach (var route in routes)
