@@ -14,17 +14,12 @@ internal static class KubernetesObjects
     public static bool IsCluster(WorkloadLine line) => line.Kubernetes?.Kind == ClusterKind;
 
     /// <summary>Returns the workload or Kubernetes node that an alert is about, or null for other alerts.</summary>
-    public static string? GetName(AlertInfo? alert)
-    {
-        if (alert is null || !IsMetric(alert.Metric))
-        {
-            return null;
-        }
+    public static string? GetName(AlertInfo? alert) => alert is not null && IsMetric(alert.Metric) ? GetObjectName(alert.Attributes) : null;
 
-        return alert.Attributes.TryGetValue("workload", out var workload)
-            ? $"{alert.Attributes.GetValueOrDefault("namespace")}/{workload}"
-            : alert.Attributes.GetValueOrDefault("kubernetes_node");
-    }
+    public static string? GetObjectName(IReadOnlyDictionary<string, string> attributes) =>
+        attributes.TryGetValue("workload", out var workload)
+            ? $"{attributes.GetValueOrDefault("namespace")}/{workload}"
+            : attributes.GetValueOrDefault("kubernetes_node");
 
     public static string GetName(WorkloadLine line) =>
         line.Kubernetes is { Namespace.Length: > 0 } info ? $"{info.Namespace}/{line.Name}" : line.Name;

@@ -17,8 +17,30 @@ internal sealed class TransitionLog(IReadOnlyDictionary<string, NodeEvaluationSt
     public RestoredTimers RestoredTimers { get; } = new();
 
     /// <param name="metric">Empty for a rule without a metric, such as a query rule.</param>
-    public static string DescribeEndedSeries(string metric, IEnumerable<KeyValuePair<string, string>> attributes) =>
-        $"{SeriesLabel.Format(metric.Length > 0 ? metric : "the series", attributes)} is no longer reported";
+    public static string DescribeEndedSeries(string metric, IEnumerable<KeyValuePair<string, string>> attributes)
+    {
+        // A restarted Kubernetes reader has no series for an object that recovered in the meantime.
+        var failure = metric switch
+        {
+            "kubernetes.workload.unavailable" => "unavailable",
+            "kubernetes.workload.rollout_stuck" => "stuck",
+            "kubernetes.workload.pods_pending" => "pending",
+            "kubernetes.job.failed" => "failed",
+            "kubernetes.node.not_ready" => "not ready",
+            _ => null,
+        };
+        if (failure is not null)
+        {
+            var values = attributes.DistinctBy(attribute => attribute.Key).ToDictionary();
+            if (KubernetesObjects.GetObjectName(values) is { } name)
+            {
+                var kind = values.ContainsKey("kubernetes_node") ? "Kubernetes node" : values.GetValueOrDefault("kind", "workload");
+                return $"{kind} {name} is no longer reported as {failure}";
+            }
+        }
+
+        return $"{SeriesLabel.Format(metric.Length > 0 ? metric : "the series", attributes)} is no longer reported";
+    }
 
     /// <summary>Returns how long each condition has been pending. Availability is omitted, because its start time is persisted.</summary>
     public IEnumerable<KeyValuePair<AlertKey, long>> GetPendingTimers(ClockReading now) => _scheduled.Values

@@ -90,7 +90,14 @@ internal sealed class AlertLifecycle(AlertsState state)
         var subject = alert.Attributes.TryGetValue(ReceiverAttribute, out var receiver)
             ? $"receiver {receiver}"
             : AlertTargets.GetTitle(alert);
-        EmitChange(alert, now, AlertState.Resolved, $"{subject}: {description ?? reason}", alert.Value, reason);
+        description ??= reason;
+        if (KubernetesObjects.GetName(alert) is { } name)
+        {
+            // Object names do not identify the cluster.
+            subject = description.Contains($" {name} ", StringComparison.Ordinal) ? alert.Node : $"{alert.Node}: {name}";
+        }
+
+        EmitChange(alert, now, AlertState.Resolved, $"{subject}: {description}", alert.Value, reason);
     }
 
     public void Update(AlertInfo alert, string text, double value, ClockReading now) => EmitChange(alert, now, alert.State, text, value);

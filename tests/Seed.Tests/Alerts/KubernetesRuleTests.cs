@@ -89,6 +89,28 @@ public sealed class KubernetesRuleTests
         Assert.Equal(AlertState.Resolved, _scenario.SetOnlyMetric("a", Up, 1).Advance(5).Sweep().GetAlert("a1").State);
     }
 
+    [Theory]
+    [InlineData("workload.unavailable", "a: Deployment shop/web is no longer reported as unavailable")]
+    [InlineData("workload.rollout_stuck", "a: Deployment shop/web is no longer reported as stuck")]
+    [InlineData("workload.pods_pending", "a: Deployment shop/web is no longer reported as pending")]
+    [InlineData("job.failed", "a: Deployment shop/web is no longer reported as failed")]
+    [InlineData("node.not_ready", "a: Kubernetes node w1 is no longer reported as not ready")]
+    public void A_recovery_during_a_reader_restart_names_the_reader_and_the_object(string flag, string expected)
+    {
+        var attributes = flag == "node.not_ready" ? [("application", "prod"), ("kubernetes_node", "w1")] : Workload;
+        _scenario.SetMetrics("a", (Up, 1), (CreateMetric($"kubernetes.{flag}", attributes), 1)).Advance(200);
+
+        Assert.Equal(expected, _scenario.SetOnlyMetric("a", Up, 1).Advance(200).Sweep().GetAlert("a1").Text);
+    }
+
+    [Fact]
+    public void An_alert_resolved_by_removing_its_rule_names_the_reader_and_the_object()
+    {
+        Report(1, "BackoffLimitExceeded", "job.failed").Advance(10).ReloadRules(AlertScenario.Receivers).Sweep();
+
+        Assert.StartsWith("a: shop/web: rule kubernetes-job-failed ", _scenario.GetAlert("a1").Text, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void A_failure_without_a_value_keeps_its_alert_open()
     {
