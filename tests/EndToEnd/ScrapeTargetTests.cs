@@ -94,6 +94,29 @@ public sealed class ScrapeTargetTests : WebUiTestBase
         AssertNoBrowserErrors();
     }
 
+    [FactRequires("chromium")]
+    public async Task Node_names_and_settings_tabs_are_readable_on_a_phone()
+    {
+        await StartAsync($"port = {MonitoredFleet.GetFreePort()}");
+        Fleet.StartAgent("prod-worker-12");
+        await SignInAsync("admin");
+        await Page.SetViewportAsync(new() { Width = 360, Height = 700 });
+
+        await NavigateAsync("");
+        await WaitForTextAsync("#table", "prod-worker-12");
+        await WaitForExpressionAsync("""
+            [...document.querySelectorAll('#table .name')].every(name =>
+              name.scrollHeight <= name.clientHeight && name.parentElement.scrollWidth <= name.parentElement.clientWidth)
+            """);
+
+        await NavigateAsync("settings#targets");
+        await WaitForTextAsync("#targets-tab .empty:not([hidden])", "No scrape targets");
+        await WaitForExpressionAsync("""
+            [...document.querySelectorAll('.tabs a')].filter(tab => tab.checkVisibility()).map(tab => tab.getBoundingClientRect())
+              .every((tab, i, tabs) => tab.right <= innerWidth && (i === 0 || Math.abs(tab.left - tabs[i - 1].right) >= 8))
+            """);
+    }
+
     private static async Task<int> CountScrapesAsync(string url)
     {
         using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false });
