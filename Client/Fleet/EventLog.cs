@@ -29,6 +29,8 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
     /// <summary>Gets whether any response has omitted alerts. Their number is unknown, because queries overlap.</summary>
     public bool HasOmittedAlerts { get; private set; }
 
+    public int Capacity => capacity;
+
     public bool IsFull => Lines.Count >= capacity;
 
     /// <summary>Clears the log if it has entries after the specified time, so that they are reloaded after a clock correction.</summary>

@@ -37,7 +37,7 @@ internal sealed class EventsView : IView
         {
             FromMs = log.LatestTransitionMs > 0 ? log.LatestTransitionMs : nowMs - HistoryWindowMs,
             ToMs = toMs,
-            Limit = 1000,
+            Limit = log.Capacity,
         };
         yield return new SeedRequest("events", query, response =>
         {
