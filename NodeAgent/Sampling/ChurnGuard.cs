@@ -77,7 +77,13 @@ internal sealed class ChurnGuard
             return newSeriesCount < MaxNewSeriesPerFailureMetric;
         }
 
-        return newSeriesCount < MaxReservedSeriesPerMetric && ++_reserveUsed <= ReservedSeries;
+        if (newSeriesCount >= MaxReservedSeriesPerMetric || _reserveUsed >= ReservedSeries)
+        {
+            return false;
+        }
+
+        _reserveUsed++;
+        return true;
     }
 
     private long[] Project(long[] input, int[] columns)

@@ -303,7 +303,8 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
     private void RefreshFollowerView()
     {
         var startMs = Now.MonotonicMs;
-        if (_throttle.GetDelayMs(startMs) is > 0 and var delayMs)
+        var delayMs = _throttle.GetDelayMs(startMs);
+        if (delayMs > 0)
         {
             Timers.StartSingleTimer(TimerKind.Tick, TimerKind.Tick, TimeSpan.FromMilliseconds(delayMs));
             return;

@@ -53,7 +53,10 @@ export function getCategory({ state, silenced_until: silencedUntil, maintenance,
  * @returns {Category}
  */
 function categorize(state, isMuted) {
-  return state === 'pending' || state === 'resolved' ? state : isMuted ? 'silenced' : 'firing';
+  if (state === 'pending' || state === 'resolved') {
+    return state;
+  }
+  return isMuted ? 'silenced' : 'firing';
 }
 
 /**

@@ -125,9 +125,10 @@ function render() {
   find('.bulk').hidden = !visible.some(alert => alert.id && !alert.resolved);
   find('#alerts table').hidden = visible.length === 0;
   find('#alerts .empty').hidden = visible.length > 0;
-  setText(find('#alerts .empty'),
-    (isHistory ? !pastAlerts : isSearching) ? 'Loading…' : filter.trim() ? 'No alerts match the filter.'
-      : `No ${category === 'silenced' ? 'muted' : category} alerts`);
+  const isLoading = isHistory ? !pastAlerts : isSearching;
+  const categoryName = category === 'silenced' ? 'muted' : category;
+  const emptyText = filter.trim() ? 'No alerts match the filter.' : `No ${categoryName} alerts`;
+  setText(find('#alerts .empty'), isLoading ? 'Loading…' : emptyText);
   const omittedCount = isHistory ? omittedHistoryCount : countAlerts([], omitted, category);
   find('#omitted').hidden = omittedCount === 0 || linked.length === 1;
   setText(find('#omitted'), `${pluralize(omittedCount, 'more alert')} not shown. Use the filter to search all alerts.`);
