@@ -14,6 +14,11 @@ internal sealed class ClusterSnapshot(
     /// <summary>The largest number of pods that Kubernetes supports in a cluster.</summary>
     private const int MaxPendingPods = 150_000;
 
+    /// <summary>The API server truncates the prefix of a generated name to fit this length, which removes the last hyphen.</summary>
+    private const int MaxGeneratedNameLength = 63;
+
+    private const int RandomSuffixLength = 5;
+
     private const string PendingQuery = "fieldSelector=status.phase%3DPending";
 
     /// <summary>Controllers retry at least every 1,000 s, so an older event describes a problem that has ended.</summary>
@@ -41,7 +46,6 @@ internal sealed class ClusterSnapshot(
             ("apis/batch/v1/cronjobs", ParseCronJob),
             ("apis/batch/v1/jobs", ParseJob),
         ];
-        idleJobs.BeginPoll();
         foreach (var (path, parse) in collections)
         {
             foreach (var item in await client.ListAsync(path, "", parse, cancellationToken).ConfigureAwait(false))
@@ -52,6 +56,7 @@ internal sealed class ClusterSnapshot(
             KubernetesClient.EnsureWithinLimit(_objects.Count, "workloads and nodes");
         }
 
+        idleJobs.CompletePoll();
         recreations.RemoveExpired(client.ServerTime);
         var namespaces = await client.ListAsync("api/v1/pods", PendingQuery, AddPendingPod, MaxPendingPods, cancellationToken)
             .ConfigureAwait(false);
@@ -91,7 +96,8 @@ internal sealed class ClusterSnapshot(
         {
             var namespaces = group.Select(workload => workload.Key.Namespace).Distinct().ToList();
             var path = namespaces.Count == 1 ? $"api/v1/namespaces/{Uri.EscapeDataString(namespaces[0])}/events" : "api/v1/events";
-            await client.ForEachAsync(path, $"fieldSelector=reason%3D{group.Key}", AddEvent, cancellationToken).ConfigureAwait(false);
+            await client.ForEachAsync(path, $"fieldSelector=type%3DWarning,reason%3D{group.Key}", AddEvent, cancellationToken)
+                .ConfigureAwait(false);
         }
     }
 
@@ -101,9 +107,11 @@ internal sealed class ClusterSnapshot(
     public ClusterObject? FindWorkloadByPodName(ObjectKey pod)
     {
         var name = RemoveSuffix(pod.Name);
+        var replicaSet = pod.Name.Length == MaxGeneratedNameLength ? pod.Name[..^RandomSuffixLength].TrimEnd('-') : name;
+        var deployment = new ObjectKey(pod.Namespace, ObjectKey.Deployment, RemoveSuffix(replicaSet));
         return FindWorkload(new ObjectKey(pod.Namespace, ObjectKey.StatefulSet, name))
             ?? FindWorkload(new ObjectKey(pod.Namespace, ObjectKey.DaemonSet, name))
-            ?? (HasTemplateHash(name) ? FindWorkload(new ObjectKey(pod.Namespace, ObjectKey.Deployment, RemoveSuffix(name))) : null);
+            ?? (HasTemplateHash(replicaSet) ? FindWorkload(deployment) : null);
 
         static string RemoveSuffix(string text) => text[..Math.Max(0, text.LastIndexOf('-'))];
 

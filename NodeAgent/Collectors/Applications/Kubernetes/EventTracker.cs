@@ -8,7 +8,9 @@ internal sealed class EventTracker(KubernetesClient client)
 {
     private const string Path = "api/v1/events";
     private const string JobQuery = "fieldSelector=type%3DWarning,involvedObject.apiVersion%3Dbatch/v1";
-    private const string EvictionQuery = "fieldSelector=reason%3DEvicted";
+
+    /// <summary>Karpenter records drains with the same reason and the type Normal.</summary>
+    private const string EvictionQuery = "fieldSelector=type%3DWarning,reason%3DEvicted";
 
     /// <summary>The API server scans all events for each list. By default, it keeps them for an hour.</summary>
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(5);
@@ -20,13 +22,16 @@ internal sealed class EventTracker(KubernetesClient client)
 
     private readonly Dictionary<ObjectKey, DateTimeOffset> _listedFailures = [];
     private readonly Dictionary<ObjectKey, ClusterObject> _deletedJobs = [];
+    private Dictionary<ObjectKey, string> _evictionLoops = [];
+    private TimeSpan _evictionListTime;
     private DateTimeOffset? _processedUntil;
     private TimeSpan _nextListTime = TimeSpan.MinValue;
 
     /// <summary>Gets the failed standalone Jobs that no poll found. Each is reported for one interval.</summary>
     public IEnumerable<ClusterObject> DeletedJobs => _deletedJobs.Values;
 
-    public IReadOnlyList<(ObjectKey Workload, string Reason)> EvictionLoops { get; private set; } = [];
+    /// <summary>Gets the reason for the latest eviction of each workload that is in a loop.</summary>
+    public IReadOnlyDictionary<ObjectKey, string> EvictionLoops => _evictionLoops;
 
     /// <summary>Gets the error from the latest list, or an empty string.</summary>
     public string Error { get; private set; } = "";
@@ -40,7 +45,7 @@ internal sealed class EventTracker(KubernetesClient client)
         }
     }
 
-    /// <summary>Lists events if they are due. Only a refused login fails the poll, because this list can be slow.</summary>
+    /// <summary>Lists events if they are due. The list can be slow, so only an authorization error fails the poll.</summary>
     public async Task UpdateAsync(ClusterSnapshot cluster, TimeSpan elapsed, TimeSpan timeout, CancellationToken cancellationToken)
     {
         if (elapsed < _nextListTime || timeout <= TimeSpan.Zero)
@@ -52,12 +57,19 @@ internal sealed class EventTracker(KubernetesClient client)
         source.CancelAfter(timeout);
         var until = client.ServerTime - MinEventAge;
         _deletedJobs.Clear();
-        EvictionLoops = [];
+
+        // A failed list does not show that a loop has ended, so loops are kept until their events leave the window.
+        if (elapsed - _evictionListTime >= EvictionSummary.Window)
+        {
+            _evictionLoops.Clear();
+        }
+
         try
         {
             await client.ForEachAsync(Path, JobQuery, item => AddJobEvent(cluster, item, until), source.Token).ConfigureAwait(false);
             _processedUntil = until;
             await LoadEvictionsAsync(cluster, source.Token).ConfigureAwait(false);
+            _evictionListTime = elapsed;
             Error = "";
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested
@@ -96,7 +108,8 @@ internal sealed class EventTracker(KubernetesClient client)
     {
         var evictions = new Dictionary<ObjectKey, EvictionSummary>();
         await client.ForEachAsync(Path, EvictionQuery, AddEviction, cancellationToken).ConfigureAwait(false);
-        EvictionLoops = [.. evictions.Where(pair => pair.Value.IsLoop(client.ServerTime)).Select(pair => (pair.Key, pair.Value.Reason))];
+        _evictionLoops = evictions.Where(pair => pair.Value.IsLoop(client.ServerTime, isReported: _evictionLoops.ContainsKey(pair.Key)))
+            .ToDictionary(pair => pair.Key, pair => pair.Value.Reason);
 
         void AddEviction(JsonElement item)
         {
@@ -105,7 +118,7 @@ internal sealed class EventTracker(KubernetesClient client)
             if (client.ServerTime - time < EvictionSummary.Window && cluster.FindWorkloadByPodName(pod) is { Desired: > 0 } workload)
             {
                 evictions.TryAdd(workload.Key, new EvictionSummary(workload.Desired));
-                evictions[workload.Key].Add(item, pod.Name, time);
+                evictions[workload.Key].Add(item, time);
             }
         }
     }

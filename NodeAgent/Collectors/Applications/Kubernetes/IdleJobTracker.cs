@@ -14,10 +14,16 @@ internal sealed class IdleJobTracker
         return since;
     }
 
-    /// <summary>Removes the Jobs that the previous poll did not record.</summary>
-    public void BeginPoll()
+    /// <summary>Removes the Jobs that this poll did not record. A failed poll keeps them.</summary>
+    public void CompletePoll()
     {
         _previous = _current;
         _current = [];
+    }
+
+    public void Clear()
+    {
+        _previous.Clear();
+        _current.Clear();
     }
 }

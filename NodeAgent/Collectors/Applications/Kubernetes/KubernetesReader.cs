@@ -144,6 +144,7 @@ internal sealed class KubernetesReader(ApplicationTarget target, ApplicationCont
     private void RestartDelays()
     {
         _failures.RestartDelays();
+        _idleJobs.Clear();
         foreach (var (_, cronJob) in _previousJobs ?? [])
         {
             cronJob.UnfinishedSince = null;

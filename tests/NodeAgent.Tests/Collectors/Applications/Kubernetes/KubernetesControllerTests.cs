@@ -20,7 +20,7 @@ public sealed class KubernetesControllerTests
 
         await cluster.PollAsync(PollsPerEventList);
         Assert.Equal(0, cluster.Agent.GetValue(JobFailed));
-        Assert.Equal(3, cluster.Server.Requests.Count(request => request.Target.Contains("Warning", StringComparison.Ordinal)));
+        Assert.Equal(3, cluster.Server.Requests.Count(request => request.Target.Contains("involvedObject", StringComparison.Ordinal)));
     }
 
     [Fact]
@@ -87,6 +87,10 @@ public sealed class KubernetesControllerTests
             Assert.Equal("running", Assert.Single(cluster.Lines).State);
         }
 
+        // One failed poll must not restart the delay.
+        cluster.Intercept = _ => ("401 Unauthorized", "");
+        await cluster.PollAsync();
+        cluster.Intercept = null;
         cluster.Set("events", CreateEvent("Job", "import", "FailedCreate", cluster.Now));
         await cluster.PollAsync(4);
         Assert.Equal(("pods pending", "FailedCreate; the next pod was not created"), (cluster.Lines[0].State, cluster.Lines[0].Output));
@@ -135,14 +139,59 @@ public sealed class KubernetesControllerTests
     public async Task An_eviction_loop_between_polls_is_a_failure(string list, string prefix, int replicas, int seconds, string state)
     {
         await using var cluster = new FakeCluster();
-        var times = Enumerable.Range(0, 3).Select(i => $"{cluster.Agent.Clock.GetUtcNow().AddSeconds(-i * seconds):O}");
         cluster.Set(list, CreateObject("web", $"'replicas':{replicas}", $"'availableReplicas':{replicas}"));
-        cluster.Set("events", [.. times.Select(time => CreateEvent("Pod", $"{prefix}-0", "Evicted", time))]);
+        cluster.Set("events", CreateEvictions(cluster, $"{prefix}-0", seconds));
         await cluster.PollAsync(2);
         Assert.Equal(state, Assert.Single(cluster.Lines).State);
 
         await cluster.PollAsync(PollsPerEventList);
         Assert.Equal("available", Assert.Single(cluster.Lines).State);
+    }
+
+    [Theory]
+    [InlineData(46)]
+    [InlineData(47)]
+    [InlineData(56)]
+    public async Task Evictions_are_attributed_if_the_pod_name_is_truncated(int nameLength)
+    {
+        await using var cluster = new FakeCluster();
+        var name = new string('a', nameLength);
+        cluster.Set("deployments", CreateObject(name, "'replicas':1", "'availableReplicas':1"));
+        cluster.Set("events", CreateEvictions(cluster, $"{name}-5b48fbd49c-"[..58] + "x2k7q"));
+        await cluster.PollAsync();
+        Assert.Equal("unavailable", Assert.Single(cluster.Lines).State);
+    }
+
+    [Theory]
+    [InlineData("Normal", 3, 0)]
+    [InlineData("Warning", 1, 0)]
+    [InlineData("Warning", 3, 2)]
+    public async Task Drains_repeated_events_and_past_eviction_loops_are_not_failures(string type, int podCount, int ageMinutes)
+    {
+        await using var cluster = new FakeCluster();
+        cluster.Set("statefulsets", CreateObject("web", "'replicas':1", "'availableReplicas':1"));
+        cluster.Set("events", CreateEvictions(cluster, "web-0", podCount: podCount));
+        cluster.Intercept = target => type == "Normal" && target.Contains("type%3DWarning", StringComparison.Ordinal)
+            ? CreatePage([])
+            : null;
+        cluster.Agent.Clock.Advance(TimeSpan.FromMinutes(ageMinutes));
+        await cluster.PollAsync();
+        Assert.Equal("available", Assert.Single(cluster.Lines).State);
+    }
+
+    [Fact]
+    public async Task An_eviction_loop_is_kept_for_15_minutes_if_events_cannot_be_listed()
+    {
+        await using var cluster = new FakeCluster();
+        cluster.Set("statefulsets", CreateObject("web", "'replicas':1", "'availableReplicas':1"));
+        cluster.Set("events", CreateEvictions(cluster, "web-0"));
+        await cluster.PollAsync();
+        cluster.Intercept = target => target.Contains("/events?", StringComparison.Ordinal) ? ("500 Internal Server Error", "") : null;
+        await cluster.PollAsync(2 * PollsPerEventList);
+        Assert.Equal(1, cluster.Agent.GetValue("kubernetes.workload.unavailable"));
+
+        await cluster.PollAsync(PollsPerEventList + 1);
+        Assert.Equal(0, cluster.Agent.GetValue("kubernetes.workload.unavailable"));
     }
 
     [Fact]
@@ -210,7 +259,14 @@ public sealed class KubernetesControllerTests
         Assert.Equal("CrashLoopBackOff: container app exited", Assert.Single(cluster.Lines).Output);
     }
 
-    private static string CreateEvent(string kind, string name, string reason, string time) =>
-        $"{{'involvedObject':{{'namespace':'shop','kind':'{kind}','name':'{name}'}},"
+    private static string[] CreateEvictions(FakeCluster cluster, string podName, int intervalSeconds = 60, int podCount = 3)
+    {
+        var now = cluster.Agent.Clock.GetUtcNow();
+        return [.. Enumerable.Range(0, 3)
+            .Select(i => CreateEvent("Pod", podName, "Evicted", $"{now.AddSeconds(-i * intervalSeconds):O}", uid: i % podCount))];
+    }
+
+    private static string CreateEvent(string kind, string name, string reason, string time, int uid = 0) =>
+        $"{{'involvedObject':{{'namespace':'shop','kind':'{kind}','name':'{name}','uid':'{uid}'}},"
         + $"'reason':'{reason}','firstTimestamp':'{time}','lastTimestamp':'{time}'}}";
 }
