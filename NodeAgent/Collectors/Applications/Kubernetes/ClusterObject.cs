@@ -87,6 +87,9 @@ internal sealed class ClusterObject(ObjectKey key, string state)
 
     public DateTimeOffset? LastScheduleTime { get; set; }
 
+    /// <summary>Gets or sets the schedule time of an ended run whose result was checked before its TTL could expire.</summary>
+    public DateTimeOffset? CheckedScheduleTime { get; set; }
+
     /// <summary>Gets or sets the earliest observed schedule time after which no run has finished.</summary>
     public DateTimeOffset? UnfinishedSince { get; set; }
 

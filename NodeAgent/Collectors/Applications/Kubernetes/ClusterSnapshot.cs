@@ -150,17 +150,31 @@ internal sealed class ClusterSnapshot(
             cronJob.RecordRun(previous.LastFinishTime, previous.HasJobFailed, previous.Reason);
         }
 
-        // A Job can fail and be deleted between two polls. If it still exists, its later finish time takes precedence.
-        var spec = item.Get("spec");
-        var deletesFailedJobs = spec.Get("jobTemplate").Get("spec").Get("ttlSecondsAfterFinished").ValueKind == JsonValueKind.Number
-            || (spec.Get("failedJobsHistoryLimit") is { ValueKind: JsonValueKind.Number } limit && limit.GetInt64() == 0);
-        var status = item.Get("status");
-        if (deletesFailedJobs && !status.GetItems("active").Any())
+        if (cronJob.LastScheduleTime > cronJob.LastFinishTime && !item.Get("status").GetItems("active").Any())
         {
-            cronJob.RecordRun(cronJob.LastScheduleTime, hasFailed: true, "the last Job was deleted without a recorded success");
+            DetectDeletedRun(cronJob, item.Get("spec"));
         }
 
         return cronJob;
+    }
+
+    /// <summary>A Job can fail and be deleted between two polls. If it still exists, its later finish time takes precedence.</summary>
+    private void DetectDeletedRun(ClusterObject cronJob, JsonElement spec)
+    {
+        if (ObjectParser.GetFailedJobRetention(spec) is not { } retention)
+        {
+            return;
+        }
+
+        // A Job that is missing before its TTL could expire was deleted manually.
+        var isRetained = client.ServerTime + FailureType.DefaultDelay < cronJob.LastScheduleTime + retention;
+        if (isRetained || previousJobs?.GetValueOrDefault(cronJob.Key)?.CheckedScheduleTime == cronJob.LastScheduleTime)
+        {
+            cronJob.CheckedScheduleTime = cronJob.LastScheduleTime;
+            return;
+        }
+
+        cronJob.RecordRun(cronJob.LastScheduleTime, hasFailed: true, "the last Job was deleted without a recorded success");
     }
 
     /// <summary>Returns null for a completed Job, and for a run of a CronJob, which updates the CronJob instead.</summary>

@@ -62,7 +62,8 @@ internal sealed class KubernetesReader(ApplicationTarget target, ApplicationCont
 
         _unreadableSince = null;
         _previousJobs = cluster.Objects.Where(item => item.Key.Kind == ObjectKey.CronJob)
-            .Where(item => item.HasJobFailed || item.IsResultUnknown || item.UnfinishedSince is not null)
+            .Where(item => item.HasJobFailed || item.IsResultUnknown || item.UnfinishedSince is not null
+                || item.CheckedScheduleTime is not null)
             .ToDictionary(item => item.Key);
         _failures.Update(cluster.Objects, _client.ServerTime, elapsed);
         await LoadEventsAsync(cluster, elapsed, cancellationToken).ConfigureAwait(false);

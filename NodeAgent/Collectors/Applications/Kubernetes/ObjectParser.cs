@@ -96,6 +96,18 @@ internal static class ObjectParser
         return workload;
     }
 
+    /// <summary>Returns how long a CronJob keeps its last failed Job, or null if there is no limit.</summary>
+    public static TimeSpan? GetFailedJobRetention(JsonElement spec)
+    {
+        if (spec.Get("failedJobsHistoryLimit") is { ValueKind: JsonValueKind.Number } limit && limit.GetInt64() == 0)
+        {
+            return TimeSpan.Zero;
+        }
+
+        var ttl = spec.Get("jobTemplate").Get("spec").Get("ttlSecondsAfterFinished");
+        return ttl.ValueKind == JsonValueKind.Number ? TimeSpan.FromSeconds(ttl.GetInt32()) : null;
+    }
+
     private static ObjectKey CreateKey(JsonElement reference, string kind) =>
         new(NameSanitizer.Sanitize(reference.GetText("namespace")), kind, NameSanitizer.Sanitize(reference.GetText("name"), MaxNameLength));
 

@@ -24,6 +24,9 @@ internal readonly record struct PodState(PodHealth Health, string Reason = "")
     /// <summary>The time allowed for an autoscaler to add a node while other replicas are available.</summary>
     private static readonly TimeSpan SchedulingTime = TimeSpan.FromMinutes(5);
 
+    /// <summary>The time allowed for the kubelet to kill and remove a pod after its grace period.</summary>
+    private static readonly TimeSpan CleanupTime = TimeSpan.FromSeconds(30);
+
     /// <summary>Returns null if the pod no longer affects its workload.</summary>
     public static PodState? Parse(JsonElement pod, ClusterObject? workload, ClusterObject? node, DateTimeOffset now)
     {
@@ -41,7 +44,7 @@ internal readonly record struct PodState(PodHealth Health, string Reason = "")
         // The deletion timestamp is the end of the grace period.
         if (metadata.GetTime("deletionTimestamp") is { } deletionTime)
         {
-            if (now < deletionTime)
+            if (now < deletionTime + CleanupTime)
             {
                 return new(PodHealth.Progressing, "Terminating");
             }

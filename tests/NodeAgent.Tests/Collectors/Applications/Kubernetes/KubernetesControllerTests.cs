@@ -63,6 +63,20 @@ public sealed class KubernetesControllerTests
     }
 
     [Theory]
+    [InlineData(180, 1, "scheduled")]
+    [InlineData(180, 0, "failed")]
+    [InlineData(0, 1, "failed")]
+    public async Task A_run_that_is_deleted_before_its_TTL_is_not_a_failure(int ttl, int historyLimit, string state)
+    {
+        await using var cluster = new FakeCluster();
+        await cluster.PollAsync();
+        var spec = $"'failedJobsHistoryLimit':{historyLimit},'jobTemplate':{{'spec':{{'ttlSecondsAfterFinished':{ttl}}}}}";
+        cluster.Set("cronjobs", CreateObject("backup", spec, $"'lastScheduleTime':'{cluster.Now}'"));
+        await cluster.PollAsync(8);
+        Assert.Equal(state, Assert.Single(cluster.Lines).State);
+    }
+
+    [Theory]
     [InlineData("403 Forbidden", 0, "no permission to list events")]
     [InlineData("500 Internal Server Error", 1, "cannot list events")]
     public async Task An_error_from_listing_events_is_shown_in_the_status(string response, int up, string message)
@@ -94,6 +108,22 @@ public sealed class KubernetesControllerTests
         cluster.Set("events", CreateEvent("Job", "import", "FailedCreate", cluster.Now));
         await cluster.PollAsync(4);
         Assert.Equal(("pods pending", "FailedCreate; the next pod was not created"), (cluster.Lines[0].State, cluster.Lines[0].Output));
+    }
+
+    [Fact]
+    public async Task A_pod_can_briefly_exceed_its_grace_period()
+    {
+        await using var cluster = new FakeCluster();
+
+        // The first poll is about 10 s after this time, and has no delay.
+        var metadata = $"'deletionTimestamp':'{cluster.Agent.Clock.GetUtcNow().AddSeconds(20):O}',{FormatOwner("StatefulSet", "web")}";
+        cluster.Set("statefulsets", CreateObject("web", "'replicas':2", "'availableReplicas':1"));
+        cluster.Set("pods", CreateObject("web-0", metadata: metadata));
+        await cluster.PollAsync();
+        Assert.Equal("progressing", Assert.Single(cluster.Lines).State);
+
+        await cluster.PollAsync(3);
+        Assert.Equal("unavailable", Assert.Single(cluster.Lines).State);
     }
 
     [Fact]

@@ -309,14 +309,14 @@ public sealed class KubernetesStateTests
 
     [Theory]
     [InlineData("'jobTemplate':{'spec':{'ttlSecondsAfterFinished':0}}", "'active':[]", "failed")]
-    [InlineData("'failedJobsHistoryLimit':0", "'lastSuccessfulTime':'2020-01-01T00:00:10Z'", "failed")]
-    [InlineData("'failedJobsHistoryLimit':0", "'lastSuccessfulTime':'2020-01-02T00:00:00Z'", "scheduled")]
+    [InlineData("'failedJobsHistoryLimit':0", "'lastSuccessfulTime':'1970-01-01T00:00:10Z'", "failed")]
+    [InlineData("'failedJobsHistoryLimit':0", "'lastSuccessfulTime':'1970-01-02T00:00:00Z'", "scheduled")]
     [InlineData("'failedJobsHistoryLimit':0", "'active':[{'name':'backup-1'}]", "scheduled")]
     [InlineData("'failedJobsHistoryLimit':1", "'active':[]", "scheduled")]
     public async Task A_CronJob_fails_even_if_its_Job_is_deleted_before_the_next_poll(string spec, string status, string state)
     {
         await using var cluster = new FakeCluster();
-        cluster.Set("cronjobs", CreateObject("backup", spec, $"{status},'lastScheduleTime':'2020-01-02T00:00:00Z'"));
+        cluster.Set("cronjobs", CreateObject("backup", spec, $"{status},'lastScheduleTime':'1970-01-02T00:00:00Z'"));
         await cluster.PollAsync();
         Assert.Equal(state, Assert.Single(cluster.Lines).State);
     }
