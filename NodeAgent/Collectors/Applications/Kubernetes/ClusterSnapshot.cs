@@ -30,6 +30,7 @@ internal sealed class ClusterSnapshot(
     private readonly Dictionary<ObjectKey, ClusterObject> _objects = [];
     private readonly Dictionary<ObjectKey, ClusterObject> _cronJobsByActiveJob = [];
     private readonly Dictionary<string, string> _namespaceNames = [];
+    private ILookup<(string Namespace, string Prefix), ClusterObject>? _workloadsByPodPrefix;
 
     public IReadOnlyCollection<ClusterObject> Objects => _objects.Values;
 
@@ -106,6 +107,11 @@ internal sealed class ClusterSnapshot(
     /// <summary>StatefulSets and DaemonSets name their pods NAME-SUFFIX, and Deployments NAME-HASH-SUFFIX.</summary>
     public ClusterObject? FindWorkloadByPodName(ObjectKey pod)
     {
+        if (pod.Name.Length == MaxGeneratedNameLength && FindWorkloadByTruncatedName(pod) is { } workload)
+        {
+            return workload;
+        }
+
         var name = RemoveSuffix(pod.Name);
         var replicaSet = pod.Name.Length == MaxGeneratedNameLength ? pod.Name[..^RandomSuffixLength].TrimEnd('-') : name;
         var deployment = new ObjectKey(pod.Namespace, ObjectKey.Deployment, RemoveSuffix(replicaSet));
@@ -117,6 +123,17 @@ internal sealed class ClusterSnapshot(
 
         // A hash is a decimal number encoded with these characters. This excludes the pods of a Job such as NAME-migrate.
         static bool HasTemplateHash(string text) => text.AsSpan().TrimEnd("456789bcdf").EndsWith('-');
+    }
+
+    /// <summary>Finds the workload whose name fills the prefix of a generated pod name. Returns null if several match.</summary>
+    private ClusterObject? FindWorkloadByTruncatedName(ObjectKey pod)
+    {
+        const int PrefixLength = MaxGeneratedNameLength - RandomSuffixLength;
+        _workloadsByPodPrefix ??= _objects.Values
+            .Where(item => item.Key is { Kind: ObjectKey.Deployment or ObjectKey.DaemonSet, Name.Length: >= PrefixLength - 1 })
+            .ToLookup(item => (item.Key.Namespace, $"{item.Key.Name}-"[..PrefixLength]));
+        var matches = _workloadsByPodPrefix[(pod.Namespace, pod.Name[..PrefixLength])].ToList();
+        return matches.Count == 1 ? matches[0] : null;
     }
 
     private void AddEvent(JsonElement item)

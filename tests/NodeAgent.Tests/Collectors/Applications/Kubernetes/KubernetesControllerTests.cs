@@ -182,6 +182,9 @@ public sealed class KubernetesControllerTests
     [InlineData(46)]
     [InlineData(47)]
     [InlineData(56)]
+    [InlineData(57)]
+    [InlineData(58)]
+    [InlineData(100)]
     public async Task Evictions_are_attributed_if_the_pod_name_is_truncated(int nameLength)
     {
         await using var cluster = new FakeCluster();
