@@ -96,7 +96,6 @@ def start_seed() -> subprocess.Popen[bytes]:
         "container-restarts": {"clear-for": "4m"},
         "out-of-memory": {"clear-for": "2m"},
         "container-out-of-memory": {"clear-for": "5m"},
-        "node-left": {"for": "90s"},
     }
     receivers = dict.fromkeys(["shop", "reader", "other"], receiver)
     (DATA / "rules.conf").write_text(json.dumps({"receivers": receivers, "routes": routes, "rules": rules}))
@@ -129,6 +128,8 @@ def move_and_stop_reader() -> None:
     kubectl("drain worker-1 --ignore-daemonsets")
     kubectl("uncordon worker-1")
     wait_until("the reader rejoins as the same node after a drain", lambda: get_nodes_up() == nodes, 15)
+    if notifications["reader", "firing", "node-left", "test-reader"]:
+        sys.exit("FAIL  the drain raised an alert for the reader")
     kubectl("-n clustermonitor scale deployment/clustermonitor-reader --replicas 0")
     wait_until("a missing reader notifies", lambda: notifications["reader", "firing", "node-left", "test-reader"])
     kubectl("-n clustermonitor scale deployment/clustermonitor-reader --replicas 1")
