@@ -62,8 +62,7 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
 
         // Exits are detected regularly, so that a later OOM kill is not attributed to them.
         var isExitCheckDue = isDiscoveryDue || tick.Number % UsageIntervalTicks == 0;
-        var unreportedExits = FindExits(
-            _unreportedPodContainers.Where(c => isExitCheckDue || changedPods?.Contains(c.Cgroup.Name.Pod) == true));
+        var unreportedExits = _unreportedPodContainers.IsEmpty ? null : FindUnreportedExits(isExitCheckDue, changedPods);
         if (isDiscoveryDue)
         {
             _units = watched?.MeasuredUnits ?? [];
@@ -76,7 +75,7 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
         }
 
         _statusReader?.PollIfDue(tick.Number, _containers);
-        var hasUnreportedContainers = !_unreportedPodContainers.IsEmpty || unreportedExits.Count > 0;
+        var hasUnreportedContainers = !_unreportedPodContainers.IsEmpty || unreportedExits is { Count: > 0 };
         if (_reportedContainers.IsEmpty && !hasUnreportedContainers)
         {
             return;
@@ -113,6 +112,7 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
         if (_oomKills.Open > 0)
         {
             // A container whose memory limit is too low is usually killed before it is old enough to be reported.
+            unreportedExits ??= [];
             unreportedExits.AddRange(FindExits(_unreportedPodContainers));
             AttributeOomKills(exitedContainers, unreportedExits, tick.Number);
         }
@@ -190,6 +190,9 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
     private static (string Key, string Value)[] GetAttributes(string name) => ContainerNameResolver.GetNamespace(name) is { } podNamespace
         ? [("container", name), ("namespace", podNamespace)]
         : [("container", name)];
+
+    private List<TrackedContainer> FindUnreportedExits(bool checkAll, HashSet<string>? changedPods) =>
+        FindExits(_unreportedPodContainers.Where(c => checkAll || changedPods?.Contains(c.Cgroup.Name.Pod) == true));
 
     /// <summary>Updates the container list. Returns true if a change is expected and discovery should run again soon.</summary>
     private bool Discover()
