@@ -9,17 +9,16 @@ internal sealed class FakeAgent : ReceiveActor, IWithTimers
     private ChecksAssigned _assigned = new();
 
     /// <param name="cpu">The CPU utilization, from 0 to 1.</param>
-    /// <param name="references">The series that name other nodes and checks. Each has the value 1.</param>
+    /// <param name="references">Additional series, such as those that name other nodes and checks. Each has the value 1.</param>
     public FakeAgent(string name, string team, double cpu, MetricDescriptor[] references)
     {
         var schema = new MetricSchema(
         [
             MetricDescriptor.Of("system.cpu.utilization", "1", MetricKind.Gauge, -4, ("state", "user")),
             MetricDescriptor.Of("system.cpu.utilization", "1", MetricKind.Gauge, -4, ("state", "idle")),
-            MetricDescriptor.Of("application.up", "1", MetricKind.Gauge, 0, ("application", "cache")),
             .. references,
         ]);
-        _values = [(long)(cpu * 10_000), (long)((1 - cpu) * 10_000), 1, .. references.Select(_ => 1L)];
+        _values = [(long)(cpu * 10_000), (long)((1 - cpu) * 10_000), .. references.Select(_ => 1L)];
         _hello = new NodeHello
         {
             NodeId = GetId(name),

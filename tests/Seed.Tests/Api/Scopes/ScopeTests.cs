@@ -397,6 +397,7 @@ public sealed class ScopeTests : DataFolderTestBase
             MetricDescriptor.Of("check.good", "1", MetricKind.Gauge, 0, ("check", "zebra-shop")),
             MetricDescriptor.Of("ping.round_trip", "s", MetricKind.Gauge, 0, ("peer", "zebra-1")),
             MetricDescriptor.Of("actor.remote.round_trip", "s", MetricKind.Gauge, 0, ("seed", "zebra-seed")),
+            MetricDescriptor.Of("application.up", "1", MetricKind.Gauge, 0, ("application", "cache")),
         ];
         foreach (var (name, cpu) in new[] { ("apple-1", 0.1), ("apple-2", 0.2), ("zebra-1", 0.6), ("zebra-2", 0.7) })
         {
