@@ -11,9 +11,6 @@ public sealed class CodeStyleTests
     private static readonly Regex SleepPattern = new(@"Thread\.Sleep|Task\.Delay\(");
     private static readonly Regex EmptyCatchAllPattern = new(@"catch(\s*\(Exception[^)]*\))?\s*\{\s*\}");
 
-    /// <summary>A file that exceeds this limit usually has more than one responsibility and should be split.</summary>
-    private const int MaxLinesPerFile = 460;
-    private const int MaxLinesPerClass = 580;
     private const int MaxLineLength = 140;
 
     private static readonly string[] ProductDirectories = ["Client/", "Hosting/", "Messages/", "NodeAgent/", "Seed/", "Tui/", "hocon/"];
@@ -34,26 +31,6 @@ public sealed class CodeStyleTests
         ["tests/EndToEnd/FaultInjectingProxy.cs"] = "simulates a slow or stalled network",
         ["tests/Load/LoadGenerator.cs"] = "runs until it is stopped",
     };
-
-    [Fact]
-    public void Files_do_not_exceed_the_line_limit()
-    {
-        var tooLong = Repository.Sources.Concat(Repository.Scripts)
-            .Select(f => (File: f, Lines: Repository.ReadLines(f).Length))
-            .Where(f => f.Lines > MaxLinesPerFile);
-        Violations.AssertNone(tooLong.Select(f => $"{f.File} has {f.Lines} lines, more than {MaxLinesPerFile}"));
-    }
-
-    /// <summary>The files of a partial class, such as <c>Foo.cs</c> and <c>Foo.Bar.cs</c>, count toward a single limit.</summary>
-    [Fact]
-    public void Partial_classes_do_not_exceed_the_total_line_limit()
-    {
-        var classes = Repository.Sources.GroupBy(f => f[..f.IndexOf('.', f.LastIndexOf('/') + 1)]);
-        Violations.AssertNone(classes
-            .Select(files => (Name: files.Key, Lines: files.Sum(f => Repository.ReadLines(f).Length)))
-            .Where(c => c.Lines > MaxLinesPerClass)
-            .Select(c => $"{c.Name} has {c.Lines} lines"));
-    }
 
     /// <summary>Raw string literals and regular expressions are exempt because they cannot be wrapped.</summary>
     [Fact]

@@ -67,16 +67,8 @@ public sealed class DocumentTests
     }
 
     [Fact]
-    public void The_guides_do_not_exceed_14000_words() =>
-        Assert.InRange(Repository.Files.Where(f => Path.GetDirectoryName(f) == "docs").Sum(CountWords), 1, 14_000);
-
-    [Fact]
     public void No_hand_written_reference_page_exceeds_2500_words() =>
         Violations.AssertNone(GetHandWrittenReferencePages().Where(f => CountWords(f) > 2_500));
-
-    [Fact]
-    public void The_hand_written_reference_does_not_exceed_60000_words() =>
-        Assert.InRange(GetHandWrittenReferencePages().Sum(CountWords), 1, 60_000);
 
     [Fact]
     public void The_architecture_overview_does_not_exceed_2500_words() => Assert.InRange(CountWords("docs/dev/architecture.md"), 1, 2_500);

@@ -60,7 +60,7 @@ public sealed class AlertJournalFailureTests : AlertsActorTestBase
         var channel = new FakeChannel();
         var kit = Start(channel);
         kit.RegisterNode();
-        kit.Ask<OperatorDone>(new SetSilence { Rule = "none", ForMs = 1 }); // Ensures that the table exists.
+        kit.AwaitRecovery();
         using (var lockingConnection = OpenConnection())
         {
             using var transaction = lockingConnection.BeginTransaction(deferred: false);

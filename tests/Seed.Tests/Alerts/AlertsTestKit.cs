@@ -26,6 +26,7 @@ internal sealed class AlertsTestKit : AkkaTestKit
     public AlertsTestKit(string folder)
         : base(TestJournal.CreateSetup(folder))
     {
+        TestJournal.Prepare(Sys);
         NotificationProbe = CreateTestProbe();
         FleetProbe = CreateTestProbe();
         ReportProbe = CreateTestProbe();

@@ -155,6 +155,7 @@ public sealed class ChecksActorTests : DataFolderTestBase
         public ActorHarness(string folder)
             : base(TestJournal.CreateSetup(folder))
         {
+            TestJournal.Prepare(Sys);
             (Nodes, Alerts) = (CreateTestProbe(), CreateTestProbe());
             var membership = CreateTestProbe();
             var file = new ChecksFile(Path.Combine(folder, "checks.conf"), _ => null, StaticConfigSource.Empty);

@@ -175,11 +175,9 @@ public sealed class MembershipActorTests : IDisposable
     public async Task Raises_a_warning_and_refuses_queries_when_the_journal_is_corrupt()
     {
         Directory.CreateDirectory(_directory);
-        await File.WriteAllTextAsync(
-            Path.Combine(_directory, "journal.db"), string.Concat(Enumerable.Repeat("this is not a database\n", 500)));
+        TestJournal.Execute(Path.Combine(_directory, "journal.db"), "CREATE TABLE snapshot(unexpected_column TEXT)");
         var harness = Start();
 
-        // Akka.NET can retry for up to 30 seconds before it reports the failure.
         var error = await harness.StartupResult.Task.WaitAsync(TimeSpan.FromSeconds(60));
         Assert.NotEmpty(error!);
         Assert.Contains(error!, harness.Fleet.FishForMessage<WarningRaised>(_ => true).Text, StringComparison.Ordinal);

@@ -15,6 +15,7 @@ internal sealed class MembershipHarness : AkkaTestKit
         string directory, int snapshotEvery = 1_000, int maxPendingEvents = 10_000, long overdueMs = 600, TimeProvider? time = null)
         : base(TestJournal.CreateSetup(directory))
     {
+        TestJournal.Prepare(Sys);
         Nodes = CreateTestProbe();
         Fleet = CreateTestProbe();
         ICanTell nodes = Nodes.Ref;

@@ -48,6 +48,7 @@ internal sealed class NodeRegistryHarness : IDisposable
     {
         _kit = new AkkaTestKit(
             _postgres is null ? TestJournal.CreateSetup(_directory) : TestJournal.CreateSetup("PostgreSQL.15", _postgres.ConnectionString));
+        TestJournal.Prepare(_kit.Sys);
         Membership = _kit.CreateTestProbe("membership");
         Fleet = _kit.CreateTestProbe("fleet");
         Agent = _kit.CreateTestProbe("agent");

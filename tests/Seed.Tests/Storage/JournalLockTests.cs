@@ -20,8 +20,6 @@ public sealed class JournalLockTests : IDisposable
     public async Task Recovery_succeeds_while_another_connection_holds_the_write_lock()
     {
         using var system = Start(out var database);
-
-        // The first recovery creates the tables.
         Assert.Equal("read", await RecoverAsync(system, "a"));
         using (var writer = database.Open())
         {
@@ -52,11 +50,11 @@ public sealed class JournalLockTests : IDisposable
     private ActorSystem Start(out HistoryDatabase database)
     {
         _folder.CreateSubdirectory(_folder.SeedDirectory);
-        database = HistoryDatabase.CreateSqlite($"Data Source={_folder.SeedDatabaseFile};Pooling=false");
-        database.ValidateAndInitialize(_ => { });
         var settings = SettingsLoader.Load(new Dictionary<string, string>(), HoconObject.Empty);
         var config = ConfigurationFactory.ParseString("akka.actor.provider = local").WithFallback(AkkaConfig.ForSeed(settings, _folder));
-        return ActorSystem.Create("journal-lock", ActorSystemFactory.CreateSetup(config));
+        var system = ActorSystem.Create("journal-lock", ActorSystemFactory.CreateSetup(config));
+        database = TestJournal.Prepare(system);
+        return system;
     }
 
     private static Task<string> RecoverAsync(ActorSystem system, string id)

@@ -1,4 +1,3 @@
-using ClusterMonitor.Seed.Storage;
 
 namespace ClusterMonitor.Seed.Tests.Storage;
 
@@ -19,7 +18,6 @@ public sealed class LegacyJournalTests : DataFolderTestBase
         var file = Path.Combine(Folder.Path, "journal.db");
         File.Copy(GetFixturePath(writtenBy + ".db"), file);
         var connection = $"Data Source={file};Pooling=false";
-        HistoryDatabase.CreateSqlite(connection).ValidateAndInitialize(_ => { });
         await AssertRecoversAndAppendsAsync("SQLite.MS", connection);
     }
 
@@ -30,7 +28,6 @@ public sealed class LegacyJournalTests : DataFolderTestBase
         {
             using var schema = new PostgresSchema();
             schema.Execute(await File.ReadAllTextAsync(GetFixturePath(writtenBy + ".sql")));
-            HistoryDatabase.CreatePostgres(schema.ConnectionString).ValidateAndInitialize(_ => { });
             await AssertRecoversAndAppendsAsync("PostgreSQL.15", schema.ConnectionString);
         }
     }
@@ -44,6 +41,7 @@ public sealed class LegacyJournalTests : DataFolderTestBase
         foreach (var (expectedWithSnapshot, expectedAfterDelete) in new[] { ("[a b c] d ü = 5", "= 2"), ("[a b c] d ü on = 6", "on = 3") })
         {
             using var system = ActorSystem.Create("old-journal", setup);
+            TestJournal.Prepare(system);
             Assert.Equal(expectedWithSnapshot, await RecoverAndAppendAsync(system, "speaker"));
 
             // Sequence numbers are never reused, even after all events are deleted.
