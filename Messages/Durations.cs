@@ -5,19 +5,21 @@ namespace ClusterMonitor.Messages;
 /// <summary>Formats durations for display, using the two largest units.</summary>
 public static class Durations
 {
+    private const long MaxMs = long.MaxValue / TimeSpan.TicksPerMillisecond;
+
     /// <summary>
     /// Formats a duration for messages, for example <c>2.7s</c>, <c>48s</c>, <c>2m 05s</c>, <c>3h 12m</c> or <c>17d 4h</c>. Durations under
     /// ten seconds include tenths. The second unit is omitted if it is zero, as in <c>2h</c>.
     /// </summary>
     public static string Say(long ms)
     {
-        if (Math.Abs(ms) < 10_000)
+        if (ms is > -10_000 and < 10_000)
         {
             return (ms / 1000.0).ToString("0.0", CultureInfo.InvariantCulture) + "s";
         }
 
         Span<char> buffer = stackalloc char[Quantity.BufferSize];
-        var text = Write(TimeSpan.FromMilliseconds(ms), buffer).ToString();
+        var text = Write(TimeSpan.FromMilliseconds(Math.Clamp(ms, 0, MaxMs)), buffer).ToString();
         return text.Split(' ') is [var largest, "00s" or "00m" or "0h"] ? largest : text;
     }
 

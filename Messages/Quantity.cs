@@ -13,6 +13,11 @@ public static class Quantity
     /// <summary>The unit that formats a flag as 0 or 1, and its mean as a fraction. In UCUM, an empty annotation equals 1.</summary>
     public const string FlagUnit = "{}";
 
+    /// <summary>Larger numbers are written with an exponent, so that they fit into the buffer.</summary>
+    private const double MaxPlainNumber = 1e15;
+
+    private const string ExponentFormat = "0.00e0";
+
     private static readonly string[] DecimalUnits = ["B", "kB", "MB", "GB", "TB", "PB", "EB"];
     private static readonly string[] BinaryUnits = ["B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"];
 
@@ -49,13 +54,13 @@ public static class Quantity
         }
 
         var unit = 0;
-        while (value >= 999.5 && unit < units.Length - 1)
+        while (Math.Abs(value) >= 999.5 && unit < units.Length - 1)
         {
             value /= 1000;
             unit++;
         }
 
-        var written = WriteNumber(value, value < 9.95 ? "0.#" : "0", buffer);
+        var written = WriteNumber(value, Math.Abs(value) < 9.95 ? "0.#" : "0", buffer);
         return unit == 0 ? buffer[..written] : AppendSuffix(units[unit], written, buffer);
     }
 
@@ -84,13 +89,20 @@ public static class Quantity
             return "?";
         }
 
+        if (double.IsInfinity(value))
+        {
+            return FormatInfinity(value);
+        }
+
+        var sign = value <= -0.5 ? "-" : "";
         Span<char> buffer = stackalloc char[BufferSize];
         return unit switch
         {
             "1" => FormatNumber(value * 100, "0.#") + "%",
-            "By" => Size(value, buffer).ToString(),
-            "By/s" => Rate(value, buffer).ToString() + "/s",
-            "s" => Math.Abs(value) < 1 ? FormatNumber(value * 1000, "0") + "ms" : Durations.Say((long)(value * 1000)),
+            "By" => sign + Size(value, buffer).ToString(),
+            "By/s" => sign + Rate(value, buffer).ToString() + "/s",
+            "s" when Math.Abs(value) < 1 => FormatNumber(value * 1000, "0") + "ms",
+            "s" when Math.Abs(value) < TimeSpan.MaxValue.TotalSeconds => sign + Durations.Say((long)(Math.Abs(value) * 1000)),
             "Cel" => FormatNumber(value, "0.#") + " °C",
             "" => FormatNumber(value),
             ['{', .. var noun, '}'] => $"{FormatNumber(value)} {Pluralize(noun, value)}".TrimEnd(),
@@ -105,7 +117,13 @@ public static class Quantity
 
     private static string FormatNumber(double value) => FormatNumber(value, Math.Abs(value) >= 100 ? "0" : "0.##");
 
-    private static string FormatNumber(double value, string format) => value.ToString(format, CultureInfo.InvariantCulture);
+    private static string FormatNumber(double value, string format)
+    {
+        Span<char> buffer = stackalloc char[BufferSize];
+        return buffer[..WriteNumber(value, format, buffer)].ToString();
+    }
+
+    private static string FormatInfinity(double value) => value > 0 ? "+Inf" : "-Inf";
 
     private static string Pluralize(string noun, double value) => noun switch
     {
@@ -120,6 +138,11 @@ public static class Quantity
         if (double.IsNaN(value))
         {
             return "-";
+        }
+
+        if (double.IsInfinity(value))
+        {
+            return FormatInfinity(value);
         }
 
         var unit = 0;
@@ -144,13 +167,16 @@ public static class Quantity
             < 9.995 => "F2",
             < 99.95 => "F1",
             < 1e9 => "F0",
-            _ => "0.00e0",
+            _ => ExponentFormat,
         },
         buffer);
 
     // Avoid string interpolation, which boxes each value until the JIT optimizes it. A large screen formats thousands of values per second.
-    private static int WriteNumber(double value, ReadOnlySpan<char> format, Span<char> buffer) =>
-        value.TryFormat(buffer, out var written, format, CultureInfo.InvariantCulture) ? written : 0;
+    private static int WriteNumber(double value, ReadOnlySpan<char> format, Span<char> buffer)
+    {
+        var effectiveFormat = Math.Abs(value) < MaxPlainNumber ? format : ExponentFormat;
+        return value.TryFormat(buffer, out var written, effectiveFormat, CultureInfo.InvariantCulture) ? written : 0;
+    }
 
     private static ReadOnlySpan<char> AppendSuffix(char suffix, int length, Span<char> buffer)
     {

@@ -38,10 +38,10 @@ internal readonly struct MetricChangeDto(MetricChange change)
     public SortedList<string, string> Attributes => Json.ToSortedMap(change.Selector.Attributes);
     public string Unit => change.Unit;
     public string Text => change.Text;
-    public double Value => change.Value;
-    public double UsualLow => change.UsualLow;
-    public double UsualHigh => change.UsualHigh;
-    public double Score => change.Score;
+    public double? Value => Json.FiniteOrNull(change.Value);
+    public double? UsualLow => Json.FiniteOrNull(change.UsualLow);
+    public double? UsualHigh => Json.FiniteOrNull(change.UsualHigh);
+    public double? Score => Json.FiniteOrNull(change.Score);
     public DateTimeOffset? ChartFrom => Json.ToTimestamp(change.ChartFromMs);
     public long ChartStepSeconds => change.ChartStepMs / 1000;
     public IEnumerable<double?> Chart => change.Chart.Select(Json.FiniteOrNull);

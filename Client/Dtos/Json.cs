@@ -4,6 +4,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using ClusterMonitor.Client.Formatting;
 
 namespace ClusterMonitor.Client.Dtos;
 
@@ -31,7 +32,7 @@ internal static class Json
     }
 
     /// <summary>Converts Unix time in milliseconds to a timestamp. Returns null for 0, which means that the time is not set.</summary>
-    public static DateTimeOffset? ToTimestamp(long unixMs) => unixMs > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(unixMs) : null;
+    public static DateTimeOffset? ToTimestamp(long unixMs) => unixMs > 0 ? TimestampFormat.ToDateTimeOffset(unixMs) : null;
 
     /// <summary>Returns null for NaN and infinity, which JSON cannot represent.</summary>
     public static double? FiniteOrNull(double value) => double.IsFinite(value) ? value : null;

@@ -42,7 +42,7 @@ internal sealed class Clock(TimeProvider time)
     /// <summary>Formats a timestamp as <c>18:02:07</c>, or as <c>18:02:07 UTC+1</c> if <see cref="ShowTimeZone"/> is set.</summary>
     public ReadOnlySpan<char> FormatTimeWithZone(long timeMs, Span<char> buffer) => Format(
         timeMs,
-        (ShowTimeZone, time.LocalTimeZone.GetUtcOffset(DateTimeOffset.FromUnixTimeMilliseconds(timeMs))) switch
+        (ShowTimeZone, time.LocalTimeZone.GetUtcOffset(TimestampFormat.ToDateTimeOffset(timeMs))) switch
         {
             (false, _) => "HH:mm:ss",
             (_, { Ticks: 0 }) => "HH:mm:ss 'UTC'",
@@ -81,7 +81,7 @@ internal sealed class Clock(TimeProvider time)
     private bool IsToday(long timeMs) => ToLocalTime(timeMs).Date == ToLocalTime(SeedNowMs).Date;
 
     private DateTimeOffset ToLocalTime(long timeMs) =>
-        TimeZoneInfo.ConvertTime(DateTimeOffset.FromUnixTimeMilliseconds(timeMs), time.LocalTimeZone);
+        TimeZoneInfo.ConvertTime(TimestampFormat.ToDateTimeOffset(timeMs), time.LocalTimeZone);
 
     private bool IsRecent(long timeMs) => Math.Abs(SeedNowMs - timeMs) < 20 * 3_600_000L;
 

@@ -21,7 +21,7 @@ internal static class PanelUnits
 
     public static string Format(double value, string unit)
     {
-        const double MaxDurationSeconds = 1e12;
+        const double MaxDurationSeconds = 1e11;
         if (!double.IsFinite(value))
         {
             return double.IsNaN(value) ? "-" : value > 0 ? "+Inf" : "-Inf";
