@@ -7,7 +7,17 @@ internal sealed record ConfigKindDto(string Name, bool Writable);
 
 /// <param name="State"><c>ok</c>, <c>waiting</c> or <c>no-data</c>.</param>
 /// <param name="Warning">The reason why a custom rule matches no series.</param>
-internal sealed record RuleStatusDto(string State, int Series, string? Warning, bool Unused);
+/// <param name="Error">The reason why the rule cannot be evaluated.</param>
+internal sealed record RuleStatusDto(string State, int Series, string? Warning, bool Unused, DateTimeOffset? LastEvaluated, string? Error)
+{
+    public static RuleStatusDto From(RuleStatus status) => new(
+        status.State,
+        status.Series,
+        Json.NullIfEmpty(status.Warning),
+        status.Unused,
+        Json.ToTimestamp(status.EvaluatedMs),
+        Json.NullIfEmpty(status.Error));
+}
 
 /// <param name="Matched">The number of nodes that match the selector.</param>
 /// <param name="Scraping">The number of nodes whose last scrape succeeded.</param>
@@ -53,9 +63,7 @@ internal sealed record ConfigItemDto(
         Scrape = item.ScrapeStatus is { } scrape
             ? new ScrapeStatusDto(scrape.State, scrape.Matched, scrape.Scraping, scrape.Messages)
             : null,
-        Status = item.RuleStatus is { } status
-            ? new RuleStatusDto(status.State, status.Series, Json.NullIfEmpty(status.Warning), status.Unused)
-            : null,
+        Status = item.RuleStatus is { } status ? RuleStatusDto.From(status) : null,
     };
 
     public static string GetSourceName(ConfigItemSource source) => source switch

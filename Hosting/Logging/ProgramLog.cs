@@ -4,17 +4,17 @@ namespace ClusterMonitor.Hosting.Logging;
 public sealed class ProgramLog : IDisposable
 {
     /// <summary>
-    /// The period for which duplicate journal plugin errors are suppressed. The plugin retries every second while the database is
-    /// unavailable.
+    /// The period for which duplicate stack traces and journal plugin errors are suppressed. The plugin retries every second while the
+    /// database is unavailable.
     /// </summary>
-    private static readonly TimeSpan JournalErrorSuppressionPeriod = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan SuppressionPeriod = TimeSpan.FromMinutes(10);
 
     private readonly TextWriter _writer;
     private readonly bool _ownsWriter;
     private readonly TimeProvider _time;
     private readonly LogLevel _minLevel;
     private readonly object _lock = new();
-    private readonly Dictionary<string, DateTime> _journalErrorTimes = [];
+    private readonly Dictionary<string, DateTime> _lastLoggedTimes = [];
 
     private ProgramLog(TextWriter writer, bool ownsWriter, TimeProvider time, MonitorSettings settings)
     {
@@ -61,18 +61,17 @@ public sealed class ProgramLog : IDisposable
 
     internal void Write(LogEvent entry)
     {
-        var text = entry.Message?.ToString() ?? "";
-        if (entry.Cause is { } cause)
+        var source = LogFormatter.ShortenSource(entry.LogSource);
+        var message = entry.Message?.ToString() ?? "";
+        var text = entry.Cause is null ? message : $"{message}: {entry.Cause.GetType().Name}: {entry.Cause.Message}";
+        var isRepeated = source.StartsWith("system/akka.persistence.", StringComparison.Ordinal) && IsRepeated(text, entry.Timestamp);
+        var level = isRepeated ? LogLevel.DebugLevel : GetEffectiveLevel(entry);
+        if (entry.Cause is { } cause && ShouldIncludeStackTrace(cause, level, entry.Timestamp))
         {
-            // Include the stack trace only at the debug level.
-            text += _minLevel == LogLevel.DebugLevel ? $": {cause}" : $": {cause.GetType().Name}: {cause.Message}";
+            text = $"{message}: {cause}";
         }
 
-        var source = LogFormatter.ShortenSource(entry.LogSource);
-        var isRepeated = source.StartsWith("system/akka.persistence.", StringComparison.Ordinal) && IsRepeated(text, entry.Timestamp);
-        Write(new DateTimeOffset(entry.Timestamp.ToUniversalTime()), isRepeated
-            ? LogLevel.DebugLevel
-            : GetEffectiveLevel(entry), source, text);
+        Write(new DateTimeOffset(entry.Timestamp.ToUniversalTime()), level, source, text);
     }
 
     /// <summary>
@@ -104,21 +103,32 @@ public sealed class ProgramLog : IDisposable
     private static bool IsUnreachableMemberWarning(LogEvent entry) =>
         entry is Warning { Message: LogMessage message } && message.Format.Contains("as UNREACHABLE", StringComparison.Ordinal);
 
+    private bool ShouldIncludeStackTrace(Exception cause, LogLevel level, DateTime now)
+    {
+        if (_minLevel == LogLevel.DebugLevel)
+        {
+            return true;
+        }
+
+        return level == LogLevel.ErrorLevel && (cause.GetBaseException().StackTrace ?? cause.StackTrace) is { } stackTrace
+            && !IsRepeated(stackTrace, now);
+    }
+
     private bool IsRepeated(string text, DateTime now)
     {
         lock (_lock)
         {
-            if (_journalErrorTimes.TryGetValue(text, out var lastLogged) && now - lastLogged < JournalErrorSuppressionPeriod)
+            if (_lastLoggedTimes.TryGetValue(text, out var lastLogged) && now - lastLogged < SuppressionPeriod)
             {
                 return true;
             }
 
-            if (_journalErrorTimes.Count >= 100)
+            if (_lastLoggedTimes.Count >= 100)
             {
-                _journalErrorTimes.Clear();
+                _lastLoggedTimes.Clear();
             }
 
-            _journalErrorTimes[text] = now;
+            _lastLoggedTimes[text] = now;
             return false;
         }
     }

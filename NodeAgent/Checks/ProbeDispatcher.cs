@@ -9,6 +9,7 @@ internal sealed class ProbeDispatcher
     public const int TaskVersion = 3;
 
     private readonly TimeProvider _timeProvider;
+    private readonly FailureLog _failureLog;
 
     // Probers are created lazily so that .NET loads the code for a check type only when it is first used.
     private readonly Dictionary<CheckKind, Lazy<IProber>> _probers;
@@ -19,10 +20,12 @@ internal sealed class ProbeDispatcher
         TrustedRootStore trustedRoots,
         IMachine machine,
         TimeProvider timeProvider,
+        FailureLog failureLog,
         TcpConnector? connector = null,
         string rdapBootstrapUrl = RdapClient.IanaBootstrapUrl)
     {
         _timeProvider = timeProvider;
+        _failureLog = failureLog;
         if (permissions.Egress is not { } egressPolicy)
         {
             var disabledProber = new Lazy<IProber>(
@@ -74,6 +77,7 @@ internal sealed class ProbeDispatcher
             // The target can trigger arbitrary exceptions, so all of them are reported as check results.
             (result.Outcome, result.Reason) = ClassifyException(e, context, timeoutSource.IsCancellationRequested);
             result.Inconclusive = e is CheckException { IsInconclusive: true };
+            _failureLog.ReportIfUnexpected($"check {task.Check}", e);
         }
 
         if (result.Outcome != CheckOutcome.NotDone && result.Phases.AllUs == 0)

@@ -211,7 +211,8 @@ internal static class AgentCommand
             SystemHostResolver.CreateDefault(),
             trustedRoots,
             machine,
-            timeProvider);
+            timeProvider,
+            new FailureLog(log));
         var checks = new AgentCheckRunner(
             prober.ProbeAsync, timeProvider, identity.NodeId.Aggregate(0, (sum, c) => ((sum * 31) + c) % 1000));
         var customMetrics = CreateCustomMetricsCollector(options.Settings, machine, timeProvider, hasSocket: true);

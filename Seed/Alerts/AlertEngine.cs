@@ -24,6 +24,7 @@ internal sealed class AlertEngine
     private readonly Dictionary<string, long> _bootTimes = new(StringComparer.Ordinal);
     private readonly LagTracker _lag = new();
     private readonly string _localNodeName;
+    private readonly FailureLog _failureLog;
     private NotificationPlanner _planner = null!;
     private InhibitionExtender _inhibitions = null!;
     private bool _hasChanges;
@@ -31,9 +32,10 @@ internal sealed class AlertEngine
     private long _nextTimerCheckpointMs;
 
     /// <param name="localNodeName">The name of the node on the seed's host, or empty if there is none.</param>
-    public AlertEngine(AlertsState state, string localNodeName, ClockReading now)
+    public AlertEngine(AlertsState state, string localNodeName, ClockReading now, FailureLog failureLog)
     {
         _localNodeName = localNodeName;
+        _failureLog = failureLog;
         Resume(state, now);
     }
 
@@ -62,7 +64,8 @@ internal sealed class AlertEngine
         State = state;
         Lifecycle = new AlertLifecycle(state);
         _planner = new NotificationPlanner(state, Lifecycle);
-        Evaluator = new RuleEvaluator(key => state.Find(key) is { } open ? open.State != AlertState.Unknown : null, _localNodeName);
+        Evaluator = new RuleEvaluator(
+            key => state.Find(key) is { } open ? open.State != AlertState.Unknown : null, _localNodeName, _failureLog);
         _inhibitions = new InhibitionExtender(state, alert => Evaluator.GetRenderer(AlertsState.GetKey(alert))?.RecoveryStartMs);
         Evaluator.RestoredTimers.Load(state.PendingTimers.GetElapsedMs(now.WallMs), now);
         Evaluator.SetRules(rules, now);
@@ -236,6 +239,7 @@ internal sealed class AlertEngine
     public void Sweep(ClockReading now)
     {
         _hasChanges |= Evaluator.HasActiveMaintenance;
+        Evaluator.CheckRuleHealth(now);
         Evaluator.RemoveStaleInstances(now);
         _inhibitions.RemoveResolvedAlerts();
         foreach (var alert in State.OpenAlerts.Values.Where(a => a.Rule != Rule.ReceiverFailureRuleName).ToList())

@@ -39,7 +39,7 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
     {
         _settings = settings;
         _dependencies = dependencies;
-        _engine = new AlertEngine(State, settings.LocalNodeName, Now);
+        _engine = new AlertEngine(State, settings.LocalNodeName, Now, new FailureLog(_log));
         _publisher = new AlertPublisher(_engine, settings.SeedIncarnation, dependencies, this);
         _peers = new AlertPeers(Context, dependencies.Peers, settings.RequiresLeaderElection);
         _notifications = new NotificationDispatcher(_engine, settings, dependencies, Self);

@@ -20,7 +20,10 @@ internal static class RuleStatusReader
         var coverage = new RuleCoverage(evaluator.Nodes, evaluator.QueryRules);
         if (query.Drafts.Count == 0)
         {
-            return coverage.GetStatus(evaluator.Rules.Rules);
+            var statuses = coverage.GetStatus(evaluator.Rules.Rules);
+            AddEvaluationTimes(statuses, evaluator);
+            AddErrors(statuses, evaluator);
+            return statuses;
         }
 
         try
@@ -45,4 +48,48 @@ internal static class RuleStatusReader
 
     public static IEnumerable<string> GetWarnings(RuleStatusList response) =>
         response.Rules.Values.Select(status => status.Warning).Where(warning => warning.Length > 0).Order(StringComparer.Ordinal);
+
+    private static void AddEvaluationTimes(RuleStatusList statuses, RuleEvaluator evaluator)
+    {
+        foreach (var source in evaluator.Nodes.SelectMany(node => new[] { node.AgentMetricsEvaluator, node.DerivedMetricsEvaluator }))
+        {
+            foreach (var instance in source.ActiveInstances)
+            {
+                var status = statuses.Rules[instance.State.Key.Rule];
+                status.EvaluatedMs = Math.Max(status.EvaluatedMs, source.EvaluatedMs);
+            }
+        }
+
+        foreach (var (name, status) in statuses.Rules)
+        {
+            if (evaluator.QueryRules.Find(name) is { } query)
+            {
+                status.EvaluatedMs = query.Progress.EvaluatedMs;
+            }
+            else if (status is { State: "ok", EvaluatedMs: 0 })
+            {
+                // Rules without series, such as state rules, are evaluated on every change, so they are current as of the last tick.
+                status.EvaluatedMs = evaluator.Health.LastTick.WallMs;
+            }
+        }
+    }
+
+    private static void AddErrors(RuleStatusList statuses, RuleEvaluator evaluator)
+    {
+        foreach (var (name, status) in statuses.Rules)
+        {
+            var failure = evaluator.Health.Find(name);
+            if ((failure?.Error ?? evaluator.QueryRules.GetError(name)) is not { } error)
+            {
+                continue;
+            }
+
+            // Clients that do not know the error field still show the state and the warning.
+            var path = evaluator.QueryRules.Find(name) is null ? HoconPath.Render([name]) : HoconPath.Render([name, "query"]);
+            status.Error = error;
+            status.State = "no-data";
+            status.Warning = $"rules.{path}: cannot be evaluated: {error}";
+            status.EvaluatedMs = Math.Min(status.EvaluatedMs, failure?.SinceMs ?? long.MaxValue);
+        }
+    }
 }

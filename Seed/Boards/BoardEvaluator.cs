@@ -4,7 +4,8 @@ namespace ClusterMonitor.Seed.Boards;
 
 /// <summary>Resolves the variables of a board and runs the queries of its panels. Instances are thread-safe.</summary>
 /// <param name="send">Runs a query. A failure is returned as the error of the result.</param>
-internal sealed class BoardEvaluator(Func<PromQLRequest, Task<PromQLResult>> send, LateSampleSignal lateSamples, TimeProvider time)
+internal sealed class BoardEvaluator(
+    Func<PromQLRequest, Task<PromQLResult>> send, LateSampleSignal lateSamples, TimeProvider time, FailureLog failureLog)
 {
     private const int MaxPoints = 500;
     private const int MaxOptions = 10_000;
@@ -169,9 +170,22 @@ internal sealed class BoardEvaluator(Func<PromQLRequest, Task<PromQLResult>> sen
         return (new QueryRange(startMs, endMs, stepMs), Math.Clamp(stepMs / 3000, 1, 30) * 1000);
     }
 
+    private async Task<PanelData?> EvaluatePanelAsync(
+        PanelDefinition panel, QueryTemplate template, QueryRange range, QueryBatch batch, long refreshMs)
+    {
+        try
+        {
+            return await LoadPanelAsync(panel, template, range, batch, refreshMs).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is not (UserError or AskTimeoutException))
+        {
+            return new PanelData { Error = failureLog.Report($"panel {panel.Title}", e) };
+        }
+    }
+
     /// <summary>Adds the queries of a panel to the batch, unless another viewer has already requested them.</summary>
     /// <returns>The data, or null if a slow query has no result yet.</returns>
-    private Task<PanelData?> EvaluatePanelAsync(
+    private Task<PanelData?> LoadPanelAsync(
         PanelDefinition panel, QueryTemplate template, QueryRange range, QueryBatch batch, long refreshMs)
     {
         List<string> expressions;

@@ -20,6 +20,7 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
     private readonly PushMonitor? _pushes;
     private readonly LongPollSubscribers<ChecksFrame> _subscribers;
     private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly FailureLog _failureLog = new(Context.GetLogger());
     private readonly int _maxFrameBytes = Context.System.Settings.Config.GetInt(LinkSettings.Section + ".maximum-frame-size", 4 << 20);
     private AgentMesh? _mesh;
     private ChecksEngine _engine;
@@ -38,7 +39,7 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
         _dependencies = dependencies;
         _mesh = settings.IsMeshEnabled() ? new AgentMesh(settings.SeedName) : null;
         _engine = CreateEngine();
-        _pushes = dependencies.Store is { } store ? new PushMonitor(store, settings.RequiresLeaderElection ? null : true) : null;
+        _pushes = dependencies.Store is { } store ? new PushMonitor(store, settings.RequiresLeaderElection ? null : true, _failureLog) : null;
         _subscribers = new LongPollSubscribers<ChecksFrame>(settings.SeedIncarnation, version => CreateFrame(version, after: ""), this);
         AwaitRecovery(HandleDuringRecovery);
     }
@@ -69,7 +70,7 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
         Timers.StartPeriodicTimer(TimerEvent.RecordLiveness, TimerEvent.RecordLiveness, _settings.LivenessInterval);
     }
 
-    private ChecksEngine CreateEngine() => new(State, _settings.SeedName, _settings.LocalNodeName, _mesh);
+    private ChecksEngine CreateEngine() => new(State, _settings.SeedName, _settings.LocalNodeName, _failureLog, _mesh);
 
     /// <summary>
     /// Rejects queries while the journal is being recovered. Updates are dropped because agents and the membership actor resend them.

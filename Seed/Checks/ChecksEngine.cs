@@ -12,7 +12,7 @@ namespace ClusterMonitor.Seed.Checks;
 /// <param name="seedName">The observer name recorded in the evidence.</param>
 /// <param name="localNodeName">The name of the node on the seed's host, or empty if there is none.</param>
 /// <param name="mesh">The latency mesh, or null if the mesh is disabled.</param>
-internal sealed class ChecksEngine(ChecksState state, string seedName, string localNodeName, AgentMesh? mesh = null)
+internal sealed class ChecksEngine(ChecksState state, string seedName, string localNodeName, FailureLog failureLog, AgentMesh? mesh = null)
 {
     /// <summary>
     /// Limits how often the mesh is recomputed, because each update iterates over all agents. With 5,000 agents, the mesh is updated at
@@ -143,27 +143,13 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
                 continue;
             }
 
-            if (service.LocationStates.Find(v => v.Location.NodeId == report.NodeId) is not { } locationState)
+            try
             {
-                _needsReassignment |= result.Outcome != CheckOutcome.NotDone && _locations.ClearRejection(service.Check, report.NodeId);
+                RecordResult(service, report.NodeId, result, now);
             }
-            else if (locationState.RecordResult(result, service.Check, now))
+            catch (Exception e)
             {
-                if (locationState.Status == PlaceSays.NotDone && !result.Inconclusive)
-                {
-                    ExcludeLocation(service, locationState, now);
-                }
-                else if (!result.Inconclusive && !service.IsInMaintenance(now.WallMs) && _locations.AgentCountIfAllUnavailable == 0)
-                {
-                    locationState.CountLastResult(service.Check, service.History.State == AvailabilityState.AvailabilityUp);
-                }
-
-                if (result is { Outcome: CheckOutcome.Good, Device: { } reading } && report.NodeId == service.PollerId)
-                {
-                    RecordReading(service, reading, result.TimeMs, now);
-                }
-
-                _needsReassignment |= service.NeedsPollerFailover;
+                service.Error = failureLog.Report($"check {service.Check.Name}", e);
                 Refresh(service, now);
             }
         }
@@ -315,6 +301,34 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
     private static ulong ComputeHash(IReadOnlyList<Check> checks) =>
         StableHash.Compute(string.Join('\n', checks.Select(c => $"{c.Name} {c.Task.Revision}")));
 
+    private void RecordResult(MonitoredService service, string nodeId, CheckResult result, ClockReading now)
+    {
+        if (service.LocationStates.Find(v => v.Location.NodeId == nodeId) is not { } locationState)
+        {
+            _needsReassignment |= result.Outcome != CheckOutcome.NotDone && _locations.ClearRejection(service.Check, nodeId);
+        }
+        else if (locationState.RecordResult(result, service.Check, now))
+        {
+            if (locationState.Status == PlaceSays.NotDone && !result.Inconclusive)
+            {
+                ExcludeLocation(service, locationState, now);
+            }
+            else if (!result.Inconclusive && !service.IsInMaintenance(now.WallMs) && _locations.AgentCountIfAllUnavailable == 0)
+            {
+                locationState.CountLastResult(service.Check, service.History.State == AvailabilityState.AvailabilityUp);
+            }
+
+            if (result is { Outcome: CheckOutcome.Good, Device: { } reading } && nodeId == service.PollerId)
+            {
+                RecordReading(service, reading, result.TimeMs, now);
+            }
+
+            _needsReassignment |= service.NeedsPollerFailover;
+            service.Error = null;
+            Refresh(service, now);
+        }
+    }
+
     private void RecordReading(MonitoredService service, DeviceReading reading, long startMs, ClockReading now)
     {
         var name = service.Check.Name;
@@ -401,6 +415,42 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
     }
 
     private void Evaluate(MonitoredService service, ClockReading now)
+    {
+        if (service.Error is { } error)
+        {
+            MarkFailed(service, error, now);
+            return;
+        }
+
+        try
+        {
+            EvaluateQuorum(service, now);
+        }
+        catch (Exception e)
+        {
+            MarkFailed(service, failureLog.Report($"check {service.Check.Name}", e), now);
+        }
+    }
+
+    /// <summary>The check is not being monitored, so it raises the same alert as a check that no agent can run.</summary>
+    private void MarkFailed(MonitoredService service, string error, ClockReading now)
+    {
+        if (service.History.State != AvailabilityState.AvailabilityUnknown)
+        {
+            RecordTransition(service.Check.Name, AvailabilityState.AvailabilityUnknown, error, "", now.WallMs);
+        }
+        else if (service.Reason == error)
+        {
+            return;
+        }
+
+        service.Reason = error;
+        service.IsUnassigned = true;
+        _changedServices.Add(service);
+        IncrementVersion(service);
+    }
+
+    private void EvaluateQuorum(MonitoredService service, ClockReading now)
     {
         var flapping = QuorumResult.GetFlappingWarning(service);
         var slow = QuorumResult.GetSlowWarning(service);

@@ -21,12 +21,12 @@ internal sealed class BoardRequestHandler
     private readonly ApplicationBoardService _applications;
     private readonly MetricExplorer _explorer;
 
-    public BoardRequestHandler(ConfigService service, LateSampleSignal lateSamples, ICanTell router, TimeProvider time)
+    public BoardRequestHandler(ConfigService service, LateSampleSignal lateSamples, ICanTell router, TimeProvider time, FailureLog log)
     {
         _service = service;
         _time = time;
         QuerySender = new BoardQuerySender(router);
-        _evaluator = new BoardEvaluator(QuerySender.SendAsync, lateSamples, time);
+        _evaluator = new BoardEvaluator(QuerySender.SendAsync, lateSamples, time, log);
         _applications = new ApplicationBoardService(QuerySender.SendAsync, time);
         _explorer = new MetricExplorer(_evaluator, QuerySender.SendAsync, time);
     }

@@ -20,6 +20,9 @@ internal sealed record DeliveryResult(DeliveryOutcome Outcome, string Reason)
     /// </summary>
     public bool IsConfigError { get; init; }
 
+    /// <summary>The exception that the channel threw, if any. Its message can contain secrets.</summary>
+    public Exception? Exception { get; init; }
+
     public static DeliveryResult Delivered(string details = "") => new(DeliveryOutcome.Delivered, details);
 
     /// <summary>Creates a result for a recoverable failure, such as a timeout, an overloaded server or a configuration error.</summary>

@@ -47,7 +47,7 @@ internal sealed record Receiver(string Name, string Definition, IChannel Channel
         catch (Exception e)
         {
             // Catch all exceptions, so that an unexpected error causes a retry instead of a lost notification.
-            delivery = DeliveryResult.Retry(GetErrorMessage(e));
+            delivery = DeliveryResult.Retry(GetErrorMessage(e)) with { Exception = e };
         }
 
         var reason = (IsRestricted ? delivery.RedactedReason : null) ?? delivery.Reason;

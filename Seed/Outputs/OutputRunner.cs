@@ -58,6 +58,7 @@ internal sealed class OutputRunner
     private readonly Lock _lock = new();
     private readonly Output _output;
     private readonly OutputDependencies _dependencies;
+    private readonly FailureLog _failureLog;
     private string _error = "";
     private long _errorChangedMs;
     private int _failureCount;
@@ -70,6 +71,7 @@ internal sealed class OutputRunner
     {
         _output = output;
         _dependencies = dependencies;
+        _failureLog = new FailureLog(text => dependencies.Logger.LogError("{Error}", text));
         var savedProgress = takeoverMs is { } sinceMs
             ? OutputProgress.StartingAt(sinceMs) with { IsTakeover = true }
             : dependencies.CheckpointStore.Read().Outputs.GetValueOrDefault(output.Name) ?? OutputProgress.StartingAt(NowMs);
@@ -190,6 +192,7 @@ internal sealed class OutputRunner
         catch (Exception e) when (!stoppingToken.IsCancellationRequested)
         {
             // Catch all exceptions so that an unexpected error does not stop the output permanently.
+            _failureLog.ReportIfUnexpected(WarningSource, e);
             UpdateStatus($"{_output.Destination.Description}: {OutputException.GetMessage(e)}", redactor);
         }
         catch (Exception) when (stoppingToken.IsCancellationRequested)

@@ -75,7 +75,8 @@ internal static class ConfigServiceCollectionExtensions
                 provider.GetRequiredService<ConfigService>(),
                 provider.GetRequiredService<LateSampleSignal>(),
                 provider.GetRequiredService<ActorSystem>().SelectTopLevelActor(SeedPaths.Router),
-                options.Time))
+                options.Time,
+                new FailureLog(text => provider.GetRequiredService<ProgramLog>().Error("boards", text))))
             .AddRequestHandler<BoardQuery>(
                 (provider, request, _) => provider.GetRequiredService<BoardRequestHandler>().HandleAsync(request))
             .AddSingleton(provider => ActivatorUtilities.CreateInstance<ImportHandler>(provider, options.Time))

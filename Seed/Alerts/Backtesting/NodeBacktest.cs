@@ -46,7 +46,13 @@ internal sealed class NodeBacktest
         {
             if (!compiled.TryGetValue(schema.Hash, out var result))
             {
-                compiled[schema.Hash] = result = [.. CompiledSchema.Compile(schema, [rule], includeAbsenceRules: true).Targets];
+                var compiledSchema = CompiledSchema.Compile(schema, [rule], includeAbsenceRules: true);
+                if (compiledSchema.Failures is [var failure])
+                {
+                    throw new InvalidOperationException($"failed to compile rule {rule.Name}", failure.Exception);
+                }
+
+                compiled[schema.Hash] = result = [.. compiledSchema.Targets];
             }
 
             return result;

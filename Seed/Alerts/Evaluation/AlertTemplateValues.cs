@@ -30,7 +30,7 @@ internal static class AlertTemplateValues
         "reason" when instance?.Target.Attributes is [{ Key: LogRuleMetrics.FailingRuleAttribute, Value: var rule }] =>
             node.LogRules?.GetError(rule),
         "reason" when instance?.Target.Attributes is [{ Key: QueryRuleStates.FailingRuleAttribute, Value: var rule }] =>
-            node.QueryRules?.Find(rule)?.Status?.Error,
+            node.QueryRules?.GetError(rule),
         "reason" when instance?.Target is { Rule.Metric: "application.up", Attributes: var attributes } =>
             ApplicationErrorMetric.Format(node.AgentMetricsEvaluator.GetLatestValue(ApplicationErrorMetric.Name, attributes)),
         "reason" when KubernetesObjects.IsMetric(state.Rule.Metric) && instance is not null && node.LatestSample is { } latest =>

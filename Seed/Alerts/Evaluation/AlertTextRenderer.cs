@@ -8,9 +8,18 @@ namespace ClusterMonitor.Seed.Alerts.Evaluation;
 /// <summary>Renders the texts of one alert from the current state of its condition.</summary>
 /// <param name="nodes">All nodes and checks, by ID.</param>
 internal sealed class AlertTextRenderer(
-    IReadOnlyDictionary<string, NodeEvaluationState> nodes, NodeEvaluationState node, RuleInstance? instance, ConditionState state)
+    IReadOnlyDictionary<string, NodeEvaluationState> nodes,
+    RuleHealth health,
+    NodeEvaluationState node,
+    RuleInstance? instance,
+    ConditionState state)
 {
     private const string CheckAttribute = "check";
+
+    private static readonly TextTemplate FallbackText =
+        TextTemplate.Parse("{node}: {rule} {instance} is firing (failed to render the alert text)", out _);
+
+    private static readonly TextTemplate FallbackResolvedText = TextTemplate.Parse("{node}: {rule} {instance} recovered", out _);
 
     /// <summary>The check that the alert is about, either directly or through a metric of its probes.</summary>
     public CheckStatusChanged? Check
@@ -41,7 +50,7 @@ internal sealed class AlertTextRenderer(
 
     public string RenderFiring()
     {
-        var text = Render(state.Rule.Text);
+        var text = Render(state.Rule.Text, FallbackText);
         if (Check is { Target: var target } && !text.Contains(target, StringComparison.Ordinal))
         {
             text += $" ({FreeTextTruncator.Truncate(target)})";
@@ -50,7 +59,7 @@ internal sealed class AlertTextRenderer(
         return instance is { MissingNodes.Length: > 0 } ? $"{text}; missing: {instance.MissingNodes}" : text;
     }
 
-    public string RenderResolved() => Render(state.Rule.ResolvedText);
+    public string RenderResolved() => Render(state.Rule.ResolvedText, FallbackResolvedText);
 
     /// <summary>Renders the text of an open alert. Returns null if the data is missing or stale, or the text no longer applies.</summary>
     public string? RenderCurrent()
@@ -80,11 +89,26 @@ internal sealed class AlertTextRenderer(
         return isCurrent && state.IsFiring ? RenderFiring() : null;
     }
 
-    private string Render(TextTemplate template) => template.Render(name => name switch
+    private string Render(TextTemplate template, TextTemplate fallback)
     {
+        try
+        {
+            return template.Render(Resolve);
+        }
+        catch (Exception e)
+        {
+            health.Report(state.Rule, e);
+            return fallback.Render(Resolve);
+        }
+    }
+
+    private string? Resolve(string name) => name switch
+    {
+        "reason" when instance?.Target.Attributes is [{ Key: RuleHealth.FailingRuleAttribute, Value: var rule }] =>
+            health.Find(rule)?.Error,
         "node" when node is { Subject.IsCheck: true, Check: { } check } => check.Title,
         _ => AlertTemplateValues.Resolve(name, node, instance, state) ?? ResolveSubject(name),
-    });
+    };
 
     /// <summary>Resolves fallback placeholders. An attribute or label with the same name takes precedence.</summary>
     private string? ResolveSubject(string name) => name switch

@@ -29,12 +29,16 @@ internal sealed record RuleTarget(
 /// <summary>Maps all rules to the columns of one schema. Built once per schema and rule set, and shared by all nodes.</summary>
 internal sealed record CompiledSchema(MetricSchema Schema, ImmutableArray<RuleTarget> Targets)
 {
+    /// <summary>The rules that have no targets because they could not be compiled.</summary>
+    public ImmutableArray<(Rule Rule, Exception Exception)> Failures { get; private init; } = [];
+
     /// <param name="rules">The rules to compile. State rules are skipped.</param>
     /// <param name="includeAbsenceRules">Whether absence rules apply to this sample source.</param>
     public static CompiledSchema Compile(MetricSchema schema, IEnumerable<Rule> rules, bool includeAbsenceRules)
     {
         var byName = Enumerable.Range(0, schema.Count).ToLookup(i => schema.Descriptors[i].Name, StringComparer.Ordinal);
         var targets = ImmutableArray.CreateBuilder<RuleTarget>();
+        List<(Rule, Exception)> failures = [];
         foreach (var rule in rules)
         {
             if (rule.Condition is not SeriesCondition condition)
@@ -42,33 +46,17 @@ internal sealed record CompiledSchema(MetricSchema Schema, ImmutableArray<RuleTa
                 continue;
             }
 
-            int[] columns = [.. byName[condition.Metric].Where(i => condition.Matches(schema.Descriptors[i]))];
-            if (condition.Sum)
+            try
             {
-                if (columns.Length > 0 || (condition.DetectsAbsence && includeAbsenceRules))
-                {
-                    var unit = columns.Length > 0 ? SelectorResolver.GetDisplayUnit(schema.Descriptors[columns[0]]) : "";
-                    targets.Add(new RuleTarget(rule, columns, "", [], unit) { Inputs = GetInputs(schema, columns) });
-                }
-
-                continue;
+                targets.AddRange(CreateTargets(schema, rule, byName[condition.Metric], includeAbsenceRules));
             }
-
-            var seen = new HashSet<string>(StringComparer.Ordinal);
-            foreach (var group in GroupColumns(schema, columns, condition))
+            catch (Exception e)
             {
-                var metric = schema.Descriptors[group[0]];
-                var attributes = group.Length > 1 ? WithoutState(metric) : metric.Attributes;
-                var instance = condition is LogCondition ? "" : GetInstanceName(attributes, condition);
-                targets.Add(new RuleTarget(
-                    rule, group, seen.Add(instance) ? instance : metric.ToString(), attributes, SelectorResolver.GetDisplayUnit(metric))
-                {
-                    Inputs = GetInputs(schema, group),
-                });
+                failures.Add((rule, e));
             }
         }
 
-        return new CompiledSchema(schema, targets.ToImmutable());
+        return new CompiledSchema(schema, targets.ToImmutable()) { Failures = [.. failures] };
     }
 
     /// <summary>Returns the targets that apply to a node, with its overrides applied. Overrides never change a rule's columns.</summary>
@@ -80,6 +68,38 @@ internal sealed record CompiledSchema(MetricSchema Schema, ImmutableArray<RuleTa
         {
             Targets = [.. Targets.Where(t => rules[t.Rule.Name] is not null).Select(t => t with { Rule = rules[t.Rule.Name]! })],
         };
+    }
+
+    private static List<RuleTarget> CreateTargets(MetricSchema schema, Rule rule, IEnumerable<int> metricColumns, bool includeAbsenceRules)
+    {
+        var condition = (SeriesCondition)rule.Condition;
+        List<RuleTarget> targets = [];
+        int[] columns = [.. metricColumns.Where(i => condition.Matches(schema.Descriptors[i]))];
+        if (condition.Sum)
+        {
+            if (columns.Length > 0 || (condition.DetectsAbsence && includeAbsenceRules))
+            {
+                var unit = columns.Length > 0 ? SelectorResolver.GetDisplayUnit(schema.Descriptors[columns[0]]) : "";
+                targets.Add(new RuleTarget(rule, columns, "", [], unit) { Inputs = GetInputs(schema, columns) });
+            }
+
+            return targets;
+        }
+
+        var seen = new HashSet<string>(StringComparer.Ordinal);
+        foreach (var group in GroupColumns(schema, columns, condition))
+        {
+            var metric = schema.Descriptors[group[0]];
+            var attributes = group.Length > 1 ? WithoutState(metric) : metric.Attributes;
+            var instance = condition is LogCondition ? "" : GetInstanceName(attributes, condition);
+            targets.Add(new RuleTarget(
+                rule, group, seen.Add(instance) ? instance : metric.ToString(), attributes, SelectorResolver.GetDisplayUnit(metric))
+            {
+                Inputs = GetInputs(schema, group),
+            });
+        }
+
+        return targets;
     }
 
     /// <summary>Returns the columns of each instance. The default states of an object are summed into one instance.</summary>

@@ -79,6 +79,8 @@ internal sealed class NodeEvaluationState(string nodeId)
 
     public List<ConditionState> StateConditions { get; set; } = [];
 
+    public bool HasFailedStateRule { get; set; }
+
     public IEnumerable<RuleInstance> RuleInstances => AgentMetricsEvaluator.Instances.Concat(DerivedMetricsEvaluator.Instances);
 
     /// <summary>Whether samples are arriving. The seed's own metrics have no node state.</summary>

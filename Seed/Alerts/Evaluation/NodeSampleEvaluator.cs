@@ -23,6 +23,9 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
 
     public bool IsDerived => isDerived;
 
+    /// <summary>The time of the latest evaluation in Unix milliseconds, or 0 before the first sample.</summary>
+    public long EvaluatedMs { get; private set; }
+
     /// <summary>The rules compiled for the current schema, or null before the first sample.</summary>
     public CompiledSchema? CompiledSchema { get; private set; }
 
@@ -103,6 +106,14 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
         HasMissingInstances = _instancesByKey.Count > present.Count;
     }
 
+    /// <summary>Keeps a sample that could not be evaluated from affecting the next one.</summary>
+    public void DiscardLatestSample()
+    {
+        _latestSample = null;
+        Array.Clear(_idleInputs);
+        Array.Clear(_deferred);
+    }
+
     public bool Contains(AlertKey key) => _instancesByKey.ContainsKey(key);
 
     public RuleInstance? Find(AlertKey key) => _instancesByKey.GetValueOrDefault(key);
@@ -118,11 +129,17 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
     /// clear and has no trend or average is skipped until one of its inputs changes.
     /// </summary>
     public void Evaluate(
-        Sample sample, NodeEvaluationState node, ClockReading now, Action<RuleInstance, ConditionTransition> onTransition)
+        Sample sample, NodeEvaluationState node, RuleHealth health, ClockReading now, Action<RuleInstance, ConditionTransition> onTransition)
     {
+        ArgumentOutOfRangeException.ThrowIfLessThan(sample.Values.Length, CompiledSchema!.Schema.Count);
         var previous = _latestSample;
-        var nowMs = now.MonotonicMs;
         _latestSample = sample;
+        EvaluatedMs = now.WallMs;
+        foreach (var (rule, exception) in CompiledSchema.Failures)
+        {
+            health.Report(rule, exception);
+        }
+
         for (var i = 0; i < _activeInstances.Length; i++)
         {
             if (_idleInputs[i] is { } inputs && !HasAnyChanged(inputs, sample.Values, previous!.Values))
@@ -130,44 +147,20 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
                 continue;
             }
 
-            var target = CompiledSchema!.Targets[i];
-            var value = ReadValue(target, sample, previous);
-
-            // Within a bucket, no sample leaves the window, so a value on the safe side of the threshold keeps the mean on that side.
-            ref var deferred = ref _deferred[i];
-            if (sample.TimeMs < deferred.UntilMs && sample.TimeMs >= previous!.TimeMs
-                && ((ThresholdCondition)target.Condition).Evaluate(value, wasTrue: false) is false)
+            try
             {
-                deferred.Mean += (value - deferred.Mean) / ++deferred.Count;
-                continue;
+                if (EvaluateInstance(i, sample, previous, node, now) is { } step)
+                {
+                    onTransition(_activeInstances[i], step);
+                }
             }
-
-            AddDeferredSamples(i, previous);
-            var instance = _activeInstances[i];
-            var state = instance.State;
-            var hasTrendChanged = instance.Trend?.Add(sample.TimeMs, value) ?? false;
-            var isPresent = !double.IsNaN(value) || HasAnyValue(instance.Target.Columns, sample.Values);
-            instance.NoValueSinceMs = isPresent ? null : instance.NoValueSinceMs ?? nowMs;
-            if (instance.Average is { } average)
+            catch (Exception e)
             {
-                var startMs = average.StartMs;
-                average.Add(sample.TimeMs, value);
-                HasNewAverages |= average.StartMs != startMs && average.StartMs > 0;
-                value = average.Value;
-            }
-
-            state.Value = value;
-            var isTrue = instance.Target.Condition.Evaluate(
-                new SeriesReading(value, isPresent, instance.Trend, hasTrendChanged, state.IsTrue));
-            var staysClear = isTrue is not true && state is { Phase: ConditionPhase.Clear, IsOccurring: false, HasRestoredTimer: false };
-            _idleInputs[i] = staysClear && instance is { Trend: null, Average: null } ? instance.Target.Inputs : null;
-            if (staysClear && isPresent && isTrue is false && instance is { Trend: null, Average: not null })
-            {
-                deferred.UntilMs = instance.Average.BucketEndMs;
-            }
-            else if (!staysClear)
-            {
-                onTransition(instance, Observe(instance, isTrue, node, now));
+                var instance = _activeInstances[i];
+                _idleInputs[i] = null;
+                _deferred[i] = default;
+                health.Report(instance.State.Rule, e);
+                onTransition(instance, instance.State.MarkUnknown(now.MonotonicMs));
             }
         }
     }
@@ -201,6 +194,48 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
         }
 
         return false;
+    }
+
+    /// <summary>Returns null if the instance stays clear.</summary>
+    private ConditionTransition? EvaluateInstance(int index, Sample sample, Sample? previous, NodeEvaluationState node, ClockReading now)
+    {
+        var target = CompiledSchema!.Targets[index];
+        var value = ReadValue(target, sample, previous);
+
+        // Within a bucket, no sample leaves the window, so a value on the safe side of the threshold keeps the mean on that side.
+        ref var deferred = ref _deferred[index];
+        if (sample.TimeMs < deferred.UntilMs && sample.TimeMs >= previous!.TimeMs
+            && ((ThresholdCondition)target.Condition).Evaluate(value, wasTrue: false) is false)
+        {
+            deferred.Mean += (value - deferred.Mean) / ++deferred.Count;
+            return null;
+        }
+
+        AddDeferredSamples(index, previous);
+        var instance = _activeInstances[index];
+        var state = instance.State;
+        var hasTrendChanged = instance.Trend?.Add(sample.TimeMs, value) ?? false;
+        var isPresent = !double.IsNaN(value) || HasAnyValue(instance.Target.Columns, sample.Values);
+        instance.NoValueSinceMs = isPresent ? null : instance.NoValueSinceMs ?? now.MonotonicMs;
+        if (instance.Average is { } average)
+        {
+            var startMs = average.StartMs;
+            average.Add(sample.TimeMs, value);
+            HasNewAverages |= average.StartMs != startMs && average.StartMs > 0;
+            value = average.Value;
+        }
+
+        state.Value = value;
+        var isTrue = instance.Target.Condition.Evaluate(
+            new SeriesReading(value, isPresent, instance.Trend, hasTrendChanged, state.IsTrue));
+        var staysClear = isTrue is not true && state is { Phase: ConditionPhase.Clear, IsOccurring: false, HasRestoredTimer: false };
+        _idleInputs[index] = staysClear && instance is { Trend: null, Average: null } ? instance.Target.Inputs : null;
+        if (staysClear && isPresent && isTrue is false && instance is { Trend: null, Average: not null })
+        {
+            deferred.UntilMs = instance.Average.BucketEndMs;
+        }
+
+        return staysClear ? null : Observe(instance, isTrue, node, now);
     }
 
     private void AddDeferredSamples(int index, Sample? last)

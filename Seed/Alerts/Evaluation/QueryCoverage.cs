@@ -19,8 +19,8 @@ internal sealed class QueryCoverage(IReadOnlyCollection<NodeEvaluationState> nod
 
     public RuleStatus GetStatus(Rule rule, QueryResultEvaluator query)
     {
-        var (isWaiting, inputCount, resultCount, error, queryWarning) = query.Status ?? (true, 0, 0, null, null);
-        var warning = error is null ? GetWarning(rule) : $"{GetPath(rule)}: cannot be evaluated: {error}";
+        var (isWaiting, inputCount, resultCount, _, queryWarning) = query.Status ?? (true, 0, 0, null, null);
+        var warning = GetWarning(rule);
         if (inputCount > 0 && resultCount == 0 && rule.Comparison is not null)
         {
             warning ??= $"{GetPath(rule)}: returns no series to compare; check that all operands have data and matching labels";

@@ -22,6 +22,8 @@ internal sealed class QueryResultEvaluator(IReadOnlyDictionary<string, NodeEvalu
     private readonly Dictionary<AlertKey, Entry> _entries = [];
     private long _wallToMonotonicMs;
 
+    public required QueryRuleProgress Progress { get; init; }
+
     /// <summary>The latest result without its series, or null before the first one.</summary>
     public (bool IsWaiting, int InputCount, int ResultCount, string? Error, string? Warning)? Status { get; private set; }
 
@@ -58,6 +60,7 @@ internal sealed class QueryResultEvaluator(IReadOnlyDictionary<string, NodeEvalu
 
     public void Apply(Rule rule, QueryRuleResult result, Func<string, NodeEvaluationState?> findNodeByName, ClockReading now)
     {
+        Progress.Record(result, now);
         now = GetEvaluationTime(result, now);
         Status = (result is { Series: null, Error: null }, result.InputCount, result.Series?.Count ?? 0, result.Error, result.Warning);
         RemoveWhere(key => FindNode(key.NodeId) is not { } node || Resolve(rule, node) is null);
@@ -105,8 +108,20 @@ internal sealed class QueryResultEvaluator(IReadOnlyDictionary<string, NodeEvalu
         }
     }
 
+    /// <summary>Drops the pending results and keeps the alerts open, because the rule is not being evaluated.</summary>
+    public void MarkUnknown(ClockReading now)
+    {
+        foreach (var (key, entry) in _entries)
+        {
+            if (FindNode(key.NodeId) is { } node)
+            {
+                transitions.Record(node, entry.Instance, entry.Instance.State, entry.Instance.State.MarkUnknown(now.MonotonicMs));
+            }
+        }
+    }
+
     public AlertTextRenderer? GetRenderer(AlertKey key) => _entries.TryGetValue(key, out var entry) && FindNode(key.NodeId) is { } node
-        ? new AlertTextRenderer(nodes, node, entry.Instance, entry.Instance.State)
+        ? transitions.CreateRenderer(node, entry.Instance, entry.Instance.State)
         : null;
 
     public void RemoveWhere(Func<AlertKey, bool> predicate)

@@ -6,7 +6,7 @@ namespace ClusterMonitor.Seed.Alerts.Evaluation;
 
 /// <summary>Holds the conditions and the health of all query rules.</summary>
 /// <param name="nodes">A live view of all nodes, by ID.</param>
-internal sealed class QueryRuleStates(IReadOnlyDictionary<string, NodeEvaluationState> nodes, TransitionLog transitions)
+internal sealed class QueryRuleStates(IReadOnlyDictionary<string, NodeEvaluationState> nodes, TransitionLog transitions, RuleHealth health)
 {
     public const string FailingMetric = "monitor.query_rule.failing";
     public const string FailingRuleAttribute = "query_rule";
@@ -20,12 +20,15 @@ internal sealed class QueryRuleStates(IReadOnlyDictionary<string, NodeEvaluation
 
     public QueryResultEvaluator? Find(string rule) => _rules.GetValueOrDefault(rule).Evaluator;
 
-    public void SetRules(RuleSet rules)
+    /// <summary>Returns the reason why a rule cannot be evaluated, or null.</summary>
+    public string? GetError(string rule) => health.Find(rule)?.Error ?? Find(rule)?.Progress.Error ?? Find(rule)?.Status?.Error;
+
+    public void SetRules(RuleSet rules, ClockReading now)
     {
         var previous = _rules;
         _rules = rules.Rules.Where(rule => rule.Condition is QueryCondition).ToDictionary(
             rule => rule.Name,
-            rule => (rule, previous.Remove(rule.Name, out var kept) ? kept.Evaluator : new QueryResultEvaluator(nodes, transitions)),
+            rule => (rule, previous.Remove(rule.Name, out var kept) ? kept.Evaluator : CreateEvaluator(now)),
             StringComparer.Ordinal);
         foreach (var (_, removed) in previous.Values)
         {
@@ -60,24 +63,47 @@ internal sealed class QueryRuleStates(IReadOnlyDictionary<string, NodeEvaluation
                 .DistinctBy(node => node.Subject.Name).ToDictionary(node => node.Subject.Name, StringComparer.Ordinal);
         }
 
-        foreach (var alert in openAlerts)
+        try
         {
-            current.Evaluator.Restore(current.Rule, alert, now);
-        }
+            foreach (var alert in openAlerts)
+            {
+                current.Evaluator.Restore(current.Rule, alert, now);
+            }
 
-        current.Evaluator.Apply(current.Rule, result, _nodesByName.GetValueOrDefault, now);
+            current.Evaluator.Apply(current.Rule, result, _nodesByName.GetValueOrDefault, now);
+        }
+        catch (Exception e)
+        {
+            health.Report(current.Rule, e);
+            current.Evaluator.MarkUnknown(now);
+        }
+    }
+
+    public void DetectStalledRules(ClockReading now)
+    {
+        foreach (var (_, evaluator) in _rules.Values)
+        {
+            evaluator.Progress.Update(now);
+            if (evaluator.Progress.Error is not null)
+            {
+                evaluator.MarkUnknown(now);
+            }
+        }
     }
 
     /// <summary>Extends a sample to <see cref="SeedSchema"/>.</summary>
-    public Sample AddHealth(Sample seedSample) => new(
-        seedSample.TimeMs,
-        [
-            .. seedSample.Values,
-            .. _rules.Values.Select(rule => rule.Evaluator.Status switch
-            {
-                null or { IsWaiting: true } => MetricValue.Missing,
-                { Error: var error } => error is null ? 0 : 1,
-            }),
-        ],
-        []);
+    public Sample AddHealth(Sample seedSample) => new(seedSample.TimeMs, [.. seedSample.Values, .. _rules.Keys.Select(GetHealth)], []);
+
+    private long GetHealth(string rule)
+    {
+        if (GetError(rule) is not null)
+        {
+            return 1;
+        }
+
+        return _rules[rule].Evaluator.Status is null or { IsWaiting: true } ? MetricValue.Missing : 0;
+    }
+
+    private QueryResultEvaluator CreateEvaluator(ClockReading now) =>
+        new(nodes, transitions) { Progress = new QueryRuleProgress(now.MonotonicMs) };
 }

@@ -14,7 +14,7 @@ namespace ClusterMonitor.Seed.Alerts.Evaluation;
 /// Looks up the open alert for a key. Returns true if its state is known, false if unknown, and null if no alert is open.
 /// </param>
 /// <param name="localNodeName">The name of the node on the seed's host, or empty if there is none.</param>
-internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, string localNodeName)
+internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, string localNodeName, FailureLog failureLog)
 {
     /// <summary>How long a series must be missing before its instance is considered removed.</summary>
     public const long StaleTimeoutMs = 60_000;
@@ -31,11 +31,13 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
     private readonly BackfillQueue _backfillQueue = new();
     private List<AlertSubject> _pausedChecks = [];
 
-    private TransitionLog Transitions => field ??= new TransitionLog(_nodes);
+    private TransitionLog Transitions => field ??= new TransitionLog(_nodes, Health);
 
     private LogRuleCoverage LogRuleCoverage => field ??= new LogRuleCoverage(_nodes.Values);
 
-    public QueryRuleStates QueryRules => field ??= new QueryRuleStates(_nodes, Transitions);
+    public QueryRuleStates QueryRules => field ??= new QueryRuleStates(_nodes, Transitions, Health);
+
+    public RuleHealth Health => field ??= new RuleHealth(failureLog);
 
     public PoolLossSeries Pools { get; } = new();
 
@@ -54,7 +56,8 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
     /// </summary>
     public bool? IsEvaluated(AlertKey key)
     {
-        if (!_nodes.TryGetValue(key.NodeId, out var node) || !node.HasIdentity || QueryRules.Find(key.Rule) is not null)
+        if (!_nodes.TryGetValue(key.NodeId, out var node) || !node.HasIdentity || QueryRules.Find(key.Rule) is not null
+            || Health.Find(key.Rule) is not null)
         {
             return null;
         }
@@ -110,7 +113,7 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
 
         var instance = node.AgentMetricsEvaluator.Find(key) ?? node.DerivedMetricsEvaluator.Find(key);
         var state = node.StateConditions.Find(condition => condition.Key == key) ?? instance?.State;
-        return state is null ? null : new AlertTextRenderer(_nodes, node, instance, state);
+        return state is null ? null : Transitions.CreateRenderer(node, instance, state);
     }
 
     /// <summary>Returns the name of a node, or null if its identity is unknown.</summary>
@@ -130,7 +133,8 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
         Rules = rules;
         Revision++;
         _schemaCache.Clear();
-        QueryRules.SetRules(rules);
+        Health.SetRules(rules, now);
+        QueryRules.SetRules(rules, now);
         foreach (var node in _nodes.Values)
         {
             Recompile(node, now);
@@ -207,10 +211,17 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
 
         node.LatestSample = sampled;
         node.FailedCollectors = LogRuleHealth.ExcludeLogRuleErrors(sampled.FailedCollectors);
-        EvaluateSource(node, node.AgentMetricsEvaluator, sampled.Schema, sampled.Sample, now);
-        var derivedSample = SeedMetrics.CreateNodeSample(sampled.Sample.TimeMs, sampled.ClockSkewMs, node.FailedCollectors.Count);
-        derivedSample = node.LogRules?.Update(sampled, derivedSample, LogRuleCoverage, now) ?? derivedSample;
-        EvaluateSource(node, node.DerivedMetricsEvaluator, node.LogRules?.Schema ?? SeedMetrics.NodeSchema, derivedSample, now);
+        try
+        {
+            EvaluateSource(node, node.AgentMetricsEvaluator, sampled.Schema, sampled.Sample, now);
+            var derivedSample = SeedMetrics.CreateNodeSample(sampled.Sample.TimeMs, sampled.ClockSkewMs, node.FailedCollectors.Count);
+            derivedSample = node.LogRules?.Update(sampled, derivedSample, LogRuleCoverage, now) ?? derivedSample;
+            EvaluateSource(node, node.DerivedMetricsEvaluator, node.LogRules?.Schema ?? SeedMetrics.NodeSchema, derivedSample, now);
+        }
+        catch (Exception e)
+        {
+            ReportNodeFailure(node, sampled, e, now);
+        }
     }
 
     public void EvaluateSeedSample(Sample sample, ConfigProblemReport problems, IEnumerable<AlertInfo> openAlerts, ClockReading now)
@@ -222,6 +233,7 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
         var hasNewText = (node.ConfigProblems ??= new ConfigProblemSeries()).Update(problems, openAlerts);
         var (schema, extended) = node.ConfigProblems.Extend(QueryRules.SeedSchema, QueryRules.AddHealth(sample));
         (schema, extended) = Pools.Extend(schema, extended, openAlerts);
+        (schema, extended) = Health.Extend(schema, extended);
         EvaluateSource(node, node.DerivedMetricsEvaluator, schema, extended, now);
         if (!hasNewText)
         {
@@ -253,7 +265,22 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
         }
     }
 
-    public void Tick(ClockReading now) => Transitions.Tick(now);
+    public void Tick(ClockReading now)
+    {
+        Health.Tick(now);
+        Transitions.Tick(now);
+    }
+
+    /// <summary>Reports stalled query rules, and retries failed state rules, which otherwise run only when a state changes.</summary>
+    public void CheckRuleHealth(ClockReading now)
+    {
+        QueryRules.DetectStalledRules(now);
+        foreach (var node in _nodes.Values.Where(node => node.HasFailedStateRule))
+        {
+            node.HasFailedStateRule = false;
+            EvaluateStateRules(node, now);
+        }
+    }
 
     /// <summary>Removes instances whose series have gone stale. Must be called periodically.</summary>
     public void RemoveStaleInstances(ClockReading now)
@@ -266,6 +293,7 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
             {
                 foreach (var ruleInstance in source.MissingInstances.Where(s => now.MonotonicMs - s.MissingSinceMs >= StaleTimeoutMs)
                     .Where(s => !s.State.IsFiring || !MissingSeries.IsUnavailable(node, s.State.Rule.Metric))
+                    .Where(s => !s.State.IsFiring || Health.Find(s.State.Key.Rule) is null)
                     .ToList())
                 {
                     source.Remove(ruleInstance.State.Key);
@@ -299,29 +327,58 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
 
         foreach (var conditionState in node.StateConditions)
         {
-            if (conditionState.Rule.Condition is ServiceWarningCondition warning)
+            try
             {
-                var hasWarning = warning.EvaluateWarning(node.Check, node.State, conditionState.IsFiring);
-                Transitions.Record(node, null, conditionState, conditionState.Observe(hasWarning, now.MonotonicMs));
-                continue;
+                Transitions.Record(node, null, conditionState, ObserveState(node, conditionState, stateSinceMs, firstStatusAtMs, now));
             }
-
-            var isTrue = ((StateCondition)conditionState.Rule.Condition).Evaluate(node.State, conditionState.IsFiring);
-            if (node is { IsEphemeral: true, State: AvailabilitySuspect or AvailabilityUnreachable })
+            catch (Exception e)
             {
-                isTrue = false;
+                node.HasFailedStateRule = true;
+                Health.Report(conditionState.Rule, e);
+                Transitions.Record(node, null, conditionState, conditionState.MarkUnknown(now.MonotonicMs));
             }
-
-            var sinceMs = stateSinceMs;
-            if (node.State is AvailabilityLeft && !conditionState.IsFiring)
-            {
-                isTrue &= !node.LeftBeforeUpgrade;
-                sinceMs = Math.Max(sinceMs, firstStatusAtMs - Math.Max(0, conditionState.Rule.ForMs - ReconnectGraceMs));
-            }
-
-            var isExpected = node.IsInMaintenance(now) || _isolation.IsIsolated;
-            Transitions.Record(node, null, conditionState, conditionState.Observe(isTrue, now.MonotonicMs, sinceMs, isExpected));
         }
+    }
+
+    private ConditionTransition ObserveState(
+        NodeEvaluationState node, ConditionState conditionState, long stateSinceMs, long firstStatusAtMs, ClockReading now)
+    {
+        if (conditionState.Rule.Condition is ServiceWarningCondition warning)
+        {
+            var hasWarning = warning.EvaluateWarning(node.Check, node.State, conditionState.IsFiring);
+            return conditionState.Observe(hasWarning, now.MonotonicMs);
+        }
+
+        var isTrue = ((StateCondition)conditionState.Rule.Condition).Evaluate(node.State, conditionState.IsFiring);
+        if (node is { IsEphemeral: true, State: AvailabilitySuspect or AvailabilityUnreachable })
+        {
+            isTrue = false;
+        }
+
+        var sinceMs = stateSinceMs;
+        if (node.State is AvailabilityLeft && !conditionState.IsFiring)
+        {
+            isTrue &= !node.LeftBeforeUpgrade;
+            sinceMs = Math.Max(sinceMs, firstStatusAtMs - Math.Max(0, conditionState.Rule.ForMs - ReconnectGraceMs));
+        }
+
+        var isExpected = node.IsInMaintenance(now) || _isolation.IsIsolated;
+        return conditionState.Observe(isTrue, now.MonotonicMs, sinceMs, isExpected);
+    }
+
+    /// <summary>Reports a sample that cannot be evaluated as a collector error, because the node's metrics are not monitored.</summary>
+    private void ReportNodeFailure(NodeEvaluationState node, NodeSampleReceived sampled, Exception exception, ClockReading now)
+    {
+        var error = failureLog.Report($"the rules of node {node.Subject.Name}", exception);
+        node.FailedCollectors = [$"rule evaluation on the seed: {error}", .. node.FailedCollectors];
+        node.AgentMetricsEvaluator.DiscardLatestSample();
+        foreach (var instance in node.AgentMetricsEvaluator.Instances)
+        {
+            Transitions.Record(node, instance, instance.State, instance.State.MarkUnknown(now.MonotonicMs));
+        }
+
+        var sample = SeedMetrics.CreateNodeSample(sampled.Sample.TimeMs, sampled.ClockSkewMs, node.FailedCollectors.Count);
+        EvaluateSource(node, node.DerivedMetricsEvaluator, SeedMetrics.NodeSchema, sample, now);
     }
 
     private void UpdateSubject(AlertSubject subject, ClockReading now)
@@ -345,7 +402,7 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
             Compile(node, source, schema, now);
         }
 
-        source.Evaluate(sample, node, now, (instance, step) => Transitions.Record(node, instance, instance.State, step));
+        source.Evaluate(sample, node, Health, now, (instance, step) => Transitions.Record(node, instance, instance.State, step));
     }
 
     private void Recompile(NodeEvaluationState node, ClockReading now)

@@ -5,7 +5,7 @@ namespace ClusterMonitor.Seed.Alerts.Evaluation;
 
 /// <summary>Collects the transitions of all conditions, and advances the conditions that are waiting for a deadline.</summary>
 /// <param name="nodes">A live view of all nodes and checks, by ID.</param>
-internal sealed class TransitionLog(IReadOnlyDictionary<string, NodeEvaluationState> nodes)
+internal sealed class TransitionLog(IReadOnlyDictionary<string, NodeEvaluationState> nodes, RuleHealth health)
 {
     private readonly Dictionary<AlertKey, (NodeEvaluationState Node, RuleInstance? Instance, ConditionState State)> _scheduled = [];
     private List<ConditionResult> _results = [];
@@ -73,6 +73,9 @@ internal sealed class TransitionLog(IReadOnlyDictionary<string, NodeEvaluationSt
 
     public void Unschedule(AlertKey key) => _scheduled.Remove(key);
 
+    public AlertTextRenderer CreateRenderer(NodeEvaluationState node, RuleInstance? instance, ConditionState state) =>
+        new(nodes, health, node, instance, state);
+
     public void Record(NodeEvaluationState node, RuleInstance? instance, ConditionState state, ConditionTransition step)
     {
         if (state.HasDeadline != state.IsScheduled)
@@ -105,7 +108,7 @@ internal sealed class TransitionLog(IReadOnlyDictionary<string, NodeEvaluationSt
     private ConditionResult CreateResult(
         NodeEvaluationState node, RuleInstance? instance, ConditionState state, ConditionTransition step, string reason)
     {
-        var renderer = new AlertTextRenderer(nodes, node, instance, state);
+        var renderer = CreateRenderer(node, instance, state);
         var text = step switch
         {
             // Keep the previous text, because a recovered condition no longer has a reason.

@@ -5,7 +5,7 @@ namespace ClusterMonitor.Seed.Alerts.Queries;
 
 /// <summary>A node and the windows that query rules keep of its series. It is replaced if its labels change.</summary>
 /// <param name="ordinal">A number that is higher for each new instance.</param>
-internal sealed class LiveNode(QueryNode info, RecentSamples samples, long ordinal)
+internal sealed class LiveNode(QueryNode info, RecentSamples samples, long ordinal, FailureLog failureLog)
 {
     private IReadOnlyList<LiveInput> _boundInputs = [];
     private int[] _columns = [];
@@ -21,6 +21,9 @@ internal sealed class LiveNode(QueryNode info, RecentSamples samples, long ordin
     public RecentSamples Samples => samples;
 
     public MetricSchema Schema { get; private set; } = MetricSchema.Empty;
+
+    /// <summary>The reason why the samples of this round could not be processed, or null.</summary>
+    public string? Error { get; set; }
 
     public bool HasReported => samples.Previous is not null;
 
@@ -43,7 +46,14 @@ internal sealed class LiveNode(QueryNode info, RecentSamples samples, long ordin
         Runs = samples.Advance(timeMs, schema => Bind(inputs, schema));
         foreach (var (input, window) in Windows)
         {
-            input.Advance(window, timeMs);
+            try
+            {
+                input.Advance(window, timeMs);
+            }
+            catch (Exception e)
+            {
+                input.Fail(e, failureLog);
+            }
         }
     }
 
@@ -56,9 +66,22 @@ internal sealed class LiveNode(QueryNode info, RecentSamples samples, long ordin
 
             // A series that has left the schema ends with the next poll, so all clocks are needed.
             var clocks = Enumerable.Range(0, schema.Count).Where(column => ReadClocks.IsClock(schema.Descriptors[column]));
-            _columns = [.. inputs.SelectMany(input => input.Bind(this, schema)).Union(clocks).Order()];
+            _columns = [.. inputs.SelectMany(input => Bind(input, schema)).Union(clocks).Order()];
         }
 
         return _columns;
+    }
+
+    private int[] Bind(LiveInput input, MetricSchema schema)
+    {
+        try
+        {
+            return [.. input.Bind(this, schema)];
+        }
+        catch (Exception e)
+        {
+            input.Fail(e, failureLog);
+            return [];
+        }
     }
 }

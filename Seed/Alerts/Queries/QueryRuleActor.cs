@@ -16,7 +16,7 @@ internal sealed class QueryRuleActor : ReceiveActor
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromMinutes(1);
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly QueryRuleEngine _engine = new(() => Math.Min(MaxBytes, SeedMemory.HeapBytes / 4));
+    private readonly QueryRuleEngine _engine = new(() => Math.Min(MaxBytes, SeedMemory.HeapBytes / 4), new FailureLog(Context.GetLogger()));
     private readonly EvaluationQueue _pending = new();
     private readonly INodeHistory? _history;
     private bool _isReading;

@@ -11,7 +11,7 @@ namespace ClusterMonitor.Seed.Alerts.Queries;
 /// that of an instant query at its time.
 /// </summary>
 /// <param name="getMaxBytes">Returns the limit for the data that is kept for all rules.</param>
-internal sealed class QueryRuleEngine(Func<long> getMaxBytes)
+internal sealed class QueryRuleEngine(Func<long> getMaxBytes, FailureLog failureLog)
 {
     public const int MaxResults = 10_000;
 
@@ -20,7 +20,7 @@ internal sealed class QueryRuleEngine(Func<long> getMaxBytes)
     private readonly Dictionary<string, RecentSamples> _samples = new(StringComparer.Ordinal);
     private Dictionary<string, RuleInput> _inputsBySelector = [];
 
-    /// <summary>Stored inputs come first, because their reads have a deadline.</summary>
+    /// <summary>Stored inputs come first, because their reads have a deadline. Short ranges follow, because they load quickly.</summary>
     private List<RuleInput> _inputs = [];
     private List<LiveInput> _liveInputs = [];
     private List<LiveNode> _nodes = [];
@@ -45,7 +45,17 @@ internal sealed class QueryRuleEngine(Func<long> getMaxBytes)
         SetNodes(round.Nodes);
         foreach (var node in _nodes)
         {
-            node.Advance(_liveInputs, _timeMs);
+            try
+            {
+                node.Advance(_liveInputs, _timeMs);
+            }
+            catch (Exception e)
+            {
+                // Without its samples, the node is replaced in the next round and filled from the history.
+                node.Error = failureLog.Report($"the query rules of node {node.Target.Name}", e);
+                _samples.Remove(node.Id);
+            }
+
             EnforceMemoryLimit();
         }
     }
@@ -78,8 +88,22 @@ internal sealed class QueryRuleEngine(Func<long> getMaxBytes)
         }
 
         _hasReadHistory = true;
-        return _inputs.Where(input => input.Error is null).Select(input => input.GetRequest(_nodes, _timeMs))
-            .FirstOrDefault(request => request is not null);
+        foreach (var input in _inputs.Where(input => input.Error is null))
+        {
+            try
+            {
+                if (input.GetRequest(_nodes, _timeMs) is { } request)
+                {
+                    return request;
+                }
+            }
+            catch (Exception e)
+            {
+                input.Fail(e, failureLog);
+            }
+        }
+
+        return null;
     }
 
     public IEnumerable<string> GetRuleNames(RuleInput input) =>
@@ -89,7 +113,15 @@ internal sealed class QueryRuleEngine(Func<long> getMaxBytes)
     {
         if (response.Request.Input is { Error: null } input)
         {
-            input.Apply(response, _timeMs);
+            try
+            {
+                input.Apply(response, _timeMs);
+            }
+            catch (Exception e)
+            {
+                input.Fail(e, failureLog);
+            }
+
             EnforceMemoryLimit();
         }
     }
@@ -97,6 +129,18 @@ internal sealed class QueryRuleEngine(Func<long> getMaxBytes)
     /// <summary>Returns null if the rule has been changed or removed since the start of its round.</summary>
     /// <exception cref="OperationCanceledException">The query was canceled.</exception>
     public QueryRuleResult? Evaluate(Rule rule, QueryContext context)
+    {
+        try
+        {
+            return EvaluateQuery(rule, context);
+        }
+        catch (Exception e) when (e is not (OperationCanceledException or OutOfMemoryException))
+        {
+            return new QueryRuleResult(rule, null) { Error = failureLog.Report($"rule {rule.Name}", e) };
+        }
+    }
+
+    private QueryRuleResult? EvaluateQuery(Rule rule, QueryContext context)
     {
         var condition = (QueryCondition)rule.Condition;
         var inputs = GetInputs(rule);
@@ -113,6 +157,13 @@ internal sealed class QueryRuleEngine(Func<long> getMaxBytes)
         }
 
         List<InputGap> gaps = [];
+        foreach (var failed in nodes.FindAll(node => node.Error is not null))
+        {
+            nodes.Remove(failed);
+            gaps.Add(new InputGap(failed.Id, failed.Target.Labels, _timeMs));
+            context.Warn($"node {failed.Target.Name} is missing from the result: {failed.Error}");
+        }
+
         List<SeriesSet> data = [];
         foreach (var (input, selector) in inputs.Zip(condition.Selectors))
         {
@@ -188,7 +239,7 @@ internal sealed class QueryRuleEngine(Func<long> getMaxBytes)
             }
             else
             {
-                _nodes.Add(new LiveNode(info, samples, ++_lastOrdinal));
+                _nodes.Add(new LiveNode(info, samples, ++_lastOrdinal, failureLog));
             }
         }
 
@@ -223,7 +274,8 @@ internal sealed class QueryRuleEngine(Func<long> getMaxBytes)
             }
         }
 
-        _inputs = [.. _inputsBySelector.Values.Distinct().OrderBy(input => input is LiveInput)];
+        _inputs = [.. _inputsBySelector.Values.Distinct().OrderBy(input => input is LiveInput)
+            .ThenBy(input => LiveInput.GetSpanMs(input.Selector))];
         foreach (var removed in _liveInputs.Except(_inputs.OfType<LiveInput>()))
         {
             removed.Clear();

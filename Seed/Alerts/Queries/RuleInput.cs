@@ -40,6 +40,10 @@ internal abstract class RuleInput(SeriesSelector selector)
         SizeBytes = 0;
     }
 
+    /// <summary>Disables the input after an exception, because its data may be inconsistent.</summary>
+    public void Fail(Exception exception, FailureLog log) =>
+        Disable(log.Report($"query rule selector {{{string.Join(',', selector.Matchers)}}}", exception));
+
     protected static SeriesSelector At(SeriesSelector relative, long timeMs) =>
         relative with { StartMs = timeMs + relative.StartMs, EndMs = timeMs + relative.EndMs };
 }

@@ -6,7 +6,7 @@ namespace ClusterMonitor.Seed.Checks.Push;
 
 /// <summary>Evaluates push checks. On the leader, it also assigns their URLs and records seed outages. See docs/dev/checks.md.</summary>
 /// <param name="isLeader">Whether this seed sends notifications, or null until a leader is elected.</param>
-internal sealed class PushMonitor(ConfigStore store, bool? isLeader)
+internal sealed class PushMonitor(ConfigStore store, bool? isLeader, FailureLog failureLog)
 {
     private const string Author = "system";
 
@@ -111,24 +111,19 @@ internal sealed class PushMonitor(ConfigStore store, bool? isLeader)
         List<MonitoredService> changed = [];
         foreach (var service in _services)
         {
-            var name = service.Check.Name;
-            if (snapshot.Find<PushRegistration>(PushEntries.Registrations, name) is not { State: PushRegistrationState.Active } active)
+            var previous = (service.Push, service.Error);
+            try
             {
-                continue;
+                Evaluate(service, snapshot, outages, now.WallMs);
+                service.Error = null;
+            }
+            catch (Exception e)
+            {
+                service.Error = failureLog.Report($"check {service.Check.Name}", e);
             }
 
-            var start = snapshot.Find<PushReport>(PushEntries.Starts, name);
-            var result = snapshot.Find<PushReport>(PushEntries.Results, name);
-            var evaluation = PushEvaluation.Create(service.Check, active.SinceMs, start, result, outages, now.WallMs);
-            var deadlineMs = evaluation.Status.DeadlineMs;
-            if (deadlineMs >= now.WallMs)
+            if (previous != (service.Push, service.Error))
             {
-                _nextDeadlineMs = Math.Min(_nextDeadlineMs, deadlineMs);
-            }
-
-            if (evaluation != service.Push)
-            {
-                service.Push = evaluation;
                 changed.Add(service);
             }
         }
@@ -150,6 +145,23 @@ internal sealed class PushMonitor(ConfigStore store, bool? isLeader)
             let value = PushEntries.Read<T>(entry)
             where value is not null && getTimeMs(value) - nowMs > MaxTickGapMs
             select PushEntries.CreateChange(kind, entry.Name, correct(value), entry.ExpiresMs);
+    }
+
+    private void Evaluate(MonitoredService service, ConfigSnapshot snapshot, List<SeedOutage> outages, long nowMs)
+    {
+        var name = service.Check.Name;
+        if (snapshot.Find<PushRegistration>(PushEntries.Registrations, name) is not { State: PushRegistrationState.Active } active)
+        {
+            return;
+        }
+
+        var start = snapshot.Find<PushReport>(PushEntries.Starts, name);
+        var result = snapshot.Find<PushReport>(PushEntries.Results, name);
+        service.Push = PushEvaluation.Create(service.Check, active.SinceMs, start, result, outages, nowMs);
+        if (service.Push.Status.DeadlineMs >= nowMs)
+        {
+            _nextDeadlineMs = Math.Min(_nextDeadlineMs, service.Push.Status.DeadlineMs);
+        }
     }
 
     private void WriteEntries(long nowMs)

@@ -33,6 +33,9 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
     /// <summary>The latest evaluation of a push check, or null if there is none yet.</summary>
     public PushEvaluation? Push { get; set; }
 
+    /// <summary>The reason why the latest result or push could not be processed, or null.</summary>
+    public string? Error { get; set; }
+
     /// <summary>The node that hosts the check's target, or null if unknown.</summary>
     public ProbeLocation? HostNode { get; set; }
 

@@ -17,6 +17,7 @@ internal sealed class NotificationSender : ReceiveActor, IWithTimers
     private readonly NotificationQueue _queue;
     private readonly NotificationSenderDependencies _dependencies;
     private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly FailureLog _failureLog = new(Context.GetLogger());
 
     /// <param name="queue">The notification queue. The same instance is reused across actor restarts.</param>
     public NotificationSender(NotificationQueue queue, NotificationSenderDependencies dependencies)
@@ -63,6 +64,11 @@ internal sealed class NotificationSender : ReceiveActor, IWithTimers
 
     private void HandleAttemptCompleted(AttemptCompleted ended)
     {
+        if (ended.Delivery.Exception is { } exception)
+        {
+            _failureLog.ReportIfUnexpected($"receiver {ended.Receiver}", exception);
+        }
+
         if (_queue.CompleteAttempt(ended.Receiver, ended.Delivery, Now, Clock.GetUtcNow(), _dependencies.Random.NextDouble()))
         {
             _log.Info("Failed to notify {Receiver}; will retry: {Error}", ended.Receiver, ended.Delivery.Reason);
@@ -79,7 +85,7 @@ internal sealed class NotificationSender : ReceiveActor, IWithTimers
                 Self,
                 Self,
                 delivery => new AttemptCompleted(receiver.Name, delivery),
-                e => new AttemptCompleted(receiver.Name, DeliveryResult.Retry(e.Message)));
+                e => new AttemptCompleted(receiver.Name, DeliveryResult.Retry(e.Message) with { Exception = e }));
         }
 
         foreach (var deliveryEvent in _queue.DrainEvents())

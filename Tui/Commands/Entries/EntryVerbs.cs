@@ -95,20 +95,25 @@ internal sealed class EntryVerbs(ProgramCommand root, EntryKind kind)
     public void AddShow() => Add("show", $"Show the effective settings of a {kind.Noun}", [Name, Json], async session =>
     {
         var entry = await session.GetAsync(GetName(session)).ConfigureAwait(false);
+
+        // Only the list has the status of a rule.
+        var listed = kind.Name == "rules" ? await session.ListAsync().ConfigureAwait(false) : [];
+        var status = listed.Find(other => other.Item.Name == entry.Item.Name)?.Item.RuleStatus;
         if (session.Run.Arguments.GetValue(Json))
         {
-            JsonLinesOutput.Write(session.Run, [entry.ToDto()]);
+            JsonLinesOutput.Write(session.Run, [entry.ToDto() with { Status = status is null ? null : RuleStatusDto.From(status) }]);
+            return ExitCodes.Success;
         }
-        else
-        {
-            session.PrintSettings(entry);
 
-            // Only the list has the status of a rule.
-            var listed = kind.Name == "rules" ? await session.ListAsync().ConfigureAwait(false) : [];
-            if (listed.Find(other => other.Item.Name == entry.Item.Name)?.Item.RuleStatus is { Warning.Length: > 0 } status)
-            {
-                session.Run.Context.WriteError($"warning: {status.Warning}");
-            }
+        session.PrintSettings(entry);
+        if (status is { EvaluatedMs: > 0 })
+        {
+            session.Print($"# last evaluated: {TimestampFormat.Format(status.EvaluatedMs)} UTC");
+        }
+
+        if (status is { Warning.Length: > 0 })
+        {
+            session.Run.Context.WriteError($"warning: {status.Warning}");
         }
 
         return ExitCodes.Success;

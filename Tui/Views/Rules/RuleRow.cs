@@ -33,7 +33,12 @@ internal sealed class RuleRow(ConfigItem item) : LoadedEntry(item)
     public string SeriesCount => Item.RuleStatus?.Series.ToString(CultureInfo.InvariantCulture) ?? "";
 
     /// <summary>Gets the state of an enabled rule that has no alerts.</summary>
-    public string IdleState => IsFold ? "no data" : Item.RuleStatus?.State.Replace('-', ' ') ?? "inactive";
+    public string IdleState => Item.RuleStatus switch
+    {
+        null => IsFold ? "no data" : "inactive",
+        { Error.Length: > 0 } => "failing",
+        var status => status.State.Replace('-', ' '),
+    };
 
     /// <summary>Gets the expression of a query rule on one line, or an empty string for other rules.</summary>
     private string Query => Settings.Find(["query"]) is HoconScalar { IsNull: false } query

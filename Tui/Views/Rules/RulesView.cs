@@ -109,10 +109,14 @@ internal sealed class RulesView : EntryListView<RuleRow>
         ("Fires when", $"{row.Condition} {row.Threshold}".TrimEnd() + (row.Duration is "" ? "" : $" for {row.Duration}")),
         .. row.Overrides.Select(text => ("Override", text)),
         ("Severity", row.Severity),
-        ("Series", row.SeriesCount),
+        ("Series", FormatSeries(row, state)),
         ("Nodes", SettingText.FormatSelector(row.Settings.Find(["nodes"]))),
         ("Message", row.Format("text")),
     ];
+
+    private static string FormatSeries(RuleRow row, AppState state) => row.Item.RuleStatus is { EvaluatedMs: > 0 and var timeMs }
+        ? $"{row.SeriesCount}, last evaluated {state.Clock.FormatTimestamp(timeMs, stackalloc char[Quantity.BufferSize])}"
+        : row.SeriesCount;
 
     private static void DrawState(TableCell cell, RuleRow rule, AppState state)
     {
@@ -125,6 +129,7 @@ internal sealed class RulesView : EntryListView<RuleRow>
         var failingCount = GetLogRuleFailures(rule, state).Count();
         var (text, color) = rule.Item.Problem.Length > 0 ? ("invalid", cell.Theme.Error)
             : !rule.IsEnabled ? ("paused", cell.Theme.Muted)
+            : rule.Item.RuleStatus is { Error.Length: > 0 } ? (rule.IdleState, cell.Theme.Error)
             : firingCount > 0 ? ($"{firingCount} firing", AlertColors.GetColor(severities.Max(), cell.Theme))
             : failingCount > 0 ? ($"{failingCount} unknown", cell.Theme.Warning)
             : pendingCount > 0 ? ($"{pendingCount} pending", cell.Theme.Warning)

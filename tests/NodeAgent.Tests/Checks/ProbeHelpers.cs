@@ -40,6 +40,7 @@ internal static class ProbeHelpers
         new TrustedRootStore(),
         new LinuxMachine("", time),
         time,
+        new FailureLog(_ => { }),
         ConnectToLoopbackAsync,
         rdapBootstrapUrl);
 
@@ -75,5 +76,6 @@ internal static class ProbeHelpers
             new TrustedRootStore(caFiles),
             new LinuxMachine("", TimeProvider.System),
             TimeProvider.System,
+            new FailureLog(_ => { }),
             connector);
 }

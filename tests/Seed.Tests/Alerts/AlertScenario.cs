@@ -32,6 +32,7 @@ internal sealed class AlertScenario
     private readonly Dictionary<string, (AvailabilityState State, long SinceMs, long MaintenanceMs)> _statuses = [];
     private readonly Dictionary<string, Dictionary<string, string>> _labels = [];
     private readonly Dictionary<string, IReadOnlyList<string>> _failingCollectorsByNode = [];
+    private readonly FailureLog _failureLog;
     private IReadOnlyList<string> _failingCollectors = [];
     private AlertEngine _engine;
 
@@ -40,8 +41,9 @@ internal sealed class AlertScenario
     {
     }
 
-    public AlertScenario(RuleSet rules)
+    public AlertScenario(RuleSet rules, FailureLog? failureLog = null)
     {
+        _failureLog = failureLog ?? TestFailureLog.Strict;
         Rules = rules;
         _engine = CreateEngine(new AlertsState());
     }
@@ -326,7 +328,7 @@ internal sealed class AlertScenario
 
     private AlertEngine CreateEngine(AlertsState alertsState)
     {
-        var engine = new AlertEngine(alertsState, localNodeName: "local", Now);
+        var engine = new AlertEngine(alertsState, localNodeName: "local", Now, _failureLog);
         engine.Evaluator.SetRules(Rules, Now);
         return engine;
     }

@@ -58,7 +58,7 @@ public sealed class AverageRuleTests
 
             var value = random.Next(20) == 0 ? MetricValue.Missing : random.Next(60 + (second / 20));
             var now = new ClockReading(1_700_000_000_000 + (second * 1000), second * 1000);
-            evaluator.Evaluate(new Sample(now.WallMs, [value], []), node, now, (_, _) => { });
+            evaluator.Evaluate(new Sample(now.WallMs, [value], []), node, new RuleHealth(TestFailureLog.Strict), now, (_, _) => { });
             expected.Add(now.WallMs, MetricValue.ToDouble(value, 0));
             Assert.Equal(expected.Value > 50, state.IsTrue);
         }

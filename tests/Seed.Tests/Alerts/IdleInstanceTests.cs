@@ -86,6 +86,7 @@ public sealed class IdleInstanceTests
         evaluator.Evaluate(
             sample,
             new NodeEvaluationState("n1"),
+            new RuleHealth(TestFailureLog.Strict),
             new ClockReading(sample.TimeMs, sample.TimeMs),
             (instance, step) => transitions.Add((instance.State.Key, step, instance.State.Value)));
         return transitions;

@@ -24,7 +24,7 @@ public sealed class StorageAlertTests
             Actions = nobody,
             Checks = nobody,
         };
-        _engine = new AlertEngine(new AlertsState(), "", Now);
+        _engine = new AlertEngine(new AlertsState(), "", Now, TestFailureLog.Strict);
         _engine.Evaluator.SetRules(DefaultRules.RuleSet, Now);
         _monitor = new SeedMonitor(_engine, dependencies, Akka.Event.NoLogger.Instance);
     }

@@ -8,7 +8,7 @@ namespace ClusterMonitor.Seed.Tests.Alerts;
 public sealed class UnmatchedNameTests
 {
     private readonly List<string> _warnings = [];
-    private readonly RuleEvaluator _evaluator = new(_ => null, localNodeName: "");
+    private readonly RuleEvaluator _evaluator = new(_ => null, localNodeName: "", TestFailureLog.Strict);
     private readonly UnmatchedNameMonitor _monitor;
     private long _nowMs;
 

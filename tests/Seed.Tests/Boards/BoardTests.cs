@@ -13,7 +13,8 @@ public sealed class BoardTests
     private readonly ManualTimeProvider _time = new(DateTimeOffset.FromUnixTimeMilliseconds(NowMs));
     private readonly BoardEvaluator _evaluator;
 
-    public BoardTests() => _evaluator = new BoardEvaluator(request => Task.FromResult(Answer(request)), new(), _time);
+    public BoardTests() =>
+        _evaluator = new BoardEvaluator(request => Task.FromResult(Answer(request)), new(), _time, TestFailureLog.Strict);
 
     [Theory]
     [InlineData("panels = [{ title = a }]", "b.panels[0].query must be set")]

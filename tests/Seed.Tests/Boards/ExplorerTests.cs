@@ -17,7 +17,7 @@ public sealed class ExplorerTests
     public ExplorerTests()
     {
         var time = new ManualTimeProvider(DateTimeOffset.FromUnixTimeMilliseconds(NowMs));
-        _explorer = new MetricExplorer(new BoardEvaluator(AnswerAsync, new(), time), AnswerAsync, time);
+        _explorer = new MetricExplorer(new BoardEvaluator(AnswerAsync, new(), time, TestFailureLog.Strict), AnswerAsync, time);
     }
 
     [Theory]

@@ -39,7 +39,7 @@ public sealed class AgentMeshTests
     [InlineData(1_000, 2)]
     public void Assigns_peers_to_a_new_agent_immediately_in_a_small_fleet_and_later_in_a_large_one(int agents, int seconds)
     {
-        var engine = new ChecksEngine(new ChecksState(), "seed", "", _mesh);
+        var engine = new ChecksEngine(new ChecksState(), "seed", "", TestFailureLog.Strict, _mesh);
         foreach (var index in Enumerable.Range(0, agents))
         {
             Join(index);

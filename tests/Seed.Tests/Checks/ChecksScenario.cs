@@ -13,7 +13,7 @@ internal sealed class ChecksScenario
 
     public ChecksScenario(string checks, params string[] agents)
     {
-        Engine = new ChecksEngine(ChecksState, "seed", "seed");
+        Engine = new ChecksEngine(ChecksState, "seed", "seed", TestFailureLog.Strict);
         foreach (var agent in agents)
         {
             SetNodeState(agent, AvailabilityUp);

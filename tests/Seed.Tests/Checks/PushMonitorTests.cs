@@ -22,7 +22,7 @@ public sealed class PushMonitorTests : DataFolderTestBase
         _store = new ConfigStore(ControlDatabase.CreateSqlite(Path.Combine(Folder.Path, "config.db")), _time);
         _store.Refresh();
         _receiver = new PushReceiver(_store, _timer = new ManualTimer(_time));
-        _monitor = new PushMonitor(_store, isLeader: true);
+        _monitor = new PushMonitor(_store, isLeader: true, TestFailureLog.Strict);
         _monitor.Start(0, _checks.Now);
         Load(Config);
     }
@@ -106,7 +106,7 @@ public sealed class PushMonitorTests : DataFolderTestBase
         var lastActiveMs = _checks.Now.WallMs;
         _checks.Advance(3_600_000);
         _time.Advance(TimeSpan.FromHours(1));
-        _monitor = new PushMonitor(_store, isLeader: null);
+        _monitor = new PushMonitor(_store, isLeader: null, TestFailureLog.Strict);
         _monitor.Start(lastActiveMs, _checks.Now);
         Load(Config);
         _monitor.Apply(new LeaderElected("a", isLeader ? null : new Address("akka", "seed", "a", 1)));

@@ -167,10 +167,10 @@ internal sealed class QueryRuleScenario
     private void Start(AlertsState state)
     {
         _startSecond = _second;
-        _queries = new QueryRuleEngine(() => _maxBytes);
+        _queries = new QueryRuleEngine(() => _maxBytes, TestFailureLog.Strict);
         _read = null;
         _queryRules = [.. _rules.Rules.Where(rule => rule.Condition is QueryCondition)];
-        Engine = new AlertEngine(state, "", Now);
+        Engine = new AlertEngine(state, "", Now, TestFailureLog.Strict);
         Engine.Evaluator.SetRules(_rules, Now);
     }
 

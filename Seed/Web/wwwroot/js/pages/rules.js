@@ -10,14 +10,22 @@ import { showErrorToast, showPageNotice, showToast } from '../lib/notices.js';
 import { poll } from '../lib/poll.js';
 import { initShell } from '../lib/shell.js';
 import { SEVERITIES, renderStatus } from '../lib/states.js';
-import { MINUTE, SECOND } from '../lib/time.js';
+import { DAY, MINUTE, SECOND, formatDate, formatTime, now } from '../lib/time.js';
 import { bindParam, getParam, onUrlChange } from '../lib/url.js';
 import { currentUser } from '../lib/user.js';
 import { showReceiverNotice } from '../receivers/notice.js';
 import { KIND, checkAccess, renderRuleSource, showResultMessage } from '../rules/entries.js';
 import { appliesToChecks, describeCondition, getEffectiveRule, groupBy, isEnabled, splitEntry } from '../rules/model.js';
 
-/** @typedef {{ state: 'ok' | 'waiting' | 'no-data', series: number, warning: string | null, unused: boolean }} RuleStatus */
+/**
+ * @typedef {object} RuleStatus
+ * @property {'ok' | 'waiting' | 'no-data'} state
+ * @property {number} series
+ * @property {string | null} warning
+ * @property {boolean} unused
+ * @property {string | null} last_evaluated
+ * @property {string | null} error
+ */
 /** @typedef {import('../lib/config.js').ConfigEntry & { status?: RuleStatus }} ConfigEntry */
 /** @typedef {import('../alerts/model.js').Alert} Alert */
 /** @typedef {{ firing: number, silenced: number, pending: number, unknown: number }} AlertCounts */
@@ -75,10 +83,22 @@ function renderIdleState(status) {
   return h('span', { class: 'quiet' }, !status ? 'Inactive' : status.state === 'waiting' ? 'Waiting for data' : 'No data');
 }
 
+/** @param {ConfigEntry['status']} status */
+function formatLastEvaluation(status) {
+  if (!status?.last_evaluated) {
+    return '';
+  }
+  const time = Date.parse(status.last_evaluated);
+  return now() - time < DAY ? formatTime(time) : formatDate(time);
+}
+
 /** @param {Row} row */
 function renderState({ entry, rule, counts }) {
   if (entry.problem) {
     return h('span', { class: 'status crit', title: entry.problem }, 'Invalid');
+  }
+  if (entry.status?.error) {
+    return h('span', { class: 'status crit', title: entry.status.error }, 'Failing');
   }
   if (counts.unknown > 0 && counts.firing === 0) {
     return h('a', { href: withQuery('alerts', { filter: entry.name }), title: 'Nodes that cannot evaluate this rule' },
@@ -130,6 +150,7 @@ function renderRow(row) {
     h('td', { class: 'p2' }, renderRuleSource(entry)),
     h('td', {}, renderState(row), series > 0 && h('span', { class: 'sub only-narrow' }, `${series.toLocaleString('en')} series`)),
     h('td', { class: 'num p2' }, entry.status?.series.toLocaleString('en') ?? ''),
+    h('td', { class: 'num p3 evaluated' }, formatLastEvaluation(entry.status)),
     h('td', { class: 'num p3' }, fired),
     h('td', { class: 'num fit p2' }, h('a', { class: 'btn sm', href, 'aria-label': `${action} ${entry.name}` }, action)));
 }
