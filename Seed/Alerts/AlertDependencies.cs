@@ -24,13 +24,10 @@ internal sealed record AlertDependencies(
     /// <summary>Provides the changes that notifications include, or null if there is no history.</summary>
     public required AlertChangesCache? Changes { get; init; }
 
-    /// <summary>Returns one description for each seed that has a problem with its config files, if there are several seeds.</summary>
-    public required Func<IReadOnlyList<string>> GetConfigProblems { get; init; }
+    public required SeedProblemRegistry Problems { get; init; }
 
-    /// <summary>Describes the scheduled backups that have failed or are overdue on any seed.</summary>
-    public Func<IReadOnlyList<string>> GetBackupProblems { get; init; } = () => [];
-
-    public Func<IReadOnlyList<string>> GetExpiryWarnings { get; init; } = () => [];
+    /// <summary>Returns the problems that are derived from the configuration store, and therefore cover all seeds.</summary>
+    public required Func<IReadOnlyList<SeedProblem>> GetStoredProblems { get; init; }
 
     /// <summary>Returns the scrape targets, or null until they are loaded.</summary>
     public Func<ScrapeTargetSet?> GetScrapeTargets { get; init; } = () => null;

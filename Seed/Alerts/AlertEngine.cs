@@ -3,7 +3,6 @@ using ClusterMonitor.Seed.Alerts.Lifecycle;
 using ClusterMonitor.Seed.Alerts.Queries;
 using ClusterMonitor.Seed.Alerts.Routing;
 using ClusterMonitor.Seed.Alerts.Rules;
-using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Notifications.Delivery;
 
 namespace ClusterMonitor.Seed.Alerts;
@@ -173,12 +172,11 @@ internal sealed class AlertEngine
     }
 
     /// <param name="diskUsed">The used fraction of the seed's disk, from 0 to 1, or NaN if unknown.</param>
-    public void RecordSeedMetrics(double diskUsed, ClockReading now, bool isDatabaseUp = true, ConfigProblemReport? problems = null)
+    public void RecordSeedMetrics(double diskUsed, ClockReading now, bool isDatabaseUp = true, IReadOnlyList<SeedProblem>? problems = null)
     {
-        problems ??= new ConfigProblemReport([], [], []);
         Evaluator.EvaluateSeedSample(
-            SeedMetrics.CreateSeedSample(now.WallMs, diskUsed, _lag.TakeLagMs(), isDatabaseUp, problems),
-            problems,
+            SeedMetrics.CreateSeedSample(now.WallMs, diskUsed, _lag.TakeLagMs(), isDatabaseUp),
+            problems ?? [],
             State.OpenAlerts.Values,
             now);
         _hasChanges |= Evaluator.HasActiveMaintenance; // A maintenance window may have expired.

@@ -47,14 +47,14 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
         _seedMonitor = new SeedMonitor(_engine, dependencies, _log);
         _rulesReloader = new RulesReloader(dependencies.RulesFile, _log);
         _unmatchedNameMonitor = new UnmatchedNameMonitor(
-            _log, text => dependencies.Fleet.Tell(new WarningRaised(SeedPaths.Alerts + "-names", text), Self));
+            _log, text => dependencies.Problems.Set(SeedProblemKind.Notice, "unmatched names", text));
         _backfill = new TrendBackfill(dependencies.History, _log);
         _averageBackfill = new AverageBackfill(dependencies.History, _log);
         _queryRules = new QueryRuleFeed(Context, dependencies.History);
         _postCommitQueue = new PostCommitQueue((long)settings.CommitTimeout.TotalMilliseconds);
         var self = Self;
         _deadMansSwitch = Context.ActorOf(
-            Props.Create(() => new DeadMansSwitch(self, dependencies.Membership, dependencies.Fleet)), "heartbeat");
+            Props.Create(() => new DeadMansSwitch(self, dependencies.Membership, dependencies.Problems)), "heartbeat");
         AwaitRecovery(HandleWhileLoading);
     }
 
@@ -176,7 +176,6 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
         RegisterJournalHandlers();
         Receive<PeerConnected>(peer => _peers.SendSnapshot(State, peer.Name, Now), _ => !_peers.IsFollower);
         Receive<LeaderElected>(HandleLeaderElected);
-        Receive<CheckConfigProblems>(checks => _seedMonitor.CheckProblems = checks.Problems);
         Receive<AlertsPull>(pull => _publisher.HandlePoll(pull, Sender));
         Receive<LongPollExpired>(_publisher.HandleExpiredPoll);
         Receive<MaintenanceQuery>(_ =>
@@ -225,9 +224,10 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
     {
         _publisher.SendToFleet(); // Lets the fleet actor recover from a restart.
         var hasReloaded = _rulesReloader.TryReload(ApplyRules);
+        _seedMonitor.PollProblems(Now);
         if (hasReloaded)
         {
-            _dependencies.Fleet.Tell(new WarningRaised(SeedPaths.Alerts + "-rules", _rulesReloader.Warning), Self);
+            _dependencies.Problems.Set(SeedProblemKind.Notice, "rule warnings", _rulesReloader.Warning);
             _engine.MarkChanged();
             _throttle.Reset(); // Bypass the throttle, because a user is waiting for the change.
         }

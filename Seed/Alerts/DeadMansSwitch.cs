@@ -22,18 +22,17 @@ internal sealed class DeadMansSwitch : ReceiveActor, IWithTimers
 
     private readonly ICanTell _alerts;
     private readonly ICanTell _membership;
-    private readonly ICanTell _fleet;
+    private readonly SeedProblemRegistry _problems;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private DeadMansSwitchConfig? _config;
     private bool _hasLoggedSuccess;
     private int _consecutiveFailures;
 
-    /// <param name="fleet">The actor that displays warnings.</param>
-    public DeadMansSwitch(ICanTell alerts, ICanTell membership, ICanTell fleet)
+    public DeadMansSwitch(ICanTell alerts, ICanTell membership, SeedProblemRegistry problems)
     {
         _alerts = alerts;
         _membership = membership;
-        _fleet = fleet;
+        _problems = problems;
         Receive<ConfigureDeadMansSwitch>(message =>
         {
             if (message.Config?.Url != _config?.Url)
@@ -122,7 +121,7 @@ internal sealed class DeadMansSwitch : ReceiveActor, IWithTimers
 
     private void ScheduleNext(TimeSpan delay) => Timers.StartSingleTimer(nameof(HeartbeatTick), new HeartbeatTick(), delay);
 
-    private void SetWarning(string text) => _fleet.Tell(new WarningRaised(SeedPaths.Alerts + "-heartbeat", text), Self);
+    private void SetWarning(string text) => _problems.Set(SeedProblemKind.General, "heartbeat", text);
 
     private sealed record HeartbeatTick;
 

@@ -14,11 +14,11 @@ internal sealed class ScrapeTargetMonitor(
     /// <summary>The last handshake of each node, so that restarting an agent does not resolve an alert.</summary>
     private Dictionary<string, AgentAdmitted> _agents = [];
     private volatile IReadOnlyList<ConfigProblem>? _problems;
-    private volatile ConfigProblem? _error;
+    private volatile string _error = "";
     private long? _nextRefreshMs;
 
-    /// <summary>Gets the error of the last refresh, or null if it succeeded. A failed refresh keeps the previous problems.</summary>
-    public ConfigProblem? Error => _error;
+    /// <summary>Gets the error of the last refresh, or an empty string. A failed refresh keeps the previous problems.</summary>
+    public string Error => _error;
 
     public Task PendingRefresh { get; private set; } = Task.CompletedTask;
 
@@ -30,7 +30,7 @@ internal sealed class ScrapeTargetMonitor(
         if (targets is { Targets.IsEmpty: true, Errors.Count: 0 })
         {
             _problems = [];
-            _error = null;
+            _error = "";
         }
         else if (targets is not null && now.MonotonicMs >= _nextRefreshMs && PendingRefresh.IsCompleted)
         {
@@ -54,12 +54,12 @@ internal sealed class ScrapeTargetMonitor(
             UpdateAgents(nodes, plan.Agents);
             var problems = await FindProblemsAsync(targets, nodes, now).ConfigureAwait(false);
             _problems = ConfigProblems.Truncate(ScrapeTargetCatalog.Kind, problems);
-            _error = null;
+            _error = "";
         }
         catch (Exception e)
         {
             log.Warning("Failed to check the scrape targets: {Error}", e.Message);
-            _error = new ConfigProblem($"{ScrapeTargetCatalog.Kind} (status)", $"failed to check the scrape targets: {e.Message}");
+            _error = $"failed to check the scrape targets: {e.Message}";
         }
     }
 

@@ -1,8 +1,6 @@
-using ClusterMonitor.Seed.Configuration.Store;
-
 namespace ClusterMonitor.Seed.Alerts;
 
-/// <summary>Samples the health of the seed for the rules that monitor it, and raises the matching dashboard warnings.</summary>
+/// <summary>Samples the health of the seed for the rules that monitor it.</summary>
 internal sealed class SeedMonitor(AlertEngine engine, AlertDependencies dependencies, ILoggingAdapter log)
 {
     /// <summary>The time that nodes have to reopen their journals after a database outage, which has its own alert.</summary>
@@ -16,49 +14,42 @@ internal sealed class SeedMonitor(AlertEngine engine, AlertDependencies dependen
         log);
 
     private long _outageEndMs = long.MinValue;
-    private string _configWarning = "";
     private bool _hadJournalError;
 
-    /// <summary>The invalid check files and entries, or null until the checks have been loaded.</summary>
-    public IReadOnlyList<ConfigProblem>? CheckProblems { get; set; }
+    private bool IsDatabaseUp => !dependencies.Journal.IsFailing;
 
-    public void Sample(ClockReading now)
+    /// <summary>Updates the problems that have to be polled. Followers do so too, because they display them.</summary>
+    public void PollProblems(ClockReading now)
     {
-        var problems = new ConfigProblemReport(dependencies.GetConfigProblems(), dependencies.RulesFile.Problems, CheckProblems)
-        {
-            ScrapeTargets = _scrapeTargets.Poll(now),
-            Backups = dependencies.GetBackupProblems(),
-            ExpiryWarnings = dependencies.GetExpiryWarnings(),
-        };
-        if (dependencies.Journal.IsFailing)
+        var registry = dependencies.Problems;
+        registry.Replace("rules", SeedProblem.FromConfig(dependencies.RulesFile.Problems));
+        registry.Replace("scrape targets", SeedProblem.FromConfig(_scrapeTargets.Poll(now)));
+        registry.Set(SeedProblemKind.Persistence, "scrape target status", _scrapeTargets.Error);
+        registry.Replace("stored reports", dependencies.GetStoredProblems());
+        if (!IsDatabaseUp)
         {
             _outageEndMs = now.MonotonicMs + RecoveryGraceMs;
         }
 
-        var nodes = dependencies.Journal.Nodes;
         if (now.MonotonicMs < _outageEndMs)
         {
-            nodes.ClearReadFailures();
+            registry.Clear(SeedProblemKind.History);
         }
-        else
+    }
+
+    public void Sample(ClockReading now)
+    {
+        var problems = dependencies.Problems.GetAll();
+        if (now.MonotonicMs < _outageEndMs)
         {
-            problems = problems with
-            {
-                ScrapeTargetError = _scrapeTargets.Error,
-                WriteFailures = dependencies.Journal.Peers.MergeWriteFailures(nodes.WriteFailures, now),
-                ReadFailures = dependencies.Journal.Peers.MergeReadFailures(nodes.GetReadFailures(now), now),
-            };
+            problems =
+            [
+                SeedProblem.Unknown(SeedProblemKind.History),
+                .. problems.Select(p => p.Kind.DependsOnDatabase ? SeedProblem.Unknown(p.Kind) with { Source = p.Source } : p),
+            ];
         }
 
-        engine.RecordSeedMetrics(dependencies.GetDiskUsage(), now, isDatabaseUp: !dependencies.Journal.IsFailing, problems);
-
-        // The problems with rules and checks have their own dashboard warnings.
-        var warning = string.Join("; ", problems.Seeds);
-        if (warning != _configWarning)
-        {
-            _configWarning = warning;
-            dependencies.Fleet.Tell(new WarningRaised("seed-config", warning), ActorRefs.NoSender);
-        }
+        engine.RecordSeedMetrics(dependencies.GetDiskUsage(), now, IsDatabaseUp, problems);
     }
 
     /// <param name="error">The error of the alert journal, or null if it is writable.</param>
@@ -75,6 +66,6 @@ internal sealed class SeedMonitor(AlertEngine engine, AlertDependencies dependen
 
         _hadJournalError = error is not null;
         var warning = error is null ? "" : "failed to persist alerts: " + error;
-        dependencies.Fleet.Tell(new WarningRaised(SeedPaths.Alerts, warning), ActorRefs.NoSender);
+        dependencies.Problems.Set(SeedProblemKind.Persistence, "alert journal", warning);
     }
 }

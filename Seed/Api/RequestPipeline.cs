@@ -68,7 +68,7 @@ internal sealed class RequestPipeline : ReceiveActor
             }
             else
             {
-                // Messages from other components of this process, such as warnings and readiness probes.
+                // Messages from other components of this process, such as readiness probes.
                 dependencies.Router.Forward(message);
             }
         });

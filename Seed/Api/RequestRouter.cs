@@ -84,7 +84,6 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
         var actions = Context.ActorOf(Props.Create(() => new ActionCoordinator(actionDependencies)), "actions");
         Receive<MachineAction>(actions.Forward);
         Receive<RemediationStarted>(actions.Forward);
-        Receive<WarningRaised>(warning => dependencies.Fleet.Tell(warning, Self));
         Receive<RefusedPeer>(refused => membership.Tell(new PeerRejected(refused.Name, refused.Who, refused.Reason)));
         Receive<AlertsQuery>(_ => Sender.Path.Address.HasGlobalScope, QueryAlertsForRemote);
         var checks = dependencies.Checks;

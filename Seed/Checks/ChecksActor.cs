@@ -27,7 +27,6 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
     private long _publishedVersion;
     private bool _haveStatesChanged;
     private string _configError = "";
-    private string _storedCheckWarning = "";
     private IReadOnlyList<string> _seedsWithDifferentConfig = [];
     private ChecksConfigured? _configuredChecks;
     private DevicesConfigured? _configuredDevices;
@@ -41,6 +40,7 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
         _engine = CreateEngine();
         _pushes = dependencies.Store is { } store ? new PushMonitor(store, settings.RequiresLeaderElection ? null : true, _failureLog) : null;
         _subscribers = new LongPollSubscribers<ChecksFrame>(settings.SeedIncarnation, version => CreateFrame(version, after: ""), this);
+        dependencies.Problems.Replace(SeedPaths.Checks, [SeedProblem.Unknown(SeedProblemKind.Config)]);
         AwaitRecovery(HandleDuringRecovery);
     }
 
@@ -193,7 +193,6 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
                 _dependencies.Alerts.Tell(known, Self);
             }
 
-            PublishProblems();
             PublishStatuses(_engine.Services.Values);
         });
     }
@@ -295,28 +294,19 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
             _log.Error("Failed to load the checks file ({Effect}): {Error}", _dependencies.File.Effect, e.Message);
         }
 
-        _dependencies.Fleet.Tell(
-            new WarningRaised(SeedPaths.Checks + "-file", _configError.Length == 0 ? "" : "invalid checks file: " + _configError), Self);
-        PublishProblems();
+        _dependencies.Problems.Replace(SeedPaths.Checks, SeedProblem.FromConfig(_dependencies.File.Problems));
         _engine.IncrementVersion();
         _haveStatesChanged = true;
         OnTick();
     }
 
-    private void PublishProblems() => _dependencies.Alerts.Tell(new CheckConfigProblems(_dependencies.File.Problems), Self);
-
     private void ReportStoredCheckWarnings(IReadOnlyList<string> warnings)
     {
         var text = warnings.Count <= 1 ? string.Concat(warnings)
             : $"{warnings[0]} (and {warnings.Count - 1} more; run `clustermonitor check list` for details)";
-        if (text != _storedCheckWarning)
+        if (_dependencies.Problems.Set(SeedProblemKind.Notice, "check warnings", text) && text.Length > 0)
         {
-            _storedCheckWarning = text;
-            _dependencies.Fleet.Tell(new WarningRaised(SeedPaths.Checks + "-store", text), Self);
-            if (text.Length > 0)
-            {
-                _log.Warning("Checks loaded with a warning: {Warning}", text);
-            }
+            _log.Warning("Checks loaded with a warning: {Warning}", text);
         }
     }
 

@@ -44,6 +44,8 @@ internal sealed record ChecksDependencies(
     /// <summary>The actor that shares the check configuration hash with other seeds, or null if they share a database.</summary>
     public required ICanTell? Peers { get; init; }
 
+    public required SeedProblemRegistry Problems { get; init; }
+
     /// <summary>The store that holds the state of push checks, or null if they are not evaluated.</summary>
     public ConfigStore? Store { get; init; }
 }

@@ -145,8 +145,8 @@ internal readonly record struct StateInterval(AvailabilityState State, long From
 /// </summary>
 internal sealed record AggregateQuery(string NodeId);
 
-/// <summary>Sets the operator warning for a source. Empty text clears the warning.</summary>
-internal sealed record WarningRaised(string Source, string Text);
+/// <summary>Tells the node registry that the history of a node could not be read or archived.</summary>
+internal sealed record NodeHistoryFailed(string NodeId, string Reason);
 
 /// <summary>Requests that the full state be published again, for example after a subscriber restarts.</summary>
 internal sealed record RepublishState;
@@ -247,6 +247,3 @@ internal sealed record RemediationStarted(MachineAction Action);
 
 /// <param name="Source">The file or entry that has the problem.</param>
 internal sealed record ConfigProblem(string Source, string Text);
-
-/// <summary>Lists the configuration errors that prevent checks from running. Replaces the previous list.</summary>
-internal sealed record CheckConfigProblems(IReadOnlyList<ConfigProblem> Problems);

@@ -14,7 +14,7 @@ internal sealed class RemoteAgentsService(
     PeerLinkManager links,
     HostPort configured,
     DataFolder folder,
-    WarningRegistry warnings,
+    SeedProblemRegistry problems,
     TimeProvider time,
     ILogger<RemoteAgentsService> logger) : BackgroundService
 {
@@ -56,7 +56,7 @@ internal sealed class RemoteAgentsService(
             }
 
             _lastAttempt = (entry, time.GetTimestamp(), error);
-            warnings.Set(ListenersKind.RemoteAgents, error ?? "");
+            problems.SetAndLog(SeedProblemKind.General, ListenersKind.RemoteAgents, error ?? "");
         }
     }
 

@@ -17,7 +17,7 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
     private readonly TimeProvider _clock;
     private readonly FleetTable _table = new();
     private readonly LongPollSubscribers<FleetFrame> _subscribers;
-    private readonly SortedDictionary<string, string> _warnings = new(StringComparer.Ordinal);
+    private readonly SeedProblemRegistry _problems;
     private readonly DroppedSampleCounter _droppedSamples = new();
     private readonly CpuHistoryReader? _cpuHistoryReader;
     private readonly List<string> _nodesPendingCpuHistory = [];
@@ -32,15 +32,21 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
     /// <param name="history">
     /// The source of the last minute of CPU usage at startup, or null to start CPU trails with the first live sample.
     /// </param>
-    public FleetProjection(SeedIdentity seed, ICanTell membership, TimeProvider clock, INodeHistory? history)
-        : this(seed, membership, clock, history, getMembers: null)
+    public FleetProjection(SeedIdentity seed, ICanTell membership, TimeProvider clock, INodeHistory? history, SeedProblemRegistry problems)
+        : this(seed, membership, clock, history, problems, getMembers: null)
     {
     }
 
     /// <param name="getMembers">Lists the cluster members of all seeds, or null if all members are connected to this seed.</param>
     public FleetProjection(
-        SeedIdentity seed, ICanTell membership, TimeProvider clock, INodeHistory? history, Func<IEnumerable<ClusterMember>>? getMembers)
+        SeedIdentity seed,
+        ICanTell membership,
+        TimeProvider clock,
+        INodeHistory? history,
+        SeedProblemRegistry problems,
+        Func<IEnumerable<ClusterMember>>? getMembers)
     {
+        _problems = problems;
         _getMembers = getMembers;
         _cpuHistoryReader = history is null ? null : new CpuHistoryReader(history);
         _seed = seed;
@@ -98,7 +104,6 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
         Receive<GetConnectedPeers>(_ => Sender.Tell(new ConnectedPeers(_table.ConnectedNames, [])));
         Receive<GetConnectedNodeCount>(_ => Sender.Tell(_table.ConnectedNames.Count));
         Receive<ViewerCountChanged>(v => _viewerCount = v.Count);
-        Receive<WarningRaised>(HandleWarning);
         Receive<HistorySizeReport>(report => _historySize = report);
         Receive<FlushTick>(_ => _subscribers.RespondToAll());
         Receive<LongPollExpired>(expired => _subscribers.Respond(expired.Subscriber));
@@ -191,18 +196,6 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
         }
     }
 
-    private void HandleWarning(WarningRaised warning)
-    {
-        if (warning.Text.Length == 0)
-        {
-            _warnings.Remove(warning.Source);
-        }
-        else
-        {
-            _warnings[warning.Source] = warning.Text;
-        }
-    }
-
     private FleetFrame CreateFrame(long knownVersion)
     {
         var frame = _table.CreateFrame(knownVersion);
@@ -213,7 +206,7 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
         frame.Seed.Containers = _table.ContainerCount;
         frame.Seed.Applications = _table.ApplicationCount;
         frame.Seed.FramesShed = _droppedSamples.GetLastMinuteCount(NowMs);
-        frame.Seed.Warning = string.Join("; ", _warnings.Values);
+        frame.Seed.Warning = _problems.GetWarning();
         frame.Seed.Pages = _seed.GetWebUrl();
         frame.Seed.HistoryBytes = _historySize.Bytes;
         frame.Seed.HistoryExpectedBytes = _historySize.ExpectedBytes;

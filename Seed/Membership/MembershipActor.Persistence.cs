@@ -31,8 +31,8 @@ internal sealed partial class MembershipActor
         }
 
         _lastWriteFailed = error is not null;
-        _dependencies.Fleet.Tell(
-            new WarningRaised(SeedPaths.Membership, error is null ? "" : "failed to persist availability history: " + error), Self);
+        _dependencies.Problems.Set(
+            SeedProblemKind.Notice, SeedPaths.Membership, error is null ? "" : "failed to persist availability history: " + error);
         _onWriteStatusChanged(error);
     }
 

@@ -38,6 +38,8 @@ internal sealed record MembershipDependencies(
     /// <summary>The actor that relays messages to peer seeds, or null if they share a database.</summary>
     public required ICanTell? Peers { get; init; }
 
+    public required SeedProblemRegistry Problems { get; init; }
+
     public required RetirementDependencies Retirement { get; init; }
 }
 

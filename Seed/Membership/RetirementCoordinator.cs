@@ -224,7 +224,7 @@ internal sealed class RetirementCoordinator(
         }
 
         _error = error;
-        dependencies.Fleet.Tell(new WarningRaised(SeedPaths.RetiredNodes, error), context.Self);
+        dependencies.Problems.Set(SeedProblemKind.Persistence, "node retirement", error);
         if (error.Length > 0)
         {
             _log.Warning("{Error}", error);

@@ -10,6 +10,9 @@ namespace ClusterMonitor.Seed.Nodes;
 /// </summary>
 internal sealed class NodeRegistry : ReceiveActor, IWithTimers
 {
+    /// <summary>A successful read does not show that the failure is over, because it may have covered another range.</summary>
+    private static readonly TimeSpan ReadFailureLifetime = TimeSpan.FromMinutes(15);
+
     private readonly NodeRegistrySettings _settings;
     private readonly NodeRegistryDependencies _dependencies;
     private readonly NodeAggregateDependencies _aggregateDependencies;
@@ -21,7 +24,6 @@ internal sealed class NodeRegistry : ReceiveActor, IWithTimers
     private readonly ScrapeTargetDistributor _scrapeTargets;
     private readonly JoinRateLimiter _joinLimiter = new();
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private string _warning = "";
     private ProcessWatchListChanged _processWatches = new((_, _) => new WatchProcesses());
     private JournalWritabilityChanged _storageStatus = new(true);
     private SeedsKnown? _seedList;
@@ -40,7 +42,6 @@ internal sealed class NodeRegistry : ReceiveActor, IWithTimers
         _scrapeTargets = new ScrapeTargetDistributor(Self, nodeId => _nodes.GetValueOrDefault(nodeId)?.Admission);
         var log = _log;
         _historyReader = new HistoryReader(dependencies.Journal, text => log.Warning("{Text}", text));
-        dependencies.Health.WriteFailures = NodeFailureSummary.None; // The failures of a previous instance would never be cleared.
         RegisterHandshakeHandlers();
         RegisterRequestHandlers();
         RegisterLifecycleHandlers();
@@ -239,7 +240,7 @@ internal sealed class NodeRegistry : ReceiveActor, IWithTimers
                 node.StorageError = null;
                 _failedNodes.Remove(node);
                 UpdateWarning();
-                if (_warning.Length == 0)
+                if (_failedNodes.Count == 0)
                 {
                     _log.Info("Storage recovered for all nodes");
                 }
@@ -268,7 +269,8 @@ internal sealed class NodeRegistry : ReceiveActor, IWithTimers
         {
             if (_nodes.TryGetValue(failure.NodeId, out var node))
             {
-                _dependencies.Health.AddReadFailure(node.Name, failure.Reason, ClockReading.From(_dependencies.Clock));
+                _dependencies.Problems.Set(
+                    SeedProblemKind.History, $"history of {node.Name}", $"{node.Name}: {failure.Reason}", ReadFailureLifetime);
             }
         });
         Receive<Terminated>(terminated =>
@@ -404,17 +406,15 @@ internal sealed class NodeRegistry : ReceiveActor, IWithTimers
     /// <summary>Publishes a single warning that summarizes the storage failures of all nodes.</summary>
     private void UpdateWarning()
     {
-        _dependencies.Health.WriteFailures = _failedNodes.FirstOrDefault() is { } failed
-            ? NodeFailureSummary.Create(_failedNodes.Count, failed.Name, failed.StorageError!)
-            : NodeFailureSummary.None;
-        var text = _failedNodes.FirstOrDefault() is not { } first ? ""
-            : _failedNodes.Count == 1 ? $"storage failed for {first.Name}: {first.StorageError}"
-            : $"storage failed for {_failedNodes.Count} nodes: {first.StorageError}";
-        if (text != _warning)
+        if (_failedNodes.FirstOrDefault() is not { } first)
         {
-            _warning = text;
-            _dependencies.Fleet.Tell(new WarningRaised(SeedPaths.Nodes, text), Self);
+            _dependencies.Problems.Replace(SeedPaths.Nodes, []);
+            return;
         }
+
+        var others = _failedNodes.Count == 1 ? "" : $" and {Quantity.FormatCount(_failedNodes.Count - 1, "other node")}";
+        var problem = new SeedProblem(SeedProblemKind.Storage, $"{first.Name}{others}: {first.StorageError}");
+        _dependencies.Problems.Replace(SeedPaths.Nodes, [problem with { Count = _failedNodes.Count }]);
     }
 
     private sealed record RefreshTick;

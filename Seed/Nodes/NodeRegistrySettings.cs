@@ -67,7 +67,7 @@ internal sealed record NodeRegistryDependencies(ICanTell Membership, ICanTell Fl
     /// <summary>The actor that evaluates check results reported by agents.</summary>
     public required ICanTell Checks { get; init; }
 
-    public required NodeStorageHealth Health { get; init; }
+    public required SeedProblemRegistry Problems { get; init; }
 
     /// <summary>The retired nodes, or null if history queries are not supported.</summary>
     public required RetiredNodeStore? RetiredNodes { get; init; }

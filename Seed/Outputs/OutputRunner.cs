@@ -8,12 +8,11 @@ namespace ClusterMonitor.Seed.Outputs;
 
 /// <summary>The seed components that outputs depend on.</summary>
 /// <param name="QueryRouter">The actor that handles API queries.</param>
-/// <param name="Fleet">The actor that displays warnings to operators.</param>
 internal sealed record OutputDependencies(
     OutputStateCache Source,
     OutputEventSources EventSources,
     IActorRef QueryRouter,
-    ICanTell Fleet,
+    SeedProblemRegistry Problems,
     IDocumentStore<OutputCheckpoints> CheckpointStore,
     ChannelDependencies Channels)
 {
@@ -139,11 +138,11 @@ internal sealed class OutputRunner
                 "Output {Output} ({Destination}) recovered{DroppedSamples}", _output.Name, _output.Destination.Description, droppedSuffix);
         }
 
-        _dependencies.Fleet.Tell(new WarningRaised(WarningSource, isFailing ? $"{WarningSource}: {text}" : ""), ActorRefs.NoSender);
+        _dependencies.Problems.Set(SeedProblemKind.General, WarningSource, isFailing ? $"{WarningSource}: {text}" : "");
         SaveProgress();
     }
 
-    public void ClearWarning() => _dependencies.Fleet.Tell(new WarningRaised(WarningSource, ""), ActorRefs.NoSender);
+    public void ClearWarning() => _dependencies.Problems.Set(SeedProblemKind.General, WarningSource, "");
 
     /// <summary>
     /// Persists the delivery progress. Delivery continues even if saving fails. In that case, the events sent since the last successful

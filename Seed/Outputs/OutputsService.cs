@@ -28,7 +28,6 @@ internal sealed class OutputsService(
     /// <summary>The Unix time in milliseconds at which another seed was last known to run each output.</summary>
     private readonly Dictionary<string, long> _lastRunByPeerMs = new(StringComparer.Ordinal);
     private Task _runTask = Task.CompletedTask;
-    private string _warning = "";
 
     public OutputPlacement Placement => placement;
 
@@ -91,7 +90,7 @@ internal sealed class OutputsService(
             }
         }
 
-        SetWarning(string.Join("; ", errors));
+        dependencies.Problems.SetAndLog(SeedProblemKind.General, "outputs", string.Join("; ", errors));
     }
 
     private RunningOutput StartOutput(SharedEntry entry, CancellationToken stoppingToken)
@@ -126,21 +125,6 @@ internal sealed class OutputsService(
         catch (DatabaseUnavailableError e)
         {
             dependencies.Logger.LogDebug("{Output}: failed to share the status; retrying: {Error}", name, e.Message);
-        }
-    }
-
-    private void SetWarning(string text)
-    {
-        if (text == _warning)
-        {
-            return;
-        }
-
-        _warning = text;
-        dependencies.Fleet.Tell(new WarningRaised("outputs", text), ActorRefs.NoSender);
-        if (text.Length > 0)
-        {
-            dependencies.Logger.LogWarning("{Text}", text);
         }
     }
 

@@ -56,7 +56,7 @@ internal static class HostServiceCollectionExtensions
         services.AddSingleton<IHostedService>(provider => new ConfigRefreshService(
             provider.GetRequiredService<ConfigStore>(),
             options.Folder,
-            warning => provider.GetRequiredService<ActorSystemService>().RequestRouter.Tell(warning, ActorRefs.NoSender),
+            provider.GetRequiredService<SeedProblemRegistry>(),
             rollback =>
             {
                 var entry = new AuditEvent("config.rollback", "", rollback.Detail) { IsAdminOnly = true }
@@ -141,6 +141,7 @@ internal static class HostServiceCollectionExtensions
             provider.GetRequiredService<SharedSettingsSource>(),
             provider.GetRequiredService<IncidentStore>(),
             provider.GetRequiredService<ActorSystemService>().RequestRouter,
+            provider.GetRequiredService<SeedProblemRegistry>(),
             options.Folder,
             options.Time,
             provider.GetLogger<StatusPageService>()));
@@ -155,7 +156,7 @@ internal static class HostServiceCollectionExtensions
             var current = settings with
             {
                 GetShared = SharedWebSettings.Watch(
-                    provider.GetRequiredService<SharedSettingsSource>(), provider.GetRequiredService<WarningRegistry>()),
+                    provider.GetRequiredService<SharedSettingsSource>(), provider.GetRequiredService<SeedProblemRegistry>()),
             };
             return new WebServerStarter(
                 () => WebServer.StartAsync(

@@ -10,6 +10,9 @@ internal sealed record MonitoringContext
 {
     public required SeedIdentity Identity { get; init; }
 
+    /// <summary>The registry for the problems of this set of actors.</summary>
+    public required SeedProblemRegistry Problems { get; init; }
+
     /// <summary>Starts an actor under a name from <see cref="SeedPaths"/>.</summary>
     public required Func<Props, string, IActorRef> StartActor { get; init; }
 

@@ -58,7 +58,6 @@ internal sealed class MonitoringScope : IDisposable
         StartCoreActors();
         GetActor(SeedPaths.Reports);
         GetActor(SeedPaths.Router);
-        _scope.ServiceProvider.GetRequiredService<WarningRegistry>().Attach(Fleet);
         Outputs.Start();
     }
 

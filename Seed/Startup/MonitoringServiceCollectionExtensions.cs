@@ -50,7 +50,7 @@ internal static class MonitoringServiceCollectionExtensions
             var clock = options.Time;
             var history = context.History;
             var getMembers = context.GetClusterMembers;
-            return Props.Create(() => new FleetProjection(identity, membership, clock, history, getMembers));
+            return Props.Create(() => new FleetProjection(identity, membership, clock, history, context.Problems, getMembers));
         });
 
     private static IServiceCollection AddNotifications(this IServiceCollection services) => services
@@ -86,15 +86,10 @@ internal static class MonitoringServiceCollectionExtensions
             {
                 Peers = context.Peers,
                 Journal = provider.GetRequiredService<JournalHealth>(),
-                GetConfigProblems = () => !options.HasPeers ? [] : ConfigProblems.GetAll(
-                    provider.GetRequiredService<IConfigSource>().Current, options.Time.GetUtcNow().ToUnixTimeMilliseconds()),
+                Problems = context.Problems,
+                GetStoredProblems = WatchStoredProblems(provider, options),
                 GetScrapeTargets = provider.GetRequiredService<NodeRegistrySettings>().GetScrapeTargets ?? (() => null),
                 ListRetiredNodes = fromMs => provider.GetRequiredService<RetiredNodeStore>().List(fromMs),
-                GetExpiryWarnings = () => provider.GetService<ExpiryMonitor>()?.Warnings ?? [],
-                GetBackupProblems = () => BackupStatus.GetProblems(
-                    provider.GetRequiredService<IConfigSource>().Current,
-                    name => name == options.Name || options.Seeds.Current.Seeds.Any(seed => seed.Name == name),
-                    options.Time.GetUtcNow().ToUnixTimeMilliseconds()),
                 Checks = context.SelectActor(SeedPaths.Checks),
                 Reports = context.SelectActor(SeedPaths.Reports),
                 Actions = context.SelectActor(SeedPaths.Router),
@@ -109,6 +104,25 @@ internal static class MonitoringServiceCollectionExtensions
             var pendingEvents = new PendingEventBuffer(settings.Persistence.MaxPendingEvents);
             return Props.Create(() => new AlertsActor(settings, dependencies, pendingEvents));
         });
+
+    private static Func<IReadOnlyList<SeedProblem>> WatchStoredProblems(IServiceProvider provider, SeedOptions options)
+    {
+        var config = provider.GetRequiredService<IConfigSource>();
+        var expiry = provider.GetService<ExpiryMonitor>();
+        return () =>
+        {
+            var nowMs = options.Time.GetUtcNow().ToUnixTimeMilliseconds();
+            var files = options.HasPeers ? ConfigProblems.GetAll(config.Current, nowMs) : [];
+            var backups = BackupStatus.GetProblems(
+                config.Current, name => name == options.Name || options.Seeds.Current.Seeds.Any(seed => seed.Name == name), nowMs);
+            return
+            [
+                .. files.Select(text => new SeedProblem(SeedProblemKind.Config, text)),
+                .. backups.Select(text => new SeedProblem(SeedProblemKind.Backup, text)),
+                .. (expiry?.Warnings ?? []).Select(text => new SeedProblem(SeedProblemKind.Expiry, text)),
+            ];
+        };
+    }
 
     private static AlertChangesCache? CreateAlertChangesCache(IServiceProvider provider, SeedOptions options, MonitoringContext context)
     {
@@ -150,7 +164,7 @@ internal static class MonitoringServiceCollectionExtensions
                 RetiredNodes = context.History is null ? null : provider.GetRequiredService<RetiredNodeStore>(),
                 Alerts = consumers.Alerts,
                 Checks = consumers.Checks,
-                Health = provider.GetRequiredService<JournalHealth>().Nodes,
+                Problems = context.Problems,
                 ProxyFactory = context.CreateNodeProxyFactory?.Invoke(consumers),
             };
             var settings = provider.GetRequiredService<NodeRegistrySettings>();
@@ -181,6 +195,7 @@ internal static class MonitoringServiceCollectionExtensions
                 options.Time)
             {
                 Retirement = provider.GetRequiredService<RetirementDependencies>(),
+                Problems = context.Problems,
                 Peers = context.Peers,
             };
             var settings = provider.GetRequiredService<MembershipSettings>();
@@ -207,6 +222,7 @@ internal static class MonitoringServiceCollectionExtensions
                 options.Time)
             {
                 Peers = context.Peers,
+                Problems = context.Problems,
                 Store = provider.GetService<ConfigStore>(),
             };
             var settings = provider.GetRequiredService<ChecksSettings>();
@@ -256,7 +272,7 @@ internal static class MonitoringServiceCollectionExtensions
                 new OutputEventSources(
                     provider.GetActor(SeedPaths.Membership), provider.GetActor(SeedPaths.Checks), provider.GetActor(SeedPaths.Alerts)),
                 provider.GetActor(SeedPaths.Router),
-                provider.GetActor(SeedPaths.Fleet),
+                context.Problems,
                 context.CreateOutputCheckpointStore(),
                 new ChannelDependencies(options.Time, options.GetEnvironmentVariable))
             {

@@ -22,7 +22,7 @@ internal static class NodeServiceCollectionExtensions
                 PeerLinkManager.Get(provider.GetRequiredService<ActorSystem>()),
                 options.ListenAddress with { Port = Cluster.Get(provider.GetRequiredService<ActorSystem>()).SelfAddress.Port!.Value },
                 options.Folder,
-                provider.GetRequiredService<WarningRegistry>(),
+                provider.GetRequiredService<SeedProblemRegistry>(),
                 options.Time,
                 provider.GetLogger<RemoteAgentsService>()));
     }
@@ -39,7 +39,7 @@ internal static class NodeServiceCollectionExtensions
     {
         var kind = provider.GetRequiredService<NodeLabelsKind>();
         var config = provider.GetRequiredService<IConfigSource>();
-        var warnings = provider.GetRequiredService<WarningRegistry>();
-        return () => kind.GetLabels(config.Current, warnings);
+        var problems = provider.GetRequiredService<SeedProblemRegistry>();
+        return () => kind.GetLabels(config.Current, problems);
     }
 }

@@ -34,7 +34,7 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
     private readonly StartupGate _startupGate;
     private SeedsKnown _knownSeeds = new();
     private HistorySizeReport _historySize = new(0, 0);
-    private string _warnings = "";
+    private readonly SeedProblemRegistry _problems;
 
     /// <param name="name">The name that identifies the group of seeds to agents.</param>
     /// <param name="joinedAtMs">The time at which this seed joined the group, in Unix milliseconds.</param>
@@ -51,7 +51,9 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
         Context.System.EventStream.Subscribe(Self, typeof(JournalLoaded));
         var dependencies = new SingletonDependencies(Context, Self.Path.ToStringWithoutAddress(), region, _linkEvidence);
         var identity = options.CreateIdentity(name, address, services.GetRequiredService<SharedSettingsSource>());
-        _monitoringScope = new MonitoringScope(services, CreateContext(services, identity, joinedAtMs, dependencies));
+        var context = CreateContext(services, identity, joinedAtMs, dependencies);
+        _problems = context.Problems;
+        _monitoringScope = new MonitoringScope(services, context);
         _monitoringScope.Start();
         _startupGate = new StartupGate(_monitoringScope.RequestRouter, [SeedPaths.Membership, SeedPaths.Alerts]);
         log.Info("This seed is now the leader for alert evaluation, dashboards and notifications");
@@ -149,6 +151,7 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
         return new MonitoringContext
         {
             Identity = identity,
+            Problems = new SeedProblemRegistry(services.GetRequiredService<SeedOptions>().Time, services.GetLogger<SeedProblemRegistry>()),
             StartActor = singleton.ActorFactory.ActorOf,
             SelectActor = singleton.SelectActor,
             History = new ShardedHistory(history, system),
@@ -200,12 +203,7 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
 
     private void PublishSeedReports()
     {
-        if (_linkEvidence.Warnings is var warnings && warnings != _warnings)
-        {
-            _warnings = warnings;
-            _monitoringScope.Fleet.Tell(new WarningRaised("seeds", warnings), Self);
-        }
-
+        _problems.Replace("seeds", _linkEvidence.Problems);
         if (_linkEvidence.HistorySize is var history && history != _historySize)
         {
             _historySize = history;

@@ -19,7 +19,7 @@ internal static class SettingsServiceCollectionExtensions
     {
         var local = LocalSettings.Load(options.Settings, options.Folder, options.Name, options.Time);
         return services
-            .AddSingleton(provider => new WarningRegistry(provider.GetLogger<WarningRegistry>()))
+            .AddSingleton(provider => new SeedProblemRegistry(options.Time, provider.GetLogger<SeedProblemRegistry>()))
             .AddSingleton(provider => new SharedSettingsSource(
                 AddSignIn(local, options, provider.GetLogger<SharedSettingsSource>()), provider.GetRequiredService<IConfigSource>()))
             .AddSingleton(provider => new IncidentStore(
@@ -45,13 +45,13 @@ internal static class SettingsServiceCollectionExtensions
             provider.GetRequiredService<SharedSettingsSource>(),
             provider.GetRequiredService<ConfigStore>(),
             options.Seeds,
-            provider.GetRequiredService<WarningRegistry>(),
+            provider.GetRequiredService<SeedProblemRegistry>(),
             options.Time,
             provider.GetLogger<SharedSettingsService>()))
         .AddSingleton<IHostedService>(provider => new IncidentImportService(
             new LegacyIncidentsFile(options.Folder),
             provider.GetRequiredService<IncidentStore>(),
-            provider.GetRequiredService<WarningRegistry>(),
+            provider.GetRequiredService<SeedProblemRegistry>(),
             options.Time,
             provider.GetLogger<IncidentImportService>()));
 

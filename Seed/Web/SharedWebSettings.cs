@@ -9,7 +9,7 @@ internal sealed record SharedWebSettings(Uri? PublicUrl, OidcSettings? Oidc)
     public static SharedWebSettings Empty { get; } = new(PublicUrl: null, Oidc: null);
 
     /// <summary>Returns a thread-safe function that provides the current settings and parses them only after a change.</summary>
-    public static Func<SharedWebSettings> Watch(SharedSettingsSource source, WarningRegistry warnings)
+    public static Func<SharedWebSettings> Watch(SharedSettingsSource source, SeedProblemRegistry problems)
     {
         Tuple<SharedSettings, SharedWebSettings>? cache = null;
         return () =>
@@ -18,14 +18,14 @@ internal sealed record SharedWebSettings(Uri? PublicUrl, OidcSettings? Oidc)
             var cached = cache;
             if (cached?.Item1 != current)
             {
-                cache = cached = Tuple.Create(current, Parse(current, warnings));
+                cache = cached = Tuple.Create(current, Parse(current, problems));
             }
 
             return cached.Item2;
         };
     }
 
-    private static SharedWebSettings Parse(SharedSettings settings, WarningRegistry warnings)
+    private static SharedWebSettings Parse(SharedSettings settings, SeedProblemRegistry problems)
     {
         var url = settings.ExternalUrl.Length > 0 ? new Uri(settings.ExternalUrl) : null;
         try
@@ -34,12 +34,12 @@ internal sealed record SharedWebSettings(Uri? PublicUrl, OidcSettings? Oidc)
             var oidc = settings.SignIn is not { IsLocal: false } entry ? null
                 : url is null ? throw new HoconException(entry.Body.Origin, "sign-in requires \"address\" to be set in settings/web")
                 : OidcSettings.ReadStored(entry.Body);
-            warnings.Set(SharedKinds.SignIn, "");
+            problems.SetAndLog(SeedProblemKind.General, SharedKinds.SignIn, "");
             return new SharedWebSettings(url, oidc);
         }
         catch (HoconException e)
         {
-            warnings.Set(SharedKinds.SignIn, $"single sign-on is disabled: {e.Message}");
+            problems.SetAndLog(SeedProblemKind.General, SharedKinds.SignIn, $"single sign-on is disabled: {e.Message}");
             return new SharedWebSettings(url, Oidc: null);
         }
     }

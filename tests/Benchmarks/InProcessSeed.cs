@@ -31,14 +31,15 @@ internal sealed class InProcessSeed
         var identity = new SeedIdentity("bench", "", "0", 0, 1);
         var journal = Journal;
         var membership = system.ActorOf(Props.Create(() => new FakeMembership()), SeedPaths.Membership);
-        var fleet = system.ActorOf(Props.Create(() => new FleetProjection(identity, membership, clock, null)), SeedPaths.Fleet);
+        var problems = new SeedProblemRegistry(clock, Microsoft.Extensions.Logging.Abstractions.NullLogger.Instance);
+        var fleet = system.ActorOf(Props.Create(() => new FleetProjection(identity, membership, clock, null, problems)), SeedPaths.Fleet);
         var dependencies = new NodeRegistryDependencies(membership, fleet, journal, clock)
         {
             RetiredNodes = null,
             Archive = system.ActorSelection("/user/" + SeedPaths.Archive),
             Alerts = ActorRefs.Nobody,
             Checks = ActorRefs.Nobody,
-            Health = new(),
+            Problems = problems,
             ProxyFactory = null,
         };
         var settings = new NodeRegistrySettings("bench", 1) { MaxArchiveLag = TimeSpan.FromHours(6) };
@@ -49,7 +50,7 @@ internal sealed class InProcessSeed
             PollInterval = TimeSpan.FromSeconds(1),
             MaxCpuFraction = 1,
         };
-        system.ActorOf(Props.Create(() => new Compactor(archiveSettings, nodes, fleet, journal, clock)), SeedPaths.Archive);
+        system.ActorOf(Props.Create(() => new Compactor(archiveSettings, nodes, fleet, journal, clock, problems)), SeedPaths.Archive);
         Nodes = nodes;
         History = new NodeHistory(nodes, journal, log);
     }

@@ -35,13 +35,11 @@ internal static class AlertTemplateValues
             ApplicationErrorMetric.Format(node.AgentMetricsEvaluator.GetLatestValue(ApplicationErrorMetric.Name, attributes)),
         "reason" when KubernetesObjects.IsMetric(state.Rule.Metric) && instance is not null && node.LatestSample is { } latest =>
             KubernetesSeries.ForSchema(latest.Schema).GetReason(latest.Sample, instance.Target.Attributes),
-        "reason" when instance?.Target is { Rule.Metric: ConfigProblemSeries.Metric } target => node.ConfigProblems?.GetReason(target),
-        "reason" when instance?.Target is { Rule.Metric: SeedMetrics.BackupMetric } => node.ConfigProblems?.Texts.Backup,
-        "reason" when instance?.Target is { Rule.Metric: SeedMetrics.ExpiryMetric } => node.ConfigProblems?.Texts.Expiry,
-        "reason" when instance?.Target is { Rule.Metric: SeedMetrics.StorageMetric } => node.ConfigProblems?.Texts.Storage,
-        "reason" when instance?.Target is { Rule.Metric: SeedMetrics.HistoryMetric } => node.ConfigProblems?.Texts.History,
+        "reason" when instance is not null && SeedProblemSeries.IsProblemMetric(state.Rule.Metric) =>
+            node.SeedProblems?.GetReason(instance.Target),
         "reason" => ReasonFormatter.FormatCurrent(node.Reason),
-        "source" when instance?.Target is { Rule.Metric: ConfigProblemSeries.Metric } target => ConfigProblemSeries.GetSource(target),
+        "source" when instance is not null && SeedProblemSeries.IsProblemMetric(state.Rule.Metric) =>
+            SeedProblemSeries.GetSource(instance.Target),
         "warning" when node.Check is { IsUnassigned: true } => node.Reason,
         "warning" when state.Rule.Condition is ServiceWarningCondition { MatchesFlapping: true }
             && node.Check?.FlappingWarning is { Length: > 0 } flapping => flapping,

@@ -68,7 +68,7 @@ internal sealed class NodeEvaluationState(string nodeId)
     public QueryRuleStates? QueryRules { get; set; }
 
     /// <summary>The invalid config files and entries. Set only for the seed itself.</summary>
-    public ConfigProblemSeries? ConfigProblems { get; set; }
+    public SeedProblemSeries? SeedProblems { get; set; }
 
     public NodeSampleReceived? LatestSample { get; set; }
     public IReadOnlyList<string> FailedCollectors { get; set; } = [];

@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using ClusterMonitor.Seed.Alerts.Conditions;
 using ClusterMonitor.Seed.Alerts.Rules;
-using ClusterMonitor.Seed.Configuration.Store;
 using static ClusterMonitor.Messages.AvailabilityState;
 
 namespace ClusterMonitor.Seed.Alerts.Evaluation;
@@ -224,14 +223,14 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
         }
     }
 
-    public void EvaluateSeedSample(Sample sample, ConfigProblemReport problems, IEnumerable<AlertInfo> openAlerts, ClockReading now)
+    public void EvaluateSeedSample(Sample sample, IReadOnlyList<SeedProblem> problems, IEnumerable<AlertInfo> openAlerts, ClockReading now)
     {
         var node = GetOrAddNode(AlertKey.SeedNode);
         node.Subject = AlertSubject.Seed;
         node.HasIdentity = true;
         node.QueryRules = QueryRules;
-        var hasNewText = (node.ConfigProblems ??= new ConfigProblemSeries()).Update(problems, openAlerts);
-        var (schema, extended) = node.ConfigProblems.Extend(QueryRules.SeedSchema, QueryRules.AddHealth(sample));
+        var hasNewText = (node.SeedProblems ??= new SeedProblemSeries()).Update(problems, openAlerts);
+        var (schema, extended) = node.SeedProblems.Extend(QueryRules.SeedSchema, QueryRules.AddHealth(sample));
         (schema, extended) = Pools.Extend(schema, extended, openAlerts);
         (schema, extended) = Health.Extend(schema, extended);
         EvaluateSource(node, node.DerivedMetricsEvaluator, schema, extended, now);
@@ -243,8 +242,7 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
         foreach (var instance in node.DerivedMetricsEvaluator.ActiveInstances)
         {
             if (instance.State is { Phase: ConditionPhase.Firing, Value: > 0 }
-                && instance.State.Rule.Metric is ConfigProblemSeries.Metric or SeedMetrics.BackupMetric or SeedMetrics.StorageMetric
-                    or SeedMetrics.HistoryMetric or SeedMetrics.ExpiryMetric)
+                && SeedProblemSeries.IsProblemMetric(instance.State.Rule.Metric))
             {
                 Transitions.Record(node, instance, instance.State, ConditionTransition.Confirmed);
             }

@@ -6,14 +6,12 @@ namespace ClusterMonitor.Seed.Alerts.Rules;
 /// </summary>
 internal sealed class RulesReloader(IRulesFile file, ILoggingAdapter log)
 {
-    private const string InvalidFilePrefix = "invalid rules file: ";
-
     private bool _hasRules;
 
     /// <summary>The parse error, including the file, line, column and key, or an empty string if the file is valid.</summary>
     public string Error { get; private set; } = "";
 
-    /// <summary>The warning to show on dashboards, or an empty string if there is none.</summary>
+    /// <summary>The advice about the valid rules, or an empty string if there is none.</summary>
     public string Warning { get; private set; } = "";
 
     public bool HasStoredChanges => file.HasStoredChanges;
@@ -35,14 +33,13 @@ internal sealed class RulesReloader(IRulesFile file, ILoggingAdapter log)
                     : "Loaded alert rules (rules: {Rules}, receivers: {Receivers})",
                 rules.Rules.Length,
                 rules.Receivers.Count);
-            var warning = ReportWarnings(rules);
+            Warning = ReportWarnings(rules);
             Error = rules.FileError;
-            Warning = Error.Length > 0 ? InvalidFilePrefix + Error : warning;
         }
         catch (HoconException e)
         {
             Error = e.Message;
-            Warning = InvalidFilePrefix + e.Message;
+            Warning = "";
             log.Error("Failed to load the rules file ({Effect}): {Error}", file.Effect, e.Message);
             if (!_hasRules)
             {

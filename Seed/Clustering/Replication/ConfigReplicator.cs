@@ -9,7 +9,7 @@ namespace ClusterMonitor.Seed.Clustering.Replication;
 /// </summary>
 /// <param name="send">Sends a message to a connected peer, without a delivery guarantee.</param>
 internal sealed class ConfigReplicator(
-    ConfigStore store, int maxFrameBytes, TimeProvider time, Action<string, IMessage> send, Action<WarningRaised> warn)
+    ConfigStore store, int maxFrameBytes, TimeProvider time, Action<string, IMessage> send, SeedProblemRegistry problems)
 {
     /// <summary>How long a digest mismatch must persist to trigger a transfer. Digests differ briefly after every change.</summary>
     public static readonly TimeSpan MismatchThreshold = TimeSpan.FromSeconds(3);
@@ -203,7 +203,7 @@ internal sealed class ConfigReplicator(
         {
             var text = $"{entry.Kind}/{entry.Name} is too large to send to other seeds; reduce its size, or increase "
                 + "monitor.cluster.maximum-frame-size on all seeds";
-            warn(new WarningRaised($"size of {entry.Kind}/{entry.Name}", isOversized ? text : ""));
+            problems.SetAndLog(SeedProblemKind.General, $"size of {entry.Kind}/{entry.Name}", isOversized ? text : "");
         }
     }
 

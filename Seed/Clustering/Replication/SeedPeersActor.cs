@@ -45,7 +45,7 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
         _clock = clock;
         _startTimestamp = clock.GetTimestamp();
         var maxFrameBytes = Context.System.Settings.Config.GetInt(LinkSettings.Section + ".maximum-frame-size");
-        _replicator = new ConfigReplicator(dependencies.Config, maxFrameBytes, clock, SendToPeer, RaiseWarning);
+        _replicator = new ConfigReplicator(dependencies.Config, maxFrameBytes, clock, SendToPeer, dependencies.Problems);
         var chunker = new AlertMessageChunker(maxFrameBytes);
         Receive<ConfigStoreChanged>(_replicator.OnLocalChange);
         ReceiveFromPeers<ConfigEntriesChanged>((_, message) => _replicator.Handle(message));
@@ -130,16 +130,6 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
 
     private void SendToPeer(string name, IMessage message) => _activePeers[name].Actor.Tell(message, Self);
 
-    private void RaiseWarning(WarningRaised warning)
-    {
-        if (warning.Text.Length > 0)
-        {
-            _log.Warning("{Text}", warning.Text);
-        }
-
-        _dependencies.Fleet.Tell(warning, Self);
-    }
-
     private void OnTick()
     {
         var hello = CreateHello();
@@ -155,7 +145,7 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
         foreach (var (name, _) in _modeMismatchTimestamps.Where(p => _clock.GetElapsedTime(p.Value) > LeaderTimeout).ToList())
         {
             _modeMismatchTimestamps.Remove(name);
-            _dependencies.Fleet.Tell(new WarningRaised($"mode of {name}", ""), Self);
+            _dependencies.Problems.Set(SeedProblemKind.General, $"database mode of {name}", "");
         }
     }
 
@@ -164,11 +154,8 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
         var text = string.Join("; ", _activePeers.Values.Where(p => !p.HasConfigStore).Select(p => p.Name).Order(StringComparer.Ordinal)
             .Select(name => $"seed {name} {(name == GetLeaderName() ? "sends notifications but " : "")}runs an older release that ignores "
                 + "stored settings, users and revocations; upgrade it"));
-        if (text != _dependencies.Config.PeerWarning)
-        {
-            _dependencies.Config.PeerWarning = text;
-            RaiseWarning(new WarningRaised("older seeds", text));
-        }
+        _dependencies.Config.PeerWarning = text;
+        _dependencies.Problems.SetAndLog(SeedProblemKind.Notice, "older seeds", text);
     }
 
     /// <summary>
@@ -286,7 +273,11 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
             hello.Checks = checksHash;
         }
 
-        _dependencies.Journal?.AddFailuresTo(hello, ClockReading.From(_clock));
+        if (_dependencies.Journal is { } journal)
+        {
+            PeerProblems.Write(hello, _dependencies.Problems, journal.IsFailing);
+        }
+
         return hello;
     }
 
@@ -332,7 +323,7 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
             _replicator.OnDisconnected(hello.Name);
         }
 
-        _dependencies.Journal?.Peers.Update(hello, ClockReading.From(_clock));
+        PeerProblems.Read(hello, _dependencies.Problems);
         if (hello.TimeMs != 0)
         {
             _dependencies.Config.Clock.RecordPeerTime(hello.Name, hello.TimeMs);
@@ -363,7 +354,7 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
             + $"configure the same "
             + $"{SeedStorageOptions.StoreKey} on both, or remove one with `clustermonitor cert revoke`";
         _log.Warning("Configuration mismatch: {Detail}", text);
-        _dependencies.Fleet.Tell(new WarningRaised($"mode of {hello.Name}", text), Self);
+        _dependencies.Problems.Set(SeedProblemKind.General, $"database mode of {hello.Name}", text);
         Sender.Tell(CreateHello(), Self);
         if (hello.HasAuthority && !_dependencies.HasCaKey)
         {

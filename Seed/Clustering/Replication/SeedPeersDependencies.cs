@@ -6,13 +6,15 @@ namespace ClusterMonitor.Seed.Clustering.Replication;
 internal sealed record ReplicatedActors(
     ICanTell Membership, ICanTell Nodes, ICanTell QueryRouter, ICanTell Alerts, ICanTell Checks, ICanTell Audit);
 
-/// <param name="Fleet">The actor that receives <see cref="WarningRaised"/> messages.</param>
+/// <param name="Fleet">The actor that counts the connected nodes.</param>
 /// <param name="Replicated">Null if the seeds share a database, in which case only certificates and configuration are replicated.</param>
 /// <param name="HasCaKey">Whether this seed holds the private key of the CA.</param>
 internal sealed record SeedPeersDependencies(
     ICanTell Trust, ICanTell Fleet, ReplicatedActors? Replicated, bool HasCaKey, ConfigStore Config)
 {
     public bool SharesDatabase => Replicated is null;
+
+    public required SeedProblemRegistry Problems { get; init; }
 
     /// <summary>Gets the health of this seed's own database, or null if the seeds share one.</summary>
     public JournalHealth? Journal { get; init; }

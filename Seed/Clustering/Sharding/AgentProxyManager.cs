@@ -33,7 +33,7 @@ internal sealed class AgentProxyManager : ReceiveActor, IWithTimers
     private readonly SeedHealthTracker _health;
     private readonly Func<Address, bool> _markMemberDown;
     private readonly TimeProvider _clock;
-    private readonly SortedDictionary<string, string> _warnings = new(StringComparer.Ordinal);
+    private readonly SeedProblemRegistry _problems;
     private readonly Dictionary<string, AgentConnection> _agents = new(StringComparer.Ordinal);
     private readonly Dictionary<Address, string> _nodeIdsByAddress = [];
     private IActorRef? _eventListener;
@@ -53,6 +53,7 @@ internal sealed class AgentProxyManager : ReceiveActor, IWithTimers
         IPeerActivityProvider links,
         string localNodeName,
         SeedHealthTracker health,
+        SeedProblemRegistry problems,
         TimeProvider clock)
     {
         _self = self;
@@ -60,6 +61,7 @@ internal sealed class AgentProxyManager : ReceiveActor, IWithTimers
         _listenerProps = listenerProps;
         _linkActivity = links;
         _health = health;
+        _problems = problems;
         _markMemberDown = downMember;
         _clock = clock;
         var system = Context.System;
@@ -103,7 +105,6 @@ internal sealed class AgentProxyManager : ReceiveActor, IWithTimers
         Receive<PeerRejected>(refused => singleton.Tell(
             new RefusedPeer { Name = refused.Name, Who = refused.Peer, Reason = refused.Reason }, Self));
         Receive<ReadinessQuery>(_ => Sender.Tell(new JournalWritabilityChanged(health.IsReady), Self));
-        Receive<WarningRaised>(warning => _warnings[warning.Source] = warning.Text);
         Receive<HistorySizeReport>(historySize => _historySize = historySize);
         Receive<GetConnectedNodeCount>(_ => Sender.Tell(_agents.Values.Count(a => a.DisconnectedTimestamp is null), Self));
         Receive<GetConnectedPeers>(_ =>
@@ -199,10 +200,18 @@ internal sealed class AgentProxyManager : ReceiveActor, IWithTimers
         var report = new SeedSight
         {
             Address = _self.Address,
-            Warnings = { _warnings.Values.Where(text => text.Length > 0) },
             HistoryBytes = _historySize.Bytes,
             HistoryExpectedBytes = _historySize.ExpectedBytes,
         };
+        foreach (var problem in _problems.GetAll().Where(problem => !problem.IsUnknown))
+        {
+            report.Warnings.Add(problem.Text);
+            if (problem.Kind.IsGeneral && !(problem.Kind.DependsOnDatabase && _health.IsDatabaseFailing))
+            {
+                report.Problems[problem.Source] = problem.Text;
+            }
+        }
+
         foreach (var (id, agent) in _agents.ToList())
         {
             if (agent.DisconnectedTimestamp is { } endedAt && _clock.GetElapsedTime(endedAt) > DisconnectedAgentRetention)

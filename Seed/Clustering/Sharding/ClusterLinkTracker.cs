@@ -39,9 +39,9 @@ internal sealed class ClusterLinkTracker(TimeProvider clock) : IPeerActivityProv
             Unreachable = !pair.Value.IsReachable,
         };
 
-    /// <summary>Gets the warnings from all seeds, joined into a single line.</summary>
-    public string Warnings => string.Join(
-        "; ", _seeds.Values.SelectMany(s => s.Warnings.Select(text => $"seed {s.Endpoint}: {text}")).Order(StringComparer.Ordinal));
+    /// <summary>Gets the problems that all seeds have reported.</summary>
+    public IReadOnlyList<SeedProblem> Problems =>
+        [.. _seeds.Values.SelectMany(seed => seed.Problems).OrderBy(problem => problem.Text, StringComparer.Ordinal)];
 
     /// <summary>Gets the history size. Each seed measures the whole database but forecasts only for its own nodes.</summary>
     public HistorySizeReport HistorySize => new(
@@ -143,7 +143,13 @@ internal sealed class ClusterLinkTracker(TimeProvider clock) : IPeerActivityProv
 
         _seeds[seed] = new SeedReportState(reporter, report.Address, clock.GetTimestamp(), silentAgents)
         {
-            Warnings = report.Warnings,
+            Problems =
+            [
+                .. report.Problems.Select(
+                    p => new SeedProblem(SeedProblemKind.General, $"seed {report.Address}: {p.Value}") { Source = p.Key }),
+                .. report.Warnings.Except(report.Problems.Values)
+                    .Select(text => new SeedProblem(SeedProblemKind.Notice, $"seed {report.Address}: {text}")),
+            ],
             HistorySize = new HistorySizeReport(report.HistoryBytes, report.HistoryExpectedBytes),
             Gaps = previous?.Gaps ?? [],
         };
@@ -292,7 +298,7 @@ internal sealed class ClusterLinkTracker(TimeProvider clock) : IPeerActivityProv
     private sealed record SeedReportState(
         IActorRef Reporter, string Endpoint, long ReceivedAt, IReadOnlyDictionary<Address, long> SilentAgents)
     {
-        public required IReadOnlyList<string> Warnings { get; init; }
+        public required IReadOnlyList<SeedProblem> Problems { get; init; }
 
         public required HistorySizeReport HistorySize { get; init; }
 

@@ -16,7 +16,6 @@ internal sealed class RequestRouterProxy : ReceiveActor
     {
         Receive<Fleet.GetConnectedPeers>(agentProxies.Forward);
         Receive<ReadinessQuery>(agentProxies.Forward);
-        Receive<WarningRaised>(agentProxies.Forward);
         Receive<ProxyTerminated>(terminated => _proxies.Remove(terminated.Dashboard));
         ReceiveAny(request =>
         {

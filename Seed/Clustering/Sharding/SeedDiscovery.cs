@@ -14,13 +14,12 @@ internal sealed class SeedDrainedShutdownReason : CoordinatedShutdown.Reason
 
 /// <param name="Seeds">The seed list to which discovered seeds are added.</param>
 /// <param name="GetRevokedCertificates">Returns the name and serial number of each revoked seed certificate.</param>
-/// <param name="Warnings">The recipient of <see cref="WarningRaised"/> messages.</param>
 internal sealed record SeedDiscoveryDependencies(
     SeedRosterStore Seeds,
     DatabaseMetadataStore Metadata,
     SeedHealthTracker Health,
     Func<IEnumerable<(string Name, string Serial)>> GetRevokedCertificates,
-    ICanTell Warnings);
+    SeedProblemRegistry Problems);
 
 /// <summary>
 /// Discovers the other seeds that share the database and joins their cluster. The first seed forms the cluster. Writes a heartbeat to the
@@ -113,11 +112,11 @@ internal sealed class SeedDiscovery(
             var text = $"duplicate seed name {self.Name} at {duplicate!.Address}; if its data directory is a copy, stop that seed and "
                 + "run `clustermonitor seed join` with an empty data directory";
             system.Log.Warning("Configuration conflict: {Detail}", text);
-            dependencies.Warnings.Tell(new WarningRaised("seed name", text), ActorRefs.NoSender);
+            dependencies.Problems.Set(SeedProblemKind.General, "seed name", text);
         }
         else if (wasReported && duplicate is null)
         {
-            dependencies.Warnings.Tell(new WarningRaised("seed name", ""), ActorRefs.NoSender);
+            dependencies.Problems.Set(SeedProblemKind.General, "seed name", "");
         }
     }
 

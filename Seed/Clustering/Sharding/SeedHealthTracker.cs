@@ -29,7 +29,7 @@ internal sealed class SeedHealthTracker(TimeProvider clock)
     /// </summary>
     public bool IsAlertingBlockedByDatabase => !IsEvaluatingAlerts && IsDatabaseFailing;
 
-    private bool IsDatabaseFailing => IsDatabaseDown || SingletonStatus is { JournalFailing: true };
+    public bool IsDatabaseFailing => IsDatabaseDown || SingletonStatus is { JournalFailing: true };
 
     private SingletonHere? SingletonStatus =>
         _lastReply is { } last && clock.GetElapsedTime(last.Timestamp) < SingletonTimeout ? last.Status : null;

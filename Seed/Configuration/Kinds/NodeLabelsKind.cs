@@ -39,7 +39,7 @@ internal sealed class NodeLabelsKind : IConfigKind
     }
 
     /// <summary>Returns the labels by node name. The same instance is returned until an entry changes.</summary>
-    public AssignedLabels GetLabels(ConfigSnapshot snapshot, WarningRegistry warnings)
+    public AssignedLabels GetLabels(ConfigSnapshot snapshot, SeedProblemRegistry problems)
     {
         var entries = snapshot.GetAll(Kind);
         if (_cache is { } cache && ReferenceEquals(cache.Entries, entries))
@@ -50,7 +50,7 @@ internal sealed class NodeLabelsKind : IConfigKind
         var errors = new List<string>();
         var parsed = new ParsedEntryCache<ImmutableSortedDictionary<string, string>>(Kind, Read)
             .GetAll(snapshot, GetFileEntries(snapshot), errors);
-        warnings.Set(Kind, string.Join("; ", errors));
+        problems.SetAndLog(SeedProblemKind.General, Kind, string.Join("; ", errors));
         var labels = new AssignedLabels(parsed.ToDictionary(StringComparer.Ordinal));
         _cache = new Cache(entries, labels);
         return labels;

@@ -11,7 +11,7 @@ internal sealed class SharedSettingsService(
     SharedSettingsSource source,
     ConfigStore store,
     SeedRosterStore seeds,
-    WarningRegistry warnings,
+    SeedProblemRegistry problems,
     TimeProvider time,
     ILogger<SharedSettingsService> logger) : BackgroundService
 {
@@ -50,7 +50,7 @@ internal sealed class SharedSettingsService(
         }
 
         var settings = source.Current;
-        warnings.Set("settings", string.Join("; ", GetWarnings(settings)));
+        problems.SetAndLog(SeedProblemKind.Notice, "settings", string.Join("; ", GetWarnings(settings)));
         if (settings.IsComplete)
         {
             LogRetention(FormatRetention(settings), hasPeers: settings.Seeds.Length > 1);
@@ -77,11 +77,11 @@ internal sealed class SharedSettingsService(
         {
             store.Update(source.Local.Explicit.Seed, s => GetChanges(s).Where(c => s.Find(c.Kind, c.Name)?.Body != c.Body));
             _isPublished = true;
-            warnings.Set("seed settings", "");
+            problems.SetAndLog(SeedProblemKind.Persistence, "seed settings", "");
         }
         catch (DatabaseUnavailableError e)
         {
-            warnings.Set("seed settings", $"failed to share the settings of this seed: {e.Message}");
+            problems.SetAndLog(SeedProblemKind.Persistence, "seed settings", $"failed to share the settings of this seed: {e.Message}");
         }
     }
 

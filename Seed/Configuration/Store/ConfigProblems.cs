@@ -1,29 +1,5 @@
 namespace ClusterMonitor.Seed.Configuration.Store;
 
-/// <param name="Seeds">The reports of the seeds in a cluster with several seeds.</param>
-/// <param name="Checks">The problems with checks, or null if the checks have not been loaded yet.</param>
-internal sealed record ConfigProblemReport(
-    IReadOnlyList<string> Seeds, IReadOnlyList<ConfigProblem> Rules, IReadOnlyList<ConfigProblem>? Checks)
-{
-    /// <summary>Gets the problems with scrape targets, or null until the agents have reconnected after a restart.</summary>
-    public IReadOnlyList<ConfigProblem>? ScrapeTargets { get; init; } = [];
-
-    /// <summary>Gets the reason why <see cref="ScrapeTargets"/> is out of date, unless the whole database is unavailable.</summary>
-    public ConfigProblem? ScrapeTargetError { get; init; }
-
-    /// <summary>Gets the scheduled backups that have failed or are overdue.</summary>
-    public IReadOnlyList<string> Backups { get; init; } = [];
-
-    /// <summary>Gets the certificates and tokens that are about to expire.</summary>
-    public IReadOnlyList<string> ExpiryWarnings { get; init; } = [];
-
-    /// <summary>Gets the nodes whose samples are not being stored, or null during an outage of the whole database.</summary>
-    public NodeFailureSummary? WriteFailures { get; init; }
-
-    /// <summary>Gets the nodes whose history could not be read recently, or null during an outage of the whole database.</summary>
-    public NodeFailureSummary? ReadFailures { get; init; }
-}
-
 /// <summary>Stores each seed's config file problems so that the leader can raise an alert.</summary>
 internal static class ConfigProblems
 {

@@ -12,7 +12,7 @@ namespace ClusterMonitor.Seed.Configuration.Store;
 internal sealed class ConfigRefreshService(
     ConfigStore store,
     DataFolder folder,
-    Action<WarningRaised> warn,
+    SeedProblemRegistry problems,
     Action<ConfigRollback> auditRollback,
     TimeProvider time,
     ILogger<ConfigRefreshService> logger)
@@ -25,7 +25,6 @@ internal sealed class ConfigRefreshService(
 
     private readonly AlertingConfigCache _cache = new(folder);
     private readonly PendingDeletionFile _deletions = new(folder);
-    private readonly Dictionary<string, string> _warnings = new(StringComparer.Ordinal);
     private bool _wasDeleted;
     private long _clockSavedTimestamp;
 
@@ -66,6 +65,7 @@ internal sealed class ConfigRefreshService(
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         var lastError = "";
+        var lastClockWarning = "";
         using var timer = PollTimer.Create(PollInterval, time);
         while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false))
         {
@@ -79,42 +79,27 @@ internal sealed class ConfigRefreshService(
             // Skip the warning for a shared database, because a separate alert reports its outages.
             if (error != lastError && !store.IsShared)
             {
-                warn(new WarningRaised("settings database", error));
+                problems.Set(SeedProblemKind.Persistence, "settings database", error);
             }
 
             var clockWarning = store.Clock.GetWarning();
-            if (time.GetElapsedTime(_clockSavedTimestamp) >= ClockSaveInterval || clockWarning != _warnings.GetValueOrDefault("clock", ""))
+            if (time.GetElapsedTime(_clockSavedTimestamp) >= ClockSaveInterval || clockWarning != lastClockWarning)
             {
                 SaveClock();
             }
 
             lastError = error;
-            SetWarning("pending deletions", SaveDeletions());
-            SetWarning("clock", clockWarning);
-            SetWarning("database encoding", store.EncodingWarning);
+            lastClockWarning = clockWarning;
+            problems.SetAndLog(SeedProblemKind.Persistence, "pending deletions", SaveDeletions());
+            problems.SetAndLog(SeedProblemKind.Notice, "clock", clockWarning);
+            problems.SetAndLog(SeedProblemKind.Notice, "database encoding", store.EncodingWarning);
             while (store.TakeRollback() is { } rollback)
             {
                 logger.LogWarning("Detected a rollback: {Summary}; {Detail}", rollback.Summary, rollback.Detail);
-                warn(new WarningRaised(
-                    "settings rollback", $"{rollback.Summary}; see `clustermonitor audit list --action config.rollback`"));
+                var text = $"{rollback.Summary}; see `clustermonitor audit list --action config.rollback`";
+                problems.Set(SeedProblemKind.Notice, "settings rollback", text);
                 auditRollback(rollback);
             }
-        }
-    }
-
-    /// <param name="text">The warning, or an empty string to clear it.</param>
-    private void SetWarning(string key, string text)
-    {
-        if (_warnings.GetValueOrDefault(key, "") == text)
-        {
-            return;
-        }
-
-        _warnings[key] = text;
-        warn(new WarningRaised(key, text));
-        if (text.Length > 0)
-        {
-            logger.LogWarning("{Text}", text);
         }
     }
 
@@ -192,6 +177,6 @@ internal sealed class ConfigRefreshService(
         var text = $"{folder.ConfigDatabaseFile} was deleted while the seed was running; users and settings were written to a new file, "
             + "but the audit log was lost";
         logger.LogWarning("{Text}", text);
-        warn(new WarningRaised("deleted settings database", text));
+        problems.Set(SeedProblemKind.General, "deleted settings database", text, lifetime: TimeSpan.FromDays(1));
     }
 }

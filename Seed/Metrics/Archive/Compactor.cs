@@ -39,6 +39,7 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
     private readonly ArchiveSettings _settings;
     private readonly ICanTell _nodeRegistry;
     private readonly ICanTell _fleet;
+    private readonly SeedProblemRegistry _problems;
     private readonly SqlHistoryStore _history;
     private readonly ArchiveWriter _writer;
     private readonly TimeProvider _clock;
@@ -54,11 +55,13 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
     private string _lastError = "";
     private long? _lastSizeReportMs;
 
-    public Compactor(ArchiveSettings settings, ICanTell nodes, ICanTell fleet, SqlHistoryStore history, TimeProvider clock)
+    public Compactor(
+        ArchiveSettings settings, ICanTell nodes, ICanTell fleet, SqlHistoryStore history, TimeProvider clock, SeedProblemRegistry problems)
     {
         _settings = settings;
         _nodeRegistry = nodes;
         _fleet = fleet;
+        _problems = problems;
         _history = history;
         _writer = new ArchiveWriter(history.Database);
         _clock = clock;
@@ -274,7 +277,7 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
             }
 
             _lastError = error;
-            _fleet.Tell(new WarningRaised(SeedPaths.Archive, $"history compaction failed: {error}"), Self);
+            _problems.Set(SeedProblemKind.Notice, "compaction", $"history compaction failed: {error}");
             _nodeRegistry.Tell(new NodeHistoryFailed(result.NodeId, $"compaction failed: {error}"), Self);
             if (exception is not (DbException or InvalidDataException))
             {
@@ -292,7 +295,7 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
             if (_lastError.Length > 0)
             {
                 _lastError = "";
-                _fleet.Tell(new WarningRaised(SeedPaths.Archive, ""), Self);
+                _problems.Set(SeedProblemKind.Notice, "compaction", "");
             }
 
             if (result.ToSequenceNr > 0 && !_removedNodeIds.Contains(result.NodeId))

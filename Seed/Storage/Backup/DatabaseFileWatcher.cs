@@ -11,15 +11,15 @@ internal sealed class DatabaseFileWatcher : ReceiveActor, IWithTimers
 
     private readonly DeletedDatabaseRecovery _recovery;
     private readonly DataFolder _folder;
-    private readonly ICanTell _fleet;
+    private readonly SeedProblemRegistry _problems;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private bool _hasLoggedUnreadableFiles;
 
-    public DatabaseFileWatcher(DeletedDatabaseRecovery recovery, DataFolder folder, ICanTell fleet, TimeSpan pollInterval)
+    public DatabaseFileWatcher(DeletedDatabaseRecovery recovery, DataFolder folder, SeedProblemRegistry problems, TimeSpan pollInterval)
     {
         _recovery = recovery;
         _folder = folder;
-        _fleet = fleet;
+        _problems = problems;
         Receive<Poll>(_ => OnPoll(pollInterval));
         Receive<BackupSucceeded>(
             saved => ReportDatabaseLoss($"a backup was saved to {saved.File}. Stop the seed, {FormatRestoreHint(folder, saved.File)}"));
@@ -77,9 +77,8 @@ internal sealed class DatabaseFileWatcher : ReceiveActor, IWithTimers
     private void ReportDatabaseLoss(string detail)
     {
         _log.Error("Database {File} was deleted or moved while the seed was running: {Detail}", _recovery.FilePath, detail);
-        _fleet.Tell(
-            new WarningRaised(WarningSource, $"database {_recovery.FilePath} was deleted or moved while the seed was running: {detail}"),
-            Self);
+        var text = $"database {_recovery.FilePath} was deleted or moved while the seed was running: {detail}";
+        _problems.Set(SeedProblemKind.General, WarningSource, text);
     }
 
     private readonly record struct Poll;

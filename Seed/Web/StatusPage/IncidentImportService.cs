@@ -7,7 +7,7 @@ namespace ClusterMonitor.Seed.Web.StatusPage;
 /// Imports <c>incidents.json</c> at startup. A failure is reported as a warning and retried, and does not stop monitoring.
 /// </summary>
 internal sealed class IncidentImportService(
-    LegacyIncidentsFile file, IncidentStore store, WarningRegistry warnings, TimeProvider time, ILogger<IncidentImportService> logger)
+    LegacyIncidentsFile file, IncidentStore store, SeedProblemRegistry problems, TimeProvider time, ILogger<IncidentImportService> logger)
     : BackgroundService
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(10);
@@ -34,12 +34,12 @@ internal sealed class IncidentImportService(
                 logger.LogInformation("{Text}", message);
             }
 
-            warnings.Set("incidents", "");
+            problems.SetAndLog(SeedProblemKind.Persistence, "incidents", "");
             return true;
         }
         catch (UserError e)
         {
-            warnings.Set("incidents", $"failed to import incidents: {e.Message}");
+            problems.SetAndLog(SeedProblemKind.Persistence, "incidents", $"failed to import incidents: {e.Message}");
             return false;
         }
     }

@@ -28,6 +28,7 @@ internal sealed class StatusPageService : IHostedService, IAsyncDisposable
     private readonly SharedSettingsSource _settings;
     private readonly IncidentStore _incidents;
     private readonly IActorRef _router;
+    private readonly SeedProblemRegistry _problems;
     private readonly TimeProvider _time;
     private readonly ILogger<StatusPageService> _logger;
     private readonly Lazy<LegacyComponentHistory> _legacyHistory;
@@ -49,6 +50,7 @@ internal sealed class StatusPageService : IHostedService, IAsyncDisposable
         SharedSettingsSource settings,
         IncidentStore incidents,
         IActorRef router,
+        SeedProblemRegistry problems,
         DataFolder folder,
         TimeProvider time,
         ILogger<StatusPageService> logger)
@@ -56,6 +58,7 @@ internal sealed class StatusPageService : IHostedService, IAsyncDisposable
         _settings = settings;
         _incidents = incidents;
         _router = router;
+        _problems = problems;
         _time = time;
         _logger = logger;
         _startedAt = time.GetTimestamp();
@@ -266,7 +269,7 @@ internal sealed class StatusPageService : IHostedService, IAsyncDisposable
         }
 
         _reportedWarnings = _warnings;
-        _router.Tell(new WarningRaised("status-page", string.Join("; ", _reportedWarnings)));
+        _problems.Set(SeedProblemKind.Notice, "status pages", string.Join("; ", _reportedWarnings));
     }
 
     private Task<T> AskAsync<T>(object query) => _router.AskAsync<T>(query, _shutdown.Token, QueryTimeout);

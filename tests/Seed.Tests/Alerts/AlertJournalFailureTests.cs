@@ -87,7 +87,7 @@ public sealed class AlertJournalFailureTests : AlertsActorTestBase
 
     /// <summary>Waits for the journal warning to be raised or cleared, and returns its text.</summary>
     private static string ExpectWarning(AlertsTestKit kit, bool isFailing) =>
-        kit.FleetProbe.FishForMessage<WarningRaised>(w => w.Source == SeedPaths.Alerts && w.Text.Length > 0 == isFailing, Timeout).Text;
+        kit.Problems.AwaitWarning(text => text.Contains("failed to persist alerts", StringComparison.Ordinal) == isFailing);
 
     private AlertsTestKit Start(FakeChannel channel) =>
         Track(new AlertsTestKit(Folder) { Channel = channel, WriteTimeout = TimeSpan.FromMilliseconds(200) });

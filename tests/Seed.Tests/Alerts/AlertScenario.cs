@@ -189,8 +189,13 @@ internal sealed class AlertScenario
             (WallMs, MonotonicMs) = (WallMs + stepMs, MonotonicMs + stepMs);
             if (MonotonicMs % 1000 == 0)
             {
-                _engine.RecordSeedMetrics(
-                    diskUsed: 0.5, Now, problems: new(ConfigProblems, [], CheckProblems) { ScrapeTargets = ScrapeProblems });
+                List<SeedProblem> problems =
+                [
+                    .. ConfigProblems.Select(text => new SeedProblem(SeedProblemKind.Config, text)),
+                    .. SeedProblem.FromConfig(CheckProblems),
+                    .. SeedProblem.FromConfig(ScrapeProblems),
+                ];
+                _engine.RecordSeedMetrics(diskUsed: 0.5, Now, problems: problems);
                 SendSamples();
             }
 

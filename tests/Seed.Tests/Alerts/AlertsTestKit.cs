@@ -49,6 +49,8 @@ internal sealed class AlertsTestKit : AkkaTestKit
 
     public TestProbe FleetProbe { get; }
 
+    public SeedProblemRegistry Problems { get; } = TestProblems.Create();
+
     /// <summary>Gets the probe that replaces the report generator.</summary>
     public TestProbe ReportProbe { get; }
 
@@ -140,7 +142,8 @@ internal sealed class AlertsTestKit : AkkaTestKit
             Peers = Peers,
             Reports = ReportProbe.Ref,
             Journal = new JournalHealth(),
-            GetConfigProblems = () => [],
+            Problems = Problems,
+            GetStoredProblems = () => [],
             Actions = nobody,
             Changes = null,
             Checks = nobody,

@@ -9,9 +9,9 @@ public sealed class DeadMansSwitchTests : AkkaTestKit
 
     private readonly TestProbe _alerts;
     private readonly TestProbe _membership;
-    private readonly TestProbe _fleet;
+    private readonly SeedProblemRegistry _problems = TestProblems.Create();
 
-    public DeadMansSwitchTests() => (_alerts, _membership, _fleet) = (CreateTestProbe(), CreateTestProbe(), CreateTestProbe());
+    public DeadMansSwitchTests() => (_alerts, _membership) = (CreateTestProbe(), CreateTestProbe());
 
     [Fact]
     public async Task Sends_a_heartbeat_after_the_alerts_and_membership_actors_respond()
@@ -38,15 +38,15 @@ public sealed class DeadMansSwitchTests : AkkaTestKit
             _alerts.Reply(new NotificationHealthResponse("all receivers are unreachable"));
         }
 
-        var warning = _fleet.FishForMessage<WarningRaised>(w => w.Text.Length > 0, Timeout);
-        Assert.Equal($"failed to send heartbeat to {server.Url}: skipped because all receivers are unreachable", warning.Text);
+        var warning = _problems.AwaitWarning(text => text.Length > 0);
+        Assert.Equal($"failed to send heartbeat to {server.Url}: skipped because all receivers are unreachable", warning);
         Assert.Empty(server.Requests);
 
         _alerts.ExpectMsg<NotificationHealthQuery>(Timeout);
         _alerts.Reply(new NotificationHealthResponse(null));
         _membership.ExpectMsg<ReadinessQuery>(Timeout);
         _membership.Reply(new JournalWritabilityChanged(true));
-        _fleet.FishForMessage<WarningRaised>(w => w.Text.Length == 0, Timeout);
+        _problems.AwaitWarning(text => text.Length == 0);
         Assert.Single(server.Requests);
     }
 
@@ -70,7 +70,7 @@ public sealed class DeadMansSwitchTests : AkkaTestKit
     {
         var config = DeadMansSwitchConfig.Read(
             HoconReader.Read($"url = \"{url}\", every = 5s", "rules.conf"), new ChannelDependencies(TimeProvider.System, _ => null));
-        ICanTell alerts = _alerts.Ref, membership = _membership.Ref, fleet = _fleet.Ref;
-        Sys.ActorOf(Props.Create(() => new DeadMansSwitch(alerts, membership, fleet))).Tell(new ConfigureDeadMansSwitch(config));
+        ICanTell alerts = _alerts.Ref, membership = _membership.Ref;
+        Sys.ActorOf(Props.Create(() => new DeadMansSwitch(alerts, membership, _problems))).Tell(new ConfigureDeadMansSwitch(config));
     }
 }

@@ -75,9 +75,9 @@ public sealed class SeedConfigAlertTests
         kit.File.Problems = [new("rules/a", "a rule is skipped")];
         kit.AwaitRecovery();
 
-        kit.Alerts.Tell(new CheckConfigProblems([new("checks/a", "a check is skipped")]), ActorRefs.NoSender);
+        kit.Problems.Replace("checks", SeedProblem.FromConfig([new("checks/a", "a check is skipped")]));
 
-        Assert.Contains("a rule is skipped; a check is skipped", kit.ExpectNotification().Title, StringComparison.Ordinal);
+        Assert.Contains("a check is skipped; a rule is skipped", kit.ExpectNotification().Title, StringComparison.Ordinal);
     }
 
     private static AlertScenario CreateScenario()

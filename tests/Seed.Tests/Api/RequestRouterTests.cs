@@ -18,7 +18,8 @@ public sealed class RequestRouterTests : AkkaTestKit
         _nodes = CreateTestProbe();
         _membership = CreateTestProbe();
         ICanTell membership = _membership.Ref;
-        var fleet = Sys.ActorOf(Props.Create(() => new FleetProjection(Identity, membership, TimeProvider.System, null)));
+        var problems = TestProblems.Create();
+        var fleet = Sys.ActorOf(Props.Create(() => new FleetProjection(Identity, membership, TimeProvider.System, null, problems)));
         fleet.Tell(CreateStatusChange("id-b", "b"), ActorRefs.NoSender);
         fleet.Tell(CreateStatusChange("id-s", "seed-1"), ActorRefs.NoSender);
         var dependencies = _dependencies = new RequestRouterDependencies(

@@ -1,6 +1,5 @@
 using ClusterMonitor.Client.Configuration;
 using ClusterMonitor.Seed.Alerts;
-using ClusterMonitor.Seed.Alerts.Evaluation;
 using ClusterMonitor.Seed.Api;
 using ClusterMonitor.Seed.Configuration.Kinds;
 using ClusterMonitor.Seed.Configuration.Store;
@@ -98,15 +97,11 @@ public sealed class ScrapeStatusTests : AkkaTestKit
         _isFailing = true;
         await PollAsync(0);
         Assert.Null(await PollAsync(60_000));
-        Assert.Equal("failed to check the scrape targets: timed out", _monitor.Error?.Text);
-
-        var series = new ConfigProblemSeries();
-        series.Update(new ConfigProblemReport([], [], []) { ScrapeTargets = null, ScrapeTargetError = _monitor.Error }, []);
-        Assert.Equal(1, Assert.Single(series.Extend(new MetricSchema([]), new Sample(0, [], [])).Sample.Values));
+        Assert.Equal("failed to check the scrape targets: timed out", _monitor.Error);
 
         _isFailing = false;
         Assert.Single((await PollAsync(90_000))!);
-        Assert.Null(_monitor.Error);
+        Assert.Empty(_monitor.Error);
 
         _isFailing = true;
         Assert.Single((await PollAsync(120_000))!);

@@ -162,6 +162,7 @@ public sealed class ChecksActorTests : DataFolderTestBase
             var dependencies = new ChecksDependencies(membership.Ref, Nodes.Ref, Alerts.Ref, ActorRefs.Nobody, file, TimeProvider.System)
             {
                 Peers = null,
+                Problems = TestProblems.Create(),
             };
             var settings = new ChecksSettings("seed", 9, "")
             {

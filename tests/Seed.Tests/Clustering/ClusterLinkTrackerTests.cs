@@ -252,9 +252,13 @@ public sealed class ClusterLinkTrackerTests : IDisposable
             Address = "b:1",
             HistoryBytes = 101,
             HistoryExpectedBytes = 200,
-            Warnings = { "x" },
+            Warnings = { "x", "y" },
+            Problems = { ["sign-in"] = "y" },
         });
-        Assert.Equal((101, 500, "seed b:1: x"), (_evidence.HistorySize.Bytes, _evidence.HistorySize.ExpectedBytes, _evidence.Warnings));
+        Assert.Equal((101, 500), (_evidence.HistorySize.Bytes, _evidence.HistorySize.ExpectedBytes));
+        Assert.Equal(
+            [new(SeedProblemKind.Notice, "seed b:1: x"), new(SeedProblemKind.General, "seed b:1: y") { Source = "sign-in" }],
+            _evidence.Problems);
     }
 
     private static SeedSight CreateReport(params (Address Agent, long Ms)[] silentAgents) =>

@@ -11,7 +11,7 @@ public sealed class ConfigReplicatorTests : IDisposable
 
     private readonly List<TestSeedNode> _seeds = [];
     private readonly List<(TestSeedNode From, TestSeedNode To, IMessage Message)> _inFlight = [];
-    private readonly List<WarningRaised> _warnings = [];
+    private readonly SeedProblemRegistry _problems = TestProblems.Create();
 
     public static TheoryData<int> RandomSeeds => [.. Enumerable.Range(1, 20)];
 
@@ -161,12 +161,12 @@ public sealed class ConfigReplicatorTests : IDisposable
         Settle();
 
         Assert.Equal(["small"], b.Store.Current.GetAll("files").Keys);
-        Assert.StartsWith("files/big is too large", Assert.Single(_warnings).Text, StringComparison.Ordinal);
+        Assert.StartsWith("files/big is too large", Assert.Single(_problems.GetAll()).Text, StringComparison.Ordinal);
         ExchangeHeartbeats();
         Assert.Empty(_inFlight);
 
         a.Store.Update("ann", _ => [new("files", "big", "")]);
-        Assert.Equal(_warnings[0] with { Text = "" }, _warnings[^1]);
+        Assert.Empty(_problems.GetAll());
     }
 
     [FactRequires(PostgresSchema.EnvironmentVariableName)]
@@ -176,7 +176,7 @@ public sealed class ConfigReplicatorTests : IDisposable
         var store = database.OpenStore();
         var otherStore = database.OpenStore();
         var sent = new List<IMessage>();
-        var replicator = new ConfigReplicator(store, MaxFrameBytes, database.Time, (_, message) => sent.Add(message), _warnings.Add);
+        var replicator = new ConfigReplicator(store, MaxFrameBytes, database.Time, (_, message) => sent.Add(message), _problems);
         using var subscription = store.Subscribe(replicator.OnLocalChange);
         replicator.OnHeartbeat("b", new ConfigStoreState { Digest = 7, IsSynchronized = true });
 
@@ -184,7 +184,7 @@ public sealed class ConfigReplicatorTests : IDisposable
         store.UpdateEventually("ann", [new("sessions", "s", "")]);
 
         var push = Assert.IsType<ConfigEntriesChanged>(Assert.Single(sent));
-        new ConfigReplicator(otherStore, MaxFrameBytes, database.Time, (_, message) => sent.Add(message), _warnings.Add).Handle(push);
+        new ConfigReplicator(otherStore, MaxFrameBytes, database.Time, (_, message) => sent.Add(message), _problems).Handle(push);
         otherStore.Flush();
         Assert.NotNull(database.OpenStore().Current.Find("sessions", "s"));
     }
@@ -200,7 +200,7 @@ public sealed class ConfigReplicatorTests : IDisposable
     private void Start(TestSeedNode seed)
     {
         seed.Store = seed.Database.OpenStore(seed.IsJoined);
-        seed.Replicator = new ConfigReplicator(seed.Store, MaxFrameBytes, seed.Database.Time, Send, _warnings.Add);
+        seed.Replicator = new ConfigReplicator(seed.Store, MaxFrameBytes, seed.Database.Time, Send, _problems);
         seed.Store.Subscribe(seed.Replicator.OnLocalChange);
 
         void Send(string name, IMessage message)

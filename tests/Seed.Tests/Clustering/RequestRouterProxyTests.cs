@@ -17,15 +17,6 @@ public sealed class RequestRouterProxyTests : AkkaTestKit
     }
 
     [Fact]
-    public void A_warning_is_added_to_the_report_of_the_local_seed()
-    {
-        var agentProxies = TestActor;
-        var warning = new WarningRaised("clock", "the system clock jumped forward");
-        Sys.ActorOf(Props.Create(() => new RequestRouterProxy(ActorRefs.Nobody, agentProxies, "b"))).Tell(warning, ActorRefs.NoSender);
-        Assert.Same(warning, ExpectMsg<WarningRaised>(TimeSpan.FromSeconds(30)));
-    }
-
-    [Fact]
     public void The_singleton_can_tell_the_dashboards_of_one_seed_apart()
     {
         var singleton = CreateTestProbe();

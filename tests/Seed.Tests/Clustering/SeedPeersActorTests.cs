@@ -55,7 +55,10 @@ public sealed class SeedPeersActorTests : DataFolderTestBase
         store.Refresh();
         var nobody = ActorRefs.Nobody;
         var replicated = new ReplicatedActors(nobody, nobody, nobody, alerts, nobody, nobody);
-        var dependencies = new SeedPeersDependencies(nobody, nobody, replicated, HasCaKey: true, store);
+        var dependencies = new SeedPeersDependencies(nobody, nobody, replicated, HasCaKey: true, store)
+        {
+            Problems = TestProblems.Create(),
+        };
         var address = $"127.0.0.1:{Cluster.Get(system).SelfAddress.Port}";
         var identity = new SeedIdentity("a", "", "", 2, 1);
         var seeds = new SeedRosterStore(SeedRosterStore.Read(Folder.SeedListFile));

@@ -11,6 +11,7 @@ public sealed class FleetProjectionTests : AkkaTestKit
     private static readonly SeedIdentity Identity = new("seed-1", "127.0.0.1:4053", "1.2.3", 5, Incarnation);
 
     private readonly TestProbe _membership;
+    private readonly SeedProblemRegistry _problems = TestProblems.Create();
     private readonly IActorRef _fleet;
 
     public FleetProjectionTests()
@@ -18,7 +19,7 @@ public sealed class FleetProjectionTests : AkkaTestKit
     {
         _membership = CreateTestProbe();
         ICanTell membership = _membership.Ref;
-        _fleet = Sys.ActorOf(Props.Create(() => new FleetProjection(Identity, membership, TimeProvider.System, null)));
+        _fleet = Sys.ActorOf(Props.Create(() => new FleetProjection(Identity, membership, TimeProvider.System, null, _problems)));
     }
 
     private static NodeStatusChanged CreateStatusChange(string id) =>
@@ -163,9 +164,9 @@ public sealed class FleetProjectionTests : AkkaTestKit
     [Fact]
     public void Includes_a_warning_in_frames_until_it_is_cleared()
     {
-        _fleet.Tell(new WarningRaised("disk", "the disk is full"), TestActor);
+        _problems.Set(SeedProblemKind.Notice, "disk", "the disk is full");
         Assert.Equal("the disk is full", Pull().Seed.Warning);
-        _fleet.Tell(new WarningRaised("disk", ""), TestActor);
+        _problems.Set(SeedProblemKind.Notice, "disk", "");
         Assert.Equal("", Pull().Seed.Warning);
     }
 

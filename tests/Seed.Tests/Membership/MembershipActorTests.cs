@@ -180,7 +180,7 @@ public sealed class MembershipActorTests : IDisposable
 
         var error = await harness.StartupResult.Task.WaitAsync(TimeSpan.FromSeconds(60));
         Assert.NotEmpty(error!);
-        Assert.Contains(error!, harness.Fleet.FishForMessage<WarningRaised>(_ => true).Text, StringComparison.Ordinal);
+        Assert.Contains(error!, harness.Problems.GetWarning(), StringComparison.Ordinal);
         harness.Membership.Tell(new EventsQuery { ToMs = 5 }, harness.TestActor);
         harness.ExpectMsg<QueryRefused>();
     }

@@ -23,6 +23,7 @@ internal sealed class MembershipHarness : AkkaTestKit
         var dependencies = new MembershipDependencies(nodes, fleet, new NullPeerEvidence(), OnDowned, null, time ?? TimeProvider.System)
         {
             Peers = null,
+            Problems = Problems,
             Retirement = new(new InMemoryRetirementService(() => true), _ => null, () => TimeSpan.FromHours(1), () => [], ""),
         };
         var settings = new MembershipSettings("seed-1", 9, () => FailureDetectionTimeouts.Create(overdueMs, 1_000))
@@ -44,6 +45,7 @@ internal sealed class MembershipHarness : AkkaTestKit
 
     public TestProbe Nodes { get; }
     public TestProbe Fleet { get; }
+    public SeedProblemRegistry Problems { get; } = TestProblems.Create();
     public IActorRef Membership { get; }
     public TaskCompletionSource<string?> StartupResult { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 

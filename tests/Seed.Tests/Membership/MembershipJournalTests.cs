@@ -118,8 +118,7 @@ public sealed class MembershipJournalTests : IDisposable
     }
 
     private static void ExpectWarning(MembershipHarness harness, string text) =>
-        harness.Fleet.FishForMessage<WarningRaised>(
-            w => text.Length == 0 ? w.Text.Length == 0 : w.Text.Contains(text, StringComparison.Ordinal), WaitTimeout);
+        harness.Problems.AwaitWarning(w => text.Length == 0 ? w.Length == 0 : w.Contains(text, StringComparison.Ordinal));
 
     private MembershipHarness Start(int maxPendingEvents = 10_000)
     {

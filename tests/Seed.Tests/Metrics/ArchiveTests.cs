@@ -169,7 +169,8 @@ public sealed class ArchiveTests : ArchiveTestBase
         var shortTimeout = TimeSpan.FromSeconds(25);
         var (settings, nodes) = (new ArchiveSettings(() => Retention), Harness.Kit.CreateTestProbe());
         var (fleet, history, clock) = (Harness.Fleet.Ref, History, Harness.Clock);
-        var compactor = Harness.Kit.Sys.ActorOf(Props.Create(() => new Compactor(settings, nodes.Ref, fleet, history, clock)));
+        var compactor = Harness.Kit.Sys.ActorOf(
+            Props.Create(() => new Compactor(settings, nodes.Ref, fleet, history, clock, Harness.Problems)));
         var nodeHistory = new NodeHistory(nodes.Ref, history, Assert.Fail);
         var local = Harness.Kit.Sys.ActorOf(Props.Create(() => new LocalNodeRegistry(compactor, nodeHistory)));
         compactor.Tell(new NodeIdsResponse(["moved", "next"]));
@@ -187,7 +188,7 @@ public sealed class ArchiveTests : ArchiveTestBase
         Harness.Clock.Advance(TimeSpan.FromDays(1));
         var settings = new ArchiveSettings(() => Retention) { PollInterval = TimeSpan.FromMilliseconds(50) };
         var (nodes, fleet, history, clock) = (Harness.Registry, Harness.Fleet.Ref, History, Harness.Clock);
-        Harness.Kit.Sys.ActorOf(Props.Create(() => new Compactor(settings, nodes, fleet, history, clock)));
+        Harness.Kit.Sys.ActorOf(Props.Create(() => new Compactor(settings, nodes, fleet, history, clock, Harness.Problems)));
 
         await NodeRegistryHarness.WaitUntilAsync(
             () => Harness.QueryScalar("SELECT COUNT(*) FROM journal WHERE deleted = FALSE AND manifest = 'j8'") == 0);

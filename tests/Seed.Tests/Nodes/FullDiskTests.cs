@@ -50,9 +50,9 @@ public sealed class FullDiskTests : IDisposable
         _harness.SendBlock(aggregate, 1, 0);
         Assert.Equal(0, _harness.Agent.FishForMessage<HelloAccepted>(_ => true, WaitTimeout).Window);
         _harness.Registry.Tell(new AgentTerminated("n1", 7), _harness.Membership.Ref);
+        _harness.Problems.AwaitWarning(text => text.Length > 0);
         FreeDisk();
-        _harness.Fleet.FishForMessage<WarningRaised>(w => w.Text.Length > 0, WaitTimeout);
-        _harness.Fleet.FishForMessage<WarningRaised>(w => w.Text.Length == 0, WaitTimeout);
+        _harness.Problems.AwaitWarning(text => text.Length == 0);
 
         _harness.SendLiveSamples(aggregate, 10);
         _harness.Agent.FishForMessage<HelloAccepted>(a => a.Window > 0, WaitTimeout);

@@ -312,8 +312,8 @@ public sealed class NodeAggregateTests : IDisposable
                 + "'node-n1' AND sequence_number = 2");
         _harness.SendBlock(aggregate, 2, 10);
 
-        var warning = _harness.Fleet.FishForMessage<WarningRaised>(_ => true, WaitTimeout);
-        Assert.StartsWith("storage failed for web-1: ", warning.Text);
+        var warning = _harness.Problems.AwaitWarning(text => text.Length > 0);
+        Assert.StartsWith("storage failed for web-1: ", warning);
 
         // The window closes and then reopens, so the agent buffers and resends its blocks. No acknowledged block is lost.
         _harness.Agent.FishForMessage<HelloAccepted>(a => a.Window == 0, WaitTimeout);
@@ -323,7 +323,7 @@ public sealed class NodeAggregateTests : IDisposable
         Assert.Equal(1, _harness.Agent.FishForMessage<HelloAccepted>(a => a.Window > 0, WaitTimeout).Acked[^1].Sequence);
         Assert.Equal(aggregate, _harness.Agent.LastSender);
         _harness.Ingest(aggregate, 2, first: 2);
-        _harness.Fleet.FishForMessage<WarningRaised>(w => w.Text.Length == 0, WaitTimeout);
+        _harness.Problems.AwaitWarning(text => text.Length == 0);
         await _harness.AssertHistoryAsync(0, 21);
     }
 

@@ -34,7 +34,7 @@ internal sealed class NodeRegistryHarness : IDisposable
     /// <summary>The seed's clock, which advances only when a test moves it.</summary>
     public ManualTimeProvider Clock { get; } = new(DateTimeOffset.FromUnixTimeMilliseconds(NodeTestData.T0), uptime: TimeSpan.FromHours(1));
 
-    public NodeStorageHealth Health { get; } = new();
+    public SeedProblemRegistry Problems { get; private set; } = null!;
 
     /// <summary>Gets or sets the store that the registry uses after its next start.</summary>
     public RetiredNodeStore? RetiredNodes { get; set; }
@@ -52,13 +52,14 @@ internal sealed class NodeRegistryHarness : IDisposable
         Membership = _kit.CreateTestProbe("membership");
         Fleet = _kit.CreateTestProbe("fleet");
         Agent = _kit.CreateTestProbe("agent");
+        Problems = TestProblems.Create(Clock);
         var dependencies = new NodeRegistryDependencies(Membership.Ref, Fleet.Ref, OpenHistory(_ => { }), Clock)
         {
             RetiredNodes = RetiredNodes,
             Archive = null,
             Alerts = ActorRefs.Nobody,
             Checks = ActorRefs.Nobody,
-            Health = Health,
+            Problems = Problems,
             ProxyFactory = null,
         };
         var settings = Settings;

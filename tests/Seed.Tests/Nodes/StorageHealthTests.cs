@@ -7,7 +7,9 @@ public sealed class StorageHealthTests : IDisposable
 {
     private readonly NodeRegistryHarness _harness = new();
 
-    private NodeFailureSummary ReadFailures => _harness.Health.GetReadFailures(ClockReading.From(_harness.Clock));
+    private (int Count, string Text) ReadFailures => _harness.Problems.Summarize(SeedProblemKind.History);
+
+    private (int Count, string Text) WriteFailures => _harness.Problems.Summarize(SeedProblemKind.Storage);
 
     public void Dispose() => _harness.Dispose();
 
@@ -18,15 +20,15 @@ public sealed class StorageHealthTests : IDisposable
         _harness.Ingest(aggregate, 1);
         _harness.SendLiveSamples(aggregate, first: 10, count: 120);
         await _harness.GetHistoryAsync();
-        Assert.Equal(0, _harness.Health.WriteFailures.Count);
+        Assert.Equal(0, WriteFailures.Count);
 
         _harness.Clock.Advance(TimeSpan.FromMinutes(2));
         _harness.SendLiveSamples(aggregate, first: 130);
-        await WaitUntilAsync(() => _harness.Health.WriteFailures.Count == 1);
-        Assert.StartsWith("web-1: samples are arriving", _harness.Health.WriteFailures.Text);
+        await WaitUntilAsync(() => WriteFailures.Count == 1);
+        Assert.StartsWith("web-1: samples are arriving", WriteFailures.Text);
 
         _harness.Ingest(aggregate, 2, first: 2);
-        await WaitUntilAsync(() => _harness.Health.WriteFailures.Count == 0);
+        await WaitUntilAsync(() => WriteFailures.Count == 0);
     }
 
     [Fact]
@@ -41,7 +43,7 @@ public sealed class StorageHealthTests : IDisposable
             Assert.InRange(++stored, 1, 50);
         }
 
-        await WaitUntilAsync(() => _harness.Health.WriteFailures.Text.StartsWith("web-1: too many series", StringComparison.Ordinal));
+        await WaitUntilAsync(() => WriteFailures.Text.StartsWith("web-1: too many series", StringComparison.Ordinal));
         await _harness.AssertHistoryAsync(0, stored);
 
         StartCompaction();
@@ -49,7 +51,7 @@ public sealed class StorageHealthTests : IDisposable
         Assert.True(Assert.IsType<HelloAccepted>(OfferWithNewSchema(aggregate, stored + 1)).Window > 0);
         _harness.WaitForAck(stored + 1);
         await _harness.AssertHistoryAsync(0, stored + 1);
-        await WaitUntilAsync(() => _harness.Health.WriteFailures.Count == 0);
+        await WaitUntilAsync(() => WriteFailures.Count == 0);
     }
 
     [Fact]
@@ -67,7 +69,7 @@ public sealed class StorageHealthTests : IDisposable
         }
 
         Assert.NotEqual(0, _harness.QueryScalar("SELECT COUNT(*) FROM history_row"));
-        Assert.Equal(0, _harness.Health.WriteFailures.Count);
+        Assert.Equal(0, WriteFailures.Count);
         await _harness.AssertHistoryAsync(0, 60);
         await _harness.RestartWithNodeAsync();
         await _harness.AssertHistoryAsync(0, 60);
@@ -183,6 +185,6 @@ public sealed class StorageHealthTests : IDisposable
         var settings = new ArchiveSettings(() => new ArchiveRetention(week, week, week)) { PollInterval = pollInterval };
         var history = _harness.OpenHistory(_ => { });
         return _harness.Kit.Sys.ActorOf(
-            Props.Create(() => new Compactor(settings, _harness.Registry, _harness.Fleet.Ref, history, _harness.Clock)));
+            Props.Create(() => new Compactor(settings, _harness.Registry, _harness.Fleet.Ref, history, _harness.Clock, _harness.Problems)));
     }
 }

@@ -176,7 +176,7 @@ public sealed class OtlpOutputTests : AkkaTestKit, IDisposable
         var kind = OtlpOutput.FromConfig(new ReceiverConfigReader("a", config), channels);
         var eventSources = new OutputEventSources(ActorRefs.Nobody, ActorRefs.Nobody, ActorRefs.Nobody);
         var dependencies = new OutputDependencies(
-            _source, eventSources, ActorRefs.Nobody, ActorRefs.Nobody, OutputCheckpoints.CreateStore(_folder), channels)
+            _source, eventSources, ActorRefs.Nobody, TestProblems.Create(), OutputCheckpoints.CreateStore(_folder), channels)
         {
             Logger = new TestLogger<OutputRunner>(log.Enqueue),
         };

@@ -60,10 +60,10 @@ public sealed class OutputRunnerTests : AkkaTestKit, IDisposable
     public async Task Reports_an_output_error_with_secrets_redacted()
     {
         using var stop = new CancellationTokenSource();
-        var fleet = CreateTestProbe();
-        var running = CreateRunner(new FailingOutput(), fleet).RunAsync(stop.Token);
-        var warning = fleet.ExpectMsg<WarningRaised>();
-        Assert.Equal("output bus: a bus: *** is wrong\\nhere".Replace("\\n", " ", StringComparison.Ordinal), warning.Text);
+        var problems = TestProblems.Create();
+        var running = CreateRunner(new FailingOutput(), problems).RunAsync(stop.Token);
+        var warning = problems.AwaitWarning(text => text.Length > 0);
+        Assert.Equal("output bus: a bus: *** is wrong\\nhere".Replace("\\n", " ", StringComparison.Ordinal), warning);
         Assert.Equal("Output bus reported an error: a bus: *** is wrong here", Assert.Single(_log));
         Assert.Equal("a bus: *** is wrong here", OutputCheckpoints.CreateStore(_folder).Read().Outputs["bus"].Error);
         await stop.CancelAsync();
@@ -86,14 +86,14 @@ public sealed class OutputRunnerTests : AkkaTestKit, IDisposable
         Assert.Equal(["node:n-1", "alert:a0"], (await feed.ReadPendingAsync(CancellationToken.None)).Select(e => e.Subject));
     }
 
-    private OutputRunner CreateRunner(IOutput output, IActorRef? fleet = null)
+    private OutputRunner CreateRunner(IOutput output, SeedProblemRegistry? problems = null)
     {
         var actor = Sys.ActorOf(Props.Create(() => new EventStoreActor(_eventStore)));
         var dependencies = new OutputDependencies(
             _source,
             new OutputEventSources(actor, actor, actor),
             actor,
-            fleet ?? CreateTestProbe(),
+            problems ?? TestProblems.Create(),
             OutputCheckpoints.CreateStore(_folder),
             new ChannelDependencies(TimeProvider.System, _ => "s3cret"))
         {

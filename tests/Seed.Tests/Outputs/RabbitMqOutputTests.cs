@@ -84,7 +84,7 @@ public sealed class RabbitMqOutputTests : AkkaTestKit, IDisposable
             source,
             new OutputEventSources(eventSource, eventSource, eventSource),
             ActorRefs.Nobody,
-            ActorRefs.Nobody,
+            TestProblems.Create(),
             OutputCheckpoints.CreateStore(_folder),
             ChannelDependencies)
         {

@@ -80,15 +80,14 @@ public sealed class DeletedDatabaseRecoveryTests : AkkaTestKit
     public void Raises_a_dashboard_warning_with_the_restore_command()
     {
         using var recovery = new DeletedDatabaseRecovery(_folder, _folder.SeedDatabaseFile, TimeProvider.System);
-        var fleet = CreateTestProbe("fleet");
-        ICanTell fleetRef = fleet.Ref;
-        Sys.ActorOf(Props.Create(() => new DatabaseFileWatcher(recovery, _folder, fleetRef, TimeSpan.FromMilliseconds(20))));
-        fleet.ExpectNoMsg(TimeSpan.FromMilliseconds(100));
+        var problems = TestProblems.Create();
+        Sys.ActorOf(Props.Create(() => new DatabaseFileWatcher(recovery, _folder, problems, TimeSpan.FromMilliseconds(20))));
+        ExpectNoMsg(TimeSpan.FromMilliseconds(100));
+        Assert.Empty(problems.GetAll());
         Delete("database");
-        var warning = fleet.FishForMessage<WarningRaised>(
-            w => w.Text.Contains("restore", StringComparison.Ordinal), TimeSpan.FromSeconds(20));
-        Assert.Contains(_folder.SeedDatabaseFile, warning.Text, StringComparison.Ordinal);
-        Assert.Contains($"clustermonitor restore {recovery.BackupPath}", warning.Text, StringComparison.Ordinal);
+        var warning = problems.AwaitWarning(text => text.Contains("restore", StringComparison.Ordinal));
+        Assert.Contains(_folder.SeedDatabaseFile, warning, StringComparison.Ordinal);
+        Assert.Contains($"clustermonitor restore {recovery.BackupPath}", warning, StringComparison.Ordinal);
     }
 
     private void Delete(string scope)

@@ -21,7 +21,8 @@ public sealed class WebServerTests : WebTestKit
         var probe = CreateTestProbe();
         ICanTell membership = probe.Ref;
         var seedIdentity = new SeedIdentity("seed-1", "127.0.0.1:4053", "1.2.3", 5, 99);
-        var fleet = Sys.ActorOf(Props.Create(() => new FleetProjection(seedIdentity, membership, TimeProvider.System, null)));
+        var problems = TestProblems.Create();
+        var fleet = Sys.ActorOf(Props.Create(() => new FleetProjection(seedIdentity, membership, TimeProvider.System, null, problems)));
         var identity = new NodeIdentity { Name = NodeName, Labels = { ["role"] = "</script><b>\"" } };
         fleet.Tell(new NodeStatusChanged("id-1", identity, new NodeStanding { State = AvailabilityUp }), ActorRefs.NoSender);
         var dependencies = new RequestRouterDependencies(probe.Ref, probe.Ref, fleet, seedIdentity, "seed-1", TimeProvider.System)

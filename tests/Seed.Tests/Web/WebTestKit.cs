@@ -67,7 +67,7 @@ public abstract class WebTestKit : AkkaTestKit, IAsyncLifetime
         Incidents = new IncidentStore(store, 0);
         router = Pipeline = StartPipeline(router, new IncidentRequestHandler(shared, Incidents, _time));
         _statusPage = new StatusPageService(
-            shared, Incidents, router, Folder, _time, new TestLogger<StatusPageService>(StatusPageWarnings.Enqueue));
+            shared, Incidents, router, TestProblems.Create(), Folder, _time, new TestLogger<StatusPageService>(StatusPageWarnings.Enqueue));
         await (_statusPage?.StartAsync(CancellationToken.None) ?? Task.CompletedTask);
         var settings = new WebSettings(IPAddress.Loopback, 0, null, []) { PublicUrl = address };
         Server = await WebServer.StartAsync(

@@ -132,6 +132,7 @@ internal sealed class SeedProgram : ILinkEndpoint
         return new MonitoringContext
         {
             Identity = identity,
+            Problems = new SeedProblemRegistry(_clock, NullLogger.Instance),
             StartActor = StartActor,
             SelectActor = SelectActor,
             History = null,

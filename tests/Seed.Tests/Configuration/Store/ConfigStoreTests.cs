@@ -163,7 +163,7 @@ public sealed class ConfigStoreTests
         async Task RunServiceAsync(ConfigStore running)
         {
             using var service = new ConfigRefreshService(
-                running, folder, _ => { }, _ => { }, TimeProvider.System, NullLogger<ConfigRefreshService>.Instance);
+                running, folder, TestProblems.Create(), _ => { }, TimeProvider.System, NullLogger<ConfigRefreshService>.Instance);
             await service.StartAsync(CancellationToken.None);
             await service.StopAsync(CancellationToken.None);
         }
@@ -197,7 +197,7 @@ public sealed class ConfigStoreTests
         using var service = new ConfigRefreshService(
             store,
             new DataFolder(folder.Path),
-            warning => log.Add(warning.Text),
+            TestProblems.Create(),
             rollback => log.Add(rollback.Detail),
             TimeProvider.System,
             new TestLogger<ConfigRefreshService>(log.Add));
