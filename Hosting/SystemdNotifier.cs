@@ -31,9 +31,12 @@ public sealed class SystemdNotifier : IDisposable
                 && microseconds > 0)
         {
             var interval = TimeSpan.FromMicroseconds(Math.Min(microseconds, 3_600_000_000) / 2.0);
-            _watchdogTimer = time.CreateTimer(_ => Send("WATCHDOG=1"), null, interval, interval);
+            _watchdogTimer = time.CreateTimer(_ => PingWatchdog(), null, interval, interval);
         }
     }
+
+    /// <summary>Gets or sets the condition for watchdog pings. It is evaluated on a timer thread.</summary>
+    public Func<bool> IsHealthy { get; set; } = () => true;
 
     /// <summary>Extends the systemd start timeout every 20 seconds, because startup can take several minutes.</summary>
     public void NotifyStarting() =>
@@ -54,6 +57,14 @@ public sealed class SystemdNotifier : IDisposable
         _startupTimer?.Dispose();
         _watchdogTimer?.Dispose();
         _socket?.Dispose();
+    }
+
+    private void PingWatchdog()
+    {
+        if (IsHealthy())
+        {
+            Send("WATCHDOG=1");
+        }
     }
 
     private void Send(string text)

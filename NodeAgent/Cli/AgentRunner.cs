@@ -16,6 +16,9 @@ internal sealed class AgentRunner(ProgramContext context, AgentOptions options, 
     /// <summary>The delay before reconnecting if the seeds do not agree yet that the certificate is retired.</summary>
     private static readonly TimeSpan ReplicationDelay = TimeSpan.FromSeconds(5);
 
+    /// <summary>The time without a sample after which the systemd watchdog is no longer notified.</summary>
+    private static readonly TimeSpan SamplerStallTimeout = TimeSpan.FromSeconds(30);
+
     private readonly string _directory = options.Data.GetAgentDirectory(identity.Name);
     private readonly AgentEnroller _enroller = new(options, identity, context, text => log.Warning(AgentHost.LogSource, text));
     private bool _isCertificateRejected;
@@ -44,6 +47,7 @@ internal sealed class AgentRunner(ProgramContext context, AgentOptions options, 
         {
             var outboxFile = new OutboxFile(_directory, identity.NodeId, LogWarning);
             using var state = AgentCommand.CreateState(options, identity, context.Time, LogWarning, outboxFile.Restore());
+            systemdNotifier.IsHealthy = () => context.Time.GetElapsedTime(state.LastSampleTimestamp) < SamplerStallTimeout;
             if (isFirstRun)
             {
                 context.OnReady();
@@ -94,6 +98,10 @@ internal sealed class AgentRunner(ProgramContext context, AgentOptions options, 
         catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested || runSource.IsCancellationRequested)
         {
             // Shutdown was requested before the agent had an address, so no cleanup is needed.
+        }
+        catch (AgentFailedException e)
+        {
+            throw new UserError(e.Message, e);
         }
         finally
         {

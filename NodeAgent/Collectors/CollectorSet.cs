@@ -18,6 +18,7 @@ internal sealed class CollectorSet(IEnumerable<ICollector> collectors, TimeProvi
     // The seed rejects schemas with longer metric names.
     private const int MaxNameLength = 256;
 
+    private readonly FailureLog _failureLog = new(text => log(text));
     private readonly CollectorState[] _collectorStates = [.. collectors.Select(c => new CollectorState(c))];
     private long _tickCount;
     private long _lastTimestamp;
@@ -102,6 +103,7 @@ internal sealed class CollectorSet(IEnumerable<ICollector> collectors, TimeProvi
         }
         catch (Exception e)
         {
+            _failureLog.ReportIfUnexpected($"collector {slot.Collector.Name}", e);
             Disable(slot, e.Message);
             return false;
         }

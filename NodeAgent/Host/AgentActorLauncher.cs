@@ -16,16 +16,26 @@ internal static class AgentActorLauncher
     /// <param name="state">The agent state, which outlives the actors. The caller is responsible for disposing it.</param>
     /// <param name="random">The source of retry jitter, which prevents agents from reconnecting simultaneously.</param>
     /// <param name="onReport">Receives link status changes. Invoked on an actor thread.</param>
+    /// <param name="onFailed">Invoked with an error message if an actor keeps failing. It must stop the process.</param>
+    /// <returns>The supervisor, which forwards messages to the uplink.</returns>
     public static IActorRef Start(
-        ActorSystem system, AgentState state, UplinkSettings settings, TimeProvider time, Random random, Action<UplinkReport> onReport)
+        ActorSystem system,
+        AgentState state,
+        UplinkSettings settings,
+        TimeProvider time,
+        Random random,
+        Action<UplinkReport> onReport,
+        Action<string> onFailed)
     {
         state.ActorSystems.Current = system;
-        var uplink = system.ActorOf(Props.Create(() => new UplinkActor(state, settings, time, random, onReport)), "uplink");
-        system.ActorOf(Props.Create(() => new SamplerActor(state, time)), "sampler");
+        var session = new UplinkSession();
+        var uplink = Props.Create(() => new UplinkActor(state, session, settings, time, random, onReport));
+        var sampler = Props.Create(() => new SamplerActor(state, time));
+        var supervisor = system.ActorOf(Props.Create(() => new AgentSupervisor(sampler, uplink, onFailed)), "agent");
         var shutdown = ProgramShutdown.Get(system);
         CoordinatedShutdown.Get(system).AddTask(
-            CoordinatedShutdown.PhaseServiceRequestsDone, "agent-flush", () => FlushAsync(shutdown, state, uplink));
-        return uplink;
+            CoordinatedShutdown.PhaseServiceRequestsDone, "agent-flush", () => FlushAsync(shutdown, state, supervisor));
+        return supervisor;
     }
 
     // The flush times out after 500 ms, which is enough for a responsive seed. The most recent samples have already been sent on the live

@@ -17,6 +17,7 @@ internal sealed class AgentHost(AgentOptions options, AgentState state, AgentEnv
 
     /// <summary>Runs until cancellation is requested, then leaves the cluster gracefully.</summary>
     /// <exception cref="UserError">The agent cannot start, for example because its certificate is not readable.</exception>
+    /// <exception cref="AgentFailedException">An actor keeps failing.</exception>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         var savedSeeds = environment.SeedsFile is { } file ? SeedRosterStore.Read(file) : SeedRoster.Empty;

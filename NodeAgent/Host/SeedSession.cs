@@ -64,7 +64,7 @@ internal sealed class SeedSession
                 // Canceled before connecting, so there is no cluster to leave.
                 return;
             }
-            catch (Exception e) when (!isFirstAttempt && e is not OperationCanceledException)
+            catch (Exception e) when (!isFirstAttempt && e is not (OperationCanceledException or AgentFailedException))
             {
                 // Errors after the first successful start are treated as transient. For example, the local address can disappear while a
                 // network cable is unplugged.
@@ -115,8 +115,10 @@ internal sealed class SeedSession
                 GetRoundTripUs = () => PeerLinkManager.Get(system).RoundTripTimes.FirstOrDefault().Microseconds,
             };
             Action<UplinkReport> onReport = report => _connector.HasPeerSeeds |= report == UplinkReport.PeerSeedsAvailable;
-            var uplinkActor = AgentActorLauncher.Start(system, _state, uplinkSettings, _environment.Time, CreateRandom(), onReport
-                + reconnectPolicy.OnUplinkReport + _environment.OnUplinkReport);
+            onReport += reconnectPolicy.OnUplinkReport + _environment.OnUplinkReport;
+            Action<string> onFailed = error => restartRequested.TrySetException(new AgentFailedException(error));
+            var uplinkActor = AgentActorLauncher.Start(
+                system, _state, uplinkSettings, _environment.Time, CreateRandom(), onReport, onFailed);
             _environment.OnSystemStarted?.Invoke(system, uplinkActor);
             if (certificate != _options.Data.LocalAgentCertificate)
             {
@@ -138,7 +140,7 @@ internal sealed class SeedSession
         }
         finally
         {
-            var keepRunning = !stoppingToken.IsCancellationRequested;
+            var keepRunning = !stoppingToken.IsCancellationRequested && !restartRequested.Task.IsFaulted;
 
             // Unless this flag is set, the seed expects the agent to reconnect shortly.
             PeerLinkManager.Get(system).IsLeaving = leaveToken.IsCancellationRequested;

@@ -14,6 +14,7 @@ namespace ClusterMonitor.NodeAgent.Uplink;
 internal sealed class UplinkActor : ReceiveActor, IWithTimers
 {
     private readonly AgentState _state;
+    private readonly UplinkSession _session;
     private readonly OutboxCursor _outboxCursor;
     private readonly UplinkSettings _settings;
     private readonly CheckResultSender _checkResultSender;
@@ -22,15 +23,11 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
     private readonly TimeProvider _time;
     private readonly Random _random;
     private readonly Action<UplinkReport> _onReport;
-    private readonly UplinkLog _log = new(Context.GetLogger());
+    private readonly UplinkLog _log = new(Logging.GetLogger(Context.System.EventStream, "uplink"));
     private readonly SchemaAnnouncer _schemaAnnouncer;
     private readonly List<(IActorRef Requester, long Until)> _pendingFlushes = [];
     private AgentProfile? _lastSentProfile;
     private IActorRef? _seed;
-    private ulong _seedIncarnation;
-    private bool _isJoinScheduled;
-    private bool _hasPeerSeeds;
-    private bool _hasWatchList;
     private int _registryIndex;
     private int _helloAttempts;
     private int _sendBudget;
@@ -39,9 +36,11 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
 
     /// <param name="random">The source of jitter, which prevents agents from reconnecting simultaneously after a seed failure.</param>
     /// <param name="onReport">A callback invoked on the actor's thread.</param>
-    public UplinkActor(AgentState state, UplinkSettings settings, TimeProvider time, Random random, Action<UplinkReport> onReport)
+    public UplinkActor(
+        AgentState state, UplinkSession session, UplinkSettings settings, TimeProvider time, Random random, Action<UplinkReport> onReport)
     {
         _state = state;
+        _session = session;
         _outboxCursor = state.Outbox.GetOrCreateCursor(settings.SeedKey);
         _settings = settings;
         _checkResultSender = new CheckResultSender(state, settings);
@@ -52,7 +51,6 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         _random = random;
         _onReport = onReport;
         _sendBudget = settings.BacklogBatchSize;
-        _hasPeerSeeds = settings.HasPeerSeeds;
         Receive<CollectedSample>(SendLiveSample);
         Receive<BlockSealed>(_ => SendBlocks());
         Receive<HelloAccepted>(HandleHelloAccepted);
@@ -62,15 +60,15 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         {
             _state.WatchList.Update(watch.Commands, watch.Units);
             _state.LogRules?.Assign(_settings.SeedKey, watch.Logs);
-            _hasWatchList = true;
+            _session.HasWatchList = true;
         });
         Receive<ChecksAssigned>(assigned => _state.CheckRunner?.Assign(_settings.SeedKey, assigned.Tasks.Concat(assigned.Peers)));
         Receive<ScrapeAssignment>(assignment => _state.ScrapeTargets?.Assign(_settings.SeedKey, assignment));
         Receive<SeedsKnown>(known =>
         {
             _state.Seeds.Update(seeds => seeds.Apply(known));
-            _hasPeerSeeds = known.Together;
-            if (_hasPeerSeeds)
+            _session.HasPeerSeeds = known.Together;
+            if (HasPeerSeeds)
             {
                 _onReport(UplinkReport.PeerSeedsAvailable);
             }
@@ -114,6 +112,12 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         Context.System.EventStream.Subscribe(Self, typeof(AssociationErrorEvent));
         _outboxCursor.EndSession();
         _state.Attach(Self);
+        if (_session.SeedIncarnation != 0)
+        {
+            // The previous instance failed, so the reconnect timeout must start.
+            _onReport(UplinkReport.ConnectionLost);
+        }
+
         AttemptHandshake();
     }
 
@@ -124,6 +128,8 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         _state.ScrapeTargets?.OnDisconnected(_settings.SeedKey);
         _outboxCursor.EndSession();
     }
+
+    private bool HasPeerSeeds => _session.HasPeerSeeds ?? _settings.HasPeerSeeds;
 
     private string CurrentRegistryPath => _settings.RegistryPaths[_registryIndex % _settings.RegistryPaths.Count];
 
@@ -139,7 +145,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         {
             // If the link is alive, the seed is only busy. Failing over would add load, because all seeds depend on the same cluster
             // singleton.
-            _onReport(_hasPeerSeeds && _settings.PingSeed() is null ? UplinkReport.SeedUnresponsive : UplinkReport.HandshakeUnanswered);
+            _onReport(HasPeerSeeds && _settings.PingSeed() is null ? UplinkReport.SeedUnresponsive : UplinkReport.HandshakeUnanswered);
             _log.LogOnce($"No response from {CurrentRegistryPath}; retrying");
             _registryIndex++;
             _helloAttempts = 1;
@@ -170,7 +176,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         _seedClock.Update(accepted.ClockMs);
         _schemaAnnouncer.UseDeltas = accepted.SupportsSchemaDeltas;
         _outboxCursor.IsLegacySeed = !accepted.SupportsSchemaDeltas;
-        if (_seed is not null && accepted.SeedIncarnation == _seedIncarnation)
+        if (_seed is not null && accepted.SeedIncarnation == _session.SeedIncarnation)
         {
             // The seed resends its acceptance to update the send window or to request a full sample.
             if (_encoder.Reset(accepted.SupportsDeltas) is { } lastSent)
@@ -182,13 +188,13 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
             return;
         }
 
-        if (_seedIncarnation != 0 && accepted.SeedIncarnation != _seedIncarnation)
+        if (_session.SeedIncarnation != 0 && accepted.SeedIncarnation != _session.SeedIncarnation)
         {
             _onReport(UplinkReport.SeedReplaced);
             return;
         }
 
-        _seedIncarnation = accepted.SeedIncarnation;
+        _session.SeedIncarnation = accepted.SeedIncarnation;
         _seed = Sender;
         _helloAttempts = 0;
         Context.Watch(_seed);
@@ -199,9 +205,8 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         _onReport(UplinkReport.Accepted);
         _state.Seeds.Update(seeds => seeds.WithName(_settings.SeedKey, accepted.SeedName));
 
-        if (!_isJoinScheduled)
+        if (!_session.HasJoinedCluster && !Timers.IsTimerActive(TimerKind.Join))
         {
-            _isJoinScheduled = true;
             Timers.StartSingleTimer(TimerKind.Join, TimerKind.Join, TimeSpan.FromMilliseconds(Math.Max(0, accepted.JoinAfterMs)));
         }
 
@@ -273,11 +278,11 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
             Disconnect("link failed");
         }
 
-        if (_seedIncarnation != 0 && cause is SocketException { SocketErrorCode: SocketError.ConnectionRefused })
+        if (_session.SeedIncarnation != 0 && cause is SocketException { SocketErrorCode: SocketError.ConnectionRefused })
         {
             _onReport(UplinkReport.SeedTerminated);
         }
-        else if (_seedIncarnation == 0 && _hasPeerSeeds)
+        else if (_session.SeedIncarnation == 0 && HasPeerSeeds)
         {
             _onReport(UplinkReport.SeedUnresponsive);
         }
@@ -285,7 +290,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
 
     private void CheckSeedLiveness()
     {
-        if (_hasPeerSeeds && _settings.PingSeed() > _settings.FailoverTimeout.TotalMilliseconds)
+        if (HasPeerSeeds && _settings.PingSeed() > _settings.FailoverTimeout.TotalMilliseconds)
         {
             _onReport(UplinkReport.SeedUnresponsive);
         }
@@ -373,8 +378,9 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
                 break;
             case TimerKind.Join:
                 _settings.JoinCluster();
+                _session.HasJoinedCluster = true;
                 break;
-            case TimerKind.WatchList when !_hasWatchList && _seed is not null:
+            case TimerKind.WatchList when !_session.HasWatchList && _seed is not null:
                 // A restarted seed sends no list if its last rule was removed while it was down.
                 _state.LogRules?.Assign(_settings.SeedKey, []);
                 break;

@@ -55,7 +55,7 @@ internal sealed class EmbeddedAgent : IHostedLifecycleService, IAsyncDisposable
         var settings = new UplinkSettings([AgentActorLauncher.LocalRegistryPath], Cluster.Get(system).SelfAddress.ToString());
 
         // Uplink reports drive reconnection, which does not apply to an uplink within the same actor system.
-        AgentActorLauncher.Start(system, _state, settings, _options.Time, new Random(_options.Random.Next()), onReport: _ => { });
+        AgentActorLauncher.Start(system, _state, settings, _options.Time, new Random(_options.Random.Next()), onReport: _ => { }, StopSeed);
         if (_topology.AgentsReportToEverySeed)
         {
             _peerReportingTask = ReportToPeerSeedsAsync(_stoppingCts.Token);
@@ -111,5 +111,20 @@ internal sealed class EmbeddedAgent : IHostedLifecycleService, IAsyncDisposable
         {
             _logger.LogError("Failed to report this node to peer seeds: {Reason}", e.Message);
         }
+        catch (AgentFailedException e)
+        {
+            StopSeed(e.Message);
+        }
+    }
+
+    private void StopSeed(string error)
+    {
+        _logger.LogError("Stopping the seed: {Reason}", error);
+        _ = CoordinatedShutdown.Get(_services.GetRequiredService<ActorSystem>()).Run(new AgentFailedShutdownReason());
+    }
+
+    private sealed class AgentFailedShutdownReason : CoordinatedShutdown.Reason
+    {
+        public override int ExitCode => ExitCodes.Failure;
     }
 }

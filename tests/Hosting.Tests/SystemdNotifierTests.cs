@@ -40,6 +40,23 @@ public sealed class SystemdNotifierTests : IDisposable
     }
 
     [Fact]
+    public async Task Sends_no_watchdog_pings_while_unhealthy()
+    {
+        var path = Path.Combine(_folder, "notify");
+        _notifySocket.Bind(new UnixDomainSocketEndPoint(path));
+        var environment = new Dictionary<string, string> { ["NOTIFY_SOCKET"] = path, ["WATCHDOG_USEC"] = "30000000" };
+        var time = new ManualTimerProvider();
+        using var notifier = new SystemdNotifier(environment, time) { IsHealthy = () => false };
+
+        time.Fire();
+        Assert.Equal(0, _notifySocket.Available);
+
+        notifier.IsHealthy = () => true;
+        time.Fire();
+        Assert.Equal("WATCHDOG=1", await ReceiveAsync());
+    }
+
+    [Fact]
     public void Does_nothing_when_NOTIFY_SOCKET_is_not_set()
     {
         using var notifier = new SystemdNotifier(new Dictionary<string, string>(), TimeProvider.System);
@@ -61,5 +78,16 @@ public sealed class SystemdNotifierTests : IDisposable
         var buffer = new byte[256];
         using var cts = new CancellationTokenSource(TimeSpan.FromSeconds(30));
         return Encoding.UTF8.GetString(buffer, 0, await _notifySocket.ReceiveAsync(buffer, cts.Token));
+    }
+
+    private sealed class ManualTimerProvider : TimeProvider
+    {
+        public Action Fire { get; private set; } = () => { };
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            Fire = () => callback(state);
+            return base.CreateTimer(callback, state, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        }
     }
 }

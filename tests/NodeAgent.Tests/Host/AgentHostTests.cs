@@ -48,6 +48,20 @@ public sealed class AgentHostTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Agent_fails_without_data_loss_if_its_supervisor_gives_up()
+    {
+        _seed.Start();
+        StartAgent();
+        await WaitUntilAsync(() => _seed.IsAgentUp, "the agent is up");
+
+        _state.ActorSystems.Current!.ActorSelection("/user/agent/sampler").Tell(PoisonPill.Instance);
+
+        await Assert.ThrowsAsync<AgentFailedException>(() => _agentTask.WaitAsync(TimeSpan.FromSeconds(60)));
+        _agentTask = Task.CompletedTask;
+        AssertNoSamplesLost();
+    }
+
+    [Fact]
     public async Task Terminated_actor_system_is_garbage_collected()
     {
         _seed.Start();

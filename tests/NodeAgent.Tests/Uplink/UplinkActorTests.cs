@@ -429,7 +429,7 @@ public sealed class UplinkActorTests : AkkaTestKit
         TimeProvider clock = _clock;
         var random = new Random(1);
         Action<UplinkReport> report = _reports.Enqueue;
-        return _uplink = Sys.ActorOf(Props.Create(() => new UplinkActor(state, settings, clock, random, report)));
+        return _uplink = Sys.ActorOf(Props.Create(() => new UplinkActor(state, new UplinkSession(), settings, clock, random, report)));
     }
 
     private void Accept(IActorRef uplink, long acked = 0, int window = 16, ulong seedIncarnation = 1, bool deltas = false)

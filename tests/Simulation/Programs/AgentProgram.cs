@@ -105,7 +105,9 @@ internal sealed class AgentSystem : ILinkEndpoint
         var settings = new UplinkSettings([$"/{name}"], Address.ToString()) { SeedKey = Fleet.SeedHost };
         var (state, random, reconnectPolicy) = (program.State, new Random(program.Rng.Next()), _reconnectPolicy);
         _uplink = fleet.System.StartActor(
-            Process, Props.Create(() => new UplinkActor(state, settings, program.Process, random, reconnectPolicy.OnUplinkReport)), name);
+            Process,
+            Props.Create(() => new UplinkActor(state, new(), settings, program.Process, random, reconnectPolicy.OnUplinkReport)),
+            name);
         Join();
     }
 
