@@ -17,7 +17,7 @@ internal static class RuleStatusReader
             return new MuteList { Mutes = { DeliveryMutes.Find(evaluator.Rules, nowMs) } };
         }
 
-        var coverage = new RuleCoverage(evaluator.Nodes, evaluator.QueryRules);
+        var coverage = new RuleCoverage(evaluator);
         if (query.Drafts.Count == 0)
         {
             var statuses = coverage.GetStatus(evaluator.Rules.Rules);
@@ -53,10 +53,13 @@ internal static class RuleStatusReader
     {
         foreach (var source in evaluator.Nodes.SelectMany(node => new[] { node.AgentMetricsEvaluator, node.DerivedMetricsEvaluator }))
         {
-            foreach (var instance in source.ActiveInstances)
+            foreach (var instance in source.Instances)
             {
-                var status = statuses.Rules[instance.State.Key.Rule];
-                status.EvaluatedMs = Math.Max(status.EvaluatedMs, source.EvaluatedMs);
+                if (statuses.Rules.TryGetValue(instance.State.Key.Rule, out var status))
+                {
+                    var timeMs = instance.MissingSinceMs is { } endMs ? evaluator.Health.LastTick.ToWallMs(endMs) : source.EvaluatedMs;
+                    status.EvaluatedMs = Math.Max(status.EvaluatedMs, timeMs);
+                }
             }
         }
 

@@ -38,7 +38,9 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
         _dependencies = dependencies;
         _mesh = settings.IsMeshEnabled() ? new AgentMesh(settings.SeedName) : null;
         _engine = CreateEngine();
-        _pushes = dependencies.Store is { } store ? new PushMonitor(store, settings.RequiresLeaderElection ? null : true, _failureLog) : null;
+        _pushes = dependencies.Store is { } store
+            ? new PushMonitor(store, settings.RequiresLeaderElection ? null : true, _failureLog)
+            : null;
         _subscribers = new LongPollSubscribers<ChecksFrame>(settings.SeedIncarnation, version => CreateFrame(version, after: ""), this);
         dependencies.Problems.Replace(SeedPaths.Checks, [SeedProblem.Unknown(SeedProblemKind.Config)]);
         AwaitRecovery(HandleDuringRecovery);

@@ -27,6 +27,7 @@ public sealed class AlertsPageTests : WebUiTestBase
         await WaitForExpressionAsync("document.querySelector('#omitted').hidden");
         await NavigateAsync("rules?filter=backlog");
         await WaitForTextAsync("tbody", "2,500 firing");
+        await WaitForTextAsync("td.evaluated", ":");
         Assert.Empty(BrowserErrors);
     }
 

@@ -100,6 +100,27 @@ public sealed class ActorSystemFactoryTests
             log.Write(new Error(new InvalidOperationException("why"), $"[akka://clustermonitor/{actor}#1]", typeof(EchoActor), text));
     }
 
+    [Fact]
+    public async Task Logs_the_stack_trace_of_a_failing_actor_once_at_the_default_level()
+    {
+        var lineWriter = new LineWriter();
+        using var log = CreateLog(lineWriter, "info");
+        var system = ActorSystemFactory.Start(LocalConfig, log);
+        try
+        {
+            var actor = system.ActorOf(Props.Create(() => new FailingActor()));
+            actor.Tell("first");
+            actor.Tell("second");
+
+            Assert.Contains("FailingActor.OnReceive", lineWriter.ReadLine(), StringComparison.Ordinal);
+            Assert.EndsWith("InvalidOperationException: second", lineWriter.ReadLine(), StringComparison.Ordinal);
+        }
+        finally
+        {
+            await system.Terminate();
+        }
+    }
+
     private static ProgramLog CreateLog(TextWriter error, string level)
     {
         var settings = SettingsLoader.Load(new Dictionary<string, string> { ["MONITOR_LOG_LEVEL"] = level }, HoconObject.Empty);
@@ -112,6 +133,11 @@ public sealed class ActorSystemFactoryTests
             new Dictionary<string, string>(),
             TerminalStatus.None);
         return ProgramLog.CreateForStandardError(context, settings);
+    }
+
+    private sealed class FailingActor : UntypedActor
+    {
+        protected override void OnReceive(object message) => throw new InvalidOperationException((string)message);
     }
 
     private sealed class EchoActor : ReceiveActor

@@ -23,6 +23,8 @@ internal static class ConditionCatalog
         ("absent", AbsenceCondition.Read),
     ];
 
+    public static IEnumerable<string> Keys => ConditionReaders.Concat(MetricConditionReaders).Select(reader => reader.Key);
+
     /// <exception cref="HoconException">The rule has no condition, multiple conditions, or a malformed condition.</exception>
     public static Condition Read(ConfigBlock fields) =>
         SelectReader(fields, ConditionReaders, "missing condition", "conflicting conditions")(fields);

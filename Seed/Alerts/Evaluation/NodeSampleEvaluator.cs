@@ -129,7 +129,11 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
     /// clear and has no trend or average is skipped until one of its inputs changes.
     /// </summary>
     public void Evaluate(
-        Sample sample, NodeEvaluationState node, RuleHealth health, ClockReading now, Action<RuleInstance, ConditionTransition> onTransition)
+        Sample sample,
+        NodeEvaluationState node,
+        RuleHealth health,
+        ClockReading now,
+        Action<RuleInstance, ConditionTransition> onTransition)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(sample.Values.Length, CompiledSchema!.Schema.Count);
         var previous = _latestSample;

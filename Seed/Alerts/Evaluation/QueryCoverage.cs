@@ -17,10 +17,9 @@ internal sealed class QueryCoverage(IReadOnlyCollection<NodeEvaluationState> nod
     private HashSet<string> Names => field ??=
         [.. GetInputs(NodeSelector.All).Maps.SelectMany(map => map.Names), .. NodeExporterAliases.Names];
 
-    public RuleStatus GetStatus(Rule rule, QueryResultEvaluator query)
+    public static RuleStatus GetStatus(Rule rule, QueryResultEvaluator query, string? warning)
     {
         var (isWaiting, inputCount, resultCount, _, queryWarning) = query.Status ?? (true, 0, 0, null, null);
-        var warning = GetWarning(rule);
         if (inputCount > 0 && resultCount == 0 && rule.Comparison is not null)
         {
             warning ??= $"{GetPath(rule)}: returns no series to compare; check that all operands have data and matching labels";

@@ -4,7 +4,7 @@ using ClusterMonitor.Seed.Alerts.Rules;
 namespace ClusterMonitor.Seed.Alerts.Evaluation;
 
 /// <summary>Reports what each rule evaluates, so that a rule without data can be distinguished from one whose condition is false.</summary>
-internal sealed class RuleCoverage(IReadOnlyCollection<NodeEvaluationState> nodes, QueryRuleStates queryRules)
+internal sealed class RuleCoverage(RuleEvaluator evaluator)
 {
     /// <summary>Metrics that have a series only while something is failing, each with a metric that is always collected with it.</summary>
     private static readonly Dictionary<string, string> CompanionMetrics = new(StringComparer.Ordinal)
@@ -14,13 +14,13 @@ internal sealed class RuleCoverage(IReadOnlyCollection<NodeEvaluationState> node
         ["container.crashed"] = "container.cpu.time",
     };
 
-    private QueryCoverage QueryCoverage => field ??= new QueryCoverage(nodes);
+    private QueryCoverage QueryCoverage => field ??= new QueryCoverage(evaluator.Nodes);
 
     public RuleStatusList GetStatus(IEnumerable<Rule> rules)
     {
         var statuses = rules.ToDictionary(rule => rule.Name, _ => new RuleStatus(), StringComparer.Ordinal);
         var waiting = new HashSet<string>(StringComparer.Ordinal);
-        foreach (var node in nodes)
+        foreach (var node in evaluator.Nodes)
         {
             var hasState = node is { StateSinceMs: not null, State: not AvailabilityState.AvailabilityUnknown };
             if (hasState)
@@ -53,9 +53,9 @@ internal sealed class RuleCoverage(IReadOnlyCollection<NodeEvaluationState> node
         foreach (var rule in rules)
         {
             var status = statuses[rule.Name];
-            if (queryRules.Find(rule.Name) is { } query)
+            if (evaluator.QueryRules.Find(rule.Name) is { } query)
             {
-                statuses[rule.Name] = QueryCoverage.GetStatus(rule, query);
+                statuses[rule.Name] = QueryCoverage.GetStatus(rule, query, GetWarning(rule));
                 continue;
             }
 
@@ -74,6 +74,31 @@ internal sealed class RuleCoverage(IReadOnlyCollection<NodeEvaluationState> node
     public string? GetWarning(Rule rule)
     {
         var path = $"rules.{HoconPath.Render([rule.Name])}";
+        try
+        {
+            return FindWarning(rule, path);
+        }
+        catch (Exception e)
+        {
+            return $"{path}: cannot be validated: {evaluator.Health.Log(rule, e)}";
+        }
+    }
+
+    /// <summary>
+    /// Excludes default rules with unchanged attributes, which also cover software that is not in use, conditions whose series the agents
+    /// create on request, and names that <see cref="RuleLinter"/> reports.
+    /// </summary>
+    public static bool NeedsValidation(Rule rule) => rule.Condition is QueryCondition
+        || (rule.Condition is SeriesCondition { DetectsAbsence: false } series and not (ProcessCondition or UnitCondition or LogCondition)
+        && GetDefaultCondition(rule)?.Attributes.ToString() != series.Attributes.ToString()
+        && !CompanionMetrics.ContainsKey(rule.Metric) && RuleLinter.GetMetricNameError(rule.Metric) is null
+        && (!rule.Metric.Contains('.', StringComparison.Ordinal) || KnownMetric.All.ContainsKey(rule.Metric)));
+
+    private static SeriesCondition? GetDefaultCondition(Rule rule) =>
+        DefaultRules.RuleSet.Find(rule.Name)?.Condition is SeriesCondition condition && condition.Metric == rule.Metric ? condition : null;
+
+    private string? FindWarning(Rule rule, string path)
+    {
         if (rule.Condition is QueryCondition)
         {
             return QueryCoverage.GetWarning(rule);
@@ -105,24 +130,11 @@ internal sealed class RuleCoverage(IReadOnlyCollection<NodeEvaluationState> node
             : $"{path}.metric: no node reports \"{condition.Metric}\"{hint}";
     }
 
-    /// <summary>
-    /// Excludes default rules with unchanged attributes, which also cover software that is not in use, conditions whose series the agents
-    /// create on request, and names that <see cref="RuleLinter"/> reports.
-    /// </summary>
-    public static bool NeedsValidation(Rule rule) => rule.Condition is QueryCondition
-        || (rule.Condition is SeriesCondition { DetectsAbsence: false } series and not (ProcessCondition or UnitCondition or LogCondition)
-        && GetDefaultCondition(rule)?.Attributes.ToString() != series.Attributes.ToString()
-        && !CompanionMetrics.ContainsKey(rule.Metric) && RuleLinter.GetMetricNameError(rule.Metric) is null
-        && (!rule.Metric.Contains('.', StringComparison.Ordinal) || KnownMetric.All.ContainsKey(rule.Metric)));
-
-    private static SeriesCondition? GetDefaultCondition(Rule rule) =>
-        DefaultRules.RuleSet.Find(rule.Name)?.Condition is SeriesCondition condition && condition.Metric == rule.Metric ? condition : null;
-
     private bool IsCompanionReported(Rule rule) =>
         CompanionMetrics.TryGetValue(rule.Metric, out var companion) && GetSeries(rule).Any(series => series.Name == companion);
 
     /// <summary>Returns the series of the nodes that a rule applies to, or of all nodes if the rule is null.</summary>
-    private IEnumerable<MetricDescriptor> GetSeries(Rule? rule) => nodes
+    private IEnumerable<MetricDescriptor> GetSeries(Rule? rule) => evaluator.Nodes
         .Where(node => rule is null || rule.ResolveFor(node.Subject.Name, node.Subject.Labels) is not null)
         .SelectMany(node => new[] { node.AgentMetricsEvaluator.CompiledSchema, node.DerivedMetricsEvaluator.CompiledSchema })
         .OfType<CompiledSchema>()

@@ -212,9 +212,9 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
         node.FailedCollectors = LogRuleHealth.ExcludeLogRuleErrors(sampled.FailedCollectors);
         try
         {
-            EvaluateSource(node, node.AgentMetricsEvaluator, sampled.Schema, sampled.Sample, now);
             var derivedSample = SeedMetrics.CreateNodeSample(sampled.Sample.TimeMs, sampled.ClockSkewMs, node.FailedCollectors.Count);
             derivedSample = node.LogRules?.Update(sampled, derivedSample, LogRuleCoverage, now) ?? derivedSample;
+            EvaluateSource(node, node.AgentMetricsEvaluator, sampled.Schema, sampled.Sample, now);
             EvaluateSource(node, node.DerivedMetricsEvaluator, node.LogRules?.Schema ?? SeedMetrics.NodeSchema, derivedSample, now);
         }
         catch (Exception e)

@@ -20,9 +20,12 @@ internal sealed class RuleHealth(FailureLog log)
 
     public Failure? Find(string rule) => _failures.GetValueOrDefault(rule);
 
+    /// <summary>Logs an exception without marking the rule as failing, and returns its description.</summary>
+    public string Log(Rule rule, Exception exception) => log.Report($"rule {rule.Name}", exception);
+
     public void Report(Rule rule, Exception exception)
     {
-        var error = log.Report($"rule {rule.Name}", exception);
+        var error = Log(rule, exception);
         _failures[rule.Name] = new Failure(rule.Definition, error, Find(rule.Name)?.SinceMs ?? LastTick.WallMs, LastTick.MonotonicMs);
     }
 

@@ -189,6 +189,11 @@ internal sealed class LiveInput : RuleInput
         {
             RemoveEmptyWindows();
         }
+        else
+        {
+            // Rules must not wait for the second read, which only adds late samples.
+            _isFilled |= _windows.All(window => window.FilledAtMs is not null);
+        }
     }
 
     private static SeriesScan CreateScan(SeriesSelector selector, long timeMs) =>

@@ -34,19 +34,19 @@ internal sealed class PanelRenderer(Screen screen, Theme theme, TimeSpan range, 
         }
         else if (data.Error.Length > 0)
         {
-            foreach (var (i, line) in TextWrapper.Wrap($"error: {data.Error}", content.Width).Take(content.Height).Index())
-            {
-                screen.DrawText(content.X, content.Y + i, line, new Style(theme.Error), content.Width);
-            }
-        }
-        else if (panel.Type == BoardFormat.Line)
-        {
-            DrawLines(inner, panel);
+            DrawError(content, $"error: {data.Error}");
         }
         else
         {
-            var hidden = data.Omitted + (panel.Type == BoardFormat.Table ? DrawTable(content, data) : DrawValues(content, panel));
-            Panel.DrawFooter(screen, area, hidden > 0 ? $"{hidden} more" : "", theme.Muted, theme);
+            try
+            {
+                DrawData(area, inner, content, panel);
+            }
+            catch (Exception e)
+            {
+                // The dashboard has no log, so the panel shows as much of the stack trace as fits.
+                DrawError(content, $"internal error: {e}".ReplaceLineEndings(" "));
+            }
         }
 
         Panel.DrawFooter(screen, area, panel.Data?.Warnings.FirstOrDefault() ?? "", theme.Warning, theme);
@@ -83,6 +83,26 @@ internal sealed class PanelRenderer(Screen screen, Theme theme, TimeSpan range, 
     private uint GetLineColor(int index) => IsStale || index >= LineChart.MaxLines
         ? theme.Muted
         : LineChart.GetLineColor(index < _lineColors.Count ? _lineColors[index] : index, theme);
+
+    private void DrawError(Rect content, string text)
+    {
+        foreach (var (i, line) in TextWrapper.Wrap(text, content.Width).Take(content.Height).Index())
+        {
+            screen.DrawText(content.X, content.Y + i, line, new Style(theme.Error), content.Width);
+        }
+    }
+
+    private void DrawData(Rect area, Rect inner, Rect content, BoardPanel panel)
+    {
+        if (panel.Type == BoardFormat.Line)
+        {
+            DrawLines(inner, panel);
+            return;
+        }
+
+        var hidden = panel.Data.Omitted + (panel.Type == BoardFormat.Table ? DrawTable(content, panel.Data) : DrawValues(content, panel));
+        Panel.DrawFooter(screen, area, hidden > 0 ? $"{hidden} more" : "", theme.Muted, theme);
+    }
 
     private void DrawLines(Rect inner, BoardPanel panel)
     {

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using ClusterMonitor.Client.Configuration;
+using ClusterMonitor.Client.Dtos;
 using ClusterMonitor.Seed.Boards;
 using ClusterMonitor.Seed.PromQL;
 
@@ -184,6 +185,32 @@ public sealed class BoardTests
         Assert.Contains(_requests, request => request.Operation == PromQLOperation.LabelValues && request.Scope is not null);
     }
 
+    [Fact]
+    public async Task An_exception_affects_only_its_panel()
+    {
+        List<string> log = [];
+        var evaluator = new BoardEvaluator(request => Task.FromResult(Answer(request)), new(), _time, new FailureLog(log.Add));
+        var board = Read("panels = [{ title = a, query = malformed }, { query = one }]");
+
+        var frame = await evaluator.EvaluateAsync(board, CreateQuery(board, scope: null));
+
+        Assert.StartsWith("internal error", frame.Panels[0].Data.Error, StringComparison.Ordinal);
+        Assert.Single(frame.Panels[1].Data.Series);
+        Assert.Contains("panel a", Assert.Single(log), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Every_panel_type_accepts_extreme_values()
+    {
+        foreach (var type in BoardFormat.Types.Where(type => type != BoardFormat.Heading))
+        {
+            var frame = await EvaluateAsync($"panels = [{{ type = {type}, query = extreme, unit = seconds }}]");
+
+            Assert.Empty(frame.Panels[0].Data.Error);
+            Assert.Contains("web-", JsonSerializer.Serialize(PanelDataDto.From(frame.Panels[0].Data)), StringComparison.Ordinal);
+        }
+    }
+
     private static Board Read(string body) => Board.Read("b", HoconReader.Read(body, "board"), validate: true);
 
     private Task<BoardFrame> EvaluateAsync(string body) => _evaluator.EvaluateAsync(Read(body), CreateQuery(Read(body), scope: null));
@@ -208,6 +235,18 @@ public sealed class BoardTests
         lock (_requests)
         {
             _requests.Add(request);
+        }
+
+        if (request.Expression == "malformed")
+        {
+            return new PromQLResult { Series = { new PromQLSeries(CreateSeries(1)) { TimesMs = ByteString.Empty } } };
+        }
+
+        if (request.Expression == "extreme")
+        {
+            var series = ExtremeValues.All.Select((value, i) =>
+                new PromQLSeries(CreateSeries(i)) { Values = ByteString.CopyFrom(BitConverter.GetBytes(value)) });
+            return new PromQLResult { Series = { series } };
         }
 
         return request.Label == "many" ? new PromQLResult { Strings = { Enumerable.Range(0, (int)request.Limit).Select(i => $"v{i}") } }

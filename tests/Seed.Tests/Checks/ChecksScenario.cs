@@ -13,7 +13,7 @@ internal sealed class ChecksScenario
 
     public ChecksScenario(string checks, params string[] agents)
     {
-        Engine = new ChecksEngine(ChecksState, "seed", "seed", TestFailureLog.Strict);
+        Engine = new ChecksEngine(ChecksState, "seed", "seed", new FailureLog(text => LogError(text)));
         foreach (var agent in agents)
         {
             SetNodeState(agent, AvailabilityUp);
@@ -21,6 +21,8 @@ internal sealed class ChecksScenario
 
         LoadChecks(checks);
     }
+
+    public Action<string> LogError { get; set; } = text => Assert.Fail(text);
 
     public ChecksState ChecksState { get; } = new();
     public ChecksEngine Engine { get; }

@@ -6,6 +6,11 @@ namespace ClusterMonitor.Seed.Tests.Notifications;
 
 public sealed class ChannelCatalogTests : ConfigTestBase
 {
+    /// <summary>Has the fields with which each service confirms a message.</summary>
+    private const string SuccessResponse = """
+        {"ok":true,"status":1,"id":"1","sid":"SM1","event_id":"$1","requestId":"1","dedup_key":"1","result":{"message_id":1}}
+        """;
+
     private static readonly string[] CommonKeys = ["type", "timeout", "enabled", "restricted", "quiet", "zone", "report"];
 
     public static TheoryData<string> Types => [.. ChannelCatalog.Types.Keys];
@@ -45,6 +50,42 @@ public sealed class ChannelCatalogTests : ConfigTestBase
             var body = HoconReader.Read($"type = {type}, url = \"https://service.example\"", "test");
             Assert.Equal(field.IsSecret, Service.FindKind("receivers")!.IsSecret(body, [field.Key]));
         });
+
+    [Theory]
+    [MemberData(nameof(Types))]
+    public async Task Channel_delivers_alerts_with_extreme_values(string type)
+    {
+        await using var http = FakeHttpServer.WithResponse("200 OK", SuccessResponse);
+        await using var server = new ScriptedServer(type == "irc" ? ServeIrcAsync : session => SmtpScript.AcceptMailAsync(session));
+        var destination = type switch
+        {
+            "email" => $"server = \"127.0.0.1:{server.Port}\", tls = none",
+            "irc" => $"server = \"127.0.0.1:{server.Port}\", tls = off, lines = 2, idle-timeout = 0s",
+            "atom" => "",
+            "command" => "command = /bin/cat",
+            _ => $"url = \"{http.Url}\"",
+        };
+        var alerts = ExtremeValues.All.Select((value, i) =>
+            new AlertInfo(NotificationTestData.CreateAlert($"a{i}", text: Quantity.Say(value, "s"))) { Value = value, Unit = "s" });
+
+        var delivery = await Read(type, destination).ByName["test"].TrySendAsync(
+            NotificationTestData.Create(alerts: [.. alerts]), NotificationTestData.CreateDependencies(("SECRET", "123:abc")));
+
+        Assert.Equal((DeliveryOutcome.Delivered, ""), (delivery.Outcome, delivery.Reason));
+    }
+
+    private static async Task ServeIrcAsync(ScriptedServer.ScriptedConnection session)
+    {
+        while (await session.ReceiveAsync() is var line && !line.StartsWith("QUIT", StringComparison.Ordinal))
+        {
+            await session.SendAsync(line.Split(' ', 2) switch
+            {
+                ["USER", _] => ":server 001 monitor :Welcome\r\n:server 376 monitor :End of MOTD\r\n",
+                ["PING", var token] => $":server PONG server {token}\r\n",
+                _ => "",
+            });
+        }
+    }
 
     private ReceiverSet Read(string type, string extra, string omit = "")
     {

@@ -23,7 +23,9 @@ internal static class SampleBoard
     /// <summary>Answers the requests of the list of boards or of a board.</summary>
     public static void Load(AppState state) => state.View.GetRequests(state).Single().OnResponse(CreateFrame());
 
-    public static void LoadExplorer(AppState state)
+    public static void LoadExplorer(AppState state) => state.View.GetRequests(state).Single().OnResponse(CreateExplorerFrame());
+
+    public static BoardFrame CreateExplorerFrame()
     {
         var data = new PanelData
         {
@@ -46,11 +48,11 @@ internal static class SampleBoard
             Threshold = "96",
             FileName = "nginx-requests.csv",
         };
-        state.View.GetRequests(state).Single().OnResponse(new BoardFrame
+        return new BoardFrame
         {
             Panels = { Create("line", "nginx.requests, sum by dc", 12, data) },
             Explorer = new() { Charts = { chart } },
-        });
+        };
     }
 
     private static BoardPanel Create(string type, string title, int width, PanelData data) =>

@@ -2,13 +2,15 @@ namespace ClusterMonitor.Tui.Tests.Samples;
 
 internal static class SampleChanges
 {
-    public static void Load(AppState state)
+    public static void Load(AppState state) => state.View.GetRequests(state).Single().OnResponse(Create());
+
+    public static NodeChanges Create()
     {
         const string Package = "package postgresql-15 upgraded from 15.7-0+deb12u1 to 15.8-0+deb12u1";
         const string Process = "process pg_dump CPU: 98%, not among the busiest before";
         const string Disk = "disk write sda: 180 MB/s, usually 0 to 4.00 MB/s";
         var nowMs = SampleFleet.Now.ToUnixTimeMilliseconds();
-        state.View.GetRequests(state).Single().OnResponse(new NodeChanges
+        return new NodeChanges
         {
             Node = "db-1",
             FromMs = nowMs - 600_000,
@@ -35,6 +37,6 @@ internal static class SampleChanges
                     OtherNodes = new NodeComparison { Changed = 2, Compared = 50, Total = 9_999 },
                 },
             },
-        });
+        };
     }
 }

@@ -28,6 +28,20 @@ public sealed class RuleListTests() : WindowTestBase(80, 24)
     }
 
     [Fact]
+    public void A_failing_rule_shows_its_error_and_last_evaluation()
+    {
+        _state.LiveFleet.Seed.SupportsConfig = true;
+        Type("9");
+        var timeMs = SampleFleet.Now.AddMinutes(-4).ToUnixTimeMilliseconds();
+        var status = new RuleStatus { State = "no-data", Error = "overflow", Warning = "cannot be evaluated", EvaluatedMs = timeMs };
+        _state.View.GetRequests(_state).Single()
+            .OnResponse(new ConfigList { Items = { new ConfigItem(SampleConfig.FileRule) { RuleStatus = status } } });
+        Type("g");
+
+        Assert.Matches("(?s)cpu-busy +failing.*cannot be evaluated.*last evaluated .*18:00:02", ScreenText);
+    }
+
+    [Fact]
     public void Firing_rules_are_listed_first()
     {
         _state.LiveFleet.Seed.SupportsConfig = true;

@@ -45,6 +45,8 @@ internal sealed class QueryRuleScenario
 
     public AlertEngine Engine { get; private set; } = null!;
 
+    public bool AreRoundsStopped { get; set; }
+
     public bool IsHistoryAvailable { get; set; } = true;
 
     /// <summary>Gets the names of the rules whose history could not be read.</summary>
@@ -131,7 +133,7 @@ internal sealed class QueryRuleScenario
             }
 
             _queries.Add(new QuerySamples(samples));
-            if (Now.WallMs % QueryRound.IntervalMs == QueryRound.DelayMs)
+            if (!AreRoundsStopped && Now.WallMs % QueryRound.IntervalMs == QueryRound.DelayMs)
             {
                 RunRound();
             }

@@ -44,9 +44,10 @@ function renderBody({ type, max }, { series, columns, rows }) {
       h('div', {}, h('strong', {}, renderValue(item)), series.length > 1 && h('span', { class: 'quiet small' }, item.name))));
   }
   const scale = max ?? Math.max(...series.map(item => item.values[0] ?? 0));
+  const getFraction = (/** @type {PanelSeries} */ item) => scale > 0 ? Math.min(1, Math.max(0, (item.values[0] ?? 0) / scale)) : 0;
   return h('div', { class: 'bar-list' }, series.flatMap(item => [
     renderName(item),
-    h('meter', { class: item.level && TONES[item.level], value: scale > 0 ? (item.values[0] ?? 0) / scale : 0, 'aria-label': item.name }),
+    h('meter', { class: item.level && TONES[item.level], value: getFraction(item), 'aria-label': item.name }),
     renderValue(item),
   ]));
 }
@@ -84,7 +85,17 @@ function createLinePanel(panel, actions, options) {
  */
 export function createPanel(panel, actions, options = {}) {
   const { element, update } = panel.type === 'line' ? createLinePanel(panel, actions, options) : createInstantPanel(panel, actions);
-  return { element, update: (data, axis) => update(data ?? PENDING, axis) };
+  return {
+    element,
+    update(data, axis) {
+      try {
+        update(data ?? PENDING, axis);
+      } catch (error) {
+        reportError(error);
+        update({ ...PENDING, error: `Failed to draw this panel: ${error}` }, axis);
+      }
+    },
+  };
 }
 
 /**

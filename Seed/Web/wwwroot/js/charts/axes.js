@@ -12,6 +12,9 @@ const TICK_INTERVALS_IN_MONTHS = [1, 2, 3, 6, 12];
 /** Aligns weekly ticks to Monday. The Unix epoch was a Thursday. */
 const FIRST_MONDAY = 4 * DAY;
 
+/** Beyond this magnitude or its reciprocal, the arithmetic for a value axis overflows or underflows. */
+const MAX_AXIS_VALUE = 1e300;
+
 /** @typedef {{ value: number, label: string }} Tick */
 
 /**
@@ -99,15 +102,16 @@ function roundUp(value, unit) {
  * @returns {Tick[]}
  */
 export function getValueTicks({ low, high, max }, unit, intervals) {
-  const bottom = Math.min(0, low);
+  const bottom = low < 0 ? Math.max(low, -MAX_AXIS_VALUE) : 0;
+  const top = high > 0 ? Math.min(high, MAX_AXIS_VALUE) : 0;
 
   // Allow a 2% tolerance, because rounding errors can push stacked ratios above the maximum.
   const hasFixedTop = max !== undefined && max > 0 && bottom === 0 && high <= max * 1.02;
   const minSpan = unit === '1' ? 0.01 : unit.startsWith('By') ? 1000 : 0;
-  const span = Math.max(minSpan, Math.max(0, high) - bottom) || 1;
+  const span = Math.max(Math.max(minSpan, top - bottom) || 1, 1 / MAX_AXIS_VALUE);
   const step = hasFixedTop ? max / intervals : roundUp(span / intervals, unit);
   const first = Math.floor(bottom / step);
-  const last = hasFixedTop ? intervals : Math.max(first + intervals, Math.ceil(high / step - 1e-9));
+  const last = hasFixedTop ? intervals : Math.max(first + intervals, Math.ceil(top / step - 1e-9));
   const format = getFormatter(unit);
   return Array.from({ length: last - first + 1 }, (_, index) => {
     const value = (first + index) * step;

@@ -5,12 +5,30 @@ export const NO_DATA = '–';
 
 const MAX_LISTED = 10;
 
+/** Larger numbers are written with an exponent, and so are numbers below the reciprocal. */
+const MAX_PLAIN_NUMBER = 1e15;
+
 // `toLocaleString` with options creates a formatter on each call.
 const INTEGER_FORMAT = new Intl.NumberFormat('en', { maximumFractionDigits: 0 });
 const THREE_DIGIT_FORMAT = new Intl.NumberFormat('en', { maximumSignificantDigits: 3 });
 
+/**
+ * Returns the text for a number that cannot be written with plain digits, or null for any other number.
+ * @param {number} value
+ */
+function formatExtreme(value) {
+  if (Number.isNaN(value)) {
+    return NO_DATA;
+  }
+  if (!Number.isFinite(value)) {
+    return value > 0 ? '+Inf' : '-Inf';
+  }
+  const magnitude = Math.abs(value);
+  return magnitude >= MAX_PLAIN_NUMBER || (magnitude > 0 && magnitude < 1 / MAX_PLAIN_NUMBER) ? value.toExponential(2) : null;
+}
+
 /** @type {Formatter} Formats a value from 0 to 100. */
-export const formatPercent = value => value == null ? NO_DATA : `${Math.round(value)}%`;
+export const formatPercent = value => value == null ? NO_DATA : `${formatExtreme(Math.round(value)) ?? Math.round(value)}%`;
 
 /**
  * @param {Value} value
@@ -27,7 +45,7 @@ function formatScaled(value, base, units) {
     scaled /= base;
   }
   const magnitude = Math.abs(scaled);
-  return `${scaled.toFixed(index === 0 || magnitude >= 99.95 ? 0 : magnitude < 9.995 ? 2 : 1)} ${units[index]}`;
+  return `${formatExtreme(scaled) ?? scaled.toFixed(index === 0 || magnitude >= 99.95 ? 0 : magnitude < 9.995 ? 2 : 1)} ${units[index]}`;
 }
 
 /** @type {Formatter} Formats memory and disk sizes, in powers of 1024. */
@@ -51,7 +69,7 @@ export function formatNumber(value, unit = '') {
   if (value == null) {
     return NO_DATA;
   }
-  const number = (Math.abs(value) >= 100 ? INTEGER_FORMAT : THREE_DIGIT_FORMAT).format(value);
+  const number = formatExtreme(value) ?? (Math.abs(value) >= 100 ? INTEGER_FORMAT : THREE_DIGIT_FORMAT).format(value);
   const suffix = unit.replace('Cel', '°C').replace(/\{.*?\}/g, '');
   return suffix === '' || suffix.startsWith('/') ? number + suffix : `${number} ${suffix}`;
 }
