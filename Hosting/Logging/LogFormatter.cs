@@ -29,7 +29,9 @@ public static partial class LogFormatter
         return match.Success ? match.Groups["path"].Value : SystemSuffixRegex().Replace(source, "");
     }
 
-    [GeneratedRegex(@"\A\[?akka[a-z.]*://[^/]+/(user/)?(?<path>[^#\]]+)", RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture)]
+    [GeneratedRegex(
+        @"\A\[?akka[a-z.]*://[^/]+/(user/(.*monitoring/supervisor/)?)?(?<path>[^#\]]+)",
+        RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture)]
     private static partial Regex ActorPathRegex();
 
     [GeneratedRegex(@"\(akka[a-z.]*://[^)]*\)\z", RegexOptions.CultureInvariant)]

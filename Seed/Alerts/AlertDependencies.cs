@@ -26,6 +26,9 @@ internal sealed record AlertDependencies(
 
     public required SeedProblemRegistry Problems { get; init; }
 
+    /// <summary>Returns whether the seed works well enough to send the dead man's switch.</summary>
+    public required Func<bool> IsSeedHealthy { get; init; }
+
     /// <summary>Returns the problems that are derived from the configuration store, and therefore cover all seeds.</summary>
     public required Func<IReadOnlyList<SeedProblem>> GetStoredProblems { get; init; }
 

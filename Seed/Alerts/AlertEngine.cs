@@ -317,6 +317,12 @@ internal sealed class AlertEngine
         now,
         _inhibitions);
 
+    /// <summary>Returns an event that records all <c>for</c> timers, including those that have only just started.</summary>
+    public AlertChanged? CreateFinalCheckpoint(ClockReading now) =>
+        State.PendingTimers.CreateCheckpoint(Evaluator.GetPendingTimers(now), now.WallMs, minElapsedMs: 0) is { } checkpoint
+            ? new AlertChanged { PendingTimers = checkpoint }
+            : null;
+
     /// <summary>Returns the events produced since the previous call, in the order in which they must be journaled.</summary>
     public IReadOnlyList<IMessage> DrainEvents() => Lifecycle.DrainEvents();
 

@@ -31,6 +31,8 @@ internal sealed class AlertPublisher
         _subscribers.HandlePoll(sender, pull.SeedIncarnation, pull.KnownVersion, pull.MaxWaitMs, _table.Version);
     }
 
+    public void CompletePolls() => _subscribers.RespondToAll();
+
     public void HandleExpiredPoll(LongPollExpired expired) => _subscribers.Respond(expired.Subscriber);
 
     /// <param name="rulesError">The error in the rules file, or an empty string.</param>

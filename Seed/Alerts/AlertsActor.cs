@@ -30,6 +30,8 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
     private readonly PostCommitQueue _postCommitQueue;
     private readonly IActorRef _deadMansSwitch;
     private readonly RefreshThrottle _throttle = new();
+    private bool _hasEvaluated;
+    private bool _isEvaluating;
 
     /// <param name="pendingEvents">
     /// The events that have not been persisted yet. The instance survives actor restarts to prevent duplicate notifications.
@@ -54,7 +56,7 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
         _postCommitQueue = new PostCommitQueue((long)settings.CommitTimeout.TotalMilliseconds);
         var self = Self;
         _deadMansSwitch = Context.ActorOf(
-            Props.Create(() => new DeadMansSwitch(self, dependencies.Membership, dependencies.Problems)), "heartbeat");
+            Props.Create(() => new DeadMansSwitch(self, dependencies.IsSeedHealthy, dependencies.Problems)), "heartbeat");
         AwaitRecovery(HandleWhileLoading);
     }
 
@@ -70,6 +72,19 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
         _dependencies.RulesFile.Reset();
         base.PreStart();
     }
+
+    protected override void PostStop()
+    {
+        _publisher.CompletePolls();
+        if (_isEvaluating && _engine.CreateFinalCheckpoint(Now) is { } checkpoint)
+        {
+            // The event stays in the buffer, from which the next instance restores the timers.
+            Commit([checkpoint]);
+        }
+    }
+
+    protected override bool IsQuery(object message) =>
+        message is AlertsPull or AlertsQuery or NotificationHealthQuery or MaintenanceQuery or ReceiverStatusQuery or RuleStatusQuery;
 
     /// <summary>Called after recovery to load notifications left undelivered by release 0.1.0.</summary>
     protected override void OnRecovered()
@@ -103,8 +118,7 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
     private void HandleWhileLoading(object message)
     {
         // Samples can be dropped because new ones arrive every second. Other messages are sent only once.
-        if (message is AlertsPull or AlertsQuery or AckAlert or SetSilence or EndSilence or NotificationHealthQuery or MaintenanceQuery
-            or ReceiverStatusQuery or RuleStatusQuery or MachineAction)
+        if (IsQuery(message) || message is AckAlert or SetSilence or EndSilence or MachineAction)
         {
             Sender.Tell(new QueryRefused
             {
@@ -148,11 +162,14 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
     private void SwitchToCurrentRole()
     {
         _engine.Resume(State, Now);
+        _isEvaluating = !_peers.IsFollower;
+        ReportProgress();
         _unmatchedNameMonitor.Reset(Now);
         _queryRules.Reset(Now);
         Become(_peers.IsFollower ? FollowerBehavior : LeaderBehavior);
         UpdateDeadMansSwitch();
         ReloadRules();
+        _publisher.SendToFleet();
         Timers.StartPeriodicTimer(TimerKind.Refresh, TimerKind.Refresh, _settings.RefreshInterval);
         if (_peers.IsFollower)
         {
@@ -176,6 +193,7 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
         RegisterJournalHandlers();
         Receive<PeerConnected>(peer => _peers.SendSnapshot(State, peer.Name, Now), _ => !_peers.IsFollower);
         Receive<LeaderElected>(HandleLeaderElected);
+        Receive<RepublishState>(_ => _publisher.SendToFleet());
         Receive<AlertsPull>(pull => _publisher.HandlePoll(pull, Sender));
         Receive<LongPollExpired>(_publisher.HandleExpiredPoll);
         Receive<MaintenanceQuery>(_ =>
@@ -222,7 +240,6 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
 
     private void ReloadRules()
     {
-        _publisher.SendToFleet(); // Lets the fleet actor recover from a restart.
         var hasReloaded = _rulesReloader.TryReload(ApplyRules);
         _seedMonitor.PollProblems(Now);
         if (hasReloaded)
@@ -267,7 +284,11 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
         Receive<IMessage>(
             _peers.ForwardToLeader, request => request is AckAlert or SetSilence or EndSilence or MachineAction or RuleStatusQuery);
         Receive<PeerMessage>(ApplyReplicatedState);
-        Receive<TimerKind>(_ => ReloadRules(), timer => timer == TimerKind.Refresh);
+        Receive<TimerKind>(timer => timer == TimerKind.Refresh, _ =>
+        {
+            ReloadRules();
+            ReportProgress();
+        });
         Receive<TimerKind>(_ => RefreshFollowerView(), timer => timer == TimerKind.Tick);
         ReceiveAny(_ => { });
     }
@@ -381,7 +402,15 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
         _actions.PollRunningActions();
         _engine.Sweep(now);
         _unmatchedNameMonitor.Check(_engine.Evaluator, now);
+        if (_hasEvaluated)
+        {
+            _hasEvaluated = false;
+            ReportProgress();
+        }
     }
+
+    /// <summary>A follower makes progress by keeping its rules current, so that it can take over.</summary>
+    private void ReportProgress() => Context.Parent.Tell(new ProgressMade(MonitoringHealth.RuleEvaluation), Self);
 
     /// <summary>Converts the evaluation results since the last tick into events and notifications in one batch.</summary>
     private void Tick()
@@ -405,6 +434,7 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
 
         PersistEvents();
         _postCommitQueue.RunOverdue(now.MonotonicMs, canWrite: JournalError is null);
+        _hasEvaluated = true;
     }
 
     /// <summary>Replies to an operator once the command has been persisted or persistence has failed.</summary>

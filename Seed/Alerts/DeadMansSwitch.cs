@@ -12,26 +12,25 @@ internal sealed record NotificationHealthQuery;
 internal sealed record NotificationHealthResponse(string? Error);
 
 /// <summary>
-/// Sends a periodic heartbeat to an external monitor. The heartbeat is withheld if the alerts or membership actor is unresponsive or all
-/// receivers are failing, so that these conditions look like a seed outage. Failures are shown as dashboard warnings.
+/// Sends a periodic heartbeat to an external monitor. The heartbeat is withheld if monitoring is not making progress or all
+/// receivers are failing, so that these conditions look like a seed outage.
 /// </summary>
 internal sealed class DeadMansSwitch : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan AskTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan HealthPollInterval = TimeSpan.FromSeconds(1);
 
     private readonly ICanTell _alerts;
-    private readonly ICanTell _membership;
     private readonly SeedProblemRegistry _problems;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private DeadMansSwitchConfig? _config;
     private bool _hasLoggedSuccess;
     private int _consecutiveFailures;
 
-    public DeadMansSwitch(ICanTell alerts, ICanTell membership, SeedProblemRegistry problems)
+    public DeadMansSwitch(ICanTell alerts, Func<bool> isSeedHealthy, SeedProblemRegistry problems)
     {
         _alerts = alerts;
-        _membership = membership;
         _problems = problems;
         Receive<ConfigureDeadMansSwitch>(message =>
         {
@@ -47,7 +46,11 @@ internal sealed class DeadMansSwitch : ReceiveActor, IWithTimers
         });
         Receive<HeartbeatTick>(_ =>
         {
-            if (_config is { } config)
+            if (_config is not null && !isSeedHealthy())
+            {
+                ScheduleNext(HealthPollInterval);
+            }
+            else if (_config is { } config)
             {
                 TrySendHeartbeatAsync(config)
                     .PipeTo(Self, Self, error => new HeartbeatResult(config, error), e => new HeartbeatResult(config, e.Message));
@@ -72,8 +75,6 @@ internal sealed class DeadMansSwitch : ReceiveActor, IWithTimers
             {
                 return $"skipped because {response.Error}";
             }
-
-            await _membership.Ask<object>(new ReadinessQuery(), AskTimeout).ConfigureAwait(false);
         }
         catch (AskTimeoutException)
         {

@@ -131,6 +131,8 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
 
     private long MonotonicMs => ClockReading.From(_dependencies.Clock).MonotonicMs;
 
+    protected override SupervisorStrategy SupervisorStrategy() => ReportingStrategy.Restart;
+
     protected override void PreStart()
     {
         Context.System.EventStream.Subscribe(Self, typeof(DisassociatedEvent));

@@ -31,6 +31,8 @@ internal static class RolePolicy
             ["system", "cluster"] when peer.Role == PeerRoles.Agent => null,
             ["user", SeedPaths.Nodes] when peer.Role == PeerRoles.Agent && message is NodeHello hello => AuthorizeHello(peer, hello),
             ["user", SeedPaths.Nodes, var id] when peer.Role == PeerRoles.Agent => AuthorizeAgentMessage(peer, id, message),
+            ["user", SeedPaths.Monitoring, SeedPaths.Supervisor, SeedPaths.Nodes, var id] when peer.Role == PeerRoles.Agent =>
+                AuthorizeAgentMessage(peer, id, message),
             ["user", SeedPaths.Dashboards] when callers.GetCaller(peer) is { } caller =>
                 AuthorizeRequest(peer, caller, message, resolve, onRequestDenied),
             _ => DenyMessage(peer, message),

@@ -32,7 +32,7 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
     private DevicesConfigured? _configuredDevices;
 
     public ChecksActor(ChecksSettings settings, ChecksDependencies dependencies)
-        : base(SeedPaths.Checks, settings.Persistence, dependencies.Clock)
+        : base(SeedPaths.Checks, settings.Persistence, dependencies.Clock, dependencies.PendingEvents)
     {
         _settings = settings;
         _dependencies = dependencies;
@@ -72,6 +72,11 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
         Timers.StartPeriodicTimer(TimerEvent.RecordLiveness, TimerEvent.RecordLiveness, _settings.LivenessInterval);
     }
 
+    protected override bool IsQuery(object message) => message is ChecksPull or MeshPull or EventsQuery or FleetStatusQuery
+        or StateTimelinesQuery or ScopeMatchQuery or CheckTimelinesQuery or CheckStatesQuery or WorkloadsQuery;
+
+    protected override void PostStop() => _subscribers.RespondToAll();
+
     private ChecksEngine CreateEngine() => new(State, _settings.SeedName, _settings.LocalNodeName, _failureLog, _mesh);
 
     /// <summary>
@@ -83,8 +88,7 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
         {
             _pushes?.Apply(elected);
         }
-        else if (message is ChecksPull or MeshPull or TryCheck or SetMaintenance or EventsQuery or FleetStatusQuery or StateTimelinesQuery
-            or ScopeMatchQuery or CheckTimelinesQuery or CheckStatesQuery or TestCheckDraft or WorkloadsQuery)
+        else if (IsQuery(message) || message is TryCheck or SetMaintenance or TestCheckDraft)
         {
             Sender.Tell(new QueryRefused
             {

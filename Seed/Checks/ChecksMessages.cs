@@ -46,6 +46,9 @@ internal sealed record ChecksDependencies(
 
     public required SeedProblemRegistry Problems { get; init; }
 
+    /// <summary>The unwritten events, which outlive the actor. If null, the actor has its own buffer.</summary>
+    public PendingEventBuffer? PendingEvents { get; init; }
+
     /// <summary>The store that holds the state of push checks, or null if they are not evaluated.</summary>
     public ConfigStore? Store { get; init; }
 }

@@ -62,8 +62,14 @@ internal static class SeedRunCommand
         using var memoryTrimmer = new IdleMemoryTrimmer(context.Time);
         var dashboardTask = dashboard is null ? Task.CompletedTask : RunDashboardAsync(dashboard, host, log, stopRequested);
 
-        var message = await stopRequested.Task.ConfigureAwait(false);
+        systemd.IsHealthy = () => host.Health.IsAlive;
+        if (await Task.WhenAny(stopRequested.Task, host.Health.Failed).ConfigureAwait(false) != stopRequested.Task)
+        {
+            stopRequested.TrySetResult(await host.Health.Failed.ConfigureAwait(false));
+        }
 
+        var message = await stopRequested.Task.ConfigureAwait(false);
+        var hasFailed = host.Health.Failed.IsCompleted;
         var reason = ProgramShutdown.Get(host.System).Reason;
 
         // A drained seed must not exit, because a service manager would restart it immediately.
@@ -76,6 +82,11 @@ internal static class SeedRunCommand
         log.Info(LogSource, $"Shutting down: {message}");
         dashboard?.Stop();
         await dashboardTask.ConfigureAwait(false);
+        if (hasFailed)
+        {
+            throw await host.StopAfterFailureAsync().ConfigureAwait(false);
+        }
+
         if (await host.StopAsync().ConfigureAwait(false) is { } backupPath)
         {
             log.Error(

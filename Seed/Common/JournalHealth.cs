@@ -1,8 +1,5 @@
 namespace ClusterMonitor.Seed.Common;
 
-/// <summary>Published on the event stream when an actor has recovered its state from the journal.</summary>
-internal sealed record JournalLoaded(string PersistenceId);
-
 /// <summary>
 /// Tracks whether the database accepts writes. The membership actor updates this value because it writes every few seconds. This class is
 /// thread-safe.

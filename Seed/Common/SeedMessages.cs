@@ -64,9 +64,11 @@ internal sealed record JournalWritabilityChanged(bool IsWritable);
 
 /// <summary>
 /// Checks whether agents can be admitted and their data stored, using the same path as an agent's hello message. The response is
-/// <see cref="JournalWritabilityChanged"/>.
+/// <see cref="JournalWritabilityChanged"/> or <see cref="SeedNotReady"/>.
 /// </summary>
 internal sealed record ReadinessQuery;
+
+internal sealed record SeedNotReady(string Reason);
 
 /// <summary>Indicates that the node has been removed or retired. Retirements are not sent to the actors that store history.</summary>
 internal sealed record NodeRemoved(string NodeId, bool IsRetired = false);

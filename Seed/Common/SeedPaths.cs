@@ -2,7 +2,12 @@ namespace ClusterMonitor.Seed.Common;
 
 internal static class SeedPaths
 {
-    /// <summary>The node registry, relative to <c>/user</c>. Agents send their hello messages to this path.</summary>
+    /// <summary>The parent that restarts the <see cref="Supervisor"/>.</summary>
+    public const string Monitoring = "monitoring";
+
+    public const string Supervisor = "supervisor";
+
+    /// <summary>The node registry. Agents send their hello messages to the top-level actor with this name.</summary>
     public const string Nodes = "nodes";
 
     public const string Membership = "membership";
@@ -19,4 +24,8 @@ internal static class SeedPaths
     public const string Checks = "checks";
     public const string Notifications = "notifications";
     public const string Reports = "reports";
+    public const string Coordinator = "coordinator";
+
+    /// <summary>Returns the path of a supervised actor, relative to <c>/user</c> or to the cluster singleton.</summary>
+    public static string GetSupervised(string name) => $"{Monitoring}/{Supervisor}/{name}";
 }

@@ -12,11 +12,9 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
     /// </summary>
     private static readonly TimeSpan CpuHistoryBatchDelay = TimeSpan.FromMilliseconds(200);
 
-    private readonly SeedIdentity _seed;
-    private readonly ICanTell _membership;
+    private readonly ICanTell _publishers;
     private readonly TimeProvider _clock;
     private readonly FleetTable _table = new();
-    private readonly LongPollSubscribers<FleetFrame> _subscribers;
     private readonly SeedProblemRegistry _problems;
     private readonly DroppedSampleCounter _droppedSamples = new();
     private readonly CpuHistoryReader? _cpuHistoryReader;
@@ -27,20 +25,23 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
     private readonly int _maxPageBytes;
     private readonly StatusCache _status;
     private HistorySizeReport _historySize = new(0, 0);
+    private SeedIdentity _seed;
+    private LongPollSubscribers<FleetFrame> _subscribers;
     private int _viewerCount;
 
+    /// <param name="publishers">The actors that publish their state again after this actor has restarted.</param>
     /// <param name="history">
     /// The source of the last minute of CPU usage at startup, or null to start CPU trails with the first live sample.
     /// </param>
-    public FleetProjection(SeedIdentity seed, ICanTell membership, TimeProvider clock, INodeHistory? history, SeedProblemRegistry problems)
-        : this(seed, membership, clock, history, problems, getMembers: null)
+    public FleetProjection(SeedIdentity seed, ICanTell publishers, TimeProvider clock, INodeHistory? history, SeedProblemRegistry problems)
+        : this(seed, publishers, clock, history, problems, getMembers: null)
     {
     }
 
     /// <param name="getMembers">Lists the cluster members of all seeds, or null if all members are connected to this seed.</param>
     public FleetProjection(
         SeedIdentity seed,
-        ICanTell membership,
+        ICanTell publishers,
         TimeProvider clock,
         INodeHistory? history,
         SeedProblemRegistry problems,
@@ -50,7 +51,7 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
         _getMembers = getMembers;
         _cpuHistoryReader = history is null ? null : new CpuHistoryReader(history);
         _seed = seed;
-        _membership = membership;
+        _publishers = publishers;
         _clock = clock;
         _subscribers = new LongPollSubscribers<FleetFrame>(seed.Incarnation, CreateFrame, this, AdaptFrame);
         _maxPageBytes = FleetFramePaginator.GetMaxPageBytes(Context.System.Settings.Config);
@@ -114,8 +115,15 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
     protected override void PostRestart(Exception reason)
     {
         base.PostRestart(reason);
-        _membership.Tell(new RepublishState(), Self);
+        _publishers.Tell(new RepublishState(), Self);
+
+        // Versions start over, so clients must not compare them with those of the previous instance.
+        _seed = _seed with { Incarnation = unchecked(_seed.Incarnation + (ulong)_clock.GetTimestamp()) };
+        _subscribers = new LongPollSubscribers<FleetFrame>(_seed.Incarnation, CreateFrame, this, AdaptFrame);
     }
+
+    // Clients poll the next instance at once instead of waiting for a timeout.
+    protected override void PostStop() => _subscribers.RespondToAll();
 
     private long NowMs => _clock.GetUtcNow().ToUnixTimeMilliseconds();
 

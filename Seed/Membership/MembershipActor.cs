@@ -29,6 +29,9 @@ internal sealed record MembershipSettings(string SeedName, ulong SeedIncarnation
     /// </summary>
     public long? SharedDatabaseSinceMs { get; init; }
 
+    /// <summary>The start of this process if the actor replaces a failed one, in which case the nodes keep their states.</summary>
+    public long? ProcessStartMs { get; init; }
+
     public PersistenceOptions Persistence { get; init; } = new();
 }
 
@@ -52,7 +55,7 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
     /// Invoked with the error message when writes start failing, and with null when they recover.
     /// </param>
     public MembershipActor(MembershipSettings settings, MembershipDependencies dependencies, Action<string?> onWriteStatusChanged)
-        : base(SeedPaths.Membership, settings.Persistence, dependencies.Clock)
+        : base(SeedPaths.Membership, settings.Persistence, dependencies.Clock, dependencies.PendingEvents)
     {
         _settings = settings;
         _dependencies = dependencies;
@@ -61,9 +64,7 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
         Receive<ReadinessQuery>(HandleReadyQuery);
         AwaitRecovery(message =>
         {
-            if (JournalError is not null
-                && message is AvailabilityQuery or EventsQuery or FleetStatusQuery or StateTimelinesQuery or SetMaintenance or ForgetNode
-                    or RemoveNodes or ActiveNodesQuery or SeedStopping)
+            if (JournalError is not null && (IsQuery(message) || message is SetMaintenance or ForgetNode or RemoveNodes or SeedStopping))
             {
                 Sender.Tell(CreateUnavailableError());
             }
@@ -91,6 +92,10 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
     }
 
     /// <inheritdoc/>
+    protected override bool IsQuery(object message) =>
+        message is AvailabilityQuery or EventsQuery or FleetStatusQuery or StateTimelinesQuery or ActiveNodesQuery;
+
+    /// <inheritdoc/>
     protected override void OnRecovered()
     {
         (_tracker, _queries) = CreateTracker(State);
@@ -109,7 +114,7 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
 
         // Report healthy only after the seed outage has been persisted. A successful read is not sufficient, because a full disk is still
         // readable.
-        var effects = _tracker.Start(Now, _settings.SharedDatabaseSinceMs);
+        var effects = _tracker.Start(Now, _settings.SharedDatabaseSinceMs ?? _settings.ProcessStartMs);
         _dependencies.Nodes.Tell(new EnsureNodesStarted([.. State.Nodes.Values.Select(n => n.Hello)]), Self);
         ApplyEffects(effects);
         UpdateAssignedLabels();

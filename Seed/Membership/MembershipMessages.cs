@@ -1,3 +1,5 @@
+using ClusterMonitor.Seed.Storage.Journal;
+
 namespace ClusterMonitor.Seed.Membership;
 
 internal abstract record MemberEvent(Address Address);
@@ -39,6 +41,9 @@ internal sealed record MembershipDependencies(
     public required ICanTell? Peers { get; init; }
 
     public required SeedProblemRegistry Problems { get; init; }
+
+    /// <summary>The unwritten events, which outlive the actor. If null, the actor has its own buffer.</summary>
+    public PendingEventBuffer? PendingEvents { get; init; }
 
     public required RetirementDependencies Retirement { get; init; }
 }

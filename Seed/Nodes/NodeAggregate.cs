@@ -58,14 +58,6 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
     /// <inheritdoc/>
     protected override void PreStart() => _store.Open();
 
-    /// <inheritdoc/>
-    protected override void PreRestart(Exception reason, object message)
-    {
-        // A restart resets the watchdog. Without an agent, no write would ever clear a write failure.
-        Context.Parent.Tell(new NodeStorageFailed(_nodeId, _protocolHandler.Agent is not null, DatabaseErrors.Describe(reason)), Self);
-        base.PreRestart(reason, message);
-    }
-
     private void HandleLiveSample(LiveSample sample)
     {
         _protocolHandler.HandleLiveSample(sample);

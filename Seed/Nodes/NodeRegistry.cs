@@ -1,6 +1,7 @@
 using ClusterMonitor.Seed.Metrics;
 using ClusterMonitor.Seed.Metrics.Archive;
 using ClusterMonitor.Seed.Metrics.Query;
+using ClusterMonitor.Seed.Storage;
 
 namespace ClusterMonitor.Seed.Nodes;
 
@@ -12,6 +13,8 @@ internal sealed class NodeRegistry : ReceiveActor, IWithTimers
 {
     /// <summary>A successful read does not show that the failure is over, because it may have covered another range.</summary>
     private static readonly TimeSpan ReadFailureLifetime = TimeSpan.FromMinutes(15);
+
+    private static readonly ExponentialBackoff RestartBackoff = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(10));
 
     private readonly NodeRegistrySettings _settings;
     private readonly NodeRegistryDependencies _dependencies;
@@ -60,11 +63,11 @@ internal sealed class NodeRegistry : ReceiveActor, IWithTimers
         }
     }
 
-    /// <inheritdoc/>
-    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(e =>
+    /// <summary>Stops a failed aggregate, so that <see cref="StartAggregate"/> replaces it and resends the node's state.</summary>
+    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(error =>
     {
-        _log.Error(e, "Node aggregate failed and will be restarted: {Error}", e.Message);
-        return Directive.Restart;
+        Self.Tell(new NodeStorageFailed(Sender.Path.Name, IsWriteFailure: true, DatabaseErrors.Describe(error)));
+        return Directive.Stop;
     });
 
     private void RegisterHandshakeHandlers()
@@ -238,6 +241,11 @@ internal sealed class NodeRegistry : ReceiveActor, IWithTimers
                 && (ready.HasWritten || !node.HasWriteFailure))
             {
                 node.StorageError = null;
+                if (ready.HasWritten)
+                {
+                    node.RestartCount = 0;
+                }
+
                 _failedNodes.Remove(node);
                 UpdateWarning();
                 if (_failedNodes.Count == 0)
@@ -273,12 +281,12 @@ internal sealed class NodeRegistry : ReceiveActor, IWithTimers
                     SeedProblemKind.History, $"history of {node.Name}", $"{node.Name}: {failure.Reason}", ReadFailureLifetime);
             }
         });
-        Receive<Terminated>(terminated =>
+        Receive<Terminated>(terminated => HandleAggregateStopped(terminated.ActorRef.Path.Name));
+        Receive<RestartAggregate>(restart =>
         {
-            // If the node was removed and has already re-registered, its actor name is available again.
-            if (_nodes.TryGetValue(terminated.ActorRef.Path.Name, out var node))
+            if (_nodes.TryGetValue(restart.NodeId, out var node) && Context.Child(restart.NodeId).IsNobody())
             {
-                StartAggregate(terminated.ActorRef.Path.Name, node);
+                StartAggregate(restart.NodeId, node);
             }
         });
         Receive<JournalWritabilityChanged>(writable =>
@@ -292,6 +300,27 @@ internal sealed class NodeRegistry : ReceiveActor, IWithTimers
                 node.Aggregate?.Tell(writable, Self);
             }
         });
+    }
+
+    private void HandleAggregateStopped(string nodeId)
+    {
+        if (!_nodes.TryGetValue(nodeId, out var node))
+        {
+            return;
+        }
+
+        // The node has moved to another seed, or it was removed and has already re-registered.
+        if (node.StorageError is null)
+        {
+            StartAggregate(nodeId, node);
+            return;
+        }
+
+        // Without an agent, no write would ever clear a write failure.
+        node.HasWriteFailure &= node.Admission is not null;
+        node.Aggregate = null;
+        var restart = new RestartAggregate(nodeId);
+        Timers.StartSingleTimer(restart, restart, RestartBackoff.GetDelay(++node.RestartCount));
     }
 
     private IActorRef? FindAggregate(string nodeId) => _nodes.TryGetValue(nodeId, out var node) ? node.Aggregate : null;
@@ -308,7 +337,7 @@ internal sealed class NodeRegistry : ReceiveActor, IWithTimers
         }
         else
         {
-            Sender.Tell(new QueryRefused { Text = $"node {node.Name} is re-registering after removal; try again shortly" }, Self);
+            Sender.Tell(new QueryRefused { Text = $"node {node.Name} is being reloaded; try again shortly" }, Self);
         }
     }
 
@@ -419,6 +448,8 @@ internal sealed class NodeRegistry : ReceiveActor, IWithTimers
 
     private sealed record RefreshTick;
 
+    private sealed record RestartAggregate(string NodeId);
+
     /// <summary>The state of a registered node. Its aggregate actor may not be running.</summary>
     private sealed class NodeEntry
     {
@@ -440,5 +471,8 @@ internal sealed class NodeRegistry : ReceiveActor, IWithTimers
         public string? StorageError { get; set; }
 
         public bool HasWriteFailure { get; set; }
+
+        /// <summary>The number of times that the aggregate has failed since it last stored a block.</summary>
+        public int RestartCount { get; set; }
     }
 }

@@ -32,7 +32,12 @@ internal sealed class OutputsService(
     public OutputPlacement Placement => placement;
 
     /// <summary>Starts the outputs in the background.</summary>
-    public void Start() => _runTask = Task.Run(() => RunAsync(_stoppingCts.Token));
+    /// <param name="previousStopped">Completes when the outputs of the previous monitoring actors have saved their checkpoints.</param>
+    public void Start(Task previousStopped) => _runTask = Task.Run(async () =>
+    {
+        await previousStopped.ConfigureAwait(false);
+        await RunAsync(_stoppingCts.Token).ConfigureAwait(false);
+    });
 
     /// <summary>Stops all outputs so that another seed can safely take over.</summary>
     public async Task StopAsync()

@@ -5,6 +5,7 @@ using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Membership;
 using ClusterMonitor.Seed.Storage;
 using ClusterMonitor.Seed.Storage.Backup;
+using ClusterMonitor.Seed.Supervision;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -65,7 +66,7 @@ internal sealed class ActorSystemService(
         var system = services.GetRequiredService<ActorSystem>();
         try
         {
-            await system.SelectTopLevelActor(topology.MembershipActorName).Ask<Done>(new SeedStopping(), StopTimeout).ConfigureAwait(false);
+            await system.SelectTopLevelActor(topology.MembershipActorPath).Ask<Done>(new SeedStopping(), StopTimeout).ConfigureAwait(false);
         }
         catch (Exception e) when (e is AskTimeoutException or ArgumentException)
         {
@@ -95,11 +96,15 @@ internal sealed class ActorSystemService(
         {
             // Creating this service installs link authorization, which must precede all application actors.
             services.GetRequiredService<SeedTrustManager>();
+            FailureReporter.Start(system, services.GetRequiredService<SeedProblemRegistry>());
+            var watchdog = services.GetRequiredService<MonitoringWatchdog>();
+            watchdog.Start();
+            system.RegisterOnTermination(watchdog.Dispose);
             var self = Cluster.Get(system).SelfAddress;
             var address = new HostPort(self.Host ?? options.ListenAddress.Host, self.Port ?? options.ListenAddress.Port);
             _startupResult = (address, await topology.StartAsync(system, address).ConfigureAwait(false));
         }
-        catch
+        catch (Exception) when (!services.GetRequiredService<MonitoringHealth>().Failed.IsCompleted)
         {
             await system.Terminate().ConfigureAwait(false);
             throw;

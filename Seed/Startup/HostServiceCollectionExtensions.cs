@@ -9,6 +9,7 @@ using ClusterMonitor.Seed.Metrics.Archive;
 using ClusterMonitor.Seed.Metrics.Query;
 using ClusterMonitor.Seed.Storage;
 using ClusterMonitor.Seed.Storage.Backup;
+using ClusterMonitor.Seed.Supervision;
 using ClusterMonitor.Seed.Web;
 using ClusterMonitor.Seed.Web.StatusPage;
 using Microsoft.Extensions.DependencyInjection;
@@ -88,7 +89,7 @@ internal static class HostServiceCollectionExtensions
             options.Folder,
             options.Name,
             options.Time,
-            system.SelectTopLevelActor(provider.GetRequiredService<ISeedTopology>().MembershipActorName),
+            system.SelectTopLevelActor(provider.GetRequiredService<ISeedTopology>().MembershipActorPath),
             provider.GetLogger<SeedTrustManager>(),
             audit: e => auditLog.Append("agent", "join token", new AuditEvent(e.Action, e.Name, e.Detail)
             {
@@ -110,9 +111,24 @@ internal static class HostServiceCollectionExtensions
             : services.AddSingleton<ISeedTopology>(
                 provider => new StandaloneTopology(options, provider, provider.GetLogger<StandaloneTopology>()));
 
+    public static IServiceCollection AddWatchdog(this IServiceCollection services, SeedOptions options)
+    {
+        // With a shared database, another seed can take over only after this one has left the cluster.
+        var isShared = SeedStorageOptions.FromSettings(options.Settings).IsShared;
+        var health = new MonitoringHealth(() => TimeSpan.FromSeconds(isShared && options.HasPeers ? 30 : 60));
+        return services.AddSingleton(health).AddSingleton(provider =>
+        {
+            var logger = provider.GetLogger<MonitoringWatchdog>();
+            var notifier = new OutageNotifier(OutageKind.Failure, options, provider.GetRequiredService<IConfigSource>(), logger);
+            return new MonitoringWatchdog(
+                health, provider.GetRequiredService<SeedProblemRegistry>(), notifier, reportsSlowLoading: !isShared, options.Time, logger);
+        });
+    }
+
     public static IServiceCollection AddActorSystem(this IServiceCollection services) => services
         .AddSingleton(provider => ActorSystemFactory.Start(
-            provider.GetRequiredService<ISeedTopology>().CreateAkkaConfig(), provider.GetRequiredService<ProgramLog>()))
+            provider.GetRequiredService<ISeedTopology>().CreateAkkaConfig()
+                .WithFallback(FailureReporter.GuardianConfig), provider.GetRequiredService<ProgramLog>()))
         .AddSingleton(provider => new ActorSystemService(
             provider.GetRequiredService<SeedOptions>(),
             provider.GetRequiredService<ISeedTopology>(),

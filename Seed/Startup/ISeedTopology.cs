@@ -3,8 +3,8 @@ namespace ClusterMonitor.Seed.Startup;
 /// <summary>Defines how a seed cooperates with other seeds. The members are declared in the order in which they are used.</summary>
 internal interface ISeedTopology
 {
-    /// <summary>Gets the name of the top-level actor that records rejected peers and the seed's stop time.</summary>
-    string MembershipActorName { get; }
+    /// <summary>Gets the path under <c>/user</c> of the actor that records rejected peers and the seed's stop time.</summary>
+    string MembershipActorPath { get; }
 
     /// <summary>Gets a value indicating whether an agent must send its samples to every seed, rather than to any one of them.</summary>
     bool AgentsReportToEverySeed { get; }

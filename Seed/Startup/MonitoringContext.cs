@@ -8,16 +8,25 @@ namespace ClusterMonitor.Seed.Startup;
 /// <summary>Provides the topology-specific dependencies of the actors in <see cref="MonitoringServiceCollectionExtensions"/>.</summary>
 internal sealed record MonitoringContext
 {
+    /// <summary>The identity for clients. Each set of actors has a new incarnation, because the versions of frames start over.</summary>
     public required SeedIdentity Identity { get; init; }
+
+    /// <summary>The incarnation for agents, which rejoin the cluster if it changes.</summary>
+    public required ulong AgentIncarnation { get; init; }
+
+    public required RetainedState Retained { get; init; }
 
     /// <summary>The registry for the problems of this set of actors.</summary>
     public required SeedProblemRegistry Problems { get; init; }
 
-    /// <summary>Starts an actor under a name from <see cref="SeedPaths"/>.</summary>
-    public required Func<Props, string, IActorRef> StartActor { get; init; }
+    /// <summary>The parent of the actors.</summary>
+    public required IActorContext Supervisor { get; init; }
 
-    /// <summary>Addresses an actor by name before it has started, which breaks dependency cycles between actors.</summary>
-    public required Func<string, ICanTell> SelectActor { get; init; }
+    /// <summary>Starts the children of the supervisor that communicate with other seeds.</summary>
+    public required Action<IServiceProvider> StartTopologyActors { get; init; }
+
+    /// <summary>Returns whether this seed may send notifications.</summary>
+    public required Func<bool> IsLeader { get; init; }
 
     /// <summary>The history of all nodes, or null in the simulation, which cannot run queries on background threads.</summary>
     public required INodeHistory? History { get; init; }
@@ -51,4 +60,7 @@ internal sealed record MonitoringContext
     public required long? SharedDatabaseSinceMs { get; init; }
 
     public required Func<IDocumentStore<OutputCheckpoints>> CreateOutputCheckpointStore { get; init; }
+
+    /// <summary>Addresses an actor by name before it has started, which breaks dependency cycles between actors.</summary>
+    public ICanTell SelectActor(string name) => Supervisor.ActorSelection(name);
 }

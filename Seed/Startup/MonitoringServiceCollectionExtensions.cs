@@ -17,7 +17,6 @@ using ClusterMonitor.Seed.Notifications;
 using ClusterMonitor.Seed.Notifications.Delivery;
 using ClusterMonitor.Seed.Outputs;
 using ClusterMonitor.Seed.Reports;
-using ClusterMonitor.Seed.Storage.Journal;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
@@ -30,7 +29,7 @@ namespace ClusterMonitor.Seed.Startup;
 internal static class MonitoringServiceCollectionExtensions
 {
     public static IServiceCollection AddMonitoring(this IServiceCollection services) => MonitoringScope.AddContext(services)
-        .AddScoped(_ => new JournalHealth())
+        .AddScoped((_, _, context) => context.History ?? throw new InvalidOperationException("The node history is not available."))
         .AddFleet()
         .AddNotifications()
         .AddAlerts()
@@ -45,23 +44,28 @@ internal static class MonitoringServiceCollectionExtensions
     private static IServiceCollection AddFleet(this IServiceCollection services) =>
         services.AddActor(SeedPaths.Fleet, (provider, options, context) =>
         {
-            var membership = context.SelectActor(SeedPaths.Membership);
+            var publishers = new BroadcastTarget(
+                context.SelectActor(SeedPaths.Membership),
+                new BroadcastTarget(context.SelectActor(SeedPaths.Alerts), context.SelectActor(SeedPaths.Checks)));
             var identity = context.Identity with { IsMeshEnabled = provider.WatchSetting(s => s.IsMeshEnabled) };
             var clock = options.Time;
             var history = context.History;
             var getMembers = context.GetClusterMembers;
-            return Props.Create(() => new FleetProjection(identity, membership, clock, history, context.Problems, getMembers));
+            return Props.Create(() => new FleetProjection(identity, publishers, clock, history, context.Problems, getMembers));
         });
 
     private static IServiceCollection AddNotifications(this IServiceCollection services) => services
         .AddScoped((_, options, _) => new ChannelDependencies(options.Time, options.GetEnvironmentVariable).WithSettings(options.Settings))
         .AddActor(SeedPaths.Notifications, (provider, options, context) =>
         {
-            var queue = new NotificationQueue(RetryPolicy.Default);
+            var queue = context.Retained.Notifications;
             var dependencies = new NotificationSenderDependencies(
                 context.SelectActor(SeedPaths.Alerts),
                 provider.GetRequiredService<ChannelDependencies>(),
-                new Random(options.Random.Next()));
+                new Random(options.Random.Next()))
+            {
+                IsLeader = context.IsLeader,
+            };
             return Props.Create(() => new NotificationSender(queue, dependencies));
         });
 
@@ -74,6 +78,7 @@ internal static class MonitoringServiceCollectionExtensions
                 provider.GetRequiredService<IConfigSource>()))
         .AddActor(SeedPaths.Alerts, (provider, options, context) =>
         {
+            var health = provider.GetRequiredService<MonitoringHealth>();
             var dependencies = new AlertDependencies(
                 context.SelectActor(SeedPaths.Membership),
                 context.SelectActor(SeedPaths.Nodes),
@@ -85,8 +90,9 @@ internal static class MonitoringServiceCollectionExtensions
                 options.Time)
             {
                 Peers = context.Peers,
-                Journal = provider.GetRequiredService<JournalHealth>(),
+                Journal = context.Retained.Journal,
                 Problems = context.Problems,
+                IsSeedHealthy = () => health.IsDependable,
                 GetStoredProblems = WatchStoredProblems(provider, options),
                 GetScrapeTargets = provider.GetRequiredService<NodeRegistrySettings>().GetScrapeTargets ?? (() => null),
                 ListRetiredNodes = fromMs => provider.GetRequiredService<RetiredNodeStore>().List(fromMs),
@@ -101,7 +107,7 @@ internal static class MonitoringServiceCollectionExtensions
                 LocalNodeName = options.LocalNodeName,
                 GetExternalUrl = provider.WatchSetting(s => s.ExternalUrl),
             };
-            var pendingEvents = new PendingEventBuffer(settings.Persistence.MaxPendingEvents);
+            var pendingEvents = context.Retained.GetPendingEvents(SeedPaths.Alerts, settings.Persistence);
             return Props.Create(() => new AlertsActor(settings, dependencies, pendingEvents));
         });
 
@@ -143,7 +149,7 @@ internal static class MonitoringServiceCollectionExtensions
     }
 
     private static IServiceCollection AddNodes(this IServiceCollection services) => services
-        .AddScoped((provider, options, context) => new NodeRegistrySettings(options.Name, context.Identity.Incarnation)
+        .AddScoped((provider, options, context) => new NodeRegistrySettings(options.Name, context.AgentIncarnation)
         {
             GetRawRetention = provider.WatchSetting(s => s.GetDuration(SettingDefinition.KeepRaw)),
             MaxArchiveLag = TimeSpan.FromHours(6),
@@ -183,6 +189,10 @@ internal static class MonitoringServiceCollectionExtensions
         })
         .AddActor(SeedPaths.Membership, (provider, options, context) =>
         {
+            var settings = provider.GetRequiredService<MembershipSettings>() with
+            {
+                ProcessStartMs = provider.GetRequiredService<MonitoringHealth>().HasCrashed ? context.Identity.StartedAtMs : null,
+            };
             var statusSubscribers = new BroadcastTarget(
                 provider.GetActor(SeedPaths.Fleet),
                 new BroadcastTarget(provider.GetActor(SeedPaths.Alerts), context.SelectActor(SeedPaths.Checks)));
@@ -194,12 +204,12 @@ internal static class MonitoringServiceCollectionExtensions
                 context.ClusterListenerProps,
                 options.Time)
             {
+                PendingEvents = context.Retained.GetPendingEvents(SeedPaths.Membership, settings.Persistence),
                 Retirement = provider.GetRequiredService<RetirementDependencies>(),
                 Problems = context.Problems,
                 Peers = context.Peers,
             };
-            var settings = provider.GetRequiredService<MembershipSettings>();
-            Action<string?> onJournalStatus = provider.GetRequiredService<JournalHealth>().Report;
+            Action<string?> onJournalStatus = context.Retained.Journal.Report;
             return Props.Create(() => new MembershipActor(settings, dependencies, onJournalStatus));
         });
 
@@ -213,6 +223,7 @@ internal static class MonitoringServiceCollectionExtensions
             new ChecksFile(options.Folder.ChecksFile, options.GetEnvironmentVariable, provider.GetRequiredService<IConfigSource>()))
         .AddActor(SeedPaths.Checks, (provider, options, context) =>
         {
+            var settings = provider.GetRequiredService<ChecksSettings>();
             var dependencies = new ChecksDependencies(
                 provider.GetActor(SeedPaths.Membership),
                 provider.GetActor(SeedPaths.Nodes),
@@ -223,20 +234,20 @@ internal static class MonitoringServiceCollectionExtensions
             {
                 Peers = context.Peers,
                 Problems = context.Problems,
+                PendingEvents = context.Retained.GetPendingEvents(SeedPaths.Checks, settings.Persistence),
                 Store = provider.GetService<ConfigStore>(),
             };
-            var settings = provider.GetRequiredService<ChecksSettings>();
             return Props.Create(() => new ChecksActor(settings, dependencies));
         });
 
     private static IServiceCollection AddReports(this IServiceCollection services) =>
-        services.AddActor(SeedPaths.Reports, (provider, options, context) =>
+        services.AddActor(SeedPaths.Reports, (provider, options, _) =>
         {
             var sources = new ReportSources(
                 provider.GetActor(SeedPaths.RetiredNodes),
                 provider.GetActor(SeedPaths.Checks),
                 provider.GetActor(SeedPaths.Alerts),
-                context.History ?? throw new InvalidOperationException("Reports require the node history."),
+                provider.GetRequiredService<INodeHistory>(),
                 options.Time);
             return Props.Create(() => new ReportGenerator(sources));
         });
@@ -254,7 +265,7 @@ internal static class MonitoringServiceCollectionExtensions
             {
                 Alerts = provider.GetActor(SeedPaths.Alerts),
                 Checks = provider.GetActor(SeedPaths.Checks),
-                History = context.History ?? throw new InvalidOperationException("The request router requires the node history."),
+                History = provider.GetRequiredService<INodeHistory>(),
                 Reports = provider.GetActor(SeedPaths.Reports),
                 RetiredNodes = provider.GetRequiredService<RetiredNodeStore>(),
             };
@@ -297,6 +308,6 @@ internal static class MonitoringServiceCollectionExtensions
         services.AddKeyedScoped(name, (provider, _) =>
         {
             var context = provider.GetRequiredService<MonitoringContext>();
-            return context.StartActor(createProps(provider, provider.GetRequiredService<SeedOptions>(), context), name);
+            return context.Supervisor.ActorOf(createProps(provider, provider.GetRequiredService<SeedOptions>(), context), name);
         });
 }

@@ -17,14 +17,14 @@ internal static class OutageMonitor
     /// </summary>
     public static Task OnStartupFailedAsync(SeedOptions options, UserError error, ILogger logger) =>
         error.InnerException is DbException && File.Exists(options.Folder.StoreMarkerFile)
-            ? new OutageNotifier(options, LoadCachedConfig(options.Folder, logger), logger).ReportAsync()
+            ? new OutageNotifier(OutageKind.Database, options, LoadCachedConfig(options.Folder, logger), logger).ReportAsync()
             : Task.CompletedTask;
 
     /// <summary>Runs until the actor system shuts down.</summary>
     public static async Task RunAsync(
         ActorSystem system, SeedOptions options, IConfigSource config, SeedHealthTracker health, HistoryDatabase database, ILogger logger)
     {
-        var notifier = new OutageNotifier(options, config, logger);
+        var notifier = new OutageNotifier(OutageKind.Database, options, config, logger);
         var cluster = Cluster.Get(system);
         var shutdown = ProgramShutdown.Get(system);
         while (shutdown.Reason is null && !system.WhenTerminated.IsCompleted)

@@ -6,22 +6,36 @@ using Microsoft.Extensions.Logging;
 
 namespace ClusterMonitor.Seed.Startup;
 
-/// <summary>
-/// Notifies receivers that alerts are not being evaluated because the shared database is unavailable. Does not depend on the journal or on
-/// actors. State is stored in a file, so that a seed in a restart loop notifies only once. This type is not thread-safe.
-/// </summary>
-internal sealed class OutageNotifier(SeedOptions options, IConfigSource config, ILogger logger)
+/// <summary>A reason why a seed cannot evaluate alerts.</summary>
+/// <param name="RuleName">The default rule that supplies the delay, labels and routes. Disabling it disables the notifications.</param>
+/// <param name="FileName">The name of the state file in the seed's directory.</param>
+/// <param name="Severity">The severity, or null to use that of the rule.</param>
+internal sealed record OutageKind(string RuleName, string FileName, Severity? Severity, string Problem, string Recovery)
 {
-    /// <summary>
-    /// The default rule that supplies the delay, severity, labels and routes. Disabling the rule disables these notifications.
-    /// </summary>
-    private const string RuleName = "seed-database";
+    public static OutageKind Database { get; } = new(
+        "seed-database",
+        "outage",
+        Severity: null,
+        "cannot access the database and is not evaluating alerts",
+        "has reconnected to the database and resumed alert evaluation");
 
+    public static OutageKind Failure { get; } = new("seed-problem", "failure", Messages.Severity.Critical, "has failed", "has recovered");
+}
+
+/// <summary>
+/// Notifies receivers that alerts are not being evaluated. Does not depend on the journal or on actors. State is stored in a file, so that
+/// a seed in a restart loop notifies only once. This type is not thread-safe.
+/// </summary>
+internal sealed class OutageNotifier(OutageKind outageKind, SeedOptions options, IConfigSource config, ILogger logger)
+{
     private const long RetryIntervalMs = 30_000;
 
-    private readonly string _stateFilePath = Path.Combine(options.Folder.SeedDirectory, "outage");
+    private readonly string _stateFilePath = Path.Combine(options.Folder.SeedDirectory, outageKind.FileName);
     private OutageState? _outage;
     private bool _isLoaded;
+
+    /// <summary>Gets a value indicating whether an outage has started and its end has not yet been reported.</summary>
+    public bool HasOutage => Load() is not null;
 
     private long NowMs => options.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -30,21 +44,22 @@ internal sealed class OutageNotifier(SeedOptions options, IConfigSource config, 
     /// periodically during an outage.
     /// </summary>
     /// <param name="isShuttingDown">True to skip the delay because the process is exiting and may not be restarted.</param>
-    public async Task ReportAsync(bool isShuttingDown = false)
+    /// <param name="cause">The confirmed cause, which is reported without the delay.</param>
+    public async Task ReportAsync(bool isShuttingDown = false, string? cause = null)
     {
         if (Load() is not { IsResolved: false } outage)
         {
             Save(outage = new OutageState(NowMs, 0, IsResolved: false, []));
         }
 
-        if ((IsRetryPending(outage) && !isShuttingDown) || ReadRules(outage) is not { } rules || rules.Find(RuleName) is not { } rule
-            || (NowMs - outage.SinceMs < rule.ForMs && !isShuttingDown))
+        if ((IsRetryPending(outage) && !isShuttingDown) || ReadRules(outage) is not { } rules
+            || rules.Find(outageKind.RuleName) is not { } rule || (NowMs - outage.SinceMs < rule.ForMs && !isShuttingDown && cause is null))
         {
             return;
         }
 
-        var text = $"seed {options.Name} cannot access the database and is not evaluating alerts; "
-            + "alerting is unavailable unless another seed is healthy";
+        var problem = cause is null ? outageKind.Problem : $"{outageKind.Problem}: {cause}";
+        var text = $"seed {options.Name} {problem}; alerting is unavailable unless another seed is healthy";
         var alert = CreateAlert(outage, rule, AlertState.Firing, text);
         var receivers = AlertRouter.GetDestinations(alert, rules)
             .SelectMany(destination => destination.Steps[0].Receivers)
@@ -73,8 +88,8 @@ internal sealed class OutageNotifier(SeedOptions options, IConfigSource config, 
                 return;
             }
 
-            var text = $"seed {options.Name} has reconnected to the database and resumed alert evaluation";
-            var alert = CreateAlert(outage, rules.Find(RuleName), AlertState.Resolved, text);
+            var text = $"seed {options.Name} {outageKind.Recovery}";
+            var alert = CreateAlert(outage, rules.Find(outageKind.RuleName), AlertState.Resolved, text);
             var completed = await SendAsync(NotificationKind.Resolved, alert, outage.Notified, rules).ConfigureAwait(false);
             outage = outage with { RetryAtMs = NowMs + RetryIntervalMs, Notified = outage.Notified.RemoveRange(completed) };
         }
@@ -101,7 +116,7 @@ internal sealed class OutageNotifier(SeedOptions options, IConfigSource config, 
         }
         catch (HoconException e)
         {
-            logger.LogWarning("Cannot send notifications about the database outage: {Error}", e.Message);
+            logger.LogWarning("Cannot send notifications about the seed outage: {Error}", e.Message);
             Save(outage with { RetryAtMs = NowMs + RetryIntervalMs });
             return null;
         }
@@ -110,10 +125,10 @@ internal sealed class OutageNotifier(SeedOptions options, IConfigSource config, 
     private AlertInfo CreateAlert(OutageState outage, Rule? rule, AlertState state, string text) => new()
     {
         Id = $"outage-{outage.SinceMs:x}",
-        Rule = RuleName,
+        Rule = outageKind.RuleName,
         NodeId = AlertKey.SeedNode,
         Node = AlertKey.SeedNode,
-        Severity = rule?.Severity ?? Severity.Critical,
+        Severity = outageKind.Severity ?? rule?.Severity ?? Severity.Critical,
         State = state,
         Text = text,
         Value = double.NaN,
@@ -140,7 +155,7 @@ internal sealed class OutageNotifier(SeedOptions options, IConfigSource config, 
             await receiver.Channel.DisconnectAsync().ConfigureAwait(false);
             if (delivery.Outcome != DeliveryOutcome.Delivered)
             {
-                logger.LogWarning("Failed to notify {Receiver} about the database outage: {Reason}", name, delivery.Reason);
+                logger.LogWarning("Failed to notify {Receiver} about the seed outage: {Reason}", name, delivery.Reason);
             }
 
             return delivery.Outcome == DeliveryOutcome.Retry ? null : name;
@@ -176,7 +191,7 @@ internal sealed class OutageNotifier(SeedOptions options, IConfigSource config, 
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             logger.LogWarning(
-                "Failed to track the database outage: {Error}", DataFolder.CreateIOError(_stateFilePath, "access", e).Message);
+                "Failed to track the seed outage: {Error}", DataFolder.CreateIOError(_stateFilePath, "access", e).Message);
         }
     }
 

@@ -4,6 +4,7 @@ using ClusterMonitor.Seed.Web;
 using ClusterMonitor.Seed.Web.SignIn;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 
 namespace ClusterMonitor.Seed.Startup;
 
@@ -16,6 +17,7 @@ internal sealed record SeedHostEvents(Action<HostPort> OnListening, Action<HostP
 internal sealed class SeedHost : IAsyncDisposable
 {
     private static readonly TimeSpan AskTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan FailedStopTimeout = TimeSpan.FromSeconds(8);
 
     private readonly IHost _host;
     private readonly ActorSystemService _actorSystem;
@@ -27,10 +29,13 @@ internal sealed class SeedHost : IAsyncDisposable
         _actorSystem = host.Services.GetRequiredService<ActorSystemService>();
         _firstAdmin = host.Services.GetService<FirstAdminService>();
         System = host.Services.GetRequiredService<ActorSystem>();
+        Health = host.Services.GetRequiredService<MonitoringHealth>();
         Trust = host.Services.GetRequiredService<SeedTrustManager>();
     }
 
     public ActorSystem System { get; }
+
+    public MonitoringHealth Health { get; }
 
     /// <summary>Controls which peers may connect.</summary>
     public SeedTrustManager Trust { get; }
@@ -64,6 +69,7 @@ internal sealed class SeedHost : IAsyncDisposable
             .AddRequestHandlers(options)
             .AddAccessRequests(options)
             .AddMonitoring()
+            .AddWatchdog(options)
             .AddTopology(options);
 
         // Hosted services start in this order and stop in reverse order.
@@ -92,7 +98,7 @@ internal sealed class SeedHost : IAsyncDisposable
         }
         catch
         {
-            await ((IAsyncDisposable)host).DisposeAsync().ConfigureAwait(false);
+            await DisposeHostAsync(host, host.Services.GetRequiredService<MonitoringHealth>()).ConfigureAwait(false);
             throw;
         }
     }
@@ -105,12 +111,34 @@ internal sealed class SeedHost : IAsyncDisposable
     /// <exception cref="UserError">The database was deleted and could not be saved.</exception>
     public async Task<string?> StopAsync()
     {
+        _host.Services.GetRequiredService<MonitoringWatchdog>().Dispose();
         await _host.StopAsync().ConfigureAwait(false);
         return _actorSystem.EmergencyBackupPath;
+    }
+
+    /// <summary>Notifies the receivers and leaves the cluster after <see cref="MonitoringHealth.Failed"/> has completed.</summary>
+    /// <returns>The error with which to exit.</returns>
+    public async Task<UserError> StopAfterFailureAsync()
+    {
+        var report = _host.Services.GetRequiredService<MonitoringWatchdog>().ReportFailureAsync();
+        try
+        {
+            await Task.Run(StopAsync).WaitAsync(FailedStopTimeout).ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            _host.Services.GetLogger<SeedHost>().LogWarning("Exiting without waiting for the actors to stop");
+        }
+
+        return await report.ConfigureAwait(false);
     }
 
     /// <summary>Returns the peers that would be disconnected if the seed stopped.</summary>
     public Task<ConnectedPeers> GetConnectedPeersAsync() => RequestRouter.Ask<ConnectedPeers>(new GetConnectedPeers(), AskTimeout);
 
-    public ValueTask DisposeAsync() => ((IAsyncDisposable)_host).DisposeAsync();
+    public ValueTask DisposeAsync() => DisposeHostAsync(_host, Health);
+
+    // Disposing the actor system waits for all actors, so the resources of a stalled seed are left to the exit of the process.
+    private static ValueTask DisposeHostAsync(IHost host, MonitoringHealth health) =>
+        health.Failed.IsCompleted && health.Outage.IsOngoing ? ValueTask.CompletedTask : ((IAsyncDisposable)host).DisposeAsync();
 }

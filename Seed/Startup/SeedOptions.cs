@@ -88,10 +88,12 @@ internal sealed record SeedOptions(MonitorSettings Settings, DataFolder Folder, 
             current.GetDuration(SettingDefinition.KeepHours));
     }
 
+    public ulong CreateIncarnation() => (ulong)Random.NextInt64(1, long.MaxValue);
+
     /// <summary>Creates an identity with a new incarnation that starts at the current time.</summary>
     public SeedIdentity CreateIdentity(string name, HostPort address, SharedSettingsSource shared)
     {
-        var incarnation = unchecked((ulong)Random.NextInt64(1, long.MaxValue));
+        var incarnation = CreateIncarnation();
         var localUrl = WebSettings.GetBaseUrl(Settings) ?? "";
         return new SeedIdentity(name, address.ToString(), ProgramContext.Version, Time.GetUtcNow().ToUnixTimeMilliseconds(), incarnation)
         {

@@ -25,6 +25,7 @@ public sealed class LayeringTests
         ("NodeAgent.Host", "Collectors Profile Buffering Sampling Uplink"),
         ("NodeAgent.Cli", "Helper Actions Collectors Checks Profile Buffering Sampling Host"),
         ("Seed.Common", ""),
+        ("Seed.Supervision", "Common"),
         ("Seed.Outbound", ""),
         ("Seed.PromQL", ""),
         ("Seed.Storage", ""),
@@ -62,7 +63,7 @@ public sealed class LayeringTests
         ("Seed.Storage.Backup", "Common Storage Metrics Certificates Clustering.Sharding Audit Configuration.Store"),
         ("Seed.Startup", "Changes Common Storage Auth Clustering.Replication Metrics Notifications Storage.Journal Alerts Membership Nodes "
             + "Outputs Certificates Checks Fleet Reports Clustering.Sharding Configuration Web Api Storage.Backup "
-            + "Configuration.Store Audit Auth.Accounts Configuration.Shared Pushes Retirement Expiry"),
+            + "Configuration.Store Audit Auth.Accounts Configuration.Shared Pushes Retirement Expiry Supervision"),
         ("Seed.Cli", "Common Outbound Storage Auth Notifications Alerts Outputs Certificates Checks Fleet Reports Clustering.Sharding "
             + "Configuration Web Api Storage.Backup Startup Configuration.Store Audit Auth.Accounts Configuration.Shared"),
         ("Tui.Rendering", ""),

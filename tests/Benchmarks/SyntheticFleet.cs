@@ -33,7 +33,8 @@ internal static class SyntheticFleet
         using var log = ProgramLog.CreateForStandardError(context, settings);
         var options = SeedOptions.Load(context, settings, folder) with { Web = null };
         var seed = await SeedHost.StartAsync(options, log, new SeedHostEvents(OnListening: _ => { }, OnReady: _ => { }));
-        var fleet = await seed.System.ActorSelection("/user/" + SeedPaths.Fleet).ResolveOne(TimeSpan.FromSeconds(20));
+        var fleet = await seed.System.ActorSelection("/user/" + SeedPaths.GetSupervised(SeedPaths.Fleet))
+            .ResolveOne(TimeSpan.FromSeconds(20));
         var nodes = Enumerable.Range(1, count).Select(n => (Id: $"{n:x32}", Source: new SyntheticSampleSource(n, 120))).ToList();
         foreach (var (n, node) in nodes.Index())
         {

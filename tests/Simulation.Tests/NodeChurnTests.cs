@@ -143,7 +143,7 @@ public sealed class NodeChurnTests
         Assert.Equal(snapshot.Nodes.Count, CountAggregates(fleet));
     }
 
-    private static int CountAggregates(Fleet fleet) => ((ActorRefWithCell)fleet.Seed.Nodes).Children.Count();
+    private static int CountAggregates(Fleet fleet) => ((ActorRefWithCell)fleet.Seed.GetActor("nodes")).Children.Count();
 
     private static AvailabilityState GetState(Fleet fleet, string host) =>
         fleet.Trace.Entries.OfType<StateObserved>().Last(entry => entry.Host == host).State;

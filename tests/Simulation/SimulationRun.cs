@@ -25,6 +25,12 @@ internal sealed class SimulationRun(SimulationOptions options)
             Fleet.Run(TimeSpan.FromMilliseconds(Fleet.Rng.Next(1, 6000)));
         }
 
+        return Finish();
+    }
+
+    /// <summary>Waits for the fleet to recover, and returns the invariant violations.</summary>
+    public IReadOnlyList<string> Finish()
+    {
         while (Fleet.PendingFaults > 0)
         {
             Fleet.Run(TimeSpan.FromSeconds(1));

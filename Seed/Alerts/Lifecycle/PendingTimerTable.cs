@@ -23,11 +23,12 @@ internal sealed class PendingTimerTable
         .ToDictionary(timer => timer.Key, timer => _checkpointMs - timer.Value);
 
     /// <summary>Returns null if no timer is running or has stopped.</summary>
-    public PendingTimers? CreateCheckpoint(IEnumerable<KeyValuePair<AlertKey, long>> elapsedMs, long nowMs)
+    public PendingTimers? CreateCheckpoint(
+        IEnumerable<KeyValuePair<AlertKey, long>> elapsedMs, long nowMs, long minElapsedMs = CheckpointIntervalMs)
     {
         var checkpoint = new PendingTimers { TimeMs = nowMs };
         var running = new HashSet<AlertKey>();
-        foreach (var (key, ms) in elapsedMs.Where(t => t.Value >= CheckpointIntervalMs).OrderByDescending(t => t.Value).Take(MaxTimers))
+        foreach (var (key, ms) in elapsedMs.Where(t => t.Value >= minElapsedMs).OrderByDescending(t => t.Value).Take(MaxTimers))
         {
             running.Add(key);
             if (Math.Abs(nowMs - ms - _sinceMs.GetValueOrDefault(key)) > ToleranceMs)

@@ -27,7 +27,6 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
     private readonly Dictionary<Address, string> _peerNamesByAddress = [];
     private readonly Dictionary<string, long> _modeMismatchTimestamps = new(StringComparer.Ordinal);
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly long _startTimestamp;
     private readonly ConfigReplicator _replicator;
     private IDisposable? _configSubscription;
     private IReadOnlyList<string> _removedSeeds = [];
@@ -35,6 +34,8 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
     private ulong? _checksHash;
     private IReadOnlyList<string> _peersWithDifferentChecks = [];
     private long _leaderLastSeenTimestamp;
+    private long _electionStartTimestamp;
+    private MonitoringOutage _outage;
 
     /// <param name="seeds">The list of known seeds, which this actor updates as it discovers peers.</param>
     public SeedPeersActor(SeedIdentity self, SeedRosterStore seeds, SeedPeersDependencies dependencies, TimeProvider clock)
@@ -43,7 +44,8 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
         _seeds = seeds;
         _dependencies = dependencies;
         _clock = clock;
-        _startTimestamp = clock.GetTimestamp();
+        _electionStartTimestamp = clock.GetTimestamp();
+        _outage = dependencies.Leadership.Outage;
         var maxFrameBytes = Context.System.Settings.Config.GetInt(LinkSettings.Section + ".maximum-frame-size");
         _replicator = new ConfigReplicator(dependencies.Config, maxFrameBytes, clock, SendToPeer, dependencies.Problems);
         var chunker = new AlertMessageChunker(maxFrameBytes);
@@ -180,23 +182,37 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
     /// </summary>
     private void ElectLeader()
     {
-        var isFirstElection = _leaderName.Length == 0;
+        if (_dependencies.Leadership.Outage is var outage && outage != _outage)
+        {
+            // Another seed may have taken over while this one was stalled.
+            _outage = outage;
+            _leaderName = "";
+            _electionStartTimestamp = _clock.GetTimestamp();
+        }
+
+        var rankMs = SeedLeadership.GetRankMs(_self.StartedAtMs, _outage);
+        var oldest = _activePeers.Values.OrderBy(p => p.StartedAtMs).ThenBy(p => p.Name, StringComparer.Ordinal).FirstOrDefault();
+        var elected = oldest is not null && (oldest.StartedAtMs, oldest.Name).CompareTo((rankMs, _self.Name)) < 0
+            ? new LeaderElected(oldest.Name, oldest.Actor.Path.Address)
+            : new LeaderElected(_self.Name, null);
         if (_activePeers.TryGetValue(_leaderName, out var leader))
         {
             _leaderLastSeenTimestamp = leader.LastSeenTimestamp;
         }
-        else if (_leaderName != _self.Name
-            && !(isFirstElection && _activePeers.Count > 0)
-            && _clock.GetElapsedTime(
-                isFirstElection ? _startTimestamp : _leaderLastSeenTimestamp) < (isFirstElection ? PeerTimeout : LeaderTimeout))
+        else if (_leaderName.Length == 0)
+        {
+            var mayHaveOlderPeer = elected.Address is null && OtherSeeds.Any(seed => !_activePeers.ContainsKey(seed.Name));
+            if (mayHaveOlderPeer && _clock.GetElapsedTime(_electionStartTimestamp) < PeerTimeout)
+            {
+                return;
+            }
+        }
+        else if (_leaderName != _self.Name && _clock.GetElapsedTime(_leaderLastSeenTimestamp) < LeaderTimeout)
         {
             return;
         }
 
-        var oldest = _activePeers.Values.OrderBy(p => p.StartedAtMs).ThenBy(p => p.Name, StringComparer.Ordinal).FirstOrDefault();
-        var elected = oldest is not null && (oldest.StartedAtMs, oldest.Name).CompareTo((_self.StartedAtMs, _self.Name)) < 0
-            ? new LeaderElected(oldest.Name, oldest.Actor.Path.Address)
-            : new LeaderElected(_self.Name, null);
+        _dependencies.Leadership.RecordElection(hasWon: elected.Address is null, _outage);
         if (elected.Name != _leaderName)
         {
             _leaderName = elected.Name;
@@ -261,7 +277,7 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
             Name = _self.Name,
             Address = _self.Address,
             Incarnation = _self.Incarnation,
-            StartedMs = _self.StartedAtMs,
+            StartedMs = SeedLeadership.GetRankMs(_self.StartedAtMs, _dependencies.Leadership.Outage),
             SharesDatabase = _dependencies.SharesDatabase,
             HasAuthority = _dependencies.HasCaKey,
             Config = _replicator.GetState(),

@@ -16,6 +16,8 @@ internal sealed record SeedPeersDependencies(
 
     public required SeedProblemRegistry Problems { get; init; }
 
+    public required SeedLeadership Leadership { get; init; }
+
     /// <summary>Gets the health of this seed's own database, or null if the seeds share one.</summary>
     public JournalHealth? Journal { get; init; }
 }

@@ -95,6 +95,9 @@ internal sealed class AgentProxy : ReceiveActor
         });
     }
 
+    /// <summary>Stops the actor after a restart, so that the agent repeats its handshake with a new proxy.</summary>
+    protected override void PostRestart(Exception reason) => Context.Stop(Self);
+
     /// <summary>
     /// Sends the seed list after admission. An agent needs the name of its seed before it can use the other seeds as alternative addresses.
     /// </summary>

@@ -104,7 +104,7 @@ internal sealed class AgentProxyManager : ReceiveActor, IWithTimers
         });
         Receive<PeerRejected>(refused => singleton.Tell(
             new RefusedPeer { Name = refused.Name, Who = refused.Peer, Reason = refused.Reason }, Self));
-        Receive<ReadinessQuery>(_ => Sender.Tell(new JournalWritabilityChanged(health.IsReady), Self));
+        Receive<ReadinessQuery>(_ => Sender.Tell(health.GetReadiness(), Self));
         Receive<HistorySizeReport>(historySize => _historySize = historySize);
         Receive<GetConnectedNodeCount>(_ => Sender.Tell(_agents.Values.Count(a => a.DisconnectedTimestamp is null), Self));
         Receive<GetConnectedPeers>(_ =>
@@ -131,6 +131,9 @@ internal sealed class AgentProxyManager : ReceiveActor, IWithTimers
 
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
+
+    /// <inheritdoc/>
+    protected override SupervisorStrategy SupervisorStrategy() => ReportingStrategy.Restart;
 
     /// <inheritdoc/>
     protected override void PreStart()

@@ -42,6 +42,18 @@ internal sealed class LocalNodeRegistry : ReceiveActor
             Sender, Self, ToResponse, e => ReadFailure.ToRefusal("cannot read fleet history", e)));
     }
 
+    /// <summary>Passes the nodes to the next instance, because each node actor registers only once.</summary>
+    protected override void PreRestart(Exception reason, object message)
+    {
+        foreach (var (nodeId, node) in _nodes)
+        {
+            Context.Unwatch(node);
+            Self.Tell(new NodeStarted(nodeId, node));
+        }
+
+        base.PreRestart(reason, message);
+    }
+
     /// <summary>
     /// Forwards a request to a local node actor. If the node has moved, responds immediately so that a caller that iterates over nodes does
     /// not wait for a timeout on each one.

@@ -34,6 +34,10 @@ internal sealed class SeedHealthTracker(TimeProvider clock)
     private SingletonHere? SingletonStatus =>
         _lastReply is { } last && clock.GetElapsedTime(last.Timestamp) < SingletonTimeout ? last.Status : null;
 
+    /// <summary>Returns the response to a <see cref="ReadinessQuery"/>.</summary>
+    public object GetReadiness() =>
+        IsEvaluatingAlerts || IsDatabaseFailing ? new JournalWritabilityChanged(IsReady) : new SeedNotReady("no seed is evaluating alerts");
+
     public void RecordSingletonStatus(SingletonHere status) => _lastReply = new SingletonReply(status, clock.GetTimestamp());
 
     private sealed record SingletonReply(SingletonHere Status, long Timestamp);

@@ -2,6 +2,7 @@ using Akka.Cluster.Sharding;
 using ClusterMonitor.Seed.Metrics;
 using ClusterMonitor.Seed.Metrics.Query;
 using ClusterMonitor.Seed.Nodes;
+using ClusterMonitor.Seed.Storage;
 
 namespace ClusterMonitor.Seed.Clustering.Sharding;
 
@@ -43,6 +44,16 @@ internal sealed class ShardedNode : ReceiveActor
         Receive<Terminated>(_ => Context.Parent.Tell(new Passivate(PoisonPill.Instance)));
         ReceiveAny(_aggregate.Forward);
     }
+
+    /// <summary>Stops a failed aggregate, and with it this entity. The registry then starts both again with the node's state.</summary>
+    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(error =>
+    {
+        Self.Tell(new NodeStorageFailed(Self.Path.Name, IsWriteFailure: true, DatabaseErrors.Describe(error)));
+        return Directive.Stop;
+    });
+
+    /// <summary>Stops the actor after a restart, because only the registry can resend the lost state.</summary>
+    protected override void PostRestart(Exception reason) => Context.Stop(Self);
 
     private void RegisterAggregateHandlers()
     {

@@ -5,15 +5,11 @@ using ClusterMonitor.Seed.Nodes;
 namespace ClusterMonitor.Seed.Clustering.Sharding;
 
 /// <summary>Provides the singleton's actors with cluster-wide replacements for local links and node aggregates.</summary>
-/// <param name="ActorFactory">The factory that creates the singleton's child actors.</param>
-/// <param name="Path">The actor path of the singleton.</param>
+/// <param name="Supervisor">The parent of the monitoring actors.</param>
 /// <param name="Region">The shard region that routes messages to node actors.</param>
-internal sealed record SingletonDependencies(IActorRefFactory ActorFactory, string Path, IActorRef Region, ClusterLinkTracker LinkTracker)
+internal sealed record SingletonDependencies(IActorContext Supervisor, IActorRef Region, ClusterLinkTracker LinkTracker)
 {
     public const string SampleReceiverName = "samples";
-
-    /// <summary>Addresses a child of the singleton that may not have started yet.</summary>
-    public ICanTell SelectActor(string name) => ActorFactory.ActorSelection($"{Path}/{name}");
 
     /// <summary>Asks the seed that leads an agent's cluster to remove the agent.</summary>
     public void MarkAgentDown(Address agent)
@@ -25,7 +21,7 @@ internal sealed record SingletonDependencies(IActorRefFactory ActorFactory, stri
         else
         {
             // The agent's cluster no longer exists because its seed has expired.
-            var membership = SelectActor(SeedPaths.Membership);
+            var membership = Supervisor.ActorSelection(SeedPaths.Membership);
             membership.Tell(new MemberStatusChanged(agent, MemberStatus.Removed, IsSeed: false), ActorRefs.NoSender);
         }
     }
@@ -36,7 +32,7 @@ internal sealed record SingletonDependencies(IActorRefFactory ActorFactory, stri
     {
         var region = Region;
         var pool = new SchemaPool();
-        ActorFactory.ActorOf(Props.Create(() => new SampleReceiver(consumers, pool)), SampleReceiverName);
+        Supervisor.ActorOf(Props.Create(() => new SampleReceiver(consumers, pool)), SampleReceiverName);
         return id => Props.Create(() => new ShardedNodeProxy(id, region, consumers, pool));
     }
 }

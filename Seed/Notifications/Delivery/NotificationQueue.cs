@@ -22,6 +22,11 @@ internal sealed class NotificationQueue(RetryPolicy retryPolicy)
 
     public bool IsEmpty => _pendingKeys.Count == 0;
 
+    /// <summary>Gets the attempt in progress for each receiver, so that the next sender actor can await it.</summary>
+    public Dictionary<string, Task<DeliveryResult>> RunningAttempts { get; } = new(StringComparer.Ordinal);
+
+    public IEnumerable<ReceiverFailed> Failures => _receiverQueues.Values.Select(queue => queue.Failure).OfType<ReceiverFailed>();
+
     public IReadOnlyList<DeliveryEvent> DrainEvents()
     {
         var events = _events;

@@ -6,6 +6,9 @@ internal sealed record NotificationSenderDependencies(ICanTell Alerts, ChannelDe
 {
     /// <summary>The interval at which pending notifications are checked for expired retry delays.</summary>
     public TimeSpan TickInterval { get; init; } = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>Returns false while another seed may have taken over, even if the alerts actor does not know that yet.</summary>
+    public Func<bool> IsLeader { get; init; } = () => true;
 }
 
 /// <summary>
@@ -18,6 +21,7 @@ internal sealed class NotificationSender : ReceiveActor, IWithTimers
     private readonly NotificationSenderDependencies _dependencies;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly FailureLog _failureLog = new(Context.GetLogger());
+    private bool _hasReceivers;
 
     /// <param name="queue">The notification queue. The same instance is reused across actor restarts.</param>
     public NotificationSender(NotificationQueue queue, NotificationSenderDependencies dependencies)
@@ -34,6 +38,16 @@ internal sealed class NotificationSender : ReceiveActor, IWithTimers
             foreach (var removed in _queue.UpdateReceivers(message.Receivers))
             {
                 _ = removed.Channel.DisconnectAsync();
+            }
+
+            if (!_hasReceivers)
+            {
+                // The alerts actor has restarted with this actor, and does not persist the errors of receivers.
+                _hasReceivers = true;
+                foreach (var failure in _queue.Failures)
+                {
+                    dependencies.Alerts.Tell(failure, Self);
+                }
             }
 
             ProcessQueue();
@@ -60,10 +74,25 @@ internal sealed class NotificationSender : ReceiveActor, IWithTimers
 
     private TimeSpan Now => Clock.GetElapsedTime(0);
 
-    protected override void PreStart() => ProcessQueue();
+    protected override void PreStart()
+    {
+        foreach (var (receiver, attempt) in _queue.RunningAttempts)
+        {
+            AwaitAttempt(receiver, attempt);
+        }
+
+        ProcessQueue();
+    }
+
+    private void AwaitAttempt(string receiver, Task<DeliveryResult> attempt) => attempt.PipeTo(
+        Self,
+        Self,
+        delivery => new AttemptCompleted(receiver, delivery),
+        e => new AttemptCompleted(receiver, DeliveryResult.Retry(e.Message)));
 
     private void HandleAttemptCompleted(AttemptCompleted ended)
     {
+        _queue.RunningAttempts.Remove(ended.Receiver);
         if (ended.Delivery.Exception is { } exception)
         {
             _failureLog.ReportIfUnexpected($"receiver {ended.Receiver}", exception);
@@ -79,13 +108,14 @@ internal sealed class NotificationSender : ReceiveActor, IWithTimers
 
     private void ProcessQueue()
     {
-        foreach (var (receiver, notification) in _queue.StartDueAttempts(Now))
+        if (_dependencies.IsLeader())
         {
-            receiver.TrySendAsync(notification, _dependencies.Channels).PipeTo(
-                Self,
-                Self,
-                delivery => new AttemptCompleted(receiver.Name, delivery),
-                e => new AttemptCompleted(receiver.Name, DeliveryResult.Retry(e.Message) with { Exception = e }));
+            foreach (var (receiver, notification) in _queue.StartDueAttempts(Now))
+            {
+                var attempt = receiver.TrySendAsync(notification, _dependencies.Channels);
+                _queue.RunningAttempts[receiver.Name] = attempt;
+                AwaitAttempt(receiver.Name, attempt);
+            }
         }
 
         foreach (var deliveryEvent in _queue.DrainEvents())

@@ -28,6 +28,7 @@ internal sealed record BackupFileSet(IReadOnlyList<BackupEntry> Files, IReadOnly
         StoreUrlFile.FileName, AlertingConfigCache.FileName, // Rewritten by the seed.
         "outbox", "outbox.damaged", // Samples pending delivery.
         "outage", // The marker file for a shared database outage that has been reported.
+        "failure", // The same for a stall or repeated crashes.
         "seed.log*",
         "saved-*.backup", // Emergency backups of a deleted database.
         BackupDirectory.Pattern,

@@ -42,9 +42,12 @@ internal abstract class WriteBehindActor<TState>(
         null) : ReceiveActor, IWithTimers, IWithUnboundedStash
     where TState : class, IEventSourcedState, new()
 {
+    private const long ProgressIntervalMs = 2_000;
+
     private readonly PendingEventBuffer _pendingEvents = pendingEvents ?? new PendingEventBuffer(options.MaxPendingEvents);
     private IActorRef? _writer;
     private ClockReading? _lastReading;
+    private long _nextProgressMs;
     private bool _hasReportedStatus;
     private int _failureCount;
     private int _eventsSinceSnapshot;
@@ -74,8 +77,13 @@ internal abstract class WriteBehindActor<TState>(
     protected override void PreStart()
     {
         _pendingEvents.ResetAfterRestart();
-        StartWriter();
+
+        // Recovery sends messages to sibling actors. The parent responds only after it has created all of them.
+        Context.Parent.Tell(new Identify(null), Self);
     }
+
+    /// <summary>The children share the state of this actor, so they cannot restart without it.</summary>
+    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Escalate);
 
     protected override bool AroundReceive(Receive receive, object message)
     {
@@ -85,9 +93,26 @@ internal abstract class WriteBehindActor<TState>(
             var now = Now;
             _lastReading = now;
             CorrectTimes(last.ToWallMs(now.MonotonicMs), now.WallMs, isRecovered: false);
+
+            // The supervisor's probe waits in the mailbox, so it cannot tell a backlog from a hang.
+            if (now.MonotonicMs >= _nextProgressMs)
+            {
+                _nextProgressMs = now.MonotonicMs + ProgressIntervalMs;
+                Context.Parent.Tell(new ProgressMade(persistenceId), Self);
+            }
         }
 
-        return base.AroundReceive(receive, message);
+        try
+        {
+            return base.AroundReceive(receive, message);
+        }
+        catch (Exception e) when (IsQuery(message))
+        {
+            // The state is intact, and a client that repeats its request must not be able to stop monitoring.
+            ReportingStrategy.Report(Context, Self, e);
+            Sender.Tell(new QueryRefused { Text = $"internal error ({e.GetType().Name}); see the seed log" }, Self);
+            return true;
+        }
     }
 
     /// <summary>Corrects the state if it was written by a process whose clock was ahead.</summary>
@@ -100,6 +125,9 @@ internal abstract class WriteBehindActor<TState>(
 
     /// <summary>Applies and persists a correction. Can be called before <see cref="OnRecovered"/>.</summary>
     protected abstract void OnClockCorrected(ClockCorrection correction);
+
+    /// <summary>Returns true for a request that only reads the state.</summary>
+    protected abstract bool IsQuery(object message);
 
     /// <summary>Called once after <see cref="State"/> has been recovered from the journal.</summary>
     protected abstract void OnRecovered();
@@ -128,8 +156,9 @@ internal abstract class WriteBehindActor<TState>(
             CorrectRecoveredTimes();
             OnRecovered();
             Stash.UnstashAll();
-            Context.System.EventStream.Publish(new JournalLoaded(persistenceId));
+            Context.Parent.Tell(new StateLoaded(persistenceId), Self);
         });
+        Receive<ActorIdentity>(_ => StartWriter());
         ReceiveAny(handleDuringRecovery);
     }
 

@@ -28,9 +28,12 @@ internal sealed class ReadinessEndpoint(ICanTell router)
     {
         try
         {
-            var journal = await router.Ask<JournalWritabilityChanged>(new ReadinessQuery(), Timeout, cancellationToken)
-                .ConfigureAwait(false);
-            return journal.IsWritable ? null : "The seed cannot write to its journal. See the seed log for details.";
+            return await router.Ask<object>(new ReadinessQuery(), Timeout, cancellationToken).ConfigureAwait(false) switch
+            {
+                JournalWritabilityChanged { IsWritable: true } => null,
+                SeedNotReady notReady => $"The seed is not ready because {notReady.Reason}.",
+                _ => "The seed cannot write to its journal. See the seed log for details.",
+            };
         }
         catch (AskTimeoutException)
         {

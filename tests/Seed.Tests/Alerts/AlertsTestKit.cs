@@ -143,6 +143,7 @@ internal sealed class AlertsTestKit : AkkaTestKit
             Reports = ReportProbe.Ref,
             Journal = new JournalHealth(),
             Problems = Problems,
+            IsSeedHealthy = () => true,
             GetStoredProblems = () => [],
             Actions = nobody,
             Changes = null,

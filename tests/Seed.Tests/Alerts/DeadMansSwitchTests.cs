@@ -8,21 +8,25 @@ public sealed class DeadMansSwitchTests : AkkaTestKit
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     private readonly TestProbe _alerts;
-    private readonly TestProbe _membership;
     private readonly SeedProblemRegistry _problems = TestProblems.Create();
+    private volatile bool _isSeedHealthy = true;
+    private int _healthChecks;
 
-    public DeadMansSwitchTests() => (_alerts, _membership) = (CreateTestProbe(), CreateTestProbe());
+    public DeadMansSwitchTests() => _alerts = CreateTestProbe();
 
     [Fact]
-    public async Task Sends_a_heartbeat_after_the_alerts_and_membership_actors_respond()
+    public async Task Sends_a_heartbeat_only_while_the_seed_is_healthy()
     {
         await using var server = FakeHttpServer.WithResponse("200 OK", "OK");
+        _isSeedHealthy = false;
         Start(server.Url + "/ping/secret");
+        AwaitCondition(() => Volatile.Read(ref _healthChecks) >= 2, Timeout);
+        Assert.False(_alerts.HasMessages);
+
+        _isSeedHealthy = true;
         _alerts.ExpectMsg<NotificationHealthQuery>(Timeout);
-        _alerts.Reply(new NotificationHealthResponse(null));
-        _membership.ExpectMsg<ReadinessQuery>(Timeout);
         Assert.Empty(server.Requests);
-        _membership.Reply(new JournalWritabilityChanged(false));
+        _alerts.Reply(new NotificationHealthResponse(null));
         AwaitCondition(() => server.Requests.Count == 1, Timeout);
         Assert.Equal(("GET", "/ping/secret"), (server.Requests[0].Method, server.Requests[0].Target));
     }
@@ -44,8 +48,6 @@ public sealed class DeadMansSwitchTests : AkkaTestKit
 
         _alerts.ExpectMsg<NotificationHealthQuery>(Timeout);
         _alerts.Reply(new NotificationHealthResponse(null));
-        _membership.ExpectMsg<ReadinessQuery>(Timeout);
-        _membership.Reply(new JournalWritabilityChanged(true));
         _problems.AwaitWarning(text => text.Length == 0);
         Assert.Single(server.Requests);
     }
@@ -70,7 +72,12 @@ public sealed class DeadMansSwitchTests : AkkaTestKit
     {
         var config = DeadMansSwitchConfig.Read(
             HoconReader.Read($"url = \"{url}\", every = 5s", "rules.conf"), new ChannelDependencies(TimeProvider.System, _ => null));
-        ICanTell alerts = _alerts.Ref, membership = _membership.Ref;
-        Sys.ActorOf(Props.Create(() => new DeadMansSwitch(alerts, membership, _problems))).Tell(new ConfigureDeadMansSwitch(config));
+        ICanTell alerts = _alerts.Ref;
+        var isHealthy = () =>
+        {
+            Interlocked.Increment(ref _healthChecks);
+            return _isSeedHealthy;
+        };
+        Sys.ActorOf(Props.Create(() => new DeadMansSwitch(alerts, isHealthy, _problems))).Tell(new ConfigureDeadMansSwitch(config));
     }
 }

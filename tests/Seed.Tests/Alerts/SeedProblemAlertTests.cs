@@ -23,6 +23,7 @@ public sealed class SeedProblemAlertTests
             Journal = _health,
             Changes = null,
             Problems = _problems,
+            IsSeedHealthy = () => true,
             GetStoredProblems = () => [],
             Reports = nobody,
             Actions = nobody,

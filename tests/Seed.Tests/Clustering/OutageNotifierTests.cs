@@ -70,6 +70,7 @@ public sealed class OutageNotifierTests : DataFolderTestBase
     }
 
     private OutageNotifier CreateNotifier() => new(
+        OutageKind.Database,
         TestSeed.CreateOptions(
             SettingsLoader.Load(new Dictionary<string, string>(), HoconObject.Empty), Folder, "a", _clock, new Random(1)),
         StaticConfigSource.Empty,

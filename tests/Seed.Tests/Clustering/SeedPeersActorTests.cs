@@ -58,6 +58,7 @@ public sealed class SeedPeersActorTests : DataFolderTestBase
         var dependencies = new SeedPeersDependencies(nobody, nobody, replicated, HasCaKey: true, store)
         {
             Problems = TestProblems.Create(),
+            Leadership = new SeedLeadership(new MonitoringHealth(() => Timeout)),
         };
         var address = $"127.0.0.1:{Cluster.Get(system).SelfAddress.Port}";
         var identity = new SeedIdentity("a", "", "", 2, 1);

@@ -147,7 +147,7 @@ public sealed partial class ShardedTopologyTests
         var a = await StartAsync("a", (StoreVariable, server.Address));
         var rejection = await a.RequestRouter.Ask<QueryRefused>(new FleetPull(), Timeout);
         Assert.Equal(QueryRefusal.Unavailable, rejection.Reason);
-        Assert.False((await a.RequestRouter.Ask<JournalWritabilityChanged>(new ReadinessQuery(), Timeout)).IsWritable);
+        Assert.NotEqual(new JournalWritabilityChanged(true), await a.RequestRouter.Ask<object>(new ReadinessQuery(), Timeout));
         await WaitUntilAsync("the receiver is notified", () => Task.FromResult(webhook.Kinds.Contains("firing")));
         await a.StopAsync();
     }
@@ -169,7 +169,8 @@ public sealed partial class ShardedTopologyTests
         server.Execute("ALTER TABLE journal DROP CONSTRAINT refuse");
         await a.StopAsync();
 
-        async Task<bool> IsReadyAsync() => (await a.RequestRouter.Ask<JournalWritabilityChanged>(new ReadinessQuery(), Timeout)).IsWritable;
+        async Task<bool> IsReadyAsync() =>
+            await a.RequestRouter.Ask<object>(new ReadinessQuery(), Timeout) is JournalWritabilityChanged { IsWritable: true };
     }
 
     [Fact]

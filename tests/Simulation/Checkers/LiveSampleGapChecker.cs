@@ -15,7 +15,7 @@ internal sealed class LiveSampleGapChecker : IChecker
         foreach (var entry in run.Entries.OfType<SampleObserved>())
         {
             if (lastByNode.TryGetValue(entry.Node, out var previous) && entry.At - previous.At > MaxGap
-                && run.IsHealthy(entry.Node, previous.At, entry.At))
+                && run.IsHealthy(entry.Node, previous.At, entry.At) && !run.HasActorCrash(entry.At, entry.At))
             {
                 var seconds = (entry.At - previous.At).TotalSeconds;
                 yield return $"{seconds:0.0} s sample gap on {entry.Node} without an injected fault: {previous}; {entry}";

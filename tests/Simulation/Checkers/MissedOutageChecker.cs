@@ -13,7 +13,7 @@ internal sealed class MissedOutageChecker : IChecker
             var deadline = fault.From + DetectionTime;
             var otherFaults = run with { FaultWindows = [.. run.FaultWindows.Where(f => f != fault)] };
             var state = run.Entries.OfType<StateObserved>().LastOrDefault(s => s.Node == fault.Host && s.At <= deadline);
-            if (otherFaults.IsHealthy(fault.Host, fault.From, deadline)
+            if (otherFaults.IsHealthy(fault.Host, fault.From, deadline) && !run.HasActorCrash(fault.From, deadline)
                 && state is { State: not (AvailabilityUnreachable or AvailabilityDown) })
             {
                 yield return $"{fault.Host} stopped at {fault.From.TotalSeconds:0.000} but was not reported in time: {state}";

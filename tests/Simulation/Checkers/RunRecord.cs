@@ -48,6 +48,9 @@ internal sealed record RunRecord(IReadOnlyList<TraceEntry> Entries)
     /// </summary>
     public bool IsHealthy(string host, TimeSpan from, TimeSpan to) =>
         !FaultWindows.Any(t => (t.Host == host || t.Host == Fleet.SeedHost) && t.From <= to && t.To >= from - RecoveryPeriod);
+
+    public bool HasActorCrash(TimeSpan from, TimeSpan to) =>
+        FaultWindows.Any(t => t.Host == FaultWindow.Actors && t.From <= to && t.To >= from);
 }
 
 /// <summary>The final state of one agent process.</summary>

@@ -12,6 +12,7 @@ internal static class FaultCatalog
         ProcessFaults.Kill, ProcessFaults.Pause, ProcessFaults.StepClock, ProcessFaults.JumpSeedClock, ProcessFaults.KillDuringCommit,
         DiskFaults.SlowCommits, DiskFaults.FillDisk, DiskFaults.LockDatabase, DiskFaults.FailIO,
         MemberEventFaults.Delay, MemberEventFaults.Drop, MemberEventFaults.ContradictLink,
+        ActorFaults.Crash,
     ];
 
     public static string PickAgent(this Fleet fleet) => fleet.AgentHosts[fleet.Rng.Next(fleet.AgentHosts.Count)];

@@ -70,7 +70,7 @@ internal static class ProcessFaults
         });
     }
 
-    private static void Kill(Fleet fleet, string host, TimeSpan duration, string message)
+    public static void Kill(Fleet fleet, string host, TimeSpan duration, string message)
     {
         if (fleet.GetProcess(host).IsDead)
         {

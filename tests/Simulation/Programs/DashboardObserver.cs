@@ -25,7 +25,7 @@ internal sealed class DashboardObserver : UntypedActor, IWithTimers
             RecordFrame(frame);
             Pull(frame.SeedIncarnation, frame.Version);
         }
-        else if (message is "again")
+        else if (message is "again" or QueryRefused)
         {
             Pull(0, 0);
         }

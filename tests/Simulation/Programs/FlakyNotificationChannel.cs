@@ -16,8 +16,11 @@ internal sealed class FlakyNotificationChannel(Fleet fleet, Random random) : ICh
 
     public string Destination => "on-call";
 
+    public Action? OnAttempt { get; set; }
+
     public Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken token)
     {
+        OnAttempt?.Invoke();
         var completion = new TaskCompletionSource<DeliveryResult>();
         var outcome = _lastAttemptFailed ? AttemptOutcome.Taken : (AttemptOutcome)random.Next(8);
         _lastAttemptFailed = outcome is AttemptOutcome.Refused or AttemptOutcome.Unanswered;

@@ -7,18 +7,22 @@ using ClusterMonitor.Seed.Checks.Definitions;
 using ClusterMonitor.Seed.Common;
 using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Membership;
+using ClusterMonitor.Seed.Metrics.Archive;
 using ClusterMonitor.Seed.Metrics.Query;
 using ClusterMonitor.Seed.Nodes;
+using ClusterMonitor.Seed.Outputs;
 using ClusterMonitor.Seed.Startup;
+using ClusterMonitor.Seed.Supervision;
 using Hocon;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ClusterMonitor.Simulation.Programs;
 
 /// <summary>
-/// Simulates one seed process. The production registry, aggregates, membership and projection run on simulated links, cluster and disk.
+/// Simulates one seed process. The production supervisor and its actors run on simulated links, cluster and disk.
 /// </summary>
 internal sealed class SeedProgram : ILinkEndpoint
 {
@@ -32,7 +36,8 @@ internal sealed class SeedProgram : ILinkEndpoint
     private readonly Fleet _fleet;
     private readonly Dictionary<Address, Link> _links = [];
     private readonly string _prefix;
-    private readonly IActorRef _membership;
+    private readonly IActorRef _monitoring;
+    private readonly RetainedState _retained = new();
     private readonly ClockMonitor _clock;
 
     public SeedProgram(Fleet fleet, int generation)
@@ -45,12 +50,25 @@ internal sealed class SeedProgram : ILinkEndpoint
         var random = new Random(fleet.Options.RandomSeed ^ StableHash.Compute(_prefix));
         var incarnation = (ulong)random.NextInt64(1, long.MaxValue);
         var identity = new SeedIdentity(Host, Address.ToString(), "simulated", Process.GetUtcNow().ToUnixTimeMilliseconds(), incarnation);
-        var actors = new MonitoringScope(CreateServices(incarnation, random), CreateContext(identity));
-        actors.StartCoreActors();
-        Nodes = actors.Nodes;
-        _membership = actors.Membership;
-        var projection = actors.Fleet;
-        StartActor(Props.Create(() => new DashboardObserver(fleet, generation, projection)), "onlooker");
+        var services = CreateServices(incarnation, random);
+        _monitoring = StartActor(
+            MonitoringSupervisor.CreateProps(parent => new MonitoringScope(services, CreateContext(parent, identity, random)), Health),
+            SeedPaths.Monitoring);
+        var nodes = SelectActor(SeedPaths.Nodes);
+        Nodes = StartActor(Props.Create(() => new PathAlias(nodes)), SeedPaths.Nodes);
+        var projection = SelectActor(SeedPaths.Fleet);
+        Func<bool> isOpen = () => Health.CanAnswerRequests;
+        var gate = StartActor(Props.Create(() => new RequestGate(projection, Health, isOpen)), SeedPaths.Router);
+        fleet.Time.Every(MonitoringHealth.TickInterval, () =>
+        {
+            if (Process.IsRunning)
+            {
+                CheckHealth();
+            }
+
+            return !Process.IsDead;
+        });
+        StartActor(Props.Create(() => new DashboardObserver(fleet, generation, gate)), "onlooker");
         fleet.Time.Every(TimeSpan.FromMilliseconds(500), () =>
         {
             Process.Run(() => Cluster.Tick());
@@ -66,6 +84,13 @@ internal sealed class SeedProgram : ILinkEndpoint
     public SimulatedProcess Process { get; }
     public SimulatedCluster Cluster { get; }
     public IActorRef Nodes { get; }
+    public MonitoringHealth Health { get; } = new(() => TimeSpan.FromSeconds(60));
+
+    /// <summary>Gets the supervisor and all actors below it, keyed by their path relative to the parent of the supervisor.</summary>
+    public SortedDictionary<string, IActorRef> SupervisedActors =>
+        new(GetDescendants(_monitoring).ToDictionary(actor => string.Join('/', actor.Path.Elements.Skip(2))), StringComparer.Ordinal);
+
+    public IActorRef GetActor(string name) => SupervisedActors[$"{SeedPaths.Supervisor}/{name}"];
 
     public void OnLinkStateChanged(Link link, bool isOpen, string reason)
     {
@@ -84,7 +109,31 @@ internal sealed class SeedProgram : ILinkEndpoint
             return;
         }
 
-        _membership.Tell(new LinkStateChanged(address, isOpen, reason), ActorRefs.NoSender);
+        SelectActor(SeedPaths.Membership).Tell(new LinkStateChanged(address, isOpen, reason), ActorRefs.NoSender);
+    }
+
+    private static IEnumerable<IActorRef> GetDescendants(IActorRef actor) =>
+        ((ActorRefWithCell)actor).Children.SelectMany(child => GetDescendants(child).Prepend(child));
+
+    /// <summary>Replaces the watchdog and the service manager.</summary>
+    private void CheckHealth()
+    {
+        Health.Tick(Process.GetUtcNow().ToUnixTimeMilliseconds());
+        if (!Health.IsAlive)
+        {
+            throw new InvalidOperationException($"The seed would be restarted although no actor hangs: {Health.GetProblem()}");
+        }
+
+        if (Health.HasCrashed && !Health.CanAnswerRequests && _fleet.Disk is { FailureMode: DiskFailureMode.Broken } or { CommitMs: > 1 })
+        {
+            // As at startup, the actors cannot monitor before they have read their journal.
+            _fleet.RecordFault(Host, MonitoringHealth.TickInterval);
+        }
+
+        if (((ActorRefWithCell)_monitoring).Underlying.IsTerminated)
+        {
+            Faults.ProcessFaults.Kill(_fleet, Host, TimeSpan.FromSeconds(2), "exited after repeated failures");
+        }
     }
 
     /// <summary>Uses the production registrations and replaces only the settings and the services that access files.</summary>
@@ -109,6 +158,10 @@ internal sealed class SeedProgram : ILinkEndpoint
             .AddSingleton<ILoggerFactory>(NullLoggerFactory.Instance)
             .AddSharedSettings(options)
             .AddMonitoring()
+            .RemoveAll<OutputsService>()
+            .AddSingleton(Health)
+            .AddSingleton(new RetiredNodeStore(null!))
+            .AddSingleton<INodeHistory>(new NodeHistory(ActorRefs.Nobody, new UnsupportedNodeJournal(), _ => { }))
             .AddSingleton<IConfigSource>(StaticConfigSource.Empty)
             .AddSingleton(
                 new NodeRegistrySettings(Host, incarnation) { GetRawRetention = () => TimeSpan.FromDays(3650), BlocksPerSnapshot = 7 })
@@ -126,15 +179,18 @@ internal sealed class SeedProgram : ILinkEndpoint
             .BuildServiceProvider();
     }
 
-    private MonitoringContext CreateContext(SeedIdentity identity)
+    private MonitoringContext CreateContext(IActorContext supervisor, SeedIdentity identity, Random random)
     {
         var cluster = Cluster;
         return new MonitoringContext
         {
-            Identity = identity,
+            Identity = identity with { Incarnation = (ulong)random.NextInt64(1, long.MaxValue) },
+            AgentIncarnation = identity.Incarnation,
+            Retained = _retained,
             Problems = new SeedProblemRegistry(_clock, NullLogger.Instance),
-            StartActor = StartActor,
-            SelectActor = SelectActor,
+            Supervisor = supervisor,
+            StartTopologyActors = _ => { },
+            IsLeader = () => true,
             History = null,
             PeerActivity = new LinkEvidence(_links),
             DownAgent = cluster.Down,
@@ -151,7 +207,7 @@ internal sealed class SeedProgram : ILinkEndpoint
 
     private IActorRef StartActor(Props props, string name) => _fleet.System.StartActor(Process, props, _prefix + name);
 
-    private ActorSelection SelectActor(string name) => _fleet.System.Actors.ActorSelection($"/user/{_prefix}{name}");
+    private ActorSelection SelectActor(string name) => new(_monitoring, $"{SeedPaths.Supervisor}/{name}");
 
     private sealed class LinkEvidence(Dictionary<Address, Link> links) : IPeerActivityProvider
     {

@@ -99,5 +99,15 @@ internal sealed class SimulatedTimer : ITimer
 internal sealed class WallClock
 {
     /// <summary>The difference from the true simulated time.</summary>
-    public TimeSpan Offset { get; set; }
+    public TimeSpan Offset
+    {
+        get;
+        set
+        {
+            field = value;
+            HasChanged = true;
+        }
+    }
+
+    public bool HasChanged { get; private set; }
 }

@@ -18,7 +18,8 @@ internal sealed class TurnDispatcher : MessageDispatcher
 {
     private readonly SimulatedSystem _system;
 
-    private readonly Dictionary<object, SimulatedProcess?> _processesByMailbox = [];
+    private readonly Dictionary<object, (SimulatedProcess? Process, string? Path)> _actorsByMailbox = [];
+    private readonly List<(SimulatedProcess? Process, string? Path, IRunnable Run)> _readyTurns = [];
 
     public TurnDispatcher(MessageDispatcherConfigurator configurator, SimulatedSystem system)
         : base(configurator)
@@ -29,19 +30,38 @@ internal sealed class TurnDispatcher : MessageDispatcher
 
     public override void Attach(ActorCell cell)
     {
-        _processesByMailbox[cell.Mailbox!] = _system.GetProcess(cell.Self.Path);
+        _actorsByMailbox[cell.Mailbox!] = (_system.GetProcess(cell.Self.Path), cell.Self.Path.ToStringWithoutAddress());
         base.Attach(cell);
     }
 
     public override void Detach(ActorCell cell)
     {
-        _processesByMailbox.Remove(cell.Mailbox!);
+        _actorsByMailbox.Remove(cell.Mailbox!);
         base.Detach(cell);
     }
 
-    protected override void ExecuteTask(IRunnable run) => _system.ScheduleTurn(_processesByMailbox.GetValueOrDefault(run), run.Run);
+    protected override void ExecuteTask(IRunnable run)
+    {
+        var (process, path) = _actorsByMailbox.GetValueOrDefault(run);
+        _readyTurns.Add((process, path, run));
+        if (_readyTurns.Count == 1)
+        {
+            _system.Time.After(TimeSpan.Zero, ScheduleReadyTurns);
+        }
+    }
 
     protected override void Shutdown()
     {
+    }
+
+    /// <summary>Akka visits the children of an actor in hash order, which differs between processes.</summary>
+    private void ScheduleReadyTurns()
+    {
+        foreach (var turn in _readyTurns.OrderBy(turn => turn.Path, StringComparer.Ordinal))
+        {
+            _system.ScheduleTurn(turn.Process, turn.Run.Run);
+        }
+
+        _readyTurns.Clear();
     }
 }

@@ -150,4 +150,7 @@ internal readonly record struct FaultWindow(string Host, TimeSpan From, TimeSpan
 {
     /// <summary>The host name used for faults of the seed's disk.</summary>
     public const string Disk = "disk";
+
+    /// <summary>The host name used for actor crashes, which may delay detection but excuse no false state or wrong notification.</summary>
+    public const string Actors = "actors";
 }

@@ -80,7 +80,7 @@ internal sealed class Link
         });
     }
 
-    /// <summary>Notifies the watcher when the remote actor's process has been unreachable for longer than the watch timeout.</summary>
+    /// <summary>Notifies the watcher when the remote actor has stopped, or has been unreachable for the watch timeout.</summary>
     public void Watch(IActorRef watcher, SimulatedRemoteActorRef watched)
     {
         if (!_watched.Add((watcher, watched)))
@@ -96,7 +96,8 @@ internal sealed class Link
                 lastReachable = _fleet.Time.Elapsed;
             }
 
-            if (_fleet.Time.Elapsed - lastReachable > WatchTimeout && _watched.Remove((watcher, watched)))
+            var isGone = (IsReachable && watched.HasStopped) || _fleet.Time.Elapsed - lastReachable > WatchTimeout;
+            if (isGone && _watched.Remove((watcher, watched)))
             {
                 ((IInternalActorRef)watcher).SendSystemMessage(new DeathWatchNotification(watched, false, true));
             }
@@ -225,6 +226,8 @@ internal sealed class SimulatedRemoteActorRef(Link link, ILinkEndpoint localEndp
     : MinimalActorRef
 {
     public override ActorPath Path { get; } = (new RootActorPath(remoteEndpoint.Address) / actor.Path.Elements).WithUid(actor.Path.Uid);
+
+    public bool HasStopped => actor is ActorRefWithCell { Underlying.IsTerminated: true };
 
     public override IActorRefProvider Provider =>
         throw new NotSupportedException("This actor reference does not belong to an actor system.");
