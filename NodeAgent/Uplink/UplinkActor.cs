@@ -23,7 +23,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
     private readonly TimeProvider _time;
     private readonly Random _random;
     private readonly Action<UplinkReport> _onReport;
-    private readonly UplinkLog _log = new(Logging.GetLogger(Context.System.EventStream, "uplink"));
+    private readonly UplinkLog _log = new(Logging.GetLogger(Context.System.EventStream, "uplink", Context.System.Settings.LogFormatter));
     private readonly SchemaAnnouncer _schemaAnnouncer;
     private readonly List<(IActorRef Requester, long Until)> _pendingFlushes = [];
     private AgentProfile? _lastSentProfile;
