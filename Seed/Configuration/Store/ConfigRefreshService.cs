@@ -8,7 +8,6 @@ namespace ClusterMonitor.Seed.Configuration.Store;
 /// Polls the store for changes made by commands and other seeds, and saves pending entries. The last snapshot stays in use while polling
 /// fails.
 /// </summary>
-/// <param name="warn">Shows a warning in dashboards.</param>
 internal sealed class ConfigRefreshService(
     ConfigStore store,
     DataFolder folder,
