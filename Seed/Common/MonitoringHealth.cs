@@ -54,6 +54,9 @@ internal sealed class MonitoringHealth(Func<TimeSpan> getHangTimeout)
     /// <summary>Gets a value indicating whether the actors exist on this seed.</summary>
     public bool IsRunning { get; private set; }
 
+    /// <summary>Gets a value indicating whether the seed has given up because of a stall, so its actors may never stop.</summary>
+    public bool IsHung { get; private set; }
+
     public bool HasCrashed => _lastCrash is not null;
 
     public bool CanAnswerRequests =>
@@ -162,8 +165,11 @@ internal sealed class MonitoringHealth(Func<TimeSpan> getHangTimeout)
     public void RecordRestartsExhausted()
     {
         var cause = _lastCrash?.GetBaseException().GetType().Name ?? "the supervisor has stopped";
-        _failed.TrySetResult($"monitoring keeps failing with an internal error ({cause})");
+        Fail($"monitoring keeps failing with an internal error ({cause})");
     }
+
+    /// <summary>Makes the seed notify its receivers and exit.</summary>
+    public void Fail(string reason) => _failed.TrySetResult(reason);
 
     /// <summary>Advances the time by <see cref="TickInterval"/>.</summary>
     public void Tick(long wallMs)
@@ -188,7 +194,8 @@ internal sealed class MonitoringHealth(Func<TimeSpan> getHangTimeout)
 
             if (Outage.IsOngoing && _lastProgress.Any(p => _now - p.Value >= GetTimeout(p.Key)))
             {
-                _failed.TrySetResult(GetProblem()!);
+                IsHung = true;
+                Fail(GetProblem()!);
             }
         }
     }

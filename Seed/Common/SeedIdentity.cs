@@ -8,6 +8,9 @@ internal sealed record SeedIdentity(string Name, string Address, string Version,
 
     public Func<bool> IsMeshEnabled { get; init; } = () => true;
 
+    /// <summary>Returns true while the monitoring actors are stalled or slow to load, so that their results are out of date.</summary>
+    public Func<bool> IsMonitoringInterrupted { get; init; } = () => false;
+
     public SeedInfo ToInfo(int dashboardCount) => new()
     {
         SupportsConfig = true,

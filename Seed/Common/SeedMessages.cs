@@ -39,12 +39,6 @@ internal sealed record NodeSampleReceived(string NodeId, ulong Incarnation, Metr
     public long DroppedSamples { get; init; }
 }
 
-/// <summary>
-/// Requests that an agent's admission be resent. Sent when the membership actor receives samples from an agent but has lost the agent's
-/// hello message, for example after an actor restart.
-/// </summary>
-internal sealed record ResendAdmission(string NodeId, ulong Incarnation);
-
 /// <summary>Lists known nodes so that an aggregate is started for each one. Sent after recovery and when a node is added.</summary>
 internal sealed record EnsureNodesStarted(IReadOnlyList<NodeHello> Nodes);
 

@@ -174,6 +174,7 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
     /// <summary>Adds the status to a copy of the frame, which other viewers may share, unless the viewer already has it.</summary>
     private FleetFrame WithStatus(FleetFrame frame, FleetPull pull)
     {
+        _status.IsMonitoringInterrupted = _seed.IsMonitoringInterrupted();
         var status = pull.IncludeStatus ? _status.Get(pull.Scope, NowMs) : null;
         if (status is null || (!frame.Full && status.Version == pull.StatusVersion))
         {

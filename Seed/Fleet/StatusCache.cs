@@ -13,16 +13,18 @@ internal sealed class StatusCache(FleetTable table, string seedVersion, int maxU
     private StatusSummary? _unscoped;
     private StatusInput? _input;
     private long _inputTimeMs;
-    private (long Nodes, CheckStates? Checks, OpenAlerts? Alerts) _sources;
+    private (long Nodes, CheckStates? Checks, OpenAlerts? Alerts, bool IsInterrupted) _sources;
 
     public CheckStates? Checks { get; set; }
 
     public OpenAlerts? Alerts { get; set; }
 
+    public bool IsMonitoringInterrupted { get; set; }
+
     /// <param name="scope">The caller's scope, or null for the whole fleet.</param>
     public StatusSummary Get(ResolvedScope? scope, long nowMs)
     {
-        var sources = (table.StatusVersion, Checks, Alerts);
+        var sources = (table.StatusVersion, Checks, Alerts, IsMonitoringInterrupted);
         var isTooRecent = FleetViewportFilter.IsLarge(table) && Math.Abs(nowMs - _inputTimeMs) < MinAgeMs;
         if (_input is null || (sources != _sources && !isTooRecent))
         {
@@ -46,6 +48,13 @@ internal sealed class StatusCache(FleetTable table, string seedVersion, int maxU
     private StatusSummary Calculate(StatusInput input)
     {
         var status = StatusCalculator.Calculate(input, maxUrgencyBytes);
+        if (_sources.IsInterrupted)
+        {
+            status.Text = "monitoring is not running";
+            status.Detail = "states and alerts may be out of date";
+            status.Severity = Severity.Critical;
+        }
+
         status.Version = BitConverter.ToUInt64(SHA256.HashData(status.ToByteArray())) | 1;
         return status;
     }

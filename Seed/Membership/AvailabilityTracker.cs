@@ -112,9 +112,6 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
         return effects;
     }
 
-    /// <summary>Returns true if the given incarnation is the node's currently registered agent process.</summary>
-    public bool IsRegistered(string nodeId, ulong incarnation) => state.Find(nodeId)?.Observations.Incarnation == incarnation;
-
     public MembershipEffects HandleSample(NodeSampleReceived sample, ClockReading now)
     {
         var effects = BeginUpdate(now);

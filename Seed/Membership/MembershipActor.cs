@@ -162,12 +162,6 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
     {
         Receive<NodeSampleReceived>(sample =>
         {
-            if (!_tracker.IsRegistered(sample.NodeId, sample.Incarnation))
-            {
-                // This actor restarted before the handshake was persisted, and the agent does not repeat the handshake on its own.
-                _dependencies.Nodes.Tell(new ResendAdmission(sample.NodeId, sample.Incarnation), Self);
-            }
-
             ApplyEffects(_tracker.HandleSample(sample, Now));
             PublishClockSkew(sample);
         });

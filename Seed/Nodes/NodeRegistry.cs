@@ -135,14 +135,6 @@ internal sealed class NodeRegistry : ReceiveActor, IWithTimers
                 SendCheckAssignments(id, node, isNewConnection: false);
             }
         });
-        Receive<ResendAdmission>(request =>
-        {
-            if (_nodes.TryGetValue(request.NodeId, out var node) && node.Admission is { } admission
-                && admission.Hello.Incarnation == request.Incarnation)
-            {
-                _dependencies.Membership.Tell(new AdmitAgent(admission.Hello, admission.Agent), Self);
-            }
-        });
         Receive<AgentHandshakeCompleted>(completed => _handshakes.Complete(completed.Agent));
         Receive<AgentRejected>(refused =>
         {

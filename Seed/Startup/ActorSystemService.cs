@@ -104,7 +104,7 @@ internal sealed class ActorSystemService(
             var address = new HostPort(self.Host ?? options.ListenAddress.Host, self.Port ?? options.ListenAddress.Port);
             _startupResult = (address, await topology.StartAsync(system, address).ConfigureAwait(false));
         }
-        catch (Exception) when (!services.GetRequiredService<MonitoringHealth>().Failed.IsCompleted)
+        catch (Exception) when (!services.GetRequiredService<MonitoringHealth>().IsHung)
         {
             await system.Terminate().ConfigureAwait(false);
             throw;

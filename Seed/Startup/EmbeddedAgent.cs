@@ -117,14 +117,5 @@ internal sealed class EmbeddedAgent : IHostedLifecycleService, IAsyncDisposable
         }
     }
 
-    private void StopSeed(string error)
-    {
-        _logger.LogError("Stopping the seed: {Reason}", error);
-        _ = CoordinatedShutdown.Get(_services.GetRequiredService<ActorSystem>()).Run(new AgentFailedShutdownReason());
-    }
-
-    private sealed class AgentFailedShutdownReason : CoordinatedShutdown.Reason
-    {
-        public override int ExitCode => ExitCodes.Failure;
-    }
+    private void StopSeed(string error) => _services.GetRequiredService<MonitoringHealth>().Fail(error);
 }

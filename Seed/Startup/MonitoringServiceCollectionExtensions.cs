@@ -47,7 +47,12 @@ internal static class MonitoringServiceCollectionExtensions
             var publishers = new BroadcastTarget(
                 context.SelectActor(SeedPaths.Membership),
                 new BroadcastTarget(context.SelectActor(SeedPaths.Alerts), context.SelectActor(SeedPaths.Checks)));
-            var identity = context.Identity with { IsMeshEnabled = provider.WatchSetting(s => s.IsMeshEnabled) };
+            var health = provider.GetRequiredService<MonitoringHealth>();
+            var identity = context.Identity with
+            {
+                IsMeshEnabled = provider.WatchSetting(s => s.IsMeshEnabled),
+                IsMonitoringInterrupted = () => health.Outage.IsOngoing,
+            };
             var clock = options.Time;
             var history = context.History;
             var getMembers = context.GetClusterMembers;

@@ -140,5 +140,5 @@ internal sealed class SeedHost : IAsyncDisposable
 
     // Disposing the actor system waits for all actors, so the resources of a stalled seed are left to the exit of the process.
     private static ValueTask DisposeHostAsync(IHost host, MonitoringHealth health) =>
-        health.Failed.IsCompleted && health.Outage.IsOngoing ? ValueTask.CompletedTask : ((IAsyncDisposable)host).DisposeAsync();
+        health.IsHung ? ValueTask.CompletedTask : ((IAsyncDisposable)host).DisposeAsync();
 }

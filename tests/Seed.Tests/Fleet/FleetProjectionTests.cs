@@ -162,6 +162,21 @@ public sealed class FleetProjectionTests : AkkaTestKit
     }
 
     [Fact]
+    public void The_status_is_critical_while_monitoring_is_interrupted()
+    {
+        var cache = new StatusCache(new FleetTable(), "1", int.MaxValue);
+        var normal = cache.Get(scope: null, nowMs: 0);
+
+        cache.IsMonitoringInterrupted = true;
+        var interrupted = cache.Get(scope: null, nowMs: 0);
+        cache.IsMonitoringInterrupted = false;
+
+        Assert.Equal(("monitoring is not running", Severity.Critical), (interrupted.Text, interrupted.Severity));
+        Assert.NotEqual(normal.Version, interrupted.Version);
+        Assert.Equal(normal, cache.Get(scope: null, nowMs: 0));
+    }
+
+    [Fact]
     public void Includes_a_warning_in_frames_until_it_is_cleared()
     {
         _problems.Set(SeedProblemKind.Notice, "disk", "the disk is full");

@@ -63,12 +63,16 @@ public sealed class MembershipActorTests : IDisposable
     }
 
     [Fact]
-    public void Requests_admission_again_for_samples_from_an_unknown_incarnation()
+    public void An_exception_in_a_query_fails_only_that_query()
     {
         var harness = Start();
         harness.Admit(MembershipHarness.CreateHello());
-        harness.SendSample(incarnation: 2);
-        Assert.Equal(new ResendAdmission("id-b", 2), harness.Nodes.FishForMessage<ResendAdmission>(_ => true, TimeSpan.FromSeconds(10)));
+
+        harness.Membership.Tell(new AvailabilityQuery(null!), harness.TestActor);
+
+        Assert.StartsWith("internal error", harness.ExpectMsg<QueryRefused>().Text, StringComparison.Ordinal);
+        harness.SendSample();
+        harness.WaitForState(AvailabilityUp);
     }
 
     [Fact]

@@ -51,6 +51,7 @@ public sealed class MonitoringSupervisorTests : DataFolderTestBase
 
             Assert.Equal(1, error.ExitCode);
             Assert.StartsWith("monitoring keeps failing", error.Message, StringComparison.Ordinal);
+            Assert.True(SpinWait.SpinUntil(() => webhook.Kinds.Count > 0, Timeout));
             Assert.Equal(["firing"], webhook.Kinds);
         }
     }
