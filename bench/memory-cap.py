@@ -16,11 +16,12 @@ import subprocess
 import sys
 import threading
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 
 from boards import BENCHMARKS, open_board, option, save_board, start_fleet
-from cluster import BUILT, Cluster, free_port, private_mib, program, publish, until
+from cluster import BUILT, Cluster, private_mib, program, publish, until
+from memory_limit import control_group, start_limited_seed
 from rival_queries import Server
 from screen import Screen
 
@@ -33,32 +34,6 @@ QUERIES: dict[str, Callable[[Server, int, int], bytes]] = {
     "samples": lambda seed, end, size: seed.query(f"quantile_over_time(0.5, system_cpu_utilization_ratio[{size}s])", end, end, 1),
     "points": lambda seed, end, size: seed.query("node_load1", end - size, end, 1),
 }
-
-
-@contextlib.contextmanager
-def control_group(limit_mib: int) -> Iterator[str]:
-    """Create a control group, in version 1 or 2, and return its directory."""
-    limit = limit_mib << 20
-    with open("/proc/self/cgroup") as file:
-        parents = [line.strip().split(":")[2] for line in file if ":memory:" in line]
-    group = f"/sys/fs/cgroup{'/memory' + parents[0] if parents else ''}/clustermonitor-bench-{os.getpid()}"
-    values = {"memory.limit_in_bytes": limit, "memory.swappiness": 0} if parents else {"memory.max": limit, "memory.swap.max": 0}
-    os.mkdir(group)
-    try:
-        for name, value in values.items():
-            with open(os.path.join(group, name), "w") as file:
-                file.write(str(value))
-        yield group
-    finally:
-        os.rmdir(group)
-
-
-def evict_from_page_cache(pattern: str) -> None:
-    """Drop cached files, because the kernel charges a page to the group that first reads it."""
-    for path in filter(os.path.isfile, glob.glob(pattern)):
-        with open(path, "rb") as file:
-            os.fsync(file.fileno())
-            os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
 
 
 def find_largest(run: Callable[[int], bytes]) -> int:
@@ -74,21 +49,6 @@ def find_largest(run: Callable[[int], bytes]) -> int:
                 raise
             refused = size - (size == refused)
     return accepted
-
-
-def start_limited_seed(cluster: Cluster, group: str) -> Server:
-    """Start the seed in the control group, with none of its files cached."""
-    port = free_port()
-    os.environ["MONITOR_SEED_WEB_PORT"] = str(port)
-    command = [program("Seed"), "web", "token", "benchmark", "--data", cluster.data]
-    token = subprocess.run(command, check=True, capture_output=True, text=True).stdout.strip()
-    evict_from_page_cache(os.path.join(os.path.dirname(program("Seed")), "*"))
-    evict_from_page_cache(os.path.join(cluster.data, "seed", "*"))
-    cluster.prefix = ["sh", "-c", f'echo $$ >{group}/cgroup.procs && exec "$@"', "sh"]
-    seed = Server("ClusterMonitor", cluster.start_seed().pid, port, "/prometheus", {"Authorization": f"Bearer {token}"})
-    cluster.prefix = []
-    seed.wait("/prometheus/api/v1/labels")
-    return seed
 
 
 def count_compacted(cluster: Cluster) -> int:

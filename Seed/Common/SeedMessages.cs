@@ -20,6 +20,7 @@ internal sealed record AgentRejected(HelloRefused Refusal, IActorRef Agent);
 /// <summary>Published to the fleet, membership and alerts actors when a live sample arrives. The sender is the agent.</summary>
 /// <param name="Sample">The sample. The instance is shared and must not be modified.</param>
 internal sealed record NodeSampleReceived(string NodeId, ulong Incarnation, MetricSchema Schema, Sample Sample, NodeVitals SummaryMetrics)
+    : ISheddable
 {
     /// <summary>The arrival time according to the seed's clock, in Unix milliseconds.</summary>
     public long ReceivedAtMs { get; init; }
@@ -37,6 +38,20 @@ internal sealed record NodeSampleReceived(string NodeId, ulong Incarnation, Metr
 
     /// <summary>The number of live samples dropped by rate limiting since the aggregate started.</summary>
     public long DroppedSamples { get; init; }
+
+    /// <summary>The number of the sample among those of its aggregate, or 0 if unknown.</summary>
+    public long Sequence { get; init; }
+
+    public long EstimatedBytes => SampleSize.Estimate(Sample.Values.Length);
+
+    /// <summary>Just above the burst that the rate limit allows, because queued samples delay member events and health probes.</summary>
+    public int MaxQueued => 12;
+
+    object ISheddable.Source => NodeId;
+
+    /// <summary>Returns whether the seed has dropped samples since the previous one that the caller received.</summary>
+    public bool FollowsGap(NodeSampleReceived previous) =>
+        Sequence > previous.Sequence + 1 && Sample.TimeMs > previous.Sample.TimeMs + TimeSpan.MillisecondsPerSecond;
 }
 
 /// <summary>Lists known nodes so that an aggregate is started for each one. Sent after recovery and when a node is added.</summary>

@@ -68,8 +68,9 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
             {
                 Sender.Tell(CreateUnavailableError());
             }
-            else
+            else if (message is not NodeSampleReceived)
             {
+                // The stash has no limit, and new samples arrive every second.
                 Stash.Stash();
             }
         });

@@ -7,18 +7,29 @@ internal readonly record struct LiveSampleEntry(ulong Incarnation, MetricSchema 
 /// Holds the live samples that are not yet covered by a stored block. They form the most recent part of the history and are sealed into
 /// blocks when the agent disconnects.
 /// </summary>
-internal sealed class LiveSampleTail
+/// <param name="budget">The limit for the tails of all nodes, or null if the caller limits the number of samples.</param>
+internal sealed class LiveSampleTail(MemoryBudget? budget)
 {
     /// <summary>
     /// The maximum number of buffered samples, which covers 10 minutes. Older samples are still available in the agent's outbox.
     /// </summary>
     public const int MaxEntries = 600;
 
+    /// <summary>The samples that are kept even if the budget is exceeded. They cover a block reference and an instant query.</summary>
+    public const int MinEntries = 20;
+
+    /// <summary>A schema shares its descriptors with its predecessor, but has its own array and index.</summary>
+    private const long SchemaBytesPerColumn = 48;
+
     private readonly List<LiveSampleEntry> _entries = [];
     private (ulong Incarnation, long FirstMs, long LastMs) _storedRange;
+    private long _bytes;
 
     /// <summary>The buffered samples, oldest first.</summary>
     public IReadOnlyList<LiveSampleEntry> Entries => _entries;
+
+    /// <summary>The samples that have left the tail and have not arrived in a block yet, or null if there are none.</summary>
+    public HistoryGap? Gap { get; private set; }
 
     /// <summary>Adds a sample unless it is a duplicate or is already stored in a block.</summary>
     public void Add(LiveSampleEntry entry)
@@ -37,12 +48,15 @@ internal sealed class LiveSampleTail
             }
         }
 
-        if (_entries.Count == MaxEntries)
-        {
-            _entries.RemoveAt(0);
-        }
-
         _entries.Add(entry);
+        UpdateBudget();
+        while (_entries.Count > MaxEntries || (_entries.Count > MinEntries && budget is { IsExceeded: true }))
+        {
+            var droppedMs = _entries[0].Sample.TimeMs;
+            Gap = new HistoryGap(droppedMs, droppedMs).Union(Gap);
+            _entries.RemoveAt(0);
+            UpdateBudget();
+        }
     }
 
     /// <summary>Removes the samples in a time range that has been stored as a block.</summary>
@@ -50,9 +64,29 @@ internal sealed class LiveSampleTail
     {
         _storedRange = (incarnation, firstMs, lastMs);
         _entries.RemoveAll(e => e.Incarnation == incarnation && e.Sample.TimeMs >= firstMs && e.Sample.TimeMs <= lastMs);
+        UpdateBudget();
     }
 
-    public void RemoveIncarnation(ulong incarnation) => _entries.RemoveAll(e => e.Incarnation == incarnation);
+    /// <summary>Shortens the gap after all of the node's blocks up to a time have been stored.</summary>
+    public void MarkDelivered(long lastMs)
+    {
+        if (Gap is { } gap && lastMs >= gap.FirstMs)
+        {
+            Gap = lastMs >= gap.LastMs ? null : gap with { FirstMs = lastMs + 1 };
+        }
+    }
+
+    public void RemoveIncarnation(ulong incarnation)
+    {
+        _entries.RemoveAll(e => e.Incarnation == incarnation);
+        UpdateBudget();
+    }
+
+    public void Clear()
+    {
+        _entries.Clear();
+        UpdateBudget();
+    }
 
     /// <summary>
     /// Encodes the remaining samples of an incarnation as blocks. A schema change or a backward clock step starts a new block.
@@ -87,5 +121,22 @@ internal sealed class LiveSampleTail
         }
 
         return runs;
+    }
+
+    private void UpdateBudget()
+    {
+        var bytes = 0L;
+        for (var i = 0; i < _entries.Count; i++)
+        {
+            var schema = _entries[i].Schema;
+            bytes += SampleSize.Estimate(schema.Count);
+            if (i > 0 && schema.Hash != _entries[i - 1].Schema.Hash)
+            {
+                bytes += SchemaBytesPerColumn * schema.Count;
+            }
+        }
+
+        budget?.Add(bytes - _bytes);
+        _bytes = bytes;
     }
 }

@@ -23,7 +23,7 @@ internal sealed class AgentProtocolHandler(
     private const long ResyncIntervalMs = 500;
 
     private readonly DeltaDecoder _decoder = new();
-    private readonly LiveSampleBuffer _sampleBuffer = new();
+    private readonly LiveSampleBuffer _sampleBuffer = new(settings.TailBudget);
     private readonly ILoggingAdapter _log = context.GetLogger();
     private AgentAdmitted? _admission;
     private bool _isAgentDisconnected;
@@ -32,6 +32,7 @@ internal sealed class AgentProtocolHandler(
     private (DecodedSample Sample, IActorRef From)? _delayedSample;
     private long? _lastHelloRequestMs;
     private long? _lastResyncMs;
+    private long _sampleSequence;
 
     public LiveSampleBuffer SampleBuffer => _sampleBuffer;
 
@@ -145,6 +146,8 @@ internal sealed class AgentProtocolHandler(
         UpdateWindow();
         if (sample is null)
         {
+            // The base of the delta was dropped. Skipping a number tells the rules that samples are missing.
+            _sampleSequence++;
             RequestResync();
             return;
         }
@@ -240,6 +243,13 @@ internal sealed class AgentProtocolHandler(
         {
             case BlockStored stored:
                 _sampleBuffer.Tail.MarkStored(stored.Offered.Incarnation, stored.Offered.FirstMs, stored.Offered.LastMs);
+
+                // A sealed tail overtakes the blocks in the agent's outbox. A device has no outbox.
+                if (!stored.SealedBySeed || DeviceNode.IsDeviceId(nodeId))
+                {
+                    _sampleBuffer.Tail.MarkDelivered(stored.Offered.LastMs);
+                }
+
                 if (!stored.SealedBySeed)
                 {
                     SendAck(stored.Offered.Incarnation);
@@ -315,6 +325,7 @@ internal sealed class AgentProtocolHandler(
             RoundTripMs = GetRoundTripMs(sample, now),
             FailedCollectors = sample.FailedCollectors,
             DroppedSamples = DroppedCount,
+            Sequence = ++_sampleSequence,
         };
         foreach (var subscriber in dependencies.SampleSubscribers)
         {

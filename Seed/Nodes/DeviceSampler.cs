@@ -15,7 +15,7 @@ internal sealed class DeviceSampler(
     private const int SamplesPerBlock = 10;
 
     /// <summary>Separate from the node's live tail, which keeps each sample until its block has been committed.</summary>
-    private readonly LiveSampleTail _unsealed = new();
+    private readonly LiveSampleTail _unsealed = new(budget: null);
 
     private ByteString? _compressedSchema;
     private MetricSchema? _schema;

@@ -58,6 +58,13 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
     /// <inheritdoc/>
     protected override void PreStart() => _store.Open();
 
+    /// <summary>Returns the node's share of the memory budgets.</summary>
+    protected override void PostStop()
+    {
+        _protocolHandler.SampleBuffer.Tail.Clear();
+        _store.PendingTail.Clear();
+    }
+
     private void HandleLiveSample(LiveSample sample)
     {
         _protocolHandler.HandleLiveSample(sample);
@@ -231,6 +238,23 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
             OldestTimestampMs = Math.Min(index.FirstTimestampMs, tail.Count == 0 ? long.MaxValue : tail.Min(e => e.Sample.TimeMs)),
             NewestTimestampMs = Math.Max(index.LastTimestampMs, tail.Count == 0 ? long.MinValue : tail.Max(e => e.Sample.TimeMs)),
             NowMs = NowMs,
+            Gap = FindHistoryGap(),
         };
+    }
+
+    private HistoryGap? FindHistoryGap()
+    {
+        var gap = _protocolHandler.SampleBuffer.Tail.Gap;
+
+        // Sealing removes an agent's samples from the tail, which matters only if the journal does not commit them promptly.
+        if (!_store.IsOpen && _deviceSampler is null)
+        {
+            foreach (var block in _store.PendingTail.Blocks)
+            {
+                gap = new HistoryGap(block.Offered.FirstMs, block.Offered.LastMs).Union(gap);
+            }
+        }
+
+        return gap;
     }
 }

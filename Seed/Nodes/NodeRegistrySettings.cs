@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Metrics;
 using ClusterMonitor.Seed.Metrics.Archive;
 using ClusterMonitor.Seed.Metrics.Query;
 
@@ -30,6 +31,12 @@ internal sealed record NodeRegistrySettings(string SeedName, ulong SeedIncarnati
 
     /// <summary>Returns the memory limit for the schemas of one node's unarchived blocks.</summary>
     public Func<long> GetMaxSchemaBytes { get; init; } = () => SeedMemory.HeapBytes / 4;
+
+    /// <summary>The limit for the live tails of all nodes, which grow while the database is unavailable.</summary>
+    public MemoryBudget TailBudget { get; init; } = new(() => SeedMemory.HeapBytes / 8);
+
+    /// <summary>The limit for the uncommitted blocks of all devices and disconnected agents.</summary>
+    public MemoryBudget PendingBlockBudget { get; init; } = new(() => SeedMemory.HeapBytes / 16);
 
     /// <summary>
     /// Returns the same instance until the scrape targets change. Returns null until they are loaded, so that agents keep their targets.

@@ -17,12 +17,10 @@ internal sealed class NodeStore(
     IActorContext context,
     IWithTimers timers)
 {
-    private const int MaxPendingTailBlocks = 64;
     private const string FullReason = "too many series have changed since the last compaction; raise the seed's memory limit";
 
     private readonly ExponentialBackoff _backoff = new(settings.MinRetryDelay, settings.MaxRetryDelay);
     private readonly SnapshotPolicy _snapshotPolicy = new(settings.BlocksPerSnapshot);
-    private readonly List<BlockStored> _pendingTailBlocks = [];
     private readonly ILoggingAdapter _log = context.GetLogger();
     private NodeState _nodeState = new(settings.MaxUnacknowledgedBlocks, pool);
     private IActorRef? _journal;
@@ -53,6 +51,8 @@ internal sealed class NodeStore(
     public SchemaRegistry Schemas => _nodeState.Schemas;
 
     public SequenceWatermarks Watermarks => _nodeState.Watermarks;
+
+    public PendingTailBlocks PendingTail { get; } = new(settings.PendingBlockBudget);
 
     public JournalBlockIndex Index => _nodeState.Index;
 
@@ -102,8 +102,8 @@ internal sealed class NodeStore(
             AddSchema(previousState.Schemas.Find(hash)!);
         }
 
-        _pendingTailBlocks.RemoveAll(t => recovered.ReplayedBlocks.Contains(BlockTimeRange.FromBlock(t.Offered)));
-        foreach (var block in _pendingTailBlocks)
+        PendingTail.RemoveAll(t => recovered.ReplayedBlocks.Contains(BlockTimeRange.FromBlock(t.Offered)));
+        foreach (var block in PendingTail.Blocks)
         {
             Schemas.Pin(block.Offered.SchemaHash, LastSequenceNr + 1);
             Write(block);
@@ -265,18 +265,22 @@ internal sealed class NodeStore(
             return;
         }
 
+        var hadOverflowed = PendingTail.HasOverflowed;
         foreach (var block in blocks)
         {
             Schemas.Pin(block.SchemaHash, LastSequenceNr + 1);
             var tail = new BlockStored { Offered = block, ReceivedMs = NowMs, SealedBySeed = true };
-            _pendingTailBlocks.Add(tail);
+            PendingTail.Add(tail);
             if (IsOpen)
             {
                 Write(tail);
             }
         }
 
-        _pendingTailBlocks.RemoveRange(0, Math.Max(0, _pendingTailBlocks.Count - MaxPendingTailBlocks));
+        if (PendingTail.HasOverflowed && !hadOverflowed)
+        {
+            _log.Warning("Dropping the oldest unwritten samples of node {Node} because the write buffer is full", Name);
+        }
     }
 
     public void OnEventWritten(EventWritten written)
@@ -288,7 +292,7 @@ internal sealed class NodeStore(
             case BlockStored stored:
                 _nodeState.Apply(stored, written.SequenceNr);
                 _snapshotPolicy.OnBlockStored(stored.Offered.FirstMs);
-                _pendingTailBlocks.Remove(stored);
+                PendingTail.Remove(stored);
                 settings.LateSamples.OnBlockStored(stored.Offered.FirstMs, NowMs);
                 OnWriteSucceeded();
                 break;

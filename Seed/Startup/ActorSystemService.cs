@@ -3,6 +3,7 @@ using ClusterMonitor.Seed.Certificates;
 using ClusterMonitor.Seed.Configuration.Mirroring;
 using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Membership;
+using ClusterMonitor.Seed.Nodes;
 using ClusterMonitor.Seed.Storage;
 using ClusterMonitor.Seed.Storage.Backup;
 using ClusterMonitor.Seed.Supervision;
@@ -100,6 +101,7 @@ internal sealed class ActorSystemService(
             var watchdog = services.GetRequiredService<MonitoringWatchdog>();
             watchdog.Start();
             system.RegisterOnTermination(watchdog.Dispose);
+            SheddingReporter.Start(system, services.GetRequiredService<SeedProblemRegistry>());
             var self = Cluster.Get(system).SelfAddress;
             var address = new HostPort(self.Host ?? options.ListenAddress.Host, self.Port ?? options.ListenAddress.Port);
             _startupResult = (address, await topology.StartAsync(system, address).ConfigureAwait(false));

@@ -7,6 +7,7 @@ using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Expiry;
 using ClusterMonitor.Seed.Metrics.Archive;
 using ClusterMonitor.Seed.Metrics.Query;
+using ClusterMonitor.Seed.Nodes;
 using ClusterMonitor.Seed.Storage;
 using ClusterMonitor.Seed.Storage.Backup;
 using ClusterMonitor.Seed.Supervision;
@@ -127,7 +128,7 @@ internal static class HostServiceCollectionExtensions
 
     public static IServiceCollection AddActorSystem(this IServiceCollection services) => services
         .AddSingleton(provider => ActorSystemFactory.Start(
-            provider.GetRequiredService<ISeedTopology>().CreateAkkaConfig()
+            provider.GetRequiredService<ISeedTopology>().CreateAkkaConfig().WithFallback(SheddingMailbox.DefaultConfig)
                 .WithFallback(FailureReporter.GuardianConfig), provider.GetRequiredService<ProgramLog>()))
         .AddSingleton(provider => new ActorSystemService(
             provider.GetRequiredService<SeedOptions>(),

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using ClusterMonitor.Seed.Alerts.Conditions;
 using ClusterMonitor.Seed.Alerts.Rules;
+using ClusterMonitor.Seed.Metrics;
 using static ClusterMonitor.Messages.AvailabilityState;
 
 namespace ClusterMonitor.Seed.Alerts.Evaluation;
@@ -206,6 +207,16 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
         {
             // Rules cannot be matched until the node's name is known.
             return;
+        }
+
+        if (node.LatestSample is { } previous && sampled.FollowsGap(previous)
+            && sampled.Sample.TimeMs - previous.Sample.TimeMs > CounterRate.MaxGapMs)
+        {
+            // The condition may not have held in the dropped samples, so its timer starts again.
+            foreach (var instance in node.RuleInstances.Where(i => i.State.Phase is ConditionPhase.Pending or ConditionPhase.Clearing))
+            {
+                Transitions.Record(node, instance, instance.State, instance.State.MarkUnknown(now.MonotonicMs));
+            }
         }
 
         node.LatestSample = sampled;

@@ -96,7 +96,7 @@ internal sealed class LiveInput : RuleInput
         foreach (var node in nodes)
         {
             var window = node.Windows.GetValueOrDefault(this);
-            if (window is { SeriesCount: > 0 } && !IsComplete(window, requested, timeMs))
+            if (window is { SeriesCount: > 0 } && (!IsComplete(window, requested, timeMs) || LacksShedSamples(window, requested, timeMs)))
             {
                 gaps.Add(CreateGap(node, timeMs) with { IsLoading = timeMs - window.CreatedMs < RetryIntervalMs });
                 continue;
@@ -206,6 +206,13 @@ internal sealed class LiveInput : RuleInput
 
     private static bool IsComplete(NodeWindow window, SeriesSelector selector, long timeMs) =>
         window.FilledAtMs is not null || IsObserved(selector, window.CreatedMs, timeMs);
+
+    /// <summary>Sums and counts need every sample, so they are unknown until the window is refilled or has moved past the gap.</summary>
+    private static bool LacksShedSamples(NodeWindow window, SeriesSelector selector, long timeMs) =>
+        selector.Aggregation is SampleAggregation.Mean or SampleAggregation.None
+        && window.Node.Samples.ShedAtMs is { } shedAtMs
+        && !IsObserved(selector, shedAtMs, timeMs)
+        && (window.FilledAtMs ?? 0) < shedAtMs + LateBlockDelayMs;
 
     private static bool NeedsHistory(NodeWindow window, long timeMs)
     {

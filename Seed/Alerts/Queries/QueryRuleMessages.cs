@@ -9,17 +9,34 @@ namespace ClusterMonitor.Seed.Alerts.Queries;
 /// <param name="StateSinceMs">The start of the current state, in Unix milliseconds.</param>
 internal sealed record QueryNode(SeriesTarget Target, IReadOnlyDictionary<string, string> Labels, bool? IsReporting, long StateSinceMs);
 
-internal sealed record QuerySamples(IReadOnlyList<NodeSampleReceived> Samples);
+internal sealed record QuerySamples(IReadOnlyList<NodeSampleReceived> Samples) : ISheddable
+{
+    object ISheddable.Source => typeof(QuerySamples);
+
+    /// <summary>30 s at four batches per second. One rule can occupy the actor for 5 s.</summary>
+    int ISheddable.MaxQueued => 120;
+
+    long ISheddable.EstimatedBytes => Samples.Sum(sample => sample.EstimatedBytes);
+}
 
 /// <summary>Starts an evaluation of all query rules.</summary>
 /// <param name="IsStarting">Whether agents may still be reconnecting after a restart or failover of the seed.</param>
 /// <param name="TimeMs">The evaluation time in Unix milliseconds, which is a multiple of <see cref="IntervalMs"/>.</param>
-internal sealed record QueryRound(IReadOnlyList<Rule> Rules, IReadOnlyList<QueryNode> Nodes, bool IsStarting, long TimeMs)
+internal sealed record QueryRound(IReadOnlyList<Rule> Rules, IReadOnlyList<QueryNode> Nodes, bool IsStarting, long TimeMs) : ISheddable
 {
     public const long IntervalMs = 10_000;
 
     /// <summary>The time that samples have to arrive before their round starts.</summary>
     public const long DelayMs = 2_000;
+
+    private const long BytesPerNode = 56;
+
+    object ISheddable.Source => typeof(QueryRound);
+
+    /// <summary>30 s of the rounds that are repeated after a rule change.</summary>
+    int ISheddable.MaxQueued => 15;
+
+    long ISheddable.EstimatedBytes => Nodes.Count * BytesPerNode;
 
     /// <summary>Returns the evaluation time of the last round that is due.</summary>
     public static long GetTimeMs(long nowMs) => (nowMs - DelayMs) / IntervalMs * IntervalMs;

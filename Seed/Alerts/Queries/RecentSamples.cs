@@ -24,6 +24,9 @@ internal sealed class RecentSamples
     /// <summary>The time on the seed at which samples resumed after an interruption, or 0.</summary>
     public long ResumedAtMs { get; set; }
 
+    /// <summary>The time on the seed at which samples resumed after the seed had dropped some, or null.</summary>
+    public long? ShedAtMs { get; private set; }
+
     /// <summary>The last sample up to the evaluation time, or null if there is none.</summary>
     public NodeSampleReceived? Current { get; private set; }
 
@@ -48,6 +51,11 @@ internal sealed class RecentSamples
         if (elapsedMs > MaxPauseMs)
         {
             ResumedAtMs = sampled.ReceivedAtMs;
+        }
+
+        if (!IsEmpty && sampled.FollowsGap(_samples[^1]))
+        {
+            ShedAtMs = ResumedAtMs = sampled.ReceivedAtMs;
         }
 
         _minDelayMs = Math.Min(_minDelayMs, sampled.ReceivedAtMs - sampled.Sample.TimeMs);

@@ -53,6 +53,8 @@ internal static class NodeMessageMapper
         locations.OldestMs = context.OldestTimestampMs;
         locations.NewestMs = context.NewestTimestampMs;
         locations.NowMs = context.NowMs;
+        locations.GapFirstMs = context.Gap?.FirstMs ?? 0;
+        locations.GapLastMs = context.Gap?.LastMs ?? 0;
         var schemas = context.Tail.Select(e => e.Schema).Append(context.LatestSchema).OfType<MetricSchema>()
             .Aggregate(context.Schemas, (log, schema) => log.Add(schema));
         var knownHashes = request.Schemas.ToHashSet();
@@ -103,6 +105,7 @@ internal static class NodeMessageMapper
             OldestTimestampMs = locations.OldestMs,
             NewestTimestampMs = locations.NewestMs,
             NowMs = locations.NowMs,
+            Gap = locations.GapLastMs == 0 ? null : new HistoryGap(locations.GapFirstMs, locations.GapLastMs),
         };
     }
 

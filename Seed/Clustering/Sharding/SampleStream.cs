@@ -36,6 +36,7 @@ internal sealed class SampleStreamWriter(ulong streamId)
             LateMs = sampled.ReceivedAtMs - sampled.Sample.TimeMs,
             SkewMs = sampled.ClockSkewMs,
             Shed = sampled.DroppedSamples,
+            Sequence = sampled.Sequence,
             FailedCollectors = { sampled.FailedCollectors },
             Values = _deltaEncoder.Write(sampled.Sample.Values, previous is null ? [] : previous.Values),
         };
@@ -129,6 +130,7 @@ internal sealed class SampleStreamReader(SchemaPool schemas)
             StreamId = _streamId,
             FailedCollectors = step.FailedCollectors,
             DroppedSamples = step.Shed,
+            Sequence = step.Sequence,
         };
         if (step.Slot == _slots.Count)
         {

@@ -26,6 +26,9 @@ internal sealed record HistoryContext(
     /// <summary>The current time on the seed, as Unix time in milliseconds.</summary>
     public required long NowMs { get; init; }
 
+    /// <summary>The samples that are neither stored nor in the tail, or null if there are none.</summary>
+    public HistoryGap? Gap { get; init; }
+
     public string PersistenceId => GetPersistenceId(NodeId);
 
     public static string GetPersistenceId(string nodeId) => "node-" + nodeId;

@@ -153,6 +153,11 @@ internal sealed class HistoryReader(INodeJournal journal, Action<string> logWarn
             response.Warnings.Add(ReadFailure.DescribeSkippedData(context.Name));
         }
 
+        if (context.Gap is { } gap && gap.Overlaps(range.FromMs, range.ToMs - 1))
+        {
+            response.Warnings.Add(HistoryGap.Describe(context.Name));
+        }
+
         response.Series.Add(series.Select(s => s.Build()));
         foreach (var s in series)
         {

@@ -19,7 +19,7 @@ internal sealed class HistoryQuerier(INodeHistory history, IReadOnlyList<SeriesT
     /// <summary>Gets the store from which the retired nodes in the range of a query are added, or null to omit them.</summary>
     public RetiredNodeStore? RetiredNodes { get; init; }
 
-    /// <summary>Gets the nodes that did not respond or had corrupt data in a query so far. Their series are unknown, not absent.</summary>
+    /// <summary>Gets the nodes that did not respond or had missing data in a query so far. Their series are unknown, not absent.</summary>
     public IReadOnlySet<string> UnreadNodeIds => _unreadNodeIds;
 
     /// <exception cref="QueryRefusedException">The database is unavailable.</exception>
@@ -304,7 +304,8 @@ internal sealed class HistoryQuerier(INodeHistory history, IReadOnlyList<SeriesT
                     ?? new Series(target.GetLabels(up), default, default);
                 if (!target.IsEphemeral)
                 {
-                    points = UpSeries.FillGaps(points, target, scan, scanner.NowMs, () => scanner.HasSamplesBefore(scan.FromMs), context);
+                    points = UpSeries.FillGaps(
+                        points, target, node.Context.Gap, scan, scanner.NowMs, () => scanner.HasSamplesBefore(scan.FromMs), context);
                 }
 
                 series.AddRange(points.Values.IsEmpty ? [] : [points]);

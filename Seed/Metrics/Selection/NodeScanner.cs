@@ -14,9 +14,10 @@ internal sealed class NodeScanner(NodeHistoryReader node, SeriesTarget target, S
 {
     private readonly HistoryContext _context = node.Context;
     private readonly IHistorySession _session = node.Session;
-    private readonly long _firstLiveMs = node.Context.Tail.Select(e => e.Sample.TimeMs).DefaultIfEmpty(long.MaxValue).Min();
+    private readonly long _firstLiveMs =
+        node.Context.Tail.Select(e => e.Sample.TimeMs).Append(node.Context.Gap?.FirstMs ?? long.MaxValue).Min();
 
-    /// <summary>Gets whether a scan skipped unreadable data.</summary>
+    /// <summary>Gets whether a scan skipped data that is unreadable or not stored yet.</summary>
     public bool IsIncomplete { get; private set; }
 
     /// <summary>Gets the time after which the node has no samples.</summary>
@@ -44,6 +45,12 @@ internal sealed class NodeScanner(NodeHistoryReader node, SeriesTarget target, S
         if (_session.CorruptBlockCount > corruptBlocks)
         {
             MarkIncomplete();
+        }
+
+        if (_context.Gap is { } gap && pending.Exists(scan => gap.Overlaps(scan.FromMs, scan.ToMs + scan.LookaheadMs)))
+        {
+            IsIncomplete = true;
+            query.Warn(HistoryGap.Describe(target.Name));
         }
 
         foreach (var (index, key, collector, _, toMs, lookaheadMs) in pending)

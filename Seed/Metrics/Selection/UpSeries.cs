@@ -10,9 +10,16 @@ internal static class UpSeries
     private const long SampleIntervalMs = SeriesScan.SampleIntervalMs;
 
     /// <summary>Adds zeros wherever the node has not reported for more than <see cref="CounterRate.MaxGapMs"/>.</summary>
+    /// <param name="unstored">A range in which the node has reported, although its samples cannot be read.</param>
     /// <param name="hasEarlierSamples">Returns whether the node reported before the scan. It is not down before it is added.</param>
     public static Series FillGaps(
-        Series up, SeriesTarget target, SeriesScan scan, long nowMs, Func<bool> hasEarlierSamples, QueryContext context)
+        Series up,
+        SeriesTarget target,
+        HistoryGap? unstored,
+        SeriesScan scan,
+        long nowMs,
+        Func<bool> hasEarlierSamples,
+        QueryContext context)
     {
         var stepMs = Math.Max(scan.BucketMs, SampleIntervalMs);
         var samplesPerStep = (int)(stepMs / SampleIntervalMs);
@@ -27,7 +34,7 @@ internal static class UpSeries
             AddZeros(timeMs - 1);
             var count = up.Counts.IsEmpty ? 1 : up.Counts.Span[i];
             var hasGap = (samplesPerStep - count) * SampleIntervalMs > CounterRate.MaxGapMs && timeMs % stepMs == 0 && timeMs <= toMs
-                && (i > 0 || isKnown.Value) && !IsShutDown(timeMs - stepMs, timeMs);
+                && (i > 0 || isKnown.Value) && !IsGapExpected(timeMs - stepMs, timeMs);
             var value = scan.Aggregation switch
             {
                 SampleAggregation.Mean when hasGap => (double)count / samplesPerStep,
@@ -40,7 +47,7 @@ internal static class UpSeries
 
         AddZeros(toMs);
         if (toMs % stepMs != 0 && toMs - previousMs > CounterRate.MaxGapMs && (times.Count > 0 || isKnown.Value)
-            && !IsShutDown(toMs, toMs))
+            && !IsGapExpected(toMs, toMs))
         {
             Add(toMs, 0, (int)Math.Max(1, toMs % stepMs / SampleIntervalMs));
         }
@@ -48,7 +55,7 @@ internal static class UpSeries
         var hasCounts = scan.BucketMs != SeriesScan.Raw;
         return new Series(up.Labels, times.ToArray(), values.ToArray()) { Counts = hasCounts ? counts.ToArray() : default };
 
-        bool IsShutDown(long startMs, long endMs)
+        bool IsGapExpected(long startMs, long endMs)
         {
             foreach (var period in shutdowns)
             {
@@ -58,7 +65,7 @@ internal static class UpSeries
                 }
             }
 
-            return false;
+            return unstored is not null && unstored.Overlaps(startMs, endMs);
         }
 
         void AddZeros(long lastMs)
@@ -69,7 +76,7 @@ internal static class UpSeries
                 context.AddSamples(((lastMs - firstMs) / stepMs) + 1);
                 for (var timeMs = firstMs; timeMs <= lastMs; timeMs += stepMs)
                 {
-                    if (!IsShutDown(timeMs - SampleIntervalMs, timeMs))
+                    if (!IsGapExpected(timeMs - SampleIntervalMs, timeMs))
                     {
                         Add(timeMs, 0, samplesPerStep);
                     }

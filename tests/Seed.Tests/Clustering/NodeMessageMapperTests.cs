@@ -29,6 +29,7 @@ public sealed class NodeMessageMapperTests
             OldestTimestampMs = long.MaxValue,
             NewestTimestampMs = long.MinValue,
             NowMs = 300,
+            Gap = new HistoryGap(210, 250),
         };
         var knownSchemas = SchemaLog.Create([Schema]);
 
@@ -42,6 +43,7 @@ public sealed class NodeMessageMapperTests
             (context.NodeId, context.Name, context.LatestSchema, context.OldestTimestampMs, context.NewestTimestampMs, context.NowMs),
             (actual.NodeId, actual.Name, actual.LatestSchema, actual.OldestTimestampMs, actual.NewestTimestampMs, actual.NowMs));
         Assert.Equal(context.Schemas.Hashes, actual.Schemas.Hashes);
+        Assert.Equal(context.Gap, actual.Gap);
         Assert.Equal(context.JournalRuns, actual.JournalRuns);
         AssertSamplesEqual(TestSample, Assert.Single(actual.Tail).Sample);
     }

@@ -54,6 +54,7 @@ public sealed class SampleStreamTests
                     ClockSkewMs = random.Next(-9, 9),
                     RoundTripMs = random.Next(3) == 0 ? null : random.Next(3),
                     DroppedSamples = random.Next(3),
+                    Sequence = second,
                     FailedCollectors = random.Next(5) == 0 ? ["disk"] : [],
                 });
                 writer.Add(sent[^1]);
@@ -85,6 +86,7 @@ public sealed class SampleStreamTests
         s.Sample.Flags,
         string.Join(',', s.Sample.Values),
         s.SummaryMetrics,
+        s.Sequence,
         s.ReceivedAtMs,
         s.ClockSkewMs, s.RoundTripMs, s.DroppedSamples, string.Join(',', s.FailedCollectors));
 }

@@ -74,7 +74,8 @@ public sealed class SlowCounterRateTests : ArchiveTestBase
     [Fact]
     public void Live_values_include_the_rate_and_total_but_no_rate_columns()
     {
-        var (buffer, detail) = (new LiveSampleBuffer(), new NodeDetail { Node = new FleetNode { Identity = new(), Standing = new() } });
+        var buffer = new LiveSampleBuffer(tailBudget: null);
+        var detail = new NodeDetail { Node = new FleetNode { Identity = new(), Standing = new() } };
         buffer.Add(new LiveSample { TimeMs = CreateSample(7).TimeMs }, CreateSample(7).Values, Schema, NodeSummaryReader.ForSchema(Schema));
         buffer.PopulateDetail(detail);
         Assert.Equal(

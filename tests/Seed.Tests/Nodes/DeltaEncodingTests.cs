@@ -74,7 +74,7 @@ public sealed class DeltaEncodingTests
         private readonly Random _random;
         private readonly List<(IMessage Message, object Original)> _delayed = [];
         private DeltaDecoder _decoder = new();
-        private LiveSampleBuffer _buffer = new();
+        private LiveSampleBuffer _buffer = new(tailBudget: null);
         private long _storedSequence;
         private bool _isResyncRequested;
         private int _faultPercent;
@@ -102,7 +102,7 @@ public sealed class DeltaEncodingTests
             switch (_random.Next(200))
             {
                 case 0:
-                    (_decoder, _buffer) = (new DeltaDecoder(), new LiveSampleBuffer());
+                    (_decoder, _buffer) = (new DeltaDecoder(), new LiveSampleBuffer(tailBudget: null));
                     break;
                 case 1:
                     Agent.Encoder = new DeltaEncoder(Agent.State);

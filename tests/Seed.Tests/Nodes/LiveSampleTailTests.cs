@@ -4,7 +4,7 @@ namespace ClusterMonitor.Seed.Tests.Nodes;
 
 public sealed class LiveSampleTailTests
 {
-    private readonly LiveSampleTail _tail = new();
+    private readonly LiveSampleTail _tail = new(budget: null);
 
     private void Add(long first, int count = 1, ulong incarnation = 7, MetricSchema? schema = null)
     {
@@ -62,5 +62,23 @@ public sealed class LiveSampleTailTests
         Add(0, 1000);
         Assert.Equal(LiveSampleTail.MaxEntries, _tail.Entries.Count);
         Assert.Equal(NodeTestData.T0 + 999_000, _tail.Entries[^1].Sample.TimeMs);
+    }
+
+    [Fact]
+    public void Tails_share_one_budget_and_record_what_they_drop()
+    {
+        var budget = new MemoryBudget(() => 100 * SampleSize.Estimate(NodeTestData.Schema.Count));
+        LiveSampleTail[] tails = [new(budget), new(budget), new(budget), new(budget)];
+        foreach (var sample in NodeTestData.CreateSamples(0, 300))
+        {
+            foreach (var tail in tails)
+            {
+                tail.Add(new LiveSampleEntry(7, NodeTestData.Schema, sample));
+                Assert.False(budget.IsExceeded);
+            }
+        }
+
+        Assert.All(tails, tail => Assert.Equal(25, tail.Entries.Count));
+        Assert.All(tails, tail => Assert.Equal(new HistoryGap(NodeTestData.T0, NodeTestData.T0 + 274_000), tail.Gap));
     }
 }

@@ -47,6 +47,9 @@ internal sealed class QueryRuleScenario
 
     public bool AreRoundsStopped { get; set; }
 
+    /// <summary>Gets or sets whether the seed drops the live samples of a second. They still reach the history.</summary>
+    public Func<long, bool> IsShed { get; set; } = _ => false;
+
     public bool IsHistoryAvailable { get; set; } = true;
 
     /// <summary>Gets the names of the rules whose history could not be read.</summary>
@@ -123,8 +126,13 @@ internal sealed class QueryRuleScenario
                 if (node.Status.State == AvailabilityUp)
                 {
                     var sampled = NodeSampledFactory.Create(name, node.Schema, sample, [], Now.WallMs);
-                    samples.Add(sampled with { Incarnation = node.Incarnation });
+                    samples.Add(sampled with { Incarnation = node.Incarnation, Sequence = ++node.Sequence });
                 }
+            }
+
+            if (IsShed(_second))
+            {
+                samples.Clear();
             }
 
             foreach (var sampled in samples)
@@ -225,6 +233,7 @@ internal sealed class QueryRuleScenario
         public NodeStanding Status { get; set; } = new();
         public List<LiveSampleEntry> History { get; } = [];
         public ulong Incarnation { get; set; } = 1;
+        public long Sequence { get; set; }
         public long ClockSkewMs { get; set; }
         public long TimeMs { get; private set; }
         public int ErrorsPerSecond { get; set; }

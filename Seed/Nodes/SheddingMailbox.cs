@@ -1,0 +1,153 @@
+using Akka.Dispatch;
+using Akka.Dispatch.MessageQueues;
+
+namespace ClusterMonitor.Seed.Nodes;
+
+/// <summary>The mailbox type of all actors of a seed. Akka's bounded mailboxes would also drop blocks and member events.</summary>
+internal sealed class SheddingMailbox(Akka.Actor.Settings settings, Config config)
+    : MailboxType(settings, config), IProducesMessageQueue<SheddingMessageQueue>
+{
+    /// <summary>Gets the configuration that selects this mailbox for actors with and without a stash.</summary>
+    public static Config DefaultConfig => ConfigurationFactory.ParseString($"""
+        akka.actor.default-mailbox.mailbox-type = "{typeof(SheddingMailbox).FullName}, Seed"
+        akka.actor.mailbox.unbounded-deque-based.mailbox-type = "{typeof(SheddingMailbox).FullName}, Seed"
+        """);
+
+    public override IMessageQueue Create(IActorRef owner, ActorSystem system) =>
+        new SheddingMessageQueue(system, static () => SeedMemory.HeapBytes / 16);
+}
+
+/// <summary>
+/// Drops new live samples while too many are queued, and accepts all other messages. A node without a queued sample is always accepted, so
+/// a slow actor sees every node at a lower rate. The counts belong to the queue, so they remain correct if its actor restarts or stops.
+/// </summary>
+/// <param name="getMaxBytes">Returns the limit for the queued samples of all nodes.</param>
+internal sealed class SheddingMessageQueue(ActorSystem system, Func<long> getMaxBytes)
+    : IMessageQueue, IUnboundedDequeBasedMessageQueueSemantics
+{
+    /// <summary>The limit per agent before rate limiting. It exceeds the burst that follows a short network outage.</summary>
+    public const int MaxAgentSamples = 60;
+
+    private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(1);
+
+    private readonly UnboundedDequeMessageQueue _messages = new();
+    private readonly Lock _lock = new();
+    private readonly Dictionary<object, int> _countsBySource = [];
+    private long _bytes;
+    private TimeSpan _nextReportTime;
+
+    public bool HasMessages => _messages.HasMessages;
+
+    public int Count => _messages.Count;
+
+    public void Enqueue(IActorRef receiver, Envelope envelope)
+    {
+        if (GetCost(envelope) is not { } cost || TryAdd(cost))
+        {
+            _messages.Enqueue(receiver, envelope);
+        }
+        else if (TryStartReportInterval())
+        {
+            system.EventStream.Publish(new SamplesShed(receiver.Path));
+        }
+    }
+
+    public void EnqueueFirst(Envelope envelope)
+    {
+        if (GetCost(envelope) is { } cost)
+        {
+            lock (_lock)
+            {
+                Add(cost);
+            }
+        }
+
+        _messages.EnqueueFirst(envelope);
+    }
+
+    public bool TryDequeue(out Envelope envelope)
+    {
+        if (!_messages.TryDequeue(out envelope))
+        {
+            return false;
+        }
+
+        if (GetCost(envelope) is { } cost)
+        {
+            Remove(cost);
+        }
+
+        return true;
+    }
+
+    public void CleanUp(IActorRef owner, IMessageQueue deadletters)
+    {
+        while (TryDequeue(out var envelope))
+        {
+            deadletters.Enqueue(owner, envelope);
+        }
+    }
+
+    /// <summary>Returns null for a message that must not be dropped.</summary>
+    private static Cost? GetCost(Envelope envelope) => envelope.Message switch
+    {
+        ISheddable message => new Cost(message.Source, message.MaxQueued, message.EstimatedBytes),
+        LiveSample sample => GetCost(sample, envelope.Sender),
+
+        // Samples pass through the shard region in an envelope.
+        IWrappedMessage { Message: LiveSample sample } and not AllDeadLetters => GetCost(sample, envelope.Sender),
+        _ => null,
+    };
+
+    private static Cost GetCost(LiveSample sample, IActorRef? agent) =>
+        new(agent ?? ActorRefs.Nobody, MaxAgentSamples, SampleSize.Estimate(sample.Values.Count) + sample.Delta.Length);
+
+    private bool TryAdd(Cost cost)
+    {
+        lock (_lock)
+        {
+            if (_countsBySource.TryGetValue(cost.Source, out var count) && (count >= cost.MaxQueued || _bytes >= getMaxBytes()))
+            {
+                return false;
+            }
+
+            Add(cost);
+            return true;
+        }
+    }
+
+    private void Add(Cost cost)
+    {
+        _bytes += cost.Bytes;
+        _countsBySource[cost.Source] = _countsBySource.GetValueOrDefault(cost.Source) + 1;
+    }
+
+    private void Remove(Cost cost)
+    {
+        lock (_lock)
+        {
+            _bytes -= cost.Bytes;
+            if (_countsBySource.Remove(cost.Source, out var count) && count > 1)
+            {
+                _countsBySource.Add(cost.Source, count - 1);
+            }
+        }
+    }
+
+    private bool TryStartReportInterval()
+    {
+        lock (_lock)
+        {
+            var now = system.Scheduler.MonotonicClock;
+            if (now < _nextReportTime)
+            {
+                return false;
+            }
+
+            _nextReportTime = now + ReportInterval;
+            return true;
+        }
+    }
+
+    private readonly record struct Cost(object Source, int MaxQueued, long Bytes);
+}
