@@ -36,7 +36,7 @@ def evict_from_page_cache(pattern: str) -> None:
             os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
 
 
-def start_limited_seed(cluster: Cluster, group: str) -> Server:
+def start_limited_seed(cluster: Cluster, group: str, *options: str) -> Server:
     """Start the seed in the control group, with none of its files cached."""
     port = free_port()
     os.environ["MONITOR_SEED_WEB_PORT"] = str(port)
@@ -45,7 +45,7 @@ def start_limited_seed(cluster: Cluster, group: str) -> Server:
     evict_from_page_cache(os.path.join(os.path.dirname(program("Seed")), "*"))
     evict_from_page_cache(os.path.join(cluster.data, "seed", "*"))
     cluster.prefix = ["sh", "-c", f'echo $$ >{group}/cgroup.procs && exec "$@"', "sh"]
-    seed = Server("ClusterMonitor", cluster.start_seed().pid, port, "/prometheus", {"Authorization": f"Bearer {token}"})
+    seed = Server("ClusterMonitor", cluster.start_seed(*options).pid, port, "/prometheus", {"Authorization": f"Bearer {token}"})
     cluster.prefix = []
     seed.wait("/prometheus/api/v1/labels")
     return seed

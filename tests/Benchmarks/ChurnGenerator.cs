@@ -34,11 +34,14 @@ internal sealed class ChurnGenerator(string path, ChurnSource source)
             case ["copy", var database, var endMs]:
                 new ChurnGenerator(database, source).CopyTemplate(long.Parse(endMs, invariant));
                 break;
+            case ["hour", var database, var startMs]:
+                new ChurnGenerator(database, source).ReplaceJournal(long.Parse(startMs, invariant));
+                break;
             case ["outbox"]:
                 Console.WriteLine(MeasureOutboxBytes(source));
                 break;
             default:
-                throw new ArgumentException("expected: template DB END_MS DAYS, copy DB END_MS, or outbox", nameof(step));
+                throw new ArgumentException("expected: template DB END_MS DAYS, copy DB END_MS, hour DB START_MS, or outbox", nameof(step));
         }
     }
 
@@ -94,6 +97,17 @@ internal sealed class ChurnGenerator(string path, ChurnSource source)
         }
 
         new ArchiveWriter(_history.Database).TruncateWal();
+    }
+
+    /// <summary>Replaces the journal of the only node with one hour of samples. Its archive is kept.</summary>
+    private void ReplaceJournal(long hourMs)
+    {
+        using var connection = _history.Database.Open();
+        const string NodeRows = "WHERE persistence_id LIKE 'node-%'";
+        var nodeId = HistoryDatabase.QueryStrings(
+            connection, $"SELECT substr(persistence_id, 6) FROM journal {NodeRows} UNION SELECT node_id FROM history_node").Single();
+        HistoryDatabase.Execute(connection, $"DELETE FROM journal {NodeRows}; DELETE FROM snapshot {NodeRows}; DELETE FROM history_node");
+        WriteJournal(connection, nodeId, hourMs, hourMs + HourMs, stepMs: 1000);
     }
 
     private static MetricSchema Rename(MetricSchema schema, string nodeId) => nodeId == TemplateNodeId ? schema : new(

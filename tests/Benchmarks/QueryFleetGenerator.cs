@@ -153,8 +153,8 @@ internal sealed class QueryFleetGenerator(SeriesSource source, IReadOnlyList<(st
         }
 
         var layout = hours[0].Layout;
-        Rollup[][] buckets = [.. Enumerable.Range(0, layout.Count).Select(series => hours.SelectMany(h => h.Buckets[series]).ToArray())];
-        return new RollupRow { Runs = { RollupCodec.Encode(new RollupSeries(layout, [.. hours.SelectMany(h => h.Times)], buckets)) } };
+        var all = new RollupSeries(layout, [.. hours.SelectMany(h => h.Times)], series => [.. hours.SelectMany(h => h.Read(series))]);
+        return new RollupRow { Runs = { RollupCodec.Encode(all) } };
     }
 
     private byte[] EncodeSeries(int node, int column, long hourMs, int intervalSeconds)

@@ -33,15 +33,23 @@ public static class DenseBlock
     /// <exception cref="ArgumentException">
     /// There are too many values, or a column's length differs from the number of timestamps.
     /// </exception>
-    public static byte[] Encode(ulong schemaHash, SampleColumns samples, int neighbours = DefaultSearchDistance)
+    public static byte[] Encode(ulong schemaHash, SampleColumns samples, int neighbours = DefaultSearchDistance) =>
+        Encode(schemaHash, samples, samples.Values.Length, column => samples.Values[column], neighbours);
+
+    /// <summary>Encodes columns that are produced on demand, so that only a few of them are in memory at once.</summary>
+    /// <param name="times">One or more timestamps in ascending order.</param>
+    /// <param name="getColumn">Called once for each column, in ascending order. It must not encode another block.</param>
+    /// <param name="searchDistance">The number of preceding columns to search for correlations.</param>
+    /// <exception cref="ArgumentException">
+    /// There are too many values, or a column's length differs from the number of timestamps.
+    /// </exception>
+    public static byte[] EncodeColumns(ulong schemaHash, long[] times, int columnCount, Func<int, long[]> getColumn, int searchDistance) =>
+        Encode(schemaHash, new SampleColumns(times, [], [], []), columnCount, getColumn, searchDistance);
+
+    private static byte[] Encode(ulong schemaHash, SampleColumns samples, int columnCount, Func<int, long[]> getColumn, int searchDistance)
     {
         ArgumentOutOfRangeException.ThrowIfZero(samples.Count, nameof(samples));
-        ArgumentOutOfRangeException.ThrowIfGreaterThan((long)samples.Count * samples.Values.Length, SampleBlock.MaxValues, nameof(samples));
-        if (Array.Find(samples.Values, v => v.Length != samples.Count) is { } mismatched)
-        {
-            throw new ArgumentException($"column has {mismatched.Length} rows; expected {samples.Count}", nameof(samples));
-        }
-
+        ArgumentOutOfRangeException.ThrowIfGreaterThan((long)samples.Count * columnCount, SampleBlock.MaxValues, nameof(samples));
         var writer = DenseColumnWriter.ThreadInstance;
         var hasFlags = samples.Flags.AsSpan().ContainsAnyExcept(SampleFlags.None);
         var hasProcesses = samples.Processes.Any(p => !p.IsDefaultOrEmpty);
@@ -52,16 +60,22 @@ public static class DenseBlock
         BinaryPrimitives.WriteUInt64LittleEndian(hash, schemaHash);
         output.Add(hash);
         VarInt.WriteUnsigned(output, (ulong)samples.Count);
-        VarInt.WriteUnsigned(output, (ulong)samples.Values.Length);
+        VarInt.WriteUnsigned(output, (ulong)columnCount);
         writer.WriteStandalone(output, samples.Times);
         if (hasFlags)
         {
             writer.WriteStandalone(output, [.. samples.Flags.Select(f => (long)f)]);
         }
 
-        writer.Begin(samples.Count, neighbours);
-        foreach (var column in samples.Values)
+        writer.Begin(samples.Count, searchDistance);
+        for (var i = 0; i < columnCount; i++)
         {
+            var column = getColumn(i);
+            if (column.Length != samples.Count)
+            {
+                throw new ArgumentException($"column has {column.Length} rows; expected {samples.Count}", nameof(samples));
+            }
+
             writer.Write(output, column);
         }
 

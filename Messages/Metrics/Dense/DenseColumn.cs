@@ -46,7 +46,7 @@ internal sealed class DenseColumnWriter
     private readonly ResidualModel _model = new();
     private readonly ByteBuffer _symbols = new();
     private readonly BitWriter _rawBits = new();
-    private readonly List<DenseReferenceColumn?> _previousColumns = [];
+    private RecentColumns<DenseReferenceColumn> _previousColumns = new(0);
     private DenseEncodingSelector _encodingSelector = new(0, 0);
     private long[] _residuals = [];
 
@@ -60,7 +60,7 @@ internal sealed class DenseColumnWriter
     /// <param name="searchDistance">The number of preceding columns to search for correlations.</param>
     public void Begin(int rowCount, int searchDistance)
     {
-        _previousColumns.Clear();
+        _previousColumns = new RecentColumns<DenseReferenceColumn>(searchDistance);
         _encodingSelector = new DenseEncodingSelector(rowCount, searchDistance);
     }
 

@@ -38,7 +38,7 @@ internal sealed class DenseEncodingSelector(int rowCount, int searchDistance)
     private static readonly double[] NLogNDeltas = [.. Enumerable.Range(0, MaxSampledRows).Select(n => NLogN[n + 1] - NLogN[n])];
 
     private readonly int[] _sampledRows = SelectSampleRows(rowCount);
-    private readonly List<Candidate?> _previousColumns = [];
+    private readonly RecentColumns<Candidate> _previousColumns = new(searchDistance);
     private readonly int[] _counts = new int[(ResidualModel.EscapeClass + 1) * (ResidualModel.EscapeClass + 1)];
     private readonly int[] _lengthCounts = new int[65];
 

@@ -30,7 +30,16 @@ internal sealed class ArchiveSchemaWriter(HistoryDatabase database, DbConnection
         {
             // A reference that extends into another row stays until it expires.
             var endMs = startMs + ArchiveIntervals.GetRowDurationMs(tier);
-            Release("history_schema_ref WHERE node_id = @a AND tier = @b AND to_ms <= @d AND from_ms >= @c", (int)tier, startMs, endMs);
+            var exclusions = change.RetainedSchemas.Where(schema => schema.Tier == tier)
+                .Select(schema => unchecked((long)schema.Hash).ToString(CultureInfo.InvariantCulture))
+                .ToList();
+            var rows = "history_schema_ref WHERE node_id = @a AND tier = @b AND to_ms <= @d AND from_ms >= @c";
+            if (exclusions.Count > 0)
+            {
+                rows += $" AND hash NOT IN ({string.Join(", ", exclusions)})";
+            }
+
+            Release(rows, (int)tier, startMs, endMs);
         }
 
         // A fixed order prevents deadlocks between seeds whose nodes share schemas.

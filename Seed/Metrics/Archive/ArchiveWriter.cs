@@ -14,8 +14,11 @@ internal sealed record ArchiveChange(string NodeId, long CompactedToSequenceNr)
     /// <summary>The rows to insert or replace.</summary>
     public List<(ArchiveTier Tier, long StartMs, long Samples, IMessage Row)> Rows { get; } = [];
 
-    /// <summary>The schemas of all runs in the rows.</summary>
+    /// <summary>The schemas of the runs that were encoded for this change.</summary>
     public List<SchemaReference> Schemas { get; } = [];
+
+    /// <summary>The schemas of the runs that were copied unchanged, whose references must be kept.</summary>
+    public HashSet<(ArchiveTier Tier, ulong Hash)> RetainedSchemas { get; } = [];
 
     /// <summary>The cutoff for each tier. Rows that start before the cutoff are deleted.</summary>
     public Dictionary<ArchiveTier, long> RetentionCutoffs { get; } = [];

@@ -32,6 +32,9 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(30);
     private const long SizeReportIntervalMs = 300_000;
 
+    /// <summary>The factor by which the windows of a node shrink after its compaction has run out of memory.</summary>
+    private const int RetryWindowDivisor = 4;
+
     private static readonly TimeSpan DeleteRetryDelay = TimeSpan.FromMinutes(1);
 
     private static readonly TimeSpan InitialPollDelay = TimeSpan.FromSeconds(20);
@@ -48,11 +51,11 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
     private readonly Dictionary<string, long> _lastCompactedMs = [];
     private readonly Dictionary<string, long> _lastExpirationMs = [];
     private readonly HashSet<string> _removedNodeIds = [];
+    private readonly Dictionary<string, Failure> _failures = [];
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private string? _currentNodeId;
     private bool _isUrgent;
     private Task _reclaimTask = Task.CompletedTask;
-    private string _lastError = "";
     private long? _lastSizeReportMs;
 
     public Compactor(
@@ -103,6 +106,13 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
             : InitialPollDelay, _settings.PollInterval);
     }
 
+    /// <summary>A restarted compactor does not know the failures, so it could never clear their warning.</summary>
+    protected override void PostStop()
+    {
+        _failures.Clear();
+        PublishWarning();
+    }
+
     // A time in the future was recorded while the clock was ahead.
     private bool IsRecent(Dictionary<string, long> timesMs, string nodeId, TimeSpan maxAge) =>
         timesMs.TryGetValue(nodeId, out var timeMs) && Math.Abs(NowMs - timeMs) < maxAge.TotalMilliseconds;
@@ -127,6 +137,7 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
         {
             _lastCompactedMs.Remove(stoppedId);
             _lastExpirationMs.Remove(stoppedId);
+            ClearFailure(stoppedId);
         }
 
         if ((_currentNodeId is not null && !_isUrgent) || _pendingNodeIds.Count > 0)
@@ -233,6 +244,12 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
     {
         var retention = _settings.GetRetention().RelativeTo(retentionMs, ClockMonitor.From(_clock));
         var blocksBeforeMs = _isUrgent ? long.MaxValue : boundaryMs;
+        var maxValues = NodeCompactor.DefaultMaxDecodedValues;
+        if (_failures.GetValueOrDefault(job.NodeId) is { IsOutOfMemory: true })
+        {
+            maxValues /= RetryWindowDivisor;
+        }
+
         var startTimestamp = _clock.GetTimestamp();
         var (change, hasMore, previousSequenceNr) = await LowPriorityThread.Run(() =>
         {
@@ -243,7 +260,10 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
             {
                 hasSkippedData = true;
                 log.Warning("{Text}", text);
-            });
+            })
+            {
+                MaxDecodedValues = maxValues,
+            };
             var result = compaction.CreateChange(blocksBeforeMs, NowMs, retentionMs);
             if (hasSkippedData || session.CorruptBlockCount > corruptBlocks)
             {
@@ -269,35 +289,11 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
     {
         if (result.Error is { } exception)
         {
-            // Log each distinct error once, regardless of how many nodes are affected.
-            var error = DatabaseErrors.Describe(exception);
-            if (error != _lastError)
-            {
-                _log.Error("Failed to compact history for node {Node}; will retry: {Error}", result.NodeId, error);
-            }
-
-            _lastError = error;
-            _problems.Set(SeedProblemKind.Notice, "compaction", $"history compaction failed: {error}");
-            _nodeRegistry.Tell(new NodeHistoryFailed(result.NodeId, $"compaction failed: {error}"), Self);
-            if (exception is not (DbException or InvalidDataException))
-            {
-                _log.Error(exception, "Unexpected error during history compaction: {Error}", exception.Message);
-            }
-
-            _lastCompactedMs[result.NodeId] = NowMs;
-            if (!_isUrgent)
-            {
-                _pendingNodeIds.Clear();
-            }
+            RecordFailure(result.NodeId, exception);
         }
         else
         {
-            if (_lastError.Length > 0)
-            {
-                _lastError = "";
-                _problems.Set(SeedProblemKind.Notice, "compaction", "");
-            }
-
+            ClearFailure(result.NodeId);
             if (result.ToSequenceNr > 0 && !_removedNodeIds.Contains(result.NodeId))
             {
                 _nodeRegistry.Tell(
@@ -330,10 +326,49 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
             nameof(ResumeCompaction), new ResumeCompaction(), delay > TimeSpan.Zero ? delay : TimeSpan.FromMilliseconds(1));
     }
 
+    private void RecordFailure(string nodeId, Exception exception)
+    {
+        // Log each distinct error once, regardless of how many nodes are affected.
+        var error = DatabaseErrors.Describe(exception);
+        if (!_failures.Values.Any(failure => failure.Reason == error))
+        {
+            var unexpected = exception is DbException or InvalidDataException ? null : exception;
+            _log.Error(unexpected, "Failed to compact history for node {Node}; will retry: {Error}", nodeId, error);
+        }
+
+        _failures[nodeId] = new Failure(error, exception is OutOfMemoryException);
+        PublishWarning();
+        _nodeRegistry.Tell(new NodeHistoryFailed(nodeId, $"compaction failed: {error}"), Self);
+        _lastCompactedMs[nodeId] = NowMs;
+
+        // A database error probably affects all nodes, so the others wait for the next poll.
+        if (exception is DbException && !_isUrgent)
+        {
+            _pendingNodeIds.Clear();
+        }
+    }
+
+    private void ClearFailure(string nodeId)
+    {
+        if (_failures.Remove(nodeId))
+        {
+            PublishWarning();
+        }
+    }
+
+    private void PublishWarning()
+    {
+        var text = _failures.Count == 0
+            ? ""
+            : $"history compaction failed for {Quantity.FormatCount(_failures.Count, "node")}: {_failures.Values.First().Reason}";
+        _problems.Set(SeedProblemKind.Notice, "compaction", text);
+    }
+
     private void DeleteNodeArchive(string nodeId)
     {
         _lastCompactedMs.Remove(nodeId);
         _lastExpirationMs.Remove(nodeId);
+        ClearFailure(nodeId);
         if (nodeId == _currentNodeId)
         {
             // A compaction may still be writing rows for this node, so delete again after it completes.
@@ -360,6 +395,8 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
             }
         });
     }
+
+    private sealed record Failure(string Reason, bool IsOutOfMemory);
 
     private sealed record Poll;
 

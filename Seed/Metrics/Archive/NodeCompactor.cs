@@ -53,6 +53,8 @@ internal sealed class NodeCompactor(IHistorySession session, CompactionJob job, 
     /// </summary>
     private const int MaxBlocksPerBatch = 720;
 
+    private const int MaxValuesPerBatch = 4 << 20;
+
     private readonly JournalBlockDecoder _decoder = new(job.Schemas, session);
 
     /// <summary>The schemas of the new runs, which may not be in the archive yet.</summary>
@@ -64,8 +66,14 @@ internal sealed class NodeCompactor(IHistorySession session, CompactionJob job, 
     private bool _hasMore;
     private SampleBlockReader? _blockReader;
 
-    /// <summary>The number of values to decode at once. At about 26 bytes each, merging them takes a fifth of the heap.</summary>
-    public int MaxDecodedValues { get; init; } = (int)Math.Min(SampleBlock.MaxValues, SeedMemory.HeapBytes / 128);
+    /// <summary>Gets a limit that holds an hour of 290 series. Merging takes about 20 bytes per value.</summary>
+    public static int DefaultMaxDecodedValues => (int)Math.Min(1 << 20, SeedMemory.HeapBytes / 128);
+
+    /// <summary>The number of values to decode at once.</summary>
+    public int MaxDecodedValues { get; init; } = DefaultMaxDecodedValues;
+
+    /// <summary>The limit for the encoded blocks of a batch. A batch that ends within an hour makes the next one merge it again.</summary>
+    private static long MaxBatchBytes => Math.Min(16 << 20, SeedMemory.HeapBytes / 16);
 
     /// <summary>Whether there are more blocks to compact after this batch.</summary>
     public bool HasMore => _hasMore;
@@ -124,9 +132,16 @@ internal sealed class NodeCompactor(IHistorySession session, CompactionJob job, 
             change.Rows.Add((tier, start, 0, row));
             foreach (var run in row.Runs)
             {
+                // Under churn, the schemas of a whole row do not fit in memory.
+                if (!_schemas.TryGetValue(run.SchemaHash, out var schema))
+                {
+                    change.RetainedSchemas.Add((tier, run.SchemaHash));
+                    continue;
+                }
+
                 var times = SampleBlock.Open(run.Block.Memory).Times;
                 var endMs = times[^1] + ArchiveIntervals.GetBucketDurationMs(tier);
-                change.Schemas.Add(new SchemaReference(FindSchema(run.SchemaHash)!, tier, times[0], endMs));
+                change.Schemas.Add(new SchemaReference(schema, tier, times[0], endMs));
             }
         }
 
@@ -167,16 +182,19 @@ internal sealed class NodeCompactor(IHistorySession session, CompactionJob job, 
     }
 
     /// <summary>
-    /// Reads the next batch of blocks, up to the block and value limits. The batch ends at the first block of the current hour. Blocks with
+    /// Reads the next batch of blocks, up to the block and size limits. The batch ends at the first block of the current hour. Blocks with
     /// timestamps far in the future do not end the batch.
     /// </summary>
     private (List<(long[] Times, EncodedRun Run)> Blocks, long To) ReadBlocks(long from, long boundaryMs, long nowMs)
     {
         var blocks = new List<(long[] Times, EncodedRun Run)>();
+        var bytes = 0L;
         var valueCount = 0L;
         foreach (var (sequenceNr, stored) in session.ReadBlocks(job.NodeId, [new SequenceRange(from + 1, job.ToSequenceNr)]))
         {
-            var isFull = blocks.Count == MaxBlocksPerBatch || valueCount > SampleBlock.MaxValues;
+            // All rows of a batch stay in memory until they are written, so a node with many series gets one hour per batch.
+            var isFull = blocks.Count == MaxBlocksPerBatch || bytes > MaxBatchBytes
+                || (valueCount > MaxValuesPerBatch && !IsSameHour(stored.FirstMs, blocks[^1].Times[0]));
             if (isFull || (stored.FirstMs >= boundaryMs && stored.FirstMs < nowMs + ArchiveIntervals.HourMs))
             {
                 _hasMore = isFull;
@@ -192,6 +210,7 @@ internal sealed class NodeCompactor(IHistorySession session, CompactionJob job, 
                 _blockReader = SampleBlock.Open(copy.Block, _blockReader);
                 var times = _blockReader.Times.ToArray();
                 blocks.Add((times, new EncodedRun(times[0], times[^1], schema, () => DecodeBlock(copy, schema))));
+                bytes += copy.Block.Length;
                 valueCount += (long)times.Length * schema.Count;
             }
             catch (InvalidDataException e)
@@ -202,6 +221,8 @@ internal sealed class NodeCompactor(IHistorySession session, CompactionJob job, 
 
         return (blocks, job.ToSequenceNr);
     }
+
+    private static bool IsSameHour(long aMs, long bMs) => aMs / ArchiveIntervals.HourMs == bMs / ArchiveIntervals.HourMs;
 
     private SampleRun? DecodeBlock(StoredBlock stored, MetricSchema schema)
     {
@@ -231,7 +252,8 @@ internal sealed class NodeCompactor(IHistorySession session, CompactionJob job, 
             var (archivedRow, archived) = ReadArchivedHour(hourMs);
             var builder = CreateRollupBuilder(hourMs);
             var minutes = new List<RollupSeries>();
-            var row = WriteHour(change, hourMs, archived, blocks, runs => minutes.AddRange(builder.BuildMinuteRollups(runs)));
+            var row = WriteHour(
+                change, hourMs, archived, blocks, runs => minutes.AddRange(builder.BuildMinuteRollups(runs).Select(RollupPacker.Pack)));
             ReplaceRollups(hourMs, minutes);
             return !(archivedRow?.Runs ?? []).Select(r => (r.Incarnation, r.LastMs)).ToHashSet()
                 .SetEquals(row.Runs.Select(r => (r.Incarnation, r.LastMs)));
@@ -266,6 +288,8 @@ internal sealed class NodeCompactor(IHistorySession session, CompactionJob job, 
                 lastSamples[run.Incarnation] = PreviousSample.FromLastSample(run);
                 AddSchema(run.Schema);
             }
+
+            ReleaseWindow(runs);
         }
 
         var samples = detailRow.Runs.Sum(r => (long)r.Samples);
@@ -287,6 +311,18 @@ internal sealed class NodeCompactor(IHistorySession session, CompactionJob job, 
         return detailRow;
     }
 
+    /// <summary>A large window survives into generation 1, where several of them would accumulate before the next collection.</summary>
+    private static void ReleaseWindow(List<SampleRun> runs)
+    {
+        const int MinCollectedValues = 1 << 19;
+        var valueCount = runs.Sum(run => (long)run.Count * run.Schema.Count);
+        runs.Clear();
+        if (valueCount >= MinCollectedValues)
+        {
+            GC.Collect(1);
+        }
+    }
+
     private void RecomputeRollups(long hourMs)
     {
         try
@@ -294,7 +330,7 @@ internal sealed class NodeCompactor(IHistorySession session, CompactionJob job, 
             if (ReadArchivedHour(hourMs).Runs is { Count: > 0 } archived)
             {
                 var windows = EncodedRun.MergeHour(hourMs, archived, [], MaxDecodedValues);
-                ReplaceRollups(hourMs, [.. windows.SelectMany(CreateRollupBuilder(hourMs).BuildMinuteRollups)]);
+                ReplaceRollups(hourMs, [.. windows.SelectMany(CreateRollupBuilder(hourMs).BuildMinuteRollups).Select(RollupPacker.Pack)]);
             }
         }
         catch (InvalidDataException e)
@@ -316,13 +352,12 @@ internal sealed class NodeCompactor(IHistorySession session, CompactionJob job, 
         return builder;
     }
 
-    /// <param name="parts">The minute rollups of each window. The list is cleared to release their memory.</param>
+    /// <param name="parts">The minute rollups of each window.</param>
     private void ReplaceRollups(long hourMs, List<RollupSeries> parts)
     {
         // If all blocks are unreadable, the existing rollups still apply.
         if (RollupMerger.Concatenate(parts).ToList() is { Count: > 0 } minutes)
         {
-            parts.Clear();
             ReplaceRollups(ArchiveTier.Minutes, hourMs, minutes);
             ReplaceRollups(ArchiveTier.Hours, hourMs, [.. RollupMerger.AggregateToHour(hourMs, minutes)]);
         }
@@ -365,7 +400,7 @@ internal sealed class NodeCompactor(IHistorySession session, CompactionJob job, 
                 r => r.LastMs)
                 ?? Enumerable.Empty<RawRun>())
             {
-                if (FindSchema(run.SchemaHash) is { } schema && run.LastValues.Count == schema.Count)
+                if (run.LastValues.Count > 0 && FindSchema(run.SchemaHash) is { } schema && run.LastValues.Count == schema.Count)
                 {
                     lastSamples[run.Incarnation] = new PreviousSample(schema, run.LastMs, run.LastValues);
                 }

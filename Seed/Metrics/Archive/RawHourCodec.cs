@@ -25,6 +25,7 @@ internal static class RawHourCodec
         foreach (var earlierRun in detailRow.Runs.GroupBy(r => r.Incarnation).SelectMany(g => g.OrderBy(r => r.LastMs).SkipLast(1)))
         {
             earlierRun.LastValues.Clear();
+            earlierRun.LastValues.Capacity = 0;
         }
     }
 

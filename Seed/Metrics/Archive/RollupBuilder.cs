@@ -57,7 +57,7 @@ internal sealed class RollupBuilder(Func<MetricSchema, RollupLayout> getLayout)
             Add(layout, buckets, run.Samples, new RateCalculator(run, previous), GetBucketSpans(run.Samples.Times, minutes));
         }
 
-        return new RollupSeries(layout, minutes, buckets);
+        return new RollupSeries(layout, minutes, series => buckets[series]);
     }
 
     private static void Add(RollupLayout layout, Rollup[][] buckets, SampleColumns samples, RateCalculator rates, List<BucketSpan> spans)

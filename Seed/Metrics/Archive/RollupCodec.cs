@@ -21,14 +21,9 @@ internal static class RollupCodec
 
     public static RollupRun Encode(RollupSeries series)
     {
-        var columns = new long[series.Layout.Count * ColumnsPerSeries][];
-        for (var s = 0; s < series.Layout.Count; s++)
-        {
-            EncodeSeries(series.Buckets[s], IsCounter(series.Layout, s), columns.AsSpan(s * ColumnsPerSeries, ColumnsPerSeries));
-        }
-
-        var block = DenseBlock.Encode(
-            series.Layout.Schema.Hash, new SampleColumns(series.Times, columns, [], []), neighbours: ColumnsPerSeries);
+        var columns = new long[ColumnsPerSeries][];
+        var block = DenseBlock.EncodeColumns(
+            series.Layout.Schema.Hash, series.Times, series.Layout.Count * ColumnsPerSeries, GetColumn, searchDistance: ColumnsPerSeries);
         var run = new RollupRun
         {
             SchemaHash = series.Layout.Schema.Hash,
@@ -41,6 +36,17 @@ internal static class RollupCodec
         }
 
         return run;
+
+        long[] GetColumn(int column)
+        {
+            var (index, part) = Math.DivRem(column, ColumnsPerSeries);
+            if (part == 0)
+            {
+                EncodeSeries(series.Read(index), IsCounter(series.Layout, index), columns);
+            }
+
+            return columns[part];
+        }
     }
 
     /// <summary>Returns true if the series is a counter, whose last value is a raw total rather than a rate.</summary>
@@ -132,10 +138,8 @@ internal sealed class RollupRunReader
         return true;
     }
 
-    /// <summary>Decodes the buckets of all series.</summary>
-    /// <exception cref="InvalidDataException">The run is malformed.</exception>
-    public RollupSeries ReadAll() =>
-        new(Layout, Times.ToArray(), [.. Enumerable.Range(0, Layout.Count).Select(series => Read(series))]);
+    /// <summary>Returns a view that decodes each series when it is read.</summary>
+    public RollupSeries AsSeries() => new(Layout, Times.ToArray(), Read);
 
     /// <summary>Decodes the buckets of one series.</summary>
     /// <exception cref="InvalidDataException">The run is malformed.</exception>

@@ -10,8 +10,11 @@ internal sealed class RollupMerger(Func<ulong, MetricSchema?> findSchema, Action
     /// </summary>
     private const int MaxRunsPerRow = 4;
 
-    /// <summary>The size of a decoded bucket, relative to a raw value.</summary>
-    private const int ValuesPerBucket = 8;
+    /// <summary>The memory of a bucket, relative to a raw value. A reader caches the columns that others reference.</summary>
+    private const int ValuesPerBucket = 2;
+
+    /// <summary>The memory of a schema's column with its labels, relative to a raw value.</summary>
+    private const int ValuesPerDescriptor = 32;
 
     /// <summary>Returns a copy of the row with the buckets of one hour replaced.</summary>
     /// <param name="row">The existing row, or null if there is none.</param>
@@ -20,24 +23,20 @@ internal sealed class RollupMerger(Func<ulong, MetricSchema?> findSchema, Action
     public RollupRow Replace(RollupRow? row, ArchiveTier tier, long hourMs, IReadOnlyCollection<RollupSeries> buckets)
     {
         var endMs = hourMs + ArchiveIntervals.HourMs;
-        var existing = (row?.Runs ?? [])
-            .Select(run => (Run: run, Reader: new RollupRunReader(
-                run,
-                findSchema(run.SchemaHash)
-                    ?? throw new InvalidDataException($"rollup references unknown schema {run.SchemaHash:x16}"))))
-            .ToList();
-        var bucketCount = existing.Sum(e => (long)e.Reader.Times.Length * e.Reader.Layout.Count)
-            + buckets.Sum(b => (long)b.Times.Length * b.Layout.Count);
+        var existing = (row?.Runs ?? []).Select(run => new ExistingRun(run, SampleBlock.Open(run.Block.Memory))).ToList();
         var schemaCount = existing.Select(e => e.Run.SchemaHash).Union(buckets.Select(b => b.Layout.Schema.Hash)).Count();
         var needsFinalUnion = schemaCount > 1 && endMs % ArchiveIntervals.GetRowDurationMs(tier) == 0;
-        var mergeAll = bucketCount * ValuesPerBucket <= maxValues
-            && (needsFinalUnion || existing.Count + buckets.Count >= MaxRunsPerRow || existing.Exists(e => e.Reader.Times[^1] >= hourMs));
-        var byRewrite = existing.ToLookup(e => mergeAll || (e.Reader.Times[0] < endMs && e.Reader.Times[^1] >= hourMs));
+        var mergeAll = FitsInMemory(existing, buckets)
+            && (needsFinalUnion || existing.Count + buckets.Count >= MaxRunsPerRow || existing.Exists(e => e.Block.Times[^1] >= hourMs));
+        var byRewrite = existing.ToLookup(e => mergeAll || (e.Block.Times[0] < endMs && e.Block.Times[^1] >= hourMs));
+
+        // The runs within the hour are replaced entirely, so their schemas need not be loaded.
         var parts = byRewrite[true]
-            .Select(e => e.Reader.ReadAll())
+            .Where(e => e.Block.Times[0] < hourMs || e.Block.Times[^1] >= endMs)
+            .Select(e => Open(e.Run))
             .SelectMany(series => new[] { Slice(series, long.MinValue, hourMs), Slice(series, endMs, long.MaxValue) })
             .Concat(buckets);
-        var runs = byRewrite[false].Select(e => (FirstMs: e.Reader.Times[0], e.Run)).ToList();
+        var runs = byRewrite[false].Select(e => (FirstMs: e.Block.Times[0], e.Run)).ToList();
         foreach (var series in Concatenate(ConvertToUnions(parts)))
         {
             addSchema(series.Layout.Schema);
@@ -54,24 +53,31 @@ internal sealed class RollupMerger(Func<ulong, MetricSchema?> findSchema, Action
             .Select(layoutGroup => Concatenate(layoutGroup.Key, [.. layoutGroup.OrderBy(p => p.Times[0])]));
 
     /// <summary>Aggregates the minute buckets of an hour into one bucket per schema.</summary>
-    public static IEnumerable<RollupSeries> AggregateToHour(long hourMs, IEnumerable<RollupSeries> minutes)
+    public static IEnumerable<RollupSeries> AggregateToHour(long hourMs, IEnumerable<RollupSeries> minutes) =>
+        minutes.Where(m => m.Times.Length > 0).Select(m => new RollupSeries(m.Layout, [hourMs], series => [Aggregate(m.Read(series))]));
+
+    private static Rollup Aggregate(ReadOnlySpan<Rollup> buckets)
     {
-        foreach (var series in minutes.Where(m => m.Times.Length > 0))
+        var total = Rollup.Empty;
+        foreach (ref readonly var bucket in buckets)
         {
-            var hours = new Rollup[series.Layout.Count][];
-            for (var s = 0; s < hours.Length; s++)
-            {
-                var hour = Rollup.Empty;
-                foreach (ref readonly var minute in series.Buckets[s].AsSpan())
-                {
-                    hour.Add(minute);
-                }
-
-                hours[s] = [hour];
-            }
-
-            yield return new RollupSeries(series.Layout, [hourMs], hours);
+            total.Add(bucket);
         }
+
+        return total;
+    }
+
+    private bool FitsInMemory(List<ExistingRun> existing, IReadOnlyCollection<RollupSeries> buckets)
+    {
+        var bucketCount = existing.Sum(e => e.Block.Count * e.SeriesCount) + buckets.Sum(b => (long)b.Times.Length * b.Layout.Count);
+        var descriptorCount = existing.DistinctBy(e => e.Run.SchemaHash).Sum(e => e.SeriesCount);
+        return bucketCount * ValuesPerBucket <= maxValues && descriptorCount * ValuesPerDescriptor <= maxValues;
+    }
+
+    private RollupSeries Open(RollupRun run)
+    {
+        var schema = findSchema(run.SchemaHash) ?? throw new InvalidDataException($"rollup references unknown schema {run.SchemaHash:x16}");
+        return new RollupRunReader(run, schema).AsSeries();
     }
 
     /// <summary>Returns the buckets that start in the range [<paramref name="fromMs"/>, <paramref name="toMs"/>).</summary>
@@ -79,7 +85,7 @@ internal sealed class RollupMerger(Func<ulong, MetricSchema?> findSchema, Action
     {
         var from = FindLowerBound(series.Times, fromMs);
         var to = FindLowerBound(series.Times, toMs);
-        return new RollupSeries(series.Layout, series.Times[from..to], [.. series.Buckets.Select(b => b[from..to])]);
+        return new RollupSeries(series.Layout, series.Times[from..to], index => series.Read(index)[from..to]);
     }
 
     /// <summary>Gives consecutive parts the layout of their union. Parts that share a bucket stay separate.</summary>
@@ -131,7 +137,7 @@ internal sealed class RollupMerger(Func<ulong, MetricSchema?> findSchema, Action
 
         var empty = new Rollup[part.Times.Length];
         Array.Fill(empty, Rollup.Empty);
-        return new RollupSeries(union, part.Times, [.. sources.Select(source => source < 0 ? empty : part.Buckets[source])]);
+        return new RollupSeries(union, part.Times, series => sources[series] < 0 ? empty : part.Read(sources[series]));
     }
 
     private static RollupSeries Concatenate(RollupLayout layout, RollupSeries[] parts)
@@ -143,31 +149,35 @@ internal sealed class RollupMerger(Func<ulong, MetricSchema?> findSchema, Action
 
         // Parts that had different schemas before they were converted to a union can interleave or share a bucket.
         long[] times = [.. parts.SelectMany(part => part.Times).Distinct().Order()];
-        var buckets = new Rollup[layout.Count][];
-        for (var s = 0; s < buckets.Length; s++)
-        {
-            Array.Fill(buckets[s] = new Rollup[times.Length], Rollup.Empty);
-        }
+        var indexes = Array.ConvertAll(parts, part => Array.ConvertAll(part.Times, time => Array.BinarySearch(times, time)));
+        return new RollupSeries(layout, times, Read);
 
-        foreach (var part in parts)
+        Rollup[] Read(int series)
         {
-            var indexes = Array.ConvertAll(part.Times, time => Array.BinarySearch(times, time));
-            for (var s = 0; s < buckets.Length; s++)
+            var buckets = new Rollup[times.Length];
+            Array.Fill(buckets, Rollup.Empty);
+            for (var part = 0; part < parts.Length; part++)
             {
-                for (var i = 0; i < indexes.Length; i++)
+                var source = parts[part].Read(series);
+                for (var i = 0; i < source.Length; i++)
                 {
-                    buckets[s][indexes[i]].Add(part.Buckets[s][i]);
+                    buckets[indexes[part][i]].Add(source[i]);
                 }
             }
-        }
 
-        return new RollupSeries(layout, times, buckets);
+            return buckets;
+        }
     }
 
     private static int FindLowerBound(long[] times, long timeMs)
     {
         var index = Array.BinarySearch(times, timeMs);
         return index < 0 ? ~index : index;
+    }
+
+    private sealed record ExistingRun(RollupRun Run, SampleBlockReader Block)
+    {
+        public long SeriesCount => Block.Columns / RollupCodec.ColumnsPerSeries;
     }
 
     /// <summary>Treats layouts as equal if they have the same schema and the same sums.</summary>

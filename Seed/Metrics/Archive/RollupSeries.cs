@@ -181,5 +181,8 @@ internal struct Rollup
 
 /// <summary>The rollups of all series that share a schema.</summary>
 /// <param name="Times">The start time of each bucket, in ascending order.</param>
-/// <param name="Buckets">The buckets, indexed by series and then by time.</param>
-internal sealed record RollupSeries(RollupLayout Layout, long[] Times, Rollup[][] Buckets);
+/// <param name="Read">
+/// Returns the buckets of one series, which must not be modified. They are produced on demand, because an hour of decoded buckets takes
+/// about 3 KB per series.
+/// </param>
+internal sealed record RollupSeries(RollupLayout Layout, long[] Times, Func<int, Rollup[]> Read);

@@ -212,11 +212,13 @@ internal sealed class DatabaseIntegrityChecker(SqliteConnection connection)
     {
         foreach (var run in RollupRow.Parser.ParseFrom(data).Runs)
         {
-            new RollupRunReader(
-                run,
-                schemas.GetValueOrDefault(run.SchemaHash)
-                    ?? throw new InvalidDataException($"schema {run.SchemaHash:x16} not found"))
-                .ReadAll();
+            var schema = schemas.GetValueOrDefault(run.SchemaHash)
+                ?? throw new InvalidDataException($"schema {run.SchemaHash:x16} not found");
+            var reader = new RollupRunReader(run, schema);
+            for (var series = 0; series < reader.Layout.Count; series++)
+            {
+                reader.Read(series);
+            }
         }
 
         return 0;

@@ -1,4 +1,5 @@
 using ClusterMonitor.Seed.Clustering.Sharding;
+using ClusterMonitor.Seed.Metrics;
 using ClusterMonitor.Seed.Metrics.Query;
 using ClusterMonitor.Seed.Storage;
 using ClusterMonitor.Seed.Tests.Nodes;
@@ -178,6 +179,35 @@ public sealed class ArchiveTests : ArchiveTestBase
         nodes.FishForMessage<GetCompactionLimit>(w => w.NodeId == "next", shortTimeout);
         local.Tell(new GetHistoryContext("moved", 0, 1), nodes);
         nodes.FishForMessage<QueryRefused>(_ => true, shortTimeout);
+    }
+
+    [Fact]
+    public void A_failing_node_does_not_delay_the_others_and_is_reported_until_it_succeeds()
+    {
+        var calls = 0;
+        var settings = new ArchiveSettings(() => ++calls == 2 ? throw new InvalidOperationException("injected") : Retention);
+        var (nodes, history, clock, problems) = (Harness.Kit.CreateTestProbe(), History, Harness.Clock, Harness.Problems);
+        var compactor = Harness.Kit.Sys.ActorOf(
+            Props.Create(() => new Compactor(settings, nodes.Ref, ActorRefs.Nobody, history, clock, problems)));
+
+        // The size report reads the retention first, so the second call belongs to the first node.
+        compactor.Tell(new NodeIdsResponse(["bad", "good"]));
+        Answer("bad");
+        Assert.Equal("bad", nodes.FishForMessage<NodeHistoryFailed>(_ => true).NodeId);
+        Answer("good");
+        nodes.FishForMessage<CompactionCompleted>(completed => completed.NodeId == "good");
+        Assert.Contains("failed for 1 node", problems.GetWarning(), StringComparison.Ordinal);
+
+        compactor.Tell(new CompactionRequested("bad"));
+        Answer("bad");
+        nodes.FishForMessage<CompactionCompleted>(completed => completed.NodeId == "bad");
+        Assert.Empty(problems.GetAll());
+
+        void Answer(string nodeId)
+        {
+            nodes.FishForMessage<GetCompactionLimit>(request => request.NodeId == nodeId);
+            compactor.Tell(new CompactionLimit(nodeId, 1, SchemaLog.Create([])));
+        }
     }
 
     [Fact]

@@ -54,6 +54,38 @@ public sealed class RollupMergerTests
         Assert.Equal(Enumerable.Range(0, 24).Select(h => (long)h), ReadFirstSeries(row).Values);
     }
 
+    [Fact]
+    public void Does_not_load_the_schemas_of_runs_that_it_keeps()
+    {
+        var merger = new RollupMerger(_ => throw new InvalidOperationException("a schema was loaded"), _ => { }, maxValues: 0);
+        RollupRow? row = null;
+        foreach (var hour in (int[])[0, 1, 2, 3, 4, 2])
+        {
+            row = merger.Replace(row, ArchiveTier.Hours, hour * HourMs, [CreateSeries([hour * HourMs], hour)]);
+        }
+
+        Assert.Equal([0, 1, 2, 3, 4], ReadFirstSeries(row!).Values);
+    }
+
+    [Fact]
+    public void Packed_rollups_encode_to_the_same_bytes()
+    {
+        var random = new Random(1);
+        long[] values = [MetricValue.Missing, MetricValue.Missing + 1, long.MaxValue, -1, 0, 12_345];
+        long[] times = [.. Enumerable.Range(0, 60).Select(minute => minute * ArchiveIntervals.MinuteMs)];
+        var buckets = Enumerable.Range(0, Layout.Count).Select(_ => Array.ConvertAll(times, _ => CreateBucket())).ToList();
+        var rollups = new RollupSeries(Layout, times, series => buckets[series]);
+
+        Assert.Equal(RollupCodec.Encode(rollups), RollupCodec.Encode(RollupPacker.Pack(rollups)));
+
+        Rollup CreateBucket()
+        {
+            var bucket = new Rollup { Last = values[random.Next(values.Length)] };
+            bucket.Add(random.GetItems(values, random.Next(4)));
+            return bucket;
+        }
+    }
+
     private static RollupRow? RoundTrip(RollupRow? row) => row is null ? null : RollupRow.Parser.ParseFrom(row.ToByteArray());
 
     /// <summary>Creates rollups in which every bucket of every series holds a single sample with the given value.</summary>
@@ -61,8 +93,7 @@ public sealed class RollupMergerTests
         new(
             Layout,
             times,
-            [.. Enumerable.Range(0, Layout.Count)
-                .Select(_ => times.Select(_ => new Rollup { Count = 1, Min = value, Max = value, Sum = value, Last = value }).ToArray())]);
+            _ => [.. times.Select(_ => new Rollup { Count = 1, Min = value, Max = value, Sum = value, Last = value })]);
 
     /// <summary>Returns the bucket values of the first series, keyed by timestamp.</summary>
     private static SortedDictionary<long, long> ReadFirstSeries(RollupRow row)

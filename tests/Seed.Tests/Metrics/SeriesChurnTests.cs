@@ -47,6 +47,22 @@ public sealed class SeriesChurnTests : ArchiveTestBase
     }
 
     [Fact]
+    public async Task History_is_the_same_if_windows_are_minimal_and_rollup_runs_are_never_merged()
+    {
+        MaxDecodedValues = 1;
+        var aggregate = Harness.ConnectAgent();
+        for (var end = 12; end <= 60; end += 12)
+        {
+            Send(aggregate, end - 12, end);
+            await CompactAsync(end);
+        }
+
+        await Harness.RestartWithNodeAsync();
+        await AssertHistoryAsync(60);
+        Assert.Empty(Warnings);
+    }
+
+    [Fact]
     public async Task Schemas_are_loaded_for_the_range_and_expire_with_their_rows()
     {
         var aggregate = Harness.ConnectAgent();
@@ -173,7 +189,8 @@ public sealed class SeriesChurnTests : ArchiveTestBase
         using (var session = History.Open())
         {
             var job = new CompactionJob("n1", limit.ToSequenceNr, limit.Schemas);
-            change = new NodeCompactor(session, job, Retention, Warnings.Add).CreateChange(boundaryMs, boundaryMs, boundaryMs)!;
+            change = new NodeCompactor(session, job, Retention, Warnings.Add) { MaxDecodedValues = MaxDecodedValues }
+                .CreateChange(boundaryMs, boundaryMs, boundaryMs)!;
         }
 
         new ArchiveWriter(History.Database).Write(change);
