@@ -3,8 +3,8 @@
 
 usage: sudo bench/locked-database.py [--limit 256] [--nodes 20] [--series 2000] [--seconds 900] [--no-publish | --built Release]
 
-The exit code is 1 if the seed exits or runs out of memory, a node's state changes, a sample is lost or wrong, or a query during the outage
-returns an incomplete result without a warning.
+The exit code is 1 if the seed exits, stalls or runs out of memory, a node's state changes, a sample is lost or wrong, or a query during the
+outage returns an incomplete result without a warning.
 """
 
 import contextlib
@@ -104,6 +104,8 @@ def main() -> None:
             sys.stderr.write(problems)
         if "OutOfMemory" in problems or "out of memory" in problems:
             sys.exit("the seed ran out of memory")
+        if "heartbeat was delayed" in problems:
+            sys.exit("the seed's timers stalled")
         print(json.dumps({name: round(value) for name, value in report.items()}))
 
 
