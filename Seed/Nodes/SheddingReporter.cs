@@ -3,7 +3,8 @@ namespace ClusterMonitor.Seed.Nodes;
 /// <summary>Reports a problem while live samples are being dropped.</summary>
 internal sealed class SheddingReporter : ReceiveActor
 {
-    private const string Name = "load-shedding";
+    public const string Name = "load-shedding";
+
     private const string Text = "the seed is overloaded and is dropping live samples, so alerts may be late; the history is not affected";
 
     /// <summary>An overload drops samples intermittently, which must not make the problem flap.</summary>
@@ -21,10 +22,5 @@ internal sealed class SheddingReporter : ReceiveActor
         });
     }
 
-    public static IActorRef Start(ActorSystem system, SeedProblemRegistry problems)
-    {
-        var reporter = system.ActorOf(Props.Create(() => new SheddingReporter(problems)), Name);
-        system.EventStream.Subscribe(reporter, typeof(SamplesShed));
-        return reporter;
-    }
+    protected override void PreStart() => Context.System.EventStream.Subscribe(Self, typeof(SamplesShed));
 }

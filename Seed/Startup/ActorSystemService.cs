@@ -101,7 +101,7 @@ internal sealed class ActorSystemService(
             var watchdog = services.GetRequiredService<MonitoringWatchdog>();
             watchdog.Start();
             system.RegisterOnTermination(watchdog.Dispose);
-            SheddingReporter.Start(system, services.GetRequiredService<SeedProblemRegistry>());
+            system.ActorOf(Props.Create<SheddingReporter>(services.GetRequiredService<SeedProblemRegistry>()), SheddingReporter.Name);
             var self = Cluster.Get(system).SelfAddress;
             var address = new HostPort(self.Host ?? options.ListenAddress.Host, self.Port ?? options.ListenAddress.Port);
             _startupResult = (address, await topology.StartAsync(system, address).ConfigureAwait(false));

@@ -106,7 +106,8 @@ public sealed class SheddingMailboxTests() : AkkaTestKit(SheddingMailbox.Default
     {
         var clock = new ManualTimeProvider(DateTimeOffset.FromUnixTimeMilliseconds(NodeTestData.T0), uptime: TimeSpan.FromHours(1));
         var problems = new SeedProblemRegistry(clock, NullLogger.Instance);
-        var reporter = SheddingReporter.Start(Sys, problems);
+        var reporter = Sys.ActorOf(Props.Create<SheddingReporter>(problems));
+        await reporter.Ask<ActorIdentity>(new Identify("subscribed"));
         for (var i = 0; i < 3; i++)
         {
             Sys.EventStream.Publish(new SamplesShed(TestActor.Path));
