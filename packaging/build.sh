@@ -214,6 +214,18 @@ tool() {
     echo "$out/ClusterMonitor.$1.$release.nupkg"
 }
 
+# bundle_agent ARCH: adds the agent for this architecture to every seed, which delivers it to new hosts.
+bundle_agent() {
+    local arch
+    if [[ ! -x $programs/$1/NodeAgent/NodeAgent ]]; then
+        echo "build.sh: warning: the seed cannot deliver an agent for $1; add --only agent" >&2
+        return
+    fi
+    step "pack the agent download for $1"
+    "$here/packaging/build-agent.sh" "$1" "$work/agents" "$programs/$1/NodeAgent" >/dev/null
+    for arch in "${archs[@]}"; do install -D -m 0644 -t "$programs/$arch/Seed/agents" "$work/agents/agent-$1".*; done
+}
+
 package() {
     local part
     for part in "${parts[@]}"; do debian "$1" "$part" "$(program_of "$part")"; done
@@ -236,6 +248,7 @@ if ((${#parts[@]} == 0)); then exit; fi
 # Programs for this machine are asked for their man pages and completion.
 mapfile -t published < <(printf '%s\n' "$native" "${archs[@]}" | sort -u)
 together publish "${published[@]}"
+if [[ ${parts[*]} == *seed* ]]; then together bundle_agent "${archs[@]}"; fi
 together package "${archs[@]}"
 if $whole; then
     for part in "${parts[@]}"; do tool "$(program_of "$part")" "$(program_of "$part")"; done

@@ -135,6 +135,11 @@ if [[ -z $programs ]]; then
         rm -rf -- "$programs/${c#*:}"
         dotnet publish "$here/${c#*:}" -c Release -r linux-x64 "${how[@]}" -o "$programs/${c#*:}" -v q --nologo
     done
+    if [[ ${commands[*]} == *seed:* ]]; then
+        agent=''
+        if [[ ${commands[*]} == *agent:* ]]; then agent=$programs/NodeAgent; fi
+        bash "$here/packaging/build-agent.sh" amd64 "$programs/Seed/agents" "$agent"
+    fi
 fi
 
 if $real; then
@@ -147,8 +152,11 @@ install -d -m 0750 "$root$state"
 for c in "${commands[@]}"; do
     part=${c%%:*} name=${c#*:}
     [[ -x $programs/$name/$name ]] || { echo "install.sh: $programs/$name/$name is not a published program" >&2; exit 1; }
+    # Copy first, so that a full disk does not destroy the installed version.
+    rm -rf -- "$root$lib/$name.new"
+    cp -r "$programs/$name" "$root$lib/$name.new" || { rm -rf -- "$root$lib/$name.new"; exit 1; }
     rm -rf -- "$root$lib/$name"
-    cp -r "$programs/$name" "$root$lib/$name"
+    mv "$root$lib/$name.new" "$root$lib/$name"
     # These files are for developers only.
     find "$root$lib/$name" \( -name '*.xml' -o -name '*.dbg' \) -delete
     # Libraries and data have a suffix, programs none.

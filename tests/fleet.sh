@@ -27,15 +27,6 @@ prepare_base() {
     base=$work/common:$base
 }
 
-has_stopped() { [[ ! -d /proc/${init[$1]} ]]; }
-
-# stop_machine NAME SIGNAL: systemd shuts down cleanly on RTMIN+4.
-stop_machine() {
-    kill "-$2" "${init[$1]}"
-    until_true 60 has_stopped "$1"
-    unset "init[$1]"
-}
-
 start_seed() {
     on seed dpkg -i "/packages/$(package seed)"
     on seed tee -a /etc/clustermonitor/seed.conf <<<'monitor { seed.host = "0.0.0.0", cluster.retire-after = 1m }'

@@ -88,8 +88,9 @@ internal sealed record JoinTokenRequest(string? Role, string? For, string? Names
 /// <param name="Command">The command to run on the joining host. It contains the secret.</param>
 /// <param name="Loopback">Set only if the seed listens only on loopback and is therefore unreachable from other hosts.</param>
 /// <param name="Kubernetes">Set only if the request names a Kubernetes cluster.</param>
+/// <param name="InstallCommand">Installs the agent on a Linux host and joins. Null for other roles and for a local-only seed.</param>
 internal sealed record JoinTokenDto(
-    string Command, IEnumerable<string> Warnings, LoopbackJoinDto? Loopback, KubernetesSetupDto? Kubernetes);
+    string Command, IEnumerable<string> Warnings, LoopbackJoinDto? Loopback, KubernetesSetupDto? Kubernetes, string? InstallCommand);
 
 /// <param name="Prerequisite">The step to complete before running the commands.</param>
 /// <param name="Commands">The commands that install the agents. They contain the token secret.</param>

@@ -4,7 +4,7 @@ namespace ClusterMonitor.Hosting.Links;
 
 /// <summary>
 /// Accepts connections on a seed's port. If a peer's certificate is rejected, the peer is sent the reason and none of its data is
-/// processed. A peer without a certificate can only enroll.
+/// processed. A peer without a certificate can only enroll or download the agent.
 /// </summary>
 internal sealed class LinkListener : IDisposable
 {
@@ -16,6 +16,7 @@ internal sealed class LinkListener : IDisposable
     private readonly Action<string> _onRejected;
     private readonly HandshakeLimiter _limiter = new(MaxHandshakes, MaxHandshakesPerAddress);
     private readonly EnrollmentProtocol _enrollment;
+    private readonly DownloadProtocol _downloads;
     private readonly Socket _socket;
 
     /// <summary>Binds the port. Incoming connections are queued until <see cref="AcceptAsync"/> is called.</summary>
@@ -26,6 +27,7 @@ internal sealed class LinkListener : IDisposable
         _now = now;
         _onRejected = onRejected;
         _enrollment = new EnrollmentProtocol(onRejected);
+        _downloads = new DownloadProtocol(onRejected);
         _socket = PortBinder.Listen(new HostPort(settings.Host, settings.Port));
         Port = ((IPEndPoint)_socket.LocalEndPoint!).Port;
     }
@@ -87,6 +89,7 @@ internal sealed class LinkListener : IDisposable
         LinkStream? stream = null;
         PeerIdentity? peer = null;
         string? rejection;
+        bool isHttp;
         (LinkHello Hello, FrameReader Reader)? handshake = null;
         try
         {
@@ -101,6 +104,7 @@ internal sealed class LinkListener : IDisposable
             var sslStream = new SslStream(new NetworkStream(socket, ownsSocket: true));
             (var peerCertificate, rejection) = await tls.AcceptAsync(sslStream, _now(), timeoutSource.Token).ConfigureAwait(false);
             stream = new LinkStream(socket, sslStream);
+            isHttp = sslStream.NegotiatedApplicationProtocol == SslApplicationProtocol.Http11;
             using (peerCertificate)
             {
                 peer = peerCertificate is null ? null : PeerIdentity.FromCertificate(peerCertificate, remoteAddress);
@@ -149,6 +153,10 @@ internal sealed class LinkListener : IDisposable
                 await stream.SendGoodbyeAndCloseAsync(GoodbyeCode.Rejected, e.Message).ConfigureAwait(false);
             }
         }
+        else if (peer is null && isHttp && authorizer.DownloadHandler is { } downloadHandler)
+        {
+            await _downloads.ServeAsync(stream, downloadHandler, remoteAddress).ConfigureAwait(false);
+        }
         else if (peer is null)
         {
             await _enrollment.ServeAsync(stream, authorizer.EnrollmentHandler, remoteAddress).ConfigureAwait(false);
@@ -192,4 +200,7 @@ public sealed record LinkAuthorizer(
 {
     /// <summary>Gets the clock that certificates are validated against, or null for the system clock.</summary>
     public TimeProvider? Time { get; init; }
+
+    /// <summary>Gets the handler for HTTP clients without a certificate, or null if downloads are not offered.</summary>
+    public IDownloadHandler? DownloadHandler { get; init; }
 }

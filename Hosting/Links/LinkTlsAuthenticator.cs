@@ -53,6 +53,9 @@ internal sealed class LinkTlsAuthenticator
         {
             ServerCertificateContext = _client.ServerContext,
 
+            // Links and enrollment do not use ALPN, so the negotiated protocol identifies a download.
+            ApplicationProtocols = [SslApplicationProtocol.Http11],
+
             // Require a full handshake for every link. Cached sessions use memory for unauthenticated peers and cost more time than they
             // save.
             AllowTlsResume = false,
@@ -146,7 +149,14 @@ internal sealed class LinkTlsAuthenticator
         {
             return read(path);
         }
-        catch (Exception e) when (e is CryptographicException or IOException or UnauthorizedAccessException)
+        catch (CryptographicException e)
+        {
+            throw new UserError(
+                $"cannot read certificate {path}: {e.Message.TrimEnd('.')}; restore the file from a backup, "
+                    + "or run `clustermonitor cert revoke NAME` on the seed and join again with a new token",
+                e);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw new UserError($"cannot read certificate {path}: {e.Message}", e);
         }

@@ -35,7 +35,7 @@ internal sealed class SystemCryptoProvider : LinkCryptoProvider
         var certificate = X509CertificateLoader.LoadPkcs12(pkcs12, null);
         if (!certificate.HasPrivateKey)
         {
-            throw new CryptographicException("the file contains no private key; delete it and join again");
+            throw new CryptographicException("the file contains no private key");
         }
 
         // The CA signs all certificates directly, so there are no intermediates to send or to look up in the system trust store.

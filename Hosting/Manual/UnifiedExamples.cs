@@ -8,7 +8,7 @@ internal static class UnifiedExamples
     [
         Create("seed run", "Start a seed, monitor this host and show the dashboard"),
         Create("user invite ann --role admin", "Print a sign-in link for the web UI"),
-        Create("node add --address seed.example", "Allow remote agents and print the join command for a node"),
+        Create("node add --address seed.example", "Allow remote agents and print the install command for a node"),
         Create("check add https://shop.example/", "Monitor a website"),
         Create("receiver add slack --name chat", "Send alerts to Slack"),
         Create("metric top cpu --since 24h", "List the nodes with the highest CPU usage over the last 24 hours"),

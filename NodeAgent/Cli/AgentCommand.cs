@@ -32,7 +32,7 @@ internal static class AgentCommand
 
         runner.AddExample(
             "NodeAgent join seed.example:4053 --token cm1.…",
-            "Join a cluster and start reporting; get this command from `clustermonitor join-token create`");
+            "Join a cluster and start reporting; get this command from `clustermonitor node add`");
         runner.AddExample("NodeAgent join seed.example:4053 --token cm1.… --label rack=r12", "Join with a label for filtering");
         runner.AddExample("NodeAgent", "Start an agent that has already joined");
         runner.AddExample("NodeAgent job backup -- /usr/local/bin/backup /srv", "Monitor a cron job and alert if it fails or is late");

@@ -14,13 +14,13 @@ internal static class JoinAgentCommand
     public static void AddTo(ProgramCommand root, Action<ProgramCommand> addNodeOptions)
     {
         var command = root.AddCommand(
-            "join", "Join a cluster and start the agent; run `clustermonitor join-token create` on the seed to get the join command");
+            "join", "Join a cluster and start the agent; run `clustermonitor node add` on the seed to get the join command");
         var seed = new Argument<string>("HOST:PORT") { Description = "Address of the seed" };
         seed.Validators.Add(OptionValidators.CreateValidator("seed address", OptionValidators.ValidateAddress));
         var token = new Option<string>("--token")
         {
             HelpName = "TOKEN",
-            Description = "Join token from `clustermonitor join-token create`",
+            Description = "Join token from `clustermonitor node add`",
             Required = true,
         };
         var noRun = new Option<bool>("--no-run") { Description = "Join without starting the agent, for example when it runs as a service" };

@@ -11,6 +11,9 @@ internal sealed class AgentEnroller(AgentOptions options, AgentIdentity identity
 {
     public const string TokenFileName = "fleet-token";
 
+    /// <summary>Exceeds the disk blocks of all files that a join writes.</summary>
+    private const int RequiredFreeBytes = 64 << 10;
+
     private static readonly TimeSpan MaxTransientRetryDelay = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromSeconds(30);
 
@@ -96,6 +99,7 @@ internal sealed class AgentEnroller(AgentOptions options, AgentIdentity identity
             throw new UserError($"{secret.Reference} must contain one complete join token (cm1.*) and nothing else");
         }
 
+        EnsureFreeSpace();
         using var certificate = LocalCertificateFile.TryRead(_files);
         var request = new EnrollmentOptions(seed, token, options.Name, identity.NodeId, AkkaConfig.AgentRole)
         {
@@ -111,6 +115,22 @@ internal sealed class AgentEnroller(AgentOptions options, AgentIdentity identity
         catch (UserError e) when (e.InnerException is EnrollmentRejectedException { Response.AlreadyJoined: true })
         {
             return false;
+        }
+    }
+
+    /// <summary>A certificate that cannot be saved would still use up the token and the node name.</summary>
+    private void EnsureFreeSpace()
+    {
+        var directory = options.Data.GetAgentDirectory(options.Name);
+        var probe = Path.Combine(directory, ".probe");
+        try
+        {
+            FileModes.WriteAtomically(probe, new byte[RequiredFreeBytes], FileModes.OwnerFile);
+            File.Delete(probe);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw DataFolder.CreateIOError(directory, "write to", e);
         }
     }
 

@@ -112,9 +112,8 @@ internal sealed class AgentHost(AgentOptions options, AgentState state, AgentEnv
             {
                 options.Data.EnsureReadable(
                     files.Certificate,
-                    "to join a cluster, run `clustermonitor join-token create` on the seed host and run the printed command here; "
-                        + "for an agent on the seed host, start the seed with the same "
-                        + "--data directory");
+                    "to join a cluster, run `clustermonitor node add --address HOST` on the seed host and run the printed command here; "
+                        + "for an agent on the seed host, start the seed with the same --data directory");
                 options.Data.EnsureReadable(
                     files.CaCertificate,
                     "the CA certificate must be in the same directory as the agent certificate; rejoin the cluster, "

@@ -76,8 +76,8 @@ internal sealed record AgentOptions(
         if (seeds.Count == 0)
         {
             throw new UsageError(
-                "no seed configured; specify --seed HOST:PORT if the seed runs on this host, or run `clustermonitor join-token create` "
-                    + "on the seed host to get a join command");
+                "no seed configured; specify --seed HOST:PORT if the seed runs on this host, or run "
+                    + "`clustermonitor node add --address HOST` on the seed host to get a join command");
         }
 
         var options = new AgentOptions(seeds, name, GetLabels(settings, joined?.Labels), data, settings)

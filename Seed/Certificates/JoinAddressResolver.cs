@@ -30,6 +30,15 @@ internal static class JoinAddressResolver
         return IsLoopback(address.Host) ? new JoinAddress(joinAddress, address, warning) : new JoinAddress(joinAddress);
     }
 
+    /// <summary>A seed that listens on all interfaces advertises the loopback address if it started before the network was up.</summary>
+    public static HostPort? GetListenAddress(MonitorSettings settings, HostPort? advertised)
+    {
+        var host = settings.GetHost("monitor.seed.host");
+        return advertised is { } address && IsLoopback(address.Host) && LocalAddressResolver.IsWildcard(host)
+            ? address with { Host = host }
+            : advertised;
+    }
+
     public static bool IsLoopback(string host) =>
         host == "localhost" || (IPAddress.TryParse(host, out var ip) && IPAddress.IsLoopback(ip));
 }

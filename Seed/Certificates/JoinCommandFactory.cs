@@ -41,9 +41,10 @@ internal static class JoinCommandFactory
         // Ignore the remote agent address when a seed joins. Seeds forward each other's advertised addresses to agents, so the advertised
         // address itself must not be a loopback address.
         var isSeed = request.Role == PeerRoles.Seed;
+        var advertised = SeedLock.ReadAddress(folder);
         var (address, loopback, warning) = JoinAddressResolver.GetJoinAddress(
             settings,
-            (isSeed ? null : JoinAddressFile.Read(folder)) ?? SeedLock.ReadAddress(folder),
+            isSeed ? advertised : JoinAddressFile.Read(folder) ?? JoinAddressResolver.GetListenAddress(settings, advertised),
             canAllowRemoteAgents: !isSeed && settings.IsDefault("monitor.seed.host"));
         if (warning is not null)
         {

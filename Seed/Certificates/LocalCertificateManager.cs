@@ -16,9 +16,17 @@ internal static class LocalCertificateManager
 
     private const string AgentName = "local";
     private const string DashboardName = "dashboard";
+    private const string RecoveryHint = "delete the file so that the seed regenerates it";
 
     public static IEnumerable<CertificateFiles> GetAll(DataFolder folder) =>
         [folder.SeedCertificate, folder.OperatorCertificate, folder.LocalAgentCertificate, folder.DashboardCertificate];
+
+    /// <summary>Returns the hash of the seed's public key in the format of <c>curl --pinnedpubkey</c>.</summary>
+    public static string GetPublicKeyPin(DataFolder folder)
+    {
+        using var certificate = KeyFileHelper.ReadPfx(folder.SeedCertificate.Certificate, RecoveryHint);
+        return "sha256//" + Convert.ToBase64String(SHA256.HashData(certificate.PublicKey.ExportSubjectPublicKeyInfo()));
+    }
 
     /// <summary>Creates or renews all local certificates on the seed that holds the CA.</summary>
     /// <param name="agent">
@@ -39,7 +47,7 @@ internal static class LocalCertificateManager
             var checker = new RenewalChecker(folder, authority.Certificate, time, log, isRevoked ?? (_ => false));
             foreach (var program in GetLocalPrograms(folder, seedName, agent).Where(checker.PrepareAndCheckRenewal))
             {
-                using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+                using var key = checker.ReadReusableKey(program) ?? ECDsa.Create(ECCurve.NamedCurves.nistP256);
                 using var issued = authority.Issue(
                     new PublicKey(key), program.Name, program.Role, CertificateAuthority.LeafLifetime, program.NodeId);
                 KeyFileHelper.WritePfx(program.Files.Certificate, issued, key, program.Mode);
@@ -139,7 +147,7 @@ internal static class LocalCertificateManager
             }
 
             KeyFileHelper.RestrictPermissions(files.Certificate, program.Mode, Log);
-            using var existing = KeyFileHelper.ReadPfx(files.Certificate, "delete the file so that the seed regenerates it");
+            using var existing = KeyFileHelper.ReadPfx(files.Certificate, RecoveryHint);
             if (GetRenewalReason(existing, program.Role) is not { } reason)
             {
                 return false;
@@ -147,6 +155,20 @@ internal static class LocalCertificateManager
 
             Log($"Replacing {files.Certificate}: {reason}");
             return true;
+        }
+
+        /// <summary>Install commands pin the seed's public key, so a renewal keeps it unless the certificate has been revoked.</summary>
+        public ECDsa? ReadReusableKey(LocalProgram program)
+        {
+            if (program.Role != PeerRoles.Seed || !File.Exists(program.Files.Certificate))
+            {
+                return null;
+            }
+
+            using var existing = KeyFileHelper.ReadPfx(program.Files.Certificate, RecoveryHint);
+            var isTrusted = CertificateNames.IsIssuedBy(existing, Authority) && PeerRoles.FromCertificate(existing) == PeerRoles.Seed
+                && !IsRevoked(existing.SerialNumber);
+            return isTrusted ? existing.GetECDsaPrivateKey() : null;
         }
 
         private string? GetRenewalReason(X509Certificate2 existing, string role)

@@ -53,7 +53,8 @@ internal sealed partial class SeedTrustManager : IDisposable
         ILogger<SeedTrustManager> logger,
         TimeSpan? renewalInterval = null,
         string databaseAddress = "",
-        Action<EnrollmentEvent>? audit = null)
+        Action<EnrollmentEvent>? audit = null,
+        IDownloadHandler? downloads = null)
     {
         _system = system;
         _folder = folder;
@@ -77,7 +78,8 @@ internal sealed partial class SeedTrustManager : IDisposable
                 folder.SeedCertificate.CaCertificate), _issuingSeed, time, OnEnrollmentRejected)
             : new EnrollmentHandler(
                 _authority, _store, nodes, auditor, time, () => _registry.HasJoinedPeers, LogInformation, OnEnrollmentRejected);
-        PeerLinkManager.Get(system).StartAccepting(new LinkAuthorizer(GetRejectionReason, AuthorizeMessage, issuer) { Time = time });
+        PeerLinkManager.Get(system).StartAccepting(
+            new LinkAuthorizer(GetRejectionReason, AuthorizeMessage, issuer) { Time = time, DownloadHandler = downloads });
         system.ActorOf(Props.Create(() => new CertificateRenewalHandler(issuer, databaseAddress)), RenewalOptions.EnrollmentActorName);
         _lastPollTime = ClockMonitor.From(time).SystemClock.GetUtcNow();
         var interval = renewalInterval ?? RenewalInterval;
@@ -188,7 +190,7 @@ internal sealed partial class SeedTrustManager : IDisposable
         else if (peer is { Role: PeerRoles.Agent, NodeId.Length: 0, Address: { } address } && !_localAddresses.Contains(address))
         {
             reason = "this certificate is only valid for agents on the seed host; run `clustermonitor agent join` on this host with a "
-                + "token from `clustermonitor join-token create`";
+                + "token from `clustermonitor node add`";
         }
 
         if (reason is not null)

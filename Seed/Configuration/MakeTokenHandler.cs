@@ -41,6 +41,7 @@ internal sealed class MakeTokenHandler(DataFolder folder, MonitorSettings settin
         {
             Text = string.Join('\n', notes.Prepend(joinCommand.Text)),
             LoopbackCommand = joinCommand.LoopbackText ?? "",
+            PublicKeyPin = role == PeerRoles.Agent ? LocalCertificateManager.GetPublicKeyPin(folder) : "",
         };
     }
 

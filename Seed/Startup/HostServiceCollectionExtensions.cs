@@ -98,6 +98,7 @@ internal static class HostServiceCollectionExtensions
                 Outcome = e.Error.Length > 0 ? AuditOutcome.Denied : AuditOutcome.Succeeded,
                 Error = e.Error,
             }),
+            downloads: provider.GetRequiredService<IDownloadHandler>(),
             databaseAddress: options.Settings.GetString(SeedStorageOptions.StoreKey));
 
         // A drained seed keeps running without its actor system, so the timers must stop before the host is disposed.

@@ -64,6 +64,7 @@ internal sealed class SeedHost : IAsyncDisposable
             .AddConfigStore(options)
             .AddSharedSettings(options)
             .AddCertificates()
+            .AddAgentDownloads(options)
             .AddConfigRequests(options)
             .AddAuditLog(options)
             .AddRequestHandlers(options)

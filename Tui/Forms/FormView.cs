@@ -194,7 +194,8 @@ internal sealed class FormView : View
         return true;
     }
 
-    private static bool IsJoinCommand(string line) => line.Contains("--token ", StringComparison.Ordinal);
+    private static bool IsJoinCommand(string line) =>
+        line.Contains("--token ", StringComparison.Ordinal) || line.Contains("--pinnedpubkey ", StringComparison.Ordinal);
 
     private static string GetHint(FormField field) => field.Hint.Length > 0 ? field.Hint
         : field.IsCheckBox ? "Space turns this on or off"

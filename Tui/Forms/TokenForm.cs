@@ -48,7 +48,7 @@ internal sealed class TokenForm : Form
         {
             IsApplicable = () => IsKubernetes,
         };
-        _allowLogs = new FormField("Allow logs", FormField.Off, "Lets operators read logs. Requires the Linux package")
+        _allowLogs = new FormField("Allow logs", FormField.Off, "Lets operators read logs. Requires Linux")
         {
             IsCheckBox = true,
             IsApplicable = () => _role.Text != "dashboard" && !IsKubernetes,
@@ -221,11 +221,17 @@ internal sealed class TokenForm : Form
             (false, true) => [.. lines[1..], "The seed now accepts remote connections. Allow its TCP port in the firewall."],
             _ => lines[1..],
         };
-        _joinCommand = _allowLogs.IsApplicable() && _allowLogs.IsChecked ? $"sudo {command} --allow-logs" : command;
+        var allowLogs = _allowLogs.IsApplicable() && _allowLogs.IsChecked;
+        _joinCommand = allowLogs ? $"sudo {command} --allow-logs" : command;
         if (cluster is not null)
         {
             _joinCommand = string.Join('\n', KubernetesSetup.FormatCommands(cluster, command));
             notes = KubernetesSetup.ConvertNotes(notes);
+        }
+        else if (InstallCommand.Format(done, command) is { } installCommand)
+        {
+            notes = [InstallCommand.Instruction, .. notes, InstallCommand.JoinIntroduction, _joinCommand];
+            _joinCommand = allowLogs ? $"{installCommand} -s -- --allow-logs" : installCommand;
         }
 
         Message = new FormMessage(string.Join('\n', notes.Prepend(_joinCommand)), !(isLoopback && hasAddress));

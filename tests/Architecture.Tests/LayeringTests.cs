@@ -54,6 +54,7 @@ public sealed class LayeringTests
         ("Seed.Actions", "Common Nodes Fleet Audit"),
         ("Seed.Api", "Boards Changes Common PromQL Storage Auth Audit Metrics Alerts Membership Nodes Fleet Actions Configuration.Store"),
         ("Seed.Certificates", "Common Storage Auth Nodes Api"),
+        ("Seed.Installation", "Certificates"),
         ("Seed.Expiry", "Common Auth.Accounts Certificates Configuration.Store"),
         ("Seed.Clustering.Sharding", "Common Storage Metrics Membership Nodes Fleet"),
         ("Seed.Configuration", "Common Maintenance Notifications Alerts Certificates Storage Auth Auth.Accounts "
@@ -63,7 +64,7 @@ public sealed class LayeringTests
         ("Seed.Storage.Backup", "Common Storage Metrics Certificates Clustering.Sharding Audit Configuration.Store"),
         ("Seed.Startup", "Changes Common Storage Auth Clustering.Replication Metrics Notifications Storage.Journal Alerts Membership Nodes "
             + "Outputs Certificates Checks Fleet Reports Clustering.Sharding Configuration Web Api Storage.Backup "
-            + "Configuration.Store Audit Auth.Accounts Configuration.Shared Pushes Retirement Expiry Supervision"),
+            + "Configuration.Store Audit Auth.Accounts Configuration.Shared Pushes Retirement Expiry Supervision Installation"),
         ("Seed.Cli", "Common Outbound Storage Auth Notifications Alerts Outputs Certificates Checks Fleet Reports Clustering.Sharding "
             + "Configuration Web Api Storage.Backup Startup Configuration.Store Audit Auth.Accounts Configuration.Shared"),
         ("Tui.Rendering", ""),

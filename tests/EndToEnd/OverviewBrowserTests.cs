@@ -21,6 +21,22 @@ public sealed class OverviewBrowserTests : WebUiTestBase
     }
 
     [FactRequires("chromium")]
+    public async Task Allowing_remote_agents_shows_the_install_command()
+    {
+        await StartAsync($"port = {MonitoredFleet.GetFreePort()}");
+        await SignInAsync("admin");
+        await WaitForExpressionAsync("document.querySelector('#setup [name=address]')");
+        await Page.EvaluateExpressionAsync("document.querySelector('#setup [name=address]').value = 'seed.example'");
+        await ClickButtonAsync("Allow remote agents");
+
+        await WaitForExpressionAsync("/^.curl .*seed.example.*cm1.* sh$/.test(document.querySelector('.command pre')?.textContent)");
+        await AssertAccessibleAsync();
+        await ClickButtonAsync("Fleet tokens");
+        await ClickButtonAsync("Create fleet token");
+        await WaitForExpressionAsync("document.querySelector('dialog').textContent.includes('curl -sSk --retry')");
+    }
+
+    [FactRequires("chromium")]
     public async Task An_admin_creates_and_revokes_a_fleet_token_that_agents_join_with_at_startup()
     {
         await StartAsync($"port = {MonitoredFleet.GetFreePort()}");

@@ -71,7 +71,7 @@ internal sealed class ManagedCryptoProvider : LinkCryptoProvider
             var store = new Pkcs12StoreBuilder().Build();
             store.Load(new MemoryStream(pkcs12), NoPassword.ToCharArray());
             var name = store.Aliases.FirstOrDefault(store.IsKeyEntry)
-                ?? throw new CryptographicException("the file contains no private key; delete it and join again");
+                ?? throw new CryptographicException("the file contains no private key");
             return new ManagedIdentity(store.GetKey(name).Key, store.GetCertificate(name).Certificate);
         }
         catch (Exception e) when (e is not CryptographicException)

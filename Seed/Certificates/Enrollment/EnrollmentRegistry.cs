@@ -48,35 +48,13 @@ internal sealed record EnrollmentRegistry(
     {
         if (FindToken(secretHash) is not { } entry)
         {
-            return Reject(null, "unknown token; create one on this seed with `clustermonitor join-token create`");
+            var command = nodeId.Length > 0 ? "node add" : "join-token create";
+            return Reject(null, $"unknown token; create one on this seed with `clustermonitor {command}`");
         }
 
-        var createCommand = entry.Fleet switch
+        if (entry.GetRejectionReason(now) is { } reason)
         {
-            { IsEphemeral: true } => $"clustermonitor node add --ephemeral --name '{entry.Pattern}'",
-            not null => $"clustermonitor node add --fleet --name '{entry.Pattern}'",
-            null => "clustermonitor join-token create",
-        };
-        if (entry.Revoked is not null)
-        {
-            return Reject(entry, $"token {entry.Id} has been revoked; create a new one with `{createCommand}`");
-        }
-
-        if (now >= entry.Expires)
-        {
-            return Reject(entry, $"token {entry.Id} expired at {entry.Expires.UtcDateTime:u}; create a new one with `{createCommand}`");
-        }
-
-        if (entry.IsPostdated(now))
-        {
-            return Reject(entry, $"token {entry.Id} was created while the seed's clock was ahead; create a new one with `{createCommand}`");
-        }
-
-        if (entry.Used >= entry.Uses)
-        {
-            return Reject(
-                entry,
-                $"token {entry.Id} has reached its usage limit ({entry.Uses}); create a new one with `clustermonitor join-token create`");
+            return Reject(entry, reason);
         }
 
         if (!NodeName.IsValid(name))
@@ -231,6 +209,27 @@ internal sealed record TokenEntry(
     /// <summary>Returns true if the token would exceed its lifetime because it was created while the clock was ahead.</summary>
     public bool IsPostdated(DateTimeOffset now) =>
         Expires != DateTimeOffset.MaxValue && Created - now > CertificateAuthority.ClockSkewAllowance;
+
+    /// <summary>Returns the reason why the token can no longer be used, or null if it is valid.</summary>
+    public string? GetRejectionReason(DateTimeOffset now)
+    {
+        var problem = this switch
+        {
+            { Revoked: not null } => "has been revoked",
+            _ when now >= Expires => $"expired at {Expires.UtcDateTime:u}",
+            _ when IsPostdated(now) => "was created while the seed's clock was ahead",
+            _ when Used >= Uses => $"has reached its usage limit ({Uses})",
+            _ => null,
+        };
+        var command = this switch
+        {
+            { Fleet.IsEphemeral: true } => $"node add --ephemeral --name '{Pattern}'",
+            { Fleet: not null } => $"node add --fleet --name '{Pattern}'",
+            { Role: PeerRoles.Agent } => "node add",
+            _ => "join-token create",
+        };
+        return problem is null ? null : $"token {Id} {problem}; create a new one with `clustermonitor {command}`";
+    }
 }
 
 /// <param name="Token">

@@ -53,7 +53,7 @@ internal static class EnrollmentEndpoints
             setup = new KubernetesSetupDto(KubernetesSetup.ImageNotice, commands);
         }
 
-        return new JoinTokenDto(lines[0], lines[1..], loopback, setup);
+        return new JoinTokenDto(lines[0], lines[1..], loopback, setup, InstallCommand.Format(response, lines[0]));
     }
 
     private static string GetNamePattern(JoinTokenRequest body)

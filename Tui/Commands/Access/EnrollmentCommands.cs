@@ -51,10 +51,15 @@ internal static class EnrollmentCommands
             HelpName = "HOST",
             Description = "Allow remote connections, and use this host name or IP address of the seed in the command",
         }.WithValidator(OptionValidators.ValidateAddress);
-        command.Add(address);
+        var install = new Option<bool>("--install") { Description = "Write the install command to stdout instead of the join command" };
+        command.Add(address, install);
         var options = new JoinTokenOptions(command, "--for");
         command.SetHandler(run => CreateAsync(
-            run, options.CreateRequest(run, getRole(run)), run.Arguments.GetValue(address), options.GetKubernetesCluster(run)));
+            run,
+            options.CreateRequest(run, getRole(run)),
+            run.Arguments.GetValue(address),
+            options.GetKubernetesCluster(run),
+            run.Arguments.GetValue(install)));
     }
 
     public static string[] FormatRow(JoinTokenInfoDto token)
@@ -65,8 +70,13 @@ internal static class EnrollmentCommands
 
     public static string[] FormatRow(CertificateInfoDto c) => [c.Name, c.Role, c.State, FormatTime(c.Expires), c.Source, c.Serial];
 
-    private static async Task<int> CreateAsync(CommandInvocation run, MakeToken request, string? address, string? cluster)
+    private static async Task<int> CreateAsync(CommandInvocation run, MakeToken request, string? address, string? cluster, bool installOnly)
     {
+        if (installOnly && (request.Role != PeerRoles.Agent || cluster is not null))
+        {
+            throw new UsageError("--install requires the agent role and cannot be used with --kubernetes");
+        }
+
         if (address is not null && request.Role == PeerRoles.Seed)
         {
             throw new UsageError("--address cannot be used with --role seed; start the seed with --host 0.0.0.0 instead");
@@ -91,10 +101,24 @@ internal static class EnrollmentCommands
 
         string[] commands = [UnifiedCli.ConvertJoinCommand(string.Join(' ', words))];
         var notes = isLoopback ? lines[1..^1] : lines[1..];
+        var installCommand = InstallCommand.Format(response, commands[0]);
         if (cluster is not null)
         {
             commands = KubernetesSetup.FormatCommands(cluster, commands[0]);
             notes = KubernetesSetup.ConvertNotes(notes);
+        }
+        else if (installOnly)
+        {
+            var problem = isLoopback ? "accepts only local connections; specify --address HOST" : "is too old; upgrade it";
+            commands = [installCommand ?? throw new UserError($"cannot create an install command because the seed {problem}")];
+        }
+        else if (installCommand is not null)
+        {
+            // Scripts expect only the join command on stdout.
+            foreach (var line in new[] { InstallCommand.Instruction, "", installCommand, "", InstallCommand.JoinIntroduction })
+            {
+                PrintNote(run, line);
+            }
         }
 
         foreach (var command in commands)

@@ -12,7 +12,8 @@ internal static class NodeCommands
 
     public static void AddTo(ProgramCommand node)
     {
-        EnrollmentCommands.ConfigureCreate(node.AddCommand("add", "Print a join command for a new node"), _ => AkkaConfig.AgentRole);
+        EnrollmentCommands.ConfigureCreate(
+            node.AddCommand("add", "Print the command that installs the agent on a host and joins it"), _ => AkkaConfig.AgentRole);
 
         NodeRemovalCommands.AddTo(node);
 

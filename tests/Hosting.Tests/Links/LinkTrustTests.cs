@@ -142,6 +142,15 @@ public abstract class LinkTrustTests(LinkCryptoProvider clientSecurity) : IDispo
         Assert.StartsWith("cannot read certificate no-such.pfx: ", error.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void Load_error_for_an_empty_certificate_file_includes_the_remedy()
+    {
+        var files = _clusterCa.CreateFiles("web-1", PeerRoles.Agent);
+        File.WriteAllBytes(files.Certificate, []);
+        var error = Assert.Throws<UserError>(() => LinkTlsAuthenticator.Load(files, clientSecurity));
+        Assert.EndsWith("join again with a new token", error.Message, StringComparison.Ordinal);
+    }
+
     private static LinkSettings CreateSettings(CertificateFiles files, string host = "127.0.0.1", TimeSpan? timeout = null) =>
         new(host, 0, "", true, files, 1 << 20, TimeSpan.FromSeconds(1), timeout ?? Timeout);
 

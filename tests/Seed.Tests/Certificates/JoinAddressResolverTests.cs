@@ -16,4 +16,14 @@ public sealed class JoinAddressResolverTests
         Assert.Equal(expected, address.Loopback?.ToString());
         Assert.Equal(expected is null, address.Warning is null);
     }
+
+    [Theory]
+    [InlineData("0.0.0.0", "127.0.0.1", "0.0.0.0")]
+    [InlineData("0.0.0.0", "192.0.2.7", "192.0.2.7")]
+    [InlineData("127.0.0.1", "127.0.0.1", "127.0.0.1")]
+    public void A_wildcard_seed_that_started_without_a_network_is_not_local_only(string configured, string advertised, string expected)
+    {
+        var settings = SettingsLoader.Load(new Dictionary<string, string> { ["MONITOR_SEED_HOST"] = configured }, HoconObject.Empty);
+        Assert.Equal(new HostPort(expected, 5000), JoinAddressResolver.GetListenAddress(settings, new HostPort(advertised, 5000)));
+    }
 }

@@ -4,6 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 using ClusterMonitor.Hosting.Enrollment;
 using ClusterMonitor.Seed.Certificates;
 using ClusterMonitor.Seed.Certificates.Enrollment;
+using ClusterMonitor.Seed.Installation;
 
 namespace ClusterMonitor.Seed.Tests.Certificates;
 
@@ -34,6 +35,7 @@ internal sealed class TlsTestSeed : IAsyncDisposable
 
     public TimeProvider Time { get; }
     public DataFolder Folder { get; }
+    public string ProgramDirectory => _path;
     public EnrollmentStore Store { get; }
     public ActorSystem System { get; private set; } = null!;
     public HostPort Address { get; private set; }
@@ -57,9 +59,11 @@ internal sealed class TlsTestSeed : IAsyncDisposable
         Action<object> onLogEvent = e => seed._logs.Enqueue($"{((LogEvent)e).Message}");
         system.EventStream.Subscribe(system.ActorOf(Props.Create(() => new CallbackActor(onLogEvent))), typeof(LogEvent));
         var recorder = system.ActorOf(Props.Create(() => new RecordingActor(seed._receivedMessages)), SeedPaths.Membership);
+        var router = system.ActorOf(Props.Create(() => new NodeQueryActor(seed.Nodes)), SeedPaths.Router);
+        var archives = new AgentArchiveProvider(seed.ProgramDirectory, seed.Time, new TestLogger<AgentArchiveProvider>(seed._logs.Enqueue));
+        var downloads = new AgentDownloadHandler(seed.Folder, archives, new NodeLookup(router), seed.Time);
         var trust = new SeedTrustManager(
-            system, seed.Folder, "north", seed.Time, recorder, logger, renewalInterval, audit: seed.AuditEntries.Enqueue);
-        system.ActorOf(Props.Create(() => new NodeQueryActor(seed.Nodes)), SeedPaths.Router);
+            system, seed.Folder, "north", seed.Time, recorder, logger, renewalInterval, audit: seed.AuditEntries.Enqueue, downloads: downloads);
         system.RegisterOnTermination(trust.Dispose);
         system.ActorOf(Props.Create(() => new RecordingActor(seed._receivedMessages)), SeedPaths.Nodes);
         system.ActorOf(Props.Create(() => new RecordingActor(seed._receivedMessages)), SeedPaths.Dashboards);

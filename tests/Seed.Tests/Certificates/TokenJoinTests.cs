@@ -29,7 +29,7 @@ public sealed class TokenJoinTests : TrustTestBase
     {
         using var authority = CertificateAuthorityStore.LoadOrCreate(Seed.Folder, TimeProvider.System, _ => { });
         await AssertJoinRejectedAsync(
-            JoinToken.Create(authority.Fingerprint), "unknown token; create one on this seed with `clustermonitor join-token create`");
+            JoinToken.Create(authority.Fingerprint), "unknown token; create one on this seed with `clustermonitor node add`");
         await AssertJoinRejectedAsync(await Seed.CreateTokenAsync(createdAt: DateTimeOffset.UtcNow.AddHours(-2)), "expired at");
         var token = await Seed.CreateTokenAsync();
         await Seed.Store.UpdateAsync(registry => registry.RevokeToken(token.Id, DateTimeOffset.UtcNow));

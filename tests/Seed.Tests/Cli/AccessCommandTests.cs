@@ -85,6 +85,17 @@ public sealed class AccessCommandTests : UnifiedCliTestBase
     }
 
     [Fact]
+    public async Task Node_add_prints_the_install_command_if_other_hosts_can_connect()
+    {
+        Assert.Contains("specify --address HOST", (await RunAsync("node", "add", "--install")).Error, StringComparison.Ordinal);
+
+        var arguments = $@"--pinnedpubkey sha256//\S+ https://seed\.example:{Host.Address.Port}/install/cm1\.\S+ \|\| echo exit 1\) \| sh";
+        Assert.Matches($@"\n\(curl -sSk {arguments}\n", (await RunAsync("node", "add", "--address", "seed.example")).Error);
+        Assert.Matches($@"^\(curl -sSk --retry .* {arguments}$", await RunSuccessfullyAsync("node", "add", "--install", "--fleet"));
+        Assert.DoesNotContain("curl", (await RunAsync("join-token", "create", "--role", "viewer")).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Node_add_prints_the_steps_for_Kubernetes()
     {
         var (_, output, error) = await RunAsync("node", "add", "--kubernetes", "prod");

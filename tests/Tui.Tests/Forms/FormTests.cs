@@ -189,6 +189,20 @@ public sealed class FormTests : WindowTestBase
     }
 
     [Fact]
+    public void The_token_form_shows_and_copies_the_install_command()
+    {
+        Type("N\t\t\t " + CtrlS);
+        var request = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<MakeToken>().Single();
+        Respond(request, new OperatorDone { Text = "NodeAgent join [2001:db8::1]:4053 --token cm1.x", PublicKeyPin = "sha256//y" });
+        Assert.Matches("(?s)curl -sSk .*agent join ", ScreenText);
+
+        _state.Form!.Actions.Single(action => action.Name == "Copy").Run(_state);
+        Assert.Equal(
+            """(curl -sSk --pinnedpubkey sha256//y "https://[2001:db8::1]:4053/install/cm1.x" || echo exit 1) | sh -s -- --allow-logs""",
+            _state.PendingClipboardText);
+    }
+
+    [Fact]
     public void The_token_form_shows_the_steps_for_Kubernetes()
     {
         Type("N    \tprod" + CtrlS);

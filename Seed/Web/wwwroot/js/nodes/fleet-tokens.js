@@ -30,13 +30,16 @@ export function openFleetTokensDialog() {
 
   async function create() {
     const options = { names: readFields(names).names, fleet: true, ephemeral: ephemeral.querySelector(':checked') !== null };
-    const { command, loopback } = await post('join-tokens', options);
+    const { command, install_command: installCommand, loopback } = await post('join-tokens', options);
     // The format is "NodeAgent join HOST:PORT --token TOKEN".
     const [, , address, , token] = (loopback?.command ?? command).split(' ');
     output.replaceChildren(
       h('p', {}, h('b', {}, `Token for ${options.ephemeral ? 'ephemeral' : 'permanent'} nodes named ${options.names ?? '*'}`)),
       h('p', {}, 'Add this to /etc/clustermonitor/agent.conf in the image. The token is shown only once.'),
       renderCopyable(`monitor.agent { seeds = ["${address}"], token = "${token}" }`));
+    if (installCommand) {
+      output.append(h('p', {}, 'If the image has no agent, run this command at first boot instead:'), renderCopyable(installCommand));
+    }
     if (loopback) {
       output.append(h('p', { class: 'notice warn' }, 'This address works only on the seed host. Allow remote agents first.'));
     }

@@ -40,20 +40,26 @@ export function createJoinPanel(fleet) {
   const lifetime = h('select', { 'aria-label': 'Token lifetime' },
     LIFETIMES.map(([value, text]) => h('option', { value }, `Valid for ${text}`)));
   const allowLogs = renderField({ path: 'allow-logs', type: 'checkbox', label: 'Allow log search and log rules on this machine',
-    hint: 'Operators can read the journal, container logs and /var/log. Requires the Linux package and sudo.' }, {});
-  const commandBox = h('div', {});
+    hint: 'Operators can read the journal, container logs and /var/log. Requires Linux.' }, {});
+  const commandBox = h('div', { class: 'stack tight' });
   const createButton = renderButton('Create join command', createCommand, 'btn primary');
   const element = h('div', { class: 'stack tight' },
-    h('p', { class: 'hint' }, 'The agent package is "clustermonitor-agent". For containers and other platforms, see docs/install.md.'),
     access, allowLogs, output, h('div', { class: 'row' }, createButton, lifetime,
       h('button', { type: 'button', class: 'btn', 'data-needs': 'administer', onclick: openFleetTokensDialog }, 'Fleet tokens'),
       h('button', { type: 'button', class: 'btn', 'data-needs': 'administer', onclick: openKubernetesDialog }, 'Kubernetes')));
   let arrivalTimer = 0;
   let joinCommand = '';
+  let installCommand = '';
   allowLogs.addEventListener('change', renderCommand);
 
   function renderCommand() {
-    commandBox.replaceChildren(renderCopyable(allowLogs.querySelector(':checked') ? `sudo ${joinCommand} --allow-logs` : joinCommand));
+    const hasLogs = allowLogs.querySelector(':checked') !== null;
+    commandBox.replaceChildren(renderCopyable(hasLogs ? `sudo ${joinCommand} --allow-logs` : joinCommand));
+    if (installCommand) {
+      commandBox.prepend(
+        renderCopyable(hasLogs ? `${installCommand} -s -- --allow-logs` : installCommand),
+        h('p', { class: 'hint' }, 'On Windows, in a container or without systemd, install the agent (see docs/install.md) and run:'));
+    }
   }
 
   /** @param {() => Promise<unknown>} action */
@@ -70,12 +76,13 @@ export function createJoinPanel(fleet) {
   }
 
   async function createCommand() {
-    /** @type {{ command: string, warnings: string[], loopback: { command: string, warning: string } | null }} */
-    const { command, warnings, loopback } = await post('join-tokens', { for: lifetime.value });
+    /** @type {{ command: string, install_command?: string, warnings: string[], loopback: { command: string, warning: string } | null }} */
+    const { command, install_command: install, warnings, loopback } = await post('join-tokens', { for: lifetime.value });
     const status = h('p', { role: 'status' }, h('span', { class: 'status info' }, 'Waiting for the agent to connect…'));
     const notices = warnings.map(warning => warning === loopback?.warning ? LOOPBACK_NOTICE : warning);
     // The API returns the legacy NodeAgent command for compatibility with existing scripts.
     joinCommand = (loopback?.command ?? command).replace(/^NodeAgent join /, 'clustermonitor agent join ');
+    installCommand = install ?? '';
     renderCommand();
     output.replaceChildren(
       commandBox,
@@ -189,7 +196,7 @@ export function openAddNodeDialog(fleet) {
   const panel = createJoinPanel(fleet);
   const closed = openDialog({
     title: 'Add node',
-    content: [h('p', {}, 'Install the agent on the machine that you want to monitor, then run the join command there.'), panel.element],
+    content: [h('p', {}, 'Run one command on a Linux host to install the agent from this seed and join.'), panel.element],
     wide: true,
   });
   panel.load(true);

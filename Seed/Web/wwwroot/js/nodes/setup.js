@@ -37,7 +37,7 @@ export function showSetup(container, fleet, onFinished) {
   const receiverNotice = h('p', { class: 'notice warn' },
     h('span', { class: 'status warn' }, 'No receivers configured'), 'Alerts will appear here, but nobody will be notified.');
   const steps = [
-    createStep(1, 'Add a node', 'Install the agent on a machine that you want to monitor, then run the join command there.',
+    createStep(1, 'Add a node', 'Run one command on a Linux host to install the agent from this seed and join.',
       h('form', { onsubmit: (/** @type {Event} */ event) => event.preventDefault() }, joinPanel.element)),
     createStep(2, 'Add a check', 'Monitor a website, port, certificate or DNS record from up to three of your nodes.',
       renderEditorButton('Add check', async () => (await import('../checks/editor.js')).openCheckEditor())),

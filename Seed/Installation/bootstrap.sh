@@ -1,0 +1,209 @@
+#!/bin/sh
+# Installs or upgrades the ClusterMonitor agent, joins the cluster and waits until the node is up. The seed serves this script.
+#
+# usage: … | sh -s -- [--name NODE] [--label KEY=VALUE]… [--allow-logs]
+#
+# The braces prevent the shell from running a partially downloaded script.
+{
+set -eu
+umask 022
+export PATH="$PATH:/usr/sbin:/sbin"
+
+seed='@SEED@' token='@TOKEN@' pin='@PIN@'
+unit=clustermonitor-agent.service config=/etc/clustermonitor state=/var/lib/clustermonitor
+work='' name='' new_paths='' is_new_user=false should_roll_back=false should_restart=false
+
+fail() {
+    printf 'clustermonitor: %s\n' "$*" >&2
+    exit 1
+}
+
+# request PATH [OPTION…]: the pinned public key authenticates the seed. --insecure disables only the CA and host name checks.
+request() {
+    url=https://$seed/install/$token$1
+    shift
+    curl --silent --show-error --globoff --insecure --pinnedpubkey "$pin" --connect-timeout 20 --speed-time 60 "$@" "$url"
+}
+
+# download PATH FILE SECONDS: retries while the seed responds with 503, and returns 1 if the time is up.
+download() {
+    deadline=$(($(date +%s) + $3)) progress=''
+    while [ "$(date +%s)" -lt "$deadline" ]; do
+        status=$(request "$1" --output "$2" --write-out '%{http_code}') ||
+            fail "the download from $seed was interrupted; check the connection and run this command again"
+        if [ "$status" = 200 ]; then return 0; fi
+        if [ "$status" != 503 ]; then fail "$(cat "$2")"; fi
+        if [ "$(cat "$2")" != "$progress" ]; then
+            progress=$(cat "$2")
+            echo "$progress"
+        fi
+        sleep 1
+    done
+    return 1
+}
+
+parse_options() {
+    while [ $# -gt 0 ]; do
+        case $1 in
+            --name | --label)
+                [ $# -gt 1 ] || fail "$1 requires a value"
+                if [ "$1" = --name ]; then name=$2; fi
+                shift
+                ;;
+            --allow-logs) ;;
+            *) fail "unknown option $1; expected --name NODE, --label KEY=VALUE or --allow-logs" ;;
+        esac
+        shift
+    done
+}
+
+check_platform() {
+    case $(uname -sm) in
+        'Linux x86_64') architecture=amd64 ;;
+        'Linux aarch64') architecture=arm64 ;;
+        *) fail "this command requires Linux on amd64 or arm64, not $(uname -sm); monitor this host with a check or a scrape target" ;;
+    esac
+    getconf GNU_LIBC_VERSION >/dev/null 2>&1 ||
+        fail 'the agent requires glibc and does not support musl; run it in a container (see "Containers" in docs/install.md)'
+    [ -d /run/systemd/system ] ||
+        fail 'systemd is not running; install the agent manually (see "Other Linux distributions" in docs/install.md)'
+    for tool in bash tar gzip sha256sum find flock useradd; do
+        command -v "$tool" >/dev/null || fail "$tool is not installed; install it and run this command again"
+    done
+}
+
+run_with_sudo() {
+    if ! command -v sudo >/dev/null || ! sudo true; then
+        fail 'root privileges are required; run this command as root or, if sudo needs a password, in a terminal (ssh -t)'
+    fi
+    (request '' || echo exit 1) | sudo sh -s -- "$@"
+}
+
+# require_space DIRECTORY MIB
+require_space() {
+    directory=$1
+    while [ ! -d "$directory" ]; do directory=$(dirname "$directory"); done
+    available=$(($(stat --file-system --format '%a * %S' "$directory") / 1048576))
+    [ "$available" -ge "$2" ] || fail "$directory has $available MiB free, but needs $2 MiB; free up disk space and run this command again"
+}
+
+# A cloned host also has the directory of its original, which is older.
+find_joined_name() {
+    [ -d "$state/agents" ] || return 0
+    find "$state/agents" -mindepth 2 -maxdepth 2 -name joined -printf '%T@ %h\n' | sort -n | sed -n '$s|.*/||p'
+}
+
+download_agent() {
+    download "/agents/$architecture/sha256" "$work/checksum" 1900 || fail 'timed out waiting for the agent build; see the seed log'
+    echo "Downloading the agent from $seed"
+    download "/agents/$architecture" "$work/agent.tar.gz" 1800 || fail 'the seed is busy with other downloads; try again later'
+    [ "$(sha256sum <"$work/agent.tar.gz")" = "$(cat "$work/checksum")" ] ||
+        fail 'the download does not match its checksum; run this command again, and reinstall the seed if the error persists'
+    tar -xzf "$work/agent.tar.gz" -C "$work" --no-same-owner || fail "cannot extract the agent to $work; check the free disk space"
+    version=$("$work/programs/NodeAgent/NodeAgent" --unified-cli --version) ||
+        fail 'the agent does not run on this host; it requires glibc 2.27 or later, libstdc++ and OpenSSL'
+}
+
+install_agent() {
+    if [ ! -d "$prefix/lib/clustermonitor/NodeAgent" ]; then
+        for path in "$config" "$config/agent.conf" "$state"; do
+            [ -e "$path" ] || new_paths="$new_paths $path"
+        done
+        getent passwd clustermonitor >/dev/null || is_new_user=true
+        should_roll_back=true
+    fi
+    echo "Installing $version in $prefix"
+    bash "$work/packaging/install.sh" --only agent --prefix "$prefix" >/dev/null ||
+        fail 'the installation failed; fix the error above and run this command again'
+    # The host has no other copy of the script that uninstalls the agent.
+    cp -r "$work/packaging" "$prefix/lib/clustermonitor/NodeAgent/"
+}
+
+# If the host has a valid certificate, the agent keeps it and does not use the token.
+join_cluster() {
+    if [ -n "$joined_name" ]; then
+        if [ -z "$name" ]; then set -- --name "$joined_name" "$@"; fi
+        # The join command replaces the saved labels.
+        while read -r keyword label; do
+            case " $*" in *" --label ${label%%=*}="*) continue ;; esac
+            if [ "$keyword" = label ]; then set -- --label "$label" "$@"; fi
+        done <"$state/agents/$joined_name/joined"
+    fi
+    echo 'Joining the cluster'
+    if ! output=$("$prefix/lib/clustermonitor/NodeAgent/NodeAgent" --unified-cli agent join "$seed" --token "$token" \
+        --data "$state" --config "$config/agent.conf" --no-run "$@" 2>&1); then
+        printf '%s\n' "$output" >&2
+        fail 'failed to join; to pass an option, end the command with: | sh -s -- --name NODE'
+    fi
+    should_roll_back=false
+}
+
+wait_until_up() {
+    name=$(find_joined_name)
+    if ! download "/nodes/$(cat "$state/agents/$name/node-id")" "$work/state" 60; then
+        journalctl --unit "$unit" --lines 5 --no-pager --output cat >&2
+        fail "the agent is installed, but the seed does not report $name as up; see: journalctl -u $unit"
+    fi
+    echo "Node $name is up"
+}
+
+# shellcheck disable=SC2329 # Called by the EXIT trap.
+clean_up() {
+    set +e
+    if $should_roll_back; then
+        bash "$work/packaging/install.sh" --uninstall --only agent --prefix "$prefix" >/dev/null
+        for path in $new_paths; do rm -rf "$path"; done
+        if $is_new_user; then userdel clustermonitor; fi
+    fi
+    if $should_restart; then systemctl start "$unit"; fi
+    if [ -n "$work" ]; then rm -rf "$work"; fi
+}
+
+main() {
+    parse_options "$@"
+    check_platform
+    if [ "$(id -u)" != 0 ]; then
+        run_with_sudo "$@"
+        return
+    fi
+
+    exec 9>/run/clustermonitor-install.lock
+    flock --nonblock 9 || fail 'another installation is in progress on this host; wait for it to finish'
+    joined_name=$(find_joined_name)
+    if [ -n "$joined_name" ] && [ "${name:-$joined_name}" != "$joined_name" ]; then
+        fail "this host has already joined as $joined_name; omit --name, or see \"Rename a node\" in docs/nodes.md"
+    fi
+    require_space "$config" 1
+    require_space "$state" 1
+    trap clean_up EXIT
+    trap 'exit 1' HUP INT TERM PIPE
+
+    if dpkg-query --search /usr/lib/clustermonitor/NodeAgent/NodeAgent >/dev/null 2>&1; then
+        echo 'Keeping the installed clustermonitor-agent package; use apt to upgrade it'
+        prefix=/usr is_packaged=true
+        work=$(mktemp -d)
+    else
+        prefix=$(systemctl cat "$unit" 2>/dev/null | sed -n 's|^ExecStart=\(/.*\)/lib/clustermonitor/NodeAgent/.*|\1|p' | tail -n 1)
+        prefix=${prefix:-/usr/local} is_packaged=false
+        # The space is for the archive, its contents and the installed copy. /tmp is avoided because it is often mounted noexec.
+        require_space "$prefix" 200
+        work=$(mktemp -d "$prefix/clustermonitor-install.XXXXXX")
+        download_agent
+    fi
+
+    # A lost SSH connection must not interrupt the installation, or discard a certificate for which the token was used.
+    trap '' HUP INT
+    if systemctl --quiet is-active "$unit"; then
+        should_restart=true
+        systemctl stop "$unit"
+    fi
+    if ! $is_packaged; then install_agent; fi
+    join_cluster "$@"
+    systemctl --quiet enable --now "$unit" || fail "the agent has joined, but its service failed to start; see: journalctl -u $unit"
+    trap 'exit 1' HUP INT
+    wait_until_up
+}
+
+main "$@" </dev/null
+exit
+}

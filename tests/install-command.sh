@@ -1,0 +1,195 @@
+#!/usr/bin/env bash
+# Runs the install command of `clustermonitor node add` on booted containers.
+#
+# usage: tests/install-command.sh [packages|clone]    the origin of the seed; default: packages
+#
+#   PACKAGES  the output directory of packaging/build.sh                                    default: artifacts/packages
+#   BASE      an unpacked Debian 12 with the packages in `needs`, or / for this system      default: a new one
+#
+# Requires root, mmdebstrap, systemd-container and iproute2. With BASE=/, mmdebstrap is not needed and the remote scenarios are omitted.
+set -euo pipefail
+
+here=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
+packages=${PACKAGES:-$here/artifacts/packages}
+needs=systemd-sysv,dbus,libssl3,libstdc++6,passwd,curl,sudo,openssh-server,cloud-init
+origin=${1:-packages}
+state=/var/lib/clustermonitor
+archive=/usr/lib/clustermonitor/Seed/agents/agent-$(dpkg --print-architecture).tar.gz
+[[ $origin == @(packages|clone) ]] || { echo "install-command.sh: unknown origin '$origin'; use packages or clone" >&2; exit 2; }
+mkdir -p "$packages"
+# shellcheck source=tests/machines.sh
+source "$here/tests/machines.sh"
+
+start_packaged_seed() {
+    on seed dpkg --no-triggers -i "/packages/$(package seed)"
+    until_true 120 cli node add --address 10.99.0.1
+}
+
+# The private network cannot reach NuGet, so the seed host gets the SDK and the package cache of this machine.
+boot_with_clone() {
+    local sdk cache mounts=("${mounts[@]}")
+    dotnet restore "$here/Seed" --use-current-runtime -p:SelfContained=true -p:PublishReadyToRun=true --artifacts-path "$work/restore" -v q
+    sdk=$(dirname "$(realpath "$(command -v dotnet)")")
+    cache=$(dotnet nuget locals global-packages --list | cut -d ' ' -f 2-)
+    mounts+=("--bind-ro=$sdk:/opt/dotnet" "--bind-ro=$cache:/opt/nuget")
+    machine seed 10.99.0.1
+    on seed ln -s /opt/dotnet/dotnet /usr/bin/dotnet
+    add_sudo_user seed
+    git clone --quiet "$here" "$work/seed/root/home/ann/clone"
+    on seed chown -R ann /home/ann
+}
+
+add_sudo_user() {
+    on "$1" useradd --create-home ann
+    on "$1" tee /etc/sudoers.d/ann <<<'ann ALL=(ALL) NOPASSWD: ALL' >/dev/null
+}
+
+start_seed_from_clone() {
+    cli --version
+    cli seed run --headless >"$work/seed.log" 2>&1 &
+    until_true 120 cli node add --address 10.99.0.1
+}
+
+cli() {
+    if [[ $origin == clone ]]; then
+        on seed runuser -u ann -- env -C /home/ann/clone NUGET_PACKAGES=/opt/nuget DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=1 \
+            ./clustermonitor "$@"
+    else
+        on seed clustermonitor "$@"
+    fi
+}
+
+is_up() { cli node list --json | grep "\"name\":\"$1\"" | grep '"state":"up"'; }
+
+# prints TEXT COMMAND…: the command succeeds, and its output contains the text.
+prints() {
+    "${@:2}" 2>&1 | tee "$work/output" && grep -qF -- "$1" "$work/output"
+}
+
+# is_refused TEXT SCRIPT: the script fails with the text and leaves nothing on the host. Its mounts are discarded.
+is_refused() {
+    prints "$1" not on host unshare --mount sh -c "$2"
+    not on host getent passwd clustermonitor
+    [[ -z $(on host find /usr/local /etc /var/lib -maxdepth 3 -name '*clustermonitor*' | tee /dev/stderr) ]]
+}
+
+# is_refused_with_stub TEXT PROGRAM SCRIPT: runs the install command with a script in place of the program.
+is_refused_with_stub() {
+    printf '#!/bin/sh\n%s\n' "$3" >"$work/stub"
+    install -D "$work/stub" "$work/host/root/opt/$2-stub/$2"
+    is_refused "$1" "PATH=/opt/$2-stub:\$PATH; $line"
+}
+
+refuses_unsupported_hosts() {
+    is_refused 'root privileges are required' "setsid -w setpriv --reuid 65534 --regid 65534 --clear-groups sh -c '$line'"
+    is_refused 'systemd is not running' "mount -t tmpfs tmpfs /run; $line"
+    is_refused 'free up disk space' "mount -t tmpfs -o size=20m tmpfs /usr/local; $line"
+    is_refused_with_stub 'not Linux riscv64' uname 'echo Linux riscv64'
+    is_refused_with_stub 'musl' getconf 'exit 1'
+}
+
+refuses_interrupted_downloads() {
+    is_refused 'Syntax error' "${line% sh} head -c -5 | sh"
+    is_refused_with_stub 'was interrupted' curl \
+        'case $* in *agent.tar.gz*) set -- --limit-rate 100k --max-time 1 "$@" ;; esac; exec /usr/bin/curl "$@"'
+}
+
+refuses_changed_download() {
+    on seed truncate --size +1 "$archive"
+    is_refused 'does not match its checksum' "$line"
+    on seed truncate --size -1 "$archive"
+}
+
+# shellcheck disable=SC2001 # Parameter expansion has no equivalent of this pattern.
+refuses_other_key() { is_refused 'pinned public key' "$(sed 's|sha256//......|sha256//AAAAAA|' <<<"$line")"; }
+
+installs() {
+    prints 'Node web-1 is up' on host sh -c "$line -s -- --name web-1 --label rack=r1 --allow-logs"
+    is_up web-1
+}
+
+read_identity() { on host cat $state/agents/web-1/{node-id,agent.pfx,joined} /etc/clustermonitor/agent.conf | sha256sum; }
+
+upgrades() {
+    local identity
+    identity=$(read_identity)
+    on host touch /usr/local/lib/clustermonitor/NodeAgent/obsolete
+    prints 'usage limit' not on host sh -c "$line"
+    prints 'Node web-1 is up' on host sh -c "$fleet_line"
+    on host test ! -e /usr/local/lib/clustermonitor/NodeAgent/obsolete
+    [[ $(read_identity) == "$identity" ]]
+}
+
+uninstalls() {
+    on host /usr/local/lib/clustermonitor/NodeAgent/packaging/install.sh --uninstall --only agent
+    not on host systemctl is-active clustermonitor-agent
+    [[ -z $(on host find /usr/local /etc/systemd -maxdepth 3 -name '*clustermonitor*') ]]
+}
+
+keeps_package() {
+    on web-2 dpkg --no-triggers -i "/packages/$(package agent)"
+    local token
+    token=$(grep -oE 'cm1\.\S+' <<<"$fleet_line")
+    prints 'no space left' not on web-2 unshare --mount sh -c \
+        "mount -t tmpfs -o size=8k tmpfs /mnt; clustermonitor agent join 10.99.0.1 --token $token --data /mnt --no-run"
+    not prints web-2 cli cert list
+    prints 'Node web-2 is up' on web-2 sh -c "$fleet_line"
+    on web-2 test ! -e /usr/local/lib/clustermonitor
+}
+
+installs_over_ssh() {
+    add_sudo_user web-3
+    on host ssh-keygen -q -t ed25519 -N '' -f key
+    on host cat key.pub | on web-3 install -D /dev/stdin /home/ann/.ssh/authorized_keys
+    prints 'Node web-3 is up' on host ssh -n -i key -o StrictHostKeyChecking=accept-new ann@10.99.0.13 "$fleet_line"
+}
+
+boot_with_cloud_init() {
+    local root=$work/web-4/upper
+    mkdir -p "$root/var/lib/cloud/seed/nocloud" "$root/etc/cloud/cloud.cfg.d"
+    printf 'datasource_list: [NoCloud]\nnetwork: {config: disabled}\n' >"$root/etc/cloud/cloud.cfg.d/99-test.cfg"
+    echo 'instance-id: web-4' >"$root/var/lib/cloud/seed/nocloud/meta-data"
+    printf '#cloud-config\nruncmd:\n  - %s\n' "$fleet_line" >"$root/var/lib/cloud/seed/nocloud/user-data"
+    mknod "$root/etc/cloud/cloud-init.disabled" c 0 0
+    machine web-4 10.99.0.14
+}
+
+use_base "$needs"
+if [[ $origin == clone ]]; then
+    boot_with_clone
+    check 'the seed is built and starts' start_seed_from_clone
+else
+    machine seed 10.99.0.1
+    check 'the seed starts' start_packaged_seed
+fi
+expired_line=$(cli node add --install --for 1s)
+line=$(cli node add --install --name 'web-*')
+fleet_line=$(cli node add --install --fleet --name 'web-*' 2>/dev/null)
+
+# The failed attempts and the installation share one single-use token.
+machine host 10.99.0.11
+check 'unsupported hosts get an explanation' refuses_unsupported_hosts
+check 'a seed with another key is refused' refuses_other_key
+check 'an interrupted download installs nothing' refuses_interrupted_downloads
+check 'an expired token is refused' is_refused 'expired at' "$expired_line"
+check 'a rejected join is rolled back' is_refused 'does not match the pattern' "$line"
+if [[ $origin == packages ]]; then check 'a changed download is refused' refuses_changed_download; fi
+check 'the command installs the agent and joins' installs
+check 'an upgrade keeps the identity and config' upgrades
+stop_machine host RTMIN+4
+check 'the node goes offline with its host' until_true 60 not is_up web-1
+boot host
+check 'the node is up after a reboot' until_true 90 is_up web-1
+if [[ $origin == packages ]]; then
+    machine web-2 10.99.0.12
+    check 'an installed package is kept, and a full disk does not use up the name' keeps_package
+fi
+if [[ ${BASE-} != / ]]; then
+    machine web-3 10.99.0.13
+    check 'the command works over SSH with sudo' installs_over_ssh
+    boot_with_cloud_init
+    check 'the command works in cloud-init' until_true 120 is_up web-4
+fi
+check 'the agent is uninstalled' uninstalls
+echo "$passed passed, $failed failed"
+((failed == 0))
