@@ -52,8 +52,8 @@ start_seed_from_clone() {
 
 cli() {
     if [[ $origin == clone ]]; then
-        on seed runuser -u ann -- env -C /home/ann/clone NUGET_PACKAGES=/opt/nuget DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=1 \
-            ./clustermonitor "$@"
+        on seed runuser -u ann -- env -C /home/ann/clone RestoreSources=/opt/nuget DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=1 \
+            DOTNET_CLI_TELEMETRY_OPTOUT=1 ./clustermonitor "$@"
     else
         on seed clustermonitor "$@"
     fi
@@ -144,6 +144,22 @@ installs_over_ssh() {
     prints 'Node web-3 is up' on host ssh -n -i key -o StrictHostKeyChecking=accept-new ann@10.99.0.13 "$fleet_line"
 }
 
+becomes_service() {
+    cli seed install
+    on seed test ! -e /home/ann/clone/data
+    origin=packages until_true 90 is_up web-1
+}
+
+watches_without_root() {
+    on seed useradd --create-home --groups clustermonitor bob
+    prints web-1 on seed runuser -u bob -- env -C / clustermonitor dashboard frame
+}
+
+stops_service() {
+    prints 'Stopped the seed' cli seed stop
+    [[ $(on seed systemctl is-active clustermonitor-seed) == inactive ]]
+}
+
 boot_with_cloud_init() {
     local root=$work/web-4/upper
     mkdir -p "$root/var/lib/cloud/seed/nocloud" "$root/etc/cloud/cloud.cfg.d"
@@ -162,6 +178,7 @@ else
     machine seed 10.99.0.1
     check 'the seed starts' start_packaged_seed
 fi
+((failed == 0))
 expired_line=$(cli node add --install --for 1s)
 line=$(cli node add --install --name 'web-*')
 fleet_line=$(cli node add --install --fleet --name 'web-*' 2>/dev/null)
@@ -183,6 +200,13 @@ check 'the node is up after a reboot' until_true 90 is_up web-1
 if [[ $origin == packages ]]; then
     machine web-2 10.99.0.12
     check 'an installed package is kept, and a full disk does not use up the name' keeps_package
+else
+    check 'the seed becomes a service and keeps its nodes' becomes_service
+    origin=packages
+    stop_machine seed RTMIN+4
+    boot seed
+    check 'the service starts at boot without .NET' until_true 120 is_up web-1
+    check 'a member of the group can watch' watches_without_root
 fi
 if [[ ${BASE-} != / ]]; then
     machine web-3 10.99.0.13
@@ -191,5 +215,6 @@ if [[ ${BASE-} != / ]]; then
     check 'the command works in cloud-init' until_true 120 is_up web-4
 fi
 check 'the agent is uninstalled' uninstalls
+check 'seed stop stops the service' stops_service
 echo "$passed passed, $failed failed"
 ((failed == 0))

@@ -123,7 +123,7 @@ internal sealed class SeedLink : IAsyncDisposable
         {
             throw new UserError(
                 "no seed found; start one with `clustermonitor seed run`, log in to a remote seed with `clustermonitor login`, "
-                    + "or use sudo if the seed runs as a service on this host");
+                    + "or use sudo or join the clustermonitor group if the seed runs as a service on this host");
         }
     }
 

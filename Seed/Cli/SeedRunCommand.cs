@@ -20,6 +20,13 @@ internal static class SeedRunCommand
             return await EmbeddedDashboard.RunAsync(run).ConfigureAwait(false);
         }
 
+        var isBackgroundRequested = false;
+        var exitCode = await RunSeedAsync(run, () => isBackgroundRequested = true).ConfigureAwait(false);
+        return isBackgroundRequested ? await BackgroundSeed.StartAsync(run).ConfigureAwait(false) : exitCode;
+    }
+
+    private static async Task<int> RunSeedAsync(CommandInvocation run, Action onBackgroundRequested)
+    {
         var context = run.Context;
         var folder = new DataFolder(run.Settings.GetString("monitor.data"));
         var settings = JoinSeedCommand.ApplySavedSettings(folder, run.Settings);
@@ -33,9 +40,14 @@ internal static class SeedRunCommand
                 : throw CreateAlreadyRunningError(folder, runningAddress);
         }
 
+        if (showDashboard)
+        {
+            context.WriteError($"starting the seed; logging to {folder.SeedLogFile}");
+        }
+
         // A seed that was killed leaves its URL behind, and this run may have the web UI disabled.
         new WebUrlFile(folder).Set(null);
-        using var log = showDashboard
+        using var log = showDashboard || BackgroundSeed.IsCurrentProcess(context)
             ? ProgramLog.CreateForFile(context, settings, folder.SeedLogFile)
             : ProgramLog.CreateForStandardError(context, settings);
         var options = SeedOptions.Load(context, settings, folder);
@@ -60,7 +72,8 @@ internal static class SeedRunCommand
         using var shutdownRegistration = ProgramShutdown.Get(host.System)
             .ShutdownStarted.Register(() => stopRequested.TrySetResult("actor system terminated"));
         using var memoryTrimmer = new IdleMemoryTrimmer(context.Time);
-        var dashboardTask = dashboard is null ? Task.CompletedTask : RunDashboardAsync(dashboard, host, log, stopRequested);
+        var dashboardTask = dashboard is null ? Task.CompletedTask : RunDashboardAsync(context, dashboard, host, log, stopRequested);
+        BackgroundSeed.NotifyReady(context);
 
         systemd.IsHealthy = () => host.Health.IsAlive;
         if (await Task.WhenAny(stopRequested.Task, host.Health.Failed).ConfigureAwait(false) != stopRequested.Task)
@@ -85,6 +98,11 @@ internal static class SeedRunCommand
         if (hasFailed)
         {
             throw await host.StopAfterFailureAsync().ConfigureAwait(false);
+        }
+
+        if (dashboard is { IsBackgroundRequested: true })
+        {
+            onBackgroundRequested();
         }
 
         if (await host.StopAsync().ConfigureAwait(false) is { } backupPath)
@@ -136,9 +154,9 @@ internal static class SeedRunCommand
 
     /// <summary>Stops the seed when the user quits the dashboard, but not when the terminal is closed.</summary>
     private static async Task RunDashboardAsync(
-        DashboardProcess dashboard, SeedHost host, ProgramLog log, TaskCompletionSource<string> stopRequested)
+        ProgramContext context, DashboardProcess dashboard, SeedHost host, ProgramLog log, TaskCompletionSource<string> stopRequested)
     {
-        if (await dashboard.ShowAsync(host.Address, userName => GetQuitPromptAsync(host, userName), () => host.FirstAdminLink)
+        if (await dashboard.ShowAsync(host.Address, userName => GetQuitPromptAsync(context, host, userName), () => host.FirstAdminLink)
             .ConfigureAwait(false))
         {
             stopRequested.TrySetResult("quit from dashboard");
@@ -149,15 +167,15 @@ internal static class SeedRunCommand
         }
     }
 
-    /// <summary>Returns the prompt that asks the user to confirm quitting, or null if that user is the only connected peer.</summary>
-    private static async Task<string?> GetQuitPromptAsync(SeedHost host, string userName)
+    /// <summary>Returns the quit prompt. For compatibility, <c>Seed</c> has none if the user is the only connected peer.</summary>
+    private static async Task<string?> GetQuitPromptAsync(ProgramContext context, SeedHost host, string userName)
     {
         try
         {
             var peers = await host.GetConnectedPeersAsync().ConfigureAwait(false);
             var otherViewers = peers.Viewers.ToList();
             otherViewers.Remove(userName);
-            return QuitPromptBuilder.Create(peers with { Viewers = otherViewers });
+            return QuitPromptBuilder.Create(peers with { Viewers = otherViewers }) ?? (context.IsUnifiedCli ? "Stop the seed?" : null);
         }
         catch (AskTimeoutException)
         {
@@ -167,9 +185,11 @@ internal static class SeedRunCommand
 
     private static UserError CreateAlreadyRunningError(DataFolder folder, HostPort? runningAddress)
     {
-        var hint = runningAddress is { } address
-            ? $" at {address}; connect with `clustermonitor --seed {address} {folder.CommandLineOption}`, stop it"
-            : "; stop it";
-        return new UserError($"a seed is already running with data directory {folder.Path}{hint}, or use a different --data directory");
+        var connect = runningAddress is { } address
+            ? $" at {address}; connect with `clustermonitor --seed {address} {folder.CommandLineOption}`,"
+            : ";";
+        return new UserError(
+            $"a seed is already running with data directory {folder.Path}{connect} stop it with "
+                + $"`clustermonitor seed stop {folder.CommandLineOption}`, or use a different --data directory");
     }
 }

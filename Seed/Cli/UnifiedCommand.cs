@@ -17,6 +17,8 @@ internal static class UnifiedCommand
             SeedLookup.RecordedConfig);
         AddRunOptions(run, "127.0.0.1");
         run.SetHandler(SeedRunCommand.RunAsync);
+        StopSeedCommand.AddTo(seed);
+        InstallSeedCommand.AddTo(seed, install => AddRunOptions(install, "127.0.0.1"));
         JoinSeedCommand.AddTo(seed, join => AddRunOptions(join, "0.0.0.0"), SeedRunCommand.RunAsync);
         DatabaseCommands.AddUnifiedTo(root);
         AgentCommand.AddAgentGroup(root);

@@ -31,11 +31,9 @@ internal sealed class AgentArchiveProvider(string programDirectory, TimeProvider
             return CreateFileResponse(packaged);
         }
 
-        // In a clone, the seed runs from Seed/bin/CONFIGURATION/FRAMEWORK.
-        var clone = Path.GetFullPath("../../../..", programDirectory);
-        var script = Path.Combine(clone, "packaging", "build-agent.sh");
-        if (Path.GetRelativePath(clone, programDirectory).StartsWith("Seed/bin/", StringComparison.Ordinal) && File.Exists(script))
+        if (SourceClone.Find(programDirectory) is { } clone)
         {
+            var script = Path.Combine(clone, "packaging", "build-agent.sh");
             return GetOrBuild(script, architecture, Path.Combine(clone, "artifacts", "agents", fileName));
         }
 

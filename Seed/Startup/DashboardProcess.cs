@@ -16,6 +16,7 @@ internal sealed class DashboardProcess : IDisposable
 {
     public const string PipesEnvironmentVariable = "CLUSTERMONITOR_DASHBOARD_PIPES";
     public const string FirstAdminLinkPrefix = "first-admin-link ";
+    public const int BackgroundExitCode = 3;
 
     private static readonly TimeSpan LinkPollInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ExitTimeout = TimeSpan.FromSeconds(2);
@@ -35,9 +36,17 @@ internal sealed class DashboardProcess : IDisposable
         _writer = new StreamWriter(_responsePipe) { AutoFlush = true };
     }
 
+    /// <summary>Gets a value indicating whether the user quit the dashboard and chose to keep the seed running.</summary>
+    public bool IsBackgroundRequested { get; private set; }
+
+    /// <summary>Returns the command that starts the current program, without its arguments.</summary>
+    public static string[] GetProgramCommand() => Path.GetFileNameWithoutExtension(Environment.ProcessPath) == "dotnet"
+        ? [Environment.ProcessPath!, Environment.GetCommandLineArgs()[0]]
+        : [Environment.ProcessPath!];
+
     /// <summary>Shows the dashboard until the user quits or the terminal is closed.</summary>
     /// <param name="getQuitPrompt">Returns the confirmation prompt for the given user, or null if no confirmation is needed.</param>
-    /// <returns>True if the user requested that the seed stop.</returns>
+    /// <returns>True if the user quit, in which case this seed process must stop.</returns>
     public async Task<bool> ShowAsync(HostPort seed, Func<string, Task<string?>> getQuitPrompt, Func<string> getFirstAdminLink)
     {
         try
@@ -75,7 +84,8 @@ internal sealed class DashboardProcess : IDisposable
         }
 
         await _process.WaitForExitAsync().ConfigureAwait(false);
-        return _process.ExitCode == ExitCodes.Success;
+        IsBackgroundRequested = _process.ExitCode == BackgroundExitCode;
+        return _process.ExitCode == ExitCodes.Success || IsBackgroundRequested;
     }
 
     /// <summary>Stops the process and waits for it to restore the terminal.</summary>
@@ -99,12 +109,8 @@ internal sealed class DashboardProcess : IDisposable
     /// <summary>Creates the start info that relaunches the current executable with the settings required by the dashboard.</summary>
     private static ProcessStartInfo CreateStartInfo(MonitorSettings settings, string pipes)
     {
-        var startInfo = new ProcessStartInfo(Environment.ProcessPath!);
-        if (Path.GetFileNameWithoutExtension(startInfo.FileName) == "dotnet")
-        {
-            startInfo.ArgumentList.Add(Environment.GetCommandLineArgs()[0]);
-        }
-
+        var command = GetProgramCommand();
+        var startInfo = new ProcessStartInfo(command[0], command[1..]);
         startInfo.Environment[PipesEnvironmentVariable] = pipes;
         startInfo.Environment["MONITOR_DATA"] = Path.GetFullPath(settings.GetString("monitor.data"));
         if (settings.GetString(SettingsLoader.ConfigKey) is { Length: > 0 } file)

@@ -16,6 +16,7 @@ internal sealed class EmbeddedDashboard : IDisposable
     private readonly Channel<string> _lines = Channel.CreateUnbounded<string>();
     private readonly CancellationTokenSource _seedExitedCts = new();
     private volatile string _firstAdminLink = "";
+    private bool _isBackgroundRequested;
 
     private EmbeddedDashboard(string[] pipes)
     {
@@ -41,6 +42,11 @@ internal sealed class EmbeddedDashboard : IDisposable
 
         var exitReason = await DashboardCommand.RunDashboardAsync(run, seed, dashboard.ConfigureOptions, dashboard._seedExitedCts.Token)
             .ConfigureAwait(false);
+        if (dashboard._isBackgroundRequested)
+        {
+            return DashboardProcess.BackgroundExitCode;
+        }
+
         return exitReason == ExitReason.Quit ? ExitCodes.Success : ExitCodes.Failure;
     }
 
@@ -68,7 +74,8 @@ internal sealed class EmbeddedDashboard : IDisposable
         return new QuitDecision(
             !response.Wait(ResponseTimeout) ? "Stop the seed? The list of connected peers is unavailable."
             : response.Result.Length > 0 ? response.Result
-            : null);
+            : null,
+            () => _isBackgroundRequested = true);
     }
 
     private async Task ListenAsync()

@@ -1,3 +1,5 @@
+using ClusterMonitor.NodeAgent.Helper.Logs;
+
 namespace ClusterMonitor.Seed.Storage;
 
 /// <summary>
@@ -45,6 +47,35 @@ internal sealed class SeedLock(DataFolder folder, FileStream file) : IDisposable
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw DataFolder.CreateIOError(GetAddressPath(folder), "read", e);
+        }
+    }
+
+    /// <summary>Returns the ID of the process that holds the lock, or null if it is not visible in this PID namespace.</summary>
+    public static int? FindOwner(DataFolder folder)
+    {
+        // A line has the form "1: FLOCK ADVISORY WRITE PID MAJOR:MINOR:INODE 0 EOF". Its device number differs from that of stat(2) on
+        // some file systems, so the open files of each process are compared instead.
+        var lockFile = LogFile.FindId(GetLockPath(folder));
+        foreach (var line in File.ReadAllLines("/proc/locks"))
+        {
+            if (line.Split(' ', StringSplitOptions.RemoveEmptyEntries) is [_, "FLOCK", _, "WRITE", var pid, ..] && HasOpenFile(pid))
+            {
+                return int.Parse(pid, CultureInfo.InvariantCulture);
+            }
+        }
+
+        return null;
+
+        bool HasOpenFile(string pid)
+        {
+            try
+            {
+                return lockFile is not null && Directory.GetFiles($"/proc/{pid}/fd").Any(file => LogFile.FindId(file) == lockFile);
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            {
+                return false; // The process has exited or belongs to another user.
+            }
         }
     }
 

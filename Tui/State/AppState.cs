@@ -11,7 +11,8 @@ internal enum ConnectionStatus
 }
 
 /// <param name="ConfirmationPrompt">The yes/no confirmation to show before quitting, or null to quit immediately.</param>
-internal sealed record QuitDecision(string? ConfirmationPrompt);
+/// <param name="OnKeepRunning">Invoked before quitting if the user chooses to keep the seed running.</param>
+internal sealed record QuitDecision(string? ConfirmationPrompt, Action OnKeepRunning);
 
 /// <summary>Holds the state of the dashboard. Must be modified only on the UI thread.</summary>
 internal sealed class AppState

@@ -139,9 +139,9 @@ internal static class InputDispatcher
 
     public static void Quit(AppState state)
     {
-        if (state.Form is not QuitForm && state.ConfirmQuit?.Invoke().ConfirmationPrompt is { } confirmationPrompt)
+        if (state.Form is not QuitForm && state.ConfirmQuit?.Invoke() is { ConfirmationPrompt: { } prompt } decision)
         {
-            state.Form = new QuitForm(confirmationPrompt);
+            state.Form = new QuitForm(prompt, decision.OnKeepRunning);
         }
         else
         {

@@ -66,7 +66,7 @@ public sealed class LayeringTests
             + "Outputs Certificates Checks Fleet Reports Clustering.Sharding Configuration Web Api Storage.Backup "
             + "Configuration.Store Audit Auth.Accounts Configuration.Shared Pushes Retirement Expiry Supervision Installation"),
         ("Seed.Cli", "Common Outbound Storage Auth Notifications Alerts Outputs Certificates Checks Fleet Reports Clustering.Sharding "
-            + "Configuration Web Api Storage.Backup Startup Configuration.Store Audit Auth.Accounts Configuration.Shared"),
+            + "Configuration Web Api Storage.Backup Startup Configuration.Store Audit Auth.Accounts Configuration.Shared Installation"),
         ("Tui.Rendering", ""),
         ("Tui.Widgets", "Rendering"),
         ("Tui.Fleet", "Rendering Widgets"),

@@ -32,6 +32,7 @@ public sealed class OverviewBrowserTests : WebUiTestBase
         await WaitForExpressionAsync("/^.curl .*seed.example.*cm1.* sh$/.test(document.querySelector('.command pre')?.textContent)");
         await AssertAccessibleAsync();
         await ClickButtonAsync("Fleet tokens");
+        await WaitForExpressionAsync("document.querySelector('dialog').textContent.includes('no active fleet tokens')");
         await ClickButtonAsync("Create fleet token");
         await WaitForExpressionAsync("document.querySelector('dialog').textContent.includes('curl -sSk --retry')");
     }

@@ -26,7 +26,7 @@ public sealed class TerminalTests
     {
         await using var fleet = new MonitoredFleet();
         var seed = fleet.StartOnTerminal(Programs.Seed, SeedArgs(fleet));
-        await seed.WaitForOutputAsync("seed");
+        await seed.WaitForOutputAsync("1/1");
         await seed.KillAsync();
 
         await fleet.WaitForStateAsync("seed", "up");
@@ -36,6 +36,29 @@ public sealed class TerminalTests
         var process = Assert.Single(fleet.FindProcessIds("Seed.dll"));
         RunningProgram.Signal(process, RunningProgram.SigTerm);
         await Wait.ForAsync("the seed exits on SIGTERM", () => fleet.FindProcessIds("Seed.dll"), p => p.Count == 0);
+    }
+
+    [FactRequires("script")]
+    public async Task Seed_moves_to_the_background_until_it_is_stopped()
+    {
+        await using var fleet = new MonitoredFleet();
+        var seed = fleet.StartOnTerminal(Programs.Seed, ["--unified-cli", "seed", "run", .. SeedArgs(fleet)]);
+        await seed.WaitForOutputAsync("starting the seed");
+        await seed.WaitForOutputAsync("1/1");
+        seed.SendKeys("q");
+        await seed.WaitForOutputAsync("background");
+        seed.SendKeys("b");
+        Assert.Equal(0, (await seed.WaitForExitAsync()).ExitCode);
+        await fleet.WaitForStateAsync("seed", "up");
+
+        var link = Directory.CreateSymbolicLink(Path.Combine(fleet.Folder, "link"), fleet.Data).FullName;
+        foreach (var expected in new[] { "Stopped the seed", "No seed is running" })
+        {
+            var result = await RunningProgram.RunAsync(Programs.Seed, fleet.Folder, "--unified-cli", "seed", "stop", "--data", link);
+            Assert.StartsWith(expected, result.GetOutputOrThrow(), StringComparison.Ordinal);
+        }
+
+        Assert.Contains("Shutting down: SIGTERM", await File.ReadAllTextAsync(Path.Combine(fleet.Data, "seed.log")));
     }
 
     [FactRequires("script")]

@@ -63,7 +63,8 @@ internal sealed class TlsTestSeed : IAsyncDisposable
         var archives = new AgentArchiveProvider(seed.ProgramDirectory, seed.Time, new TestLogger<AgentArchiveProvider>(seed._logs.Enqueue));
         var downloads = new AgentDownloadHandler(seed.Folder, archives, new NodeLookup(router), seed.Time);
         var trust = new SeedTrustManager(
-            system, seed.Folder, "north", seed.Time, recorder, logger, renewalInterval, audit: seed.AuditEntries.Enqueue, downloads: downloads);
+            system, seed.Folder, "north", seed.Time, recorder, logger, renewalInterval,
+            audit: seed.AuditEntries.Enqueue, downloads: downloads);
         system.RegisterOnTermination(trust.Dispose);
         system.ActorOf(Props.Create(() => new RecordingActor(seed._receivedMessages)), SeedPaths.Nodes);
         system.ActorOf(Props.Create(() => new RecordingActor(seed._receivedMessages)), SeedPaths.Dashboards);

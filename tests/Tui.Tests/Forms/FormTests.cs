@@ -310,7 +310,7 @@ public sealed class FormTests : WindowTestBase
     {
         foreach (var (keys, shouldQuit) in new[] { ("\r", false), ("n", false), ("\ty", true) })
         {
-            _state.Form = new QuitForm("3 agents are connected.");
+            _state.Form = new QuitForm("3 agents are connected.", () => { });
             _window.Post(_ => { });
             Assert.Contains("3 agents are connected.", ScreenText);
             Type(keys);
@@ -326,7 +326,7 @@ public sealed class FormTests : WindowTestBase
             new RuleForm(MetricSelection.FromColumn(SummaryColumn.Cpu), 0.5, "1"),
             ReceiverForm.Create(_state),
             new TokenForm(_state),
-            new QuitForm("Stop the seed?"),
+            new QuitForm("Stop the seed?", () => { }),
         })
         {
             var texts = form.Fields

@@ -139,9 +139,9 @@ public sealed class InputDispatcherTests : ViewTestBase
     [Fact]
     public void Quitting_a_seed_that_is_in_use_requires_confirmation()
     {
-        var state = SampleFleet.CreateUnconnectedState(_time, () => new QuitDecision("Stop the seed?"));
+        var state = SampleFleet.CreateUnconnectedState(_time, () => new QuitDecision("Stop the seed?", () => Assert.Fail("kept running")));
         InputDispatcher.OnKey(state, 'q');
-        Assert.Equal(("Stop the seed?", false), (state.Form!.Message.Text, state.QuitRequested));
+        Assert.Equal(("Stop the seed?", false), (state.Form!.Message.Text.Split('\n')[0], state.QuitRequested));
         state.Form.Actions[0].Run(state);
         Assert.Equal((null, false), (state.Form, state.QuitRequested));
         InputDispatcher.OnKey(state, 'q');
