@@ -33,7 +33,7 @@ start_seed() {
     set -m
     (
         echo "$BASHPID" >"$group/cgroup.procs"
-        MALLOC_ARENA_MAX=2 exec "${seed[@]}" --headless --data "$work/data" 2>"$work/seed.log"
+        MONITOR_AGENT_DISCOVERY=off MALLOC_ARENA_MAX=2 exec "${seed[@]}" --headless --data "$work/data" 2>"$work/seed.log"
     ) &
     building=$!
     set +m

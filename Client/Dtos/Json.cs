@@ -99,6 +99,7 @@ internal static class Json
 [JsonSerializable(typeof(IEnumerable<ReceiverStatusDto>))]
 [JsonSerializable(typeof(CommandResultDto))]
 [JsonSerializable(typeof(IEnumerable<SeedStatusDto>))]
+[JsonSerializable(typeof(IEnumerable<ClusterMemberDto>))]
 [JsonSerializable(typeof(IEnumerable<OnCallShiftDto>))]
 [JsonSerializable(typeof(ErrorDto))]
 [JsonSerializable(typeof(IEnumerable<ConfigKindDto>))]

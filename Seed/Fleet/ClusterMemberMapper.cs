@@ -12,11 +12,14 @@ internal static class ClusterMemberMapper
         from member in state.Members
         where member.Address != cluster.SelfAddress || cluster == clusters.All.First()
         orderby member.Address.ToString()
-        select From(member, state);
+        select WithHeartbeat(From(member, state), PeerLinkManager.Get(cluster.System).GetIdleMs(member.Address));
 
     /// <summary>Returns the seeds that share a database and all of their agents, ordered by address.</summary>
     public static IEnumerable<ClusterMember> From(ClusterEvent.CurrentClusterState seeds, IEnumerable<ClusterMember> agents) =>
         seeds.Members.Select(member => From(member, seeds)).UnionBy(agents, m => m.Address).OrderBy(m => m.Address, StringComparer.Ordinal);
+
+    public static ClusterMember WithHeartbeat(ClusterMember member, long? idleMs) =>
+        idleMs is { } ageMs ? new ClusterMember(member) { HeartbeatAgeMs = ageMs } : member;
 
     private static ClusterMember From(Member member, ClusterEvent.CurrentClusterState state) => new()
     {

@@ -214,6 +214,7 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
         frame.Seed.AgentsConnected = _table.ConnectedCount;
         frame.Seed.Containers = _table.ContainerCount;
         frame.Seed.Applications = _table.ApplicationCount;
+        frame.Seed.KubernetesUnused = !_table.HasKubernetesReader;
         frame.Seed.FramesShed = _droppedSamples.GetLastMinuteCount(NowMs);
         frame.Seed.Warning = _problems.GetWarning();
         frame.Seed.Pages = _seed.GetWebUrl();

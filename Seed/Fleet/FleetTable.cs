@@ -88,6 +88,8 @@ internal sealed class FleetTable
 
     public int ContainerCount => CountContainers(_rows.Values);
 
+    public bool HasKubernetesReader => _rows.Values.Any(IsKubernetesReader);
+
     public int ApplicationCount => CountApplications(_rows.Values);
 
     public int ConnectedCount => _rows.Values.Count(r => r.IsConnected);
@@ -120,8 +122,7 @@ internal sealed class FleetTable
 
     /// <summary>Includes the nodes that have not sent a sample yet, because they may be readers.</summary>
     public IReadOnlySet<string> GetKubernetesReaders() => _rows.Values
-        .Where(r => r.SummaryMetrics is null
-            || (r.ApplicationSample is { } latest && KubernetesSeries.ForSchema(latest.Schema).UpMetrics.Count > 0))
+        .Where(r => r.SummaryMetrics is null || IsKubernetesReader(r))
         .Select(r => r.NodeId)
         .ToHashSet(StringComparer.Ordinal);
 
@@ -165,6 +166,9 @@ internal sealed class FleetTable
     /// <summary>Omits the availability ratios and the clock skew, which change continuously.</summary>
     private static (AvailabilityState, long, string, long, string)? GetStatusKey(NodeStanding? status) =>
         status is null ? null : (status.State, status.SinceMs, status.Reason, status.MaintenanceUntilMs, status.Pool);
+
+    private static bool IsKubernetesReader(Row row) =>
+        row.ApplicationSample is { } latest && KubernetesSeries.ForSchema(latest.Schema).UpMetrics.Count > 0;
 
     private static int CountContainers(IEnumerable<Row> rows) => rows.Where(r => r.IsConnected).Sum(r => r.SummaryMetrics?.Containers ?? 0);
 

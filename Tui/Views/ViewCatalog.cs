@@ -26,7 +26,7 @@ internal sealed record ViewEntry(string Name, string Description, Func<IView> Cr
     /// <summary>Gets the text of the view's sub-tab.</summary>
     public string Label { get; init; } = Name;
 
-    /// <summary>Gets the name that the view had in an earlier release, which commands still accept.</summary>
+    /// <summary>Gets another name that commands accept, such as the name in an earlier release.</summary>
     public string? Alias { get; init; }
 
     /// <summary>Gets a predicate that hides the tab if it cannot be used. If opened by name, the view explains why.</summary>
@@ -80,7 +80,10 @@ internal static class ViewCatalog
             new("containers", "Docker, Podman and other containers", static () => new ContainersView(), 'd'),
             new("units", "systemd units and Windows services", static () => new UnitsView(), 'U'),
             new("jobs", "scheduled jobs", static () => new JobsView(), 'J'),
-            new("kubernetes", "Kubernetes workloads and nodes", static () => new KubernetesView()),
+            new("kubernetes", "Kubernetes workloads and nodes", static () => new KubernetesView())
+            {
+                IsAvailable = static state => !state.LiveFleet.Seed.KubernetesUnused,
+            },
         ])
         { ShortName = "apps" },
         new('5', "metrics",
@@ -105,7 +108,7 @@ internal static class ViewCatalog
             new("maintenance", "active and scheduled maintenance", static () => new MaintenanceView()),
             new("targets", "Prometheus endpoints that agents scrape", static () => new ScrapeTargetsView()),
             new("users", "users of the web UI", static () => new UsersView()) { IsAvailable = static state => state.IsAdmin is true },
-            new("seeds", "seeds and their last backups", static () => new SeedsView()),
+            new("seeds", "seeds, backups and Akka members", static () => new SeedsView()) { Alias = "cluster" },
         ])
         { ShortName = "config" },
     ];

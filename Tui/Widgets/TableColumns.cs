@@ -11,13 +11,15 @@ internal sealed class TableColumns(params Column[] columns)
 
     public ColumnPosition this[int column] => _positions[column];
 
+    public void Arrange(Rect area) => ColumnLayout.Arrange(columns, area.X + 1, area.Width - 2, _positions);
+
     /// <summary>
     /// Lays out the columns, draws the heading row if any column has a title, and returns the area for the rows. The sort column is
     /// highlighted, with an optional direction indicator.
     /// </summary>
     public Rect Draw(Screen screen, Rect area, Theme theme, int? sortColumn = null, char sortIndicator = '\0')
     {
-        ColumnLayout.Arrange(columns, area.X + 1, area.Width - 2, _positions);
+        Arrange(area);
         if (Array.TrueForAll(columns, c => c.Title.Length == 0))
         {
             return area;

@@ -116,6 +116,19 @@ public sealed class SettingsBrowserTests : WebUiTestBase
         AssertNoBrowserErrors();
     }
 
+    [FactRequires("chromium")]
+    public async Task Cluster_members_are_listed_with_their_last_heartbeat()
+    {
+        await StartAsync($"port = {MonitoredFleet.GetFreePort()}");
+        Fleet.StartAgent("web-1");
+        await SignInAsync("admin");
+        await NavigateAsync("settings#general");
+
+        await Page.EvaluateExpressionAsync("setInterval(() => dispatchEvent(new Event('settingschange')), 1000)");
+        await WaitForExpressionAsync(@"/SeedUp.*web-1[\d.:]+AgentUp\d+:\d+/.test(document.querySelector('#members tbody').textContent)");
+        AssertNoBrowserErrors();
+    }
+
     private async Task AddRouteAsync(params (string Name, string Value)[] values)
     {
         await ClickAsync("#routes-tab header button");

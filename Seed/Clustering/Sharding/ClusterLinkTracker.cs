@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ClusterMonitor.Seed.Fleet;
 using ClusterMonitor.Seed.Membership;
 using ClusterMonitor.Seed.Metrics.Archive;
 
@@ -31,13 +32,14 @@ internal sealed class ClusterLinkTracker(TimeProvider clock) : IPeerActivityProv
     public IEnumerable<ClusterMember> Members =>
         from pair in _members
         where _links.TryGetValue(pair.Key, out var link) && !link.IsReplaced
-        select new ClusterMember
+        let member = new ClusterMember
         {
             Address = pair.Key.ToString(),
             Status = pair.Value.Status.ToString().ToLowerInvariant(),
             Roles = { AkkaConfig.AgentRole },
             Unreachable = !pair.Value.IsReachable,
-        };
+        }
+        select ClusterMemberMapper.WithHeartbeat(member, GetIdleMs(pair.Key));
 
     /// <summary>Gets the problems that all seeds have reported.</summary>
     public IReadOnlyList<SeedProblem> Problems =>

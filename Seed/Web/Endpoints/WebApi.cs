@@ -95,6 +95,11 @@ internal sealed class WebApi(IActorRef router, AccountEndpoints accounts, TimePr
         ImportEndpoints.Map(routes);
         routes.Get(Permission.Read, "/seeds", "List the seeds with their version, role, state and node count", async request =>
             (await request.AskAsync<SeedList>(new SeedListQuery()).ConfigureAwait(false)).Seeds.Select(SeedStatusDto.From));
+        routes.Get(Permission.Read, "/members", "List the members of the Akka cluster. Empty for a caller with a scope", async request =>
+        {
+            var frame = await request.AskAsync<FleetFrame>(new FleetPull { Members = true }).ConfigureAwait(false);
+            return ClusterMemberDto.From(frame, FleetState.From(frame));
+        });
         CheckEndpoints.Map(routes);
         ExplorerEndpoints.Map(routes);
         CatalogEndpoints.Map(routes);

@@ -15,6 +15,8 @@ internal sealed class NodesView : IView
     private readonly NodePreview _preview = new();
     private readonly ProblemsPanel _problems = new();
     private readonly ColumnChooser _columnChooser = new();
+    private readonly KeyMap _stoppedNodeKeys = CreateNodeKeys(isStopped: true);
+    private bool _isStoppedNodeSelected;
     private IReadOnlyList<NodeColumn>? _configuredColumns;
     private (FleetCounts? Counts, string Text) _upCount = (null, "");
     private NodeColumn[] _columns = [];
@@ -23,27 +25,6 @@ internal sealed class NodesView : IView
 
     public NodesView()
     {
-        NodeListKeys = new KeyMap
-        {
-            {
-                "select a node (also Home, End, mouse wheel)",
-                KeyboardShortcut.ForRowSelection(static state => state.Nodes),
-                new("PgUp PgDn", "", 0)
-            },
-            { "open the node (or double-click)", new KeyboardShortcut(Key.Enter, "open", 1, CommonKeys.OpenSelected) },
-            {
-                "mark a node; mark all or none; compare marked nodes",
-                CommonKeys.Mark.WithPosition(8),
-                new('A', "", 0),
-                CommonKeys.Compare.WithPosition(9)
-            },
-            { "show the node's processes", CommonKeys.Processes.WithPosition(10) },
-            { "show what changed on the node", ChangesView.CreateNodeKey(16) },
-            { "mute the selected or marked nodes: start maintenance", Settings.NodeKeys.Maintenance.WithPosition(12) },
-            { "run an action on the selected or marked nodes", Settings.NodeKeys.Action.WithPosition(15) },
-            { "edit the labels of the selected or marked nodes", Settings.NodeKeys.Labels.WithPosition(13) },
-            { "remove or retire a stopped node", Settings.NodeKeys.Remove.WithPosition(2), Settings.NodeKeys.Retire.WithPosition(2) },
-        };
         ProblemListKeys = new ProblemKeys(_problems).CreateMap();
         AddSharedKeys("select the first problem", new KeyboardShortcut('!', "", 0, _ => _problems.Select(0)));
         AddSharedKeys("filter nodes; Esc to clear", CommonKeys.Filter.WithPosition(2));
@@ -80,9 +61,9 @@ internal sealed class NodesView : IView
     public string? GetSelectedNodeId(AppState state) =>
         _problems.Selected is { } problem ? state.Fleet.Find(problem.NodeId)?.Id : state.Nodes.Selected?.Id;
 
-    public KeyMap NodeListKeys { get; }
+    public KeyMap NodeListKeys { get; } = CreateNodeKeys(isStopped: false);
     public KeyMap ProblemListKeys { get; }
-    public KeyMap Keys => _problems.HasFocus ? ProblemListKeys : NodeListKeys;
+    public KeyMap Keys => _problems.HasFocus ? ProblemListKeys : _isStoppedNodeSelected ? _stoppedNodeKeys : NodeListKeys;
     public bool CapturesAllKeys => _columnChooser.IsOpen;
     public string ArgumentName => "FILTER";
 
@@ -130,6 +111,7 @@ internal sealed class NodesView : IView
     public void Draw(Screen screen, Rect area, AppState state, Theme theme)
     {
         var list = state.Nodes;
+        _isStoppedNodeSelected = list.Selected is { HasCurrentMetrics: false };
         area = _problems.Draw(screen, area, state, theme);
 
         // Add three lines for the borders and the heading row.
@@ -182,10 +164,34 @@ internal sealed class NodesView : IView
     }
 
     /// <summary>Adds shortcuts that are not row-specific. If a problem is selected, they move the selection to the node list.</summary>
+    /// <param name="isStopped">Whether the footer offers removal, which diagnosis and muting must then precede.</param>
+    private static KeyMap CreateNodeKeys(bool isStopped) => new()
+    {
+        {
+            "select a node (also Home, End, mouse wheel)",
+            KeyboardShortcut.ForRowSelection(static state => state.Nodes),
+            new("PgUp PgDn", "", 0)
+        },
+        { "open the node (or double-click)", new KeyboardShortcut(Key.Enter, "open", 1, CommonKeys.OpenSelected) },
+        {
+            "mark a node; mark all or none; compare marked nodes",
+            CommonKeys.Mark.WithPosition(8),
+            new('A', "", 0),
+            CommonKeys.Compare.WithPosition(9)
+        },
+        { "show the node's processes", CommonKeys.Processes.WithPosition(10) },
+        { "show what changed on the node", ChangesView.CreateNodeKey(isStopped ? 1 : 16) },
+        { "mute the selected or marked nodes: start maintenance", Settings.NodeKeys.Maintenance.WithPosition(isStopped ? 1 : 12) },
+        { "run an action on the selected or marked nodes", Settings.NodeKeys.Action.WithPosition(15) },
+        { "edit the labels of the selected or marked nodes", Settings.NodeKeys.Labels.WithPosition(13) },
+        { "remove or retire a stopped node", Settings.NodeKeys.Remove.WithPosition(2), Settings.NodeKeys.Retire.WithPosition(2) },
+    };
+
     private void AddSharedKeys(string helpText, params KeyboardShortcut[] keys)
     {
         const int PositionOffset = 3;
         NodeListKeys.Add(helpText, keys);
+        _stoppedNodeKeys.Add(helpText, keys);
         Action<AppState> leaveProblems = _ => _problems.HasFocus = false;
         foreach (var key in keys)
         {

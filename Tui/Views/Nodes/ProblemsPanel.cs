@@ -8,11 +8,13 @@ internal sealed class ProblemsPanel
 {
     private const int MinAreaHeight = 12;
     private const int MaxRows = 8;
+    private const int MaxLinesPerProblem = 4;
     private const string KubernetesRulePrefix = "kubernetes-";
 
     private readonly RowList<Row> _list = new(static (a, b) => a.Key == b.Key);
     private TableColumns _table = new();
-    private (StatusSummary? Status, int Width) _source;
+    private (StatusSummary? Status, int Width, int FreeLines) _source;
+    private int _wrappedLineCount;
     private Rect _area;
     private bool _hasBeenDrawn;
 
@@ -72,7 +74,7 @@ internal sealed class ProblemsPanel
     {
         var hadFocus = HasFocus;
         HasFocus = _area.Contains(mouse.ScreenPosition.X, mouse.ScreenPosition.Y);
-        if (HasFocus && _list.OnMouse(mouse) && hadFocus)
+        if (HasFocus && _list.OnMouse(MapToRow(mouse)) && hadFocus)
         {
             ProblemKeys.Open(Selected!, state);
         }
@@ -84,14 +86,21 @@ internal sealed class ProblemsPanel
     public Rect Draw(Screen screen, Rect area, AppState state, Theme theme)
     {
         var status = state.Fleet.Status;
-        if (!ReferenceEquals(status, _source.Status) || area.Width != _source.Width)
+        var problemCount = status?.Problems.Count ?? 0;
+        var rowCount = area.Height < MinAreaHeight ? 0 : Math.Min(problemCount, Math.Min(area.Height / 4, MaxRows));
+
+        // Texts wrap into the lines that neither list needs. The borders of both lists and the heading of the node list take five.
+        var freeLines = Math.Max(0, area.Height - rowCount - Math.Max(state.Fleet.Count, 1) - 5);
+        if (!ReferenceEquals(status, _source.Status) || area.Width != _source.Width || freeLines != _source.FreeLines)
         {
-            _source = (status, area.Width);
+            _source = (status, area.Width, freeLines);
             UpdateRows(status?.Problems ?? [], area.Width);
+
+            // A list that scrolls needs rows of equal height.
+            WrapTexts(area.Width, rowCount == problemCount ? freeLines : 0);
         }
 
-        var rowCount = area.Height < MinAreaHeight ? 0 : Math.Min(_list.Rows.Count, Math.Min(area.Height / 4, MaxRows));
-        (_area, var below) = area.SplitTop(rowCount == 0 ? 0 : rowCount + 2);
+        (_area, var below) = area.SplitTop(rowCount == 0 ? 0 : rowCount + _wrappedLineCount + 2);
 
         // The first screen opens on the most urgent problem. Later problems do not take the selection away from the node list.
         HasFocus = IsVisible && (_hasBeenDrawn ? HasFocus : state.Nodes.SelectedIndex == 0);
@@ -109,19 +118,26 @@ internal sealed class ProblemsPanel
             _list.Select(0);
         }
 
-        _list.SetBounds(rows);
+        _list.SetBounds(rows with { Height = rowCount });
         var (first, selected) = (_list.RowOffset, HasFocus ? _list.SelectedIndex : -1);
-        for (var i = first; i < Math.Min(first + rows.Height, _list.Rows.Count); i++)
+        var y = rows.Y;
+        for (var i = first; i < Math.Min(first + rowCount, _list.Rows.Count); i++)
         {
-            var line = _table.BeginRow(screen, rows, rows.Y + i - first, i == selected, theme);
+            var line = _table.BeginRow(screen, rows, y++, i == selected, theme);
             DrawRow(line, _list.Rows[i], state);
             if (_list.IsMarked(i))
             {
                 line.DrawMark(rows.X);
             }
+
+            foreach (var text in _list.Rows[i].Lines.AsSpan(1))
+            {
+                var cell = _table.BeginRow(screen, rows, y++, i == selected, theme) with { Position = _table[3] };
+                cell.DrawText(text, _list.Rows[i].IsMuted(state) ? cell.MutedStyle : cell.DefaultStyle);
+            }
         }
 
-        DrawFooter(screen, status!.ProblemCount - first - rows.Height, theme);
+        DrawFooter(screen, status!.ProblemCount - first - rowCount, theme);
         return below;
     }
 
@@ -164,10 +180,42 @@ internal sealed class ProblemsPanel
         int Measure(Func<Row, int> getWidth, int maxWidth) => Math.Min(rows.Select(getWidth).DefaultIfEmpty().Max(), maxWidth);
     }
 
+    /// <summary>Gives the free lines to the most urgent problems first.</summary>
+    private void WrapTexts(int width, int freeLines)
+    {
+        _table.Arrange(new Rect(0, 0, width - 2, 1));
+        _wrappedLineCount = 0;
+        foreach (var row in _list.Rows)
+        {
+            var (textWidth, _) = row.SplitWidth(_table[3].Width);
+            var text = row.GetText(textWidth);
+            var lines = TextWrapper.Wrap(text, textWidth);
+            var extraLines = Math.Clamp(Math.Min(lines.Count, MaxLinesPerProblem) - 1, 0, freeLines - _wrappedLineCount);
+
+            // The last line gets the remaining text, so that it ends with an ellipsis if it is cut.
+            row.Lines = extraLines == 0 ? [text] : [.. lines.Take(extraLines), string.Join(' ', lines.Skip(extraLines))];
+            _wrappedLineCount += extraLines;
+        }
+    }
+
+    /// <summary>Adjusts the position of a click, because the list assumes one line per row.</summary>
+    private Mouse MapToRow(Mouse mouse)
+    {
+        var position = mouse.ScreenPosition;
+        var rowY = _list.Frame.Y;
+        foreach (var row in _list.Rows)
+        {
+            position.Y -= Math.Clamp(position.Y - rowY, 0, row.Lines.Length - 1);
+            rowY++;
+        }
+
+        return new Mouse { Flags = mouse.Flags, ScreenPosition = position };
+    }
+
     private void DrawRow(TableCell line, Row row, AppState state)
     {
         var (screen, theme, problem) = (line.Screen, line.Theme, row.Problem);
-        var isMuted = state.IsStale || row.Note.Length > 0;
+        var isMuted = row.IsMuted(state);
         var style = line.GetStyle(isMuted ? theme.Muted : AlertColors.GetColor(problem.Severity, theme));
         screen.Put(_table[0].X, line.Y, AlertColors.GetGlyph(problem.Severity), style.Bold);
         var namesWidth = Math.Min(DisplayWidth.GetTextWidth(row.Names), _table[0].Width - 2 - row.Omitted.Length);
@@ -179,9 +227,8 @@ internal sealed class ProblemsPanel
         (line with { Position = _table[2] }).DrawNumber(FormatAge(timeMs - problem.SinceMs, line.Buffer), line.MutedStyle);
 
         var text = _table[3];
-        var noteWidth = Math.Min(DisplayWidth.GetTextWidth(row.Note), text.Width / 2);
-        var textWidth = Math.Max(0, text.Width - (noteWidth > 0 ? noteWidth + 1 : 0));
-        screen.DrawField(text.X, line.Y, row.GetText(textWidth), textWidth, isMuted ? line.MutedStyle : line.DefaultStyle);
+        var (textWidth, noteWidth) = row.SplitWidth(text.Width);
+        screen.DrawField(text.X, line.Y, row.Lines[0], textWidth, isMuted ? line.MutedStyle : line.DefaultStyle);
         screen.DrawField(text.Right - noteWidth, line.Y, row.Note, noteWidth, line.GetStyle(theme.Accent));
     }
 
@@ -210,6 +257,16 @@ internal sealed class ProblemsPanel
             Problem.AcknowledgedBy.Length > 0 ? $"ack: {Problem.AcknowledgedBy}" : Problem.Silenced ? "muted" : "";
 
         public bool IsKubernetes => Problem.NodeId.Length == 0 && Problem.Cause.StartsWith(KubernetesRulePrefix, StringComparison.Ordinal);
+
+        public string[] Lines { get; set; } = [Problem.Text];
+
+        public bool IsMuted(AppState state) => state.IsStale || Note.Length > 0;
+
+        public (int Text, int Note) SplitWidth(int width)
+        {
+            var noteWidth = Math.Min(DisplayWidth.GetTextWidth(Note), width / 2);
+            return (Math.Max(0, width - (noteWidth > 0 ? noteWidth + 1 : 0)), noteWidth);
+        }
 
         public ReadOnlySpan<char> GetCause(int width) =>
             Problem.Cause.AsSpan(IsKubernetes && Problem.Cause.Length > width ? KubernetesRulePrefix.Length : 0);

@@ -1,10 +1,11 @@
 namespace ClusterMonitor.Tui.Views.Settings;
 
-/// <summary>Lists the seeds, with the backups of the selected seed below.</summary>
+/// <summary>Lists the seeds, the cluster members and the backups of the selected seed.</summary>
 internal sealed class SeedsView : IView
 {
-    private const int DetailHeight = 8;
+    private const int MaxDetailHeight = 8;
 
+    private readonly MembersPanel _members = new();
     private readonly RowList<Row> _list = new(static (a, b) => a.Seed.Name == b.Seed.Name);
     private readonly ViewTable<Row> _table = new()
     {
@@ -17,17 +18,23 @@ internal sealed class SeedsView : IView
     };
 
     private string? _error;
+    private bool _isSeedListFocused;
 
     public SeedsView() => Keys = new KeyMap
     {
-        { "", new KeyboardShortcut(Key.Esc, "back", 20, static state => state.GoBack()), KeyboardShortcut.ForRowSelection(_ => _list) },
+        {
+            "",
+            new KeyboardShortcut(Key.Esc, "back", 20, static state => state.GoBack()),
+            new KeyboardShortcut('s', "switch list", 1, _ => _isSeedListFocused = !_isSeedListFocused),
+            KeyboardShortcut.ForRowSelection(_ => _isSeedListFocused ? _list : _members.List)
+        },
     };
 
     public string Name => "seeds";
 
     public KeyMap Keys { get; }
 
-    public bool IsReady(AppState state) => _error is not null;
+    public bool IsReady(AppState state) => _error is not null && _members.IsLoaded;
 
     public IEnumerable<SeedRequest> GetRequests(AppState state) =>
     [
@@ -37,25 +44,39 @@ internal sealed class SeedsView : IView
             _list.SetRows(response is SeedList list ? [.. list.Seeds.Select(seed => CreateRow(SeedStatusDto.From(seed), state))] : []);
         })
         { Interval = TimeSpan.FromSeconds(5) },
+        .. _members.GetRequests(state),
     ];
 
-    public void OnMouse(AppState state, Mouse mouse) => _list.OnMouse(mouse);
+    public void OnMouse(AppState state, Mouse mouse)
+    {
+        _isSeedListFocused = _list.Frame.Contains(mouse.ScreenPosition);
+        if (_isSeedListFocused)
+        {
+            _list.OnMouse(mouse);
+        }
+        else
+        {
+            _members.List.OnMouse(mouse);
+        }
+    }
 
     public void Draw(Screen screen, Rect area, AppState state, Theme theme)
     {
-        var (upper, lower) = area.SplitTop(area.Height - (_list.Selected is not null && area.Height >= 14 ? DetailHeight : 0));
-        var inner = Panel.Draw(screen, upper, theme, Name);
         if (_list.Selected is not { } selected)
         {
-            Panel.DrawMessage(screen, inner, _error ?? $"loading {theme.Ellipsis}", theme);
+            Panel.DrawMessage(screen, Panel.Draw(screen, area, theme, Name), _error ?? $"loading {theme.Ellipsis}", theme);
             return;
         }
 
-        _table.Draw(screen, inner, _list, state, theme);
+        // The borders of a panel take two rows, and the heading of a table takes one.
+        var lines = selected.Details.SelectMany(text => TextWrapper.Wrap(text, area.Width - 4)).ToList();
+        var (upper, lower) = area.SplitTop(area.Height - (area.Height >= 14 ? Math.Min(lines.Count + 2, MaxDetailHeight) : 0));
+        var (seeds, members) = upper.SplitTop(Math.Min(_list.Rows.Count + 3, Math.Max(4, upper.Height / 2)));
+        _table.Draw(screen, Panel.Draw(screen, seeds, theme, Name), _list, state, theme);
+        _members.Draw(screen, members, state, theme, hasFocus: !_isSeedListFocused);
         if (lower.Height > 0)
         {
             var details = Panel.Draw(screen, lower, theme, "backups");
-            var lines = selected.Details.SelectMany(text => TextWrapper.Wrap(text, details.Width - 2));
             foreach (var (i, line) in lines.Take(details.Height).Index())
             {
                 screen.DrawText(details.X + 1, details.Y + i, line, new Style(theme.Text), details.Width - 2);

@@ -211,7 +211,8 @@ public sealed class ClusterLinkTrackerTests : IDisposable
         _evidence.RecordLink("web", moved, other);
         _evidence.RecordMemberEvent(new MemberStatusChanged(moved, MemberStatus.Up, IsSeed: false), other);
         Assert.Equal(
-            new ClusterMember { Address = moved.ToString(), Status = "up", Roles = { "agent" } }, Assert.Single(_evidence.Members));
+            new ClusterMember { Address = moved.ToString(), Status = "up", Roles = { "agent" }, HeartbeatAgeMs = 0 },
+            Assert.Single(_evidence.Members));
     }
 
     [Fact]

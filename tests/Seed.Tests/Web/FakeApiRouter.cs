@@ -95,7 +95,7 @@ internal sealed partial class FakeApiRouter : ReceiveActor
             TimeMs = NowMs,
             Seed = new SeedInfo { Name = "seed-1", Address = "akka.ssl.tcp://clustermonitor@10.0.0.1:4053", Version = "1.4.1" },
             Nodes = { full, minimal },
-            Members = { new ClusterMember { Address = "10.0.0.7:1", Status = "up", Roles = { "agent" } } },
+            Members = { new ClusterMember { Address = "10.0.0.7:1", Status = "up", Roles = { "agent" }, HeartbeatAgeMs = 100 } },
         });
         ReplyTo<FleetAtQuery>(new FleetAt { TimeMs = NowMs, Nodes = { full }, Status = status, Seed = new SeedInfo { Name = "seed-1" } });
         Receive<NodeQuery>(query => query.Node == "nonsense", _ => Sender.Tell("nonsense"));

@@ -53,6 +53,22 @@ internal static class SampleSettings
                 new RetiredNode { NodeId = "id-99", Name = "spot-9", FirstSeenMs = NowMs - 9_500_000, LastSeenMs = NowMs - 5_000_000 },
             },
         },
+        FleetPull { Members: true } => new FleetFrame
+        {
+            TimeMs = NowMs,
+            Members =
+            {
+                new ClusterMember { Address = "10.0.0.1:4053", Status = "up", Roles = { "seed" } },
+                new ClusterMember
+                {
+                    Address = SampleFleet.CreateNode(0).Identity.Address, Status = "weaklyup", Roles = { "agent" }, HeartbeatAgeMs = 1000,
+                },
+                new ClusterMember
+                {
+                    Address = SampleFleet.CreateNode(12).Identity.Address, Status = "up", Roles = { "agent" }, Unreachable = true,
+                },
+            },
+        },
         SeedListQuery => new SeedList
         {
             Seeds =

@@ -9,6 +9,23 @@ public sealed class NavigationTests : ViewTestBase
     private string Path => string.Join(' ', _state.BackStack.Append(_state.View).Select(v => v.Name));
 
     [Fact]
+    public void The_cluster_command_opens_the_seeds_view()
+    {
+        Type(":cluster\n");
+        Assert.Equal("seeds", _state.View.Name);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_kubernetes_sub_tab_is_hidden_while_it_is_unused(bool isUnused)
+    {
+        _state.LiveFleet.Seed.KubernetesUnused = isUnused;
+        Type("4");
+        Assert.Equal(!isUnused, ScreenText.Contains(" kubernetes ", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public void Every_view_is_listed_in_help_with_a_key_or_command_that_opens_it() => Assert.All(ViewCatalog.Entries, entry =>
     {
         var keys = entry.Key?.ToString() ?? $":{entry.Name}";

@@ -1,6 +1,7 @@
 using ClusterMonitor.Tui.Views;
 using ClusterMonitor.Tui.Views.Alerts;
 using ClusterMonitor.Tui.Views.Nodes;
+using Terminal.Gui.Input;
 
 namespace ClusterMonitor.Tui.Tests.Views.Nodes;
 
@@ -168,6 +169,27 @@ public sealed class ProblemsPanelTests : ViewTestBase
             command.OnResponse(new OperatorDone());
             yield return Assert.IsType<T>(command.Request);
         }
+    }
+
+    [Theory]
+    [InlineData(3, true)]
+    [InlineData(26, false)]
+    public void Long_texts_wrap_only_into_the_rows_that_the_node_list_does_not_need(int nodes, bool isWrapped)
+    {
+        var state = SampleFleet.CreateState(new Theme(ColorDepth.None, GlyphTier.Ascii), _time, nodes);
+        var text = "/srv is 97% full (/dev/loop0) and has been growing by 2 GiB per hour since midnight";
+        var problems = new[] { "first", "second", "third" }
+            .Select(cause => new StatusProblem { Cause = cause, Names = { "web-1" }, Count = 1, Text = text });
+        var status = new StatusSummary { Version = 2, ProblemCount = 3, Problems = { problems } };
+        state.Apply(new FleetFrame { SeedIncarnation = 77, Version = 1, Status = status });
+        var screen = new Screen(80, 24);
+        DashboardRenderer.Draw(screen, state);
+        var lines = screen.Dump(trimRight: true).Split('\n');
+        Assert.Equal(isWrapped ? 3 : 0, lines.Count(line => line.Contains("midnight", StringComparison.Ordinal)));
+
+        var y = Array.FindIndex(lines, line => line.Contains("third", StringComparison.Ordinal)) - 1;
+        InputDispatcher.OnMouse(state, new Mouse { Flags = MouseFlags.LeftButtonPressed, ScreenPosition = new(40, y) });
+        Assert.Equal("second", ((NodesView)state.View).SelectedProblem?.Cause);
     }
 
     private void ShowProblems()

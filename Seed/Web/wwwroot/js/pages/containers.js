@@ -28,6 +28,7 @@ let namespace = getNamespace();
 let table = showTable();
 /** @type {WorkloadList | null} */
 let list = null;
+let hasCheckedKubernetes = false;
 
 /** @returns {WorkloadKind} */
 function getKind() {
@@ -49,6 +50,12 @@ function renderNamespaces(namespaces) {
     namespaceSelect.replaceChildren(...values.map(value => h('option', { value }, value || 'All namespaces')));
     namespaceSelect.value = namespace;
   }
+}
+
+/** @param {AbortSignal} signal */
+async function isKubernetesUsed(signal) {
+  const { total, silent } = await loadWorkloads('kubernetes', {}, signal);
+  return total > 0 || silent > 0;
 }
 
 function showTable() {
@@ -90,6 +97,10 @@ subscribe(() => 'time', () => {});
 const reload = poll(POLL_INTERVAL_MS, async signal => {
   list = await loadWorkloads(kind, namespace ? { namespace } : {}, signal);
   render();
+  if (!hasCheckedKubernetes || kind === 'kubernetes') {
+    find('#kubernetes-kind').hidden = kind !== 'kubernetes' && !await isKubernetesUsed(signal);
+    hasCheckedKubernetes = true;
+  }
 });
 onUrlChange(() => {
   if (getKind() !== kind || getNamespace() !== namespace) {

@@ -8,6 +8,7 @@ import { NO_DATA, formatSize } from '../lib/format.js';
 import { createList } from '../lib/list.js';
 import { formatDateTime } from '../lib/time.js';
 import { capitalize } from './access.js';
+import { initMembers } from './members.js';
 import { initOutputs } from './outputs.js';
 import { createTable, renderButton } from './table.js';
 
@@ -160,6 +161,7 @@ async function renderExportLinks() {
 export function initTab(user) {
   const updateBlocks = createList(find('#shared-settings tbody'), (/** @type {Block} */ block) => block.name, renderBlock);
   const updateSeeds = createTable(find('#seeds'), renderSeed);
+  const loadMembers = initMembers();
   const loadOutputs = initOutputs();
 
   async function loadSeeds() {
@@ -177,6 +179,7 @@ export function initTab(user) {
   return async () => {
     await Promise.all([
       loadSeeds(),
+      loadMembers(),
       find('#export-links').hasChildNodes() || renderExportLinks(),
       ...user.permissions.includes('administer') ? [loadBlocks(), loadOutputs()] : [],
     ]);
