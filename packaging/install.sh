@@ -99,10 +99,11 @@ if $uninstall; then
     for c in "${commands[@]}"; do
         part=${c%%:*} name=${c#*:}
         if [[ -e $root$units/clustermonitor-$part.service ]]; then systemd disable --now "clustermonitor-$part" 2>/dev/null || true; fi
-        rm -rf -- "$root$lib/$name"
         rm -f "$root$bin/$name" "$root$bin/clustermonitor-$part"
         for unit in $(units_of "$part"); do rm -f "$root$units/$unit"; done
         while read -r file _; do rm -f "$root$file"; done < <(help_files "$part" "$name")
+        # The program is removed last, because a delivered agent contains this script and the unit files.
+        rm -rf -- "$root$lib/$name"
     done
     update_links
     systemd daemon-reload || true
