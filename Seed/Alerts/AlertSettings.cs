@@ -7,6 +7,9 @@ internal sealed record AlertSettings(ulong SeedIncarnation)
     /// <summary>Whether other seeds are known. If true, this seed sends no notifications until a leader is elected.</summary>
     public bool RequiresLeaderElection { get; init; }
 
+    /// <summary>Whether the monitoring actors have been restarted within the process, so that agents have stayed connected.</summary>
+    public bool IsActorRestart { get; init; }
+
     /// <summary>
     /// Returns the base URL for links in notifications, with a trailing slash, or an empty string if none is configured. There is no
     /// default because a localhost link would point to the recipient's own host.

@@ -52,7 +52,7 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
             _log, text => dependencies.Problems.Set(SeedProblemKind.Notice, "unmatched names", text));
         _backfill = new TrendBackfill(dependencies.History, _log);
         _averageBackfill = new AverageBackfill(dependencies.History, _log);
-        _queryRules = new QueryRuleFeed(Context, dependencies.History);
+        _queryRules = new QueryRuleFeed(Context, dependencies.History, settings.IsActorRestart);
         _postCommitQueue = new PostCommitQueue((long)settings.CommitTimeout.TotalMilliseconds);
         var self = Self;
         _deadMansSwitch = Context.ActorOf(

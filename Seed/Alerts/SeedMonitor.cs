@@ -1,3 +1,5 @@
+using ClusterMonitor.Seed.Alerts.Evaluation;
+
 namespace ClusterMonitor.Seed.Alerts;
 
 /// <summary>Samples the health of the seed for the rules that monitor it.</summary>
@@ -26,6 +28,7 @@ internal sealed class SeedMonitor(AlertEngine engine, AlertDependencies dependen
         registry.Replace("scrape targets", SeedProblem.FromConfig(_scrapeTargets.Poll(now)));
         registry.Set(SeedProblemKind.Persistence, "scrape target status", _scrapeTargets.Error);
         registry.Replace("stored reports", dependencies.GetStoredProblems());
+        registry.SetAndLog(SeedProblemKind.General, "samples", SilentNodes.Describe(engine.Evaluator.Nodes, now));
         if (!IsDatabaseUp)
         {
             _outageEndMs = now.MonotonicMs + RecoveryGraceMs;

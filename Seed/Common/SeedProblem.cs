@@ -7,6 +7,9 @@ internal sealed record SeedProblemKind(string Metric, string Unit)
     /// <summary>Advice, or the details of a problem that another rule already alerts on.</summary>
     public static SeedProblemKind Notice { get; } = new("", "");
 
+    /// <summary>A stall, which no rule can alert on.</summary>
+    public static SeedProblemKind Interruption { get; } = Notice with { IsListedFirst = true };
+
     /// <summary>Any failure that has no rule of its own.</summary>
     public static SeedProblemKind General { get; } = new("monitor.seed.problems", "{problem}");
 
@@ -39,6 +42,8 @@ internal sealed record SeedProblemKind(string Metric, string Unit)
 
     /// <summary>Gets a value indicating whether the problem raises no alert during a database outage, which has its own alert.</summary>
     public bool DependsOnDatabase { get; private init; }
+
+    public bool IsListedFirst { get; private init; }
 
     public bool IsGeneral => Metric == General.Metric;
 }

@@ -64,10 +64,15 @@ internal sealed class SeedProblemRegistry(TimeProvider time, ILogger logger, See
         }
     }
 
-    /// <summary>Returns the text for the warning banner. Each kind is summarized separately, so that it cannot hide another.</summary>
+    /// <summary>
+    /// Returns the text for the warning banner. Each kind is summarized separately, so that it cannot hide another. The most serious kinds
+    /// come first, because a narrow terminal shows only the start.
+    /// </summary>
     public string GetWarning() => string.Join("; ", GetAll()
         .Where(problem => !problem.IsUnknown)
         .GroupBy(problem => problem.Kind, problem => problem.Text)
+        .OrderByDescending(texts => texts.Key.IsListedFirst)
+        .ThenByDescending(texts => texts.Key.DependsOnDatabase)
         .Select(texts => texts.Key.WarningPrefix + SeedProblem.Summarize(texts)));
 
     private void RemoveWhere(Func<Entry, bool> predicate)

@@ -97,7 +97,7 @@ internal sealed class ActorSystemService(
         {
             // Creating this service installs link authorization, which must precede all application actors.
             services.GetRequiredService<SeedTrustManager>();
-            FailureReporter.Start(system, services.GetRequiredService<SeedProblemRegistry>());
+            system.ActorOf(Props.Create<FailureReporter>(services.GetRequiredService<SeedProblemRegistry>()), "failures");
             var watchdog = services.GetRequiredService<MonitoringWatchdog>();
             watchdog.Start();
             system.RegisterOnTermination(watchdog.Dispose);

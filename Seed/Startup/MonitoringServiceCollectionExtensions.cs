@@ -109,6 +109,7 @@ internal static class MonitoringServiceCollectionExtensions
             var settings = new AlertSettings(context.Identity.Incarnation)
             {
                 RequiresLeaderElection = context.RequiresLeaderElection,
+                IsActorRestart = provider.GetRequiredService<MonitoringHealth>().HasCrashed,
                 LocalNodeName = options.LocalNodeName,
                 GetExternalUrl = provider.WatchSetting(s => s.ExternalUrl),
             };

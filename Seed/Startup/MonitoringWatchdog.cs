@@ -60,7 +60,7 @@ internal sealed class MonitoringWatchdog(
         {
             health.Tick(time.GetUtcNow().ToUnixTimeMilliseconds());
             var problem = health.Outage.IsOngoing ? health.GetProblem() : null;
-            if (problems.Set(SeedProblemKind.Notice, SeedPaths.Monitoring, problem ?? ""))
+            if (problems.Set(SeedProblemKind.Interruption, SeedPaths.Monitoring, problem ?? ""))
             {
                 logger.LogWarning("Health changed: {Status}", problem ?? "monitoring is making progress again");
             }

@@ -17,8 +17,7 @@ internal sealed class FailureReporter : ReceiveActor
     public static Config GuardianConfig { get; } = ConfigurationFactory.ParseString(
         $"akka.actor.guardian-supervisor-strategy = \"{typeof(GuardianStrategyConfigurator).FullName}, Seed\"");
 
-    public static void Start(ActorSystem system, SeedProblemRegistry problems) =>
-        system.EventStream.Subscribe(system.ActorOf(Props.Create(() => new FailureReporter(problems)), "failures"), typeof(ActorFailed));
+    protected override void PreStart() => Context.System.EventStream.Subscribe(Self, typeof(ActorFailed));
 }
 
 internal sealed class GuardianStrategyConfigurator : SupervisorStrategyConfigurator

@@ -70,6 +70,9 @@ internal sealed class NodeEvaluationState(string nodeId)
     /// <summary>The invalid config files and entries. Set only for the seed itself.</summary>
     public SeedProblemSeries? SeedProblems { get; set; }
 
+    /// <summary>The time at which the latest sample was evaluated in monotonic milliseconds, or null if there has been none.</summary>
+    public long? LatestSampleAtMs { get; set; }
+
     public NodeSampleReceived? LatestSample { get; set; }
     public IReadOnlyList<string> FailedCollectors { get; set; } = [];
     public NodeSampleEvaluator AgentMetricsEvaluator { get; } = new(isDerived: false);

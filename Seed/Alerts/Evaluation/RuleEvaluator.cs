@@ -220,6 +220,7 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
         }
 
         node.LatestSample = sampled;
+        node.LatestSampleAtMs = now.MonotonicMs;
         node.FailedCollectors = LogRuleHealth.ExcludeLogRuleErrors(sampled.FailedCollectors);
         try
         {

@@ -26,6 +26,7 @@ internal sealed class QueryRuleEngine(Func<long> getMaxBytes, FailureLog failure
     private List<LiveNode> _nodes = [];
     private IReadOnlyList<Rule> _rules = [];
     private bool _isStarting = true;
+    private bool _areStatesCurrent;
     private bool _hasReadHistory;
     private long _lastOrdinal;
     private long? _startedMs;
@@ -37,6 +38,7 @@ internal sealed class QueryRuleEngine(Func<long> getMaxBytes, FailureLog failure
         _timeMs = round.TimeMs;
         _startedMs ??= _timeMs;
         _isStarting = round.IsStarting;
+        _areStatesCurrent = round.AreStatesCurrent;
         if (!ReferenceEquals(_rules, round.Rules))
         {
             SetRules(round.Rules);
@@ -212,7 +214,12 @@ internal sealed class QueryRuleEngine(Func<long> getMaxBytes, FailureLog failure
     {
         if (_isStarting)
         {
-            return _nodes.Count == 0 || nodes.Exists(node => !node.HasReported || node.Info.IsReporting is not true);
+            return _nodes.Count == 0 || nodes.Exists(node => node.Info.IsReporting switch
+            {
+                true => !node.HasReported,
+                false => !_areStatesCurrent,
+                null => true,
+            });
         }
 
         return _timeMs - _startedMs < RuleEvaluator.ReconnectGraceMs && nodes.Exists(n => !n.HasReported && n.Info.IsReporting is true);

@@ -6,7 +6,7 @@ using ClusterMonitor.Seed.Metrics.Query;
 namespace ClusterMonitor.Seed.Alerts.Queries;
 
 /// <summary>Sends samples, nodes and rules to the <see cref="QueryRuleActor"/>, which exists only while there are query rules.</summary>
-internal sealed class QueryRuleFeed(IActorContext context, INodeHistory? history)
+internal sealed class QueryRuleFeed(IActorContext context, INodeHistory? history, bool isActorRestart)
 {
     /// <summary>After a rule change, a round is repeated, so that the status appears as soon as the history has been read.</summary>
     private const long RepeatIntervalMs = 2_000;
@@ -69,7 +69,7 @@ internal sealed class QueryRuleFeed(IActorContext context, INodeHistory? history
             _roundTimeMs = Math.Max(_roundTimeMs, timeMs);
             _repeatAtMs = now.MonotonicMs + RepeatIntervalMs;
             var isStarting = now.MonotonicMs - _start.MonotonicMs < RuleEvaluator.ReconnectGraceMs;
-            _actor.Tell(new QueryRound(_rules, GetNodes(evaluator, now), isStarting, _roundTimeMs));
+            _actor.Tell(new QueryRound(_rules, GetNodes(evaluator, now), isStarting, _roundTimeMs) { AreStatesCurrent = isActorRestart });
         }
     }
 

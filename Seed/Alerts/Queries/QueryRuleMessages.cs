@@ -31,6 +31,9 @@ internal sealed record QueryRound(IReadOnlyList<Rule> Rules, IReadOnlyList<Query
 
     private const long BytesPerNode = 56;
 
+    /// <summary>Gets a value indicating whether the seed kept its connections, so that offline nodes are not about to reconnect.</summary>
+    public bool AreStatesCurrent { get; init; }
+
     object ISheddable.Source => typeof(QueryRound);
 
     /// <summary>30 s of the rounds that are repeated after a rule change.</summary>

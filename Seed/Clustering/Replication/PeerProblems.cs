@@ -32,6 +32,11 @@ internal static class PeerProblems
             Create(SeedProblemKind.History, heartbeat.ReadError) with { Count = heartbeat.ReadFailures },
             .. heartbeat.Problems.Select(problem => Create(SeedProblemKind.General, problem.Value) with { Source = problem.Key }),
         ];
+        if (SeedLeadership.IsStalled(heartbeat))
+        {
+            problems.Add(Create(SeedProblemKind.Interruption, "monitoring is not running"));
+        }
+
         registry.Replace($"peer {heartbeat.Name}", problems.FindAll(problem => problem.Count > 0), ReportLifetime);
 
         SeedProblem Create(SeedProblemKind kind, string text) => new(kind, $"{text} (on seed {heartbeat.Name})") { IsRemote = true };

@@ -20,6 +20,8 @@ internal sealed class SeedLeadership(MonitoringHealth health)
     public static long GetRankMs(long startedAtMs, MonitoringOutage outage) =>
         Math.Max(startedAtMs, outage.LastEndMs) + (outage.IsOngoing ? OutagePenaltyMs : 0);
 
+    public static bool IsStalled(SeedHello peer) => peer.TimeMs != 0 && peer.StartedMs - peer.TimeMs > OutagePenaltyMs / 2;
+
     public void RecordElection(bool hasWon, MonitoringOutage outage) => _lastElection = new Election(hasWon, outage);
 
     private sealed record Election(bool HasWon, MonitoringOutage Outage);

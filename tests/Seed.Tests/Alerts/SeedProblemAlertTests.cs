@@ -78,7 +78,7 @@ public sealed class SeedProblemAlertTests
         _problems.Set(SeedProblemKind.General, "heartbeat", "failed to send heartbeat");
         _problems.Set(SeedProblemKind.Persistence, "node retirement", "failed to retire nodes");
 
-        Assert.Equal("failed to send heartbeat; failed to retire nodes", _problems.GetWarning());
+        Assert.Equal("failed to retire nodes; failed to send heartbeat", _problems.GetWarning());
         Assert.Equal(["seed-problem", "seed-problem"], Run(seconds: 65).Select(alert => alert.Rule));
 
         _problems.Set(SeedProblemKind.General, "heartbeat", "");
@@ -131,6 +131,40 @@ public sealed class SeedProblemAlertTests
 
         PeerProblems.Read(new SeedHello { Name = "b" }, _problems);
         Assert.Empty(Run(seconds: 65));
+    }
+
+    [Fact]
+    public void A_stalled_standby_is_listed_before_other_problems()
+    {
+        _problems.Set(SeedProblemKind.General, "internal error", "an earlier error");
+
+        Assert.Equal("monitoring is not running (on seed b); an earlier error", ReadHeartbeat(isStalled: true));
+        Assert.Equal("an earlier error", ReadHeartbeat(isStalled: false));
+
+        string ReadHeartbeat(bool isStalled)
+        {
+            var rankMs = SeedLeadership.GetRankMs(Now.WallMs, new MonitoringOutage(isStalled, LastEndMs: 0));
+            PeerProblems.Read(new SeedHello { Name = "b", StartedMs = rankMs, TimeMs = Now.WallMs }, _problems);
+            return _problems.GetWarning();
+        }
+    }
+
+    [Theory]
+    [InlineData(AvailabilityState.AvailabilityUp)]
+    [InlineData(AvailabilityState.AvailabilityJoining)]
+    public void A_connected_node_without_samples_raises_an_alert(AvailabilityState state)
+    {
+        var status = new NodeStanding { State = state, SinceMs = Now.WallMs };
+        _engine.Apply(new NodeStatusChanged("n1", new NodeIdentity { Name = "web-1" }, status), Now);
+        Run(seconds: 25);
+        Assert.Empty(_problems.GetWarning());
+
+        Assert.StartsWith("no samples are arriving from web-1,", Assert.Single(Run(seconds: 70)).Text, StringComparison.Ordinal);
+
+        var schema = new MetricSchema([MetricDescriptor.Of("queue_length", "", MetricKind.Gauge, 0)]);
+        _engine.Apply(NodeSampledFactory.Create("n1", schema, new Sample(Now.WallMs, [1], []), [], Now.WallMs), Now);
+        Run(seconds: 1);
+        Assert.Empty(_problems.GetWarning());
     }
 
     private IEnumerable<AlertInfo> Run(int seconds)

@@ -28,7 +28,8 @@ public sealed class PostgresHistoryTests
             PollInterval = TimeSpan.FromMilliseconds(50),
         };
         var (nodes, fleet, history, clock) = (harness.Registry, harness.Fleet.Ref, harness.OpenHistory(warnings.Add), harness.Clock);
-        var compactor = harness.Kit.Sys.ActorOf(Props.Create(() => new Compactor(settings, nodes, fleet, history, clock, harness.Problems)));
+        var compactor = harness.Kit.Sys.ActorOf(
+            Props.Create(() => new Compactor(settings, nodes, fleet, history, clock, harness.Problems)));
         await NodeRegistryHarness.WaitUntilAsync(() => harness.QueryScalar("SELECT COUNT(*) FROM history_row") > 0
             && harness.QueryScalar("SELECT COUNT(*) FROM journal WHERE NOT deleted AND manifest = 'j8'") == 0);
         Assert.Equal(before, await harness.QueryAllTiersAsync());

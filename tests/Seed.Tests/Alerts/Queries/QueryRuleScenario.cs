@@ -45,6 +45,8 @@ internal sealed class QueryRuleScenario
 
     public AlertEngine Engine { get; private set; } = null!;
 
+    public bool AreStatesCurrent { get; set; }
+
     public bool AreRoundsStopped { get; set; }
 
     /// <summary>Gets or sets whether the seed drops the live samples of a second. They still reach the history.</summary>
@@ -187,7 +189,8 @@ internal sealed class QueryRuleScenario
     private void RunRound()
     {
         var nodes = QueryRuleFeed.GetNodes(Engine.Evaluator, Now);
-        _queries.Begin(new QueryRound(_queryRules, nodes, _second - _startSecond < 60, QueryRound.GetTimeMs(Now.WallMs)));
+        var round = new QueryRound(_queryRules, nodes, _second - _startSecond < 60, QueryRound.GetTimeMs(Now.WallMs));
+        _queries.Begin(round with { AreStatesCurrent = AreStatesCurrent });
         ReadHistory();
         foreach (var rule in _queryRules)
         {

@@ -192,6 +192,21 @@ public sealed class QueryRuleTests
         Assert.Equal(1, scenario.FiredCount);
     }
 
+    [Theory]
+    [InlineData(true, 1)]
+    [InlineData(false, 0)]
+    public void Rules_wait_for_an_offline_node_only_if_it_may_be_reconnecting(bool areStatesCurrent, int alertCount)
+    {
+        var scenario = Create("sum(clustermonitor_node_up)", "below = 3");
+        scenario.Run(90).SetState("web-1", AvailabilityDown);
+        scenario.AreStatesCurrent = areStatesCurrent;
+        scenario.Restart();
+        scenario.SetState("web-2", AvailabilityUp);
+        scenario.SetState("web-3", AvailabilityUp);
+
+        Assert.Equal(alertCount, scenario.Run(30).Alerts.Count());
+    }
+
     [Fact]
     public void A_fleet_alert_stays_open_after_a_restart_if_its_node_is_still_down()
     {
