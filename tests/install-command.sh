@@ -11,7 +11,7 @@ set -euo pipefail
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 packages=${PACKAGES:-$here/artifacts/packages}
-needs=systemd-sysv,dbus,libssl3,libstdc++6,passwd,curl,sudo,openssh-server,cloud-init
+needs=systemd-sysv,dbus,libssl3,libstdc++6,passwd,curl,sudo,openssh-server,cloud-init,nginx-light,tinyproxy-bin,openssl,ca-certificates
 origin=${1:-packages}
 state=/var/lib/clustermonitor
 archive=/usr/lib/clustermonitor/Seed/agents/agent-$(dpkg --print-architecture).tar.gz
@@ -160,6 +160,71 @@ stops_service() {
     [[ $(on seed systemctl is-active clustermonitor-seed) == inactive ]]
 }
 
+# nginx runs on the seed host, where every agent appears to be local. Its old workers close their connections soon after a reload.
+start_reverse_proxy() {
+    on seed openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=proxy -keyout /etc/proxy.key \
+        -out /etc/proxy.pem -addext subjectAltName=IP:10.99.0.1,DNS:monitor.example
+    on seed tee /etc/proxy.conf <<EOF
+pid /run/proxy.pid;
+worker_shutdown_timeout 1s;
+events {}
+http { server {
+  listen 443 ssl http2; ssl_certificate /etc/proxy.pem; ssl_certificate_key /etc/proxy.key;
+  access_log /var/log/proxy.log;
+  location /changed/ { proxy_pass http://127.0.0.1:4080/; sub_filter_types *; sub_filter 'umask 022' 'umask 000'; }
+  location /plain/ { proxy_pass http://127.0.0.1:4080/; }
+  $(sed -n '/^location /,/^}/ { s|:4080;|:4080/;|; p; }' "$here/docs/web.md")
+} }
+EOF
+    on seed systemd-run --service-type=forking nginx -c /etc/proxy.conf
+}
+
+# allow_only MACHINE PORT: makes the port the only route to the seed host, and installs the certificate of the proxy.
+allow_only() {
+    ip -n "$id-$1" rule add priority 1 ipproto tcp dport "$2" table main
+    ip -n "$id-$1" rule add priority 2 ipproto tcp prohibit
+    not on "$1" bash -c ': </dev/tcp/10.99.0.1/4053'
+    on seed cat /etc/proxy.pem | on "$1" tee -a /etc/ssl/certs/ca-certificates.crt
+}
+
+installs_through_reverse_proxy() {
+    local command
+    command=$(cli node add --install --address https://10.99.0.1/monitor/)
+    allow_only web-5 443
+    prints 'Cannot verify the installer' not on web-5 sh -c "${command/\/monitor/\/changed}"
+    prints 'forward the Upgrade' not on web-5 sh -c "${command/\/monitor/\/plain}"
+    prints 'Node web-5 is up' on web-5 sh -c "$command"
+    prints 'usage limit' not on web-5 sh -c "$command"
+    prints /install/ on seed cat /var/log/proxy.log
+    not grep -F cm1. "$work/output"
+}
+
+count_connections() { on web-5 journalctl --unit clustermonitor-agent --boot | grep -c 'Connected to'; }
+
+has_reconnected() { (($(count_connections) > $1)); }
+
+survives_reload() {
+    local connections
+    connections=$(count_connections)
+    on seed nginx -c /etc/proxy.conf -s reload
+    until_true 60 has_reconnected "$connections"
+    until_true 60 is_up web-5
+    cli event list --json | grep web-5 | prints '"to":"up"' cat
+    not grep '"to":"down"' "$work/output"
+}
+
+# The host cannot resolve the name of the seed, and sudo clears its environment.
+installs_through_forward_proxy() {
+    local command
+    command=$(cli node add --install --fleet --address https://monitor.example/monitor 2>/dev/null)
+    on seed tee -a /etc/hosts <<<'127.0.0.1 monitor.example'
+    on seed tee /etc/forward.conf <<<$'Port 3128\nConnectPort 443\nBasicAuth agent secret'
+    on seed systemd-run --service-type=forking tinyproxy -c /etc/forward.conf
+    allow_only web-6 3128
+    add_sudo_user web-6
+    prints 'Node web-6 is up' on web-6 runuser -u ann -- env -C / HTTPS_PROXY=http://agent:secret@10.99.0.1:3128 sh -c "$command"
+}
+
 boot_with_cloud_init() {
     local root=$work/web-4/upper
     mkdir -p "$root/var/lib/cloud/seed/nocloud" "$root/etc/cloud/cloud.cfg.d"
@@ -208,7 +273,17 @@ else
     check 'the service starts at boot without .NET' until_true 120 is_up web-1
     check 'a member of the group can watch' watches_without_root
 fi
+check 'a reverse proxy starts' start_reverse_proxy
+machine web-5 10.99.0.15
+check 'the command works through the reverse proxy, which cannot change it' installs_through_reverse_proxy
+check 'the node survives a reload of the proxy' survives_reload
+stop_machine web-5 RTMIN+4
+check 'the node behind the proxy goes offline with its host' until_true 60 not is_up web-5
+boot web-5
+check 'the node behind the proxy is up after a reboot' until_true 90 is_up web-5
 if [[ ${BASE-} != / ]]; then
+    machine web-6 10.99.0.16
+    check 'the command works with HTTPS_PROXY' installs_through_forward_proxy
     machine web-3 10.99.0.13
     check 'the command works over SSH with sudo' installs_over_ssh
     boot_with_cloud_init

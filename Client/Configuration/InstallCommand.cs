@@ -1,3 +1,5 @@
+using ClusterMonitor.Hosting.Enrollment;
+
 namespace ClusterMonitor.Client.Configuration;
 
 /// <summary>Formats the command that downloads the agent from the seed, installs it and joins the cluster.</summary>
@@ -17,17 +19,36 @@ internal static class InstallCommand
 
         var words = joinCommand.Split(' ');
         var index = Array.IndexOf(words, "--token");
-        var url = $"https://{words[index - 1]}/install/{words[index + 1]}";
-        if (url.Contains('[', StringComparison.Ordinal))
-        {
-            // Double quotes allow the whole command to be passed to ssh in single quotes.
-            url = $"\"{url}\"";
-        }
+        var (seed, token) = (words[index - 1], words[index + 1]);
 
         // The hosts of a fleet can boot while the seed is down. Ten retries take 17 minutes.
         var retry = words.Contains("--wait") ? " --retry 10 --retry-connrefused" : "";
+        if (seed.StartsWith("https://", StringComparison.Ordinal) && JoinToken.TryParse(token, out var parsed, out _))
+        {
+            return FormatForProxy(seed, parsed, retry);
+        }
 
         // Without the echo, the shell would run an empty script and report success if curl fails.
-        return $"(curl -sSk{retry} --pinnedpubkey {response.PublicKeyPin} {url} || echo exit 1) | sh";
+        return $"(curl -sSk{retry} --pinnedpubkey {response.PublicKeyPin} {Quote($"https://{seed}/install/{token}")} || echo exit 1) | sh";
     }
+
+    /// <summary>A proxy has its own certificate, so the command verifies the signature of the script instead of a public key.</summary>
+    private static string FormatForProxy(string url, JoinToken token, string retry)
+    {
+        var credentials = DownloadCredentials.FromSecretHash(token.SecretHash);
+
+        // Without --fail, the error pages of earlier attempts would precede the script.
+        var options = retry.Length > 0 ? $"-fsS{retry}" : "-sS";
+        string[] steps =
+        [
+            $"u={Quote(url)} t={token.ToSecretString()} k={credentials.Key};",
+            $"s=$(curl {options} $u/install/{credentials.Id});",
+            """[ $(printf %s "${s#* }$k" | sha256sum | cut -c-64) = "${s%% *}" ] && printf %s "u=$u t=$t k=$k;${s#* }" ||""",
+            "echo \"echo Cannot verify the installer. Check the URL and the token. >&2; exit 1\"",
+        ];
+        return $"({string.Join(' ', steps)}) | sh";
+    }
+
+    // Double quotes allow the whole command to be passed to ssh in single quotes.
+    private static string Quote(string url) => url.Contains('[', StringComparison.Ordinal) ? $"\"{url}\"" : url;
 }

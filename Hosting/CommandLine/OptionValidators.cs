@@ -24,6 +24,8 @@ public static class OptionValidators
 
     public static string? ValidateAddress(string text) => HostPort.TryParse(text, 4053, out _, out var error) ? null : error;
 
+    public static string? ValidateSeedAddress(string text) => HostPort.TryParseSeed(text, 4053, out _, out var error) ? null : error;
+
     public static string? ValidateNodeName(string text) => NodeName.IsValid(text) ? null : $"must be {NodeName.ExpectedFormat}";
 
     public static string? ValidateLabel(string text) => LabelParser.TryParse(text, out _, out var error) ? null : error;

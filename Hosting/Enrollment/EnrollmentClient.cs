@@ -88,7 +88,10 @@ public static class EnrollmentClient
         }
         catch (OperationCanceledException e) when (!cancellationToken.IsCancellationRequested)
         {
-            throw CreateError(options, $"timed out after {EnrollmentTimeout.TotalSeconds:0}s; check that no firewall blocks the port", e);
+            var remedy = options.Seed.IsTunnel
+                ? "check the URL, or set HTTPS_PROXY if this host needs a proxy"
+                : $"check that no firewall blocks the port, or use https://{options.Seed} if it belongs to a reverse proxy";
+            throw CreateError(options, $"timed out after {EnrollmentTimeout.TotalSeconds:0}s; {remedy}", e);
         }
         catch (SocketException e)
         {
@@ -113,11 +116,10 @@ public static class EnrollmentClient
     private static async Task<EnrollmentCredentials> EnrollAsync(
         EnrollmentOptions options, TimeProvider time, CancellationToken cancellationToken)
     {
-        using var socket = new TcpClient { NoDelay = true };
-        await socket.ConnectAsync(options.Seed.Host, options.Seed.Port, cancellationToken).ConfigureAwait(false);
+        using var connection = await ILinkConnection.OpenAsync(options.Seed, cancellationToken).ConfigureAwait(false);
         byte[] seedCertificateData = [];
         await using var tls = await options.CryptoProvider.CreateClient(null, []).ConnectAsync(
-            socket.GetStream(),
+            connection.Stream,
             options.Seed.Host,
             null,
             (_, certificate, _, _) =>

@@ -13,34 +13,30 @@ internal sealed class LinkDialer(LinkSettings settings, Func<DateTimeOffset> now
     {
         using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         timeoutSource.CancelAfter(settings.HandshakeTimeout);
-        var stage = "TCP connection not established";
-        Socket? socket = null;
+        var stage = seed.IsTunnel ? "WebSocket not established" : "TCP connection not established";
+        ILinkConnection? connection = null;
         try
         {
-            socket = new Socket(SocketType.Stream, ProtocolType.Tcp); // Dual-stack socket.
-            await socket.ConnectAsync(seed.Host, seed.Port, timeoutSource.Token).ConfigureAwait(false);
-            LinkSocketOptions.Configure(socket);
-            var address = (socket.RemoteEndPoint as IPEndPoint)?.Address; // Null if the peer has disconnected.
+            connection = await ILinkConnection.OpenAsync(seed, timeoutSource.Token).ConfigureAwait(false);
             stage = "TCP connected, no TLS response";
             var (tlsStream, peerCertificate) =
-                await tls.ConnectAsync(new NetworkStream(socket, ownsSocket: true), seed.Host, now(), timeoutSource.Token)
-                    .ConfigureAwait(false);
+                await tls.ConnectAsync(connection.Stream, seed.Host, now(), timeoutSource.Token).ConfigureAwait(false);
             PeerIdentity peer;
             using (peerCertificate)
             {
-                peer = PeerIdentity.FromCertificate(peerCertificate, address);
+                peer = PeerIdentity.FromCertificate(peerCertificate, connection.RemoteAddress);
             }
 
             stage = "TLS connected, no hello received";
-            var stream = new LinkStream(socket, tlsStream);
+            var stream = new LinkStream(connection, tlsStream);
             if (getRejectionReason?.Invoke(peer) is { } reason)
             {
                 stream.Close();
                 throw new LinkException($"seed {seed} was rejected: {reason}");
             }
 
-            await stream.WriteAsync(new LinkHello(localAddress.ToString(), seed.ToString()).ToFrame(), timeoutSource.Token)
-                .ConfigureAwait(false);
+            var greeting = new LinkHello(localAddress.ToString(), new HostPort(seed.Host, seed.Port).ToString());
+            await stream.WriteAsync(greeting.ToFrame(), timeoutSource.Token).ConfigureAwait(false);
             var reader = new FrameReader(tlsStream, LinkHello.MaxFrameSize);
             var hello = await ReadHelloAsync(reader, timeoutSource.Token).ConfigureAwait(false);
             reader.MaxFrameSize = settings.MaxFrameSize;
@@ -49,7 +45,7 @@ internal sealed class LinkDialer(LinkSettings settings, Func<DateTimeOffset> now
         catch (Exception e) when (e is SocketException or IOException or AuthenticationException or InvalidDataException
             or OperationCanceledException)
         {
-            socket?.Dispose();
+            connection?.Dispose();
             throw new LinkException(
                 e switch
                 {

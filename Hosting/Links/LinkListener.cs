@@ -30,11 +30,14 @@ internal sealed class LinkListener : IDisposable
         _downloads = new DownloadProtocol(onRejected);
         _socket = PortBinder.Listen(new HostPort(settings.Host, settings.Port));
         Port = ((IPEndPoint)_socket.LocalEndPoint!).Port;
+        IsLocalOnly = IPAddress.IsLoopback(((IPEndPoint)_socket.LocalEndPoint).Address);
     }
 
     public string Host => _settings.Host;
 
     public int Port { get; }
+
+    public bool IsLocalOnly { get; }
 
     /// <summary>Accepts connections until the listener is disposed.</summary>
     /// <param name="onAccepted">Takes ownership of a connection after the peer's hello has been received.</param>
@@ -48,7 +51,7 @@ internal sealed class LinkListener : IDisposable
                 var socket = await _socket.AcceptAsync().ConfigureAwait(false);
 
                 // Many peers reconnect at once when a seed starts, so handshakes must not block the accept loop.
-                _ = Task.Run(() => HandleConnectionAsync(socket, tls(), authorizer, onAccepted));
+                _ = Task.Run(() => HandleConnectionAsync(new TcpConnection(socket), tls(), authorizer, onAccepted));
             }
             catch (Exception e) when (e is ObjectDisposedException
                 or SocketException { SocketErrorCode: SocketError.OperationAborted or SocketError.Interrupted })
@@ -67,13 +70,13 @@ internal sealed class LinkListener : IDisposable
 
     public void Dispose() => _socket.Dispose();
 
-    private async Task HandleConnectionAsync(
-        Socket socket,
+    public async Task HandleConnectionAsync(
+        ILinkConnection connection,
         LinkTlsAuthenticator tls,
         LinkAuthorizer authorizer,
         Func<LinkStream, PeerIdentity, LinkHello, FrameReader, Task> onAccepted)
     {
-        var remoteAddress = (socket.RemoteEndPoint as IPEndPoint)?.Address ?? IPAddress.None;
+        var remoteAddress = connection.RemoteAddress ?? IPAddress.None;
         if (remoteAddress.IsIPv4MappedToIPv6)
         {
             remoteAddress = remoteAddress.MapToIPv4();
@@ -81,7 +84,7 @@ internal sealed class LinkListener : IDisposable
 
         if (!_limiter.TryAcquire(remoteAddress))
         {
-            socket.Dispose();
+            connection.Dispose();
             _onRejected($"Connection from {remoteAddress} rejected: too many concurrent handshakes");
             return;
         }
@@ -93,21 +96,22 @@ internal sealed class LinkListener : IDisposable
         (LinkHello Hello, FrameReader Reader)? handshake = null;
         try
         {
-            LinkSocketOptions.Configure(socket);
             using var timeoutSource = new CancellationTokenSource(_settings.HandshakeTimeout);
-            if (await socket.ReceiveAsync(new byte[1], SocketFlags.Peek, timeoutSource.Token).ConfigureAwait(false) == 0)
+            if (!await connection.AcceptAsync(timeoutSource.Token).ConfigureAwait(false))
             {
-                socket.Dispose(); // Port probe from a load balancer or agent.
+                connection.Dispose(); // Port probe from a load balancer or agent.
                 return;
             }
 
-            var sslStream = new SslStream(new NetworkStream(socket, ownsSocket: true));
+            var sslStream = new SslStream(connection.Stream);
             (var peerCertificate, rejection) = await tls.AcceptAsync(sslStream, _now(), timeoutSource.Token).ConfigureAwait(false);
-            stream = new LinkStream(socket, sslStream);
+            stream = new LinkStream(connection, sslStream);
             isHttp = sslStream.NegotiatedApplicationProtocol == SslApplicationProtocol.Http11;
             using (peerCertificate)
             {
-                peer = peerCertificate is null ? null : PeerIdentity.FromCertificate(peerCertificate, remoteAddress);
+                peer = peerCertificate is null
+                    ? null
+                    : PeerIdentity.FromCertificate(peerCertificate, remoteAddress) with { IsTunneled = connection is TunnelConnection };
             }
 
             rejection ??= authorizer.AuthorizePeer(peer!);
@@ -130,7 +134,7 @@ internal sealed class LinkListener : IDisposable
             }
             else
             {
-                socket.Dispose();
+                connection.Dispose();
             }
 
             return;

@@ -1,7 +1,9 @@
+using System.Net.WebSockets;
+
 namespace ClusterMonitor.Hosting.Links;
 
-/// <summary>Wraps a socket and its TLS stream and closes them gracefully.</summary>
-internal sealed class LinkStream(Socket socket, Stream stream)
+/// <summary>Wraps a connection and its TLS stream and closes them gracefully.</summary>
+internal sealed class LinkStream(ILinkConnection connection, Stream stream)
 {
     /// <summary>The time the peer is given to read the remaining data and close its side.</summary>
     private static readonly TimeSpan LingerTimeout = TimeSpan.FromSeconds(1);
@@ -43,15 +45,6 @@ internal sealed class LinkStream(Socket socket, Stream stream)
             return;
         }
 
-        try
-        {
-            socket.Shutdown(SocketShutdown.Send);
-        }
-        catch (Exception e) when (e is SocketException or ObjectDisposedException)
-        {
-            // The socket is already closed.
-        }
-
         DrainTask = DrainAsync();
     }
 
@@ -60,17 +53,15 @@ internal sealed class LinkStream(Socket socket, Stream stream)
         using var timeoutSource = new CancellationTokenSource(LingerTimeout);
         try
         {
-            var buffer = new byte[4096];
-            while (await socket.ReceiveAsync(buffer, timeoutSource.Token).ConfigureAwait(false) > 0)
-            {
-            }
+            await connection.DrainAsync(timeoutSource.Token).ConfigureAwait(false);
         }
-        catch (Exception e) when (e is SocketException or ObjectDisposedException or OperationCanceledException)
+        catch (Exception e) when (e is SocketException or WebSocketException or IOException or ObjectDisposedException
+            or OperationCanceledException)
         {
             // The peer closed the connection, or the linger timeout elapsed.
         }
 
         await stream.DisposeAsync().ConfigureAwait(false);
-        socket.Dispose();
+        connection.Dispose();
     }
 }

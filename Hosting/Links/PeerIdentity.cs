@@ -9,6 +9,9 @@ namespace ClusterMonitor.Hosting.Links;
 /// <param name="Address">The peer's IP address, or null if unknown.</param>
 public sealed record PeerIdentity(string Name, string Role, string NodeId, string Serial, IPAddress? Address)
 {
+    /// <summary>Gets a value indicating whether the peer connected through the web server, so its address may be that of a proxy.</summary>
+    public bool IsTunneled { get; init; }
+
     /// <summary>Gets the role and IP address, for use in logs and events.</summary>
     public string Description => $"{Role} at {(object?)Address ?? "an unknown address"}";
 

@@ -149,7 +149,7 @@ public sealed partial class PeerLinkManager : Setup, IExtension, ILinkOwner
             return known.ToAddress();
         }
 
-        var address = LinkAddress.Parse(seed.ToString());
+        var address = LinkAddress.Parse(new HostPort(seed.Host, seed.Port).ToString());
         _dialTargets.TryAdd(address, seed);
         return address.ToAddress();
     }

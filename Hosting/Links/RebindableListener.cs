@@ -20,6 +20,9 @@ internal sealed class RebindableListener : IDisposable
 
     public int Port => _settings.Port;
 
+    /// <summary>Gets the listener, or null during a rebind and after disposal.</summary>
+    public LinkListener? Current => _isDisposed ? null : _listener;
+
     /// <param name="accept">The accept loop. Invoked for the current listener and again after each rebind.</param>
     public void Start(Func<LinkListener, Task> accept)
     {

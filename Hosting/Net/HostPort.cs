@@ -9,6 +9,34 @@ public readonly partial record struct HostPort(string Host, int Port)
 {
     public const string ExpectedFormat = "HOST:PORT, such as 10.0.0.5:4053, seed.example:4053 or [::1]:4053";
 
+    private const int HttpsPort = 443;
+
+    /// <summary>
+    /// Gets the path of the seed's web UI without a trailing slash if the address is an HTTPS URL, or null for a direct connection.
+    /// </summary>
+    public string? TunnelPath { get; init; }
+
+    public bool IsTunnel => TunnelPath is not null;
+
+    /// <summary>Parses the address at which an agent reaches a seed, which is <c>HOST[:PORT]</c> or the HTTPS URL of its web UI.</summary>
+    public static bool TryParseSeed(string text, int? defaultPort, out HostPort value, [NotNullWhen(false)] out string? error)
+    {
+        if (!text.Contains("://", StringComparison.Ordinal))
+        {
+            return TryParse(text, defaultPort, out value, out error);
+        }
+
+        var match = TunnelUrlRegex().Match(text);
+        if (!TryParse(match.Groups["authority"].Value, HttpsPort, out value, out error))
+        {
+            error = "must be HOST:PORT or an https:// URL without credentials or a query, such as https://monitor.example/path";
+            return false;
+        }
+
+        value = value with { TunnelPath = match.Groups["path"].Value };
+        return true;
+    }
+
     /// <summary>Parses <c>HOST:PORT</c>, or <c>HOST</c> if a default port is given.</summary>
     /// <param name="text">The text to parse. IPv6 addresses must be enclosed in brackets.</param>
     /// <param name="defaultPort">The default port, or null if the port is required.</param>
@@ -70,15 +98,19 @@ public readonly partial record struct HostPort(string Host, int Port)
             : text.Length <= 253 && HostNameRegex().IsMatch(text);
     }
 
-    /// <summary>Compares the host and port. The host comparison is case-insensitive.</summary>
-    public bool Equals(HostPort other) => Port == other.Port && string.Equals(Host, other.Host, StringComparison.OrdinalIgnoreCase);
+    /// <summary>Compares the host, port and path. The host comparison is case-insensitive.</summary>
+    public bool Equals(HostPort other) =>
+        Port == other.Port && TunnelPath == other.TunnelPath && string.Equals(Host, other.Host, StringComparison.OrdinalIgnoreCase);
 
     public override int GetHashCode() => HashCode.Combine(StringComparer.OrdinalIgnoreCase.GetHashCode(Host ?? ""), Port);
 
-    /// <summary>Returns <c>host:port</c>, enclosing an IPv6 address in brackets.</summary>
-    public override string ToString() => Host.Contains(':', StringComparison.Ordinal)
-        ? string.Create(CultureInfo.InvariantCulture, $"[{Host}]:{Port}")
-        : string.Create(CultureInfo.InvariantCulture, $"{Host}:{Port}");
+    /// <summary>Returns <c>host:port</c> or the URL, enclosing an IPv6 address in brackets.</summary>
+    public override string ToString()
+    {
+        var host = Host.Contains(':', StringComparison.Ordinal) ? $"[{Host}]" : Host;
+        var authority = IsTunnel && Port == HttpsPort ? host : string.Create(CultureInfo.InvariantCulture, $"{host}:{Port}");
+        return IsTunnel ? $"https://{authority}{TunnelPath}" : authority;
+    }
 
     private static (string? Host, string? Port) Split(string text)
     {
@@ -101,6 +133,10 @@ public readonly partial record struct HostPort(string Host, int Port)
 
     private static bool TryParsePort(string text, out int port) =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out port) && port is >= 1 and <= 65535;
+
+    // The URL is used in shell commands without quoting, so its path is limited to unreserved characters.
+    [GeneratedRegex(@"\A(?i:https)://(?<authority>[^/@]+)(?<path>(/[A-Za-z0-9._~-]+)*)/?\z", RegexOptions.CultureInvariant)]
+    private static partial Regex TunnelUrlRegex();
 
     [GeneratedRegex(@"\A[0-9.]+\z", RegexOptions.CultureInvariant)]
     private static partial Regex DigitsAndDotsRegex();

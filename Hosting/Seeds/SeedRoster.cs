@@ -10,13 +10,14 @@ public sealed record KnownSeed(string Name, ImmutableArray<HostPort> Addresses)
     public string Key => Addresses[0].ToString();
 
     /// <summary>
-    /// Adds addresses. Of the existing addresses, only the first and the most recently added are kept. Seeds that share a database are
-    /// treated as one seed.
+    /// Adds addresses. Of the existing addresses, only the first, the most recently added and the tunnels are kept. Seeds that share a
+    /// database are treated as one seed.
     /// </summary>
     internal KnownSeed WithAddresses(IReadOnlyCollection<HostPort> addresses)
     {
+        var kept = Addresses.Where((address, index) => index == 0 || address.IsTunnel);
         var previous = Addresses.Skip(1).Except(addresses).TakeLast(1);
-        return addresses.All(Addresses.Contains) ? this : this with { Addresses = [.. Addresses.Take(1).Union(previous).Union(addresses)] };
+        return addresses.All(Addresses.Contains) ? this : this with { Addresses = [.. kept.Union(previous).Union(addresses)] };
     }
 }
 
@@ -134,11 +135,17 @@ public sealed record SeedRoster(ImmutableArray<KnownSeed> Seeds, ImmutableArray<
     }
 
     /// <summary>
-    /// Returns the addresses to try for the seed with the given key. Addresses of revoked seeds are excluded unless no others remain.
+    /// Returns the addresses to try for the seed with the given key. Addresses of revoked seeds are excluded unless no others remain. A
+    /// seed that is reached through a tunnel is never dialed directly.
     /// </summary>
     public IReadOnlyList<HostPort> GetAddresses(string key)
     {
         var all = Seeds.FirstOrDefault(s => s.Key == key)?.Addresses ?? [];
+        if (all.Any(address => address.IsTunnel))
+        {
+            all = all.RemoveAll(address => !address.IsTunnel);
+        }
+
         var usable = all.RemoveAll(address => Removed.Any(s => s.Addresses.Contains(address)));
         return usable.IsEmpty ? all : usable;
     }
@@ -172,7 +179,7 @@ public sealed record SeedRoster(ImmutableArray<KnownSeed> Seeds, ImmutableArray<
         {
             var addresses = fields
                 .Skip(2)
-                .Select(w => HostPort.TryParse(w, null, out var a, out _) ? a : default)
+                .Select(w => HostPort.TryParseSeed(w, null, out var a, out _) ? a : default)
                 .Where(a => a != default)
                 .ToImmutableArray();
             if (addresses.Length > 0 && fields[0] is "seed" or "gone")

@@ -103,6 +103,13 @@ public class ConfigBlock(HoconObject block, string path)
     public ImmutableArray<HostPort> GetEndpoints(string key, int? defaultPort, string expectedFormat = HostPort.ExpectedFormat) =>
         [.. GetScalars(key).Select(s => ParseEndpoint(key, s, defaultPort, expectedFormat))];
 
+    /// <summary>Returns a <c>HOST:PORT</c> value or the URL of a tunnel.</summary>
+    public HostPort GetSeedAddress(string key, int defaultPort) =>
+        ParseSeedAddress(key, Find(key) as HoconScalar ?? throw CreateInvalidValueError(key, HostPort.ExpectedFormat), defaultPort);
+
+    public ImmutableArray<HostPort> GetSeedAddresses(string key, int defaultPort) =>
+        [.. GetScalars(key).Select(s => ParseSeedAddress(key, s, defaultPort))];
+
     /// <summary>Returns a nested block, or null if the key is not set.</summary>
     public ConfigBlock? GetSection(string key) => FindObject(key) is { } inner ? new ConfigBlock(inner, GetFullPath(key)) : null;
 
@@ -190,6 +197,11 @@ public class ConfigBlock(HoconObject block, string path)
     private HostPort ParseEndpoint(string key, HoconScalar value, int? defaultPort, string expectedFormat) =>
         HostPort.TryParse(value.Text, defaultPort, out var endpoint, out var message, expectedFormat)
             ? endpoint
+            : throw CreateError(key, value, $"has invalid value \"{value.Text}\": {message}");
+
+    private HostPort ParseSeedAddress(string key, HoconScalar value, int defaultPort) =>
+        HostPort.TryParseSeed(value.Text, defaultPort, out var address, out var message)
+            ? address
             : throw CreateError(key, value, $"has invalid value \"{value.Text}\": {message}");
 
     private static string FormatChoices(IEnumerable<string> choices) => "one of " + string.Join(", ", choices);

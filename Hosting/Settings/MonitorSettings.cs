@@ -96,8 +96,8 @@ public sealed class MonitorSettings
     /// <summary>Returns a <c>HOST:PORT</c> value in which the port is optional.</summary>
     public HostPort GetEndpoint(string key, int defaultPort) => Read(key, (block, name) => block.GetEndpoint(name, defaultPort));
 
-    public IReadOnlyList<HostPort> GetEndpoints(string key, int defaultPort) =>
-        Read(key, (block, name) => block.GetEndpoints(name, defaultPort));
+    public IReadOnlyList<HostPort> GetSeedAddresses(string key, int defaultPort) =>
+        Read(key, (block, name) => block.GetSeedAddresses(name, defaultPort));
 
     /// <summary>Returns a node name, derived from the host name if the setting is empty.</summary>
     public string GetNodeName(string key, string hostName)

@@ -61,7 +61,7 @@ internal static class AgentCommand
             "monitor.agent.seeds",
             "HOST:PORT",
             "Seed to report to [default: the seed used to join]",
-            OptionValidators.ValidateAddress);
+            OptionValidators.ValidateSeedAddress);
         AddNodeOptions(command);
         command.SetHandler(RunAsync);
     }

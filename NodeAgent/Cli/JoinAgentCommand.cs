@@ -15,8 +15,8 @@ internal static class JoinAgentCommand
     {
         var command = root.AddCommand(
             "join", "Join a cluster and start the agent; run `clustermonitor node add` on the seed to get the join command");
-        var seed = new Argument<string>("HOST:PORT") { Description = "Address of the seed" };
-        seed.Validators.Add(OptionValidators.CreateValidator("seed address", OptionValidators.ValidateAddress));
+        var seed = new Argument<string>("HOST:PORT") { Description = "Address of the seed, or the https:// URL of its web UI" };
+        seed.Validators.Add(OptionValidators.CreateValidator("seed address", OptionValidators.ValidateSeedAddress));
         var token = new Option<string>("--token")
         {
             HelpName = "TOKEN",
@@ -33,7 +33,7 @@ internal static class JoinAgentCommand
         addNodeOptions(command);
         command.SetHandler(async run =>
         {
-            HostPort.TryParse(run.Arguments.GetValue(seed)!, AgentOptions.DefaultSeedPort, out var seedAddress, out _);
+            HostPort.TryParseSeed(run.Arguments.GetValue(seed)!, AgentOptions.DefaultSeedPort, out var seedAddress, out _);
             if (!JoinToken.TryParse(run.Arguments.GetValue(token)!, out var joinToken, out var error))
             {
                 throw new UsageError(error);

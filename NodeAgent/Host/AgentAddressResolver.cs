@@ -1,3 +1,5 @@
+using ClusterMonitor.Hosting.Links;
+
 namespace ClusterMonitor.NodeAgent.Host;
 
 internal static class AgentAddressResolver
@@ -12,12 +14,13 @@ internal static class AgentAddressResolver
         error = "";
         foreach (var seed in seeds)
         {
+            var hop = TunnelDialer.GetFirstHop(seed);
             try
             {
-                foreach (var address in Dns.GetHostAddresses(seed.Host))
+                foreach (var address in Dns.GetHostAddresses(hop.Host))
                 {
                     using var socket = new Socket(address.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
-                    socket.Connect(address, seed.Port);
+                    socket.Connect(address, hop.Port);
                     if (socket.LocalEndPoint is IPEndPoint local)
                     {
                         return local.Address.ToString();
@@ -26,7 +29,7 @@ internal static class AgentAddressResolver
             }
             catch (SocketException e)
             {
-                error = $"no route to seed {seed}: {e.Message}";
+                error = $"no route to {(hop == seed ? "seed" : "proxy")} {hop}: {e.Message}";
             }
         }
 

@@ -67,7 +67,7 @@ internal sealed record AgentOptions(
         }
 
         var joined = SavedJoinSettings.Read(data, name);
-        var seeds = settings.GetEndpoints("monitor.agent.seeds", DefaultSeedPort);
+        var seeds = settings.GetSeedAddresses("monitor.agent.seeds", DefaultSeedPort);
         if (seeds.Count == 0)
         {
             seeds = joined?.Seeds ?? [];

@@ -68,7 +68,7 @@ internal sealed record SavedJoinSettings(IReadOnlyList<HostPort> Seeds, Immutabl
         foreach (var line in lines.Where(l => l.Length > 0 && l[0] != '#'))
         {
             var (keyword, rest) = line.IndexOf(' ', StringComparison.Ordinal) is var i and > 0 ? (line[..i], line[(i + 1)..]) : (line, "");
-            if (keyword == "seed" && HostPort.TryParse(rest, AgentOptions.DefaultSeedPort, out var seed, out _))
+            if (keyword == "seed" && HostPort.TryParseSeed(rest, AgentOptions.DefaultSeedPort, out var seed, out _))
             {
                 seeds.Add(seed);
             }

@@ -10,7 +10,7 @@ internal static class JoinAddressFile
     {
         try
         {
-            return HostPort.TryParse(File.ReadAllText(GetPath(folder)).Trim(), null, out var address, out _) ? address : null;
+            return HostPort.TryParseSeed(File.ReadAllText(GetPath(folder)).Trim(), null, out var address, out _) ? address : null;
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {

@@ -42,9 +42,16 @@ internal static class JoinCommandFactory
         // address itself must not be a loopback address.
         var isSeed = request.Role == PeerRoles.Seed;
         var advertised = SeedLock.ReadAddress(folder);
+        var stored = JoinAddressFile.Read(folder);
+        if (stored is { IsTunnel: true } && request.Role != PeerRoles.Agent)
+        {
+            // Only agents can use a tunnel. The wildcard is replaced by the primary address of this host.
+            stored = new HostPort("0.0.0.0", advertised?.Port ?? settings.GetPort("monitor.seed.port"));
+        }
+
         var (address, loopback, warning) = JoinAddressResolver.GetJoinAddress(
             settings,
-            isSeed ? advertised : JoinAddressFile.Read(folder) ?? JoinAddressResolver.GetListenAddress(settings, advertised),
+            isSeed ? advertised : stored ?? JoinAddressResolver.GetListenAddress(settings, advertised),
             canAllowRemoteAgents: !isSeed && settings.IsDefault("monitor.seed.host"));
         if (warning is not null)
         {

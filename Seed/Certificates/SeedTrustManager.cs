@@ -187,7 +187,12 @@ internal sealed partial class SeedTrustManager : IDisposable
         {
             reason = $"{LinkException.RetiredReason}; unless it has a fleet token, rejoin with a token from `clustermonitor node add`";
         }
-        else if (peer is { Role: PeerRoles.Agent, NodeId.Length: 0, Address: { } address } && !_localAddresses.Contains(address))
+        else if (peer is { IsTunneled: true, Role: not PeerRoles.Agent })
+        {
+            reason = "only agents can connect through the web server";
+        }
+        else if (peer is { Role: PeerRoles.Agent, NodeId.Length: 0, Address: { } address }
+            && (peer.IsTunneled || !_localAddresses.Contains(address)))
         {
             reason = "this certificate is only valid for agents on the seed host; run `clustermonitor agent join` on this host with a "
                 + "token from `clustermonitor node add`";

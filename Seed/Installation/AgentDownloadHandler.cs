@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using ClusterMonitor.Hosting.Enrollment;
 using ClusterMonitor.Seed.Certificates;
 using ClusterMonitor.Seed.Certificates.Enrollment;
@@ -8,6 +9,8 @@ namespace ClusterMonitor.Seed.Installation;
 internal sealed class AgentDownloadHandler(DataFolder folder, AgentArchiveProvider archives, NodeLookup nodes, TimeProvider time)
     : IDownloadHandler
 {
+    private const string UnknownToken = "unknown agent token; create one on this seed with `clustermonitor node add`";
+
     private static readonly DownloadResponse NotFound = new(HttpStatusCode.NotFound, "not found\n");
 
     private readonly EnrollmentStore _store = new(folder, time);
@@ -26,9 +29,41 @@ internal sealed class AgentDownloadHandler(DataFolder folder, AgentArchiveProvid
 
         if (_store.Read().FindToken(token.SecretHash) is not { Role: PeerRoles.Agent } entry)
         {
-            return Reject(route, "unknown agent token; create one on this seed with `clustermonitor node add`");
+            return Reject(route, UnknownToken);
         }
 
+        var pin = LocalCertificateManager.GetPublicKeyPin(folder);
+        var variables = $"seed={ShellQuoting.Quote(host.ToString())} token='{token.ToSecretString()}' pin='{pin}'";
+        return await RespondAsync(entry, route, variables).ConfigureAwait(false);
+    }
+
+    public async Task<DownloadResponse> HandleProxiedRequestAsync(string path)
+    {
+        if (path.Split('/') is not ["", "install", var id, .. var route])
+        {
+            return NotFound;
+        }
+
+        foreach (var entry in _store.Read().Tokens.Values.Where(entry => entry.Role == PeerRoles.Agent))
+        {
+            var credentials = DownloadCredentials.FromSecretHash(Convert.FromHexString(entry.SecretHash));
+            if (CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(credentials.Id), Encoding.UTF8.GetBytes(id)))
+            {
+                // The command sets u, t and k. Signed text is executed, so it must never contain anything from the request.
+                var response = await RespondAsync(entry, route, $"seed=$u token=$t key=$k id={credentials.Id}").ConfigureAwait(false);
+
+                // A script that reports an error must reach the shell even if curl runs with --fail.
+                var isSigned = route is [] || (route is [.., "sha256"] && response.Status == HttpStatusCode.OK);
+                return isSigned ? response with { Status = HttpStatusCode.OK, Text = credentials.Sign(response.Text) } : response;
+            }
+        }
+
+        return Reject(route, UnknownToken);
+    }
+
+    /// <param name="variables">The shell assignments that tell the script how to reach and authenticate the seed.</param>
+    private async Task<DownloadResponse> RespondAsync(TokenEntry entry, string[] route, string variables)
+    {
         // The script requests the node state after it has joined, which may have used up the token.
         if (route is ["nodes", _])
         {
@@ -42,7 +77,7 @@ internal sealed class AgentDownloadHandler(DataFolder folder, AgentArchiveProvid
 
         return route switch
         {
-            [] => new DownloadResponse(HttpStatusCode.OK, RenderScript(host, token)),
+            [] => new DownloadResponse(HttpStatusCode.OK, RenderScript(variables)),
             ["agents", var architecture] => archives.GetArchive(architecture),
             ["agents", var architecture, "sha256"] => archives.GetChecksum(architecture),
             ["nodes", var nodeId] => await GetNodeStateAsync(nodeId).ConfigureAwait(false),
@@ -57,13 +92,10 @@ internal sealed class AgentDownloadHandler(DataFolder folder, AgentArchiveProvid
         return new DownloadResponse(HttpStatusCode.Forbidden, text + "\n") { RejectionReason = reason };
     }
 
-    private string RenderScript(HostPort host, JoinToken token)
+    private static string RenderScript(string variables)
     {
         using var reader = new StreamReader(typeof(AgentDownloadHandler).Assembly.GetManifestResourceStream("bootstrap.sh")!);
-        return reader.ReadToEnd()
-            .Replace("'@SEED@'", ShellQuoting.Quote(host.ToString()), StringComparison.Ordinal)
-            .Replace("@TOKEN@", token.ToSecretString(), StringComparison.Ordinal)
-            .Replace("@PIN@", LocalCertificateManager.GetPublicKeyPin(folder), StringComparison.Ordinal);
+        return reader.ReadToEnd().Replace("# @VARIABLES@", variables, StringComparison.Ordinal);
     }
 
     private async Task<DownloadResponse> GetNodeStateAsync(string nodeId)

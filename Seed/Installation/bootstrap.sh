@@ -9,7 +9,9 @@ set -eu
 umask 022
 export PATH="$PATH:/usr/sbin:/sbin"
 
-seed='@SEED@' token='@TOKEN@' pin='@PIN@'
+# A direct connection has a pin. Through a reverse proxy, the seed is a URL, and signs its responses with the key.
+seed='' token='' pin='' key='' id=''
+# @VARIABLES@
 unit=clustermonitor-agent.service config=/etc/clustermonitor state=/var/lib/clustermonitor
 work='' name='' new_paths='' is_new_user=false should_roll_back=false should_restart=false
 
@@ -20,9 +22,45 @@ fail() {
 
 # request PATH [OPTION…]: the pinned public key authenticates the seed. --insecure disables only the CA and host name checks.
 request() {
-    url=https://$seed/install/$token$1
+    route=$1
     shift
-    curl --silent --show-error --globoff --insecure --pinnedpubkey "$pin" --connect-timeout 20 --speed-time 60 "$@" "$url"
+    if [ -n "$pin" ]; then
+        set -- "$@" --insecure --pinnedpubkey "$pin" "https://$seed/install/$token$route"
+    else
+        set -- "$@" "$seed/install/$id$route"
+    fi
+    curl --silent --show-error --globoff --connect-timeout 20 --speed-time 60 "$@"
+}
+
+# verify RESPONSE: prints the text of an authentic response.
+verify() {
+    if [ -n "$pin" ]; then
+        printf '%s\n' "$1"
+    elif [ "$(printf %s "${1#* }$key" | sha256sum | cut -c-64)" = "${1%% *}" ]; then
+        printf '%s\n' "${1#* }"
+    else
+        fail "a response from $seed was not signed by the seed; check that the proxy does not change or cache it"
+    fi
+}
+
+# Prints the proxy settings with quoting that both the shell and systemd understand.
+print_proxy_settings() {
+    proxy=${https_proxy:-${HTTPS_PROXY-}}
+    if [ -n "$proxy" ] && [ -z "$pin" ]; then
+        printf '%s\n' "HTTPS_PROXY=$proxy" "NO_PROXY=${no_proxy:-${NO_PROXY-}}" | sed 's/["$`\\]/\\&/g; s/=\(.*\)/="\1"/'
+    fi
+}
+
+# The URL of a proxy can contain a password.
+save_proxy_settings() {
+    settings=$(print_proxy_settings)
+    [ -n "$settings" ] || return 0
+    touch "$config/agent.env"
+    chmod 600 "$config/agent.env"
+    sed -i -E '/^(HTTPS_PROXY|NO_PROXY)=/Id' "$config/agent.env"
+    if [ -n "$(tail -c 1 "$config/agent.env")" ]; then echo >>"$config/agent.env"; fi
+    printf '%s\n' "$settings" >>"$config/agent.env"
+    echo "Saved the proxy settings in $config/agent.env"
 }
 
 # download PATH FILE SECONDS: retries while the seed responds with 503, and returns 1 if the time is up.
@@ -32,6 +70,7 @@ download() {
         status=$(request "$1" --output "$2" --write-out '%{http_code}') ||
             fail "the download from $seed was interrupted; check the connection and run this command again"
         if [ "$status" = 200 ]; then return 0; fi
+        if [ "$status" = 502 ] || [ "$status" = 504 ]; then fail "the proxy cannot reach the seed (status $status); try again later"; fi
         if [ "$status" != 503 ]; then fail "$(cat "$2")"; fi
         if [ "$(cat "$2")" != "$progress" ]; then
             progress=$(cat "$2")
@@ -76,7 +115,10 @@ run_with_sudo() {
     if ! command -v sudo >/dev/null || ! sudo true; then
         fail 'root privileges are required; run this command as root or, if sudo needs a password, in a terminal (ssh -t)'
     fi
-    (request '' || echo exit 1) | sudo sh -s -- "$@"
+    response=$(request '')
+    script=$(verify "$response")
+    # sudo clears the environment.
+    printf '%s\n' "$(print_proxy_settings | sed 's/^/export /')" "u='$seed' t=$token k=$key" "$script" | sudo sh -s -- "$@"
 }
 
 # require_space DIRECTORY MIB
@@ -95,9 +137,10 @@ find_joined_name() {
 
 download_agent() {
     download "/agents/$architecture/sha256" "$work/checksum" 1900 || fail 'timed out waiting for the agent build; see the seed log'
+    checksum=$(verify "$(cat "$work/checksum")")
     echo "Downloading the agent from $seed"
     download "/agents/$architecture" "$work/agent.tar.gz" 1800 || fail 'the seed is busy with other downloads; try again later'
-    [ "$(sha256sum <"$work/agent.tar.gz")" = "$(cat "$work/checksum")" ] ||
+    [ "$(sha256sum <"$work/agent.tar.gz")" = "$checksum" ] ||
         fail 'the download does not match its checksum; run this command again, and reinstall the seed if the error persists'
     tar -xzf "$work/agent.tar.gz" -C "$work" --no-same-owner || fail "cannot extract the agent to $work; check the free disk space"
     version=$("$work/programs/NodeAgent/NodeAgent" --unified-cli --version) ||
@@ -199,6 +242,7 @@ main() {
     fi
     if ! $is_packaged; then install_agent; fi
     join_cluster "$@"
+    save_proxy_settings
     systemctl --quiet enable --now "$unit" || fail "the agent has joined, but its service failed to start; see: journalctl -u $unit"
     trap 'exit 1' HUP INT
     wait_until_up

@@ -176,9 +176,11 @@ internal static class HostServiceCollectionExtensions
                 GetShared = SharedWebSettings.Watch(
                     provider.GetRequiredService<SharedSettingsSource>(), provider.GetRequiredService<SeedProblemRegistry>()),
             };
+            var agents = new Web.Endpoints.AgentEndpoints(
+                PeerLinkManager.Get(provider.GetRequiredService<ActorSystem>()), provider.GetRequiredService<IDownloadHandler>(), current);
             return new WebServerStarter(
                 () => WebServer.StartAsync(
-                    current, router, provider.GetRequiredService<AccountStore>(), audit, options.Time, statusPage, logger),
+                    current, router, provider.GetRequiredService<AccountStore>(), audit, options.Time, statusPage, logger, agents),
                 settings,
                 options.Folder,
                 options.Time,

@@ -53,7 +53,8 @@ internal sealed class WebServer : IAsyncDisposable
         AuditLog audit,
         TimeProvider time,
         StatusPageService? statusPage,
-        ILogger<WebServer> logger)
+        ILogger<WebServer> logger,
+        AgentEndpoints? agents)
     {
         _settings = settings;
         _certificate = settings.Certificate is { } files ? ReloadingCertificateProvider.Open(files.Certificate, files.Key) : null;
@@ -100,6 +101,7 @@ internal sealed class WebServer : IAsyncDisposable
         new ReportEndpoints(router, time).Map(_app);
         new WallEndpoint(authenticator, router, time).Map(_app);
         statusPage?.Map(_app);
+        agents?.Map(_app);
 
         // Over HTTP/2, browsers open WebSockets with the CONNECT method (RFC 8441).
         var liveSocket = new LiveWebSocketHandler(
@@ -125,9 +127,10 @@ internal sealed class WebServer : IAsyncDisposable
         AuditLog audit,
         TimeProvider time,
         StatusPageService? statusPage,
-        ILogger<WebServer> logger)
+        ILogger<WebServer> logger,
+        AgentEndpoints? agents = null)
     {
-        var server = new WebServer(settings, router, accounts, audit, time, statusPage, logger);
+        var server = new WebServer(settings, router, accounts, audit, time, statusPage, logger, agents);
         try
         {
             await server._app.StartAsync().ConfigureAwait(false);

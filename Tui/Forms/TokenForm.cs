@@ -54,7 +54,7 @@ internal sealed class TokenForm : Form
             IsApplicable = () => _role.Text != "dashboard" && !IsKubernetes,
         };
         _isLocalOnly = HostAddress.IsLoopback(state.LiveFleet.Seed.Address);
-        _address = new FormField("Seed address", "", "The DNS name or IP address at which other machines reach the seed")
+        _address = new FormField("Seed address", "", "The DNS name, IP address or https:// URL at which others reach the seed")
         {
             Default = "local connections only",
             IsApplicable = () => _isLocalOnly && GetRemoteAccessBlocker(state) is null,
@@ -218,7 +218,8 @@ internal sealed class TokenForm : Form
         {
             (true, true) => [.. lines[1..^1], "The seed failed to listen on all interfaces; see its log."],
             (true, false) => [.. lines[1..^1], FormatLocalOnlyNotice(state)],
-            (false, true) => [.. lines[1..], "The seed now accepts remote connections. Allow its TCP port in the firewall."],
+            (false, true) when !command.Contains("https://", StringComparison.Ordinal) =>
+                [.. lines[1..], "The seed now accepts remote connections. Allow its TCP port in the firewall."],
             _ => lines[1..],
         };
         var allowLogs = _allowLogs.IsApplicable() && _allowLogs.IsChecked;

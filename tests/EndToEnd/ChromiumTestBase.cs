@@ -138,7 +138,7 @@ public abstract class ChromiumTestBase : IAsyncLifetime
     }
 
     /// <summary>Creates a self-signed certificate for localhost and returns the paths of the PEM files.</summary>
-    protected static async Task<(string Certificate, string Key)> CreateCertificateAsync(string folder)
+    internal static async Task<(string Certificate, string Key)> CreateCertificateAsync(string folder)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest("CN=localhost", key, HashAlgorithmName.SHA256);

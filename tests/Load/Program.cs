@@ -37,7 +37,7 @@ QueryBenchmarkCommand.Add(runner);
 WatchBenchmarkCommand.Add(runner);
 runner.Root.SetHandler(async run =>
 {
-    var seeds = run.Settings.GetEndpoints("monitor.agent.seeds", 4053);
+    var seeds = run.Settings.GetSeedAddresses("monitor.agent.seeds", 4053);
     if (seeds.Count == 0)
     {
         throw new UsageError("no seed configured; specify --seed HOST:PORT");

@@ -56,7 +56,7 @@ internal sealed class ListenersKind(MonitorSettings settings) : IConfigKind
     {
         var block = new ConfigBlock(body, RemoteAgents);
         var isEnabled = block.GetBoolean("enabled", defaultValue: true);
-        HostPort? address = block.Contains("address") ? block.GetEndpoint("address", defaultPort) : null;
+        HostPort? address = block.Contains("address") ? block.GetSeedAddress("address", defaultPort) : null;
         block.RejectUnknownKeys();
         if (!isEnabled)
         {

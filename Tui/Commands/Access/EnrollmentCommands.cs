@@ -49,8 +49,8 @@ internal static class EnrollmentCommands
         var address = new Option<string>("--address")
         {
             HelpName = "HOST",
-            Description = "Allow remote connections, and use this host name or IP address of the seed in the command",
-        }.WithValidator(OptionValidators.ValidateAddress);
+            Description = "Allow remote connections, and use this host name, IP address or https:// URL of the seed in the command",
+        }.WithValidator(OptionValidators.ValidateSeedAddress);
         var install = new Option<bool>("--install") { Description = "Write the install command to stdout instead of the join command" };
         command.Add(address, install);
         var options = new JoinTokenOptions(command, "--for");
@@ -82,6 +82,12 @@ internal static class EnrollmentCommands
             throw new UsageError("--address cannot be used with --role seed; start the seed with --host 0.0.0.0 instead");
         }
 
+        var isTunnel = HostPort.TryParseSeed(address ?? "", null, out var url, out _) && url.IsTunnel;
+        if (isTunnel && request.Role != PeerRoles.Agent)
+        {
+            throw new UsageError("only agents can connect through a URL; specify the host name of the seed in --address");
+        }
+
         if (address is not null && !await IsHostConfiguredAsync(run).ConfigureAwait(false))
         {
             await AllowRemoteAgentsAsync(run, address, request.Who).ConfigureAwait(false);
@@ -93,8 +99,8 @@ internal static class EnrollmentCommands
 
         // The format is "PROGRAM join HOST:PORT --token TOKEN".
         var words = (isLoopback ? response.LoopbackCommand : lines[0]).Split(' ');
-        HostPort.TryParse(words[2], null, out var seed, out _);
-        if (address is not null && !isLoopback && HostPort.TryParse(address, seed.Port, out var requested, out _))
+        HostPort.TryParseSeed(words[2], null, out var seed, out _);
+        if (address is not null && !isLoopback && HostPort.TryParseSeed(address, seed.Port, out var requested, out _))
         {
             words[2] = requested.ToString();
         }
@@ -138,6 +144,10 @@ internal static class EnrollmentCommands
                 : address is null ? "To allow remote agents, run this command again with --address HOST, the seed's name or IP address"
                 : "The seed failed to listen on all interfaces; see its log";
             PrintNote(run, $"This command works only on the seed host, because the seed listens only on {seed.Host}. {remedy}.");
+        }
+        else if (isTunnel)
+        {
+            PrintNote(run, $"Agents connect to {url}, which must forward WebSockets to the web UI. No other port needs to be reachable.");
         }
         else if (address is not null)
         {

@@ -136,7 +136,7 @@ public sealed class SettingsTests : IDisposable
     public void Parses_comma_separated_lists_and_maps_from_environment_variables()
     {
         var settings = Load(new() { ["MONITOR_AGENT_SEEDS"] = "a:1, [::1]:2", ["MONITOR_AGENT_LABELS"] = "rack=a,site=x=y" });
-        Assert.Equal([new HostPort("a", 1), new HostPort("::1", 2)], settings.GetEndpoints("monitor.agent.seeds", 4053));
+        Assert.Equal([new HostPort("a", 1), new HostPort("::1", 2)], settings.GetSeedAddresses("monitor.agent.seeds", 4053));
         Assert.Equal("x=y", settings.GetDictionary("monitor.agent.labels")["site"]);
     }
 

@@ -27,7 +27,8 @@ function getAddressSuggestions({ body, source, default: builtIn }) {
   const detected = String((builtIn ?? body).address);
   const isLocalBrowser = /^(localhost|.*\.localhost|127(\.\d+){3}|\[::1\])$/.test(location.hostname);
   const fromBrowser = !isLocalBrowser && location.hostname + detected.slice(detected.lastIndexOf(':'));
-  return [...new Set([source === 'store' && body.address, fromBrowser, detected].filter(Boolean))];
+  const url = !isLocalBrowser && location.protocol === 'https:' && new URL('.', location.href).href;
+  return [...new Set([source === 'store' && body.address, fromBrowser, detected, url].filter(Boolean))];
 }
 
 /**
@@ -119,7 +120,8 @@ export function createJoinPanel(fleet) {
       label: 'Address that agents connect to',
       required: true,
       options,
-      hint: 'The seed will listen on all interfaces. Agents need a join token or a certificate. Allow the TCP port in the firewall.',
+      hint: 'The seed will listen on all interfaces. Agents need a join token or a certificate. Allow the TCP port in the firewall, '
+        + 'or enter the https:// URL of this web UI to connect through it.',
     }, { address: options[0] });
     const button = renderButton('Allow remote agents', async () => {
       await putEntry(KIND, ENTRY_NAME, readFields(field), { revision: entry.revision });

@@ -1,0 +1,23 @@
+using System.Net.WebSockets;
+
+namespace ClusterMonitor.Hosting.Links;
+
+public sealed partial class PeerLinkManager
+{
+    /// <summary>Gets a value indicating whether the seed is limited to its own host, in which case it accepts no tunnels either.</summary>
+    public bool IsLocalOnly => _listener?.Current is { IsLocalOnly: true };
+
+    /// <summary>Logs a rejected request, with the rate limit for rejected connections.</summary>
+    public void LogRejection(string text) => RejectionLog.Add(text);
+
+    /// <summary>Handles a WebSocket like a connection to the seed's port, with the same limits, until it is closed.</summary>
+    public async Task AcceptTunnelAsync(WebSocket socket, IPAddress remoteAddress)
+    {
+        using var connection = new TunnelConnection(socket, remoteAddress);
+        if (_listener?.Current is { IsLocalOnly: false } listener && _authorizer is { } authorizer)
+        {
+            await listener.HandleConnectionAsync(connection, _tls, authorizer, HandleInboundAsync).ConfigureAwait(false);
+            await connection.Closed.ConfigureAwait(false);
+        }
+    }
+}

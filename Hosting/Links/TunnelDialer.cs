@@ -1,0 +1,93 @@
+using System.Net.WebSockets;
+using System.Security.Cryptography.X509Certificates;
+
+namespace ClusterMonitor.Hosting.Links;
+
+/// <summary>Opens a WebSocket to the web server of a seed, through the proxy in <c>HTTPS_PROXY</c> if there is one.</summary>
+public static class TunnelDialer
+{
+    /// <summary>The route of the WebSocket, relative to the web UI.</summary>
+    public const string Route = "/link";
+
+    /// <summary>Also the timeout for the response. TCP detects only a failure of the first hop.</summary>
+    private static readonly TimeSpan PingInterval = TimeSpan.FromSeconds(10);
+
+    /// <summary>Returns the address to which the TCP connection for a seed is made.</summary>
+    public static HostPort GetFirstHop(HostPort seed)
+    {
+        if (!seed.IsTunnel)
+        {
+            return seed;
+        }
+
+        var url = new Uri(seed.ToString());
+        return !HttpClient.DefaultProxy.IsBypassed(url) && HttpClient.DefaultProxy.GetProxy(url) is { } proxy
+            ? new HostPort(proxy.IdnHost, proxy.Port)
+            : seed;
+    }
+
+    /// <exception cref="InvalidDataException">The server or a proxy cannot be reached, or does not accept the WebSocket.</exception>
+    internal static async Task<ILinkConnection> ConnectAsync(HostPort seed, CancellationToken cancellationToken)
+    {
+        using var invoker = new HttpMessageInvoker(CreateHandler());
+        var socket = new ClientWebSocket
+        {
+            Options = { CollectHttpResponseDetails = true, KeepAliveInterval = PingInterval, KeepAliveTimeout = PingInterval },
+        };
+        try
+        {
+            var url = new UriBuilder(Uri.UriSchemeWss, seed.Host, seed.Port, seed.TunnelPath + Route).Uri;
+            await socket.ConnectAsync(url, invoker, cancellationToken).ConfigureAwait(false);
+            return new TunnelConnection(socket, remoteAddress: null);
+        }
+        catch (WebSocketException e)
+        {
+            // The socket disposes of itself after a failed attempt.
+            throw new InvalidDataException(DescribeFailure(seed, socket.HttpStatusCode, e));
+        }
+    }
+
+    private static SocketsHttpHandler CreateHandler() => new()
+    {
+        AllowAutoRedirect = false,
+        UseCookies = false,
+        ConnectCallback = async (context, cancellationToken) =>
+            (await TcpConnection.ConnectAsync(context.DnsEndPoint.Host, context.DnsEndPoint.Port, cancellationToken).ConfigureAwait(false))
+                .Stream,
+        SslOptions =
+        {
+            // The inner TLS connection authenticates both ends, so the proxy is no more trusted than the network. Monitoring must also
+            // continue when the certificate of the proxy expires.
+            RemoteCertificateValidationCallback = (_, certificate, _, _) => certificate is not null,
+            CertificateChainPolicy = new X509ChainPolicy
+            {
+                DisableCertificateDownloads = true,
+                RevocationMode = X509RevocationMode.NoCheck,
+            },
+        },
+    };
+
+    private static string DescribeFailure(HostPort seed, HttpStatusCode status, WebSocketException error)
+    {
+        if (status == 0)
+        {
+            // The message of a refused CONNECT request contains the URL of the proxy, which can include a password.
+            var reason = error.InnerException is HttpRequestException { StatusCode: { } proxyStatus }
+                ? $"status {(int)proxyStatus}"
+                : error.GetBaseException().Message.TrimEnd('.');
+            return GetFirstHop(seed) is { IsTunnel: false } proxy
+                ? $"the connection through proxy {proxy} failed: {reason}; check HTTPS_PROXY"
+                : $"{reason}; check the URL, or set HTTPS_PROXY if this host needs a proxy";
+        }
+
+        var remedy = status switch
+        {
+            HttpStatusCode.UpgradeRequired => "configure the reverse proxy to forward the Upgrade and Connection headers",
+            HttpStatusCode.Conflict => "allow remote agents with `clustermonitor node add --address URL` on the seed",
+            HttpStatusCode.NotFound => "check that this is the URL of the web UI, and that the seed has been upgraded",
+            >= HttpStatusCode.InternalServerError => "check that the seed and its web UI are running",
+            _ => $"check that the reverse proxy forwards {seed.TunnelPath}{Route} to the seed without a sign-in",
+        };
+        return $"the server responded with status {(int)status}; {remedy}";
+    }
+}

@@ -1,0 +1,38 @@
+namespace ClusterMonitor.EndToEnd;
+
+/// <summary>Connects agents to the web server of a seed. tests/install-command.sh adds nginx and an outbound proxy.</summary>
+public sealed class TunnelTests
+{
+    [Fact]
+    public async Task An_agent_connects_through_the_web_server_while_remote_agents_are_allowed()
+    {
+        await using var fleet = new MonitoredFleet();
+        var (certificate, key) = await ChromiumTestBase.CreateCertificateAsync(fleet.Folder);
+        var port = MonitoredFleet.GetFreePort();
+        var url = $"https://127.0.0.1:{port}";
+        var config = Path.Combine(fleet.Folder, "seed.conf");
+        await File.WriteAllTextAsync(
+            config, $"monitor.seed.web {{ enabled = on, port = {port}, certificate = \"{certificate}\", key = \"{key}\" }}");
+        var seed = await fleet.StartSeedAsync("--config", config, "--no-agent");
+        var token = (await fleet.RunSeedCommandAsync("token", "create")).Trim().Split(' ')[^1];
+        var agent = fleet.Start(Programs.NodeAgent, "join", url, "--token", token, "--wait", "--name", "web-1", "--data", "web-1");
+        await agent.WaitForOutputAsync("allow remote agents");
+
+        await fleet.RunSeedCommandAsync("config", "set", "listeners", "remote-agents", "address = \"https://monitor.example/a/\"");
+        await fleet.WaitForStateAsync("web-1", "up");
+        Assert.Contains("join https://monitor.example/a --token", await fleet.RunSeedCommandAsync("token", "create"));
+
+        var local = fleet.Start(Programs.NodeAgent, "--seed", url, "--name", "local", "--data", fleet.Data);
+        await local.WaitForOutputAsync("only valid for agents on the seed host");
+        await local.KillAsync();
+
+        await agent.StopAsync();
+        await fleet.WaitForStateAsync("web-1", "left");
+        fleet.Start(Programs.NodeAgent, "--data", "web-1");
+        await fleet.WaitForStateAsync("web-1", "up");
+
+        await fleet.RunSeedCommandAsync("config", "delete", "listeners", "remote-agents");
+        await fleet.WaitForAsync("the node is disconnected", status => status.GetState("web-1") is "unreachable" or "down");
+        Assert.DoesNotContain("ERROR", seed.Transcript, StringComparison.Ordinal);
+    }
+}
