@@ -31,6 +31,17 @@ public sealed class StatusCalculatorTests
     }
 
     [Theory]
+    [InlineData(AvailabilityUp, Severity.Warning)]
+    [InlineData(AvailabilityLeft, Severity.Unspecified)]
+    public void An_alert_without_data_is_a_warning_while_its_node_is_running(AvailabilityState state, Severity expected)
+    {
+        AddAlert("n1", "disk").State = AlertState.Unknown;
+        _nodes[1].Status.State = state;
+
+        Assert.Equal(("1 alert without data", expected), (Current.Detail, Current.Severity));
+    }
+
+    [Theory]
     [InlineData(AvailabilityDown, 1, "n0 is down")]
     [InlineData(AvailabilityUnreachable, 2, "2 nodes unreachable")]
     [InlineData(AvailabilityUnknown, 1, "1 of 4 nodes has not reported yet")]
