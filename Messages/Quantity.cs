@@ -89,7 +89,7 @@ public static class Quantity
             return "?";
         }
 
-        if (double.IsInfinity(value))
+        if (double.IsInfinity(unit == "1" ? value * 100 : value))
         {
             return FormatInfinity(value);
         }

@@ -57,7 +57,7 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
     {
         _engine = CreateEngine();
         _engine.Start(Now);
-        _pushes?.Start(State.LastActiveMs, Now);
+        _pushes?.Start(State.LastActiveMs, Now, _settings.ProcessStartMs);
         Become(() =>
         {
             RegisterJournalHandlers();

@@ -9,6 +9,9 @@ namespace ClusterMonitor.Seed.Checks;
 /// <param name="LocalNodeName">The name of the node on the seed's host, or empty if the host is not monitored.</param>
 internal sealed record ChecksSettings(string SeedName, ulong SeedIncarnation, string LocalNodeName)
 {
+    /// <summary>The start time of the process in Unix milliseconds if the actors have been restarted within it; otherwise, null.</summary>
+    public long? ProcessStartMs { get; init; }
+
     /// <summary>Returns whether agents measure the latency to each other, which can change at run time.</summary>
     public Func<bool> IsMeshEnabled { get; init; } = () => true;
 

@@ -224,6 +224,7 @@ internal static class MonitoringServiceCollectionExtensions
         {
             IsMeshEnabled = provider.WatchSetting(s => s.IsMeshEnabled),
             RequiresLeaderElection = context.RequiresLeaderElection,
+            ProcessStartMs = provider.GetRequiredService<MonitoringHealth>().HasCrashed ? context.Identity.StartedAtMs : null,
         })
         .AddScoped((provider, options, _) =>
             new ChecksFile(options.Folder.ChecksFile, options.GetEnvironmentVariable, provider.GetRequiredService<IConfigSource>()))

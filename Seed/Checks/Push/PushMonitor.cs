@@ -34,14 +34,16 @@ internal sealed class PushMonitor(ConfigStore store, bool? isLeader, FailureLog 
     private bool _mayHaveFutureEntries = true;
 
     /// <param name="lastActiveMs">The last time that this seed is known to have been running, or 0 if never.</param>
-    public void Start(long lastActiveMs, ClockReading now)
+    /// <param name="acceptingSinceMs">The time since which the web server has accepted pushes, or null if the seed is starting.</param>
+    public void Start(long lastActiveMs, ClockReading now, long? acceptingSinceMs = null)
     {
         // The actor also recovers after a journal failure, during which pushes are still accepted.
         if (_lastTickMs == 0)
         {
             _lastTickMs = now.WallMs;
             _startMonotonicMs = now.MonotonicMs;
-            _unrecordedOutage = lastActiveMs > 0 && lastActiveMs < now.WallMs ? new SeedOutage(lastActiveMs, now.WallMs) : null;
+            var endMs = Math.Min(acceptingSinceMs ?? now.WallMs, now.WallMs);
+            _unrecordedOutage = lastActiveMs > 0 && lastActiveMs < endMs ? new SeedOutage(lastActiveMs, endMs) : null;
         }
     }
 

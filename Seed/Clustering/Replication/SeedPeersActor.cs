@@ -28,6 +28,7 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
     private readonly Dictionary<string, long> _modeMismatchTimestamps = new(StringComparer.Ordinal);
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly ConfigReplicator _replicator;
+    private readonly UnreachablePeers _unreachablePeers;
     private IDisposable? _configSubscription;
     private IReadOnlyList<string> _removedSeeds = [];
     private string _leaderName = "";
@@ -48,6 +49,7 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
         _outage = dependencies.Leadership.Outage;
         var maxFrameBytes = Context.System.Settings.Config.GetInt(LinkSettings.Section + ".maximum-frame-size");
         _replicator = new ConfigReplicator(dependencies.Config, maxFrameBytes, clock, SendToPeer, dependencies.Problems);
+        _unreachablePeers = new UnreachablePeers(dependencies.Problems, clock);
         var chunker = new AlertMessageChunker(maxFrameBytes);
         Receive<ConfigStoreChanged>(_replicator.OnLocalChange);
         ReceiveFromPeers<ConfigEntriesChanged>((_, message) => _replicator.Handle(message));
@@ -144,6 +146,7 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
         ElectLeader();
         CompareChecks();
         ReportOlderPeers();
+        _unreachablePeers.Update(OtherSeeds.Select(seed => seed.Name).Where(name => name.Length > 0 && !_activePeers.ContainsKey(name)));
         foreach (var (name, _) in _modeMismatchTimestamps.Where(p => _clock.GetElapsedTime(p.Value) > LeaderTimeout).ToList())
         {
             _modeMismatchTimestamps.Remove(name);

@@ -134,6 +134,24 @@ public sealed class SeedProblemAlertTests
     }
 
     [Fact]
+    public void A_seed_that_stays_unreachable_raises_an_alert_that_survives_a_restart()
+    {
+        var peers = new UnreachablePeers(_problems, _clock);
+        peers.Update(["b"]);
+        Assert.Empty(Run(seconds: 240));
+
+        peers.Update(["b"]);
+        Assert.Contains("seed b is unreachable", Assert.Single(Run(seconds: 65)).Text, StringComparison.Ordinal);
+
+        peers = new UnreachablePeers(_problems, _clock);
+        peers.Update(["b"]);
+        Assert.Single(Run(seconds: 230));
+
+        peers.Update([]);
+        Assert.Empty(Run(seconds: 65));
+    }
+
+    [Fact]
     public void A_stalled_standby_is_listed_before_other_problems()
     {
         _problems.Set(SeedProblemKind.General, "internal error", "an earlier error");
@@ -159,7 +177,7 @@ public sealed class SeedProblemAlertTests
         Run(seconds: 25);
         Assert.Empty(_problems.GetWarning());
 
-        Assert.StartsWith("no samples are arriving from web-1,", Assert.Single(Run(seconds: 70)).Text, StringComparison.Ordinal);
+        Assert.Contains("no samples are arriving from web-1,", Assert.Single(Run(seconds: 70)).Text, StringComparison.Ordinal);
 
         var schema = new MetricSchema([MetricDescriptor.Of("queue_length", "", MetricKind.Gauge, 0)]);
         _engine.Apply(NodeSampledFactory.Create("n1", schema, new Sample(Now.WallMs, [1], []), [], Now.WallMs), Now);

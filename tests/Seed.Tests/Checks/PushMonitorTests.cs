@@ -97,9 +97,10 @@ public sealed class PushMonitorTests : DataFolderTestBase
     }
 
     [Theory]
-    [InlineData(true, AvailabilityUp)]
-    [InlineData(false, AvailabilityDown)]
-    public void A_restart_excuses_a_missed_run_only_if_no_other_seed_was_running(bool isLeader, AvailabilityState expected)
+    [InlineData(true, false, AvailabilityUp)]
+    [InlineData(true, true, AvailabilityDown)]
+    [InlineData(false, false, AvailabilityDown)]
+    public void A_restart_excuses_a_missed_run_only_if_no_seed_was_running(bool isLeader, bool isActorRestart, AvailabilityState expected)
     {
         Push(Token);
         Advance(1);
@@ -107,7 +108,7 @@ public sealed class PushMonitorTests : DataFolderTestBase
         _checks.Advance(3_600_000);
         _time.Advance(TimeSpan.FromHours(1));
         _monitor = new PushMonitor(_store, isLeader: null, TestFailureLog.Strict);
-        _monitor.Start(lastActiveMs, _checks.Now);
+        _monitor.Start(lastActiveMs, _checks.Now, isActorRestart ? lastActiveMs - 1_000 : null);
         Load(Config);
         _monitor.Apply(new LeaderElected("a", isLeader ? null : new Address("akka", "seed", "a", 1)));
 
