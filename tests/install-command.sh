@@ -104,7 +104,7 @@ refuses_changed_download() {
 refuses_other_key() { is_refused 'pinned public key' "$(sed 's|sha256//......|sha256//AAAAAA|' <<<"$line")"; }
 
 installs() {
-    prints 'Node web-1 is up' on host sh -c "$line -s -- --name web-1 --label rack=r1 --allow-logs"
+    prints 'Node web-1 is up' on host env https_proxy=http://10.99.0.1:9 sh -c "$line -s -- --name web-1 --label rack=r1 --allow-logs"
     is_up web-1
 }
 
@@ -173,9 +173,10 @@ http { server {
   access_log /var/log/proxy.log;
   location /changed/ { proxy_pass http://127.0.0.1:4080/; sub_filter_types *; sub_filter 'umask 022' 'umask 000'; }
   location /plain/ { proxy_pass http://127.0.0.1:4080/; }
-  $(sed -n '/^location /,/^}/ { s|:4080;|:4080/;|; p; }' "$here/docs/web.md")
+  $(sed -n '/^location /,/^}/p' "$here/docs/web.md")
 } }
 EOF
+    cli config set settings web 'address = "https://10.99.0.1/monitor/"'
     on seed systemd-run --service-type=forking nginx -c /etc/proxy.conf
 }
 
@@ -210,7 +211,7 @@ survives_reload() {
     until_true 60 has_reconnected "$connections"
     until_true 60 is_up web-5
     cli event list --json | grep web-5 | prints '"to":"up"' cat
-    not grep '"to":"down"' "$work/output"
+    not grep '"to":"unreachable".*proxy' "$work/output"
 }
 
 # The host cannot resolve the name of the seed, and sudo clears its environment.

@@ -28,8 +28,12 @@ internal static class InstallCommand
             return FormatForProxy(seed, parsed, retry);
         }
 
+        // The agent will connect directly, and proxies usually allow only port 443.
+        var host = seed[..seed.LastIndexOf(':')].Trim('[', ']');
+        var url = Quote($"https://{seed}/install/{token}");
+
         // Without the echo, the shell would run an empty script and report success if curl fails.
-        return $"(curl -sSk{retry} --pinnedpubkey {response.PublicKeyPin} {Quote($"https://{seed}/install/{token}")} || echo exit 1) | sh";
+        return $"(curl -sSk{retry} --pinnedpubkey {response.PublicKeyPin} {url} --noproxy {host} || echo exit 1) | sh";
     }
 
     /// <summary>A proxy has its own certificate, so the command verifies the signature of the script instead of a public key.</summary>

@@ -6,6 +6,9 @@ namespace ClusterMonitor.Hosting.Links;
 /// <param name="HasLeft">True if the peer announced that it is leaving; otherwise, false.</param>
 public readonly record struct LinkCloseInfo(string Reason, bool HasLeft)
 {
+    /// <summary>The reason for a tunnel that ends without a goodbye. Seeds match this text, so it must not change.</summary>
+    public const string TunnelLostReason = "connection through the proxy lost";
+
     /// <summary>Gets a value indicating whether the peer announced that it will reconnect with a new actor system.</summary>
     public bool IsRestarting { get; init; }
 
@@ -117,7 +120,7 @@ internal sealed class Link
     /// <param name="reader">The frame reader, which may already contain buffered frames.</param>
     public async Task RunAsync(FrameReader reader)
     {
-        var end = new LinkCloseInfo("connection closed by peer", HasLeft: false);
+        var end = DescribeLoss("connection closed by peer");
         try
         {
             do
@@ -156,7 +159,7 @@ internal sealed class Link
         catch (Exception e)
         {
             // Any exception breaks the link, and the reason is reported to the owner.
-            end = new LinkCloseInfo("connection lost: " + e.GetBaseException().Message, HasLeft: false);
+            end = DescribeLoss("connection lost: " + e.GetBaseException().Message);
         }
         finally
         {
@@ -279,8 +282,10 @@ internal sealed class Link
     {
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(200));
         await timer.WaitForNextTickAsync().ConfigureAwait(false);
-        Terminate(new LinkCloseInfo("connection lost: " + reason, HasLeft: false));
+        Terminate(DescribeLoss("connection lost: " + reason));
     }
+
+    private LinkCloseInfo DescribeLoss(string reason) => new(_stream.IsTunnel ? LinkCloseInfo.TunnelLostReason : reason, HasLeft: false);
 
     private void DispatchFrame(LinkFrame frame)
     {

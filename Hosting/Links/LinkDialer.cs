@@ -46,6 +46,7 @@ internal sealed class LinkDialer(LinkSettings settings, Func<DateTimeOffset> now
             or OperationCanceledException)
         {
             connection?.Dispose();
+            var isTunnelFailure = seed.IsTunnel && connection is null;
             throw new LinkException(
                 e switch
                 {
@@ -60,7 +61,10 @@ internal sealed class LinkDialer(LinkSettings settings, Func<DateTimeOffset> now
                     EndOfStreamException => $"cannot connect to {seed}: {e.Message} after the TLS handshake",
                     _ => $"cannot connect to {seed}: {e.Message}",
                 },
-                e);
+                isTunnelFailure ? null : e)
+            {
+                IsTunnelFailure = isTunnelFailure,
+            };
         }
     }
 
@@ -96,4 +100,7 @@ public sealed class LinkException(string message, Exception? inner = null) : Exc
 
     /// <summary>The rejection reason that tells an agent to enroll again. Agents match this text, so it must not change.</summary>
     public const string RetiredReason = "this host was retired or replaced";
+
+    /// <summary>Gets a value indicating whether a tunnel could not be opened. The message then has its URL and the cause.</summary>
+    public bool IsTunnelFailure { get; init; }
 }

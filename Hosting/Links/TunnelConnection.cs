@@ -44,7 +44,7 @@ internal sealed class TunnelConnection(WebSocket socket, IPAddress? remoteAddres
         }
         catch (Exception e) when (IsConnectionError(e, cancellationToken))
         {
-            throw new IOException($"the tunnel was closed: {e.Message}");
+            throw new IOException(LinkCloseInfo.TunnelLostReason);
         }
     }
 
@@ -56,7 +56,7 @@ internal sealed class TunnelConnection(WebSocket socket, IPAddress? remoteAddres
         }
         catch (Exception e) when (IsConnectionError(e, cancellationToken))
         {
-            throw new IOException($"the tunnel was closed: {e.Message}");
+            throw new IOException(LinkCloseInfo.TunnelLostReason);
         }
     }
 

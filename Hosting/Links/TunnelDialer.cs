@@ -15,21 +15,21 @@ public static class TunnelDialer
     /// <summary>Returns the address to which the TCP connection for a seed is made.</summary>
     public static HostPort GetFirstHop(HostPort seed)
     {
-        if (!seed.IsTunnel)
+        try
         {
+            return seed.IsTunnel && GetProxy(seed)?.Address is { } proxy ? new HostPort(proxy.IdnHost, proxy.Port) : seed;
+        }
+        catch (InvalidDataException)
+        {
+            // The connection attempt reports an invalid proxy.
             return seed;
         }
-
-        var url = new Uri(seed.ToString());
-        return !HttpClient.DefaultProxy.IsBypassed(url) && HttpClient.DefaultProxy.GetProxy(url) is { } proxy
-            ? new HostPort(proxy.IdnHost, proxy.Port)
-            : seed;
     }
 
     /// <exception cref="InvalidDataException">The server or a proxy cannot be reached, or does not accept the WebSocket.</exception>
     internal static async Task<ILinkConnection> ConnectAsync(HostPort seed, CancellationToken cancellationToken)
     {
-        using var invoker = new HttpMessageInvoker(CreateHandler());
+        using var invoker = new HttpMessageInvoker(CreateHandler(GetProxy(seed)));
         var socket = new ClientWebSocket
         {
             Options = { CollectHttpResponseDetails = true, KeepAliveInterval = PingInterval, KeepAliveTimeout = PingInterval },
@@ -47,8 +47,12 @@ public static class TunnelDialer
         }
     }
 
-    private static SocketsHttpHandler CreateHandler() => new()
+    private static WebProxy? GetProxy(HostPort seed) => OutboundProxy.Select(seed.Host, Environment.GetEnvironmentVariable);
+
+    private static SocketsHttpHandler CreateHandler(WebProxy? proxy) => new()
     {
+        Proxy = proxy,
+        UseProxy = proxy is not null,
         AllowAutoRedirect = false,
         UseCookies = false,
         ConnectCallback = async (context, cancellationToken) =>
@@ -69,14 +73,18 @@ public static class TunnelDialer
 
     private static string DescribeFailure(HostPort seed, HttpStatusCode status, WebSocketException error)
     {
+        if (error.InnerException is HttpRequestException { HttpRequestError: HttpRequestError.InvalidResponse })
+        {
+            return "the server is not a web server; if this is the agent port of the seed, omit https://";
+        }
+
         if (status == 0)
         {
-            // The message of a refused CONNECT request contains the URL of the proxy, which can include a password.
             var reason = error.InnerException is HttpRequestException { StatusCode: { } proxyStatus }
                 ? $"status {(int)proxyStatus}"
                 : error.GetBaseException().Message.TrimEnd('.');
             return GetFirstHop(seed) is { IsTunnel: false } proxy
-                ? $"the connection through proxy {proxy} failed: {reason}; check HTTPS_PROXY"
+                ? $"the connection through proxy {proxy} failed: {reason}; check HTTPS_PROXY and NO_PROXY"
                 : $"{reason}; check the URL, or set HTTPS_PROXY if this host needs a proxy";
         }
 
@@ -84,7 +92,7 @@ public static class TunnelDialer
         {
             HttpStatusCode.UpgradeRequired => "configure the reverse proxy to forward the Upgrade and Connection headers",
             HttpStatusCode.Conflict => "allow remote agents with `clustermonitor node add --address URL` on the seed",
-            HttpStatusCode.NotFound => "check that this is the URL of the web UI, and that the seed has been upgraded",
+            HttpStatusCode.NotFound => "check that the URL matches monitor.seed.web.address, and that the seed has been upgraded",
             >= HttpStatusCode.InternalServerError => "check that the seed and its web UI are running",
             _ => $"check that the reverse proxy forwards {seed.TunnelPath}{Route} to the seed without a sign-in",
         };

@@ -1,3 +1,4 @@
+using ClusterMonitor.Hosting.Links;
 using ClusterMonitor.NodeAgent.Collectors.Jobs;
 using ClusterMonitor.NodeAgent.Buffering;
 using ClusterMonitor.NodeAgent.Changes;
@@ -272,7 +273,8 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
     private void HandleAssociationError(AssociationErrorEvent e)
     {
         var cause = e.Cause.GetBaseException();
-        _log.LogOnce($"Failed to connect to {e.RemoteAddress}: {cause.Message}; retrying");
+        var target = cause is LinkException { IsTunnelFailure: true } ? "the seed" : e.RemoteAddress.ToString();
+        _log.LogOnce($"Failed to connect to {target}: {cause.Message}; retrying");
         if (IsSeedAddress(e.RemoteAddress))
         {
             Disconnect("link failed");

@@ -25,7 +25,7 @@ request() {
     route=$1
     shift
     if [ -n "$pin" ]; then
-        set -- "$@" --insecure --pinnedpubkey "$pin" "https://$seed/install/$token$route"
+        set -- "$@" --noproxy '*' --insecure --pinnedpubkey "$pin" "https://$seed/install/$token$route"
     else
         set -- "$@" "$seed/install/$id$route"
     fi
@@ -45,7 +45,7 @@ verify() {
 
 # Prints the proxy settings with quoting that both the shell and systemd understand.
 print_proxy_settings() {
-    proxy=${https_proxy:-${HTTPS_PROXY-}}
+    proxy=${https_proxy:-${HTTPS_PROXY:-${all_proxy:-${ALL_PROXY-}}}}
     if [ -n "$proxy" ] && [ -z "$pin" ]; then
         printf '%s\n' "HTTPS_PROXY=$proxy" "NO_PROXY=${no_proxy:-${NO_PROXY-}}" | sed 's/["$`\\]/\\&/g; s/=\(.*\)/="\1"/'
     fi

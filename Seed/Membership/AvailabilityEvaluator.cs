@@ -134,9 +134,11 @@ internal static class AvailabilityEvaluator
         var isUnreachable = inactiveMs >= timing.UnreachableAfterMs + waitMs
             || (node.DisconnectedMonotonicMs != NodeObservations.UnsetTimestamp
                 && now.MonotonicMs - node.DisconnectedMonotonicMs >= timing.ReconnectTimeoutMs + waitMs);
+        var mayBeProxyReload = node.LinkCloseReason == LinkCloseInfo.TunnelLostReason
+            && now.MonotonicMs - node.DisconnectedMonotonicMs < FailureDetectionTimeouts.TunnelGraceMs;
 
         // A node always passes through the suspect state before it becomes unreachable.
-        return isUnreachable && node.EvaluatedState == AvailabilitySuspect
+        return isUnreachable && !mayBeProxyReload && node.EvaluatedState == AvailabilitySuspect
             ? (AvailabilityUnreachable, GetUnreachableReason(node, now, inactiveMs))
             : (AvailabilitySuspect, GetSuspectReason(node, inactiveMs));
     }

@@ -68,6 +68,15 @@ public sealed class NodeStateMachineTests
     }
 
     [Fact]
+    public void Node_behind_a_proxy_has_ten_seconds_to_reconnect()
+    {
+        var node = NodeScenario.CreateUp().Apply(new NodeInput.LinkClosed(Hosting.Links.LinkCloseInfo.TunnelLostReason)).Advance(9_900);
+        Assert.Equal(AvailabilitySuspect, node.State);
+        node.Advance(100);
+        Assert.Equal(AvailabilityUnreachable, node.State);
+    }
+
+    [Fact]
     public void Hung_node_becomes_unreachable_within_three_seconds()
     {
         var node = NodeScenario.CreateUp().Advance(3_000);

@@ -198,7 +198,8 @@ public sealed class FormTests : WindowTestBase
 
         _state.Form!.Actions.Single(action => action.Name == "Copy").Run(_state);
         Assert.Equal(
-            """(curl -sSk --pinnedpubkey sha256//y "https://[2001:db8::1]:4053/install/cm1.x" || echo exit 1) | sh -s -- --allow-logs""",
+            """(curl -sSk --pinnedpubkey sha256//y "https://[2001:db8::1]:4053/install/cm1.x" --noproxy 2001:db8::1 """
+                + "|| echo exit 1) | sh -s -- --allow-logs",
             _state.PendingClipboardText);
     }
 

@@ -1,0 +1,62 @@
+namespace ClusterMonitor.Hosting.Links;
+
+/// <summary>
+/// Selects a proxy as curl does, so that an agent takes the same route as its download. <see cref="HttpClient.DefaultProxy"/> does not
+/// support <c>socks5h</c>, or networks, <c>*</c> and domains without a leading dot in <c>NO_PROXY</c>.
+/// </summary>
+internal static class OutboundProxy
+{
+    /// <summary>The port that curl uses if an HTTP or SOCKS proxy has none.</summary>
+    private const int DefaultPort = 1080;
+
+    /// <summary>Returns the proxy for an HTTPS server, or null for a direct connection.</summary>
+    /// <exception cref="InvalidDataException">The URL of the proxy is invalid.</exception>
+    public static WebProxy? Select(string host, Func<string, string?> getVariable)
+    {
+        var exclusions = Read("no_proxy")?.Split([',', ' '], StringSplitOptions.RemoveEmptyEntries) ?? [];
+        return (Read("https_proxy") ?? Read("all_proxy")) is { } url && !exclusions.Any(pattern => Matches(pattern, host))
+            ? Parse(url)
+            : null;
+
+        string? Read(string name) => new[] { name, name.ToUpperInvariant() }.Select(getVariable).FirstOrDefault(v => v is { Length: > 0 });
+    }
+
+    private static bool Matches(string pattern, string host)
+    {
+        if (pattern == "*")
+        {
+            return true;
+        }
+
+        if (IPAddress.TryParse(host, out var address))
+        {
+            return IPNetwork.TryParse(pattern, out var network)
+                ? network.Contains(address)
+                : IPAddress.TryParse(pattern, out var excluded) && excluded.Equals(address);
+        }
+
+        return $".{host.TrimEnd('.')}".EndsWith($".{pattern.Trim('.')}", StringComparison.OrdinalIgnoreCase);
+    }
+
+    private static WebProxy Parse(string text)
+    {
+        // The error omits the URL, which can include a password.
+        if (!Uri.TryCreate(text.Contains("://", StringComparison.Ordinal) ? text : "http://" + text, UriKind.Absolute, out var url)
+            || url.Scheme is not ("http" or "https" or "socks4" or "socks4a" or "socks5" or "socks5h") || url.Host.Length == 0)
+        {
+            throw new InvalidDataException("HTTPS_PROXY is invalid; expected a URL such as http://proxy.example:3128");
+        }
+
+        // With socks5, .NET always lets the proxy resolve the name.
+        var scheme = url.Scheme == "socks5h" ? "socks5" : url.Scheme;
+        var hasPort = !url.IsDefaultPort || scheme == "https" || text.TrimEnd('/').EndsWith(":80", StringComparison.Ordinal);
+        var proxy = new WebProxy(new UriBuilder(scheme, url.Host, hasPort ? url.Port : DefaultPort).Uri);
+        if (url.UserInfo.Length > 0)
+        {
+            var parts = Array.ConvertAll(url.UserInfo.Split(':', 2), Uri.UnescapeDataString);
+            proxy.Credentials = new NetworkCredential(parts[0], parts.ElementAtOrDefault(1));
+        }
+
+        return proxy;
+    }
+}

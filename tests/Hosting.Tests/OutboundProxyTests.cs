@@ -1,0 +1,40 @@
+using System.Net;
+using ClusterMonitor.Hosting.Links;
+
+namespace ClusterMonitor.Hosting.Tests;
+
+public sealed class OutboundProxyTests
+{
+    [Theory]
+    [InlineData("a.monitor.example", "monitor.example", true)]
+    [InlineData("monitor.example", "localhost, .Monitor.example", true)]
+    [InlineData("mymonitor.example", "monitor.example", false)]
+    [InlineData("10.99.0.1", "10.0.0.0/8", true)]
+    [InlineData("10.99.0.1", "99.0.1,192.168.0.0/16", false)]
+    [InlineData("2001:db8::1", "2001:db8:0::1", true)]
+    [InlineData("monitor.example", "*", true)]
+    [InlineData("monitor.example", "", false)]
+    public void Excludes_the_same_hosts_as_curl(string host, string noProxy, bool isDirect) =>
+        Assert.Equal(isDirect, Select(host, "proxy:3128", noProxy) is null);
+
+    [Theory]
+    [InlineData("proxy:3128", "http://proxy:3128/")]
+    [InlineData("http://proxy", "http://proxy:1080/")]
+    [InlineData("http://proxy:80/", "http://proxy/")]
+    [InlineData("socks5h://user:secret@proxy", "socks5://proxy:1080/")]
+    public void Parses_the_URL_of_the_proxy(string url, string expected) =>
+        Assert.Equal(expected, Select("monitor.example", url)!.Address!.ToString());
+
+    [Fact]
+    public void Decodes_credentials_and_omits_them_from_errors()
+    {
+        var credentials = Assert.IsType<NetworkCredential>(Select("monitor.example", "http://agent:p%40ss@proxy:3128")!.Credentials);
+        Assert.Equal(("agent", "p@ss"), (credentials.UserName, credentials.Password));
+
+        var error = Assert.Throws<InvalidDataException>(() => Select("monitor.example", "ftp://agent:secret@proxy"));
+        Assert.DoesNotContain("secret", error.Message, StringComparison.Ordinal);
+    }
+
+    private static WebProxy? Select(string host, string proxy, string noProxy = "") =>
+        OutboundProxy.Select(host, new Dictionary<string, string> { ["HTTPS_PROXY"] = proxy, ["no_proxy"] = noProxy }.GetValueOrDefault);
+}
