@@ -79,7 +79,7 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
         if (_isEvaluating && _engine.CreateFinalCheckpoint(Now) is { } checkpoint)
         {
             // The event stays in the buffer, from which the next instance restores the timers.
-            Commit([checkpoint]);
+            ApplyEvents([checkpoint]);
         }
     }
 
@@ -89,6 +89,12 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
     /// <summary>Called after recovery to load notifications left undelivered by release 0.1.0.</summary>
     protected override void OnRecovered()
     {
+        if (IsStateInherited)
+        {
+            CompleteStartup();
+            return;
+        }
+
         var legacyJournal = Context.ActorOf(Props.Create(() => new LegacyNotificationMigrator()), "former-outbox");
         Become(() =>
         {

@@ -49,6 +49,28 @@ public sealed class ActorCrashTests
     }
 
     [Theory]
+    [InlineData(0)]
+    [InlineData(20)]
+    public void Alerting_resumes_after_a_crash_while_the_journal_is_unreadable(int secondsBeforeCrash)
+    {
+        var run = Start(randomSeed: 4);
+        var fleet = run.Fleet;
+        fleet.Disk.FailureMode = DiskFailureMode.Broken;
+        fleet.Run(TimeSpan.FromSeconds(secondsBeforeCrash));
+        ActorFaults.Crash(fleet, "supervisor/checks");
+        fleet.Run(TimeSpan.FromSeconds(10));
+        ProcessFaults.Kill(fleet, "a1", TimeSpan.FromSeconds(70), "killed");
+        fleet.Run(TimeSpan.FromSeconds(30));
+        Assert.Equal([("a1", false)], GetNotifications(fleet));
+
+        fleet.Disk.FailureMode = DiskFailureMode.None;
+        fleet.Run(TimeSpan.FromSeconds(60));
+        ActorFaults.Crash(fleet, "supervisor/checks");
+        Assert.Empty(run.Finish());
+        Assert.Equal([("a1", false), ("a1", true)], GetNotifications(fleet));
+    }
+
+    [Theory]
     [InlineData("supervisor/alerts", 10, 2)]
     [InlineData("supervisor/alerts", 130, 1)]
     [InlineData("supervisor/fleet", 10, 1)]

@@ -16,6 +16,12 @@ internal sealed class PendingEventBuffer(int capacity)
     /// </summary>
     public bool HasOverflowed { get; private set; }
 
+    /// <summary>Gets or sets the state of the owning actor, which its successor uses if the journal is unavailable.</summary>
+    public IEventSourcedState? LatestState { get; set; }
+
+    /// <summary>Gets or sets the latest journal error, or null if the latest write succeeded.</summary>
+    public string? LatestError { get; set; }
+
     public bool IsEmpty => _events.Count == 0;
 
     /// <summary>The sequence number of the first event in <see cref="All"/>.</summary>
@@ -65,14 +71,8 @@ internal sealed class PendingEventBuffer(int capacity)
         _callbacks.Clear();
     }
 
-    /// <summary>
-    /// Clears the callbacks and the overflow flag after the owning actor restarts. Any overflowed events were lost with the actor's state.
-    /// </summary>
-    public void ResetAfterRestart()
-    {
-        HasOverflowed = false;
-        _callbacks.Clear();
-    }
+    /// <summary>Clears the callbacks, which belong to the previous instance of the owning actor.</summary>
+    public void ResetAfterRestart() => _callbacks.Clear();
 
     /// <summary>Resumes buffering after a full snapshot has been submitted to the journal.</summary>
     public void ClearOverflow() => HasOverflowed = false;

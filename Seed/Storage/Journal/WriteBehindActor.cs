@@ -44,6 +44,9 @@ internal abstract class WriteBehindActor<TState>(
 {
     private const long ProgressIntervalMs = 2_000;
 
+    /// <summary>How long a restarted actor waits for the journal before it continues with the state of its predecessor.</summary>
+    private const long RecoveryTimeoutMs = 3_000;
+
     private readonly PendingEventBuffer _pendingEvents = pendingEvents ?? new PendingEventBuffer(options.MaxPendingEvents);
     private IActorRef? _writer;
     private ClockReading? _lastReading;
@@ -55,6 +58,11 @@ internal abstract class WriteBehindActor<TState>(
     private bool _isSnapshotRequested;
 
     private enum RetryJournal
+    {
+        Instance,
+    }
+
+    private enum RecoveryTimeout
     {
         Instance,
     }
@@ -71,6 +79,9 @@ internal abstract class WriteBehindActor<TState>(
     /// because the error is cleared only after a successful write.
     /// </summary>
     protected bool HasWriter => _writer is not null;
+
+    /// <summary>Gets a value indicating whether the state was taken from the previous instance instead of the journal.</summary>
+    protected bool IsStateInherited { get; private set; }
 
     protected ClockReading Now => ClockReading.From(clock);
 
@@ -153,12 +164,10 @@ internal abstract class WriteBehindActor<TState>(
             }
 
             ResubmitPendingEvents();
-            CorrectRecoveredTimes();
-            OnRecovered();
-            Stash.UnstashAll();
-            Context.Parent.Tell(new StateLoaded(persistenceId), Self);
+            CompleteRecovery();
         });
-        Receive<ActorIdentity>(_ => StartWriter());
+        Receive<ActorIdentity>(_ => StartRecovery());
+        Receive<RecoveryTimeout>(_ => InheritState());
         ReceiveAny(handleDuringRecovery);
     }
 
@@ -207,9 +216,52 @@ internal abstract class WriteBehindActor<TState>(
     /// <summary>Replaces the state. A snapshot is written as soon as no events are pending.</summary>
     protected void ReplaceState(TState state)
     {
-        State = state;
+        _pendingEvents.LatestState = State = state;
         _eventsSinceSnapshot = options.EventsPerSnapshot;
         SaveSnapshotIfDue();
+    }
+
+    private void StartRecovery()
+    {
+        StartWriter();
+        if (_pendingEvents.LatestState is null)
+        {
+            return;
+        }
+
+        if (_pendingEvents.LatestError is not null || _pendingEvents.HasOverflowed)
+        {
+            InheritState();
+            return;
+        }
+
+        Timers.StartSingleTimer(RecoveryTimeout.Instance, RecoveryTimeout.Instance, TimeSpan.FromMilliseconds(RecoveryTimeoutMs));
+    }
+
+    /// <summary>This is only a fallback, because the exception may have interrupted a change of the previous state.</summary>
+    private void InheritState()
+    {
+        State.Load(_pendingEvents.LatestState!.ToSnapshot(Now), Now);
+        IsStateInherited = true;
+
+        // The state can include events that were applied but never submitted.
+        _isSnapshotRequested = true;
+        if (_pendingEvents.LatestError is { } error)
+        {
+            ReportJournalStatus(error);
+        }
+
+        CompleteRecovery();
+    }
+
+    private void CompleteRecovery()
+    {
+        Timers.Cancel(RecoveryTimeout.Instance);
+        _pendingEvents.LatestState = State;
+        CorrectRecoveredTimes();
+        OnRecovered();
+        Stash.UnstashAll();
+        Context.Parent.Tell(new StateLoaded(persistenceId), Self);
     }
 
     private void CorrectTimes(long latestMs, long nowMs, bool isRecovered)
@@ -281,7 +333,7 @@ internal abstract class WriteBehindActor<TState>(
         if (!_hasReportedStatus || JournalError != error)
         {
             _hasReportedStatus = true;
-            JournalError = error;
+            _pendingEvents.LatestError = JournalError = error;
             OnJournalStatusChanged(error);
         }
     }
