@@ -137,6 +137,17 @@ keeps_package() {
     on web-2 test ! -e /usr/local/lib/clustermonitor
 }
 
+waits_for_the_seed() {
+    local installer
+    ip -n "$id-host" route add unreachable 10.99.0.1
+    on host sh -c "$fleet_line" >"$work/waiting" 2>&1 &
+    installer=$!
+    until_true 60 grep Retrying "$work/waiting"
+    ip -n "$id-host" route delete unreachable 10.99.0.1
+    wait "$installer"
+    grep 'Node web-1 is up' "$work/waiting"
+}
+
 installs_over_ssh() {
     add_sudo_user web-3
     on host ssh-keygen -q -t ed25519 -N '' -f key
@@ -259,6 +270,7 @@ check 'a rejected join is rolled back' is_refused 'does not match the pattern' "
 if [[ $origin == packages ]]; then check 'a changed download is refused' refuses_changed_download; fi
 check 'the command installs the agent and joins' installs
 check 'an upgrade keeps the identity and config' upgrades
+check 'a fleet command waits for an unreachable seed' waits_for_the_seed
 stop_machine host RTMIN+4
 check 'the node goes offline with its host' until_true 60 not is_up web-1
 boot host

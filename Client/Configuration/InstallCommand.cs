@@ -20,38 +20,40 @@ internal static class InstallCommand
         var words = joinCommand.Split(' ');
         var index = Array.IndexOf(words, "--token");
         var (seed, token) = (words[index - 1], words[index + 1]);
+        var shouldRetry = words.Contains("--wait");
+        var script = seed.StartsWith("https://", StringComparison.Ordinal) && JoinToken.TryParse(token, out var parsed, out _)
+            ? FormatForProxy(seed, parsed, shouldRetry)
+            : FormatForSeed(seed, token, response.PublicKeyPin, shouldRetry);
+        return $"({script}) | sh";
+    }
 
-        // The hosts of a fleet can boot while the seed is down. Ten retries take 17 minutes.
-        var retry = words.Contains("--wait") ? " --retry 10 --retry-connrefused" : "";
-        if (seed.StartsWith("https://", StringComparison.Ordinal) && JoinToken.TryParse(token, out var parsed, out _))
-        {
-            return FormatForProxy(seed, parsed, retry);
-        }
+    private static string FormatForSeed(string seed, string token, string pin, bool shouldRetry)
+    {
+        // Without this, the shell would run an empty script and report success if curl fails.
+        const string Fail = "echo exit 1";
 
-        // The agent will connect directly, and proxies usually allow only port 443.
+        // The agent will connect directly, and proxies usually allow only port 443. The option -q disables ~/.curlrc.
         var host = seed[..seed.LastIndexOf(':')].Trim('[', ']');
-        var url = Quote($"https://{seed}/install/{token}");
-
-        // Without the echo, the shell would run an empty script and report success if curl fails.
-        return $"(curl -sSk{retry} --pinnedpubkey {response.PublicKeyPin} {url} --noproxy {host} || echo exit 1) | sh";
+        var download = $"curl -qsSk --pinnedpubkey {pin} {Quote($"https://{seed}/install/{token}")} --noproxy {host}";
+        return shouldRetry ? Retry($"s=$({download}) && printf %s \"$s\"", Fail) : $"{download} || {Fail}";
     }
 
     /// <summary>A proxy has its own certificate, so the command verifies the signature of the script instead of a public key.</summary>
-    private static string FormatForProxy(string url, JoinToken token, string retry)
+    private static string FormatForProxy(string url, JoinToken token, bool shouldRetry)
     {
-        var credentials = DownloadCredentials.FromSecretHash(token.SecretHash);
+        const string Fail = "echo \"echo Cannot verify the installer. Check the URL, the proxy log and the token. >&2; exit 1\"";
+        const string Verify = """[ $(printf %s "${s#* }$k" | sha256sum | cut -c-64) = "${s%% *}" ]""";
+        const string Print = "printf %s \"u=$u t=$t k=$k;${s#* }\"";
 
-        // Without --fail, the error pages of earlier attempts would precede the script.
-        var options = retry.Length > 0 ? $"-fsS{retry}" : "-sS";
-        string[] steps =
-        [
-            $"u={Quote(url)} t={token.ToSecretString()} k={credentials.Key};",
-            $"s=$(curl {options} $u/install/{credentials.Id});",
-            """[ $(printf %s "${s#* }$k" | sha256sum | cut -c-64) = "${s%% *}" ] && printf %s "u=$u t=$t k=$k;${s#* }" ||""",
-            "echo \"echo Cannot verify the installer. Check the URL and the token. >&2; exit 1\"",
-        ];
-        return $"({string.Join(' ', steps)}) | sh";
+        var credentials = DownloadCredentials.FromSecretHash(token.SecretHash);
+        var variables = $"u={Quote(url)} t={token.ToSecretString()} k={credentials.Key}";
+        var download = $"s=$(curl -qsS $u/install/{credentials.Id}); {Verify} && {Print}";
+        return shouldRetry ? $"{variables}; {Retry(download, Fail)}" : $"{variables}; {download} || {Fail}";
     }
+
+    // The hosts of a fleet can boot while the seed is down. Before version 7.71, curl cannot retry if a host is unreachable.
+    private static string Retry(string attempt, string fail) =>
+        $"for i in $(seq 100); do {attempt} && exit; echo Retrying >&2; sleep 10; done; {fail}";
 
     // Double quotes allow the whole command to be passed to ssh in single quotes.
     private static string Quote(string url) => url.Contains('[', StringComparison.Ordinal) ? $"\"{url}\"" : url;

@@ -29,7 +29,7 @@ request() {
     else
         set -- "$@" "$seed/install/$id$route"
     fi
-    curl --silent --show-error --globoff --connect-timeout 20 --speed-time 60 "$@"
+    curl --disable --silent --show-error --globoff --connect-timeout 20 --speed-time 60 "$@"
 }
 
 # verify RESPONSE: prints the text of an authentic response.
@@ -43,11 +43,13 @@ verify() {
     fi
 }
 
-# Prints the proxy settings with quoting that both the shell and systemd understand.
+# Quotes the values of NAME=VALUE lines in a way that both the shell and systemd understand.
+quote_values() { sed 's/["$`\\]/\\&/g; s/=\(.*\)/="\1"/'; }
+
 print_proxy_settings() {
     proxy=${https_proxy:-${HTTPS_PROXY:-${all_proxy:-${ALL_PROXY-}}}}
     if [ -n "$proxy" ] && [ -z "$pin" ]; then
-        printf '%s\n' "HTTPS_PROXY=$proxy" "NO_PROXY=${no_proxy:-${NO_PROXY-}}" | sed 's/["$`\\]/\\&/g; s/=\(.*\)/="\1"/'
+        printf '%s\n' "HTTPS_PROXY=$proxy" "NO_PROXY=${no_proxy:-${NO_PROXY-}}" | quote_values
     fi
 }
 
@@ -118,7 +120,11 @@ run_with_sudo() {
     response=$(request '')
     script=$(verify "$response")
     # sudo clears the environment.
-    printf '%s\n' "$(print_proxy_settings | sed 's/^/export /')" "u='$seed' t=$token k=$key" "$script" | sudo sh -s -- "$@"
+    exports=$({
+        print_proxy_settings
+        env | grep -E '^(CURL_CA_BUNDLE|SSL_CERT_FILE|SSL_CERT_DIR)=' | quote_values
+    } | sed 's/^/export /')
+    printf '%s\n' "$exports" "u='$seed' t=$token k=$key" "$script" | sudo sh -s -- "$@"
 }
 
 # require_space DIRECTORY MIB

@@ -34,7 +34,7 @@ public sealed class OverviewBrowserTests : WebUiTestBase
         await ClickButtonAsync("Fleet tokens");
         await WaitForExpressionAsync("document.querySelector('dialog').textContent.includes('no active fleet tokens')");
         await ClickButtonAsync("Create fleet token");
-        await WaitForExpressionAsync("document.querySelector('dialog').textContent.includes('curl -sSk --retry')");
+        await WaitForExpressionAsync("document.querySelector('dialog').textContent.includes('do s=$(curl')");
     }
 
     [FactRequires("chromium")]
