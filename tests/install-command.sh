@@ -211,6 +211,13 @@ installs_through_reverse_proxy() {
     not grep -F cm1. "$work/output"
 }
 
+keeps_working_address() {
+    local command
+    command=$(cli node add --install --address https://10.99.0.1/monitor/)
+    prints 'keeps its previous seed address' not on web-5 sh -c "${command/\/monitor/\/plain}"
+    until_true 60 is_up web-5
+}
+
 count_connections() { on web-5 journalctl --unit clustermonitor-agent --boot | grep -c 'Connected to'; }
 
 has_reconnected() { (($(count_connections) > $1)); }
@@ -295,6 +302,7 @@ check 'the node behind the proxy goes offline with its host' until_true 60 not i
 boot web-5
 check 'the node behind the proxy is up after a reboot' until_true 90 is_up web-5
 if [[ ${BASE-} != / ]]; then
+    check 'an upgrade through a proxy without WebSockets keeps the address' keeps_working_address
     machine web-6 10.99.0.16
     check 'the command works with HTTPS_PROXY' installs_through_forward_proxy
     machine web-3 10.99.0.13

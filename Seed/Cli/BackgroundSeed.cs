@@ -41,7 +41,8 @@ internal static class BackgroundSeed
         }
 
         await run.PrintAsync($"The seed is running in the background and logs to {logFile}.").ConfigureAwait(false);
-        return await run.PrintAsync("Run `clustermonitor` to open the dashboard, or `clustermonitor seed stop` to stop the seed.")
+        var command = UnifiedCli.Invocation;
+        return await run.PrintAsync($"Run `{command}` to open the dashboard, or `{command} seed stop` to stop the seed.")
             .ConfigureAwait(false);
     }
 }

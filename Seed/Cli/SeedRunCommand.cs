@@ -186,10 +186,10 @@ internal static class SeedRunCommand
     private static UserError CreateAlreadyRunningError(DataFolder folder, HostPort? runningAddress)
     {
         var connect = runningAddress is { } address
-            ? $" at {address}; connect with `clustermonitor --seed {address} {folder.CommandLineOption}`,"
+            ? $" at {address}; connect with `{UnifiedCli.Invocation} --seed {address} {folder.CommandLineOption}`,"
             : ";";
         return new UserError(
             $"a seed is already running with data directory {folder.Path}{connect} stop it with "
-                + $"`clustermonitor seed stop {folder.CommandLineOption}`, or use a different --data directory");
+                + $"`{UnifiedCli.Invocation} seed stop {folder.CommandLineOption}`, or use a different --data directory");
     }
 }

@@ -13,7 +13,7 @@ export PATH="$PATH:/usr/sbin:/sbin"
 seed='' token='' pin='' key='' id=''
 # @VARIABLES@
 unit=clustermonitor-agent.service config=/etc/clustermonitor state=/var/lib/clustermonitor
-work='' name='' new_paths='' is_new_user=false should_roll_back=false should_restart=false
+work='' name='' new_paths='' is_new_user=false should_roll_back=false should_restart=false should_restore=false
 
 fail() {
     printf 'clustermonitor: %s\n' "$*" >&2
@@ -187,12 +187,31 @@ join_cluster() {
     should_roll_back=false
 }
 
+# A joined host does not contact the seed when it joins again, so only the running agent can show that a new address works.
+back_up_address() {
+    mkdir -m 700 "$work/previous"
+    for path in "$state/agents/$joined_name/joined" "$state/agents/$joined_name/agent.pfx" "$config/agent.env"; do
+        [ ! -e "$path" ] || cp -p "$path" "$work/previous/"
+    done
+    should_restore=true
+}
+
+restore_address() {
+    # A new certificate may belong to another cluster.
+    [ "$(sha256sum <"$work/previous/agent.pfx")" = "$(sha256sum <"$state/agents/$joined_name/agent.pfx")" ] || return 0
+    systemctl stop "$unit"
+    cp -p "$work/previous/joined" "$state/agents/$joined_name/"
+    if [ -e "$work/previous/agent.env" ]; then cp -p "$work/previous/agent.env" "$config/"; else rm -f "$config/agent.env"; fi
+    echo 'The node keeps its previous seed address' >&2
+}
+
 wait_until_up() {
     name=$(find_joined_name)
     if ! download "/nodes/$(cat "$state/agents/$name/node-id")" "$work/state" 60; then
         journalctl --unit "$unit" --lines 5 --no-pager --output cat >&2
         fail "the agent is installed, but the seed does not report $name as up; see: journalctl -u $unit"
     fi
+    should_restore=false
     echo "Node $name is up"
 }
 
@@ -204,6 +223,7 @@ clean_up() {
         for path in $new_paths; do rm -rf "$path"; done
         if $is_new_user; then userdel clustermonitor; fi
     fi
+    if $should_restore; then restore_address; fi
     if $should_restart; then systemctl start "$unit"; fi
     if [ -n "$work" ]; then rm -rf "$work"; fi
 }
@@ -247,6 +267,7 @@ main() {
         systemctl stop "$unit"
     fi
     if ! $is_packaged; then install_agent; fi
+    if $should_restart && [ -n "$joined_name" ]; then back_up_address; fi
     join_cluster "$@"
     save_proxy_settings
     systemctl --quiet enable --now "$unit" || fail "the agent has joined, but its service failed to start; see: journalctl -u $unit"

@@ -66,8 +66,7 @@ internal sealed class FormView : View
     public static List<(string Line, bool CoversBorder)> WrapMessage(string text, int formWidth) =>
     [
         .. text.Split('\n').SelectMany(line => IsJoinCommand(line) && line.Length > formWidth - 4
-            ? string.Join("\\\n", line.Chunk(Math.Max(1, formWidth - 1)).Select(part => new string(part))).Split('\n')
-                .Select(part => (part, true))
+            ? SplitCommand(line, Math.Max(1, formWidth - 1)).Select(part => (part, true))
             : TextWrapper.Wrap(line, formWidth - 4).Select(part => (part, false))),
     ];
 
@@ -136,7 +135,8 @@ internal sealed class FormView : View
         foreach (var (line, coversBorder) in WrapMessage(Form.Message.Text, area.Width).Take(inner.Bottom - 1 - nextRow))
         {
             var margin = coversBorder ? 0 : 2;
-            screen.DrawField(area.X + margin, nextRow++, line, area.Width - (2 * margin), new Style(messageColor));
+            var text = coversBorder ? line.PadRight(area.Width) : line;
+            screen.DrawField(area.X + margin, nextRow++, text, area.Width - (2 * margin), new Style(messageColor));
         }
 
         Form.DrawPreview(screen, new Rect(inner.X, nextRow, inner.Width, Math.Max(0, inner.Bottom - 1 - nextRow)), _theme);
@@ -195,7 +195,25 @@ internal sealed class FormView : View
     }
 
     private static bool IsJoinCommand(string line) =>
-        line.Contains("--token ", StringComparison.Ordinal) || line.Contains("--pinnedpubkey ", StringComparison.Ordinal);
+        line.Contains("--token ", StringComparison.Ordinal) || line.Contains(") | sh", StringComparison.Ordinal);
+
+    private static IEnumerable<string> SplitCommand(string command, int maxLength)
+    {
+        while (command.Length > maxLength)
+        {
+            // Not all shells allow a line continuation within an operator or an expansion.
+            var length = maxLength;
+            while (length > 1 && command.AsSpan(length - 1, 2).ContainsAny("$&|>{}#%*"))
+            {
+                length--;
+            }
+
+            yield return command[..length] + '\\';
+            command = command[length..];
+        }
+
+        yield return command;
+    }
 
     private static string GetHint(FormField field) => field.Hint.Length > 0 ? field.Hint
         : field.IsCheckBox ? "Space turns this on or off"

@@ -6,7 +6,7 @@ namespace ClusterMonitor.Tui.Forms;
 
 internal sealed class TokenForm : Form
 {
-    private const string SecretNotice = "The join command contains a secret token.";
+    private const string SecretNotice = "The command contains a secret token.";
     private const string Fleet = "fleet";
     private const string EphemeralFleet = "ephemeral fleet";
     private const string Kubernetes = "Kubernetes";
@@ -57,7 +57,7 @@ internal sealed class TokenForm : Form
         _address = new FormField("Seed address", "", "The DNS name, IP address or https:// URL at which others reach the seed")
         {
             Default = "local connections only",
-            IsApplicable = () => _isLocalOnly && GetRemoteAccessBlocker(state) is null,
+            IsApplicable = () => (_isLocalOnly || _listener is not null) && GetRemoteAccessBlocker(state) is null,
         };
         Fields = [_role, _lifetime, _namePattern, _cluster, _allowLogs, _address];
         foreach (var input in Fields)
@@ -68,7 +68,7 @@ internal sealed class TokenForm : Form
         FieldToFocus = _address.IsApplicable() ? _address : null;
         Actions =
         [
-            new FormAction("Create join command", CreateToken),
+            new FormAction("Create command", CreateToken),
             new FormAction("Copy", CopyJoinCommand),
             new FormAction("List tokens", TokenListForm.Open),
         ];
@@ -99,7 +99,12 @@ internal sealed class TokenForm : Form
 
                     // A stored entry replaces the default one, which is disabled, instead of inheriting from it.
                     _isLocalOnly &= !ConfigValueText.ParseBody(item.Body).IsEnabled();
-                    if (hadAddressField && !_address.IsApplicable())
+                    if (!_isLocalOnly)
+                    {
+                        _address.Default = EnrollmentCommands.GetAddress(item) ?? "unchanged";
+                    }
+
+                    if (hadAddressField && !(_isLocalOnly && _address.IsApplicable()))
                     {
                         FieldToFocus = _role;
                     }
@@ -140,7 +145,7 @@ internal sealed class TokenForm : Form
     {
         state.PendingClipboardText = _joinCommand;
         Message = _joinCommand is null
-            ? new FormMessage("create a join command first", false)
+            ? new FormMessage("create a command first", false)
             : new FormMessage(
                 $"{Message.Text}\nSent to the terminal clipboard. If pasting fails, the terminal does not support clipboard access.", true);
     }

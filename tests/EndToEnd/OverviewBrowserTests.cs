@@ -70,7 +70,7 @@ public sealed class OverviewBrowserTests : WebUiTestBase
 
         await WaitForExpressionAsync("document.querySelector('#setup [name=address]')");
         await AssertAccessibleAsync();
-        await ClickButtonAsync("Create join command");
+        await ClickButtonAsync("Create command");
         await WaitForExpressionAsync("document.querySelector('.command pre')?.textContent.startsWith('clustermonitor agent ')");
         var token = (await Page.EvaluateExpressionAsync<string>("document.querySelector('.command pre').textContent")).Split(' ')[^1];
         var data = Path.Combine(Fleet.Folder, "b");

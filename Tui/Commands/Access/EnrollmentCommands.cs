@@ -88,9 +88,13 @@ internal static class EnrollmentCommands
             throw new UsageError("only agents can connect through a URL; specify the host name of the seed in --address");
         }
 
-        if (address is not null && !await IsHostConfiguredAsync(run).ConfigureAwait(false))
+        if (address is not null && await GetListenerAsync(run).ConfigureAwait(false) is { Source: not ConfigItemSource.File } listener)
         {
             await AllowRemoteAgentsAsync(run, address, request.Who).ConfigureAwait(false);
+            if (GetAddress(listener) is { } previous && previous != address)
+            {
+                PrintNote(run, $"The address for new nodes has changed from {previous} to {address}. Joined nodes keep theirs.");
+            }
         }
 
         var response = await AskAsync<OperatorDone>(run, request).ConfigureAwait(false);
@@ -139,27 +143,42 @@ internal static class EnrollmentCommands
 
         if (isLoopback)
         {
-            var isHostConfigured = await IsHostConfiguredAsync(run).ConfigureAwait(false);
+            var isHostConfigured = (await GetListenerAsync(run).ConfigureAwait(false)).Source == ConfigItemSource.File;
             var remedy = isHostConfigured || request.Role == PeerRoles.Seed ? "To allow other hosts, restart the seed with --host 0.0.0.0"
                 : address is null ? "To allow remote agents, run this command again with --address HOST, the seed's name or IP address"
                 : "The seed failed to listen on all interfaces; see its log";
             PrintNote(run, $"This command works only on the seed host, because the seed listens only on {seed.Host}. {remedy}.");
+            if (UnifiedCli.Invocation != UnifiedCli.Name)
+            {
+                PrintNote(run, $"To run it from this clone, replace {UnifiedCli.Name} with {UnifiedCli.Invocation}.");
+            }
         }
         else if (isTunnel)
         {
             PrintNote(run, $"Agents connect to {url}, which must forward WebSockets to the web UI. No other port needs to be reachable.");
+            if (url.TunnelPath is { Length: > 0 })
+            {
+                PrintNote(run, "Unless the proxy removes the path, set monitor.seed.web.address to this URL.");
+            }
         }
         else if (address is not null)
         {
             PrintNote(run, $"The seed accepts remote connections. Allow TCP port {seed.Port} in the firewall.");
+            if (HostPort.TryParse(address, null, out _, out _))
+            {
+                PrintNote(run, "That port must lead to the seed's port for agents (4053 by default), not to the web UI.");
+            }
         }
 
         return isLoopback && address is not null ? ExitCodes.Failure : ExitCodes.Success;
     }
 
-    private static async Task<bool> IsHostConfiguredAsync(CommandInvocation run) =>
-        (await AskAsync<ConfigItem>(run, new GetConfig { Kind = ListenersKind, Name = RemoteAgents }).ConfigureAwait(false)).Source
-            == ConfigItemSource.File;
+    /// <summary>Returns the address of a remote-agents entry, or null if it has none.</summary>
+    public static string? GetAddress(ConfigItem listener) =>
+        listener.Body.Length == 0 ? null : JsonNode.Parse(listener.Body)?["address"]?.ToString();
+
+    private static Task<ConfigItem> GetListenerAsync(CommandInvocation run) =>
+        AskAsync<ConfigItem>(run, new GetConfig { Kind = ListenersKind, Name = RemoteAgents });
 
     private static async Task AllowRemoteAgentsAsync(CommandInvocation run, string address, string user)
     {

@@ -40,7 +40,10 @@ internal static class NodeAlertLines
         {
             var hiddenCount = i == lineCount - 1 ? alerts.Count + omittedCount - lineCount : 0;
             var note = hiddenCount > 0 ? $"+{hiddenCount} more" : area.Width >= MinWidthForNote ? FormatNote(alerts[i], state) : "";
-            DrawAlert(screen, new Rect(area.X + 1, y++, area.Width - 2, 1), alerts[i], note, state, theme);
+
+            // The charts of a stopped node matter less than the cause, so its texts wrap into the lines that no alert needs.
+            var maxLines = row.HasCurrentMetrics ? 1 : area.Height / RowsPerAlert / lineCount;
+            y += DrawAlert(screen, new Rect(area.X + 1, y, area.Width - 2, maxLines), alerts[i], note, state, theme);
             if (state.Node.Consumers.Find(alerts[i]) is { } consumers && shownConsumers.Add(consumers))
             {
                 screen.DrawField(area.X + 3, y++, consumers, Math.Max(0, area.Width - 4), new Style(theme.Text));
@@ -50,14 +53,24 @@ internal static class NodeAlertLines
         return y - area.Y;
     }
 
-    private static void DrawAlert(Screen screen, Rect line, AlertInfo alert, string note, AppState state, Theme theme)
+    /// <returns>The number of lines used.</returns>
+    private static int DrawAlert(Screen screen, Rect line, AlertInfo alert, string note, AppState state, Theme theme)
     {
         var style = new Style(state.IsStale ? theme.Muted : AlertColors.GetColor(alert, theme));
         screen.Put(line.X, line.Y, AlertColors.GetGlyph(alert.Severity), style.Bold);
         var x = screen.DrawText(line.X + 2, line.Y, alert.Id, new Style(theme.Muted)) + 2;
         var textWidth = line.Right - x - (note.Length > 0 ? DisplayWidth.GetTextWidth(note) + 2 : 0);
-        screen.DrawField(x, line.Y, AlertText.GetSummary(alert), Math.Max(0, textWidth), style);
         screen.DrawTextRight(line.Right, line.Y, note, new Style(theme.Muted));
+        var summary = AlertText.GetSummary(alert);
+        var parts = line.Height > 1 ? TextWrapper.Wrap(summary, Math.Max(1, textWidth)) : [summary];
+        var count = Math.Clamp(parts.Count, 1, line.Height);
+        for (var i = 0; i < count; i++)
+        {
+            // The last line gets the remaining text, so that it ends with an ellipsis if it is cut.
+            screen.DrawField(x, line.Y + i, i < count - 1 ? parts[i] : string.Join(' ', parts.Skip(i)), Math.Max(0, textWidth), style);
+        }
+
+        return count;
     }
 
     private static string FormatNote(AlertInfo alert, AppState state) => AlertListState.GetCategory(alert) switch

@@ -35,7 +35,7 @@ internal sealed class NodeView : IView
         },
         { "mute the node: start maintenance", Settings.NodeKeys.Maintenance.WithPosition(5) },
         { "edit the node's labels", Settings.NodeKeys.Labels.WithPosition(6) },
-        { "remove or retire a stopped node", Settings.NodeKeys.Remove.WithPosition(1), Settings.NodeKeys.Retire.WithPosition(1) },
+        { "remove or retire a stopped node", Settings.NodeKeys.Remove.WithPosition(5), Settings.NodeKeys.Retire.WithPosition(5) },
         { "search the node's logs", Logs.LogsView.CreateKey(4) },
         {
             "",

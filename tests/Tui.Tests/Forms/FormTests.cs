@@ -270,6 +270,7 @@ public sealed class FormTests : WindowTestBase
         Type("    ");
 
         Assert.Contains("[Kubernetes]", ScreenText);
+        Assert.Matches("Seed address .*seed.example", ScreenText);
     }
 
     [Fact]

@@ -43,7 +43,7 @@ export function createJoinPanel(fleet) {
   const allowLogs = renderField({ path: 'allow-logs', type: 'checkbox', label: 'Allow log search and log rules on this machine',
     hint: 'Operators can read the journal, container logs and /var/log. Requires Linux.' }, {});
   const commandBox = h('div', { class: 'stack tight' });
-  const createButton = renderButton('Create join command', createCommand, 'btn primary');
+  const createButton = renderButton('Create command', createCommand, 'btn primary');
   const element = h('div', { class: 'stack tight' },
     access, allowLogs, output, h('div', { class: 'row' }, createButton, lifetime,
       h('button', { type: 'button', class: 'btn', 'data-needs': 'administer', onclick: openFleetTokensDialog }, 'Fleet tokens'),

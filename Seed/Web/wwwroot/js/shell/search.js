@@ -51,6 +51,7 @@ function search(items, query) {
 export function openSearch() {
   const items = getPages();
   items.push({ name: 'Help', kind: 'Page', href: '#', keywords: 'keyboard shortcuts', open: openShortcuts });
+  items.push({ name: 'Cluster', kind: 'Page', href: 'settings#general', keywords: 'seeds Akka members' });
   items.push(...WORKLOAD_PAGES.map(name => ({ name, kind: 'Page', href: `containers?kind=${name.toLowerCase()}` })));
   items.push(...TASKS.map(task => ({ ...task, kind: 'Task' })));
   const input = h('input', {
