@@ -120,6 +120,12 @@ upgrades() {
     [[ $(read_identity) == "$identity" ]]
 }
 
+rejoins_after_revocation() {
+    cli cert revoke web-1
+    prints 'failed to join via seed' not on host sh -c "$fleet_line"
+    prints 'Node web-1 is up' on host sh -c "$(cli node add --install --address 10.99.0.1)"
+}
+
 uninstalls() {
     on host /usr/local/lib/clustermonitor/NodeAgent/packaging/install.sh --uninstall --only agent
     not on host systemctl is-active clustermonitor-agent
@@ -274,6 +280,7 @@ check 'a seed with another key is refused' refuses_other_key
 check 'an interrupted download installs nothing' refuses_interrupted_downloads
 check 'an expired token is refused' is_refused 'expired at' "$expired_line"
 check 'a rejected join is rolled back' is_refused 'does not match the pattern' "$line"
+check 'the name of the seed host is refused' is_refused 'in use by the seed host' "$line -s -- --name seed"
 if [[ $origin == packages ]]; then check 'a changed download is refused' refuses_changed_download; fi
 check 'the command installs the agent and joins' installs
 check 'an upgrade keeps the identity and config' upgrades
@@ -297,12 +304,12 @@ check 'a reverse proxy starts' start_reverse_proxy
 machine web-5 10.99.0.15
 check 'the command works through the reverse proxy, which cannot change it' installs_through_reverse_proxy
 check 'the node survives a reload of the proxy' survives_reload
+check 'an upgrade through a proxy without WebSockets keeps the address' keeps_working_address
 stop_machine web-5 RTMIN+4
 check 'the node behind the proxy goes offline with its host' until_true 60 not is_up web-5
 boot web-5
 check 'the node behind the proxy is up after a reboot' until_true 90 is_up web-5
 if [[ ${BASE-} != / ]]; then
-    check 'an upgrade through a proxy without WebSockets keeps the address' keeps_working_address
     machine web-6 10.99.0.16
     check 'the command works with HTTPS_PROXY' installs_through_forward_proxy
     machine web-3 10.99.0.13
@@ -310,6 +317,7 @@ if [[ ${BASE-} != / ]]; then
     boot_with_cloud_init
     check 'the command works in cloud-init' until_true 120 is_up web-4
 fi
+check 'a revoked host needs a new token' rejoins_after_revocation
 check 'the agent is uninstalled' uninstalls
 check 'seed stop stops the service' stops_service
 echo "$passed passed, $failed failed"

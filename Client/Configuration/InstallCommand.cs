@@ -34,7 +34,7 @@ internal static class InstallCommand
 
         // The agent will connect directly, and proxies usually allow only port 443. The option -q disables ~/.curlrc.
         var host = seed[..seed.LastIndexOf(':')].Trim('[', ']');
-        var download = $"curl -qsSk --pinnedpubkey {pin} {Quote($"https://{seed}/install/{token}")} --noproxy {host}";
+        var download = $"curl -qsSkm60 --pinnedpubkey {pin} {Quote($"https://{seed}/install/{token}")} --noproxy {host}";
         return shouldRetry ? Retry($"s=$({download}) && printf %s \"$s\"", Fail) : $"{download} || {Fail}";
     }
 
@@ -47,7 +47,7 @@ internal static class InstallCommand
 
         var credentials = DownloadCredentials.FromSecretHash(token.SecretHash);
         var variables = $"u={Quote(url)} t={token.ToSecretString()} k={credentials.Key}";
-        var download = $"s=$(curl -qsS $u/install/{credentials.Id}); {Verify} && {Print}";
+        var download = $"s=$(curl -qsSm60 $u/install/{credentials.Id}); {Verify} && {Print}";
         return shouldRetry ? $"{variables}; {Retry(download, Fail)}" : $"{variables}; {download} || {Fail}";
     }
 

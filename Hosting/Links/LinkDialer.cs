@@ -103,4 +103,7 @@ public sealed class LinkException(string message, Exception? inner = null) : Exc
 
     /// <summary>Gets a value indicating whether a tunnel could not be opened. The message then has its URL and the cause.</summary>
     public bool IsTunnelFailure { get; init; }
+
+    /// <summary>Gets a value indicating whether a seed with another actor address now answers at the dialed address.</summary>
+    public bool IsSeedReplaced { get; init; }
 }

@@ -220,7 +220,7 @@ public sealed partial class PeerLinkManager : Setup, IExtension, ILinkOwner
             }
 
             _dialTargets.TryRemove(LinkAddress.From(address), out _);
-            throw new LinkException($"the seed at {seed} advertises {dialedLink.Address}, expected {address}");
+            throw new LinkException($"the seed at {seed} advertises {dialedLink.Address}, expected {address}") { IsSeedReplaced = true };
         }
 
         if (Settings.IsListener)

@@ -280,7 +280,8 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
             Disconnect("link failed");
         }
 
-        if (_session.SeedIncarnation != 0 && cause is SocketException { SocketErrorCode: SocketError.ConnectionRefused })
+        if (_session.SeedIncarnation != 0
+            && cause is SocketException { SocketErrorCode: SocketError.ConnectionRefused } or LinkException { IsSeedReplaced: true })
         {
             _onReport(UplinkReport.SeedTerminated);
         }

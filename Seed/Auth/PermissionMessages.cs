@@ -9,7 +9,7 @@ internal static class PermissionMessages
         if (caller.HasCertificate)
         {
             var requirement = role == Role.Admin ? "the admin role" : "an operator certificate";
-            return $"permission denied: {requirement} is required; run the command on the seed host, or log in with a token from "
+            return $"permission denied: {requirement} is required; use sudo on the seed host, or log in with a token from "
                 + $"`clustermonitor join-token create --role {role.Name}`";
         }
 

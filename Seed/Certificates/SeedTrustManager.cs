@@ -54,7 +54,8 @@ internal sealed partial class SeedTrustManager : IDisposable
         TimeSpan? renewalInterval = null,
         string databaseAddress = "",
         Action<EnrollmentEvent>? audit = null,
-        IDownloadHandler? downloads = null)
+        IDownloadHandler? downloads = null,
+        string localNodeName = "")
     {
         _system = system;
         _folder = folder;
@@ -77,7 +78,10 @@ internal sealed partial class SeedTrustManager : IDisposable
             ? new EnrollmentRedirector(X509CertificateLoader.LoadCertificateFromFile(
                 folder.SeedCertificate.CaCertificate), _issuingSeed, time, OnEnrollmentRejected)
             : new EnrollmentHandler(
-                _authority, _store, nodes, auditor, time, () => _registry.HasJoinedPeers, LogInformation, OnEnrollmentRejected);
+                _authority, _store, nodes, auditor, time, () => _registry.HasJoinedPeers, LogInformation, OnEnrollmentRejected)
+            {
+                LocalNodeName = localNodeName,
+            };
         PeerLinkManager.Get(system).StartAccepting(
             new LinkAuthorizer(GetRejectionReason, AuthorizeMessage, issuer) { Time = time, DownloadHandler = downloads });
         system.ActorOf(Props.Create(() => new CertificateRenewalHandler(issuer, databaseAddress)), RenewalOptions.EnrollmentActorName);

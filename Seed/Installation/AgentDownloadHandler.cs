@@ -9,7 +9,8 @@ namespace ClusterMonitor.Seed.Installation;
 internal sealed class AgentDownloadHandler(DataFolder folder, AgentArchiveProvider archives, NodeLookup nodes, TimeProvider time)
     : IDownloadHandler
 {
-    private const string UnknownToken = "unknown agent token; create one on this seed with `clustermonitor node add`";
+    private const string UnknownToken =
+        "unknown agent token; download from the first seed, or create a token with `clustermonitor node add`";
 
     private static readonly DownloadResponse NotFound = new(HttpStatusCode.NotFound, "not found\n");
 
@@ -52,7 +53,7 @@ internal sealed class AgentDownloadHandler(DataFolder folder, AgentArchiveProvid
                 // The command sets u, t and k. Signed text is executed, so it must never contain anything from the request.
                 var response = await RespondAsync(entry, route, $"seed=$u token=$t key=$k id={credentials.Id}").ConfigureAwait(false);
 
-                // A script that reports an error must reach the shell even if curl runs with --fail.
+                // A script that reports an error has status 200, so that the proxy does not replace it with an error page.
                 var isSigned = route is [] || (route is [.., "sha256"] && response.Status == HttpStatusCode.OK);
                 return isSigned ? response with { Status = HttpStatusCode.OK, Text = credentials.Sign(response.Text) } : response;
             }

@@ -13,7 +13,7 @@ export PATH="$PATH:/usr/sbin:/sbin"
 seed='' token='' pin='' key='' id=''
 # @VARIABLES@
 unit=clustermonitor-agent.service config=/etc/clustermonitor state=/var/lib/clustermonitor
-work='' name='' new_paths='' is_new_user=false should_roll_back=false should_restart=false should_restore=false
+work='' name='' new_paths='' is_new_user=false has_joined=false should_roll_back=false should_restart=false should_restore=false
 
 fail() {
     printf 'clustermonitor: %s\n' "$*" >&2
@@ -56,7 +56,10 @@ print_proxy_settings() {
 # The URL of a proxy can contain a password.
 save_proxy_settings() {
     settings=$(print_proxy_settings)
-    [ -n "$settings" ] || return 0
+    if [ -z "$settings" ]; then
+        if [ -z "$pin" ] && grep -qsi '^HTTPS_PROXY=' "$config/agent.env"; then echo "Using the proxy settings in $config/agent.env"; fi
+        return 0
+    fi
     touch "$config/agent.env"
     chmod 600 "$config/agent.env"
     sed -i -E '/^(HTTPS_PROXY|NO_PROXY)=/Id' "$config/agent.env"
@@ -69,15 +72,24 @@ save_proxy_settings() {
 download() {
     deadline=$(($(date +%s) + $3)) progress=''
     while [ "$(date +%s)" -lt "$deadline" ]; do
-        status=$(request "$1" --output "$2" --write-out '%{http_code}') ||
-            fail "the download from $seed was interrupted; check the connection and run this command again"
-        if [ "$status" = 200 ]; then return 0; fi
-        if [ "$status" = 502 ] || [ "$status" = 504 ]; then fail "the proxy cannot reach the seed (status $status); try again later"; fi
-        if [ "$status" != 503 ]; then fail "$(cat "$2")"; fi
-        if [ "$(cat "$2")" != "$progress" ]; then
-            progress=$(cat "$2")
-            echo "$progress"
-        fi
+        result=$(request "$1" --output "$2" --write-out '%{http_code} %{content_type}') || result=interrupted
+        case $result in
+            200*) return 0 ;;
+            interrupted) message="the download from $seed was interrupted; check the connection and run this command again" ;;
+            *text/plain*) message=$(cat "$2") ;;
+            *) message="the proxy responded with status ${result%% *}; check that it can reach the seed" ;;
+        esac
+        case $result in
+            503*) ;;
+            interrupted | 502* | 504*)
+                # The token may be used up after the join, so the command could not be repeated.
+                $has_joined || fail "$message"
+                message="Waiting for $seed"
+                ;;
+            *) fail "$message" ;;
+        esac
+        if [ "$message" != "$progress" ]; then echo "$message"; fi
+        progress=$message
         sleep 1
     done
     return 1
@@ -184,21 +196,33 @@ join_cluster() {
         printf '%s\n' "$output" >&2
         fail 'failed to join; to pass an option, end the command with: | sh -s -- --name NODE'
     fi
-    should_roll_back=false
+    # A joined agent tolerates a failed join, such as one with a revoked certificate, but it would not come up.
+    case $output in
+        *'keeping the existing certificate: '*) fail "$(printf '%s\n' "$output" | sed -n 's/.*keeping the existing certificate: //p')" ;;
+    esac
+    should_roll_back=false has_joined=true
+    if [ -n "$joined_name" ] && has_changed ca.crt; then
+        echo "This host has left its previous cluster at $(sed -n 's/^seed //p' "$work/previous/joined" | head -n 1)"
+    fi
 }
 
-# A joined host does not contact the seed when it joins again, so only the running agent can show that a new address works.
+# has_changed FILE: compares a file of the joined agent with its backup.
+has_changed() { [ -e "$work/previous/$1" ] && [ "$(sha256sum <"$work/previous/$1")" != "$(sha256sum <"$state/agents/$joined_name/$1")" ]; }
+
+# The join command saves the new address even if it does not work.
 back_up_address() {
     mkdir -m 700 "$work/previous"
-    for path in "$state/agents/$joined_name/joined" "$state/agents/$joined_name/agent.pfx" "$config/agent.env"; do
+    directory=$state/agents/$joined_name
+    for path in "$directory/joined" "$directory/agent.pfx" "$directory/ca.crt" "$config/agent.env"; do
         [ ! -e "$path" ] || cp -p "$path" "$work/previous/"
     done
     should_restore=true
 }
 
+# shellcheck disable=SC2329 # Called by the EXIT trap.
 restore_address() {
     # A new certificate may belong to another cluster.
-    [ "$(sha256sum <"$work/previous/agent.pfx")" = "$(sha256sum <"$state/agents/$joined_name/agent.pfx")" ] || return 0
+    if has_changed agent.pfx; then return 0; fi
     systemctl stop "$unit"
     cp -p "$work/previous/joined" "$state/agents/$joined_name/"
     if [ -e "$work/previous/agent.env" ]; then cp -p "$work/previous/agent.env" "$config/"; else rm -f "$config/agent.env"; fi
@@ -242,6 +266,9 @@ main() {
     if [ -n "$joined_name" ] && [ "${name:-$joined_name}" != "$joined_name" ]; then
         fail "this host has already joined as $joined_name; omit --name, or see \"Rename a node\" in docs/nodes.md"
     fi
+    if [ -z "$name$joined_name" ] && [ -d "$state/agents/$(uname -n)" ] && systemctl --quiet is-active clustermonitor-seed.service; then
+        fail 'this host runs a seed, which already monitors it'
+    fi
     require_space "$config" 1
     require_space "$state" 1
     trap clean_up EXIT
@@ -267,7 +294,7 @@ main() {
         systemctl stop "$unit"
     fi
     if ! $is_packaged; then install_agent; fi
-    if $should_restart && [ -n "$joined_name" ]; then back_up_address; fi
+    if [ -n "$joined_name" ]; then back_up_address; fi
     join_cluster "$@"
     save_proxy_settings
     systemctl --quiet enable --now "$unit" || fail "the agent has joined, but its service failed to start; see: journalctl -u $unit"

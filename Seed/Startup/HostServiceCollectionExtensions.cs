@@ -92,6 +92,7 @@ internal static class HostServiceCollectionExtensions
             options.Time,
             system.SelectTopLevelActor(provider.GetRequiredService<ISeedTopology>().MembershipActorPath),
             provider.GetLogger<SeedTrustManager>(),
+            localNodeName: options.LocalNodeName,
             audit: e => auditLog.Append("agent", "join token", new AuditEvent(e.Action, e.Name, e.Detail)
             {
                 Node = e.Name,

@@ -23,6 +23,9 @@ internal sealed class EnrollmentHandler(
     private readonly AttemptLimiter _attemptLimiter = new(time);
     private readonly long _startTimestamp = time.GetTimestamp();
 
+    /// <summary>Gets the name of the seed's own node, which is taken although it has no certificate. Empty if there is none.</summary>
+    public string LocalNodeName { get; init; } = "";
+
     // Clients abort on clock skew. Send the system time until a host has joined, so that the first host can confirm a clock correction.
     public byte[] Greeting => CreateGreeting(authority.Certificate, hasJoinedPeers() ? time : ClockMonitor.From(time).SystemClock);
 
@@ -171,6 +174,12 @@ internal sealed class EnrollmentHandler(
         if (request.Role == PeerRoles.Agent && !HandshakeValidator.IsValidNodeId(request.NodeId))
         {
             return "invalid node ID; remove the node-id file from the agent data directory";
+        }
+
+        if (request.Role == PeerRoles.Agent && LocalNodeName.Length > 0
+            && LocalNodeName.Equals(request.Name, StringComparison.OrdinalIgnoreCase))
+        {
+            return $"the name {request.Name} is already in use by the seed host; specify a different name with --name";
         }
 
         return IsValidSigningRequest(request.CertificateRequest.ToByteArray())

@@ -89,7 +89,8 @@ public sealed class AccessCommandTests : UnifiedCliTestBase
     {
         Assert.Contains("specify --address HOST", (await RunAsync("node", "add", "--install")).Error, StringComparison.Ordinal);
 
-        var curl = $@"curl -qsSk --pinnedpubkey sha256//\S+ https://seed\.example:{Host.Address.Port}/install/\S+ --noproxy seed\.example";
+        var curl =
+            $@"curl -qsSkm60 --pinnedpubkey sha256//\S+ https://seed\.example:{Host.Address.Port}/install/\S+ --noproxy seed\.example";
         Assert.Matches($@"\n\({curl} \|\| echo exit 1\) \| sh\n", (await RunAsync("node", "add", "--address", "seed.example")).Error);
         Assert.Matches($@"^\(for .*{curl}.* done; echo exit 1\) \| sh$", await RunSuccessfullyAsync("node", "add", "--install", "--fleet"));
         Assert.DoesNotContain("curl", (await RunAsync("join-token", "create", "--role", "viewer")).Error, StringComparison.Ordinal);
