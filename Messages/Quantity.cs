@@ -89,7 +89,7 @@ public static class Quantity
             return "?";
         }
 
-        if (double.IsInfinity(unit == "1" ? value * 100 : value))
+        if (double.IsInfinity(value))
         {
             return FormatInfinity(value);
         }
@@ -98,6 +98,7 @@ public static class Quantity
         Span<char> buffer = stackalloc char[BufferSize];
         return unit switch
         {
+            "1" when double.IsInfinity(value * 100) => FormatNumber(value),
             "1" => FormatNumber(value * 100, "0.#") + "%",
             "By" => sign + Size(value, buffer).ToString(),
             "By/s" => sign + Rate(value, buffer).ToString() + "/s",

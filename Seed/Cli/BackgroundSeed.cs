@@ -41,8 +41,8 @@ internal static class BackgroundSeed
         }
 
         await run.PrintAsync($"The seed is running in the background and logs to {logFile}.").ConfigureAwait(false);
-        var command = UnifiedCli.Invocation;
-        return await run.PrintAsync($"Run `{command}` to open the dashboard, or `{command} seed stop` to stop the seed.")
+        var program = UnifiedCli.Invocation;
+        return await run.PrintAsync($"Run `{program}` to open the dashboard, or `{program} seed stop` to stop the seed.")
             .ConfigureAwait(false);
     }
 }

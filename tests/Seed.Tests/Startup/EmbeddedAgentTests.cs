@@ -26,11 +26,9 @@ public sealed class EmbeddedAgentTests : DataFolderTestBase
         WaitUntil(() => CountConnections() == 2);
         Assert.Contains("ActorKilledException", _log.ToString(), StringComparison.Ordinal);
 
-        var shutdown = ProgramShutdown.Get(seed.System);
         seed.System.ActorSelection("/user/agent/uplink").Tell(PoisonPill.Instance);
-        WaitUntil(() => shutdown.ShutdownStarted.IsCancellationRequested);
-        Assert.Equal(ExitCodes.Failure, shutdown.Reason!.ExitCode);
-        await seed.StopAsync();
+        WaitUntil(() => seed.Health.Failed.IsCompleted);
+        Assert.Equal(ExitCodes.Failure, (await seed.StopAfterFailureAsync()).ExitCode);
     }
 
     private int CountConnections() => Regex.Count(_log.ToString(), " uplink  Connected to seed-1");
