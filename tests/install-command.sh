@@ -244,7 +244,7 @@ installs_through_forward_proxy() {
     command=$(cli node add --install --fleet --address https://monitor.example/monitor 2>/dev/null)
     on seed tee -a /etc/hosts <<<'127.0.0.1 monitor.example'
     on seed tee /etc/forward.conf <<<$'Port 3128\nConnectPort 443\nBasicAuth agent secret'
-    on seed systemd-run --service-type=forking tinyproxy -c /etc/forward.conf
+    on seed systemd-run tinyproxy -d -c /etc/forward.conf
     allow_only web-6 3128
     add_sudo_user web-6
     prints 'Node web-6 is up' on web-6 runuser -u ann -- env -C / HTTPS_PROXY=http://agent:secret@10.99.0.1:3128 sh -c "$command"
