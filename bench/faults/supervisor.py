@@ -199,7 +199,8 @@ class Scenario:
             if count > 1 or (kind != "firing" and rule != "seed-problem"):
                 sys.exit(f"{count} {kind} notifications for {rule} on {node}")
 
-        states = {event["to"] for event in self.cluster.events() if event["node"] == "steady"}
+        events = until("the event list", self.cluster.events, TIMEOUT, 1)
+        states = {event["to"] for event in events if event["node"] == "steady"}
         if "up" not in states or states & {"unreachable", "down"}:
             sys.exit(f"the running node had the states {sorted(states)}")
 
