@@ -98,10 +98,11 @@ internal sealed class TokenForm : Form
                     _listener = item;
 
                     // A stored entry replaces the default one, which is disabled, instead of inheriting from it.
-                    _isLocalOnly &= !ConfigValueText.ParseBody(item.Body).IsEnabled();
+                    var body = ConfigValueText.ParseBody(item.Body);
+                    _isLocalOnly &= !body.IsEnabled();
                     if (!_isLocalOnly)
                     {
-                        _address.Default = EnrollmentCommands.GetAddress(item) ?? "unchanged";
+                        _address.Default = ConfigValueText.Format(body.Find(["address"]));
                     }
 
                     if (hadAddressField && !(_isLocalOnly && _address.IsApplicable()))

@@ -174,7 +174,7 @@ internal static class EnrollmentCommands
     }
 
     /// <summary>Returns the address of a remote-agents entry, or null if it has none.</summary>
-    public static string? GetAddress(ConfigItem listener) =>
+    private static string? GetAddress(ConfigItem listener) =>
         listener.Body.Length == 0 ? null : JsonNode.Parse(listener.Body)?["address"]?.ToString();
 
     private static Task<ConfigItem> GetListenerAsync(CommandInvocation run) =>
