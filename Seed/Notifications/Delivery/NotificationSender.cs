@@ -84,11 +84,20 @@ internal sealed class NotificationSender : ReceiveActor, IWithTimers
         ProcessQueue();
     }
 
-    private void AwaitAttempt(string receiver, Task<DeliveryResult> attempt) => attempt.PipeTo(
-        Self,
-        Self,
-        delivery => new AttemptCompleted(receiver, delivery),
-        e => new AttemptCompleted(receiver, DeliveryResult.Retry(e.Message)));
+    // PipeTo would resume a second awaiter of the task on the thread pool, which the single-threaded simulation does not allow.
+    private void AwaitAttempt(string receiver, Task<DeliveryResult> attempt)
+    {
+        var self = Self;
+        _ = attempt.ContinueWith(
+            ended =>
+            {
+                var error = ended.Exception?.GetBaseException().Message ?? "the attempt was canceled";
+                self.Tell(new AttemptCompleted(receiver, ended.IsCompletedSuccessfully ? ended.Result : DeliveryResult.Retry(error)), self);
+            },
+            CancellationToken.None,
+            TaskContinuationOptions.ExecuteSynchronously,
+            TaskScheduler.Default);
+    }
 
     private void HandleAttemptCompleted(AttemptCompleted ended)
     {
