@@ -2,6 +2,7 @@ using ClusterMonitor.Seed.Alerts.Routing;
 using ClusterMonitor.Seed.Alerts.Rules;
 using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Notifications;
+using ClusterMonitor.Seed.Storage;
 using Microsoft.Extensions.Logging;
 
 namespace ClusterMonitor.Seed.Startup;
@@ -179,7 +180,7 @@ internal sealed class OutageNotifier(OutageKind outageKind, SeedOptions options,
         _outage = outage;
         AccessFileOrLogError(outage is null
             ? () => File.Delete(_stateFilePath)
-            : () => FileModes.WriteAtomically(_stateFilePath, Encoding.UTF8.GetBytes(outage.Format()), FileModes.OwnerFile));
+            : () => DiskReserve.WriteFile(_stateFilePath, Encoding.UTF8.GetBytes(outage.Format())));
     }
 
     private void AccessFileOrLogError(Action access)

@@ -19,6 +19,18 @@ internal sealed class DiskReserve(string directory)
 
     private readonly string _path = Path.Combine(directory, FileName);
 
+    /// <summary>Replaces a small private file, and uses the reserve of its directory if the disk is full.</summary>
+    public static void WriteFile(string path, byte[] content)
+    {
+        var reserve = new DiskReserve(Path.GetDirectoryName(Path.GetFullPath(path))!);
+        var usesReserve = reserve.ReleaseIfNeeded(content.Length);
+        FileModes.WriteAtomically(path, content, FileModes.OwnerFile);
+        if (usesReserve)
+        {
+            reserve.Refill();
+        }
+    }
+
     /// <summary>Returns true if the disk has too little space to open a database.</summary>
     public bool IsDiskFull()
     {

@@ -85,16 +85,7 @@ internal sealed class JsonFileStore<T>(string path, JsonTypeInfo<T> typeInfo, T 
     }
 
     // Use the disk reserve so that access can be revoked even when the disk is full.
-    private void Write(byte[] content)
-    {
-        var reserve = new DiskReserve(Path.GetDirectoryName(Path.GetFullPath(path))!);
-        var usesReserve = reserve.ReleaseIfNeeded(content.Length);
-        FileModes.WriteAtomically(path, content, FileModes.OwnerFile);
-        if (usesReserve)
-        {
-            reserve.Refill();
-        }
-    }
+    private void Write(byte[] content) => DiskReserve.WriteFile(path, content);
 
     private FileStream AcquireLock()
     {
