@@ -21,11 +21,15 @@ internal sealed class QueryResultEvaluator(IReadOnlyDictionary<string, NodeEvalu
 
     private readonly Dictionary<AlertKey, Entry> _entries = [];
     private long _wallToMonotonicMs;
+    private (Rule Rule, long TimeMs)? _lastFailure;
 
     public required QueryRuleProgress Progress { get; init; }
 
     /// <summary>The latest result without its series, or null before the first one.</summary>
     public (bool IsWaiting, int InputCount, int ResultCount, string? Error, string? Warning)? Status { get; private set; }
+
+    /// <summary>Whether the rule has failed, and has since succeeded only without some of the input that it failed on.</summary>
+    public bool IsRecoveryUnconfirmed => _lastFailure is not null;
 
     /// <summary>Returns how long a missing result is unknown. It is no evidence that a value has risen above a lower bound.</summary>
     public static long GetMissingResultGraceMs(QueryCondition condition, bool isFleet)
@@ -61,6 +65,7 @@ internal sealed class QueryResultEvaluator(IReadOnlyDictionary<string, NodeEvalu
     public void Apply(Rule rule, QueryRuleResult result, Func<string, NodeEvaluationState?> findNodeByName, ClockReading now)
     {
         Progress.Record(result, now);
+        TrackFailure(rule, result, now);
         now = GetEvaluationTime(result, now);
         Status = (result is { Series: null, Error: null }, result.InputCount, result.Series?.Count ?? 0, result.Error, result.Warning);
         RemoveWhere(key => FindNode(key.NodeId) is not { } node || Resolve(rule, node) is null);
@@ -146,6 +151,22 @@ internal sealed class QueryResultEvaluator(IReadOnlyDictionary<string, NodeEvalu
         var sinceMs = GetContributionCutoffMs(condition, entry.LastTrueMs, node == Fleet, now.WallMs);
         return !node.IsReporting
             || gaps.Any(gap => gap.LastValueMs >= sinceMs && QuerySubject.MayContribute(gap.Labels, entry.Instance.Target.Attributes));
+    }
+
+    private void TrackFailure(Rule rule, QueryRuleResult result, ClockReading now)
+    {
+        if (result.Error is not null)
+        {
+            _lastFailure = (rule, now.WallMs);
+        }
+        else if (result.Series is not null && _lastFailure is { } failure)
+        {
+            var sinceMs = GetContributionCutoffMs((QueryCondition)rule.Condition, failure.TimeMs, isFleet: true, now.WallMs);
+            if (failure.Rule.Definition != rule.Definition || !result.Gaps.Any(gap => gap.LastValueMs >= sinceMs))
+            {
+                _lastFailure = null;
+            }
+        }
     }
 
     /// <summary>Returns the values of the results that have a state, and adds a state for each result that has become true.</summary>

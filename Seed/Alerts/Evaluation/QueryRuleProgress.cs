@@ -37,7 +37,7 @@ internal sealed class QueryRuleProgress(long loadedAtMs)
     {
         if (now.MonotonicMs - _lastResultMs >= ResultTimeoutMs)
         {
-            Error = $"it has not run for more than {Durations.Say(ResultTimeoutMs)}; the seed may be overloaded";
+            Error = $"it has not run for more than {Durations.Say(ResultTimeoutMs)}; the seed is overloaded or the evaluation has stalled";
         }
         else if (now.MonotonicMs - _waitingSinceMs >= WaitTimeoutMs)
         {

@@ -101,7 +101,8 @@ internal sealed class QueryRuleStates(IReadOnlyDictionary<string, NodeEvaluation
             return 1;
         }
 
-        return _rules[rule].Evaluator.Status is null or { IsWaiting: true } ? MetricValue.Missing : 0;
+        var evaluator = _rules[rule].Evaluator;
+        return evaluator.Status is null or { IsWaiting: true } || evaluator.IsRecoveryUnconfirmed ? MetricValue.Missing : 0;
     }
 
     private QueryResultEvaluator CreateEvaluator(ClockReading now) =>

@@ -14,6 +14,7 @@ internal sealed class QueryRuleFeed(IActorContext context, INodeHistory? history
     private const long MaxClockJumpMs = 30_000;
 
     private IActorRef? _actor;
+    private int _actorCount;
     private List<NodeSampleReceived> _samples = [];
     private RuleSet? _ruleSet;
     private List<Rule> _rules = [];
@@ -59,7 +60,7 @@ internal sealed class QueryRuleFeed(IActorContext context, INodeHistory? history
             return;
         }
 
-        _actor ??= context.ActorOf(QueryRuleActor.CreateProps(history));
+        _actor ??= context.ActorOf(QueryRuleActor.CreateProps(history), $"query-rules-{++_actorCount}");
         _actor.Tell(new QuerySamples(_samples));
         _samples = new List<NodeSampleReceived>(_samples.Count);
         var timeMs = QueryRound.GetTimeMs(now.WallMs);

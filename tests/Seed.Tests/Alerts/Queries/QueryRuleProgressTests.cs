@@ -29,6 +29,20 @@ public sealed class QueryRuleProgressTests
     }
 
     [Fact]
+    public void Failing_rule_does_not_recover_while_its_input_is_missing()
+    {
+        var scenario = new QueryRuleScenario(Rules + """rules.x.query = "queue_length + on (role) queue_length > 9" """);
+        var alertId = scenario.AddNodes("web", "a", "b").Run(60).Alerts.Single(alert => alert.Rule == "failing").Id;
+
+        scenario.SetState("b", AvailabilityState.AvailabilityDown);
+        scenario.Run(200);
+        Assert.Contains(scenario.Alerts, alert => alert.Id == alertId);
+
+        scenario.SetRules(Rules + """rules.x.query = "queue_length > 9" """);
+        Assert.DoesNotContain(scenario.Run(60).Alerts, alert => alert.Rule == "failing");
+    }
+
+    [Fact]
     public void Short_ranges_load_first_and_a_long_wait_is_reported()
     {
         var scenario = new QueryRuleScenario(Rules + """rules.long.query = "rate(errors_total[1d]) > 0" """) { ReadSeconds = 200 };
