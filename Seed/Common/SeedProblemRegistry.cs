@@ -68,12 +68,22 @@ internal sealed class SeedProblemRegistry(TimeProvider time, ILogger logger, See
     /// Returns the text for the warning banner. Each kind is summarized separately, so that it cannot hide another. The most serious kinds
     /// come first, because a narrow terminal shows only the start.
     /// </summary>
-    public string GetWarning() => string.Join("; ", GetAll()
-        .Where(problem => !problem.IsUnknown)
-        .GroupBy(problem => problem.Kind, problem => problem.Text)
-        .OrderByDescending(texts => texts.Key.IsListedFirst)
-        .ThenByDescending(texts => texts.Key.DependsOnDatabase)
-        .Select(texts => texts.Key.WarningPrefix + SeedProblem.Summarize(texts)));
+    public string GetWarning()
+    {
+        var databaseErrors = new HashSet<string>(StringComparer.Ordinal);
+        return string.Join("; ", GetAll()
+            .Where(problem => !problem.IsUnknown)
+            .GroupBy(problem => problem.Kind)
+            .OrderByDescending(problems => problems.Key.IsListedFirst)
+            .ThenByDescending(problems => problems.Key.DependsOnDatabase)
+            .Select(problems => problems.Key.WarningPrefix + SeedProblem.Summarize(problems.Select(OmitRepeatedError))));
+
+        // In a database outage, every component reports the same error.
+        string OmitRepeatedError(SeedProblem problem) =>
+            problem.Kind.DependsOnDatabase && problem.Text.Split(": ", 2) is [var failure, var error] && !databaseErrors.Add(error)
+                ? failure
+                : problem.Text;
+    }
 
     private void RemoveWhere(Func<Entry, bool> predicate)
     {

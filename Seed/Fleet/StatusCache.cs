@@ -54,6 +54,11 @@ internal sealed class StatusCache(FleetTable table, string seedVersion, int maxU
             status.Detail = "states and alerts may be out of date";
             status.Severity = Severity.Critical;
         }
+        else if (input.Alerts is null && status.Severity == Severity.Unspecified)
+        {
+            status.Detail = "alerts are loading";
+            status.Severity = Severity.Warning;
+        }
 
         status.Version = BitConverter.ToUInt64(SHA256.HashData(status.ToByteArray())) | 1;
         return status;

@@ -97,7 +97,9 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
     private MonitoringScope CreateScope(IActorContext supervisor, SeedIdentity identity, long joinedAtMs, IActorRef region)
     {
         var system = supervisor.System;
-        var singleton = new SingletonDependencies(supervisor, region, new ClusterLinkTracker(_options.Time));
+        var links = new ClusterLinkTracker(
+            _options.Time, address => _options.Seeds.Current.Seeds.FirstOrDefault(seed => seed.Addresses[^1].ToString() == address)?.Name);
+        var singleton = new SingletonDependencies(supervisor, region, links);
         var database = _services.GetRequiredService<SqlHistoryStore>();
         var logger = _services.GetLogger<NodeHistory>();
         var history = new NodeHistory(supervisor.ActorSelection(SeedPaths.Nodes), database, text => logger.LogWarning("{Text}", text));

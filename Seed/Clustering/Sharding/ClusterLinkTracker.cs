@@ -9,7 +9,8 @@ namespace ClusterMonitor.Seed.Clustering.Sharding;
 /// Aggregates the agent link evidence reported by all seeds that share a database. Only the singleton writes to this type, and reads are
 /// safe from any thread.
 /// </summary>
-internal sealed class ClusterLinkTracker(TimeProvider clock) : IPeerActivityProvider
+/// <param name="findSeedName">Returns the name of the seed at a HOST:PORT, or null if it is unknown.</param>
+internal sealed class ClusterLinkTracker(TimeProvider clock, Func<string, string?> findSeedName) : IPeerActivityProvider
 {
     /// <summary>Seeds report every 500 ms, so a report is considered late after one second.</summary>
     private static readonly TimeSpan ReportTimeout = TimeSpan.FromSeconds(1);
@@ -143,14 +144,15 @@ internal sealed class ClusterLinkTracker(TimeProvider clock) : IPeerActivityProv
             RemoveMembers(seed);
         }
 
+        var name = findSeedName(report.Address) ?? report.Address;
         _seeds[seed] = new SeedReportState(reporter, report.Address, clock.GetTimestamp(), silentAgents)
         {
             Problems =
             [
                 .. report.Problems.Select(
-                    p => new SeedProblem(SeedProblemKind.General, $"seed {report.Address}: {p.Value}") { Source = p.Key }),
+                    p => new SeedProblem(SeedProblemKind.General, $"{p.Value} (on seed {name})") { Source = p.Key }),
                 .. report.Warnings.Except(report.Problems.Values)
-                    .Select(text => new SeedProblem(SeedProblemKind.Notice, $"seed {report.Address}: {text}")),
+                    .Select(text => new SeedProblem(SeedProblemKind.Notice, $"{text} (on seed {name})")),
             ],
             HistorySize = new HistorySizeReport(report.HistoryBytes, report.HistoryExpectedBytes),
             Gaps = previous?.Gaps ?? [],

@@ -15,7 +15,7 @@ public sealed class ClusterLinkTrackerTests : IDisposable
 
     public ClusterLinkTrackerTests()
     {
-        _evidence = new ClusterLinkTracker(_clock);
+        _evidence = new ClusterLinkTracker(_clock, _ => "b");
         _localReporter = _system.ActorOf(Props.Create(() => new NoOpActor()));
     }
 
@@ -258,7 +258,7 @@ public sealed class ClusterLinkTrackerTests : IDisposable
         });
         Assert.Equal((101, 500), (_evidence.HistorySize.Bytes, _evidence.HistorySize.ExpectedBytes));
         Assert.Equal(
-            [new(SeedProblemKind.Notice, "seed b:1: x"), new(SeedProblemKind.General, "seed b:1: y") { Source = "sign-in" }],
+            [new(SeedProblemKind.Notice, "x (on seed b)"), new(SeedProblemKind.General, "y (on seed b)") { Source = "sign-in" }],
             _evidence.Problems);
     }
 
