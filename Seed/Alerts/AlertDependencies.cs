@@ -16,9 +16,6 @@ internal sealed record AlertDependencies(
     Func<double> GetDiskUsage,
     TimeProvider Clock)
 {
-    /// <summary>The actor that replicates alerts to other seeds, or null if they share a database.</summary>
-    public required ICanTell? Peers { get; init; }
-
     public required JournalHealth Journal { get; init; }
 
     /// <summary>Provides the changes that notifications include, or null if there is no history.</summary>

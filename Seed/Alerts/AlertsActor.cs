@@ -43,7 +43,7 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
         _dependencies = dependencies;
         _engine = new AlertEngine(State, settings.LocalNodeName, Now, new FailureLog(_log));
         _publisher = new AlertPublisher(_engine, settings.SeedIncarnation, dependencies, this);
-        _peers = new AlertPeers(Context, dependencies.Peers, settings.RequiresLeaderElection);
+        _peers = new AlertPeers(Context, settings.RequiresLeaderElection);
         _notifications = new NotificationDispatcher(_engine, settings, dependencies, Self);
         _actions = new ActionRecorder(_engine, dependencies.Actions, Self, PersistAction);
         _seedMonitor = new SeedMonitor(_engine, dependencies, _log);
@@ -197,7 +197,8 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
     private void RegisterCommonHandlers()
     {
         RegisterJournalHandlers();
-        Receive<PeerConnected>(peer => _peers.SendSnapshot(State, peer.Name, Now), _ => !_peers.IsFollower);
+        Receive<PeerConnected>(HandlePeerConnected);
+        Receive<PeerDisconnected>(_peers.Remove);
         Receive<LeaderElected>(HandleLeaderElected);
         Receive<RepublishState>(_ => _publisher.SendToFleet());
         Receive<AlertsPull>(pull => _publisher.HandlePoll(pull, Sender));
@@ -210,6 +211,15 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
         Receive<ReceiverStatusQuery>(_ => Sender.Tell(ReceiverStatusReader.Read(State, _engine.Evaluator.Rules)));
         Receive<AverageHistory>(_averageBackfill.Apply);
         Receive<AlertsQuery>(query => Sender.Tell(AlertHistoryQuery.Execute(query, _engine.Suppressions)));
+    }
+
+    private void HandlePeerConnected(PeerConnected peer)
+    {
+        _peers.Add(peer);
+        if (!_peers.IsFollower)
+        {
+            _peers.SendSnapshot(State, peer.Name, Now);
+        }
     }
 
     private void HandleLeaderElected(LeaderElected elected)

@@ -6,7 +6,8 @@ namespace ClusterMonitor.Seed.Common;
 internal sealed record SendToPeers(IMessage Message, string? TargetSeed = null);
 
 /// <summary>Indicates that a peer seed has connected. The peer has not received any earlier messages.</summary>
-internal sealed record PeerConnected(string Name);
+/// <param name="Link">Sends messages directly to the peer, so that they arrive even if the local seeds actor stalls.</param>
+internal sealed record PeerConnected(string Name, ICanTell Link);
 
 /// <summary>Indicates that a peer seed has disconnected and the state it reported must be discarded.</summary>
 internal sealed record PeerDisconnected(string Name);

@@ -94,7 +94,6 @@ internal static class MonitoringServiceCollectionExtensions
                 options.GetDiskUsage,
                 options.Time)
             {
-                Peers = context.Peers,
                 Journal = context.Retained.Journal,
                 Problems = context.Problems,
                 IsSeedHealthy = () => health.IsDependable,

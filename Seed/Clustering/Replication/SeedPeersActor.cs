@@ -28,6 +28,7 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
     private readonly Dictionary<string, long> _modeMismatchTimestamps = new(StringComparer.Ordinal);
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly ConfigReplicator _replicator;
+    private readonly AlertMessageChunker _chunker;
     private readonly UnreachablePeers _unreachablePeers;
     private IDisposable? _configSubscription;
     private IReadOnlyList<string> _removedSeeds = [];
@@ -50,7 +51,7 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
         var maxFrameBytes = Context.System.Settings.Config.GetInt(LinkSettings.Section + ".maximum-frame-size");
         _replicator = new ConfigReplicator(dependencies.Config, maxFrameBytes, clock, SendToPeer, dependencies.Problems);
         _unreachablePeers = new UnreachablePeers(dependencies.Problems, clock);
-        var chunker = new AlertMessageChunker(maxFrameBytes);
+        _chunker = new AlertMessageChunker(maxFrameBytes);
         Receive<ConfigStoreChanged>(_replicator.OnLocalChange);
         ReceiveFromPeers<ConfigEntriesChanged>((_, message) => _replicator.Handle(message));
         ReceiveFromPeers<ConfigSyncRequest>(_replicator.Handle);
@@ -72,10 +73,7 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
         {
             foreach (var peer in _activePeers.Values.Where(p => message.TargetSeed is null || message.TargetSeed == p.Name))
             {
-                foreach (var chunk in chunker.Split(message.Message))
-                {
-                    peer.Actor.Tell(chunk, Self);
-                }
+                peer.Actor.Tell(message.Message, Self);
             }
         });
         Receive<ChecksHashReported>(read => _checksHash = read.Hash);
@@ -86,7 +84,7 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
         {
             // Include peers that timed out. The leader does not resend its events, because it is unaware of the timeout.
             if (_peerNamesByAddress.TryGetValue(Sender.Path.Address, out var peer) && !_removedSeeds.Contains(peer)
-                && chunker.Reassemble(peer, chunk) is { } message)
+                && _chunker.Reassemble(peer, chunk) is { } message)
             {
                 dependencies.Replicated?.Alerts.Tell(new PeerMessage(peer, message), Self);
             }
@@ -335,10 +333,10 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
             _peerNamesByAddress[Sender.Path.Address] = hello.Name;
             _log.Info("Connected to seed {Seed} at {Address}", hello.Name, hello.Address);
             ElectLeader();
-            NotifySubscribers(new PeerConnected(hello.Name));
 
             // Reply immediately so that a newly started peer does not have to wait for the next heartbeat.
             Sender.Tell(CreateHello(), Self);
+            NotifySubscribers(new PeerConnected(hello.Name, new PeerLink(Sender, _chunker)));
             _replicator.OnDisconnected(hello.Name);
         }
 
@@ -432,6 +430,17 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
 
         /// <summary>False if the peer runs an older release that cannot deserialize configuration store messages.</summary>
         public bool HasConfigStore { get; init; }
+    }
+
+    private sealed class PeerLink(IActorRef peer, AlertMessageChunker chunker) : ICanTell
+    {
+        public void Tell(object message, IActorRef? sender)
+        {
+            foreach (var chunk in chunker.Split((IMessage)message))
+            {
+                peer.Tell(chunk, sender);
+            }
+        }
     }
 
     private sealed record Tick;

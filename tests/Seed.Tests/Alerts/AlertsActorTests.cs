@@ -8,10 +8,9 @@ public sealed class AlertsActorTests : AlertsActorTestBase
     private static readonly Address RemoteAddress = new("akka.ssl.tcp", "clustermonitor", "elsewhere", 1);
 
     private AlertsTestKit Start(
-        string subdirectory = "", ICanTell? peers = null, bool mayBeFollower = false, TimeSpan? tickInterval = null) =>
+        string subdirectory = "", bool mayBeFollower = false, TimeSpan? tickInterval = null) =>
             Track(new AlertsTestKit(Directory.CreateDirectory(Path.Combine(Folder, subdirectory)).FullName)
             {
-                Peers = peers ?? ActorRefs.Nobody,
                 MayBeFollower = mayBeFollower,
                 TickInterval = tickInterval ?? TimeSpan.FromMilliseconds(20),
             });
@@ -45,19 +44,22 @@ public sealed class AlertsActorTests : AlertsActorTestBase
     public void A_seed_that_steps_down_receives_the_alerts_that_it_missed()
     {
         var link = Start("link").FleetProbe;
-        var a = Start("a", link.Ref);
-        var b = Start("b", link.Ref);
+        var a = Start("a");
+        var b = Start("b");
         a.FireDiskAlert();
         b.AwaitRecovery();
 
+        a.Alerts.Tell(new PeerConnected("b", link.Ref), ActorRefs.NoSender);
+        ExpectMessage(message => message.All is not null);
+        b.Alerts.Tell(new PeerConnected("a", link.Ref), ActorRefs.NoSender);
+
         b.Alerts.Tell(new LeaderElected("a", RemoteAddress), ActorRefs.NoSender);
-        a.Alerts.Tell(new PeerMessage("b", ExpectMessageTo("a")), ActorRefs.NoSender);
-        b.Alerts.Tell(new PeerMessage("a", ExpectMessageTo("b")), ActorRefs.NoSender);
+        a.Alerts.Tell(new PeerMessage("b", ExpectMessage(message => message.SnapshotRequested)), ActorRefs.NoSender);
+        b.Alerts.Tell(new PeerMessage("a", ExpectMessage(message => message.All is not null)), ActorRefs.NoSender);
 
         Assert.Equal("a1", Assert.Single(b.GetAllAlerts()).Id);
 
-        IMessage ExpectMessageTo(string seed) =>
-            link.FishForMessage<SendToPeers>(message => message.TargetSeed == seed, TimeSpan.FromSeconds(90)).Message;
+        AlertsSaid ExpectMessage(Predicate<AlertsSaid> isMatch) => link.FishForMessage(isMatch, TimeSpan.FromSeconds(90));
     }
 
     [Fact]
@@ -224,9 +226,9 @@ public sealed class AlertsActorTests : AlertsActorTestBase
     public void Reelected_leader_drops_pending_notifications_delivered_by_another_seed()
     {
         var peerMessages = new ConcurrentQueue<AlertsSaid>();
-        var seed = Start(peers: new FakePeers(peerMessages.Enqueue));
+        var seed = Start();
         seed.RegisterNode();
-        seed.Alerts.Tell(new PeerConnected("b"), ActorRefs.NoSender);
+        seed.Alerts.Tell(new PeerConnected("b", new FakePeers(peerMessages.Enqueue)), ActorRefs.NoSender);
         seed.SendSample(0.95);
         var sent = seed.ExpectNotification();
         WaitUntil(() => seed.GetFrame() is { Alerts: [{ Told: ["ops"] }] });
@@ -272,16 +274,17 @@ public sealed class AlertsActorTests : AlertsActorTestBase
     private (AlertsTestKit First, AlertsTestKit Second) StartLeaderAndFollower()
     {
         var b = Start(subdirectory: "b", mayBeFollower: true);
-        var a = Start(subdirectory: "a", peers: new FakePeers(update => b.Alerts.Tell(new PeerMessage("a", update), ActorRefs.NoSender)));
+        var a = Start(subdirectory: "a");
+        var link = new FakePeers(update => b.Alerts.Tell(new PeerMessage("a", update), ActorRefs.NoSender));
         b.Alerts.Tell(new LeaderElected("a", RemoteAddress), ActorRefs.NoSender);
         b.RegisterNode();
-        a.Alerts.Tell(new PeerConnected("b"), ActorRefs.NoSender);
+        a.Alerts.Tell(new PeerConnected("b", link), ActorRefs.NoSender);
         return (a, b);
     }
 
     /// <summary>Intercepts the replication messages that the alerts actor sends to peer seeds.</summary>
     private sealed class FakePeers(Action<AlertsSaid> onMessage) : ICanTell
     {
-        public void Tell(object message, IActorRef? sender) => onMessage((AlertsSaid)((SendToPeers)message).Message);
+        public void Tell(object message, IActorRef? sender) => onMessage((AlertsSaid)message);
     }
 }

@@ -139,7 +139,6 @@ internal sealed class AlertsTestKit : AkkaTestKit
 
         var dependencies = new AlertDependencies(nobody, nobody, fleet, notifications, null, File, () => 0.5, TimeProvider.System)
         {
-            Peers = Peers,
             Reports = ReportProbe.Ref,
             Journal = new JournalHealth(),
             Problems = Problems,

@@ -19,7 +19,6 @@ public sealed class SeedProblemAlertTests
         var nobody = ActorRefs.Nobody;
         var dependencies = new AlertDependencies(nobody, nobody, nobody, nobody, null, new AlertsTestKit.FakeRulesFile(""), () => 0, _clock)
         {
-            Peers = null,
             Journal = _health,
             Changes = null,
             Problems = _problems,
@@ -70,6 +69,15 @@ public sealed class SeedProblemAlertTests
 
         Assert.Empty(Run(seconds: 120));
         Assert.Equal("seed-database", Assert.Single(_engine.State.ResolvedAlerts).Rule);
+    }
+
+    [Fact]
+    public void The_warning_states_a_database_error_once()
+    {
+        _problems.Set(SeedProblemKind.Persistence, "alerts", "failed to persist alerts: the disk is full");
+        _problems.Set(SeedProblemKind.Persistence, "checks", "failed to persist checks: the disk is full");
+
+        Assert.Equal("failed to persist alerts: the disk is full; failed to persist checks", _problems.GetWarning());
     }
 
     [Fact]
