@@ -7,7 +7,7 @@ public abstract class DataFolderTestBase : IDisposable
 
     public void Dispose()
     {
-        Directory.Delete(Folder.Path, recursive: true);
+        TempDirectory.Delete(Folder.Path);
         GC.SuppressFinalize(this);
     }
 }

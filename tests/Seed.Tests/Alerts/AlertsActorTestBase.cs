@@ -19,7 +19,7 @@ public abstract class AlertsActorTestBase : IDisposable
             l.Dispose();
         }
 
-        Directory.Delete(Folder, recursive: true);
+        TempDirectory.Delete(Folder);
         GC.SuppressFinalize(this);
     }
 

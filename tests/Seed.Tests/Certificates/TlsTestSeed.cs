@@ -173,7 +173,7 @@ internal sealed class TlsTestSeed : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await Task.WhenAll(_systems.Select(s => s.Terminate()));
-        Directory.Delete(_path, recursive: true);
+        TempDirectory.Delete(_path);
     }
 
     private static MonitorSettings LoadSettings() =>

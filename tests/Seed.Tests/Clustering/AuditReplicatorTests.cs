@@ -15,7 +15,7 @@ public sealed class AuditReplicatorTests : AkkaTestKit, IAsyncLifetime
 
     public Task DisposeAsync()
     {
-        Directory.Delete(_directory, recursive: true);
+        TempDirectory.Delete(_directory);
         return Task.CompletedTask;
     }
 

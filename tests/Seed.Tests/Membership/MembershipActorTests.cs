@@ -18,7 +18,7 @@ public sealed class MembershipActorTests : IDisposable
             h.Dispose();
         }
 
-        Directory.Delete(_directory, recursive: true);
+        TempDirectory.Delete(_directory);
     }
 
     private MembershipHarness Start(int snapshotEvery = 1_000, long overdueMs = 600, TimeProvider? time = null)

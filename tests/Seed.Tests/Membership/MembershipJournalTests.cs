@@ -17,7 +17,7 @@ public sealed class MembershipJournalTests : IDisposable
             h.Dispose();
         }
 
-        Directory.Delete(_directory, recursive: true);
+        TempDirectory.Delete(_directory);
     }
 
     [Fact]

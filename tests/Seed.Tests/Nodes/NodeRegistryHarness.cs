@@ -88,10 +88,7 @@ internal sealed class NodeRegistryHarness : IDisposable
     public void Dispose()
     {
         _kit?.Sys.Terminate().Wait(WaitTimeout);
-
-        // Compaction can briefly outlive the actor system. Rename the directory first so that no file is written to it during deletion.
-        Directory.Move(_directory, _directory + ".gone");
-        Directory.Delete(_directory + ".gone", recursive: true);
+        TempDirectory.Delete(_directory);
     }
 
     public SqlHistoryStore OpenHistory(Action<string> onWarning) =>

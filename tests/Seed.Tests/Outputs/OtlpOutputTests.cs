@@ -32,7 +32,7 @@ public sealed class OtlpOutputTests : AkkaTestKit, IDisposable
 
     void IDisposable.Dispose()
     {
-        Directory.Delete(_folder.Path, recursive: true);
+        TempDirectory.Delete(_folder.Path);
         Dispose();
         GC.SuppressFinalize(this);
     }

@@ -16,7 +16,7 @@ public sealed class OutputRunnerTests : AkkaTestKit, IDisposable
 
     void IDisposable.Dispose()
     {
-        Directory.Delete(_folder.Path, recursive: true);
+        TempDirectory.Delete(_folder.Path);
         Dispose();
         GC.SuppressFinalize(this);
     }

@@ -15,7 +15,7 @@ public sealed class RabbitMqOutputTests : AkkaTestKit, IDisposable
 
     void IDisposable.Dispose()
     {
-        Directory.Delete(_folder.Path, recursive: true);
+        TempDirectory.Delete(_folder.Path);
         Dispose();
         GC.SuppressFinalize(this);
     }

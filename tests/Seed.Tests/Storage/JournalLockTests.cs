@@ -13,7 +13,7 @@ public sealed class JournalLockTests : IDisposable
     public void Dispose()
     {
         SqliteConnection.ClearAllPools();
-        Directory.Delete(_folder.Path, recursive: true);
+        TempDirectory.Delete(_folder.Path);
     }
 
     [Fact]

@@ -54,7 +54,7 @@ public abstract class WebTestKit : AkkaTestKit, IAsyncLifetime
         await (_statusPage?.DisposeAsync() ?? ValueTask.CompletedTask);
         await AuditLog.DisposeAsync();
         Http.Dispose();
-        Directory.Delete(Folder.Path, recursive: true);
+        TempDirectory.Delete(Folder.Path);
     }
 
     /// <param name="statusPageSettings">The status page settings, or null to disable the status page.</param>
