@@ -5,13 +5,15 @@ usage: bench/faults/supervisor.py [--topology single|standby|shared] [--quick] [
 
 With each fault, a rule is added that is true for one agent. The time until its notification covers the agent's handshake, a new sample,
 the evaluation and the delivery. The exit code is 1 if a notification is lost or repeated, a running node has an outage, or a stalled seed
-reports good health. --quick crashes only one actor and omits the faults that follow the stall.
+reports good health. --quick crashes only one actor and stalls only one.
 """
 import collections
+import contextlib
 import json
 import os
 import shutil
 import socket
+import sqlite3
 import subprocess
 import sys
 import threading
@@ -33,6 +35,9 @@ ACTORS = ["alerts", "membership", "nodes", "checks", "notifications", "reports",
 ACTORS += ["coordinator", "samples"] if TOPOLOGY == "shared" else ["seeds"]
 MAX_RESTARTS = 5
 STABLE_SECONDS = 120
+# The seed reports a node without samples after 30 s, and seed-problem fires a minute later.
+AGGREGATE_STALL_SECONDS = 120
+LOG_TAIL_LINES = 40
 
 
 class Seed:
@@ -130,6 +135,9 @@ class Scenario:
             (message["kind"], alert["rule"], alert["node"]) for message in list(self.mailbox.got) for alert in message["alerts"]
             if alert["rule"].startswith(("after-", "node-")) or (alert["rule"], alert["severity"]) == ("seed-problem", "critical"))
 
+    def has_alert(self, text: str) -> bool:
+        return any(text in alert["text"] for message in list(self.mailbox.got) for alert in message["alerts"])
+
     def wait_for(self, rule: str, node: str, kind: str = "firing") -> None:
         until(f"{rule} on {node} to be {kind}", lambda: (kind, rule, node) in self.count_notifications(), TIMEOUT)
 
@@ -149,6 +157,21 @@ class Scenario:
             self.measure(f"crash-{actor}", started)
 
         self.wait_for("node-unreachable", "dies-in-crash")
+
+    def crash_with_locked_database(self) -> None:
+        with contextlib.closing(sqlite3.connect(self.leader.data / "seed" / "journal.db", timeout=TIMEOUT)) as database:
+            database.execute("BEGIN IMMEDIATE")
+            until("/ready to fail", lambda: not self.leader.is_ready(), TIMEOUT, 0.5)
+            started = time.time()
+            self.leader.crash("checks")
+            self.measure("crash-locked", started)
+            while time.time() < started + 30:
+                if self.leader.is_ready():
+                    sys.exit("/ready succeeded while the database was locked")
+
+                time.sleep(0.5)
+
+        until("the database to recover", self.leader.is_ready, TIMEOUT, 0.5)
 
     def stall(self) -> None:
         # A notification whose delivery has not been recorded yet is sent again by the next leader.
@@ -174,6 +197,17 @@ class Scenario:
 
         self.wait_for("node-unreachable", "dies-in-stall")
 
+    def stall_aggregate(self) -> None:
+        """Requires that only the last seed is running, so that it hosts the aggregate."""
+        node_id = Path(self.cluster.dir, "steady", "agents", "steady", "node-id").read_text().strip()
+        path = f"/system/sharding/nodes/*/{node_id}/node" if TOPOLOGY == "shared" else f"{SUPERVISOR}/nodes/{node_id}"
+        started = time.time()
+        self.seeds[-1].inject(f"hang {path} {AGGREGATE_STALL_SECONDS}")
+        until("the stalled aggregate to be reported", lambda: self.has_alert("no samples are arriving from steady"), TIMEOUT)
+        self.figures["aggregate_reported_s"] = round(time.time() - started, 1)
+        time.sleep(max(0, started + AGGREGATE_STALL_SECONDS - time.time()))
+        self.measure("aggregate-recovery", time.time())
+
     def recover_from_stall(self) -> None:
         if TOPOLOGY != "single":
             self.leader.start()
@@ -197,12 +231,20 @@ class Scenario:
     def verify(self) -> None:
         for (kind, rule, node), count in self.count_notifications().items():
             if count > 1 or (kind != "firing" and rule != "seed-problem"):
+                for message in self.mailbox.got:
+                    print(message["time"], message["key"], message["text"], file=sys.stderr)
+
                 sys.exit(f"{count} {kind} notifications for {rule} on {node}")
 
         events = until("the event list", self.cluster.events, TIMEOUT, 1)
         states = {event["to"] for event in events if event["node"] == "steady"}
         if "up" not in states or states & {"unreachable", "down"}:
             sys.exit(f"the running node had the states {sorted(states)}")
+
+
+def print_log_tails(cluster: Cluster) -> None:
+    for log in sorted(Path(cluster.dir).glob("[ab].log")):
+        print(f"Last log lines of seed {log.stem}:", *log.read_text().splitlines()[-LOG_TAIL_LINES:], sep="\n", file=sys.stderr)
 
 
 def main() -> None:
@@ -218,14 +260,21 @@ def main() -> None:
         try:
             scenario = Scenario(cluster, postgres.address if postgres else "")
             scenario.crash_each_actor()
+            if not IS_QUICK and not postgres:
+                scenario.crash_with_locked_database()
+
             scenario.stall()
             scenario.verify()
             if not IS_QUICK:
+                scenario.stall_aggregate()
                 scenario.recover_from_stall()
                 scenario.verify()
                 scenario.crash_repeatedly()
 
             print(json.dumps({"topology": TOPOLOGY, **scenario.figures}))
+        except BaseException:
+            print_log_tails(cluster)
+            raise
         finally:
             cluster.end()
             if postgres:
