@@ -49,6 +49,9 @@ internal sealed class NodeEvaluationState(string nodeId)
     /// <summary>The start of the current state in monotonic milliseconds, or null if no state has been received.</summary>
     public long? StateSinceMs { get; set; }
 
+    /// <summary>The time since which the node has been joining, up or suspect, in monotonic milliseconds. Null in other states.</summary>
+    public long? ConnectedSinceMs { get; set; }
+
     /// <summary>The time at which the evaluator received the node's first status, in monotonic milliseconds.</summary>
     public long? FirstStatusAtMs { get; set; }
 

@@ -182,6 +182,9 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
         node.MaintenanceUntilMs = status.MaintenanceUntilMs;
         HasActiveMaintenance |= status.MaintenanceUntilMs > 0;
         node.StateSinceMs = now.MonotonicMs - Math.Max(0, now.WallMs - status.SinceMs);
+        node.ConnectedSinceMs = status.State is AvailabilityJoining or AvailabilityUp or AvailabilitySuspect
+            ? node.ConnectedSinceMs ?? node.StateSinceMs
+            : null;
         if (!node.Subject.IsCheck && !DeviceNode.IsDeviceId(nodeId) && node.Subject.Name != localNodeName)
         {
             _isolation.Update(nodeId, status.State);

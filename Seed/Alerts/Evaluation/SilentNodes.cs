@@ -2,7 +2,7 @@ namespace ClusterMonitor.Seed.Alerts.Evaluation;
 
 /// <summary>
 /// Finds connected nodes whose samples do not reach the rules. Heartbeats keep such a node up, whether its sampler, its aggregate or
-/// anything between them has stalled.
+/// anything between them has stalled. An agent that gets no response reconnects every minute, which must not end the problem.
 /// </summary>
 internal static class SilentNodes
 {
@@ -23,9 +23,8 @@ internal static class SilentNodes
     }
 
     private static bool IsSilent(NodeEvaluationState node, ClockReading now) =>
-        node.State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilityJoining
+        now.MonotonicMs - node.ConnectedSinceMs >= TimeoutMs
         && now.MonotonicMs - (node.LatestSampleAtMs ?? node.FirstStatusAtMs) >= TimeoutMs
-        && now.MonotonicMs - node.StateSinceMs >= TimeoutMs
         && node.IsQueryTarget
         && !DeviceNode.IsDeviceId(node.Subject.Id)
         && !node.IsInMaintenance(now);

@@ -193,6 +193,24 @@ public sealed class SeedProblemAlertTests
         Assert.Empty(_problems.GetWarning());
     }
 
+    [Fact]
+    public void A_node_without_samples_remains_a_problem_while_its_agent_reconnects()
+    {
+        Assert.NotEmpty(GetWarningAfter(AvailabilityUp, seconds: 35));
+        Assert.NotEmpty(GetWarningAfter(AvailabilitySuspect, seconds: 1));
+        Assert.NotEmpty(GetWarningAfter(AvailabilityUp, seconds: 1));
+        Assert.Empty(GetWarningAfter(AvailabilityUnreachable, seconds: 1));
+        Assert.Empty(GetWarningAfter(AvailabilityUp, seconds: 25));
+
+        string GetWarningAfter(AvailabilityState state, int seconds)
+        {
+            var status = new NodeStanding { State = state, SinceMs = Now.WallMs };
+            _engine.Apply(new NodeStatusChanged("n1", new NodeIdentity { Name = "web-1" }, status), Now);
+            Run(seconds);
+            return _problems.GetWarning();
+        }
+    }
+
     private IEnumerable<AlertInfo> Run(int seconds)
     {
         for (var i = 0; i < seconds; i++)
