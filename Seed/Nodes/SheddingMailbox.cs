@@ -18,8 +18,9 @@ internal sealed class SheddingMailbox(Akka.Actor.Settings settings, Config confi
 }
 
 /// <summary>
-/// Drops new live samples while too many are queued, and accepts all other messages. A node without a queued sample is always accepted, so
-/// a slow actor sees every node at a lower rate. The counts belong to the queue, so they remain correct if its actor restarts or stops.
+/// Drops new live samples and check results while too many are queued, and accepts all other messages. A node that has none queued is
+/// always accepted, so a slow actor sees every node at a lower rate. The counts belong to the queue, so they remain correct if its actor
+/// restarts or stops.
 /// </summary>
 /// <param name="getMaxBytes">Returns the limit for the queued samples of all nodes.</param>
 internal sealed class SheddingMessageQueue(ActorSystem system, Func<long> getMaxBytes)
@@ -27,6 +28,11 @@ internal sealed class SheddingMessageQueue(ActorSystem system, Func<long> getMax
 {
     /// <summary>The limit per agent before rate limiting. It exceeds the burst that follows a short network outage.</summary>
     public const int MaxAgentSamples = 60;
+
+    private const int MaxDeviceReadings = 12;
+
+    /// <summary>An estimate of the memory of a parsed message per serialized byte. Strings alone double in size.</summary>
+    private const long ParsedSizeFactor = 4;
 
     private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(1);
 
@@ -93,6 +99,10 @@ internal sealed class SheddingMessageQueue(ActorSystem system, Func<long> getMax
     {
         ISheddable message => new Cost(message.Source, message.MaxQueued, message.EstimatedBytes),
         LiveSample sample => GetCost(sample, envelope.Sender),
+        DeviceValues values => new Cost(typeof(DeviceValues), MaxDeviceReadings, EstimateBytes(values)),
+
+        // Only the size is limited, because an agent sends one message for each device that it polls.
+        ChecksSeen results => new Cost((typeof(ChecksSeen), results.NodeId), int.MaxValue, EstimateBytes(results)),
 
         // Samples pass through the shard region in an envelope.
         IWrappedMessage { Message: LiveSample sample } and not AllDeadLetters => GetCost(sample, envelope.Sender),
@@ -101,6 +111,8 @@ internal sealed class SheddingMessageQueue(ActorSystem system, Func<long> getMax
 
     private static Cost GetCost(LiveSample sample, IActorRef? agent) =>
         new(agent ?? ActorRefs.Nobody, MaxAgentSamples, SampleSize.Estimate(sample.Values.Count) + sample.Delta.Length);
+
+    private static long EstimateBytes(IMessage message) => ParsedSizeFactor * message.CalculateSize();
 
     private bool TryAdd(Cost cost)
     {

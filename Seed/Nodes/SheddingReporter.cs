@@ -1,11 +1,12 @@
 namespace ClusterMonitor.Seed.Nodes;
 
-/// <summary>Reports a problem while live samples are being dropped.</summary>
+/// <summary>Reports a problem while live samples or check results are being dropped.</summary>
 internal sealed class SheddingReporter : ReceiveActor
 {
     public const string Name = "load-shedding";
 
-    private const string Text = "the seed is overloaded and is dropping live samples, so alerts may be late; the history is not affected";
+    private const string Text =
+        "the seed is overloaded and is dropping live samples or check results, so alerts may be late; agent history is not affected";
 
     /// <summary>An overload drops samples intermittently, which must not make the problem flap.</summary>
     private static readonly TimeSpan Lifetime = TimeSpan.FromMinutes(1);
@@ -17,7 +18,8 @@ internal sealed class SheddingReporter : ReceiveActor
         {
             if (problems.Set(SeedProblemKind.General, Name, Text, Lifetime))
             {
-                log.Warning("Dropping live samples because {Actor} is not keeping up", shed.Consumer.ToStringWithoutAddress());
+                log.Warning(
+                    "Dropping live samples or check results because {Actor} is not keeping up", shed.Consumer.ToStringWithoutAddress());
             }
         });
     }

@@ -102,6 +102,36 @@ public sealed class SheddingMailboxTests() : AkkaTestKit(SheddingMailbox.Default
     }
 
     [Fact]
+    public void Accepts_a_burst_of_check_results_up_to_the_memory_limit()
+    {
+        const int MaxBytes = 1 << 20;
+        var queue = new SheddingMessageQueue(Sys, () => MaxBytes);
+        var results = new ChecksSeen { NodeId = "a", Results = { new CheckResult { Reason = new string('x', 1_000) } } };
+        for (var i = 0; i < 2_000; i++)
+        {
+            queue.Enqueue(TestActor, new Envelope(results, TestActor));
+        }
+
+        var count = queue.Count;
+        Assert.InRange(count, 200, MaxBytes / results.CalculateSize());
+
+        queue.Enqueue(TestActor, new Envelope(new ChecksSeen { NodeId = "b" }, TestActor));
+        Assert.Equal(count + 1, queue.Count);
+    }
+
+    [Fact]
+    public void Limits_the_readings_for_a_stalled_device_aggregate()
+    {
+        var queue = new SheddingMessageQueue(Sys, () => long.MaxValue);
+        for (var i = 0; i < 100; i++)
+        {
+            queue.Enqueue(TestActor, new Envelope(new DeviceValues { ReadMs = i }, TestActor));
+        }
+
+        Assert.Equal(12, queue.Count);
+    }
+
+    [Fact]
     public async Task Shedding_is_a_problem_until_a_minute_has_passed_without_it()
     {
         var clock = new ManualTimeProvider(DateTimeOffset.FromUnixTimeMilliseconds(NodeTestData.T0), uptime: TimeSpan.FromHours(1));
