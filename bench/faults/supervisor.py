@@ -174,8 +174,9 @@ class Scenario:
         until("the database to recover", self.leader.is_ready, TIMEOUT, 0.5)
 
     def stall(self) -> None:
-        # A notification whose delivery has not been recorded yet is sent again by the next leader.
-        time.sleep(3)
+        if TOPOLOGY != "standby":
+            time.sleep(3)  # The next process repeats a notification whose delivery is not in the journal yet.
+
         started = time.time()
         self.leader.inject(f"hang {SUPERVISOR}/alerts 3600")
         self.agents["dies-in-stall"].kill()

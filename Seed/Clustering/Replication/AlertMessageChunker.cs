@@ -24,12 +24,13 @@ internal sealed class AlertMessageChunker(int maxFrameBytes)
     /// <summary>Returns the complete message, or null if chunks are missing.</summary>
     public AlertsSaid? Reassemble(string peer, AlertsSaid message)
     {
-        _chunksByPeer.Remove(peer, out var chunks);
+        // Two actors send these messages, so a complete one can arrive between the chunks of another.
         if (message.ChunkCount == 0)
         {
             return message;
         }
 
+        _chunksByPeer.Remove(peer, out var chunks);
         if (message.ChunkIndex == 0)
         {
             chunks = [];

@@ -9,6 +9,8 @@ namespace ClusterMonitor.Seed.Clustering.Replication;
 /// </summary>
 internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
 {
+    private const int DeliveriesPerMessage = 100;
+
     private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan PeerTimeout = TimeSpan.FromSeconds(3);
@@ -37,6 +39,8 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
     private IReadOnlyList<string> _peersWithDifferentChecks = [];
     private long _leaderLastSeenTimestamp;
     private long _electionStartTimestamp;
+    private long _lastElectionTimestamp;
+    private long _announcedRankMs;
     private MonitoringOutage _outage;
 
     /// <param name="seeds">The list of known seeds, which this actor updates as it discovers peers.</param>
@@ -46,7 +50,7 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
         _seeds = seeds;
         _dependencies = dependencies;
         _clock = clock;
-        _electionStartTimestamp = clock.GetTimestamp();
+        _electionStartTimestamp = _lastElectionTimestamp = clock.GetTimestamp();
         _outage = dependencies.Leadership.Outage;
         var maxFrameBytes = Context.System.Settings.Config.GetInt(LinkSettings.Section + ".maximum-frame-size");
         _replicator = new ConfigReplicator(dependencies.Config, maxFrameBytes, clock, SendToPeer, dependencies.Problems);
@@ -132,14 +136,33 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
 
     private void SendToPeer(string name, IMessage message) => _activePeers[name].Actor.Tell(message, Self);
 
+    /// <summary>
+    /// Must precede a hello that can make the peer take over. An alerts actor that has crashed or stalled has not replicated the latest
+    /// deliveries, so the peer would repeat them.
+    /// </summary>
+    private void SendRecentDeliveries(ICanTell peer)
+    {
+        foreach (var batch in _dependencies.RecentDeliveries?.Chunk(DeliveriesPerMessage) ?? [])
+        {
+            peer.Tell(new AlertsSaid { Steps = { batch.Select(delivery => new AlertStep { Delivered = delivery }) } }, Self);
+        }
+    }
+
     private void OnTick()
     {
         var hello = CreateHello();
         foreach (var address in OtherSeeds.SelectMany(s => s.Addresses))
         {
-            Context.ActorSelection(SeedActorPaths.GetPath(Context.System, address, SeedPaths.Peers)).Tell(hello, Self);
+            var peer = Context.ActorSelection(SeedActorPaths.GetPath(Context.System, address, SeedPaths.Peers));
+            if (hello.StartedMs != _announcedRankMs)
+            {
+                SendRecentDeliveries(peer);
+            }
+
+            peer.Tell(hello, Self);
         }
 
+        _announcedRankMs = hello.StartedMs;
         RemovePeers(p => _clock.GetElapsedTime(p.LastSeenTimestamp) > PeerTimeout, "heartbeat timed out");
         ElectLeader();
         CompareChecks();
@@ -183,6 +206,8 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
     /// </summary>
     private void ElectLeader()
     {
+        var now = _clock.GetTimestamp();
+        ExcludePauseFromLeaderTimeout(now);
         if (_dependencies.Leadership.Outage is var outage && outage != _outage)
         {
             // Another seed may have taken over while this one was stalled.
@@ -208,7 +233,7 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
                 return;
             }
         }
-        else if (_leaderName != _self.Name && _clock.GetElapsedTime(_leaderLastSeenTimestamp) < LeaderTimeout)
+        else if (_leaderName != _self.Name && _clock.GetElapsedTime(_leaderLastSeenTimestamp, now) < LeaderTimeout)
         {
             return;
         }
@@ -220,6 +245,20 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
             _leaderLastSeenTimestamp = _clock.GetTimestamp();
             _dependencies.Replicated?.Alerts.Tell(elected, Self);
             _dependencies.Replicated?.Checks.Tell(elected, Self);
+        }
+    }
+
+    /// <summary>
+    /// A seed that was suspended or starved of CPU time has not read the leader's heartbeats yet. A pause counts as one heartbeat interval,
+    /// so a seed that keeps pausing still replaces a failed leader.
+    /// </summary>
+    private void ExcludePauseFromLeaderTimeout(long now)
+    {
+        var elapsed = _clock.GetElapsedTime(_lastElectionTimestamp, now);
+        _lastElectionTimestamp = now;
+        if (elapsed > PeerTimeout)
+        {
+            _leaderLastSeenTimestamp += (long)((elapsed - HeartbeatInterval).TotalSeconds * _clock.TimestampFrequency);
         }
     }
 
@@ -332,6 +371,7 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
         {
             _peerNamesByAddress[Sender.Path.Address] = hello.Name;
             _log.Info("Connected to seed {Seed} at {Address}", hello.Name, hello.Address);
+            SendRecentDeliveries(Sender);
             ElectLeader();
 
             // Reply immediately so that a newly started peer does not have to wait for the next heartbeat.

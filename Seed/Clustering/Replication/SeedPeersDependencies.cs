@@ -20,4 +20,7 @@ internal sealed record SeedPeersDependencies(
 
     /// <summary>Gets the health of this seed's own database, or null if the seeds share one.</summary>
     public JournalHealth? Journal { get; init; }
+
+    /// <summary>Gets a live view of the latest deliveries by this seed, or null if the seeds share a database.</summary>
+    public IReadOnlyCollection<PageTaken>? RecentDeliveries { get; init; }
 }

@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+
 namespace ClusterMonitor.Seed.Notifications.Delivery;
 
 internal sealed record DeliveryAttempt(Receiver Receiver, Notification Notification);
@@ -11,6 +13,9 @@ internal sealed class NotificationQueue(RetryPolicy retryPolicy)
     /// <summary>The maximum number of completed notifications retained for deduplication.</summary>
     public const int MaxCompletedEntries = 20_000;
 
+    private const int MaxRecentDeliveries = 1_000;
+
+    private readonly ConcurrentQueue<PageTaken> _recentDeliveries = new();
     private readonly Dictionary<string, ReceiverQueue> _receiverQueues = new(StringComparer.Ordinal);
     private readonly HashSet<string> _pendingKeys = new(StringComparer.Ordinal);
     private readonly Dictionary<string, NotificationCompleted> _completed = new(StringComparer.Ordinal);
@@ -24,6 +29,9 @@ internal sealed class NotificationQueue(RetryPolicy retryPolicy)
 
     /// <summary>Gets the attempt in progress for each receiver, so that the next sender actor can await it.</summary>
     public Dictionary<string, Task<DeliveryResult>> RunningAttempts { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>Gets a live view of the latest successful deliveries. Unlike the other members, it is thread-safe.</summary>
+    public IReadOnlyCollection<PageTaken> RecentDeliveries => _recentDeliveries;
 
     public IEnumerable<ReceiverFailed> Failures => _receiverQueues.Values.Select(queue => queue.Failure).OfType<ReceiverFailed>();
 
@@ -137,6 +145,11 @@ internal sealed class NotificationQueue(RetryPolicy retryPolicy)
         {
             Complete(
                 new NotificationCompleted(notification.Key, receiver, result.Delivered, result.Reason) { MessageId = delivery.MessageId });
+            if (result.Delivered)
+            {
+                RecordDelivery(notification.Key, delivery.MessageId, utcNow);
+            }
+
             return false;
         }
 
@@ -146,6 +159,15 @@ internal sealed class NotificationQueue(RetryPolicy retryPolicy)
         }
 
         return _isSendingEnabled;
+    }
+
+    private void RecordDelivery(string key, string messageId, DateTimeOffset time)
+    {
+        _recentDeliveries.Enqueue(new PageTaken { Key = key, MessageId = messageId, DeliveredMs = time.ToUnixTimeMilliseconds() });
+        if (_recentDeliveries.Count > MaxRecentDeliveries)
+        {
+            _recentDeliveries.TryDequeue(out _);
+        }
     }
 
     private void Complete(NotificationCompleted completion)

@@ -11,6 +11,9 @@ public sealed class SeedPeersActorTests : DataFolderTestBase
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
+    private readonly MonitoringHealth _health = new(() => Timeout);
+    private readonly ConcurrentQueue<PageTaken> _deliveries = new();
+
     [Fact]
     public async Task Alert_events_are_delivered_after_a_heartbeat_timeout()
     {
@@ -41,6 +44,42 @@ public sealed class SeedPeersActorTests : DataFolderTestBase
         Assert.IsType<NonInliningSynchronizationContext>(await context.Task.WaitAsync(Timeout));
     }
 
+    [Fact]
+    public async Task A_standby_that_was_paused_waits_for_the_leader()
+    {
+        var time = new ManualTimeProvider(DateTimeOffset.FromUnixTimeSeconds(1_797_900_000));
+        using var system = await StartSystemAsync();
+        var alerts = new TestProbe(system, new Akka.TestKit.Xunit2.XunitAssertions());
+        var peers = StartPeers(system, alerts, time);
+        await alerts.FishForMessageAsync(message => message is PeerConnected, Timeout);
+        time.Advance(TimeSpan.FromSeconds(15));
+        await alerts.FishForMessageAsync(message => message is PeerDisconnected, Timeout);
+
+        peers.Tell(new Identify(null), alerts);
+
+        Assert.IsType<ActorIdentity>(await alerts.FishForMessageAsync(message => message is ActorIdentity or LeaderElected, Timeout));
+    }
+
+    [Fact]
+    public async Task A_stalled_seed_reports_its_deliveries_before_it_gives_up_leadership()
+    {
+        using var system = await StartSystemAsync();
+        var peer = new TestProbe(system, new Akka.TestKit.Xunit2.XunitAssertions());
+        system.ActorOf(Akka.TestKit.TestActors.ForwardActor.Props(peer), SeedPaths.Peers);
+        StartPeers(system, system.ActorOf(Props.Empty), TimeProvider.System);
+        await peer.ExpectMsgAsync<SeedHello>(Timeout);
+        _deliveries.Enqueue(new PageTaken { Key = "delivered" });
+
+        _health.RecordStart([SeedPaths.Alerts]);
+        while (!_health.Outage.IsOngoing)
+        {
+            _health.Tick(wallMs: 0);
+        }
+
+        var first = await peer.FishForMessageAsync(message => message is not SeedHello { StartedMs: 2 }, Timeout);
+        Assert.Equal(_deliveries, Assert.IsType<AlertsSaid>(first).Steps.Select(step => step.Delivered));
+    }
+
     private async Task<ActorSystem> StartSystemAsync()
     {
         Folder.CreateSubdirectory(Folder.SeedDirectory);
@@ -58,7 +97,8 @@ public sealed class SeedPeersActorTests : DataFolderTestBase
         var dependencies = new SeedPeersDependencies(nobody, nobody, replicated, HasCaKey: true, store)
         {
             Problems = TestProblems.Create(),
-            Leadership = new SeedLeadership(new MonitoringHealth(() => Timeout)),
+            Leadership = new SeedLeadership(_health),
+            RecentDeliveries = _deliveries,
         };
         var address = $"127.0.0.1:{Cluster.Get(system).SelfAddress.Port}";
         var identity = new SeedIdentity("a", "", "", 2, 1);

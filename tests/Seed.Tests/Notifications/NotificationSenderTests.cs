@@ -59,6 +59,7 @@ public sealed class NotificationSenderTests : AkkaTestKit
         Send("done");
         ExpectCompleted("done");
         Assert.Equal(["done"], mail.Attempted);
+        Assert.Equal(["done", "open"], _queue.RecentDeliveries.Select(delivery => delivery.Key));
     }
 
     [Fact]
