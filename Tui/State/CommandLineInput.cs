@@ -97,7 +97,7 @@ internal sealed class CommandLineInput(Func<AppState, IReadOnlyList<PaletteComma
 
         var first = Math.Clamp(SelectedIndex - rows + 1, 0, _suggestions.Count - rows);
         var nameWidth = Math.Min(screen.Width / 2, _suggestions.Max(s => DisplayWidth.GetTextWidth(s.Text)) + 1);
-        var width = Math.Min(screen.Width - 2, nameWidth + _suggestions.Max(s => DisplayWidth.GetTextWidth(s.Description)) + 3);
+        var width = screen.Width - 2;
         var area = new Rect(1, screen.Height - 1 - rows, width, rows);
         if (theme.IsMonochrome)
         {

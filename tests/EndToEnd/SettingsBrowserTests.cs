@@ -125,7 +125,10 @@ public sealed class SettingsBrowserTests : WebUiTestBase
         await NavigateAsync("settings#general");
 
         await Page.EvaluateExpressionAsync("setInterval(() => dispatchEvent(new Event('settingschange')), 1000)");
-        await WaitForExpressionAsync(@"/SeedUp.*web-1[\d.:]+AgentUp\d+:\d+/.test(document.querySelector('#members tbody').textContent)");
+        await WaitForExpressionAsync(@"/SeedUp.*web-1.*\dAgentUp\d+:\d+/.test(document.querySelector('#members tbody').textContent)");
+        await Page.SetViewportAsync(new() { Width = 360, Height = 700 });
+        await WaitForExpressionAsync(@"/web-1\s+Agent · [\d.:]+\s+Up/.test(document.querySelector('#members tbody').innerText)");
+        await AssertNoOverflowAsync(360);
         AssertNoBrowserErrors();
     }
 

@@ -302,7 +302,8 @@ internal sealed class NodesView : IView
 
         if (row.Status.Reason.Length > 0 && end - x > 6)
         {
-            var reason = ReasonFormatter.FormatCurrent(row.Status.Reason[..Math.Min(200, row.Status.Reason.Length)]);
+            var reason = ReasonFormatter.FormatCurrent(row.Status.Reason[..Math.Min(200, row.Status.Reason.Length)])
+                .Replace("no data: ", "", StringComparison.Ordinal);
             var faint = theme.Faint == 0 ? theme.Muted : Rgb.Mix(theme.Muted, theme.Faint, 0.4);
             screen.DrawField(x + 2, y, reason, end - 2 - x, line.GetStyle(faint));
         }

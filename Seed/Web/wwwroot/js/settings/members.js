@@ -14,7 +14,8 @@ const MAX_ROWS = 100;
 function renderMember({ address, node, role, status, last_heartbeat: lastHeartbeat }) {
   const placeholder = role === 'agent' ? 'Disconnected' : NO_DATA;
   return h('tr', {},
-    h('td', { class: 'wrap' }, h('b', {}, node ?? NO_DATA)),
+    h('td', { class: 'wrap' }, h('b', {}, node ?? NO_DATA),
+      h('span', { class: 'sub only-narrow' }, `${capitalize(role)} · ${address}`)),
     h('td', { class: 'wrap quiet p2' }, address),
     h('td', { class: 'p2' }, capitalize(role)),
     h('td', {}, h('span', { class: `status ${status === 'up' ? 'ok' : 'crit'}` }, capitalize(status))),
