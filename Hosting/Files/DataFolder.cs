@@ -140,7 +140,8 @@ public sealed class DataFolder
         {
             UnauthorizedAccessException when OperatingSystem.IsWindows() =>
                 "access denied; run PowerShell as administrator, or specify a different directory with --data",
-            UnauthorizedAccessException => $"permission denied; run as the owner of {path}, or specify a different directory with --data",
+            UnauthorizedAccessException =>
+                $"permission denied; use sudo, run as the owner of {path}, or specify a different directory with --data",
             IOException when cause.HResult is NoSpaceErrno or DiskFullHResult => "no space left on device; free up disk space",
             IOException when cause.HResult is ReadOnlyFileSystemErrno or WriteProtectedHResult =>
                 "read-only file system; specify a writable directory with --data",

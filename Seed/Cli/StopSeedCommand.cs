@@ -28,6 +28,7 @@ internal static class StopSeedCommand
 
         var pid = SeedLock.FindOwner(folder) ?? throw new UserError(
             $"cannot find the process that uses {folder.Path}; run this command with sudo or, for a container, stop the container");
+        EnsureIsSeed(pid, folder);
         await RequestStopAsync(pid).ConfigureAwait(false);
         var startTimestamp = run.Context.Time.GetTimestamp();
         while (IsLocked(folder))
@@ -49,13 +50,23 @@ internal static class StopSeedCommand
         return seedLock is null;
     }
 
-    private static async Task RequestStopAsync(int pid)
+    private static void EnsureIsSeed(int pid, DataFolder folder)
     {
-        if (File.ReadAllText($"/proc/{pid}/cmdline").Split('\0').Any(argument => argument is "restore" or "migrate"))
+        // The executable can be Seed, clustermonitor or dotnet, but each of them loads this assembly.
+        var arguments = File.ReadAllText($"/proc/{pid}/cmdline").Split('\0');
+        if (!File.ReadAllText($"/proc/{pid}/maps").Contains("/Seed.dll", StringComparison.Ordinal))
+        {
+            throw new UserError($"{folder.Path} is locked by process {pid} ({arguments[0]}), which is not a seed; wait for it or stop it");
+        }
+
+        if (!arguments.Contains("run") && arguments.Any(argument => argument is "restore" or "migrate"))
         {
             throw new UserError($"process {pid} is restoring or migrating the data; wait for it to finish");
         }
+    }
 
+    private static async Task RequestStopAsync(int pid)
+    {
         // systemd would restart a service that exits after a signal.
         if (File.ReadAllText($"/proc/{pid}/cgroup").Contains($"/{Unit}\n", StringComparison.Ordinal))
         {

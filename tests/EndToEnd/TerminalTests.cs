@@ -61,6 +61,20 @@ public sealed class TerminalTests
         Assert.Contains("Shutting down: SIGTERM", await File.ReadAllTextAsync(Path.Combine(fleet.Data, "seed.log")));
     }
 
+    [FactRequires("flock")]
+    public async Task Seed_stop_does_not_signal_another_program_that_holds_the_lock()
+    {
+        await using var fleet = new MonitoredFleet();
+        var directory = Directory.CreateDirectory(Path.Combine(fleet.Data, "seed")).FullName;
+        await using var holder = RunningProgram.Start("flock", directory, ["--no-fork", "lock", "sh", "-c", "echo locked; exec sleep 600"]);
+        await holder.WaitForOutputAsync("locked");
+
+        var result = await RunningProgram.RunAsync(Programs.Seed, fleet.Folder, "--unified-cli", "seed", "stop", "--data", fleet.Data);
+
+        Assert.Contains("which is not a seed", result.Error, StringComparison.Ordinal);
+        Assert.Equal(1, (await RunningProgram.RunAsync("flock", directory, "--nonblock", "lock", "true")).ExitCode);
+    }
+
     [FactRequires("script")]
     public async Task Second_seed_attaches_a_dashboard_to_the_running_seed_and_q_only_detaches()
     {
