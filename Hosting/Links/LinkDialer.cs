@@ -61,10 +61,7 @@ internal sealed class LinkDialer(LinkSettings settings, Func<DateTimeOffset> now
                     EndOfStreamException => $"cannot connect to {seed}: {e.Message} after the TLS handshake",
                     _ => $"cannot connect to {seed}: {e.Message}",
                 },
-                isTunnelFailure ? null : e)
-            {
-                IsTunnelFailure = isTunnelFailure,
-            };
+                isTunnelFailure ? null : e);
         }
     }
 
@@ -100,9 +97,6 @@ public sealed class LinkException(string message, Exception? inner = null) : Exc
 
     /// <summary>The rejection reason that tells an agent to enroll again. Agents match this text, so it must not change.</summary>
     public const string RetiredReason = "this host was retired or replaced";
-
-    /// <summary>Gets a value indicating whether a tunnel could not be opened. The message then has its URL and the cause.</summary>
-    public bool IsTunnelFailure { get; init; }
 
     /// <summary>Gets a value indicating whether a seed with another actor address now answers at the dialed address.</summary>
     public bool IsSeedReplaced { get; init; }

@@ -7,6 +7,9 @@ public sealed partial class PeerLinkManager
     /// <summary>Gets a value indicating whether the seed is limited to its own host, in which case it accepts no tunnels either.</summary>
     public bool IsLocalOnly => _listener?.Current is { IsLocalOnly: true };
 
+    /// <summary>Gets the local address of the listener, or null if the system is not listening.</summary>
+    public string? ListenHost => _listener?.Current?.Host;
+
     /// <summary>Logs a rejected request, with the rate limit for rejected connections.</summary>
     public void LogRejection(string text) => RejectionLog.Add(text);
 

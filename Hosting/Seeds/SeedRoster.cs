@@ -150,6 +150,17 @@ public sealed record SeedRoster(ImmutableArray<KnownSeed> Seeds, ImmutableArray<
         return usable.IsEmpty ? all : usable;
     }
 
+    /// <summary>Returns true if tunnels are in use, but there are fewer of them than seeds. Seeds do not announce their URLs.</summary>
+    public bool IsMissingTunnels(SeedsKnown known)
+    {
+        ArgumentNullException.ThrowIfNull(known);
+
+        // A seed with a shared database includes itself in the list.
+        var seedCount = known.Together ? known.Others.Count : Seeds.Count(seed => seed.Name.Length > 0);
+        var tunnelCount = Seeds.Sum(seed => seed.Addresses.Count(address => address.IsTunnel));
+        return tunnelCount > 0 && tunnelCount < seedCount;
+    }
+
     /// <summary>Replaces a seed's addresses with the given address, adding the seed if it is not yet known.</summary>
     public SeedRoster WithAddress(string name, HostPort address)
     {

@@ -12,16 +12,18 @@ internal sealed class SeedConnector(Func<IReadOnlyList<HostPort>> getSeedAddress
     /// <summary>How long redirects to an address are ignored after a failed connection attempt.</summary>
     private static readonly TimeSpan FailedRedirectCooldown = TimeSpan.FromMinutes(10);
 
-    private HostPort? _lastAddress;
     private HostPort? _preferredAddress;
     private (HostPort Address, long At)? _failedRedirect;
     private HostPort? _unresponsiveAddress;
+
+    /// <summary>The address of the most recent successful connection.</summary>
+    public HostPort? LastAddress { get; private set; }
 
     /// <summary>Whether the addresses belong to multiple seeds that share one database.</summary>
     public bool HasPeerSeeds { get; set; }
 
     /// <summary>Marks the most recently connected address as unresponsive, so that other addresses are tried first.</summary>
-    public void MarkUnresponsive() => _unresponsiveAddress = _lastAddress;
+    public void MarkUnresponsive() => _unresponsiveAddress = LastAddress;
 
     /// <summary>
     /// Switches to the given seed address if its port is reachable. The port is probed first because a firewall may block some addresses.
@@ -29,7 +31,7 @@ internal sealed class SeedConnector(Func<IReadOnlyList<HostPort>> getSeedAddress
     /// <param name="disconnect">Closes the current link.</param>
     public async Task RedirectAsync(HostPort address, Action disconnect)
     {
-        if (address == _lastAddress || !getSeedAddresses().Contains(address)
+        if (address == LastAddress || !getSeedAddresses().Contains(address)
             || (_failedRedirect is { } failedRedirect && failedRedirect.Address == address
                 && environment.Time.GetElapsedTime(failedRedirect.At) < FailedRedirectCooldown))
         {
@@ -45,7 +47,7 @@ internal sealed class SeedConnector(Func<IReadOnlyList<HostPort>> getSeedAddress
         catch (Exception e) when (e is SocketException or OperationCanceledException)
         {
             _failedRedirect = (address, environment.Time.GetTimestamp());
-            environment.LogInfo($"Staying connected to {_lastAddress}: this node is assigned to {address}, which is unreachable");
+            environment.LogInfo($"Staying connected to {LastAddress}: this node is assigned to {address}, which is unreachable");
             return;
         }
 
@@ -61,7 +63,7 @@ internal sealed class SeedConnector(Func<IReadOnlyList<HostPort>> getSeedAddress
     public Task<Address> ConnectAsync(ActorSystem system, CancellationToken cancellationToken) => RetryAsync(
         async () =>
         {
-            var error = "no seed address available";
+            var errors = new List<string>();
             var preferredAddress = _preferredAddress;
             _preferredAddress = null;
             foreach (var address in getSeedAddresses().OrderBy(a => a != preferredAddress).ThenBy(a => a == _unresponsiveAddress)
@@ -70,13 +72,13 @@ internal sealed class SeedConnector(Func<IReadOnlyList<HostPort>> getSeedAddress
                 try
                 {
                     var found = await PeerLinkManager.Get(system).ConnectAsync(address, cancellationToken).ConfigureAwait(false);
-                    _lastAddress = address;
+                    LastAddress = address;
                     return (found, "");
                 }
                 catch (LinkException e)
                 {
-                    error = e.Message;
-                    environment.OnConnectionFailed?.Invoke(error);
+                    errors.Add(e.Message);
+                    environment.OnConnectionFailed?.Invoke(e.Message);
                     if (address == preferredAddress)
                     {
                         _failedRedirect = (address, environment.Time.GetTimestamp());
@@ -84,7 +86,7 @@ internal sealed class SeedConnector(Func<IReadOnlyList<HostPort>> getSeedAddress
                 }
             }
 
-            return ((Address?)null, error);
+            return ((Address?)null, errors.Count > 0 ? string.Join("; ", errors) : "no seed address available");
         },
         cancellationToken);
 
@@ -92,7 +94,7 @@ internal sealed class SeedConnector(Func<IReadOnlyList<HostPort>> getSeedAddress
     /// Orders addresses differently on each node, so that the agents of a failed seed are spread across the remaining seeds.
     /// </summary>
     private int GetSortKey(HostPort address) =>
-        !HasPeerSeeds ? 0 : address == _lastAddress ? int.MinValue : HashCode.Combine(state.Profile.NodeId, address);
+        !HasPeerSeeds ? 0 : address == LastAddress ? int.MinValue : HashCode.Combine(state.Profile.NodeId, address);
 
     private async Task<T> RetryAsync<T>(Func<Task<(T? Found, string Error)>> attempt, CancellationToken cancellationToken)
         where T : class

@@ -108,6 +108,7 @@ internal sealed class SeedSession
             var uplinkSettings = new UplinkSettings([$"{seed}{AgentActorLauncher.LocalRegistryPath}"], self.ToString())
             {
                 SeedKey = _seedKey,
+                DialedAddress = _connector.LastAddress,
                 HasPeerSeeds = _connector.HasPeerSeeds,
                 PingSeed = () => PeerLinkManager.Get(system).ProbeIfIdle(seed),
                 OnRedirect = address => _ = _connector.RedirectAsync(address, () => policy.Abort($"node reassigned to {address}")),

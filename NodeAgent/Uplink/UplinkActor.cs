@@ -68,6 +68,13 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         Receive<SeedsKnown>(known =>
         {
             _state.Seeds.Update(seeds => seeds.Apply(known));
+            if (_state.Seeds.Current.IsMissingTunnels(known))
+            {
+                _log.LogOnce(
+                    "This agent connects through a URL and may not reach the other seeds; list the URL of each seed in monitor.agent.seeds",
+                    isWarning: true);
+            }
+
             _session.HasPeerSeeds = known.Together;
             if (HasPeerSeeds)
             {
@@ -134,6 +141,8 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
 
     private string CurrentRegistryPath => _settings.RegistryPaths[_registryIndex % _settings.RegistryPaths.Count];
 
+    private string SeedLocation => _settings.DialedAddress?.ToString() ?? CurrentRegistryPath;
+
     private void AttemptHandshake()
     {
         if (_seed is not null)
@@ -147,7 +156,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
             // If the link is alive, the seed is only busy. Failing over would add load, because all seeds depend on the same cluster
             // singleton.
             _onReport(HasPeerSeeds && _settings.PingSeed() is null ? UplinkReport.SeedUnresponsive : UplinkReport.HandshakeUnanswered);
-            _log.LogOnce($"No response from {CurrentRegistryPath}; retrying");
+            _log.LogOnce($"No response from {SeedLocation}; retrying");
             _registryIndex++;
             _helloAttempts = 1;
         }
@@ -202,7 +211,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         Timers.StartSingleTimer(TimerKind.WatchList, TimerKind.WatchList, TimeSpan.FromMinutes(1));
         Timers.Cancel(TimerKind.Hello);
         _log.Reset();
-        _log.LogOnce($"Connected to {accepted.SeedName} at {CurrentRegistryPath}");
+        _log.LogOnce($"Connected to {accepted.SeedName} at {SeedLocation}");
         _onReport(UplinkReport.Accepted);
         _state.Seeds.Update(seeds => seeds.WithName(_settings.SeedKey, accepted.SeedName));
 
@@ -238,7 +247,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
             return;
         }
 
-        _log.LogOnce($"Rejected by {CurrentRegistryPath}: {refused.Text}", isWarning: true);
+        _log.LogOnce($"Rejected by {SeedLocation}: {refused.Text}", isWarning: true);
         Disconnect(null);
         _onReport(UplinkReport.Refused);
         _registryIndex++;
@@ -256,7 +265,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
             _onReport(UplinkReport.ConnectionLost);
             if (reason is not null)
             {
-                _log.LogOnce($"Lost connection to {CurrentRegistryPath}: {reason}");
+                _log.LogOnce($"Lost connection to {SeedLocation}: {reason}");
             }
         }
         else if (reason is null || Timers.IsTimerActive(TimerKind.Hello))
@@ -273,7 +282,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
     private void HandleAssociationError(AssociationErrorEvent e)
     {
         var cause = e.Cause.GetBaseException();
-        var target = cause is LinkException { IsTunnelFailure: true } ? "the seed" : e.RemoteAddress.ToString();
+        var target = cause is LinkException ? "the seed" : SeedLocation;
         _log.LogOnce($"Failed to connect to {target}: {cause.Message}; retrying");
         if (IsSeedAddress(e.RemoteAddress))
         {

@@ -8,6 +8,9 @@ internal sealed record UplinkSettings(IReadOnlyList<string> RegistryPaths, strin
     /// <summary>The key of the seed in <see cref="AgentState.Seeds"/> and in the outbox. Empty for the in-process seed.</summary>
     public string SeedKey { get; init; } = "";
 
+    /// <summary>The address that the agent dialed, which can differ from the actor address. Null for the in-process seed.</summary>
+    public HostPort? DialedAddress { get; init; }
+
     /// <summary>Returns the last measured round-trip time to the seed in microseconds, or 0 if it has not been measured.</summary>
     public Func<long> GetRoundTripUs { get; init; } = () => 0;
 

@@ -144,10 +144,18 @@ internal static class HostServiceCollectionExtensions
         services.AddStartupStep(provider => callback(provider.GetRequiredService<ActorSystemService>().Address));
 
     public static IServiceCollection AddListeningMessage(this IServiceCollection services) => services.AddStartupStep(provider =>
+    {
+        // A seed keeps advertising its loopback address when remote agents are allowed.
+        var address = provider.GetRequiredService<ActorSystemService>().Address;
+        var links = PeerLinkManager.Get(provider.GetRequiredService<ActorSystem>());
+        if (JoinAddressResolver.IsLoopback(address.Host) && links.ListenHost is { } host)
+        {
+            address = address with { Host = host };
+        }
+
         provider.GetLogger<SeedHost>().LogInformation(
-            "Listening on {Address}, data in {DataDirectory}",
-            provider.GetRequiredService<ActorSystemService>().Address,
-            provider.GetRequiredService<SeedOptions>().Folder.Path));
+            "Listening on {Address}, data in {DataDirectory}", address, provider.GetRequiredService<SeedOptions>().Folder.Path);
+    });
 
     public static IServiceCollection AddEmbeddedAgent(this IServiceCollection services, SeedOptions options) =>
         options.IsEmbeddedAgentEnabled

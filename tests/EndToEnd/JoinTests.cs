@@ -41,6 +41,14 @@ public sealed class JoinTests
         await network.QueryAsync(Programs.Seed, "cert", "revoke", "machine1");
         await agents[0].WaitForOutputAsync("was revoked");
         await network.WaitForAsync("machine1 is unreachable or down", s => s.GetState("machine1") is "unreachable" or "down");
+
+        // An error at another address of the seed does not hide the revocation.
+        await StopAsync([agents[0]]);
+        var roster = Path.Combine(network.GetDataDirectory(1), "agents", "machine1", "seeds");
+        await File.WriteAllTextAsync(roster, "seed seed 10.77.1.1:4053 127.0.0.1:4053\n");
+        var revoked = network.Start(1, Programs.NodeAgent, "--data", network.GetDataDirectory(1));
+        await revoked.WaitForOutputAsync("cannot connect to 127.0.0.1:4053");
+        await revoked.WaitForOutputAsync("was revoked");
     }
 
     private static Task WaitForBothAgentsAsync(NamespaceNetwork network) =>

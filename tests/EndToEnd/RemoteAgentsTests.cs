@@ -13,12 +13,13 @@ public sealed class RemoteAgentsTests
         await seed.WaitForOutputAsync("Accepting remote agents");
         var joinCommand = (await network.QueryAsync(Programs.Seed, "token", "create")).Trim().Split(' ');
         Assert.Equal(["NodeAgent", "join", "10.77.1.1:4053"], joinCommand[..3]);
-        network.Start(1, Programs.NodeAgent, [.. joinCommand[1..], "--data", network.GetDataDirectory(1), "--name", "web-1"]);
+        var agent = network.Start(1, Programs.NodeAgent, [.. joinCommand[1..], "--data", network.GetDataDirectory(1), "--name", "web-1"]);
         await WaitForAsync("the remote node is up", status => status.GetState("web-1") == "up");
         Assert.Contains("listeners/remote-agents", await network.QueryAsync(Programs.Seed, "audit"));
 
         await seed.KillAsync();
         seed = await StartSeedAsync();
+        await seed.WaitForOutputAsync("Listening on 0.0.0.0:4053");
         await WaitForAsync("the remote node is up after the restart", status => status.GetState("web-1") == "up");
 
         await network.QueryAsync(Programs.Seed, "config", "delete", "listeners", "remote-agents");
@@ -26,6 +27,8 @@ public sealed class RemoteAgentsTests
         await WaitForAsync(
             "only the seed's own node is up",
             status => status.GetState("web-1") is "unreachable" or "down" && status.GetState("seed") == "up");
+        Assert.Contains("Connected to seed at 10.77.1.1:4053", agent.Transcript);
+        Assert.DoesNotContain("127.0.0.1", agent.Transcript);
 
         Task WaitForAsync(string description, Func<FleetStatus, bool> predicate) => Wait.ForAsync(
             description, async () => new FleetStatus(await network.QueryAsync(Programs.Tui, "status", "--json")), predicate);

@@ -20,6 +20,23 @@ public sealed class SeedRosterTests
         Assert.Same(reloaded, reloaded.WithName($"{A}", "a").Merge([("b", B)], []));
     }
 
+    [Theory]
+    [InlineData("10.0.0.1:4053", false)]
+    [InlineData("https://a.example", true)]
+    [InlineData("https://a.example https://b.example", false)]
+    public void An_agent_with_a_tunnel_needs_one_for_each_seed(string configured, bool isMissing)
+    {
+        var addresses = SeedRoster.Parse([$"seed a {configured}"]).Seeds[0].Addresses;
+        var roster = SeedRoster.Create(addresses, SeedRoster.Empty).WithName($"{addresses[0]}", "a");
+        var single = new SeedsKnown { Others = { new SeedPlace { Name = "a", Address = $"{A}" } } };
+        var shared = new SeedsKnown(single) { Together = true, Others = { new SeedPlace { Name = "a", Address = $"{B}" } } };
+        var standby = new SeedsKnown { Others = { new SeedPlace { Name = "b", Address = $"{B}" } } };
+
+        Assert.False(roster.Apply(single).IsMissingTunnels(single));
+        Assert.Equal(isMissing, roster.Apply(shared).IsMissingTunnels(shared));
+        Assert.Equal(isMissing, roster.Apply(standby).IsMissingTunnels(standby));
+    }
+
     [Fact]
     public void Skips_the_address_of_a_revoked_seed_until_it_is_announced_again()
     {
