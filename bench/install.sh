@@ -62,7 +62,7 @@ use_base systemd-sysv,dbus,libssl3,libstdc++6,passwd,curl
 limit_memory
 start_seed
 line=$(cli node add --install --uses 4)
-read -r _ _ _ pin url _ <<<"$line"
+read -r pin url _ <<<"${line#*--pinnedpubkey }"
 echo "download: $(stat --format %s "$work/package$archive") bytes"
 
 TIMEFORMAT='until the node is up: %1R s'

@@ -11,7 +11,7 @@ set -euo pipefail
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 packages=${PACKAGES:-$here/artifacts/packages}
-needs=systemd-sysv,dbus,libssl3,libstdc++6,passwd,curl,sudo,openssh-server,cloud-init,nginx-light,tinyproxy-bin,openssl,ca-certificates
+needs=systemd-sysv,dbus,libssl3,libstdc++6,passwd,curl,sudo,openssh-server,cloud-init,nginx-light,tinyproxy-bin,openssl,ca-certificates,fish
 origin=${1:-packages}
 state=/var/lib/clustermonitor
 archive=/usr/lib/clustermonitor/Seed/agents/agent-$(dpkg --print-architecture).tar.gz
@@ -115,7 +115,9 @@ upgrades() {
     identity=$(read_identity)
     on host touch /usr/local/lib/clustermonitor/NodeAgent/obsolete
     prints 'usage limit' not on host sh -c "$line"
+    grep 'already running and was not changed' "$work/output"
     prints 'Node web-1 is up' on host sh -c "$fleet_line"
+    not grep 'previous cluster' "$work/output"
     on host test ! -e /usr/local/lib/clustermonitor/NodeAgent/obsolete
     [[ $(read_identity) == "$identity" ]]
 }
@@ -124,6 +126,17 @@ rejoins_after_revocation() {
     cli cert revoke web-1
     prints 'failed to join via seed' not on host sh -c "$fleet_line"
     prints 'Node web-1 is up' on host sh -c "$(cli node add --install --address 10.99.0.1)"
+}
+
+other_cli() { on seed env MONITOR_CONFIG= MONITOR_SEED_WEB_ENABLED=off clustermonitor "$@" --data /root/other; }
+
+moves_to_another_cluster() {
+    other_cli seed run --headless --no-agent --port 4054 >"$work/other.log" 2>&1 &
+    until_true 120 grep 'Listening on' "$work/other.log"
+    until_true 60 other_cli node add --address 10.99.0.1
+    prints 'has left its previous cluster at 10.99.0.1:4053' on host sh -c "$(other_cli node add --install)"
+    not is_up web-1
+    other_cli seed stop
 }
 
 uninstalls() {
@@ -156,9 +169,20 @@ waits_for_the_seed() {
 
 installs_over_ssh() {
     add_sudo_user web-3
+    on web-3 usermod --shell /usr/bin/fish ann
     on host ssh-keygen -q -t ed25519 -N '' -f key
     on host cat key.pub | on web-3 install -D /dev/stdin /home/ann/.ssh/authorized_keys
     prints 'Node web-3 is up' on host ssh -n -i key -o StrictHostKeyChecking=accept-new ann@10.99.0.13 "$fleet_line"
+}
+
+rolls_back_service() {
+    local overrides=/run/systemd/system/clustermonitor-seed.service.d
+    on seed install -D -m 644 /dev/stdin $overrides/fail.conf <<<$'[Service]\nExecStartPre=/bin/false'
+    prints 'the service was not installed' not cli seed install
+    on seed rm -r $overrides
+    [[ -z $(on seed find /usr/local /etc /var/lib -path '*clustermonitor*' -not -type d | tee /dev/stderr) ]]
+    start_seed_from_clone
+    until_true 90 is_up web-1
 }
 
 becomes_service() {
@@ -170,6 +194,7 @@ becomes_service() {
 watches_without_root() {
     on seed useradd --create-home --groups clustermonitor bob
     prints web-1 on seed runuser -u bob -- env -C / clustermonitor dashboard frame
+    prints sudo not on seed runuser -u bob -- env -C / clustermonitor seed stop
 }
 
 stops_service() {
@@ -293,13 +318,14 @@ if [[ $origin == packages ]]; then
     machine web-2 10.99.0.12
     check 'an installed package is kept, and a full disk does not use up the name' keeps_package
 else
+    check 'a service that fails to start is rolled back' rolls_back_service
     check 'the seed becomes a service and keeps its nodes' becomes_service
     origin=packages
     stop_machine seed RTMIN+4
     boot seed
     check 'the service starts at boot without .NET' until_true 120 is_up web-1
-    check 'a member of the group can watch' watches_without_root
 fi
+check 'a member of the group can watch, but needs sudo to stop the seed' watches_without_root
 check 'a reverse proxy starts' start_reverse_proxy
 machine web-5 10.99.0.15
 check 'the command works through the reverse proxy, which cannot change it' installs_through_reverse_proxy
@@ -313,11 +339,12 @@ if [[ ${BASE-} != / ]]; then
     machine web-6 10.99.0.16
     check 'the command works with HTTPS_PROXY' installs_through_forward_proxy
     machine web-3 10.99.0.13
-    check 'the command works over SSH with sudo' installs_over_ssh
+    check 'the command works over SSH with fish and sudo' installs_over_ssh
     boot_with_cloud_init
     check 'the command works in cloud-init' until_true 120 is_up web-4
 fi
 check 'a revoked host needs a new token' rejoins_after_revocation
+check 'the command of another cluster moves the host and says so' moves_to_another_cluster
 check 'the agent is uninstalled' uninstalls
 check 'seed stop stops the service' stops_service
 echo "$passed passed, $failed failed"

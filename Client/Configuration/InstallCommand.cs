@@ -5,6 +5,7 @@ namespace ClusterMonitor.Client.Configuration;
 /// <summary>Formats the command that downloads the agent from the seed, installs it and joins the cluster.</summary>
 internal static class InstallCommand
 {
+    public const string Prefix = "sh -c ";
     public const string Instruction = "Run this command on a Linux host to install the agent and join.";
     public const string JoinIntroduction = "On Windows, in a container or without systemd, install the agent and run:";
 
@@ -24,7 +25,10 @@ internal static class InstallCommand
         var script = seed.StartsWith("https://", StringComparison.Ordinal) && JoinToken.TryParse(token, out var parsed, out _)
             ? FormatForProxy(seed, parsed, shouldRetry)
             : FormatForSeed(seed, token, response.PublicKeyPin, shouldRetry);
-        return $"({script}) | sh";
+
+        // The login shell may be fish, which has another syntax but the same escape sequences in double quotes.
+        var escaped = script.Replace("\"", "\\\"", StringComparison.Ordinal).Replace("$", "\\$", StringComparison.Ordinal);
+        return $"{Prefix}\"{escaped}\" | sh";
     }
 
     private static string FormatForSeed(string seed, string token, string pin, bool shouldRetry)

@@ -60,7 +60,7 @@ public sealed class JoinToken
         if (length != FingerprintLength + SecretLength + ChecksumLength
             || !ComputeChecksum(content).SequenceEqual(bytes.AsSpan(content.Length, ChecksumLength)))
         {
-            error = "the join token is truncated or mistyped; copy the entire join command again";
+            error = "the join token is truncated or mistyped; copy the entire command again";
             return false;
         }
 

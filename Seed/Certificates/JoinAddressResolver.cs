@@ -7,8 +7,8 @@ internal sealed record JoinAddress(HostPort Address, HostPort? Loopback = null, 
 internal static class JoinAddressResolver
 {
     /// <summary>Returns the address to use in a join command, and a warning if other hosts cannot reach it.</summary>
-    /// <param name="canAllowRemoteAgents">Whether the warning can suggest allowing remote agents, which does not require a restart.</param>
-    public static JoinAddress GetJoinAddress(MonitorSettings settings, HostPort? lastBoundAddress, bool canAllowRemoteAgents)
+    /// <param name="isForSeed">Whether another seed joins, for which allowing remote agents is not enough.</param>
+    public static JoinAddress GetJoinAddress(MonitorSettings settings, HostPort? lastBoundAddress, bool isForSeed)
     {
         var hostKey = settings.GetOptionalString("monitor.seed.public-host") is null ? "monitor.seed.host" : "monitor.seed.public-host";
         var configuredAddress = new HostPort(settings.GetHost(hostKey), settings.GetPort("monitor.seed.port"));
@@ -22,11 +22,13 @@ internal static class JoinAddressResolver
 
         var localAddress = LocalAddressResolver.GetPrimaryAddress();
         var joinAddress = new HostPort(localAddress ?? Environment.MachineName, address.Port);
-        var remedy = canAllowRemoteAgents
+        var remedy = !isForSeed && settings.IsDefault("monitor.seed.host")
             ? $"allow remote agents in the web UI or run `clustermonitor config set listeners remote-agents 'address = \"{joinAddress}\"'`,"
             : "start it with --host 0.0.0.0 (or set monitor.seed.host)";
-        var warning = $"this seed only listens on {address.Host} and is not reachable from other hosts; {remedy} "
-            + $"and allow TCP port {address.Port} in the firewall";
+        var problem = isForSeed
+            ? $"advertises {address.Host}, which seeds on other hosts cannot reach"
+            : $"only listens on {address.Host} and is not reachable from other hosts";
+        var warning = $"this seed {problem}; {remedy} and allow TCP port {address.Port} in the firewall";
         return IsLoopback(address.Host) ? new JoinAddress(joinAddress, address, warning) : new JoinAddress(joinAddress);
     }
 

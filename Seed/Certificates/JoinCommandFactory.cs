@@ -52,7 +52,7 @@ internal static class JoinCommandFactory
         var (address, loopback, warning) = JoinAddressResolver.GetJoinAddress(
             settings,
             isSeed ? advertised : stored ?? JoinAddressResolver.GetListenAddress(settings, advertised),
-            canAllowRemoteAgents: !isSeed && settings.IsDefault("monitor.seed.host"));
+            isSeed);
         if (warning is not null)
         {
             warn(warning);

@@ -12,6 +12,9 @@ internal sealed class AgentDownloadHandler(DataFolder folder, AgentArchiveProvid
     private const string UnknownToken =
         "unknown agent token; download from the first seed, or create a token with `clustermonitor node add`";
 
+    private const string ReportRunningAgent = "systemctl --quiet is-active clustermonitor-agent.service 2>/dev/null "
+        + "&& echo 'The agent on this host is already running and was not changed.' >&2";
+
     private static readonly DownloadResponse NotFound = new(HttpStatusCode.NotFound, "not found\n");
 
     private readonly EnrollmentStore _store = new(folder, time);
@@ -89,7 +92,7 @@ internal sealed class AgentDownloadHandler(DataFolder folder, AgentArchiveProvid
     private static DownloadResponse Reject(string[] route, string reason)
     {
         // The response to a request for the script is piped to a shell.
-        var text = route is [] ? $"echo {ShellQuoting.Quote($"clustermonitor: {reason}")} >&2\nexit 1" : reason;
+        var text = route is [] ? $"echo {ShellQuoting.Quote($"clustermonitor: {reason}")} >&2\n{ReportRunningAgent}\nexit 1" : reason;
         return new DownloadResponse(HttpStatusCode.Forbidden, text + "\n") { RejectionReason = reason };
     }
 

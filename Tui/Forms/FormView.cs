@@ -195,19 +195,14 @@ internal sealed class FormView : View
     }
 
     private static bool IsJoinCommand(string line) =>
-        line.Contains("--token ", StringComparison.Ordinal) || line.Contains(") | sh", StringComparison.Ordinal);
+        line.Contains("--token ", StringComparison.Ordinal) || line.StartsWith(InstallCommand.Prefix, StringComparison.Ordinal);
 
     private static IEnumerable<string> SplitCommand(string command, int maxLength)
     {
         while (command.Length > maxLength)
         {
-            // Not all shells allow a line continuation within an operator or an expansion.
-            var length = maxLength;
-            while (length > 1 && command.AsSpan(length - 1, 2).ContainsAny("$&|>{}#%*"))
-            {
-                length--;
-            }
-
+            // A trailing backslash would escape the line continuation.
+            var length = maxLength > 1 && command[maxLength - 1] == '\\' ? maxLength - 1 : maxLength;
             yield return command[..length] + '\\';
             command = command[length..];
         }

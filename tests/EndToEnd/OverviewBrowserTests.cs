@@ -29,12 +29,12 @@ public sealed class OverviewBrowserTests : WebUiTestBase
         await Page.EvaluateExpressionAsync("document.querySelector('#setup [name=address]').value = 'seed.example'");
         await ClickButtonAsync("Allow remote agents");
 
-        await WaitForExpressionAsync("/^.curl .*seed.example.*cm1.* sh$/.test(document.querySelector('.command pre')?.textContent)");
+        await WaitForExpressionAsync("/^sh.*curl .*seed.example.*cm1.* sh$/.test(document.querySelector('.command pre')?.textContent)");
         await AssertAccessibleAsync();
         await ClickButtonAsync("Fleet tokens");
         await WaitForExpressionAsync("document.querySelector('dialog').textContent.includes('no active fleet tokens')");
         await ClickButtonAsync("Create fleet token");
-        await WaitForExpressionAsync("document.querySelector('dialog').textContent.includes('do s=$(curl')");
+        await WaitForExpressionAsync("document.querySelector('dialog').textContent.includes('echo Retrying')");
     }
 
     [FactRequires("chromium")]

@@ -79,7 +79,7 @@ internal sealed class ListenersKind(MonitorSettings settings) : IConfigKind
     private Dictionary<string, HoconObject> CreateEntries(bool isEnabled)
     {
         var origin = settings.GetOrigin(HostKey);
-        var address = JoinAddressResolver.GetJoinAddress(settings, lastBoundAddress: null, canAllowRemoteAgents: false).Address;
+        var address = JoinAddressResolver.GetJoinAddress(settings, lastBoundAddress: null, isForSeed: false).Address;
         var enabled = new HoconScalar(isEnabled ? "true" : "false", quoted: false, origin);
         var body = new HoconObject(
             [new("enabled", enabled), new("address", new HoconScalar(address.ToString(), quoted: true, origin))], origin);

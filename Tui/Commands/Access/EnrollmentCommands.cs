@@ -91,7 +91,7 @@ internal static class EnrollmentCommands
         if (address is not null && await GetListenerAsync(run).ConfigureAwait(false) is { Source: not ConfigItemSource.File } listener)
         {
             await AllowRemoteAgentsAsync(run, address, request.Who).ConfigureAwait(false);
-            if (GetAddress(listener) is { } previous && previous != address)
+            if (listener.Source != ConfigItemSource.Default && GetAddress(listener) is { } previous && previous != address)
             {
                 PrintNote(run, $"The address for new nodes has changed from {previous} to {address}. Joined nodes keep theirs.");
             }
@@ -141,13 +141,19 @@ internal static class EnrollmentCommands
             PrintNote(run, note);
         }
 
+        if (request.Role == PeerRoles.Seed || (isTunnel && await HasJoinedSeedsAsync(run).ConfigureAwait(false)))
+        {
+            PrintNote(run, "An agent that connects through an https:// URL needs the URL of each seed in monitor.agent.seeds.");
+        }
+
         if (isLoopback)
         {
             var isHostConfigured = (await GetListenerAsync(run).ConfigureAwait(false)).Source == ConfigItemSource.File;
             var remedy = isHostConfigured || request.Role == PeerRoles.Seed ? "To allow other hosts, restart the seed with --host 0.0.0.0"
                 : address is null ? "To allow remote agents, run this command again with --address HOST, the seed's name or IP address"
                 : "The seed failed to listen on all interfaces; see its log";
-            PrintNote(run, $"This command works only on the seed host, because the seed listens only on {seed.Host}. {remedy}.");
+            var cause = request.Role == PeerRoles.Seed ? $"advertises {seed.Host} to other seeds" : $"listens only on {seed.Host}";
+            PrintNote(run, $"This command works only on the seed host, because the seed {cause}. {remedy}.");
             if (UnifiedCli.Invocation != UnifiedCli.Name)
             {
                 PrintNote(run, $"To run it from this clone, replace {UnifiedCli.Name} with {UnifiedCli.Invocation}.");
@@ -172,6 +178,9 @@ internal static class EnrollmentCommands
 
         return isLoopback && address is not null ? ExitCodes.Failure : ExitCodes.Success;
     }
+
+    private static async Task<bool> HasJoinedSeedsAsync(CommandInvocation run) => (await ReadCertificatesAsync(run).ConfigureAwait(false))
+        .Any(certificate => certificate is { Role: PeerRoles.Seed, State: "valid", Source: not "local" });
 
     /// <summary>Returns the address of a remote-agents entry, or null if it has none.</summary>
     private static string? GetAddress(ConfigItem listener) =>

@@ -36,14 +36,14 @@ public sealed class EnrollmentTests : DataFolderTestBase
         var text = _token.ToSecretString();
         for (var i = 4; i < text.Length; i++)
         {
-            AssertParseFails(text[..i], "copy the entire join command again");
+            AssertParseFails(text[..i], "copy the entire command again");
             var mistyped = new StringBuilder(text) { [i] = text[i] == 'A' ? 'Q' : 'A' }.ToString();
-            AssertParseFails(mistyped, "copy the entire join command again");
+            AssertParseFails(mistyped, "copy the entire command again");
         }
 
-        AssertParseFails(text + "AAAA", "copy the entire join command again");
-        AssertParseFails("cm1." + new string('A', 100_000), "copy the entire join command again");
-        AssertParseFails("cm1.größe", "copy the entire join command again");
+        AssertParseFails(text + "AAAA", "copy the entire command again");
+        AssertParseFails("cm1." + new string('A', 100_000), "copy the entire command again");
+        AssertParseFails("cm1.größe", "copy the entire command again");
         AssertParseFails("cm2." + text[4..], "expected the prefix \"cm1.\"");
         AssertParseFails("", "expected the prefix \"cm1.\"");
 

@@ -12,7 +12,7 @@ public sealed class JoinAddressResolverTests
     public void Returns_the_loopback_address_with_a_warning(string host, string? expected)
     {
         var settings = SettingsLoader.Load(new Dictionary<string, string>(), HoconObject.Empty);
-        var address = JoinAddressResolver.GetJoinAddress(settings, new HostPort(host, 4053), canAllowRemoteAgents: true);
+        var address = JoinAddressResolver.GetJoinAddress(settings, new HostPort(host, 4053), isForSeed: false);
         Assert.Equal(expected, address.Loopback?.ToString());
         Assert.Equal(expected is null, address.Warning is null);
     }

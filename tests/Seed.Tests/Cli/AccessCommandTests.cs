@@ -91,9 +91,47 @@ public sealed class AccessCommandTests : UnifiedCliTestBase
 
         var curl =
             $@"curl -qsSkm60 --pinnedpubkey sha256//\S+ https://seed\.example:{Host.Address.Port}/install/\S+ --noproxy seed\.example";
-        Assert.Matches($@"\n\({curl} \|\| echo exit 1\) \| sh\n", (await RunAsync("node", "add", "--address", "seed.example")).Error);
-        Assert.Matches($@"^\(for .*{curl}.* done; echo exit 1\) \| sh$", await RunSuccessfullyAsync("node", "add", "--install", "--fleet"));
+        Assert.Matches(
+            $@"\nsh -c ""{curl} \|\| echo exit 1"" \| sh\n", (await RunAsync("node", "add", "--address", "seed.example")).Error);
+        Assert.Matches(
+            $@"^sh -c ""for .*{curl}.* done; echo exit 1"" \| sh$", await RunSuccessfullyAsync("node", "add", "--install", "--fleet"));
         Assert.DoesNotContain("curl", (await RunAsync("join-token", "create", "--role", "viewer")).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Node_add_reports_a_changed_address_only_if_one_was_saved()
+    {
+        Assert.DoesNotContain("has changed", await AddAsync("https://a.example"), StringComparison.Ordinal);
+        Assert.DoesNotContain("has changed", await AddAsync("https://a.example"), StringComparison.Ordinal);
+        Assert.Contains("has changed from https://a.example to b.example", await AddAsync("b.example"), StringComparison.Ordinal);
+
+        async Task<string> AddAsync(string address) => (await RunAsync("node", "add", "--address", address)).Error;
+    }
+
+    [Fact]
+    public async Task A_seed_token_explains_the_advertised_address_while_remote_agents_are_allowed()
+    {
+        await RunSuccessfullyAsync("node", "add", "--address", "seed.example");
+
+        var (_, _, error) = await RunAsync("join-token", "create", "--role", "seed");
+
+        Assert.Contains("advertises 127.0.0.1 to other seeds", error, StringComparison.Ordinal);
+        Assert.DoesNotContain("listens", error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Node_add_with_a_URL_warns_if_there_are_several_seeds()
+    {
+        const string Warning = "needs the URL of each seed";
+        string[] addNode = ["node", "add", "--address", "https://monitor.example"];
+        Assert.DoesNotContain(Warning, (await RunAsync(addNode)).Error, StringComparison.Ordinal);
+
+        var (_, command, notes) = await RunAsync("join-token", "create", "--role", "seed");
+        Assert.Contains(Warning, notes, StringComparison.Ordinal);
+        var standby = Path.Combine(Folder.Path, "standby");
+        await RunSuccessfullyAsync([.. command.Trim().Split(' ')[1..], "--name", "seed-2", "--data", standby, "--no-run"]);
+
+        Assert.Contains(Warning, (await RunAsync(addNode)).Error, StringComparison.Ordinal);
     }
 
     [Fact]

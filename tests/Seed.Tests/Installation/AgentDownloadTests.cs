@@ -45,7 +45,7 @@ public sealed class AgentDownloadTests : TrustTestBase
 
         foreach (var (token, reason) in cases)
         {
-            Assert.Matches($"(?s)^HTTP/1.1 403 .*\r\n\r\necho '.*{reason}.*node add`' >&2\nexit 1\n$", await GetAsync(token, ""));
+            Assert.Matches($"(?s)^HTTP/1.1 403 .*\r\n\r\necho '.*{reason}.*node add`' >&2\n.*\nexit 1\n$", await GetAsync(token, ""));
             Assert.Matches($"(?s)^HTTP/1.1 403 .*{reason}", await GetAsync(token, "/agents/arm64"));
         }
 

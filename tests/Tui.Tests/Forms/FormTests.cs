@@ -198,8 +198,8 @@ public sealed class FormTests : WindowTestBase
 
         _state.Form!.Actions.Single(action => action.Name == "Copy").Run(_state);
         Assert.Equal(
-            """(curl -qsSkm60 --pinnedpubkey sha256//y "https://[2001:db8::1]:4053/install/cm1.x" --noproxy 2001:db8::1 """
-                + "|| echo exit 1) | sh -s -- --allow-logs",
+            """sh -c "curl -qsSkm60 --pinnedpubkey sha256//y \"https://[2001:db8::1]:4053/install/cm1.x\" --noproxy 2001:db8::1 """
+                + "|| echo exit 1\" | sh -s -- --allow-logs",
             _state.PendingClipboardText);
     }
 

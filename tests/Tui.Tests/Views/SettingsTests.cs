@@ -387,14 +387,6 @@ public sealed class SettingsTests : ViewTestBase
         Assert.Equal(command, string.Join('\n', lines.Select(line => line.Line)).Replace("\\\n", "", StringComparison.Ordinal));
     }
 
-    [Fact]
-    public void An_install_command_is_not_split_within_an_operator()
-    {
-        var lines = ClusterMonitor.Tui.Forms.FormView.WrapMessage("(true && true) | sh", 8);
-
-        Assert.Equal(("(true\\", true), lines[0]);
-    }
-
     private static void AssertBody(string expected, PutConfig request) => Assert.Equal(
         ConfigJson.Serialize(HoconReader.Read(expected, "expected")), ConfigJson.Serialize(HoconReader.Read(request.Body, "actual")));
 
