@@ -47,29 +47,41 @@ internal sealed class FakeContainerEngine : IDisposable
             while (true)
             {
                 using var stream = new NetworkStream(await _listener.AcceptAsync(_stop.Token), ownsSocket: true);
-                using var reader = new StreamReader(stream);
-                while (await reader.ReadLineAsync(_stop.Token) is { } request)
-                {
-                    while (await reader.ReadLineAsync(_stop.Token) is { Length: > 0 })
-                    {
-                        // Request headers are ignored.
-                    }
-
-                    _requestReceived.TrySetResult();
-                    if (handler is null)
-                    {
-                        await new TaskCompletionSource().Task.WaitAsync(_stop.Token);
-                    }
-
-                    var (status, body) = handler!(request.Split(' ')[1]) is { } json ? ("200 OK", json) : ("404 Not Found", "{}");
-                    var response = $"HTTP/1.1 {status}\r\n{headers}Content-Length: {Encoding.UTF8.GetByteCount(body)}\r\n\r\n{body}";
-                    await stream.WriteAsync(Encoding.UTF8.GetBytes(response), _stop.Token);
-                }
+                await ServeConnectionAsync(stream, handler, headers);
             }
         }
         catch (Exception) when (_stop.IsCancellationRequested)
         {
             // Exceptions are expected during shutdown.
+        }
+    }
+
+    private async Task ServeConnectionAsync(NetworkStream stream, Func<string, string?>? handler, string headers)
+    {
+        try
+        {
+            using var reader = new StreamReader(stream);
+            while (await reader.ReadLineAsync(_stop.Token) is { } request)
+            {
+                while (await reader.ReadLineAsync(_stop.Token) is { Length: > 0 })
+                {
+                    // Request headers are ignored.
+                }
+
+                _requestReceived.TrySetResult();
+                if (handler is null)
+                {
+                    await new TaskCompletionSource().Task.WaitAsync(_stop.Token);
+                }
+
+                var (status, body) = handler!(request.Split(' ')[1]) is { } json ? ("200 OK", json) : ("404 Not Found", "{}");
+                var response = $"HTTP/1.1 {status}\r\n{headers}Content-Length: {Encoding.UTF8.GetByteCount(body)}\r\n\r\n{body}";
+                await stream.WriteAsync(Encoding.UTF8.GetBytes(response), _stop.Token);
+            }
+        }
+        catch (IOException e) when (e.InnerException is SocketException)
+        {
+            // A collector that stops closes its connection in the middle of a request.
         }
     }
 }
