@@ -11,6 +11,7 @@ internal sealed class SeedLink : IAsyncDisposable
 {
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan HelloTimeout = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan BusyHostTimeout = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan HistoryPartTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(2);
 
@@ -20,6 +21,7 @@ internal sealed class SeedLink : IAsyncDisposable
     private readonly Task _renewalTask;
     private readonly string _userName;
     private readonly string _addressHint;
+    private bool _hasConnected;
 
     private SeedLink(ActorSystem system, SeedFailover failover, ProgramContext context, Task renewalTask, string addressHint)
     {
@@ -197,13 +199,30 @@ internal sealed class SeedLink : IAsyncDisposable
         object response;
         try
         {
-            var handshakeRejection = await HandshakeAsync().ConfigureAwait(false);
+            object? handshakeRejection;
+            try
+            {
+                handshakeRejection = await HandshakeAsync(HelloTimeout, DefaultTimeout).ConfigureAwait(false);
+            }
+            catch (AskTimeoutException) when (!_hasConnected)
+            {
+                if ((await GetConnectionErrorAsync().ConfigureAwait(false)).Text.Length > 0)
+                {
+                    throw;
+                }
+
+                // No attempt has failed, so one of the hosts is busy or the network is slow.
+                activeTimeout = BusyHostTimeout;
+                handshakeRejection = await HandshakeAsync(DefaultTimeout, BusyHostTimeout - DefaultTimeout).ConfigureAwait(false);
+            }
+
+            _hasConnected = true;
             activeTimeout = timeout ?? DefaultTimeout;
             response = handshakeRejection ?? await SendAsync(request, activeTimeout).ConfigureAwait(false);
         }
         catch (AskTimeoutException)
         {
-            var error = await _errorTracker.Ask<ConnectionError>(GetConnectionError.Instance, DefaultTimeout).ConfigureAwait(false);
+            var error = await GetConnectionErrorAsync().ConfigureAwait(false);
             throw CreateTimeoutError(seed, activeTimeout, error.Text);
         }
 
@@ -259,6 +278,9 @@ internal sealed class SeedLink : IAsyncDisposable
         }
     }
 
+    private Task<ConnectionError> GetConnectionErrorAsync() =>
+        _errorTracker.Ask<ConnectionError>(GetConnectionError.Instance, DefaultTimeout);
+
     /// <exception cref="UserError">The seed rejected this client and closed the link.</exception>
     private async Task<object> SendAsync(object request, TimeSpan timeout)
     {
@@ -273,7 +295,7 @@ internal sealed class SeedLink : IAsyncDisposable
     /// </summary>
     /// <returns>The rejection, or null if the handshake succeeded.</returns>
     /// <exception cref="AskTimeoutException">No seed responded in time.</exception>
-    private async Task<object?> HandshakeAsync()
+    private async Task<object?> HandshakeAsync(TimeSpan helloTimeout, TimeSpan timeout)
     {
         var startTimestamp = _context.Time.GetTimestamp();
         var initialSeed = Seed;
@@ -281,7 +303,7 @@ internal sealed class SeedLink : IAsyncDisposable
         {
             try
             {
-                var response = await SendAsync(new DashboardHello { Who = _userName, Version = ProgramContext.Version }, HelloTimeout)
+                var response = await SendAsync(new DashboardHello { Who = _userName, Version = ProgramContext.Version }, helloTimeout)
                     .ConfigureAwait(false);
                 if (response is DashboardWelcome welcome)
                 {
@@ -295,7 +317,7 @@ internal sealed class SeedLink : IAsyncDisposable
 
                 return response is QueryRefused ? response : null;
             }
-            catch (AskTimeoutException) when (_context.Time.GetElapsedTime(startTimestamp) < DefaultTimeout)
+            catch (AskTimeoutException) when (_context.Time.GetElapsedTime(startTimestamp) < timeout)
             {
                 // The next attempt reuses the link that this attempt started. Allow the first seed some time before failing over.
                 if (_context.Time.GetElapsedTime(startTimestamp) > DefaultTimeout / 3)

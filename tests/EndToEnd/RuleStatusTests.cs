@@ -47,7 +47,8 @@ public sealed class RuleStatusTests : IAsyncLifetime
         await _fleet.StartSeedAsync();
         await WaitForStatusAsync("clock-skew", "ok");
 
-        var report = (await RunAsync("import", "prometheus-rules", "alerts.yml", "--dry-run")).Out;
+        var dryRun = await RunAsync("import", "prometheus-rules", "alerts.yml", "--dry-run");
+        var report = dryRun.Out + dryRun.Error;
         Assert.Matches(
             @"working +HasMemory\nno data +NoLeader\n +no node reports etcd_server_has_leader\n.*agent\.conf.*\nunsupported +Subquery",
             report);
