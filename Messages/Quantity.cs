@@ -28,10 +28,14 @@ public static class Quantity
     /// <summary>
     /// Formats an availability ratio, for example <c>99.98%</c>. The value is rounded down, so <c>100%</c> means full availability.
     /// </summary>
-    public static ReadOnlySpan<char> Availability(double fraction, Span<char> buffer) =>
-        !double.IsFinite(fraction) ? "-"
-        : fraction >= 1 ? "100%"
-        : AppendSuffix('%', WriteNumber(Math.Floor(fraction * 100_00) / 100, "F2", buffer), buffer);
+    public static ReadOnlySpan<char> Availability(double fraction, Span<char> buffer)
+    {
+        // The epsilon compensates for ratios such as 0.57, whose floating-point representation is slightly too low.
+        var percent = Math.Min(99.99, Math.Floor((fraction * 100_00) + 0.001) / 100);
+        return !double.IsFinite(fraction) ? "-"
+            : fraction >= 1 ? "100%"
+            : AppendSuffix('%', WriteNumber(percent, "F2", buffer), buffer);
+    }
 
     /// <summary>Formats a data rate in decimal units with three significant digits, for example <c>912 B</c> or <c>9.31 MB</c>.</summary>
     public static ReadOnlySpan<char> Rate(double bytesPerSecond, Span<char> buffer) =>

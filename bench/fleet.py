@@ -119,6 +119,7 @@ def add_retired_nodes(fleet: Fleet) -> None:
     agents.wait()
     fleet.cluster.end()
     fleet.start(FAST_RETIREMENT)
+    fleet.run("node", "retire", "web-*", "--yes")  # A pool without a reporting node does not retire by itself.
     until("the nodes to retire", lambda: fleet.count_archived() == BURST, 300, 1)
     fleet.cluster.end()
     with fleet.open_database() as database:

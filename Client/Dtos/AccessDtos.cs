@@ -2,11 +2,23 @@ namespace ClusterMonitor.Client.Dtos;
 
 /// <param name="Uses">The maximum number of uses, or 0 if there is no limit.</param>
 /// <param name="Expires">Null if the token is valid until it is revoked.</param>
+/// <param name="Pool">The pool of an ephemeral token, or an empty string.</param>
 internal sealed record JoinTokenInfoDto(
-    string Id, string Role, string State, int Used, int Uses, string Names, DateTimeOffset? Expires, bool Fleet, bool Ephemeral)
+    string Id,
+    string Role,
+    string State,
+    int Used,
+    int Uses,
+    string Names,
+    DateTimeOffset? Expires,
+    bool Fleet,
+    bool Ephemeral,
+    string Pool)
 {
     public static JoinTokenInfoDto From(JoinTokenInfo t) =>
-        new(t.Id, t.Role, t.State, t.Used, t.MaxUses, t.NamePattern, Json.ToTimestamp(t.ExpiresMs), t.Fleet, t.Ephemeral);
+        new(t.Id, t.Role, t.State, t.Used, t.MaxUses, t.NamePattern, Json.ToTimestamp(t.ExpiresMs), t.Fleet, t.Ephemeral, t.Pool);
+
+    public string FormatNames() => Pool.Length == 0 || Pool == Names ? Names : $"{Names} (pool {Pool})";
 
     public string FormatRole() => this switch
     {

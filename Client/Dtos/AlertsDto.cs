@@ -64,6 +64,11 @@ internal readonly struct AlertDto(AlertInfo alert)
     public string Incident => alert.Incident;
     public bool Flapping => alert.Flapping;
     public IEnumerable<string> Told => alert.Told;
+
+    /// <summary>Gets true if the alert was resolved by a release that did not record its receivers.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? ToldUnknown => AlertFormatter.AreReceiversUnknown(alert) ? true : null;
+
     public SortedList<string, string> Attributes => Json.ToSortedMap(alert.Attributes);
     public SortedList<string, string> Labels => Json.ToSortedMap(alert.Labels);
     public IEnumerable<ActionDto> Actions => alert.Actions.Select(a => new ActionDto(a));

@@ -29,6 +29,7 @@ internal readonly struct CheckDto(ServiceInfo check, bool includeHistory = false
     public double IntervalS => check.IntervalMs / 1000.0;
     public int Quorum => check.Agree;
     public AvailabilityDto Availability => new(_status);
+    public UnobservedDto Unobserved => new(_status);
     public string? Title => Json.NullIfEmpty(check.Title);
     public string? Description => Json.NullIfEmpty(check.Description);
     public string? Group => Json.NullIfEmpty(check.Group);
@@ -66,6 +67,11 @@ internal readonly struct CheckTimelineDto(CheckTimeline timeline)
 {
     public string Name => timeline.Check;
     public IEnumerable<CheckPeriodDto> Periods => timeline.Periods.Select(p => new CheckPeriodDto(p));
+    public double? Availability => Json.FiniteOrNull(timeline.Availability);
+    public double Unobserved => timeline.Unobserved;
+    public double DowntimeS => timeline.DownMs / 1000.0;
+    public int OutageCount => timeline.OutageCount;
+    public IEnumerable<OutageDto> Outages => timeline.Outages.Select(o => new OutageDto(o));
 }
 
 internal readonly struct CheckPeriodDto(CheckPeriod period)
@@ -113,6 +119,7 @@ internal readonly struct TransitionDto(StateChanged change)
     public string To => change.To.Word();
     public string Reason => change.Reason;
     public string? Evidence => change.Evidence?.Detail;
+    public IEnumerable<CorrectionDto> Corrections => change.Corrections.Select(c => new CorrectionDto(c, c.NodeId, isCheck: true));
 }
 
 /// <summary>The round-trip time between two agents, or between an agent and the seed.</summary>

@@ -39,8 +39,11 @@ internal readonly struct NodeDto(FleetRow row)
     public string AgentVersion => row.Identity.AgentVersion;
     public string Os => row.Identity.Os;
     public bool Ephemeral => row.Status.Ephemeral;
+
+    public string Pool => row.Status.Pool;
     public SummaryDto Metrics => new(row);
     public AvailabilityDto Availability => new(row.Status);
+    public UnobservedDto Unobserved => new(row.Status);
 }
 
 /// <summary>The latest value of each summary column.</summary>
@@ -85,6 +88,15 @@ internal readonly struct AvailabilityDto(NodeStanding status)
     [JsonPropertyName("24h")] public double? Day => Json.FiniteOrNull(status.Availability24H);
     [JsonPropertyName("7d")] public double? Week => Json.FiniteOrNull(status.Availability7D);
     [JsonPropertyName("30d")] public double? Month => Json.FiniteOrNull(status.Availability30D);
+}
+
+/// <summary>The share of each time window that was not observed, from 0 to 1.</summary>
+internal readonly struct UnobservedDto(NodeStanding status)
+{
+    [JsonPropertyName("1h")] public double Hour => status.Unobserved1H;
+    [JsonPropertyName("24h")] public double Day => status.Unobserved24H;
+    [JsonPropertyName("7d")] public double Week => status.Unobserved7D;
+    [JsonPropertyName("30d")] public double Month => status.Unobserved30D;
 }
 
 /// <summary>A member of the seed's Akka cluster.</summary>

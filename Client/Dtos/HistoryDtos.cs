@@ -59,6 +59,24 @@ internal readonly struct EventDto(EventLine line)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool Service => line.IsCheck;
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public ActionDto? Action => ActionDto.From(line.Action);
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public DateTimeOffset? ScaledIn => Json.ToTimestamp(line.ScaledInMs);
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public CorrectionDto? Correction => line.Correction is { } correction ? new CorrectionDto(correction, line.Name, line.IsCheck) : null;
+}
+
+/// <summary>A period that counts as another state than the one that was recorded at the time.</summary>
+internal readonly struct CorrectionDto(AvailabilityCorrection correction, string name, bool isCheck)
+{
+    /// <summary>Gets the time at which the correction was made.</summary>
+    public DateTimeOffset? Time => Json.ToTimestamp(correction.TimeMs);
+    public string Node => name;
+    public bool Service => isCheck;
+    public DateTimeOffset? From => Json.ToTimestamp(correction.FromMs);
+
+    /// <summary>Gets the end of the period, or null if it lasts until the next state change.</summary>
+    public DateTimeOffset? To => correction.ToMs == long.MaxValue ? null : Json.ToTimestamp(correction.ToMs);
+    public string State => correction.State.Word();
+    public string Reason => correction.Reason;
 }
 
 internal readonly struct AuditEntryDto(AuditEntry entry)

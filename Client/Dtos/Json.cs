@@ -71,6 +71,7 @@ internal static class Json
 [JsonSerializable(typeof(WorkloadsDto))]
 [JsonSerializable(typeof(ApplicationsDto))]
 [JsonSerializable(typeof(IEnumerable<EventDto>))]
+[JsonSerializable(typeof(IEnumerable<CorrectionDto>))]
 [JsonSerializable(typeof(IEnumerable<AuditEntryDto>))]
 [JsonSerializable(typeof(IEnumerable<OperatorEventDto>))]
 [JsonSerializable(typeof(AlertsDto))]

@@ -34,6 +34,8 @@ internal readonly struct NodeDetailDto(NodeDetail detail, int? firingCount = nul
     public DateTimeOffset? MaintenanceUntil => Json.ToTimestamp(_row.Status.MaintenanceUntilMs);
     [JsonPropertyName("availability_24h")] public double? Availability24H => Json.FiniteOrNull(_row.Status.Availability24H);
     [JsonPropertyName("availability_30d")] public double? Availability30D => Json.FiniteOrNull(_row.Status.Availability30D);
+    [JsonPropertyName("unobserved_24h")] public double Unobserved24H => _row.Status.Unobserved24H;
+    [JsonPropertyName("unobserved_30d")] public double Unobserved30D => _row.Status.Unobserved30D;
     public IEnumerable<string> CollectorErrors => detail.CollectorErrors;
     public IEnumerable<string> CollectorWarnings => detail.CollectorWarnings;
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Coverage => detail.Coverage is "" ? null : detail.Coverage;

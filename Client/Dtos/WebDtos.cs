@@ -50,6 +50,7 @@ internal sealed record StatusPageComponentDto(
     string Name,
     string State,
     [property: JsonPropertyName("availability_90d")] double? Availability,
+    [property: JsonPropertyName("unobserved_90d")] double Unobserved,
     IEnumerable<StatusPageOutageDto> Outages);
 
 internal sealed record StatusPageOutageDto(string State, DateTimeOffset? From, DateTimeOffset? To);
@@ -83,7 +84,9 @@ internal sealed record JobRequest(string? Node, bool? Started, int? ExitCode, st
 
 /// <param name="Names">A pattern for the names that are allowed to join, or null to allow any name.</param>
 /// <param name="Kubernetes">The name of a Kubernetes cluster. Implies a fleet token for the nodes of that cluster.</param>
-internal sealed record JoinTokenRequest(string? Role, string? For, string? Names, bool? Fleet, bool? Ephemeral, string? Kubernetes);
+/// <param name="Pool">The name of the pool that the nodes belong to. Implies an ephemeral token.</param>
+internal sealed record JoinTokenRequest(
+    string? Role, string? For, string? Names, bool? Fleet, bool? Ephemeral, string? Kubernetes, string? Pool);
 
 /// <param name="Command">The command to run on the joining host. It contains the secret.</param>
 /// <param name="Loopback">Set only if the seed listens only on loopback and is therefore unreachable from other hosts.</param>

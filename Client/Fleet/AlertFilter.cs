@@ -23,6 +23,11 @@ internal sealed class AlertFilter(string node, string search)
 
         var labels = string.Join(' ', alert.Labels.Concat(alert.Attributes).Select(label => $"{label.Key}={label.Value}"));
         var text = redact?.Invoke(alert.Text) ?? alert.Text;
+        if (alert.State == AlertState.Resolved)
+        {
+            text += $" {redact?.Invoke(alert.FiredText) ?? alert.FiredText}";
+        }
+
         var groupId = getGroupId is null || alert.State == AlertState.Resolved ? alert.Incident : getGroupId(alert.Id);
         var fields = $"{alert.Id} {groupId} {alert.Node} {alert.Rule} {text} {alert.Severity.Word()} {alert.State.Word()} {labels}";
         return _words.All(word => fields.Contains(word, StringComparison.OrdinalIgnoreCase));

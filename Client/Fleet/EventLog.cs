@@ -2,7 +2,7 @@ using ClusterMonitor.Client.Formatting;
 
 namespace ClusterMonitor.Client.Fleet;
 
-/// <summary>Holds state transitions, alerts, rejected registrations and node actions, newest first.</summary>
+/// <summary>Holds state transitions, corrections, alerts, rejected registrations and node actions, newest first.</summary>
 /// <param name="deduplicate">
 /// Whether to deduplicate the state changes of SNMP devices. The seed records each for both the device's check and its node.
 /// </param>
@@ -14,6 +14,7 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
     private readonly HashSet<(string Id, long FiredMs, bool IsResolved)> _alertKeys = [];
     private readonly HashSet<(string Name, AvailabilityState To, string Reason, bool IsCheck, long Second)> _changeKeys = [];
     private readonly HashSet<(long TimeMs, string Node, int To)> _eventKeys = [];
+    private readonly HashSet<(string Node, long TimeMs, long FromMs)> _correctionKeys = [];
     private readonly Dictionary<ulong, MachineAction> _actions = [];
     private long _latestAlertMs;
 
@@ -28,6 +29,8 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
 
     /// <summary>Gets whether any response has omitted alerts. Their number is unknown, because queries overlap.</summary>
     public bool HasOmittedAlerts { get; private set; }
+
+    public bool HasOmittedCorrections { get; private set; }
 
     public int Capacity => capacity;
 
@@ -45,10 +48,12 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
         _alertKeys.Clear();
         _changeKeys.Clear();
         _eventKeys.Clear();
+        _correctionKeys.Clear();
         _actions.Clear();
         _latestAlertMs = 0;
         LatestTransitionMs = 0;
         HasOmittedAlerts = false;
+        HasOmittedCorrections = false;
     }
 
     /// <summary>Adds the events that are not yet in the log.</summary>
@@ -71,6 +76,17 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
                 {
                     newLines.Add(line);
                 }
+            }
+        }
+
+        HasOmittedCorrections |= response.OmittedCorrections > 0;
+        foreach (var entry in response.Corrections)
+        {
+            var correction = entry.Correction;
+            var line = new EventLine(correction.FromMs, correction.NodeId, entry.Name, 0, 0, correction.Reason, false, entry.IsCheck);
+            if (_correctionKeys.Add((correction.NodeId, correction.TimeMs, correction.FromMs)) && (!deduplicate || !IsDuplicate(line)))
+            {
+                newLines.Add(line with { Reason = ReasonFormatter.FormatCorrection(correction), Correction = correction });
             }
         }
 
@@ -197,7 +213,10 @@ internal sealed record EventLine(
     /// <summary>Gets the change of an alert, or null if the event is not about an alert.</summary>
     public (Severity Severity, bool IsResolved)? Alert { get; init; }
 
-    public bool IsStateChange => !IsRejected && Action is null && Alert is null;
+    /// <summary>Gets the correction of the period that starts at <see cref="TimeMs"/>, or null for other events.</summary>
+    public AvailabilityCorrection? Correction { get; init; }
+
+    public bool IsStateChange => !IsRejected && Action is null && Alert is null && Correction is null;
 
     /// <summary>Gets the previous state for display, or an empty string if there is none.</summary>
     public string FromLabel => From == AvailabilityState.AvailabilityUnspecified ? "" : StateNames.Format(From, IsCheck);
@@ -210,7 +229,13 @@ internal sealed record EventLine(
         null => IsStateChange ? StateNames.FormatTransition(To, Reason, IsCheck) : ToStateName,
     };
 
-    public string ToStateName => IsStateChange ? To.Word() : IsRejected ? "refused" : "action";
+    public string ToStateName => this switch
+    {
+        { IsStateChange: true } => To.Word(),
+        { IsRejected: true } => "refused",
+        { Correction: not null } => "corrected",
+        _ => "action",
+    };
 
     /// <summary>
     /// Formats the state before a transition. Returns "none" for the first transition, so that it is not mistaken for the end of an

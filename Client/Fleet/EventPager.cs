@@ -46,6 +46,9 @@ internal static class EventPager
             query.ToMs = end;
             (var response, to) = await ReadAsync(sendQuery, query).ConfigureAwait(false);
             pages.Push(response);
+
+            // The first page has the corrections for the whole range.
+            query.IncludeCorrections = false;
         }
 
         var all = new EventsAnswer();
@@ -65,5 +68,7 @@ internal static class EventPager
         Services = { response.Services.Where(t => t.TimeMs > cutoffMs) },
         Refusals = { response.Refusals.Where(r => r.TimeMs > cutoffMs) },
         Maintenance = { response.Maintenance.Where(m => m.FromMs > cutoffMs) },
+        Corrections = { response.Corrections },
+        OmittedCorrections = response.OmittedCorrections,
     };
 }

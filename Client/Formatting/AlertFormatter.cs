@@ -58,6 +58,29 @@ internal static class AlertFormatter
         _ => alert.Text,
     };
 
+    /// <summary>Returns whether the alert has a text for its problem in addition to the text for its recovery.</summary>
+    public static bool HasRecoveryText(AlertInfo alert) => alert is { State: AlertState.Resolved, FiredText.Length: > 0 };
+
+    /// <summary>Returns the current text of an open alert, or the text with which a resolved alert fired if that was kept.</summary>
+    public static string GetProblemText(AlertInfo alert) => HasRecoveryText(alert) ? alert.FiredText : alert.Text;
+
+    /// <summary>Returns the time from the start of the condition until it cleared, or null if the alert is open.</summary>
+    public static long? GetDurationMs(AlertInfo alert) =>
+        alert.ResolvedMs > 0 ? Math.Max(0, alert.ResolvedMs - alert.ClearDelayMs - alert.SinceMs) : null;
+
+    public static bool AreReceiversUnknown(AlertInfo alert) =>
+        alert is { State: AlertState.Resolved, ReceiversRecorded: false, Told.Count: 0 };
+
+    public static string FormatReceivers(AlertInfo alert)
+    {
+        if (AreReceiversUnknown(alert))
+        {
+            return "receivers not recorded";
+        }
+
+        return alert.Told.Count > 0 ? $"notified {string.Join(", ", alert.Told)}" : "no notifications sent";
+    }
+
     public static IEnumerable<string> FormatErrors(IEnumerable<ReceiverTrouble> receivers, string rulesError) =>
     [
         .. receivers.Select(r => $"receiver {r.Receiver} is unreachable: {r.Error}"),

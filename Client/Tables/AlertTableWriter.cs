@@ -19,7 +19,7 @@ internal static class AlertTableWriter
                 clock.FormatLongTime(a.FiredMs > 0 ? a.FiredMs : a.SinceMs, buffer).ToString(),
                 a.Node,
                 a.Rule,
-                a.Text,
+                FormatSummary(a),
             }).ToList();
             ReportTableWriter.Write(context, ["ID", "SEVERITY", "STATE", "SINCE", "NODE", "RULE", "SUMMARY"], rows);
         }
@@ -49,6 +49,12 @@ internal static class AlertTableWriter
         {
             context.WriteError($"warning: {warning.Text}");
         }
+    }
+
+    private static string FormatSummary(AlertInfo alert)
+    {
+        var text = AlertFormatter.HasRecoveryText(alert) ? $"{alert.FiredText}; resolved: {alert.Text}" : alert.Text;
+        return alert.State == AlertState.Resolved ? $"{text}; {AlertFormatter.FormatReceivers(alert)}" : text;
     }
 
     private static string FormatStatus(AlertInfo alert) => alert switch

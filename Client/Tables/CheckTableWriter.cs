@@ -1,5 +1,6 @@
 using ClusterMonitor.Client.Dtos;
 using ClusterMonitor.Client.Fleet;
+using ClusterMonitor.Client.Formatting;
 
 namespace ClusterMonitor.Client.Tables;
 
@@ -22,7 +23,7 @@ internal static class CheckTableWriter
                 s.Name,
                 CheckFilter.FormatState(s),
                 clock.FormatShortTime(s.Standing.SinceMs, buffer).ToString(),
-                Quantity.Availability(s.Standing.Availability24H, buffer).ToString(),
+                AvailabilityRatio.GetLastDay(s.Standing).FormatShort(buffer).ToString(),
                 FormatLatency(GetMaxLatencyUs(s), buffer).ToString(),
                 .. GetTitleCell(s.Title),
                 .. GetGroupCell(s.Group),
@@ -40,6 +41,7 @@ internal static class CheckTableWriter
                 rows,
                 firstNumericColumn: 3,
                 lastNumericColumn: 4);
+            ReportTableWriter.WriteAvailabilityFootnote(context, frame.Services.Select(s => s.Standing));
         }
         else if (frame.Problem.Length == 0)
         {

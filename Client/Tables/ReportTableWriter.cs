@@ -29,7 +29,7 @@ internal static class ReportTableWriter
                 row.DisplayStateName,
                 clock.FormatShortTime(row.Status.SinceMs, buffer).ToString(),
                 .. columns.Select(c => Quantity.Summary(row.GetValue(c), c.Unit, buffer).ToString()),
-                Quantity.Availability(row.Status.Availability24H, buffer).ToString(),
+                AvailabilityRatio.GetLastDay(row.Status).FormatShort(buffer).ToString(),
                 memberText,
                 row.Identity.AgentVersion,
                 row.IsInMaintenance
@@ -39,6 +39,7 @@ internal static class ReportTableWriter
         }
 
         Write(context, headers, rows, firstNumericColumn: 3, lastNumericColumn: 3 + columns.Count);
+        WriteAvailabilityFootnote(context, fleet.Rows.Where((filter ?? NodeFilter.None).Matches).Select(row => row.Status));
         var timeSuffix = clock.SelectedTimeMs is { } at ? $" at {clock.FormatTimestamp(at, buffer)}" : "";
         context.Out.WriteLine(FormatSummary(fleet, timeSuffix));
         if (fleet is { Status: { } status, Count: > 0 })
@@ -62,6 +63,14 @@ internal static class ReportTableWriter
                 ? $" ({Quantity.Size(fleet.Seed.HistoryExpectedBytes, buffer)} expected at full retention)"
                 : "";
             context.Out.WriteLine(size + expected);
+        }
+    }
+
+    public static void WriteAvailabilityFootnote(ProgramContext context, IEnumerable<NodeStanding> statuses)
+    {
+        if (statuses.Any(status => AvailabilityRatio.GetLastDay(status).IsPartial))
+        {
+            context.Out.WriteLine(AvailabilityRatio.Footnote);
         }
     }
 

@@ -13,6 +13,9 @@ public static class CertificateNames
     /// <summary>The prefix of the URI subject alternative name that contains an agent's node ID.</summary>
     public const string NodeUriPrefix = "urn:clustermonitor:node:";
 
+    /// <summary>The prefix of the URI that lets a seed rebuild its record of the certificate.</summary>
+    public const string ClaimsUriPrefix = "urn:clustermonitor:claims:";
+
     private const string CommonNameOid = "2.5.4.3";
     private const string OrganizationalUnitOid = "2.5.4.11";
 
@@ -28,7 +31,8 @@ public static class CertificateNames
     /// Returns the first URI subject alternative name (RFC 5280, section 4.2.1.6), or an empty string if there is none or the extension is
     /// malformed.
     /// </summary>
-    public static string GetUri(X509Certificate2 certificate)
+    /// <param name="prefix">The text that the URI must start with.</param>
+    public static string GetUri(X509Certificate2 certificate, string prefix = "")
     {
         try
         {
@@ -37,12 +41,17 @@ public static class CertificateNames
                 var names = new AsnReader(extension.RawData, AsnEncodingRules.DER).ReadSequence();
                 while (names.HasData)
                 {
-                    if (names.PeekTag().HasSameClassAndValue(UriTag))
+                    if (!names.PeekTag().HasSameClassAndValue(UriTag))
                     {
-                        return names.ReadCharacterString(UniversalTagNumber.IA5String, UriTag);
+                        names.ReadEncodedValue();
+                        continue;
                     }
 
-                    names.ReadEncodedValue();
+                    var uri = names.ReadCharacterString(UniversalTagNumber.IA5String, UriTag);
+                    if (uri.StartsWith(prefix, StringComparison.Ordinal))
+                    {
+                        return uri;
+                    }
                 }
             }
         }

@@ -183,10 +183,12 @@ internal static class LinkSocketOptions
 {
     private const int TcpUserTimeout = 18; // TCP_USER_TIMEOUT, see tcp(7)
     private const int TcpMaxRt = 5; // Windows TCP_MAXRT, in seconds
-    private static readonly int UserTimeoutMs = 10_000;
+
+    // Linux retransmits after 6.2 s and then not before 12.6 s, so a new connection recovers sooner than a longer wait.
+    private static readonly int UserTimeoutMs = 7_000;
 
     /// <summary>
-    /// Disables Nagle's algorithm and configures dead peer detection. A dead peer is detected after 10 seconds if there is unacknowledged
+    /// Disables Nagle's algorithm and configures dead peer detection. A dead peer is detected after 7 seconds if there is unacknowledged
     /// data, or after 35 seconds if the connection is idle.
     /// </summary>
     public static void Configure(Socket socket)

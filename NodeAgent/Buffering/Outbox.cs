@@ -151,6 +151,17 @@ internal sealed class Outbox(OutboxLimits limits)
         }
     }
 
+    public bool IsDeliveringToAllSeeds
+    {
+        get
+        {
+            lock (SyncRoot)
+            {
+                return _cursors.Count > 0 && _cursors.Values.All(c => c.IsDelivering);
+            }
+        }
+    }
+
     private long MinAckedSequence => _cursors.Count == 0 ? 0 : _cursors.Values.Min(c => c.AckedSequence);
 
     /// <summary>Returns the cursor for a seed. Once a cursor exists, blocks are retained until that seed acknowledges them.</summary>

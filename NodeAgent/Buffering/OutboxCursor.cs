@@ -51,6 +51,8 @@ internal sealed class OutboxCursor(Outbox outbox, OutboxCursorState state)
 
     public OutboxCursorState State => new(state.Seed, _ackedSequence, _maxSentSequence);
 
+    public bool IsDelivering => _windowSize > 0;
+
     public bool HasInFlight
     {
         get
@@ -63,6 +65,19 @@ internal sealed class OutboxCursor(Outbox outbox, OutboxCursorState state)
     }
 
     private int InFlightCount => outbox.FindIndexAfter(_sentSequence) - outbox.FindIndexAfter(_ackedSequence);
+
+    /// <summary>
+    /// Returns true if the seed has committed a sequence number that is still to be sent, because the host was restored from a snapshot.
+    /// </summary>
+    public bool IsRolledBack(long acked)
+    {
+        lock (outbox.SyncRoot)
+        {
+            // A seed also acknowledges the blocks that were discarded without being sent to it.
+            var oldest = outbox.Blocks is [var first, ..] ? first.Sequence : outbox.Counters.LastSequence + 1;
+            return acked > _maxSentSequence && acked >= oldest;
+        }
+    }
 
     /// <summary>Starts sending after the last block that the seed has committed.</summary>
     /// <param name="acked">The last committed sequence number of this incarnation, or 0 if there is none.</param>

@@ -232,8 +232,10 @@ internal static class AgentCommand
 
         // Utilization is computed from deltas, so the first sample needs a baseline.
         source.Collect();
+        var runFile = new RunFile(directory, log);
         return new AgentState(profile, source, outbox)
         {
+            Runs = new RunRecorder(runFile.Load(), profile.Machine, profile.StartedMs, runFile.Save),
             LastSampleTimeMs = savedOutbox?.State.Blocks.LastOrDefault()?.LastMs ?? 0,
             LastSampleTimestamp = timeProvider.GetTimestamp(),
             WatchList = watchedCommands,

@@ -14,6 +14,9 @@ internal sealed record MachineInfo(string Os, string Kernel, int Cores, long Mem
     // The maximum boot time drift allowed between two readings. Clock slewing adjusts the clock by less than this amount per minute.
     private const long ClockToleranceMs = 2000;
 
+    /// <summary>A value that changes with every boot, or empty if the operating system provides none.</summary>
+    public string BootId { get; init; } = "";
+
     public bool IsEquivalentTo(MachineInfo other) =>
         Math.Abs(other.BootTimeMs - BootTimeMs) < ClockToleranceMs && other with { BootTimeMs = BootTimeMs } == this;
 }

@@ -58,6 +58,9 @@ internal sealed class AgentState(AgentProfile profile, ISampleSource source, Out
     /// <summary>The checks assigned to this agent, or null if the agent cannot run checks.</summary>
     public AgentCheckRunner? CheckRunner { get; init; }
 
+    /// <summary>The record of this and earlier processes, or null if the agent has no data directory.</summary>
+    public RunRecorder? Runs { get; init; }
+
     public SeedRosterStore Seeds { get; init; } = new(SeedRoster.Empty);
 
     /// <summary>Whether sampling has stopped for shutdown, which guarantees that no samples follow the final block.</summary>
@@ -117,15 +120,20 @@ internal sealed class AgentState(AgentProfile profile, ISampleSource source, Out
     {
         if (Machine?.GetMachineInfo() is { } current && !Profile.Machine.IsEquivalentTo(current))
         {
-            Volatile.Write(ref _profile, Profile with { Machine = current });
+            ImmutableInterlocked.Update(ref _profile, previous => previous with { Machine = current });
         }
     }
+
+    /// <summary>Returns false if the incarnation has already been replaced, for example by the uplink to another seed.</summary>
+    public bool TryReplaceIncarnation(ulong expected, ulong replacement) => ImmutableInterlocked.Update(
+        ref _profile, previous => previous.Incarnation == expected ? previous with { Incarnation = replacement } : previous);
 
     public void StopSampling()
     {
         lock (SamplingLock)
         {
             IsStopped = true;
+            Runs?.RecordStop(LastSampleTimeMs);
         }
     }
 
@@ -164,6 +172,7 @@ internal sealed class AgentState(AgentProfile profile, ISampleSource source, Out
         };
         hello.CheckKinds.Add(CheckRunner is null ? [] : ProbeDispatcher.SupportedKinds);
         hello.CheckTaskVersion = ProbeDispatcher.TaskVersion;
+        hello.Interruptions.Add(Runs?.Interruptions ?? []);
         hello.Labels.Add(profile.Labels);
         hello.FailedCollectors.Add(Source.Failures);
         return hello;
@@ -229,6 +238,7 @@ internal sealed class AgentState(AgentProfile profile, ISampleSource source, Out
 
     public void Dispose()
     {
+        StopSampling();
         Source.Dispose();
         CheckRunner?.Dispose();
         JobReportListener?.Dispose();

@@ -37,6 +37,11 @@ internal sealed class Sampler(AgentState state, TimeProvider time)
             {
                 state.Publish(new BlockSealed());
             }
+
+            if (!state.Outbox.IsDeliveringToAllSeeds)
+            {
+                state.Runs?.RecordUndeliveredSample(step.SampleTimeMs);
+            }
         }
     }
 

@@ -234,10 +234,29 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
 
     private void BeginSession(HelloAccepted accepted)
     {
-        var acked = accepted.Acked.FirstOrDefault(a => a.Incarnation == _state.Profile.Incarnation)?.Sequence ?? 0;
+        var incarnation = _state.Profile.Incarnation;
+        var acked = accepted.Acked.FirstOrDefault(a => a.Incarnation == incarnation)?.Sequence ?? 0;
+        if (_outboxCursor.IsRolledBack(acked))
+        {
+            ReplaceIncarnation(incarnation);
+            Disconnect(null);
+            return;
+        }
+
         _outboxCursor.BeginSession(acked, accepted.Window);
         _lastAckTimestamp = _time.GetTimestamp();
         SendBlocks();
+    }
+
+    /// <summary>With the old incarnation, the seed would reject the agent or discard its new blocks as duplicates.</summary>
+    private void ReplaceIncarnation(ulong incarnation)
+    {
+        // A host that is restored twice from a snapshot with memory repeats its random numbers.
+        var replacement = Math.Max(1, AgentIdentity.NewIncarnation(_random) ^ (ulong)_time.GetUtcNow().UtcTicks);
+        if (_state.TryReplaceIncarnation(incarnation, replacement))
+        {
+            _log.LogOnce("The seed has newer data from this node, as after a rollback; starting a new incarnation", isWarning: true);
+        }
     }
 
     private void HandleHelloRefused(HelloRefused refused)
@@ -248,6 +267,11 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         }
 
         _log.LogOnce($"Rejected by {SeedLocation}: {refused.Text}", isWarning: true);
+        if (refused.SupersededIncarnation != 0)
+        {
+            ReplaceIncarnation(refused.SupersededIncarnation);
+        }
+
         Disconnect(null);
         _onReport(UplinkReport.Refused);
         _registryIndex++;

@@ -113,6 +113,7 @@ internal sealed class AlertEngine
 
     public void Apply(NodeStatusChanged changed, ClockReading now)
     {
+        Evaluator.QueryNodes.Apply(changed);
         Evaluator.Pools.Update(changed.NodeId, changed.PoolMember);
         if (changed.Status is { Ephemeral: true, State: AvailabilityState.AvailabilityLeft or AvailabilityState.AvailabilityDown })
         {
@@ -135,6 +136,7 @@ internal sealed class AlertEngine
 
         if (changed.Status is { } status)
         {
+            Evaluator.UpdateOutageDetails(changed);
             _hasChanges |= Evaluator.UpdateStatus(changed.NodeId, status, now, changed.LeftBeforeUpgrade);
         }
     }
@@ -167,6 +169,7 @@ internal sealed class AlertEngine
 
     public void RemoveNode(string nodeId, ClockReading now, bool isRetired = false)
     {
+        Evaluator.QueryNodes.Remove(nodeId, isRetired, now.WallMs);
         Evaluator.Pools.Update(nodeId, null);
         RemoveNode(nodeId, isRetired ? "node retired" : "node removed", now);
     }
@@ -297,9 +300,10 @@ internal sealed class AlertEngine
             var suppressions = RefreshSuppressions(now);
             foreach (var alert in State.OpenAlerts.Values.ToList())
             {
-                if (AutoRemediation.GetAnnotation(alert, suppressions, now) is { } annotation)
+                if (AutoRemediation.GetNote(alert, suppressions, now) is { } note
+                    && AlertTextComposer.GetParts(alert) is { } parts && parts.RemediationNote != note)
                 {
-                    Lifecycle.Annotate(alert, annotation, now);
+                    Lifecycle.Update(alert, new AlertTextParts(parts) { RemediationNote = note }, alert.Value, now);
                 }
             }
         }

@@ -52,7 +52,9 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
             _log, text => dependencies.Problems.Set(SeedProblemKind.Notice, "unmatched names", text));
         _backfill = new TrendBackfill(dependencies.History, _log);
         _averageBackfill = new AverageBackfill(dependencies.History, _log);
-        _queryRules = new QueryRuleFeed(Context, dependencies.History, settings.IsActorRestart);
+        var retiredNodes = new RetiredNodeLoader(
+            dependencies.ListRetiredNodes, text => dependencies.Problems.Set(SeedProblemKind.Notice, "retired nodes in query rules", text));
+        _queryRules = new QueryRuleFeed(Context, dependencies.History, retiredNodes, settings.IsActorRestart);
         _postCommitQueue = new PostCommitQueue((long)settings.CommitTimeout.TotalMilliseconds);
         var self = Self;
         _deadMansSwitch = Context.ActorOf(
@@ -276,6 +278,7 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
         _engine.Evaluator.SetRules(rules, Now);
         _dependencies.Reports.Tell(new QuotasUpdated(rules.Quotas), Self);
         UpdateDeadMansSwitch();
+        _dependencies.Membership.Tell(DefaultRules.GetShutdownTolerance(rules), Self);
         _dependencies.Nodes.Tell(new ProcessWatchListChanged(rules.GetWatchList), Self);
         if (!_peers.IsFollower)
         {

@@ -68,6 +68,7 @@ internal static class CommandDescriptions
             FormatDuration(request.ForMs),
             request.Fleet ? "fleet" : "",
             request.Ephemeral ? "ephemeral" : "",
+            request.Pool.Length > 0 ? $"pool {request.Pool}" : "",
             request.Names.Length > 0 ? $"names {request.Names}" : "",
             request.Uses > 1 ? $"uses {request.Uses}" : ""));
 

@@ -26,6 +26,7 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
     private readonly ICanTell _checks;
     private readonly ICanTell _alerts;
     private readonly INodeHistory _history;
+    private readonly RetiredNodeStore? _retiredNodes;
     private readonly SeedIdentity _seed;
     private readonly TimeProvider _clock;
     private readonly HistoryStreamRegistry _streams = new();
@@ -47,6 +48,7 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
         _checks = checks;
         _alerts = alerts;
         _history = history;
+        _retiredNodes = retiredNodes;
         _seed = seed;
         _clock = clock;
         _runner = new QueryRunner(membership, history, retiredNodes, clock);
@@ -258,6 +260,13 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
         if (await GetStatusAsync(statusSource, NowMs).ConfigureAwait(false) is not FleetStatus fleet)
         {
             return CreateRejection(QueryRefusal.Unspecified, "failed to read the availability history; see the seed log for details");
+        }
+
+        if (rule.Condition is QueryCondition)
+        {
+            return await QueryBacktester.ReplayAsync(
+                _history, rule, query, fleet, (fromMs, toMs) => _retiredNodes?.List(fromMs, toMs) ?? [], cancellationToken)
+                .ConfigureAwait(false);
         }
 
         if (rule.Condition is not StateCondition)

@@ -215,6 +215,8 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
             if (response is EventsAnswer events && await checkEventsTask.ConfigureAwait(false) is EventsAnswer checkEvents)
             {
                 events.Services.Add(checkEvents.Services);
+                events.Corrections.Add(checkEvents.Corrections);
+                events.OmittedCorrections += checkEvents.OmittedCorrections;
             }
 
             return response;
@@ -271,7 +273,7 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
         detail.TimeMs = dependencies.Clock.GetUtcNow().ToUnixTimeMilliseconds();
         detail.Transitions.Add(availability.Transitions);
         detail.Maintenance.Add(availability.Maintenance);
-        detail.Outages.Add(availability.Outages.Select(o => new OutageSpan { FromMs = o.FromMs, ToMs = o.ToMs, Reason = o.Reason }));
+        detail.Outages.Add(availability.Outages.Select(o => o.ToProto()));
         await staleNodes.PopulateAsync(detail).ConfigureAwait(false);
         return detail;
     }

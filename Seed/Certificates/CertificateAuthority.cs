@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using ClusterMonitor.Hosting.Enrollment;
+using ClusterMonitor.Seed.Certificates.Enrollment;
 
 namespace ClusterMonitor.Seed.Certificates;
 
@@ -87,7 +88,8 @@ internal sealed class CertificateAuthority(X509Certificate2 certificate, TimePro
     /// <param name="lifetime">The requested lifetime, capped at the expiration of the CA certificate.</param>
     /// <param name="nodeId">The node to bind the certificate to, or an empty string for no binding.</param>
     /// <returns>The issued certificate, without a private key.</returns>
-    public X509Certificate2 Issue(PublicKey key, string name, string role, TimeSpan lifetime, string nodeId = "")
+    public X509Certificate2 Issue(
+        PublicKey key, string name, string role, TimeSpan lifetime, string nodeId = "", CertificateClaims? claims = null)
     {
         PeerRoles.Validate(role);
         if (!NodeName.IsValid(name))
@@ -114,6 +116,12 @@ internal sealed class CertificateAuthority(X509Certificate2 certificate, TimePro
             sanBuilder.AddUri(new Uri(CertificateNames.NodeUriPrefix + nodeId));
         }
 
+        // The claims come last, because the node ID is read from the first URI.
+        if (claims is not null && claims != CertificateClaims.None)
+        {
+            sanBuilder.AddUri(claims.ToUri());
+        }
+
         request.CertificateExtensions.Add(sanBuilder.Build());
 
         // After a clock jump, the certificate must be valid whether or not the jump is corrected.
@@ -130,7 +138,8 @@ internal sealed class CertificateAuthority(X509Certificate2 certificate, TimePro
     /// <exception cref="CryptographicException">
     /// The request is malformed, has an invalid signature, or uses an unsupported key type.
     /// </exception>
-    public X509Certificate2 Issue(byte[] certificateRequest, string name, string role, TimeSpan lifetime, string nodeId = "")
+    public X509Certificate2 Issue(
+        byte[] certificateRequest, string name, string role, TimeSpan lifetime, string nodeId = "", CertificateClaims? claims = null)
     {
         var signingRequest = CertificateRequest.LoadSigningRequest(certificateRequest, HashAlgorithmName.SHA256);
         using var key = signingRequest.PublicKey.GetECDsaPublicKey();
@@ -139,7 +148,7 @@ internal sealed class CertificateAuthority(X509Certificate2 certificate, TimePro
             throw new CryptographicException("only ECDSA P-256 keys are supported");
         }
 
-        return Issue(signingRequest.PublicKey, name, role, lifetime, nodeId);
+        return Issue(signingRequest.PublicKey, name, role, lifetime, nodeId, claims);
     }
 
     /// <summary>Returns true if this CA issued the certificate. The validity period is not checked.</summary>

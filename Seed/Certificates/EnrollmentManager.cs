@@ -24,6 +24,7 @@ internal sealed class EnrollmentManager(DataFolder folder, MonitorSettings setti
             ExpiresMs = t.Expires == DateTimeOffset.MaxValue ? 0 : t.Expires.ToUnixTimeMilliseconds(),
             Fleet = t.Fleet is not null,
             Ephemeral = t.Fleet?.IsEphemeral ?? false,
+            Pool = t.Fleet is { IsEphemeral: true } fleet ? fleet.GetPoolName() : "",
         });
         return new JoinTokenList { Items = { items } };
     }
@@ -53,12 +54,33 @@ internal sealed class EnrollmentManager(DataFolder folder, MonitorSettings setti
             ? $"revoked token {id}; certificates already issued with it remain valid (see `clustermonitor cert list`)"
             : throw new UserError($"token {id} not found; see `clustermonitor join-token list`");
 
+    /// <param name="force">Whether to record the revocation even if no active certificate matches.</param>
     /// <exception cref="UserError">No active certificate matches.</exception>
-    public async Task<IReadOnlyList<CertificateEntry>> RevokeCertificatesAsync(string nameOrSerial) =>
-        await _store.UpdateAsync(registry => registry.RevokeCertificates(nameOrSerial, time.GetUtcNow())).ConfigureAwait(false)
-            is { Count: > 0 } revoked
-            ? revoked
-            : throw new UserError($"no active certificate matches name or serial number {nameOrSerial}; see `clustermonitor cert list`");
+    public Task<IReadOnlyList<CertificateEntry>> RevokeCertificatesAsync(string nameOrSerial, bool force = false) =>
+        _store.UpdateAsync(registry =>
+        {
+            var now = time.GetUtcNow();
+            var result = registry.RevokeCertificates(nameOrSerial, now);
+            if (result.Revoked.Count > 0)
+            {
+                return result;
+            }
+
+            if (!force)
+            {
+                throw new UserError(
+                    $"no active certificate matches name or serial number {nameOrSerial}; see `clustermonitor cert list`, "
+                        + "or run `clustermonitor cert revoke --force NAME` if it is missing after a restore");
+            }
+
+            if (!NodeName.IsValid(nameOrSerial))
+            {
+                throw new UserError($"the name or serial number must be {NodeName.ExpectedFormat}");
+            }
+
+            var entry = registry.Certificates.GetValueOrDefault(nameOrSerial) ?? CertificateEntry.CreatePlaceholder(nameOrSerial, now);
+            return registry.AddCertificate(entry with { Revoked = null }).RevokeCertificates(nameOrSerial, now);
+        });
 
     public IEnumerable<string> DescribeRevocation(IReadOnlyList<CertificateEntry> revoked)
     {

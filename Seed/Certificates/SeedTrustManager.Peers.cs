@@ -86,6 +86,9 @@ internal sealed partial class SeedTrustManager : ICanTell
                 RevokedMs = c.Revoked?.ToUnixTimeMilliseconds() ?? 0,
                 FleetPattern = c.Fleet?.Pattern ?? "",
                 Ephemeral = c.Fleet?.IsEphemeral ?? false,
+                Pool = c.Fleet?.Pool ?? "",
+                OriginalSerial = c.OriginalSerial,
+                RevokedByName = c.RevokedByName,
             }));
             Peers.Tell(new SendToPeers(update, peerName), ActorRefs.NoSender);
         }
@@ -111,5 +114,7 @@ internal sealed partial class SeedTrustManager : ICanTell
         DateTimeOffset.FromUnixTimeMilliseconds(c.ExpiresMs),
         c.RevokedMs == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(c.RevokedMs),
         c.NodeId,
-        c.FleetPattern.Length > 0 ? new FleetGrant(c.FleetPattern, c.Ephemeral) : null);
+        c.FleetPattern.Length > 0 ? new FleetGrant(c.FleetPattern, c.Ephemeral, c.Pool) : null,
+        c.OriginalSerial,
+        c.RevokedByName);
 }

@@ -26,6 +26,7 @@ internal sealed partial class SeedTrustManager : IDisposable
     private readonly string _seedName;
     private readonly TimeProvider _time;
     private readonly EnrollmentStore _store;
+    private readonly CertificateRegistrar _registrar;
     private readonly ILogger<SeedTrustManager> _logger;
     private readonly CertificateAuthority? _authority;
     private readonly IssuingSeedClient _issuingSeed;
@@ -50,6 +51,7 @@ internal sealed partial class SeedTrustManager : IDisposable
         string seedName,
         TimeProvider time,
         ICanTell membership,
+        SeedProblemRegistry problems,
         ILogger<SeedTrustManager> logger,
         TimeSpan? renewalInterval = null,
         string databaseAddress = "",
@@ -65,6 +67,7 @@ internal sealed partial class SeedTrustManager : IDisposable
         _publishDenial = system.EventStream.Publish;
         Callers = new CertificateCallerResolver(folder);
         _store = new EnrollmentStore(folder, time);
+        _registrar = new CertificateRegistrar(_store, problems, time, LogInformation);
         _registryFileStamp = _store.Stamp;
         _registry = _store.Read();
         _ephemeralPools = _registry.GetEphemeralPools();
@@ -74,11 +77,12 @@ internal sealed partial class SeedTrustManager : IDisposable
         _authority = IsJoinedSeed(folder) ? null : CertificateAuthorityStore.LoadOrCreate(folder, time, LogInformation);
         var nodes = new NodeLookup(system.ActorSelection("/user/" + SeedPaths.Router));
         var auditor = new EnrollmentAuditor(time, entry => audit?.Invoke(entry));
+        var rejections = new JoinRejectionTracker(_store, time);
         ICertificateIssuer issuer = _authority is null
             ? new EnrollmentRedirector(X509CertificateLoader.LoadCertificateFromFile(
                 folder.SeedCertificate.CaCertificate), _issuingSeed, time, OnEnrollmentRejected)
             : new EnrollmentHandler(
-                _authority, _store, nodes, auditor, time, () => _registry.HasJoinedPeers, LogInformation, OnEnrollmentRejected)
+                _authority, _store, nodes, auditor, rejections, time, () => _registry.HasJoinedPeers, LogInformation, OnEnrollmentRejected)
             {
                 LocalNodeName = localNodeName,
             };
@@ -92,6 +96,8 @@ internal sealed partial class SeedTrustManager : IDisposable
         _pollTimer = system.Scheduler.Advanced.ScheduleRepeatedlyCancelable(PollInterval, PollInterval, () =>
         {
             ReloadIfChanged();
+            _registrar.Flush();
+            problems.Replace("rejected joins", rejections.GetProblems());
             RenewAfterClockJump(interval);
         });
     }
@@ -181,8 +187,13 @@ internal sealed partial class SeedTrustManager : IDisposable
     private string? GetRejectionReason(PeerIdentity peer)
     {
         var registry = _registry;
+        if (!registry.Certificates.ContainsKey(peer.Serial) && !registry.Retired.Contains(peer.Serial))
+        {
+            _registrar.Enqueue(peer);
+        }
+
         string? reason = null;
-        if (registry.Certificates.GetValueOrDefault(peer.Serial) is { Revoked: { } revoked } entry)
+        if (registry.FindOrRecover(peer, _time.GetUtcNow()) is { Revoked: { } revoked } entry)
         {
             reason = $"{RejoinPolicy.FormatRevocation(peer.Name, revoked, _time.GetUtcNow())}; "
                 + (entry.Token.Length == 0 ? "restart the seed to reissue it" : "rejoin with a new token from this seed");

@@ -101,6 +101,7 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
     {
         Receive<ChecksSeen>(report =>
         {
+            _engine.BeginUpdate(Now);
             _engine.Apply(report, Now);
             _onDemandChecks.RecordResults(report);
             PublishChanges();
@@ -219,11 +220,13 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
             .ToList();
         return query.Node.Length > 0 && histories.Count == 0
             ? MembershipQueries.CreateUnknownNodeError(query.Node)
-            : new EventsAnswer { Services = { AvailabilityHistory.Find(query, histories) } };
+            : new EventsAnswer { Services = { AvailabilityHistory.Find(query, histories) } }
+                .AddCorrections(query, histories.SelectMany(history => CorrectionEvents.Find(query, history.Transitions, isCheck: true)));
     }
 
     private void OnTick()
     {
+        _engine.BeginUpdate(Now);
         if (_settings.IsMeshEnabled() != (_mesh is not null))
         {
             _mesh = _mesh is null ? new AgentMesh(_settings.SeedName) : null;

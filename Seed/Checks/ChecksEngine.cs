@@ -39,15 +39,30 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
     /// <summary>The hash of the check configuration, used to detect differences between seeds.</summary>
     public ulong ConfigHash { get; private set; } = ComputeHash([]);
 
+    private CheckCorrector Corrector => field ??= new(state, _locations, RaiseEvent);
+
     /// <summary>Called after recovery. Marks all active checks as unknown, backdated to the last time that a seed was running.</summary>
     public void Start(ClockReading now)
     {
+        _locations.LastRemoteContactMs = state.LastActiveMs;
         foreach (var (name, _) in state.Services
             .Where(s => s.Value.State is not (AvailabilityState.AvailabilityUnknown or AvailabilityState.AvailabilityLeft))
             .ToList())
         {
             RecordTransition(
                 name, AvailabilityState.AvailabilityUnknown, "no data: seed offline", "", Math.Min(state.LastActiveMs, now.WallMs));
+        }
+    }
+
+    /// <summary>Detects that the seed was suspended or stalled. Must be called before each tick and each report.</summary>
+    public void BeginUpdate(ClockReading now)
+    {
+        if (Corrector.ExcludePause(_services.Values, now))
+        {
+            foreach (var service in _services.Values)
+            {
+                IncrementVersion(service);
+            }
         }
     }
 
@@ -212,6 +227,11 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
         }
 
         _locations.RefreshIndexes();
+        if (_locations.HasRemoteAgent)
+        {
+            _locations.LastRemoteContactMs = now.WallMs;
+        }
+
         var shouldReassign = _needsReassignment;
         if (shouldReassign)
         {
@@ -306,8 +326,12 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
         if (service.LocationStates.Find(v => v.Location.NodeId == nodeId) is not { } locationState)
         {
             _needsReassignment |= result.Outcome != CheckOutcome.NotDone && _locations.ClearRejection(service.Check, nodeId);
+            return;
         }
-        else if (locationState.RecordResult(result, service.Check, now))
+
+        // The clock skew can change without a reassignment.
+        locationState.Location = _locations.Find(nodeId) ?? locationState.Location;
+        if (locationState.RecordResult(result, service.Check, now))
         {
             if (locationState.Status == PlaceSays.NotDone && !result.Inconclusive)
             {
@@ -457,6 +481,7 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
         var slowReason = slow ?? QuorumResult.GetUnconfirmedSlowReason(service);
         var result = QuorumResult.Evaluate(service, _locations, now.WallMs).WithWarning(slowReason).WithWarning(flapping);
         var warning = QuorumResult.GetWarning(service);
+        var isCorrected = Corrector.Review(service, result, now);
         if (result.State != service.History.State)
         {
             var evidence = string.Join(
@@ -464,7 +489,7 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
                     v => $"{v.Location.Name}: {(v.IsFailing ? v.GetFailureReason(service.Check) : v.Status.Word())}"));
             RecordTransition(service.Check.Name, result.State, result.Reason, evidence, now.WallMs);
         }
-        else if ((result.Reason, warning, flapping, slow).Equals(service.Details))
+        else if (!isCorrected && (result.Reason, warning, flapping, slow).Equals(service.Details))
         {
             return;
         }

@@ -48,7 +48,14 @@ internal static class DatabaseCommands
             "restore", "Restore the database, keys and settings from a backup (stop the seed first)", restoreLookup);
         var restoreFile = new Argument<string>("FILE") { Description = "Path to a file created by `clustermonitor backup`" };
         restore.Command.Add(restoreFile);
-        restore.SetHandler(run => RunRestoreAsync(ApplyJoinSettings(run), run.Arguments.GetValue(restoreFile)!));
+        var keepHistory = new Option<bool>("--keep-history") { Description = "Restore only missing and damaged files, not the history" };
+        if (root.Context.IsUnifiedCli)
+        {
+            restore.Command.Add(keepHistory);
+        }
+
+        restore.SetHandler(
+            run => RunRestoreAsync(ApplyJoinSettings(run), run.Arguments.GetValue(restoreFile)!, run.Arguments.GetValue(keepHistory)));
     }
 
     private static void AddDatabaseCommands(ProgramCommand parent, string verifyName, string migrateName)
@@ -112,9 +119,9 @@ internal static class DatabaseCommands
         return Task.FromResult(ExitCodes.Success);
     }
 
-    private static Task<int> RunRestoreAsync(CommandInvocation run, string file)
+    private static Task<int> RunRestoreAsync(CommandInvocation run, string file, bool keepHistory)
     {
-        foreach (var line in BackupFile.Restore(run.GetDataFolder(), GetSqlitePath(run), Path.GetFullPath(file), run.Context))
+        foreach (var line in BackupFile.Restore(run.GetDataFolder(), GetSqlitePath(run), Path.GetFullPath(file), run.Context, keepHistory))
         {
             run.Context.Out.WriteLine(line);
         }

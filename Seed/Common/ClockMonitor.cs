@@ -241,7 +241,8 @@ internal sealed class ClockMonitor : TimeProvider
 
             if (lead - _downtime > MaxSkew && (!IsLastingForwardJump || lead > JumpTimeout))
             {
-                return $"the system clock jumped forward by more than {MaxSkew.TotalMinutes} minutes; {DescribeRetentionDelay(now)}";
+                return $"the system clock jumped forward by more than {MaxSkew.TotalMinutes} minutes, or the host was suspended; "
+                    + DescribeRetentionDelay(now);
             }
 
             // A shorter downtime also delays retention, but is too common for a warning.

@@ -37,6 +37,9 @@ internal sealed record DeviceStatusChanged(
     public string NodeId { get; } = DeviceNode.GetId(Name);
 
     public DeviceValues? Values { get; init; }
+
+    /// <summary>A period that ends with this change and counts as another state than the recorded one.</summary>
+    public StateInterval? Correction { get; init; }
 }
 
 /// <summary>Lists the IDs of the devices that have an enabled check. All other devices enter the <c>left</c> state.</summary>

@@ -22,30 +22,28 @@ internal static class NodeLifecycle
     public static string GetUniqueName(RetiredNode node) => node.Name + GetNameSuffix(node.NodeId);
 
     /// <summary>
-    /// Returns the number of nodes that were lost together, or 0 if any node is still reporting or the last one stopped on its own.
+    /// Returns the number of stopped nodes of a pool that are expected to run, or 0 if any node is reporting or in maintenance.
     /// </summary>
     public static int CountLost(IEnumerable<NodePresence> nodes)
     {
-        var lastSeenMs = new List<long>();
+        var count = 0;
         foreach (var node in nodes)
         {
-            if (node.State is AvailabilityUp or AvailabilitySuspect)
+            if (node.State is AvailabilityUp or AvailabilitySuspect or AvailabilityExpectedOff)
             {
                 return 0;
             }
 
-            if (node.State is AvailabilityUnreachable or AvailabilityDown or AvailabilityLeft)
+            if (node is { State: AvailabilityUnreachable or AvailabilityDown or AvailabilityLeft, MayBeOff: false })
             {
-                lastSeenMs.Add(node.LastSeenMs);
+                count++;
             }
         }
 
-        var latestMs = lastSeenMs.DefaultIfEmpty().Max();
-        var count = lastSeenMs.Count(timeMs => latestMs - timeMs <= CommonFailureWindowMs);
-        return count > 1 ? count : 0;
+        return count;
     }
 }
 
-/// <param name="Pool">The name pattern of the fleet token of an ephemeral node, or empty for other nodes.</param>
+/// <param name="Pool">The pool of an ephemeral node, or empty for other nodes.</param>
 /// <param name="LastSeenMs">The time at which an absent node stopped reporting.</param>
-internal readonly record struct NodePresence(string Pool, AvailabilityState State, long LastSeenMs);
+internal readonly record struct NodePresence(string Pool, AvailabilityState State, long LastSeenMs, bool MayBeOff = false);

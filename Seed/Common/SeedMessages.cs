@@ -36,6 +36,9 @@ internal sealed record NodeSampleReceived(string NodeId, ulong Incarnation, Metr
 
     public IReadOnlyList<string> FailedCollectors { get; init; } = [];
 
+    /// <summary>The number of seconds in which the agent process took no sample, for example because its host was frozen.</summary>
+    public long MissedSamples { get; init; }
+
     /// <summary>The number of live samples dropped by rate limiting since the aggregate started.</summary>
     public long DroppedSamples { get; init; }
 
@@ -94,9 +97,21 @@ internal sealed record NodeStatusChanged(string NodeId, NodeIdentity? Identity, 
     /// </summary>
     public bool LeftBeforeUpgrade { get; init; }
 
-    /// <summary>Set for an ephemeral node that counts toward the loss of its pool.</summary>
+    /// <summary>The periods during which the node was shut down. Valid only if <see cref="Status"/> is set.</summary>
+    public IReadOnlyList<StateInterval> Shutdowns { get; init; } = [];
+
+    /// <summary>Set for an ephemeral node.</summary>
     public NodePresence? PoolMember { get; init; }
+
+    /// <summary>A problem of the seed that may have caused the node's outage, or empty.</summary>
+    public string SeedImpairment { get; init; } = "";
+
+    /// <summary>The latest failure of the host that was discovered only after its reboot.</summary>
+    public AvailabilityCorrection? UncleanReboot { get; init; }
 }
+
+/// <param name="GetMs">Returns how long a node with a name and labels may be shut down before that counts as downtime.</param>
+internal sealed record ShutdownToleranceChanged(Func<string, IReadOnlyDictionary<string, string>, long> GetMs);
 
 /// <summary>Indicates that the node's journal has been recovered and its history can be queried.</summary>
 internal sealed record NodeHistoryRecovered(string NodeId);
@@ -122,7 +137,7 @@ internal sealed record FleetStatusQuery(long TimeMs, long? RetiredSinceMs = null
 /// <summary>Contains the nodes known at the requested time, with their current identity and their status at that time.</summary>
 internal sealed record FleetStatus(IReadOnlyList<FleetNode> Nodes)
 {
-    /// <summary>Gets the periods during which nodes with the <c>may-be-off</c> label were shut down, keyed by node ID.</summary>
+    /// <summary>Gets the periods during which nodes were shut down, keyed by node ID.</summary>
     public IReadOnlyDictionary<string, StateInterval[]> Shutdowns { get; init; } = ImmutableDictionary<string, StateInterval[]>.Empty;
 }
 

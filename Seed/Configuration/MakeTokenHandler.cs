@@ -19,6 +19,16 @@ internal sealed class MakeTokenHandler(DataFolder folder, MonitorSettings settin
             throw new UserError("the number of uses must be positive");
         }
 
+        if (request.Pool.Length > 0 && !request.Ephemeral)
+        {
+            throw new UserError("only an ephemeral token can have a pool");
+        }
+
+        if (request.Pool.Length > 0 && !NodeName.IsValid(request.Pool))
+        {
+            throw new UserError($"the pool name must be {NodeName.ExpectedFormat}");
+        }
+
         var pattern = request.Names.Length > 0 ? request.Names : "*";
         var tokenRequest = request.Fleet ? CreateFleetRequest(request, role, pattern, caller) : CreateRequest(request, role, pattern);
         if (SeedTrustManager.IsJoinedSeed(folder))
@@ -77,7 +87,7 @@ internal sealed class MakeTokenHandler(DataFolder folder, MonitorSettings settin
             pattern,
             request.Uses > 0 ? request.Uses : TokenEntry.UnlimitedUses,
             request.ForMs == 0 ? null : GetLifetime(request, CertificateAuthority.Lifetime),
-            new FleetGrant(pattern, request.Ephemeral));
+            new FleetGrant(pattern, request.Ephemeral, request.Pool));
     }
 
     private static TimeSpan GetLifetime(MakeToken request, TimeSpan limit) => request.ForMs > 0 && request.ForMs <= limit.TotalMilliseconds

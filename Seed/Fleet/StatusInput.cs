@@ -32,12 +32,16 @@ internal sealed record StatusInput(IReadOnlyList<NodeStatus> Nodes, IReadOnlyLis
             Held = inMaintenance.Contains(alert.NodeId) || inMaintenance.Contains(alert.MachineId),
             SilencedUntilMs = 0,
             Cause = "",
-
-            // The text of a resolved alert describes the recovery.
-            Text = alert.ResolvedMs == 0
-                ? alert.Text
-                : $"{alert.Instance} resolved after {Durations.Say(alert.ResolvedMs - alert.FiredMs)}".TrimStart(),
+            Text = alert.ResolvedMs == 0 ? alert.Text : DescribeResolved(alert),
         };
+
+        static string DescribeResolved(AlertInfo alert)
+        {
+            var resolution = $"resolved after {Durations.Say(alert.ResolvedMs - alert.FiredMs)}";
+            return AlertFormatter.HasRecoveryText(alert)
+                ? $"{alert.FiredText} ({resolution}: {alert.Text})"
+                : $"{alert.Instance} {resolution}".TrimStart();
+        }
     }
 
     /// <summary>Removes everything outside a scope. Names within reasons and alert texts must still be redacted.</summary>

@@ -6,14 +6,16 @@ using ClusterMonitor.Seed.Certificates.Enrollment;
 namespace ClusterMonitor.Seed.Installation;
 
 /// <summary>Serves <c>bootstrap.sh</c> and its requests under <c>/install/TOKEN</c>. No request counts as a use of the token.</summary>
-internal sealed class AgentDownloadHandler(DataFolder folder, AgentArchiveProvider archives, NodeLookup nodes, TimeProvider time)
-    : IDownloadHandler
+internal sealed class AgentDownloadHandler(
+    DataFolder folder, AgentArchiveProvider archives, NodeLookup nodes, SeedProblemRegistry problems, TimeProvider time) : IDownloadHandler
 {
     private const string UnknownToken =
         "unknown agent token; download from the first seed, or create a token with `clustermonitor node add`";
 
     private const string ReportRunningAgent = "systemctl --quiet is-active clustermonitor-agent.service 2>/dev/null "
         + "&& echo 'The agent on this host is already running and was not changed.' >&2";
+
+    private static readonly TimeSpan ProblemLifetime = TimeSpan.FromMinutes(10);
 
     private static readonly DownloadResponse NotFound = new(HttpStatusCode.NotFound, "not found\n");
 
@@ -76,6 +78,13 @@ internal sealed class AgentDownloadHandler(DataFolder folder, AgentArchiveProvid
 
         if (entry.GetRejectionReason(time.GetUtcNow()) is { } reason)
         {
+            if (entry.Fleet is not null)
+            {
+                // A launch template runs the command once, and nobody reads its output.
+                var text = $"a host cannot install the agent: {reason}";
+                problems.Set(SeedProblemKind.General, $"installation with token {entry.Id}", text, ProblemLifetime);
+            }
+
             return Reject(route, reason);
         }
 

@@ -39,6 +39,7 @@ internal static class AdmissionPolicy
             return new HelloRefused
             {
                 Reason = HelloRefusal.StaleIncarnation,
+                SupersededIncarnation = existing.IsConnected ? 0 : hello.Incarnation,
                 Text = $"node \"{hello.Name}\" was taken over by a newer agent with the same node ID at {existing.Address}; "
                     + "stop one of the agents. If the data directory was copied to another host, delete the node ID from the copy",
             };

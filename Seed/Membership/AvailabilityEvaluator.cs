@@ -7,6 +7,8 @@ internal static class AvailabilityEvaluator
 {
     public const string ShutdownReason = "agent shut down";
 
+    public static string GetPeerReason(string seed) => $"reporting to seed {seed}";
+
     /// <summary>Returns the state and its reason, ignoring maintenance.</summary>
     public static (AvailabilityState State, string Reason) Evaluate(
         NodeObservations node, ClockReading now, FailureDetectionTimeouts timing)
@@ -31,7 +33,7 @@ internal static class AvailabilityEvaluator
 
         if (node.ObservingSeed is { } seed)
         {
-            return (AvailabilityUp, $"reporting to seed {seed}");
+            return (AvailabilityUp, GetPeerReason(seed));
         }
 
         if (node.IsReportedLeft)

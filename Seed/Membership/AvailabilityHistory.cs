@@ -1,20 +1,8 @@
 namespace ClusterMonitor.Seed.Membership;
 
-/// <summary>The time in milliseconds that a node spent in each uptime category during a window.</summary>
-/// <param name="AvailableMs">The time spent in the <c>Up</c> or <c>Suspect</c> state.</param>
-/// <param name="UnavailableMs">The time spent in outages.</param>
-/// <param name="ExcludedMs">
-/// The time spent in the <c>Left</c>, <c>ExpectedOff</c> or <c>Unknown</c> state. This time does not count toward availability.
-/// </param>
-internal readonly record struct UptimeTotals(long AvailableMs, long UnavailableMs, long ExcludedMs)
-{
-    /// <summary>The availability from 0 to 1, or NaN if all time in the window is excluded.</summary>
-    public double Availability => AvailableMs + UnavailableMs == 0 ? double.NaN : (double)AvailableMs / (AvailableMs + UnavailableMs);
-}
-
 /// <summary>
-/// Stores the state transitions of a node in chronological order and computes availability and outages from them. Availability is measured
-/// from the first state after joining.
+/// Stores the state transitions of a node or check in chronological order, with their corrections. Availability is measured from the first
+/// state after joining.
 /// </summary>
 internal sealed class AvailabilityHistory
 {
@@ -107,8 +95,36 @@ internal sealed class AvailabilityHistory
                 $"transition at {change.TimeMs} is earlier than the previous transition at {_transitions[^1].TimeMs}", nameof(change));
         }
 
+        if (_transitions is [.., { Corrections: [.., var open] } last] && open.ToMs > change.TimeMs)
+        {
+            _transitions[^1] = last.WithCorrections(last.Corrections.Select(c => c.Clip(c.FromMs, change.TimeMs)));
+        }
+
         _transitions.Add(change);
     }
+
+    /// <summary>Changes how a period counts. As for an observed outage, the time within a maintenance window is excluded.</summary>
+    public void Add(AvailabilityCorrection correction)
+    {
+        Overlay(correction);
+        if (correction.State is not (AvailabilityState.AvailabilityDown or AvailabilityState.AvailabilityLeft))
+        {
+            return;
+        }
+
+        foreach (var (index, window) in MaintenanceWindows.Index())
+        {
+            // A later window replaces an earlier one.
+            var replacedMs = index + 1 < MaintenanceWindows.Count ? MaintenanceWindows[index + 1].FromMs : long.MaxValue;
+            var excluded = correction.Clip(window.FromMs, Math.Min(window.ToMs, replacedMs));
+            excluded.State = AvailabilityState.AvailabilityExpectedOff;
+            Overlay(excluded);
+        }
+    }
+
+    /// <summary>Returns the time of the last transition to <c>Up</c> that is not later than a time, or 0 if there is none.</summary>
+    public long GetLastRecoveryMs(long timeMs) =>
+        _transitions.FindLast(t => t.To == AvailabilityState.AvailabilityUp && t.TimeMs <= timeMs)?.TimeMs ?? 0;
 
     /// <summary>Excludes the current absence from the downtime, starting at a time. A value of 0 includes it again.</summary>
     public void SetScaleInTime(long timeMs)
@@ -128,12 +144,17 @@ internal sealed class AvailabilityHistory
     {
         for (var i = 0; i < _transitions.Count; i++)
         {
-            if (Math.Max(_transitions[i].TimeMs, _transitions[i].ScaledInMs) <= correction.TimeMs)
+            if (Math.Max(_transitions[i].TimeMs, _transitions[i].ScaledInMs) <= correction.TimeMs && _transitions[i].Corrections.Count == 0)
             {
                 continue;
             }
 
-            var change = _transitions[i].Clone();
+            var change = _transitions[i].WithCorrections(_transitions[i].Corrections.Select(c => new AvailabilityCorrection(c)
+            {
+                TimeMs = correction.Apply(c.TimeMs),
+                FromMs = correction.Apply(c.FromMs),
+                ToMs = c.ToMs == long.MaxValue ? c.ToMs : correction.Apply(c.ToMs),
+            }));
             change.TimeMs = Math.Max(correction.Apply(change.TimeMs), i > 0 ? _transitions[i - 1].TimeMs : 0);
             change.ScaledInMs = correction.Apply(change.ScaledInMs);
             if (change.Evidence is { } evidence)
@@ -183,33 +204,19 @@ internal sealed class AvailabilityHistory
     }
 
     /// <summary>Returns the uptime totals for the <paramref name="windowMs"/> milliseconds before <paramref name="nowMs"/>.</summary>
-    public UptimeTotals GetTotals(long windowMs, long nowMs)
+    public UptimeTotals GetTotals(long windowMs, long nowMs, long firstSeenMs = 0) =>
+        AvailabilityCalculator.GetTotals(GetReportIntervals(firstSeenMs, nowMs - windowMs, nowMs));
+
+    /// <summary>Returns a status that has only the availability fields.</summary>
+    public NodeStanding GetAvailability(long firstSeenMs, long nowMs)
     {
-        long available = 0, unavailable = 0, excluded = 0;
-        foreach (var (state, from, to, _) in GetIntervals(nowMs - windowMs, nowMs))
-        {
-            switch (Categorize(state))
-            {
-                case UptimeCategory.Available:
-                    available += to - from;
-                    break;
-                case UptimeCategory.Unavailable:
-                    unavailable += to - from;
-                    break;
-                default:
-                    excluded += to - from;
-                    break;
-            }
-        }
-
-        return new UptimeTotals(available, unavailable, excluded);
+        var status = new NodeStanding();
+        (status.Availability1H, status.Unobserved1H) = GetTotals(WindowsMs[0], nowMs, firstSeenMs).Ratio;
+        (status.Availability24H, status.Unobserved24H) = GetTotals(WindowsMs[1], nowMs, firstSeenMs).Ratio;
+        (status.Availability7D, status.Unobserved7D) = GetTotals(WindowsMs[2], nowMs, firstSeenMs).Ratio;
+        (status.Availability30D, status.Unobserved30D) = GetTotals(WindowsMs[3], nowMs, firstSeenMs).Ratio;
+        return status;
     }
-
-    /// <summary>
-    /// Returns the availability for one of the windows in <see cref="WindowsMs"/>. The result is rounded to five decimal places, which is
-    /// precise enough to show one second of downtime per day.
-    /// </summary>
-    public double GetAvailability(int windowIndex, long nowMs) => Math.Round(GetTotals(WindowsMs[windowIndex], nowMs).Availability, 5);
 
     /// <summary>Returns the transition in effect at the given time, or null if the time precedes the oldest retained transition.</summary>
     public StateChanged? GetTransitionAt(long timeMs)
@@ -218,34 +225,32 @@ internal sealed class AvailabilityHistory
         return transition?.TimeMs <= timeMs ? transition : null;
     }
 
-    /// <summary>Returns the outages in the window, oldest first. Contiguous outages are merged.</summary>
-    public IReadOnlyList<Outage> GetOutages(long windowMs, long nowMs)
-    {
-        var outages = new List<Outage>();
-        foreach (var (state, from, to, reason) in GetIntervals(nowMs - windowMs, nowMs))
-        {
-            if (Categorize(state) != UptimeCategory.Unavailable || to == from)
-            {
-                continue;
-            }
+    /// <summary>Returns the outages in the window, oldest first.</summary>
+    public IReadOnlyList<Outage> GetOutages(long windowMs, long nowMs) =>
+        AvailabilityCalculator.GetOutages(GetIntervals(nowMs - windowMs, nowMs));
 
-            if (outages.Count > 0 && outages[^1].ToMs == from)
+    /// <summary>Returns the parts of an interval that count neither as its state nor as maintenance.</summary>
+    public List<StateInterval> GetDifferingParts(StateInterval expected)
+    {
+        var parts = new List<StateInterval>();
+        var fromMs = Math.Max(expected.FromMs, _transitions is [var first, ..] ? first.TimeMs : expected.ToMs);
+        foreach (var interval in GetIntervals(fromMs, expected.ToMs))
+        {
+            if (interval.State == expected.State || interval.State == AvailabilityState.AvailabilityExpectedOff)
             {
-                outages[^1] = outages[^1] with { ToMs = to };
-            }
-            else
-            {
-                outages.Add(new Outage(from, to, reason));
+                parts.Add(expected with { FromMs = fromMs, ToMs = interval.FromMs });
+                fromMs = interval.ToMs;
             }
         }
 
-        return outages;
+        parts.Add(expected with { FromMs = fromMs });
+        return parts.FindAll(part => part.FromMs < part.ToMs);
     }
 
-    /// <summary>Returns contiguous state intervals, starting from the first state after joining.</summary>
+    /// <summary>Returns contiguous state intervals with all corrections, starting from the first state after joining.</summary>
     public IEnumerable<StateInterval> GetIntervals(long fromMs, long toMs)
     {
-        var first = _transitions.FindIndex(t => t.To != AvailabilityState.AvailabilityJoining);
+        var first = _transitions.FindIndex(t => t.To != AvailabilityState.AvailabilityJoining || (IsCheck && t.Corrections.Count > 0));
         if (first < 0)
         {
             yield break;
@@ -259,8 +264,11 @@ internal sealed class AvailabilityHistory
             if (end > from)
             {
                 var isResuming = IsCheck && _transitions[i].To == AvailabilityState.AvailabilityJoining;
-                yield return new StateInterval(
-                    isResuming ? AvailabilityState.AvailabilityLeft : _transitions[i].To, from, end, _transitions[i].Reason);
+                var state = isResuming ? AvailabilityState.AvailabilityLeft : _transitions[i].To;
+                foreach (var interval in _transitions[i].ApplyCorrections(new StateInterval(state, from, end, _transitions[i].Reason)))
+                {
+                    yield return interval;
+                }
             }
 
             if (to > end)
@@ -285,20 +293,17 @@ internal sealed class AvailabilityHistory
             : GetIntervals(fromMs, toMs);
     }
 
-    private enum UptimeCategory
+    private void Overlay(AvailabilityCorrection correction)
     {
-        Available,
-        Unavailable,
-        Excluded,
+        for (var i = FindTransitionIndex(0, correction.FromMs); i < _transitions.Count && _transitions[i].TimeMs < correction.ToMs; i++)
+        {
+            var part = correction.Clip(_transitions[i].TimeMs, i + 1 < _transitions.Count ? _transitions[i + 1].TimeMs : long.MaxValue);
+            if (part.FromMs < part.ToMs)
+            {
+                _transitions[i] = _transitions[i].WithCorrection(part);
+            }
+        }
     }
-
-    private static UptimeCategory Categorize(AvailabilityState state) => state switch
-    {
-        AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect => UptimeCategory.Available,
-        AvailabilityState.AvailabilityLeft or AvailabilityState.AvailabilityExpectedOff
-            or AvailabilityState.AvailabilityUnknown => UptimeCategory.Excluded,
-        _ => UptimeCategory.Unavailable,
-    };
 
     /// <summary>
     /// Returns the index of the transition in effect at <paramref name="timeMs"/>, with <paramref name="first"/> as the lower bound.

@@ -20,6 +20,8 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
     /// </summary>
     private const long MaxFailoverMs = 120_000;
 
+    private const string SuspendedReason = "no data: seed suspended or clock set forward";
+
     private readonly MemberTable _members = new();
     private readonly RecentDepartures _departures = new();
     private readonly RecentRejections _rejections = new();
@@ -31,6 +33,13 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
 
     /// <summary>Gets a function that returns the pool recorded for a node's valid certificate, or null if there is none.</summary>
     public Func<string, string?> GetPool { get; init; } = _ => null;
+
+    /// <summary>Gets the name of the node on the seed's host, or an empty string if there is none.</summary>
+    public string LocalNodeName { get; init; } = "";
+
+    public AvailabilityCorrector Corrector => field ??= new(state, LocalNodeName);
+
+    public NamesakeGuard Namesakes { get; } = new();
 
     public DeviceTracker Devices => field ??= new(this);
 
@@ -72,11 +81,12 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
     {
         var effects = BeginUpdate(now);
         var existing = state.Find(hello.NodeId);
-        rejection = AdmissionPolicy.Evaluate(
-            hello, CreateRegistration(existing, address, now), CreateRegistration(state.FindByName(hello.Name), address, now))
+        var nameOwner = CreateRegistration(state.FindByName(hello.Name), address, now);
+        rejection = AdmissionPolicy.Evaluate(hello, CreateRegistration(existing, address, now), nameOwner)
             ?? (existing is not null && (IsAlive(existing, now) || existing.Observations.ObservingSeed is not null)
                 ? AdmissionPolicy.DetectCopiedKey(hello, existing.Observations.Incarnation, existing.Address, address)
                 : null);
+        rejection = Namesakes.Review(hello, nameOwner, rejection, now);
         if (rejection is not null)
         {
             RecordRejection(hello, address, rejection, now, effects);
@@ -97,6 +107,10 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
         }
 
         var node = state.Find(hello.NodeId)!;
+        if (previousHello is not null && previousHello.StartedMs != hello.StartedMs)
+        {
+            Corrector.Restarts.Review(node, hello, previousHello.StartedMs, new CorrectionRecorder(state, now, effects));
+        }
 
         // A restarted agent can reuse the address of its previous process.
         var isAddressReused = address.Equals(previousAddress)
@@ -119,6 +133,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
         {
             node.ClockSkewMs = sample.ClockSkewMs;
             ApplyInput(node, new NodeInput.SampleReceived(sample.Incarnation), now, effects);
+            node.MissedSamples = sample.MissedSamples;
         }
 
         return effects;
@@ -227,6 +242,14 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
             RemoveMemberIfDead(unknownMember, null, now, effects);
         }
 
+        Corrector.Tick(AreAllNodesHealthy, now, effects);
+        return effects;
+    }
+
+    public MembershipEffects ReviewShutdowns(ClockReading now)
+    {
+        var effects = BeginUpdate(now);
+        Corrector.Shutdowns.ReviewAll(new CorrectionRecorder(state, now, effects));
         return effects;
     }
 
@@ -302,8 +325,21 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
     {
         var effects = new MembershipEffects();
         var elapsedMs = now.MonotonicMs - _lastActivity.MonotonicMs;
+
+        // The monotonic clock stops during a suspend. A clock that jumps forward looks the same, and its gap was not observed either.
+        var suspendedMs = now.WallMs - _lastActivity.WallMs - elapsedMs;
+        if (suspendedMs > SeedOutageThresholdMs)
+        {
+            Corrector.Impairments.RecordPause(suspendedMs, now.WallMs - elapsedMs);
+            foreach (var node in state.Nodes.Values)
+            {
+                Corrector.ExcludeUnobserved(node, _lastActivity.WallMs, now.WallMs, SuspendedReason, now, effects);
+            }
+        }
+
         if (elapsedMs > StallThresholdMs)
         {
+            Corrector.Impairments.RecordPause(elapsedMs, now.WallMs);
             NodeInput input = elapsedMs > SeedOutageThresholdMs
                 ? new NodeInput.SeedOffline(Math.Min(_lastActivity.WallMs, now.WallMs - elapsedMs), now.WallMs)
                 : new NodeInput.MonitoringResumed(elapsedMs);
@@ -332,10 +368,18 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
     {
         var step = stateMachine.Apply(node.Observations, input, now);
         node.Observations = step.Observations;
+        if (input is NodeInput.SeedOffline offline && step.Observations.State == AvailabilityState.AvailabilityLeft)
+        {
+            // The agent may have started in the meantime, and needs time to connect.
+            var toMs = offline.ToMs + stateMachine.Timing.ReturnGraceMs;
+            Corrector.ExcludeUnobserved(node, offline.FromMs, toMs, "no data: seed offline", now, effects);
+        }
+
         if (step.Change is { } change)
         {
             change.Evidence.MemberStatus = _members.GetStatus(node.Address);
             RaiseEvent(change, effects);
+            Corrector.OnStateChanged(node, change, now, effects);
             if (change.To is AvailabilityState.AvailabilityDown or AvailabilityState.AvailabilityLeft)
             {
                 effects.AddTerminatedAgent(change.NodeId, node.Observations.Incarnation);

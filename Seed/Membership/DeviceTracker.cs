@@ -23,7 +23,17 @@ internal sealed class DeviceTracker(AvailabilityTracker tracker)
             tracker.RegisterNode(hello, previousHello, previousAddress: null, now, effects);
         }
 
-        ApplyCheckState(tracker.State.Find(device.NodeId)!, new NodeInput.CheckState(device.State, device.Reason), now, effects);
+        var node = tracker.State.Find(device.NodeId)!;
+        ApplyCheckState(node, new NodeInput.CheckState(device.State, device.Reason), now, effects);
+        if (device.Correction is { } correction)
+        {
+            // The transitions of the node are slightly later than those of the check.
+            foreach (var part in node.History.GetDifferingParts(correction with { ToMs = now.WallMs }))
+            {
+                new CorrectionRecorder(tracker.State, now, effects).Record(node, part);
+            }
+        }
+
         return effects;
     }
 

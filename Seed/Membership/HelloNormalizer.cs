@@ -11,6 +11,7 @@ internal static class HelloNormalizer
         var normalized = hello.Clone();
         normalized.Schema = null;
         normalized.ClockMs = 0;
+        normalized.Interruptions.Clear();
         normalized.OldestUnackedSequence = 0;
         normalized.Address = address.ToString();
         return normalized;

@@ -53,6 +53,7 @@ internal sealed partial class MembershipActor
             TimeMs = Now.WallMs,
             SeedIncarnation = _settings.SeedIncarnation,
             Started = isStartup,
+            ShutdownsReviewedMs = State.ShutdownsReviewedMs,
             DepartureCutoffMs = State.GetDepartureCutoffMs(Now.WallMs),
         };
         State.Apply(heartbeat);

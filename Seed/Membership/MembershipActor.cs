@@ -32,6 +32,9 @@ internal sealed record MembershipSettings(string SeedName, ulong SeedIncarnation
     /// <summary>The start of this process if the actor replaces a failed one, in which case the nodes keep their states.</summary>
     public long? ProcessStartMs { get; init; }
 
+    /// <summary>The name of the node on the seed's host, or empty if there is none.</summary>
+    public string LocalNodeName { get; init; } = "";
+
     public PersistenceOptions Persistence { get; init; } = new();
 }
 
@@ -87,6 +90,7 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
     {
         var tracker = new AvailabilityTracker(state, new NodeStateMachine(_settings.SeedName, _settings.GetTiming()))
         {
+            LocalNodeName = _settings.LocalNodeName,
             GetPool = _dependencies.Retirement.GetPool,
         };
         return (tracker, new MembershipQueries(tracker));
@@ -140,6 +144,7 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
         UpdateAssignedLabels();
         PublishToPeers();
         _retirement.Tick(_peers);
+        _dependencies.Problems.Replace("namesakes", _tracker.Namesakes.GetProblems(Now));
 
         // Peer seeds with separate databases depend on the evidence sent with each tick, so keep the short interval while peers are
         // connected.
@@ -167,6 +172,7 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
             PublishClockSkew(sample);
         });
         Receive<AdmitAgent>(HandleAdmission);
+        Receive<ShutdownToleranceChanged>(tolerance => _tracker.Corrector.Shutdowns.Tolerance = tolerance);
         Receive<DevicesConfigured>(devices => ApplyEffects(_tracker.Devices.HandleDevicesConfigured(devices, Now)));
         Receive<DeviceStatusChanged>(device =>
         {
@@ -189,6 +195,9 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
                     OnTick();
                     break;
                 case TimerKey.Heartbeat:
+                    ApplyEffects(_tracker.ReviewShutdowns(Now));
+                    var warning = _tracker.Corrector.Impairments.GetWarning(Now.WallMs);
+                    _dependencies.Problems.SetAndLog(SeedProblemKind.General, "monitoring gap", warning);
                     RecordSeedHeartbeat(isStartup: false, onCommitted: null);
                     break;
                 default:
@@ -383,11 +392,13 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
     {
         _publishedStatuses[node.Hello.NodeId] = status;
         var leftBeforeUpgrade = node.History.GetLeftAtMs() < State.GetDepartureCutoffMs(Now.WallMs);
-        var isPoolMember = node.IsEphemeral && !(status.State == AvailabilityState.AvailabilityLeft && NodeLifecycle.MayBeOff(node.Labels));
         var change = new NodeStatusChanged(node.Hello.NodeId, identity, status)
         {
             LeftBeforeUpgrade = leftBeforeUpgrade,
-            PoolMember = isPoolMember ? node.Presence : null,
+            Shutdowns = ShutdownPeriods.Find(node),
+            SeedImpairment = node.SeedImpairment,
+            UncleanReboot = node.UncleanReboot,
+            PoolMember = node.IsEphemeral ? node.Presence : null,
         };
         _dependencies.Fleet.Tell(change, Self);
     }

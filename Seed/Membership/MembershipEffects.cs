@@ -54,5 +54,7 @@ internal sealed class MembershipEffects
     public void AddDisconnectedAgent(string nodeId, ulong incarnation) =>
         _disconnectedAgents.Add(new AgentDisconnected(nodeId, incarnation));
 
+    public void MarkStatusChanged(string nodeId) => _statusChangedNodeIds.Add(nodeId);
+
     public void MarkIdentityChanged(string nodeId) => _identityChangedNodeIds.Add(nodeId);
 }

@@ -47,6 +47,7 @@ internal sealed class MembershipQueries(AvailabilityTracker tracker)
         nodes.RemoveAll(n => !scope.ContainsNode(n.Hello.NodeId));
         var response = new EventsAnswer();
         response.Transitions.Add(Membership.AvailabilityHistory.Find(query, nodes.Select(n => n.History)));
+        response.AddCorrections(query, nodes.SelectMany(n => CorrectionEvents.Find(query, n.History.Transitions)));
         response.Maintenance.Add(nodes
             .SelectMany(n => n.History.MaintenanceWindows)
             .Where(m => m.FromMs >= query.FromMs && m.FromMs < query.ToMs)
@@ -71,11 +72,7 @@ internal sealed class MembershipQueries(AvailabilityTracker tracker)
                 nodes.Add(new FleetNode { NodeId = id, Identity = node.ToIdentity(), Standing = status });
             }
 
-            if (NodeLifecycle.MayBeOff(node.Labels))
-            {
-                shutdowns[id] = [.. node.History.GetIntervals(0, long.MaxValue)
-                    .Where(interval => interval.State is AvailabilityState.AvailabilityLeft or AvailabilityState.AvailabilityExpectedOff)];
-            }
+            shutdowns[id] = ShutdownPeriods.Find(node);
         }
 
         return new FleetStatus(nodes) { Shutdowns = shutdowns };

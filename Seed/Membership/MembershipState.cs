@@ -45,6 +45,9 @@ internal sealed class MembershipState : IEventSourcedState
     /// <summary>The last time at which a seed is known to have been running, or 0 if no seed has run yet.</summary>
     public long LastSeedActivityMs { get; private set; }
 
+    /// <summary>The time of the last review by <see cref="ShutdownReviewer"/>, or 0 if there has been none.</summary>
+    public long ShutdownsReviewedMs { get; set; }
+
     long IEventSourcedState.LatestTimeMs => LastSeedActivityMs;
 
     /// <summary>
@@ -66,6 +69,9 @@ internal sealed class MembershipState : IEventSourcedState
     }
 
     public NodeRecord? Find(string nodeId) => _nodes.GetValueOrDefault(nodeId);
+
+    /// <summary>Returns the records that a node had before its name or labels changed, oldest first.</summary>
+    public IEnumerable<NodeRecord> GetFormerRecords(string nodeId) => _formerRecords.Where(node => node.Hello.NodeId == nodeId);
 
     public NodeRecord? FindByName(string name) =>
         _nodeIdByName.TryGetValue(name, out var id) ? _nodes.GetValueOrDefault(id) : null;
@@ -128,7 +134,11 @@ internal sealed class MembershipState : IEventSourcedState
             case SeedWatched { Correction: { } correction }:
                 Correct(correction);
                 break;
+            case SeedWatched { AvailabilityCorrection: { } correction }:
+                Add(correction);
+                break;
             case SeedWatched heartbeat:
+                ShutdownsReviewedMs = Math.Max(ShutdownsReviewedMs, heartbeat.ShutdownsReviewedMs);
                 UpdateLastSeedActivity(heartbeat.TimeMs);
                 if (heartbeat.DepartureCutoffMs != 0)
                 {
@@ -151,7 +161,12 @@ internal sealed class MembershipState : IEventSourcedState
     /// <summary>Creates a snapshot of the state, discarding history that is past the retention period.</summary>
     public MembershipSnapshot ToSnapshot(long nowMs)
     {
-        var snapshot = new MembershipSnapshot { LastWatchedMs = LastSeedActivityMs, DepartureCutoffMs = _departureCutoffMs };
+        var snapshot = new MembershipSnapshot
+        {
+            LastWatchedMs = LastSeedActivityMs,
+            DepartureCutoffMs = _departureCutoffMs,
+            ShutdownsReviewedMs = ShutdownsReviewedMs,
+        };
         _formerRecords.RemoveAll(node => node.UntilMs < nowMs - AvailabilityHistory.RetentionMs);
         snapshot.Nodes.Add(_nodes.Values.Select(Compact));
         snapshot.Former.Add(_formerRecords.Select(Compact));
@@ -169,6 +184,7 @@ internal sealed class MembershipState : IEventSourcedState
     public void Load(MembershipSnapshot snapshot)
     {
         LastSeedActivityMs = snapshot.LastWatchedMs;
+        ShutdownsReviewedMs = snapshot.ShutdownsReviewedMs;
         _departureCutoffMs = snapshot.DepartureCutoffMs;
         foreach (var savedNode in snapshot.Nodes)
         {
@@ -181,9 +197,19 @@ internal sealed class MembershipState : IEventSourcedState
         _formerRecords.AddRange(snapshot.Former.Select(savedNode => new NodeRecord(savedNode)));
     }
 
+    private void Add(AvailabilityCorrection correction)
+    {
+        Find(correction.NodeId)?.Add(correction);
+        foreach (var former in _formerRecords.Where(node => node.UntilMs > correction.FromMs && node.Hello.NodeId == correction.NodeId))
+        {
+            former.Add(correction);
+        }
+    }
+
     private void Correct(ClockCorrection correction)
     {
         LastSeedActivityMs = correction.Apply(LastSeedActivityMs);
+        ShutdownsReviewedMs = correction.Apply(ShutdownsReviewedMs);
         foreach (var node in _nodes.Values.Concat(_formerRecords))
         {
             node.Correct(correction);

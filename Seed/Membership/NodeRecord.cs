@@ -39,7 +39,7 @@ internal sealed class NodeRecord
     /// <summary>Whether the node is a device whose check is enabled.</summary>
     public bool IsActiveDevice => IsDevice && Observations.EvaluatedState != AvailabilityState.AvailabilityLeft;
 
-    /// <summary>The name pattern of the fleet token of an ephemeral node, or empty for other nodes.</summary>
+    /// <summary>The pool of an ephemeral node, or empty for other nodes.</summary>
     public string Pool { get; set; } = "";
 
     public bool IsEphemeral => Pool.Length > 0;
@@ -50,7 +50,7 @@ internal sealed class NodeRecord
     /// <summary>Whether another node has taken the name of this node.</summary>
     public bool IsReplaced => !IsDevice && Hello.Name.EndsWith(NodeLifecycle.GetNameSuffix(Hello.NodeId), StringComparison.Ordinal);
 
-    public NodePresence Presence => new(Pool, Observations.State, History.GetLastSeenMs() ?? FirstSeenMs);
+    public NodePresence Presence => new(Pool, Observations.State, History.GetLastSeenMs() ?? FirstSeenMs, NodeLifecycle.MayBeOff(Labels));
 
     /// <summary>The labels assigned to the node on the seed.</summary>
     public ImmutableSortedDictionary<string, string> AssignedLabels { get; set; } = Common.AssignedLabels.NoLabels;
@@ -73,6 +73,18 @@ internal sealed class NodeRecord
 
     /// <summary>The agent's clock minus the seed's clock in milliseconds, measured at the last sample.</summary>
     public long ClockSkewMs { get; set; }
+
+    /// <summary>The agent's count of missed samples at its last sample, or null if none has arrived since the seed started.</summary>
+    public long? MissedSamples { get; set; }
+
+    /// <summary>The last restart of the agent that this seed process has learned of.</summary>
+    public AgentRestart? LastRestart { get; set; }
+
+    /// <inheritdoc cref="NodeStatusChanged.SeedImpairment"/>
+    public string SeedImpairment { get; set; } = "";
+
+    /// <inheritdoc cref="NodeStatusChanged.UncleanReboot"/>
+    public AvailabilityCorrection? UncleanReboot { get; private set; }
 
     /// <summary>The incarnations that have been superseded since the seed started.</summary>
     public IReadOnlyCollection<ulong> ReplacedIncarnations => _replacedIncarnations;
@@ -124,6 +136,15 @@ internal sealed class NodeRecord
             MaintenanceToMs = maintenance?.ToMs ?? 0,
             MaintenanceReason = maintenance?.Why ?? "",
         };
+    }
+
+    public void Add(AvailabilityCorrection correction)
+    {
+        History.Add(correction);
+        if (correction.IsUncleanReboot)
+        {
+            UncleanReboot = correction;
+        }
     }
 
     public void Correct(ClockCorrection correction)
@@ -194,15 +215,11 @@ internal sealed class NodeRecord
     }
 
     /// <summary>Returns the current state and availability ratios of the node.</summary>
-    public NodeStanding GetStatus(long nowMs) => new()
+    public NodeStanding GetStatus(long nowMs) => new(History.GetAvailability(FirstSeenMs, nowMs))
     {
         State = Observations.State,
         SinceMs = Observations.StateSinceMs,
-        Reason = Observations.Reason,
-        Availability1H = History.GetAvailability(0, nowMs),
-        Availability24H = History.GetAvailability(1, nowMs),
-        Availability7D = History.GetAvailability(2, nowMs),
-        Availability30D = History.GetAvailability(3, nowMs),
+        Reason = SeedImpairment.Length == 0 ? Observations.Reason : $"{Observations.Reason}; {SeedImpairment}",
         ClockSkewMs = ClockSkewMs,
         Ephemeral = IsEphemeral,
         Pool = Pool,
@@ -224,7 +241,7 @@ internal sealed class NodeRecord
         // A later window replaces an earlier one.
         var window = History.MaintenanceWindows.FindLast(m => m.FromMs <= timeMs);
         var maintenance = timeMs < window?.ToMs ? window : null;
-        return new NodeStanding
+        return new NodeStanding(History.GetAvailability(FirstSeenMs, timeMs))
         {
             Ephemeral = IsEphemeral,
             Pool = Pool,
@@ -233,10 +250,6 @@ internal sealed class NodeRecord
             State = change?.To ?? AvailabilityState.AvailabilityUnknown,
             SinceMs = change?.TimeMs ?? FirstSeenMs,
             Reason = change?.Reason ?? "no data: outside the retention period",
-            Availability1H = History.GetAvailability(0, timeMs),
-            Availability24H = History.GetAvailability(1, timeMs),
-            Availability7D = History.GetAvailability(2, timeMs),
-            Availability30D = History.GetAvailability(3, timeMs),
         };
     }
 

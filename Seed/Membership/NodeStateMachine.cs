@@ -77,6 +77,12 @@ internal sealed class NodeStateMachine(string seedName, FailureDetectionTimeouts
             updated = updated with { Reason = displayReason };
         }
 
+        if (input is NodeInput.SampleReceived && updated.ObservingSeed is { } peer && !observations.HasReceivedSample
+            && updated.Reason == AvailabilityEvaluator.GetPeerReason(peer))
+        {
+            updated = updated with { Reason = reason };
+        }
+
         return displayState == updated.State
             ? new NodeTransition(updated, null)
             : TransitionTo(updated, displayState, displayReason, now, now.WallMs);

@@ -32,7 +32,8 @@ internal sealed class RetirementPolicy(string localNodeName)
         }
 
         var isInGracePeriod = monotonicMs - _observingSinceMs < Math.Min(retireAfterMs, ReconnectGraceMs);
-        HashSet<string>? partitionedPools = null;
+        var isIsolated = !state.Nodes.Values.Any(IsReportingRemoteAgent);
+        HashSet<string>? lostPools = null;
         HashSet<NodeRecord>? partitionedNodes = null;
         var due = new List<NodeRecord>();
         foreach (var node in state.Nodes.Values)
@@ -49,8 +50,9 @@ internal sealed class RetirementPolicy(string localNodeName)
                 continue;
             }
 
-            partitionedPools ??= FindPartitionedPools(state);
-            if (current == AvailabilityDown && partitionedPools.Contains(node.Pool))
+            // Retiring the nodes of a lost pool would resolve its alert.
+            lostPools ??= FindLostPools(state);
+            if (lostPools.Contains(node.Pool) || (isIsolated && current == AvailabilityDown))
             {
                 continue;
             }
@@ -98,14 +100,13 @@ internal sealed class RetirementPolicy(string localNodeName)
         return partitioned;
     }
 
-    /// <summary>Returns the pools that stopped responding as a whole, or all pools if every remote agent did.</summary>
-    private HashSet<string> FindPartitionedPools(MembershipState state)
-    {
-        var agents = state.Nodes.Values
-            .Where(node => !node.IsDevice && node.Hello.Name != localNodeName && node.Observations.State != AvailabilityLeft)
-            .Select(node => node.Presence)
-            .ToList();
-        var isIsolated = NodeLifecycle.CountLost(agents) > 0;
-        return [.. agents.GroupBy(node => node.Pool).Where(pool => isIsolated || NodeLifecycle.CountLost(pool) > 0).Select(p => p.Key)];
-    }
+    private static HashSet<string> FindLostPools(MembershipState state) => state.Nodes.Values
+        .Where(node => node.IsEphemeral)
+        .GroupBy(node => node.Pool, node => node.Presence)
+        .Where(pool => NodeLifecycle.CountLost(pool) > 0)
+        .Select(pool => pool.Key)
+        .ToHashSet(StringComparer.Ordinal);
+
+    private bool IsReportingRemoteAgent(NodeRecord node) =>
+        node is { IsDevice: false, Observations.State: AvailabilityUp or AvailabilitySuspect } && node.Hello.Name != localNodeName;
 }

@@ -324,6 +324,7 @@ internal sealed class AgentProtocolHandler(
             ClockSkewMs = GetClockSkewMs(sample, now),
             RoundTripMs = GetRoundTripMs(sample, now),
             FailedCollectors = sample.FailedCollectors,
+            MissedSamples = sample.Counters?.MissedTicks ?? 0,
             DroppedSamples = DroppedCount,
             Sequence = ++_sampleSequence,
         };

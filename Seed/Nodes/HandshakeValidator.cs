@@ -8,6 +8,7 @@ internal static partial class HandshakeValidator
     private const int MaxNameLength = 128;
     private const int MaxStringLength = 256;
     private const int MaxCollectors = 256;
+    private const int MaxInterruptions = 64;
     private const int MaxSchemaBytes = 24 << 20;
 
     /// <summary>Returns true if the node ID is safe to use as an actor name and a persistence ID.</summary>
@@ -41,7 +42,7 @@ internal static partial class HandshakeValidator
             return error;
         }
 
-        if (hello.OldestUnackedSequence < 0 || hello.FailedCollectors.Count > MaxCollectors
+        if (hello.OldestUnackedSequence < 0 || hello.FailedCollectors.Count > MaxCollectors || hello.Interruptions.Count > MaxInterruptions
             || new[] { hello.AgentVersion, hello.Os, hello.Kernel, hello.Address }
                 .Concat(hello.FailedCollectors)
                 .Any(t => t.Length > MaxStringLength))

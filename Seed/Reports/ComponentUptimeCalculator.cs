@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Seed.Reports;
 
-/// <summary>Calculates the uptime of a status page component from the availability history of its nodes or its check.</summary>
+/// <summary>Derives the states of a status page component from the availability history of its nodes or its check.</summary>
 internal static class ComponentUptimeCalculator
 {
     /// <param name="nodes">The timelines of all nodes, including removed nodes with the names and labels they had at the time.</param>
@@ -61,20 +61,17 @@ internal static class ComponentUptimeCalculator
         var nodeCount = 0;
         var minUpReachedMs = changes.Find(c => (nodeCount += c.Nodes) >= minUp).TimeMs;
         ServicePast? history = null;
-        var stateCounts = new int[(int)AvailabilityState.AvailabilityUnknown + 1];
+        var stateCounts = new int[Enum.GetValues<UptimeCategory>().Length];
         foreach (var changeGroup in changes.GroupBy(c => c.TimeMs))
         {
             foreach (var change in changeGroup)
             {
-                stateCounts[(int)change.State] += change.Nodes;
+                stateCounts[(int)AvailabilityCalculator.Categorize(change.State)] += change.Nodes;
             }
 
             var state = EvaluateState(stateCounts, changeGroup.Key < minUpReachedMs ? Math.Max(1, stateCounts.Sum()) : minUp);
-            if (history is not null || state != ServiceState.Unknown)
-            {
-                history ??= new ServicePast { SinceMs = changeGroup.Key };
-                history.RecordState(state, changeGroup.Key);
-            }
+            history ??= new ServicePast { SinceMs = changeGroup.Key };
+            history.RecordState(state, changeGroup.Key, isExcluded: stateCounts[(int)UptimeCategory.Off] == stateCounts.Sum());
         }
 
         return history ?? CreateUnknownHistory(nowMs);
@@ -90,25 +87,21 @@ internal static class ComponentUptimeCalculator
     /// <summary>
     /// Records a transition to <paramref name="state"/> at <paramref name="timeMs"/>. Does nothing if the state is unchanged.
     /// </summary>
-    public static void RecordState(this ServicePast history, ServiceState state, long timeMs)
+    public static void RecordState(this ServicePast history, ServiceState state, long timeMs, bool isExcluded = false)
     {
-        if (state == history.GetCurrentState())
-        {
-            return;
-        }
-
         if (history.Spells is [.., { ToMs: 0 } last])
         {
+            if (last.State == state && last.IsExcluded == isExcluded)
+            {
+                return;
+            }
+
             last.ToMs = timeMs;
         }
 
-        if (history.Spells is [.., var previous] && previous.State == state && previous.ToMs == timeMs)
+        if (state != ServiceState.Works)
         {
-            previous.ToMs = 0;
-        }
-        else if (state != ServiceState.Works)
-        {
-            history.Spells.Add(new ServiceSpell { State = state, FromMs = timeMs });
+            history.Spells.Add(new ServiceSpell { State = state, FromMs = timeMs, IsExcluded = isExcluded });
         }
     }
 
@@ -116,33 +109,41 @@ internal static class ComponentUptimeCalculator
     public static long GetOverlapMs(this ServiceSpell period, long fromMs, long toMs) =>
         Math.Max(0, Math.Min(period.ToMs == 0 ? toMs : period.ToMs, toMs) - Math.Max(period.FromMs, fromMs));
 
-    /// <summary>
-    /// Returns the fraction of monitored time during which the component was fully operational, or NaN if it was not monitored.
-    /// </summary>
-    public static double GetAvailability(this ServicePast history, long fromMs, long toMs) =>
-        GetRatio(history, fromMs, toMs, state => state is ServiceState.Limited or ServiceState.Down);
-
-    /// <summary>Returns the fraction of monitored time during which the component was not down, or NaN if it was not monitored.</summary>
-    public static double GetUptime(this ServicePast history, long fromMs, long toMs) =>
-        GetRatio(history, fromMs, toMs, state => state == ServiceState.Down);
-
-    /// <summary>Maintenance and periods without data do not count as monitored time.</summary>
-    private static double GetRatio(ServicePast history, long fromMs, long toMs, Func<ServiceState, bool> isDowntime)
+    /// <summary>Returns the history as input for <see cref="AvailabilityCalculator"/>. A degraded component counts as up.</summary>
+    public static IEnumerable<StateInterval> ToIntervals(this ServicePast history, long nowMs)
     {
-        var startMs = Math.Max(fromMs, history.SinceMs);
-        var excludedMs = history.Spells.Where(s => s.State is ServiceState.Unknown or ServiceState.Maintenance)
-            .Sum(s => s.GetOverlapMs(startMs, toMs));
-        var downtimeMs = history.Spells.Where(s => isDowntime(s.State)).Sum(s => s.GetOverlapMs(startMs, toMs));
-        var monitoredMs = toMs - startMs - excludedMs;
-        return monitoredMs <= 0 ? double.NaN : (double)(monitoredMs - downtimeMs) / monitoredMs;
+        var timeMs = history.SinceMs;
+        foreach (var period in history.Spells)
+        {
+            if (period.FromMs > timeMs)
+            {
+                yield return new StateInterval(AvailabilityState.AvailabilityUp, timeMs, period.FromMs, "");
+            }
+
+            var state = period.State switch
+            {
+                _ when period.IsExcluded => AvailabilityState.AvailabilityLeft,
+                ServiceState.Down => AvailabilityState.AvailabilityDown,
+                ServiceState.Maintenance => AvailabilityState.AvailabilityExpectedOff,
+                ServiceState.Unknown => AvailabilityState.AvailabilityUnknown,
+                _ => AvailabilityState.AvailabilityUp,
+            };
+            timeMs = period.ToMs == 0 ? nowMs : period.ToMs;
+            yield return new StateInterval(state, period.FromMs, timeMs, "");
+        }
+
+        if (timeMs < nowMs)
+        {
+            yield return new StateInterval(AvailabilityState.AvailabilityUp, timeMs, nowMs, "");
+        }
     }
 
-    /// <param name="stateCounts">The number of nodes in each <see cref="AvailabilityState"/>.</param>
+    /// <param name="stateCounts">The number of nodes in each <see cref="UptimeCategory"/>.</param>
     private static ServiceState EvaluateState(int[] stateCounts, int minUp)
     {
-        var up = stateCounts[(int)AvailabilityState.AvailabilityUp] + stateCounts[(int)AvailabilityState.AvailabilitySuspect];
-        var inMaintenance = stateCounts[(int)AvailabilityState.AvailabilityExpectedOff];
-        var unknown = stateCounts[(int)AvailabilityState.AvailabilityUnknown];
+        var up = stateCounts[(int)UptimeCategory.Available];
+        var inMaintenance = stateCounts[(int)UptimeCategory.Maintenance];
+        var unknown = stateCounts[(int)UptimeCategory.Unobserved];
         return up >= minUp ? ServiceState.Works
             : up + inMaintenance >= minUp ? ServiceState.Maintenance
             : up + inMaintenance + unknown >= minUp || unknown == stateCounts.Sum() ? ServiceState.Unknown

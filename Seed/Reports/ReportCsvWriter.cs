@@ -30,19 +30,21 @@ internal sealed class ReportCsvWriter(ReportAnswer report, TimeZoneInfo zone, bo
         yield return
         [
             "name", "kind", "availability %", "up min", "down min", "maintenance min", "switched off min", "not watched min", "outages",
-            "longest outage min", "alerts", "received GB", "sent GB", "quota GB", "counted GB",
+            "longest outage min", "alerts", "received GB", "sent GB", "quota GB", "counted GB", "not observed %",
         ];
         foreach (var (subject, kind) in report.Nodes.Select(n => (n, "node")).Concat(report.Services.Select(s => (s, "service"))))
         {
+            var availability = ReportFormatter.GetAvailability(subject);
             yield return
             [
-                subject.Name, kind, Round(ReportFormatter.GetAvailability(subject) * 100, 4), ToMinutes(subject.UpMs),
+                subject.Name, kind, Round(availability.Value * 100, 4), ToMinutes(subject.UpMs),
                 ToMinutes(subject.DownMs),
                 ToMinutes(subject.MaintenanceMs), ToMinutes(subject.OffMs), ToMinutes(subject.UnwatchedMs), subject.Outages,
                 ToMinutes(subject.LongestMs),
                 subject.Alerts, ToGigabytes(subject.ReceivedBytes), ToGigabytes(subject.SentBytes),
                 subject.QuotaBytes == 0 ? "" : ToGigabytes(subject.QuotaBytes),
                 subject.QuotaBytes == 0 ? "" : ToGigabytes(subject.CountedBytes),
+                Round(availability.Unobserved * 100, 0),
             ];
         }
     }

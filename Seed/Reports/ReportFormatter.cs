@@ -3,31 +3,9 @@ namespace ClusterMonitor.Seed.Reports;
 /// <summary>Formats numbers, durations and timestamps for reports.</summary>
 internal static class ReportFormatter
 {
-    /// <summary>Returns the availability from 0 to 1, or NaN if there is no recorded uptime or downtime.</summary>
-    public static double GetAvailability(ReportedThing subject) => GetUptimeRatio(subject.UpMs, subject.DownMs);
-
-    public static double GetAvailability(IEnumerable<ReportedThing> subjects)
-    {
-        var (upMs, downMs) = subjects.Aggregate((Up: 0L, Down: 0L), (sum, t) => (sum.Up + t.UpMs, sum.Down + t.DownMs));
-        return GetUptimeRatio(upMs, downMs);
-    }
-
-    /// <summary>
-    /// Formats a ratio as a percentage, rounded down so that any downtime shows as less than 100%. Uses two decimal places, or up to four
-    /// for values of 99.99% and above.
-    /// </summary>
-    public static string FormatPercent(double ratio)
-    {
-        if (!double.IsFinite(ratio))
-        {
-            return "–";
-        }
-
-        // The epsilon compensates for floating-point representation error.
-        var (digits, format) = ratio >= 1 ? (0, "0") : ratio >= 0.9999 ? (4, "0.00##") : (2, "0.00");
-        var scale = Math.Pow(10, digits);
-        return (Math.Floor((ratio * 100 * scale) + 1e-6) / scale).ToString(format, CultureInfo.InvariantCulture) + "%";
-    }
+    /// <summary>Returns the availability over the combined time of the subjects.</summary>
+    public static AvailabilityRatio GetAvailability(params IReadOnlyList<ReportedThing> subjects) =>
+        new UptimeTotals(subjects.Sum(t => t.UpMs), subjects.Sum(t => t.DownMs), subjects.Sum(t => t.UnwatchedMs)).Ratio;
 
     /// <summary>
     /// Formats a duration to the nearest minute, for example <c>3 h 12 min</c>. Durations under one minute are shown in seconds.
@@ -80,8 +58,6 @@ internal static class ReportFormatter
 
     private static DateTimeOffset ToLocalTime(long unixMs, TimeZoneInfo zone) =>
         TimeZoneInfo.ConvertTime(DateTimeOffset.FromUnixTimeMilliseconds(unixMs), zone);
-
-    private static double GetUptimeRatio(long upMs, long downMs) => upMs + downMs == 0 ? double.NaN : (double)upMs / (upMs + downMs);
 
     public static string FormatOmittedOutages(ReportAnswer report) => string.Create(
         CultureInfo.InvariantCulture,

@@ -44,7 +44,7 @@ internal sealed class ReportHtmlWriter(ReportAnswer report, ReportPeriod period,
         Html.Append(
             $"""
             <table role="presentation" cellpadding="0" cellspacing="0" width="100%" style="margin:0 0 10px"><tr>
-            <td style="{HeadlineStyle}">{ReportFormatter.FormatPercent(ReportFormatter.GetAvailability(subjects))}</td>
+            <td style="{HeadlineStyle}">{RenderAvailability(subjects)}</td>
             <td width="100%" style="{MutedStyle}">{ReportFormatter.FormatTotals(subjects, singularNoun)}</td>
             </tr></table>
             {RenderDailyAvailability(ReportSections.GetDailyAvailability(subjects), 0)}
@@ -54,7 +54,7 @@ internal sealed class ReportHtmlWriter(ReportAnswer report, ReportPeriod period,
 
     /// <summary>Renders one colored cell per day. Each cell has its percentage as a tooltip for accessibility.</summary>
     /// <param name="cellWidth">The cell width in pixels, or 0 for a full-width chart with day labels.</param>
-    private string RenderDailyAvailability(IReadOnlyList<double> days, int cellWidth)
+    private string RenderDailyAvailability(IReadOnlyList<AvailabilityRatio> days, int cellWidth)
     {
         var html = new StringBuilder();
         html.Append(cellWidth == 0
@@ -134,7 +134,7 @@ internal sealed class ReportHtmlWriter(ReportAnswer report, ReportPeriod period,
 
     protected override string RenderSecondaryText(string text) => $"<span style=\"font-size:12px;{MutedStyle}\">{Encode(text)}</span>";
 
-    protected override string RenderDays(IReadOnlyList<double> days) => RenderDailyAvailability(days, 3);
+    protected override string RenderDays(IReadOnlyList<AvailabilityRatio> days) => RenderDailyAvailability(days, 3);
 
     private static string GetColor(Level level) => level switch
     {

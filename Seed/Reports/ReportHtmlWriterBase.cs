@@ -26,13 +26,25 @@ internal abstract class ReportHtmlWriterBase(ReportAnswer report, ReportPeriod p
 
     protected static string Encode(string text) => HttpUtility.HtmlEncode(text);
 
-    protected static Level GetAvailabilityLevel(double ratio) =>
-        double.IsNaN(ratio) ? Level.NoData : ratio >= 0.99999 ? Level.Good : ratio >= 0.99 ? Level.Warning : Level.Critical;
+    protected static Level GetAvailabilityLevel(AvailabilityRatio ratio) => ratio.Value switch
+    {
+        double.NaN => Level.NoData,
+        >= 0.99999 => Level.Good,
+        >= 0.99 => Level.Warning,
+        _ => Level.Critical,
+    };
 
     protected static Level GetUsageLevel(double ratio) => ratio >= 0.95 ? Level.Critical : ratio >= 0.8 ? Level.Warning : Level.Good;
 
-    protected string DescribeDay(int index, double ratio) =>
-        $"{Period.Start.AddDays(index).ToString("d MMM", CultureInfo.InvariantCulture)}: {ReportFormatter.FormatPercent(ratio)}";
+    protected string DescribeDay(int index, AvailabilityRatio ratio) =>
+        $"{Period.Start.AddDays(index).ToString("d MMM", CultureInfo.InvariantCulture)}: {ratio.Format()}";
+
+    protected string RenderAvailability(IReadOnlyList<ReportedThing> subjects)
+    {
+        var ratio = ReportFormatter.GetAvailability(subjects);
+        var percent = Quantity.Availability(ratio.Value, new char[Quantity.BufferSize]).ToString();
+        return ratio.IsPartial ? $"{percent}<br>{RenderSecondaryText(ratio.FormatUnobserved())}" : percent;
+    }
 
     protected void AppendSections()
     {
@@ -49,7 +61,7 @@ internal abstract class ReportHtmlWriterBase(ReportAnswer report, ReportPeriod p
         AppendSection("Availability", _sections.Downtime, ["Name", "Downtime", "Availability", "By day"], t =>
             [
                 Encode(t.Name), $"{FormatDuration(t.DownMs)}<br>{RenderSecondaryText(ReportFormatter.FormatCount(t.Outages, "outage"))}",
-                ReportFormatter.FormatPercent(ReportFormatter.GetAvailability(t)), RenderDays([.. t.Days]),
+                RenderAvailability([t]), RenderDays(ReportSections.GetDailyAvailability([t])),
             ],
             "No outages.");
         AppendSection("Longest outages", _sections.Outages, ["Name", "Duration", "Started"], o =>
@@ -86,7 +98,7 @@ internal abstract class ReportHtmlWriterBase(ReportAnswer report, ReportPeriod p
     protected abstract void AppendTable(string title, string[] headers, IReadOnlyList<string[]> rows, string footnote);
 
     /// <summary>Renders the daily availability for a table cell.</summary>
-    protected abstract string RenderDays(IReadOnlyList<double> days);
+    protected abstract string RenderDays(IReadOnlyList<AvailabilityRatio> days);
 
     /// <summary>Renders a finite ratio as a percentage with a bar.</summary>
     protected abstract string RenderBar(double ratio);

@@ -40,7 +40,7 @@ internal sealed class ReportPageWriter(ReportAnswer report, ReportPeriod period,
             $"""
             <section class="card body stack tight">
               <div class="row">
-                <b class="total">{ReportFormatter.FormatPercent(ReportFormatter.GetAvailability(subjects))}</b>
+                <b class="total">{RenderAvailability(subjects)}</b>
                 <span class="quiet">{ReportFormatter.FormatTotals(subjects, singularNoun)}</span>
               </div>
               {RenderDays(days)}
@@ -69,7 +69,7 @@ internal sealed class ReportPageWriter(ReportAnswer report, ReportPeriod period,
         Html.Append(footnote.Length > 0 ? $"<footer>{footnote}</footer>" : "").Append("</section>\n");
     }
 
-    protected override string RenderDays(IReadOnlyList<double> days)
+    protected override string RenderDays(IReadOnlyList<AvailabilityRatio> days)
     {
         var bars = days.Select((ratio, i) => (Level: GetAvailabilityLevel(ratio), Text: DescribeDay(i, ratio))).ToList();
         var outages = bars.Where(bar => bar.Level is Level.Warning or Level.Critical).Select(bar => bar.Text);

@@ -78,19 +78,35 @@ internal sealed class ReportReader(ReportSources sources)
         await AskAsync<StateTimelines>(sources.Membership, query).ConfigureAwait(false),
         await AskAsync<StateTimelines>(sources.Checks, query).ConfigureAwait(false));
 
-    private static IEnumerable<ReportedThing> CreateSubjects(
+    /// <summary>Summarizes each timeline, and adds its outages to <paramref name="outages"/>.</summary>
+    public static IEnumerable<ReportedThing> CreateSubjects(
         IReadOnlyList<StateTimeline> timelines, List<long> dayBoundaries, List<ReportedOutage> outages, bool isCheck)
     {
         foreach (var timeline in timelines.Where(l => l.Spans.Count > 0).OrderBy(l => l.Name, NaturalOrder.Comparer))
         {
-            var calculator = new UptimeCalculator(timeline, dayBoundaries);
-            foreach (var outage in calculator.MergedOutages)
+            var totals = AvailabilityCalculator.GetTotals(timeline.Spans);
+            var days = dayBoundaries
+                .Zip(dayBoundaries.Skip(1), (fromMs, toMs) => AvailabilityCalculator.GetTotals(timeline.Spans, fromMs, toMs))
+                .ToList();
+            var subjectOutages = AvailabilityCalculator.GetOutages(timeline.Spans);
+            outages.AddRange(subjectOutages.Select(
+                o => new ReportedOutage { Name = timeline.Name, FromMs = o.FromMs, ToMs = o.ToMs, Reason = o.Reason, Service = isCheck }));
+            yield return new ReportedThing
             {
-                outage.Service = isCheck;
-                outages.Add(outage);
-            }
-
-            yield return calculator.Summary;
+                Name = timeline.Name,
+                UpMs = totals.AvailableMs,
+                DownMs = totals.UnavailableMs,
+                MaintenanceMs = totals.MaintenanceMs,
+                OffMs = totals.OffMs,
+                UnwatchedMs = totals.UnobservedMs,
+                Outages = subjectOutages.Count,
+                LongestMs = subjectOutages.Select(o => o.ToMs - o.FromMs).DefaultIfEmpty().Max(),
+                Days = { days.Select(day => (float)day.Availability) },
+                UnobservedPercentByDay = { days.Select(day => (int)Math.Round(day.Unobserved * 100)) },
+                ReceivedBytes = double.NaN,
+                SentBytes = double.NaN,
+                CountedBytes = double.NaN,
+            };
         }
     }
 

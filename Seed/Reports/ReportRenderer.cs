@@ -14,9 +14,9 @@ internal static class ReportRenderer
     {
         var period = ParsePeriod(report, localZone);
         var outageCount = report.Nodes.Concat(report.Services).Sum(t => t.Outages);
-        var availability = ReportFormatter.FormatPercent(ReportFormatter.GetAvailability(report.Nodes.Concat(report.Services)));
+        var availability = ReportFormatter.GetAvailability([.. report.Nodes, .. report.Services]).Format(" availability");
         return new RenderedReport(
-            $"{period.Name} report: {availability} availability, {ReportFormatter.FormatCount(outageCount, "outage")}",
+            $"{period.Name} report: {availability}, {ReportFormatter.FormatCount(outageCount, "outage")}",
             new ReportTextWriter(report, period, MaxEmailRows).Write(),
             new ReportHtmlWriter(report, period, MaxEmailRows).Render(),
             new ReportCsvWriter(report, period.Zone, decimalComma).CreateAttachments());

@@ -66,12 +66,20 @@ internal sealed class ReportSections(ReportAnswer report, int maxRows)
     }
 
     /// <summary>Returns the mean availability of the subjects for each day, or NaN for days without data.</summary>
-    public static IReadOnlyList<double> GetDailyAvailability(IReadOnlyList<ReportedThing> subjects) => subjects.Count == 0 ? [] :
-        [.. Enumerable.Range(0, subjects.Max(t => t.Days.Count)).Select(day => subjects
-            .Where(t => day < t.Days.Count && !float.IsNaN(t.Days[day]))
-            .Select(t => (double)t.Days[day])
-            .DefaultIfEmpty(double.NaN)
-            .Average())];
+    public static IReadOnlyList<AvailabilityRatio> GetDailyAvailability(IReadOnlyList<ReportedThing> subjects) => subjects.Count == 0
+        ? []
+        : [.. Enumerable.Range(0, subjects.Max(t => t.Days.Count)).Select(day => GetMeanAvailability(subjects, day))];
+
+    private static AvailabilityRatio GetMeanAvailability(IReadOnlyList<ReportedThing> subjects, int day)
+    {
+        var ratios = subjects.Where(t => day < t.Days.Count)
+            .Select(t => new AvailabilityRatio(t.Days[day], t.UnobservedPercentByDay.ElementAtOrDefault(day) / 100.0))
+            .Where(ratio => double.IsFinite(ratio.Value) || ratio.Unobserved > 0)
+            .ToList();
+        return new AvailabilityRatio(
+            ratios.Select(ratio => ratio.Value).Where(double.IsFinite).DefaultIfEmpty(double.NaN).Average(),
+            ratios.Select(ratio => ratio.Unobserved).DefaultIfEmpty().Average());
+    }
 
     private static (IReadOnlyList<T> Rows, int OmittedCount) Truncate<T>(IEnumerable<T> items, int maxRows, int omittedCount = 0)
     {

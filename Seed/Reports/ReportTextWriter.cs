@@ -26,7 +26,7 @@ internal sealed class ReportTextWriter(ReportAnswer report, ReportPeriod period,
         AppendTable("Availability", _sections.Downtime, t =>
             [
                 t.Name, $"down {ReportFormatter.FormatDuration(t.DownMs)}",
-                ReportFormatter.FormatPercent(ReportFormatter.GetAvailability(t)),
+                ReportFormatter.GetAvailability(t).Format(),
                 ReportFormatter.FormatCount(t.Outages, "outage"),
             ]);
         AppendTable("Longest outages", _sections.Outages, o =>
@@ -65,7 +65,7 @@ internal sealed class ReportTextWriter(ReportAnswer report, ReportPeriod period,
         if (subjects.Count > 0)
         {
             _builder.Append(
-                $"{ReportFormatter.FormatPercent(ReportFormatter.GetAvailability(subjects))} available: "
+                $"{ReportFormatter.GetAvailability(subjects).Format(" available")}: "
                     + $"{ReportFormatter.FormatTotals(subjects, singularNoun)}\n");
         }
     }

@@ -195,22 +195,26 @@ internal sealed class RetiredNodeQueries(RetiredNodeStore store)
         var limit = query.Limit > 0 ? query.Limit : AvailabilityHistory.DefaultEventLimit;
         var transitions = events.Transitions.ToList();
         var maintenance = events.Maintenance.ToList();
+        var corrections = events.Corrections.ToList();
         foreach (var ledger in ledgers.Where(ledger => scope.ContainsNode(ledger.Hello.NodeId)))
         {
             transitions.AddRange(ledger.Transitions.Where(t => t.TimeMs >= query.FromMs && t.TimeMs < query.ToMs));
             maintenance.AddRange(ledger.Maintenance.Where(m => m.FromMs >= query.FromMs && m.FromMs < query.ToMs));
+            corrections.AddRange(CorrectionEvents.Find(query, ledger.Transitions));
             if (transitions.Count / 2 > limit)
             {
                 transitions = [.. GetNewest()];
             }
         }
 
-        return new EventsAnswer
+        var merged = new EventsAnswer
         {
             Transitions = { GetNewest() },
             Maintenance = { maintenance.Distinct().OrderBy(m => m.FromMs) },
             Refusals = { events.Refusals },
+            OmittedCorrections = events.OmittedCorrections,
         };
+        return merged.AddCorrections(query, corrections.Distinct());
 
         IEnumerable<StateChanged> GetNewest() => transitions.Distinct().OrderBy(t => t.TimeMs).TakeLast(limit);
     }

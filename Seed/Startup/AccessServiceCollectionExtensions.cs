@@ -34,7 +34,7 @@ internal static class AccessServiceCollectionExtensions
             })
             .AddRequestHandler<RevokeCertificate>(async (_, request, _) =>
             {
-                var revoked = await enrollment.RevokeCertificatesAsync(request.NameOrSerial).ConfigureAwait(false);
+                var revoked = await enrollment.RevokeCertificatesAsync(request.NameOrSerial, request.Force).ConfigureAwait(false);
                 return new OperatorDone { Text = string.Join('\n', enrollment.DescribeRevocation(revoked)) };
             })
             .AddRequestHandler<InviteUser>((provider, request, _) => Task.FromResult<IMessage>(

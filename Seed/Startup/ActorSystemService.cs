@@ -43,6 +43,8 @@ internal sealed class ActorSystemService(
             reserve.Refill();
             reserve.ReleaseIfNeeded();
             await SeedTrustManager.PrepareAsync(options.Folder, options.Name, options.Time, logger).ConfigureAwait(false);
+            var marker = new HistoryMarker(options.Folder, SeedStorageOptions.FromSettings(options.Settings));
+            marker.Validate();
             LoadConfigStore();
             if (options.HasPeers)
             {
@@ -52,6 +54,7 @@ internal sealed class ActorSystemService(
             // Release the disk reserve again: creating the control database refills it, and the journal needs free space to open.
             reserve.ReleaseIfNeeded();
             await StartActorsAsync(services.GetRequiredService<ActorSystem>()).ConfigureAwait(false);
+            marker.Save(text => logger.LogWarning("{Text}", text));
         }
         catch (UserError e)
         {

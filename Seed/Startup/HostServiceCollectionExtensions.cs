@@ -91,6 +91,7 @@ internal static class HostServiceCollectionExtensions
             options.Name,
             options.Time,
             system.SelectTopLevelActor(provider.GetRequiredService<ISeedTopology>().MembershipActorPath),
+            provider.GetRequiredService<SeedProblemRegistry>(),
             provider.GetLogger<SeedTrustManager>(),
             localNodeName: options.LocalNodeName,
             audit: e => auditLog.Append("agent", "join token", new AuditEvent(e.Action, e.Name, e.Detail)

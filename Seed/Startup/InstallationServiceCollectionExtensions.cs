@@ -14,5 +14,6 @@ internal static class InstallationServiceCollectionExtensions
             options.Folder,
             provider.GetRequiredService<AgentArchiveProvider>(),
             new NodeLookup(provider.GetRequiredService<ActorSystem>().SelectTopLevelActor(SeedPaths.Router)),
+            provider.GetRequiredService<SeedProblemRegistry>(),
             options.Time));
 }

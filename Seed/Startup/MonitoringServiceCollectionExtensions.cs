@@ -156,7 +156,7 @@ internal static class MonitoringServiceCollectionExtensions
     private static IServiceCollection AddNodes(this IServiceCollection services) => services
         .AddScoped((provider, options, context) => new NodeRegistrySettings(options.Name, context.AgentIncarnation)
         {
-            GetRawRetention = provider.WatchSetting(s => s.GetDuration(SettingDefinition.KeepRaw)),
+            GetRawRetention = provider.WatchSetting(s => s.GetRetention(SettingDefinition.KeepRaw)),
             MaxArchiveLag = TimeSpan.FromHours(6),
             LateSamples = provider.GetRequiredService<LateSampleSignal>(),
             GetScrapeTargets = provider.WatchScrapeTargets(),
@@ -190,6 +190,7 @@ internal static class MonitoringServiceCollectionExtensions
                 s => FailureDetectionTimeouts.CreateDefault((long)s.GetDuration(SettingDefinition.DownAfter).TotalMilliseconds)))
         {
             SharedDatabaseSinceMs = context.SharedDatabaseSinceMs,
+            LocalNodeName = options.LocalNodeName,
             GetAssignedLabels = provider.WatchAssignedLabels(),
         })
         .AddActor(SeedPaths.Membership, (provider, options, context) =>

@@ -62,13 +62,13 @@ internal static class RequestServiceCollectionExtensions
             provider.GetRequiredService<AuditStore>(),
             query => QueryJournalAsync(provider, query),
             AlertsState.RuleUserPrefix,
-            provider.WatchSetting(s => s.GetDuration(SettingDefinition.AuditRetention)),
+            provider.WatchSetting(s => s.GetRetention(SettingDefinition.AuditRetention)),
             options.Time))
         .AddSingleton<IHostedService>(provider => provider.GetRequiredService<AuditMaintenanceService>())
         .AddSingleton(provider => new AuditMaintenanceService(
             provider.GetRequiredService<AuditStore>(),
             provider.GetRequiredService<JournalAuditImporter>(),
-            provider.WatchSetting(s => s.GetDuration(SettingDefinition.AuditRetention)),
+            provider.WatchSetting(s => s.GetRetention(SettingDefinition.AuditRetention)),
             provider.GetRequiredService<ConfigStore>().GetPurgeTimeMs,
             options.Time,
             provider.GetLogger<AuditMaintenanceService>()))

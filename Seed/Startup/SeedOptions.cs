@@ -83,9 +83,9 @@ internal sealed record SeedOptions(MonitorSettings Settings, DataFolder Folder, 
         };
 
         static ArchiveRetention GetRetention(SharedSettings current) => new(
-            current.GetDuration(SettingDefinition.KeepRaw),
-            current.GetDuration(SettingDefinition.KeepMinutes),
-            current.GetDuration(SettingDefinition.KeepHours));
+            current.GetRetention(SettingDefinition.KeepRaw),
+            current.GetRetention(SettingDefinition.KeepMinutes),
+            current.GetRetention(SettingDefinition.KeepHours));
     }
 
     public ulong CreateIncarnation() => (ulong)Random.NextInt64(1, long.MaxValue);

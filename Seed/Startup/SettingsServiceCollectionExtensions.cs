@@ -45,6 +45,11 @@ internal static class SettingsServiceCollectionExtensions
             provider.GetRequiredService<SharedSettingsSource>(),
             provider.GetRequiredService<ConfigStore>(),
             options.Seeds,
+            new RetentionUpdater(
+                provider.GetRequiredService<ConfigStore>(),
+                provider.GetRequiredService<SeedProblemRegistry>(),
+                options.Settings.GetDuration(AppliedRetention.DelayPath, TimeSpan.Zero),
+                options.Time),
             provider.GetRequiredService<SeedProblemRegistry>(),
             options.Time,
             provider.GetLogger<SharedSettingsService>()))

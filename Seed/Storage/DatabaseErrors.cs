@@ -63,7 +63,7 @@ internal static class DatabaseErrors
         SQLITE_CANTOPEN => "cannot open the database; verify that its directory exists and is writable by the current user",
         SQLITE_IOERR => $"database I/O error ({e.Message}); check the system log",
         SQLITE_CORRUPT => $"the database is corrupt ({e.Message}); if it was copied without its -wal file, copy both files again; "
-            + "otherwise restore a backup, or move the file to start with an empty database",
+            + "otherwise restore a backup, or recover the readable data as described in docs/reference/backups.md",
         SQLITE_NOTADB => "the file is not an SQLite database and was not modified; move it or specify a different directory with --data",
         _ => e.Message,
     };

@@ -11,6 +11,13 @@ internal static class EventsCommand
         var rangeOptions = new TimeRangeOptions();
         var follow = new Option<bool>("--follow", "-f") { Description = "Follow new events" };
         command.Add([.. rangeOptions.All, json, follow]);
+        var corrections = new Option<bool>("--corrections") { Description = "Include availability corrections in JSON output" };
+        if (name == "list")
+        {
+            // The options of the legacy command are frozen.
+            command.Add([corrections]);
+        }
+
         command.SetHandler(async run =>
         {
             var (from, to) = rangeOptions.GetRange(run.Arguments, run.Context.Time);
@@ -25,6 +32,7 @@ internal static class EventsCommand
             var isJson = run.Arguments.GetValue(json);
             var log = new EventLog(deduplicate: !isJson);
             var query = new EventsQuery { FromMs = from, ToMs = isFollowing ? long.MaxValue : to };
+            query.IncludeCorrections = !isJson || run.Arguments.GetValue(corrections);
             async Task<IReadOnlyList<EventLine>> ReadEventsAsync()
             {
                 // An event that was recorded while the seed's clock was ahead must not hide the events after the correction.
@@ -37,6 +45,11 @@ internal static class EventsCommand
                 if (actions is QueryRefused refused)
                 {
                     run.Context.WriteError($"failed to load node actions: {refused.Text}");
+                }
+
+                if (changes.OmittedCorrections > 0 && !log.HasOmittedCorrections)
+                {
+                    run.Context.WriteError("warning: some corrections are not shown; use a shorter time range");
                 }
 
                 List<EventLine> added = [.. log.Append(changes), .. log.Append(actions as AlertsAnswer ?? new())];
@@ -76,7 +89,7 @@ internal static class EventsCommand
             return await FollowModeRunner.RunAsync(run, async () =>
             {
                 var newEvents = await ReadEventsAsync().ConfigureAwait(false);
-                query.FromMs = log.Lines.Find(l => l is { Action: null, Alert: null })?.TimeMs ?? query.FromMs;
+                query.FromMs = log.Lines.Find(l => l is { Action: null, Alert: null, Correction: null })?.TimeMs ?? query.FromMs;
                 if (isJson)
                 {
                     JsonLinesOutput.Write(run, newEvents.Select(line => new EventDto(line)));

@@ -16,6 +16,7 @@ internal sealed class TokenForm : Form
     private readonly FormField _lifetime;
     private readonly FormField _namePattern;
     private readonly FormField _cluster;
+    private readonly FormField _pool;
     private readonly FormField _allowLogs;
     private readonly FormField _address;
 
@@ -48,6 +49,11 @@ internal sealed class TokenForm : Form
         {
             IsApplicable = () => IsKubernetes,
         };
+        _pool = new FormField("Pool", "", "An alert fires when no node of the pool is reporting")
+        {
+            Default = "the name pattern",
+            IsApplicable = () => IsEphemeral,
+        };
         _allowLogs = new FormField("Allow logs", FormField.Off, "Lets operators read logs. Requires Linux")
         {
             IsCheckBox = true,
@@ -59,7 +65,7 @@ internal sealed class TokenForm : Form
             Default = "local connections only",
             IsApplicable = () => (_isLocalOnly || _listener is not null) && GetRemoteAccessBlocker(state) is null,
         };
-        Fields = [_role, _lifetime, _namePattern, _cluster, _allowLogs, _address];
+        Fields = [_role, _lifetime, _namePattern, _cluster, _pool, _allowLogs, _address];
         foreach (var input in Fields)
         {
             input.OnEdited = () => ClearJoinCommand(state);
@@ -82,6 +88,8 @@ internal sealed class TokenForm : Form
     public override IReadOnlyList<FormAction> Actions { get; }
 
     private bool IsFleet => _role.Text is Fleet or EphemeralFleet || IsKubernetes;
+
+    private bool IsEphemeral => _role.Text is EphemeralFleet or EphemeralKubernetes;
 
     private bool IsKubernetes => _role.Text is Kubernetes or EphemeralKubernetes;
 
@@ -174,7 +182,8 @@ internal sealed class TokenForm : Form
             ForMs = (long)lifetime.TotalMilliseconds,
             Names = cluster is null ? _namePattern.Text.Trim() : KubernetesSetup.GetNamePattern(cluster),
             Fleet = IsFleet,
-            Ephemeral = _role.Text is EphemeralFleet or EphemeralKubernetes,
+            Ephemeral = IsEphemeral,
+            Pool = IsEphemeral ? _pool.Text.Trim() : "",
         };
         Message = new FormMessage("waiting for a response from the seed");
         if (!_address.IsApplicable() || _address.Text.Trim().Length == 0)

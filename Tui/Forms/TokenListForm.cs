@@ -54,7 +54,7 @@ internal sealed class TokenListForm : Form
     {
         var dto = JoinTokenInfoDto.From(token);
         var expiry = dto.Expires is null ? "valid until revoked" : $"expires {TimestampFormat.Format(token.ExpiresMs)} UTC";
-        return $"{dto.Id} {dto.Names}: {dto.FormatRole()}, {Quantity.FormatCount(dto.Used, "use")}, {expiry}";
+        return $"{dto.Id} {dto.FormatNames()}: {dto.FormatRole()}, {Quantity.FormatCount(dto.Used, "use")}, {expiry}";
     }
 
     private static void ConfirmRevocation(AppState state, string id) => state.Form = new ConfirmationForm(

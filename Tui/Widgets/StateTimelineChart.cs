@@ -1,7 +1,7 @@
 namespace ClusterMonitor.Tui.Widgets;
 
 /// <summary>
-/// Draws the state history as a row of cells, with the newest on the right. Each cell shows the worst state in its interval.
+/// Draws the corrected history as a row of cells, with the newest on the right. Each cell shows the worst state in its interval.
 /// </summary>
 internal static class StateTimelineChart
 {
@@ -50,7 +50,8 @@ internal static class StateTimelineChart
             // At this point, `state` holds the state that began with this transition.
             if (transition.TimeMs <= toMs)
             {
-                worst = MaxBySeverity(worst, state);
+                worst = MaxBySeverity(worst, GetWorstCorrectedState(transition, state, Math.Max(fromMs, transition.TimeMs), toMs));
+                toMs = transition.TimeMs;
             }
 
             if (transition.TimeMs <= fromMs)
@@ -67,4 +68,27 @@ internal static class StateTimelineChart
 
     public static AvailabilityState MaxBySeverity(AvailabilityState a, AvailabilityState b) =>
         Array.IndexOf(StatesBySeverity, b) > Array.IndexOf(StatesBySeverity, a) ? b : a;
+
+    private static AvailabilityState GetWorstCorrectedState(StateChanged transition, AvailabilityState state, long fromMs, long toMs)
+    {
+        if (transition.ScaledInMs > 0 && transition.ScaledInMs <= fromMs)
+        {
+            return AvailabilityLeft;
+        }
+
+        var worst = AvailabilityUnspecified;
+        var uncorrectedMs = toMs - fromMs;
+        for (var i = 0; i < transition.Corrections.Count; i++)
+        {
+            var correction = transition.Corrections[i];
+            var overlapMs = Math.Min(toMs, correction.ToMs) - Math.Max(fromMs, correction.FromMs);
+            if (overlapMs > 0)
+            {
+                worst = MaxBySeverity(worst, correction.State);
+                uncorrectedMs -= overlapMs;
+            }
+        }
+
+        return uncorrectedMs > 0 ? MaxBySeverity(worst, state) : worst;
+    }
 }

@@ -27,6 +27,9 @@ from play import option
 from seeds import Mailbox, Postgres
 
 TOPOLOGY: str = option("--topology", "single")
+if TOPOLOGY not in ("single", "standby", "shared"):
+    sys.exit(f"unknown topology {TOPOLOGY}; use single, standby or shared")
+
 IS_QUICK = "--quick" in sys.argv
 TIMEOUT = 180
 INJECTOR = Path(ROOT, "tests", "FaultInjector")
@@ -248,14 +251,21 @@ def print_log_tails(cluster: Cluster) -> None:
         print(f"Last log lines of seed {log.stem}:", *log.read_text().splitlines()[-LOG_TAIL_LINES:], sep="\n", file=sys.stderr)
 
 
-def main() -> None:
-    if TOPOLOGY not in ("single", "standby", "shared"):
-        sys.exit(f"unknown topology {TOPOLOGY}; use single, standby or shared")
+def save_logs(cluster: Cluster) -> None:
+    if logs := option("--logs", ""):
+        os.makedirs(logs, exist_ok=True)
+        for log in Path(cluster.dir).glob("*.log"):
+            shutil.copy(log, logs)
 
-    publish("Seed", "NodeAgent", "Tui")
+
+def build_injector() -> None:
     if not BUILT and "--no-publish" not in sys.argv:
         subprocess.run(["dotnet", "build", INJECTOR, "-c", "Release", "-v", "q", "--nologo"], check=True, stdout=sys.stderr)
 
+
+def main() -> None:
+    publish("Seed", "NodeAgent", "Tui")
+    build_injector()
     with Cluster() as cluster:
         postgres = Postgres(os.path.join(cluster.dir, "postgres")) if TOPOLOGY == "shared" else None
         try:
@@ -281,10 +291,7 @@ def main() -> None:
             if postgres:
                 postgres.stop()
 
-            if logs := option("--logs", ""):
-                os.makedirs(logs, exist_ok=True)
-                for log in Path(cluster.dir).glob("*.log"):
-                    shutil.copy(log, logs)
+            save_logs(cluster)
 
 
 if __name__ == "__main__":

@@ -54,7 +54,7 @@ public sealed class LayeringTests
         ("Seed.Actions", "Common Nodes Fleet Audit"),
         ("Seed.Api", "Boards Changes Common PromQL Storage Auth Audit Metrics Alerts Membership Nodes Fleet Actions Configuration.Store"),
         ("Seed.Certificates", "Common Storage Auth Nodes Api"),
-        ("Seed.Installation", "Certificates"),
+        ("Seed.Installation", "Common Certificates"),
         ("Seed.Expiry", "Common Auth.Accounts Certificates Configuration.Store"),
         ("Seed.Clustering.Sharding", "Common Storage Metrics Membership Nodes Fleet"),
         ("Seed.Configuration", "Common Maintenance Notifications Alerts Certificates Storage Auth Auth.Accounts "

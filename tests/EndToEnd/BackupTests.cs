@@ -10,6 +10,7 @@ public sealed class BackupTests
         "seed/journal.db*", // Backed up as tables.
         "seed/address", "dashboard/address", // Last listen address.
         "seed/config-path", // Valid only on the host that wrote it.
+        "agents/*/last-run", // An outdated record would report an outage.
         "seed/lock", "agents/*/lock", "seed/*.lock",
     ];
 

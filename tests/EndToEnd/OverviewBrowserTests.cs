@@ -44,8 +44,11 @@ public sealed class OverviewBrowserTests : WebUiTestBase
         await SignInAsync("admin");
         await ClickButtonAsync("Fleet tokens");
         await WaitForExpressionAsync("document.querySelector('dialog')?.textContent.includes('no active fleet tokens')");
+        await Page.ClickAsync("dialog input[type=checkbox]");
+        await Page.Keyboard.PressAsync("Tab");
+        await Page.Keyboard.TypeAsync("shop");
         await ClickButtonAsync("Create fleet token");
-        await WaitForExpressionAsync("document.querySelector('dialog tbody tr')");
+        await WaitForExpressionAsync("document.querySelector('dialog tbody tr')?.textContent.includes('pool shop')");
         await AssertAccessibleAsync();
 
         var config = Path.Combine(Fleet.Folder, "fleet.conf");

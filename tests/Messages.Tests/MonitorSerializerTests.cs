@@ -21,9 +21,9 @@ public sealed class MonitorSerializerTests
         // These messages are exchanged before the actor system starts. See enrolment.proto.
         Type[] enrollmentFrames = [typeof(EnrolmentGreeting), typeof(EnrolmentRequest), typeof(EnrolmentAnswer)];
 
-        // These messages are stored in their own tables, outside the journal. See history.proto.
-        Type[] historyRows = [typeof(RawHour), typeof(RollupRow)];
-        var missing = all.Except(MonitorSerializer.Types).Except(enrollmentFrames).Except(historyRows).Where(t => !nestedTypes.Contains(t));
+        // These messages are stored in their own tables or files, outside the journal.
+        Type[] storedRows = [typeof(RawHour), typeof(RollupRow), typeof(AgentRun)];
+        var missing = all.Except(MonitorSerializer.Types).Except(enrollmentFrames).Except(storedRows).Where(t => !nestedTypes.Contains(t));
         Assert.Empty(missing);
         Assert.NotEmpty(all);
     }

@@ -37,7 +37,19 @@ internal sealed class PostgresSchema : IDisposable
     public string GetProxyAddress(int port) =>
         GetAddress(new NpgsqlConnectionStringBuilder(_serverConnectionString) { Host = "127.0.0.1", Port = port });
 
-    public void Dispose() => Execute($"DROP SCHEMA {_schemaName} CASCADE");
+    public void Dispose()
+    {
+        var sql = $"DROP SCHEMA {_schemaName} CASCADE";
+        try
+        {
+            Execute(sql);
+        }
+        catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.DeadlockDetected)
+        {
+            // A background transaction of a stopped seed was still running, and can finish now.
+            Execute(sql);
+        }
+    }
 
     public void Execute(string sql)
     {

@@ -101,6 +101,21 @@ public sealed class NodeChurnTests
         Assert.All(partitioned, host => Assert.Equal(AvailabilityDown, GetState(fleet, host)));
     }
 
+    [Fact]
+    public void The_last_node_of_a_pool_retires_only_after_another_node_reports()
+    {
+        var fleet = new Fleet(new SimulationOptions(1, Agents: 1));
+        var host = fleet.StartEphemeral();
+        fleet.Run(TimeSpan.FromSeconds(20));
+        fleet.Kill(host);
+        fleet.Run(4 * Fleet.RetireAfter);
+        Assert.Empty(fleet.Retirement.Records);
+
+        fleet.StartEphemeral();
+        fleet.Run(4 * Fleet.RetireAfter);
+        Assert.Equal(host, Assert.Single(fleet.Retirement.Records.Values).Node.Name);
+    }
+
     /// <returns>The time at which each host was killed, in Unix milliseconds.</returns>
     private static Dictionary<string, long> ReplaceNodes(Fleet fleet, int count, Action onReplaced)
     {

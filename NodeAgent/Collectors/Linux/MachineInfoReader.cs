@@ -12,7 +12,10 @@ internal static class MachineInfoReader
             ?? Environment.OSVersion.Version.ToString(),
         ReadOrDefault(() => (int?)CountCores(File.ReadAllBytes($"{root}/proc/stat"))) ?? Environment.ProcessorCount,
         ReadOrDefault(() => (long?)MeminfoCollector.ParseTotalBytes(File.ReadAllBytes($"{root}/proc/meminfo"))) ?? 0,
-        ReadOrDefault(() => (long?)GetBootTimeMs(File.ReadAllBytes($"{root}/proc/uptime"), time)) ?? 0);
+        ReadOrDefault(() => (long?)GetBootTimeMs(File.ReadAllBytes($"{root}/proc/uptime"), time)) ?? 0)
+    {
+        BootId = ReadOrDefault(() => File.ReadAllText($"{root}/proc/sys/kernel/random/boot_id").Trim()) ?? "",
+    };
 
     /// <summary>Returns the unquoted PRETTY_NAME value from os-release(5), or null if the key is not present.</summary>
     public static string? ParseOsRelease(IEnumerable<string> lines)

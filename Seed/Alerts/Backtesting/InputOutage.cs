@@ -38,7 +38,7 @@ internal sealed record InputOutage(LabelSet Labels, long FromMs, long ToMs)
     /// <summary>The series that report an outage keep their values during it.</summary>
     private static bool Interrupts(string downJob, LabelSet input) => input[SeriesNames.JobLabel] == downJob
         ? input[LabelSet.NameLabel] is not ("up" or "application_up")
-        : downJob == SeriesNames.HostJob;
+        : downJob == SeriesNames.HostJob && input[LabelSet.NameLabel] != SeriesNames.Up;
 
     private static IEnumerable<(long FromMs, long ToMs)> GetPeriods(ReadOnlyMemory<long> timesMs, long stepMs)
     {

@@ -19,15 +19,20 @@ internal static class QueryBacktester
     private static readonly PromQLQuery OutageQuery = PromQLQuery.Parse("up == 0");
     private static readonly long[] StepsMs = [QueryRound.IntervalMs, 20_000, 60_000, 120_000, 300_000, 600_000, 1_800_000];
 
-    /// <param name="nodes">The nodes that the rule applies to and that the caller may see, sorted by name.</param>
+    /// <param name="listRetired">Reads the nodes that existed in a time range, newest first. Blocks on the database.</param>
     /// <exception cref="QueryRefusedException">The query exceeds a limit or cannot be evaluated.</exception>
     public static async Task<ReplayAnswer> ReplayAsync(
-        INodeHistory history, Rule rule, ReplayQuery query, List<FleetNode> nodes, CancellationToken cancellationToken)
+        INodeHistory history,
+        Rule rule,
+        ReplayQuery query,
+        FleetStatus status,
+        Func<long, long, IEnumerable<RetiredNode>> listRetired,
+        CancellationToken cancellationToken)
     {
-        var targets = nodes.ConvertAll(node => new SeriesTarget(node.NodeId, node.Identity.Name, node.Identity.Labels)
-        {
-            IsEphemeral = node.Standing is { Ephemeral: true },
-        });
+        var retired = listRetired(query.FromMs - RuleInput.GetLookbackMs(rule), query.ToMs);
+        var selected = await QueryThreads.Run(() => SelectNodes(rule, query, status, retired)).ConfigureAwait(false);
+        var nodes = selected.ConvertAll(entry => entry.Node);
+        var targets = selected.ConvertAll(entry => entry.Target);
         var querier = new HistoryQuerier(history, targets, query.Scope, cache: null);
         var range = GetRange(query.FromMs, query.ToMs);
         var context = new QueryContext(PromQLLimits.ForMemory(SeedMemory.HeapBytes), cancellationToken);
@@ -36,6 +41,7 @@ internal static class QueryBacktester
         var outages = await ReadOutagesAsync(history, FindNodesToCheck(rule, targets, inputs, results, range), range, context)
             .ConfigureAwait(false);
         var inputOutages = new Lazy<List<InputOutage>>(() => [.. InputOutage.Find(expression.GetSelectors(range), inputs, outages, range)]);
+        var restarts = new RestartingInputs(targets, inputs);
 
         var fleet = new FleetNode { NodeId = AlertKey.SeedNode, Identity = new NodeIdentity { Name = QuerySubject.FleetName } };
         var nodesByName = nodes.Zip(targets).DistinctBy(n => n.Second.Name).ToDictionary(n => n.Second.Name, StringComparer.Ordinal);
@@ -48,8 +54,8 @@ internal static class QueryBacktester
             {
                 var instance = QuerySubject.GetInstance(QuerySubject.GetAttributes(series.Labels, target));
                 var replay = node == fleet
-                    ? ReplayFleet(resolved, series, range, inputOutages.Value)
-                    : ReplayNode(resolved, series, range, outages[target.Name]);
+                    ? ReplayFleet(resolved, series, range, inputOutages.Value, restarts)
+                    : ReplayNode(resolved, series, range, target, outages[target.Name], restarts);
                 var unit = ((QueryCondition)rule.Condition).Unit;
                 resultsByNode[node.NodeId].Add(new InstanceResult(instance, unit, [], replay.Firings, replay.MinMargin));
                 values[(node.Identity.Name, instance)] = series;
@@ -73,6 +79,26 @@ internal static class QueryBacktester
         return answer;
     }
 
+    /// <summary>Returns the nodes that the rule reads and that the caller may see, sorted by name.</summary>
+    private static List<(FleetNode Node, SeriesTarget Target)> SelectNodes(
+        Rule rule, ReplayQuery query, FleetStatus status, IEnumerable<RetiredNode> retired)
+    {
+        var scope = new ScopeMatcher(query.Scope);
+        var nodes = scope.Filter(status.Nodes)
+            .Select(node => (Node: node, Target: SeriesTarget.ForNode(node, status.Shutdowns.GetValueOrDefault(node.NodeId, []))))
+            .ToList();
+        var active = nodes.ConvertAll(entry => entry.Target);
+        foreach (var (node, target) in SeriesTarget.ForRetiredNodes(retired.Where(node => scope.ContainsNode(node.NodeId)), active))
+        {
+            var identity = new NodeIdentity { Name = target.Name, Labels = { node.Labels } };
+            nodes.Add((new FleetNode { NodeId = node.NodeId, Identity = identity }, target));
+        }
+
+        // An override that disables a query rule suppresses the node's alerts, but the query still reads the node.
+        return [.. nodes.Where(entry => rule.Nodes.Matches(entry.Target.Name, entry.Node.Identity.Labels))
+            .OrderBy(entry => entry.Target.Name, StringComparer.Ordinal)];
+    }
+
     /// <summary>Each step is the time of a round. The last one is the latest round, so that the newest samples are included.</summary>
     private static QueryRange GetRange(long fromMs, long toMs)
     {
@@ -91,7 +117,8 @@ internal static class QueryBacktester
             .Select(series => QuerySubject.GetNodeName(series.Labels)).ToHashSet(StringComparer.Ordinal);
         var allNames = targets.Select(target => target.Name).ToHashSet(StringComparer.Ordinal);
         var fleetResults = results.Where(series => !allNames.Contains(QuerySubject.GetNodeName(series.Labels)));
-        if (fleetResults.Any(series => ReplayFleet(rule, series, range, []).Firings.Any(firing => firing.ToMs is not null)))
+        var noRestarts = new RestartingInputs([], []);
+        if (fleetResults.Any(series => ReplayFleet(rule, series, range, [], noRestarts).Firings.Any(firing => firing.ToMs is not null)))
         {
             names.UnionWith(inputs.SelectMany(set => set.Series).Select(series => series.Labels[SeriesNames.NodeLabel]));
         }
@@ -129,7 +156,8 @@ internal static class QueryBacktester
     }
 
     /// <summary>Like a live rule, keeps a fleet alert open while a series that it was computed from is down.</summary>
-    private static RuleReplayer ReplayFleet(Rule rule, Series series, QueryRange range, List<InputOutage> allOutages)
+    private static RuleReplayer ReplayFleet(
+        Rule rule, Series series, QueryRange range, List<InputOutage> allOutages, RestartingInputs restarts)
     {
         var attributes = QuerySubject.GetAttributes(series.Labels, node: null);
         var outages = allOutages.Where(o => QuerySubject.MayContribute(o.Labels, attributes)).DistinctBy(o => (o.FromMs, o.ToMs)).ToList();
@@ -158,7 +186,7 @@ internal static class QueryBacktester
                 isTrue = null;
             }
 
-            replay.AddResult(timeMs, value, isTrue);
+            replay.AddResult(timeMs, value, isTrue, QueryResultEvaluator.GetMinPendingMs(condition, restarts.Find(timeMs), attributes));
         }
 
         return replay;
@@ -172,8 +200,10 @@ internal static class QueryBacktester
 
     /// <summary>Like a live rule, treats a missing result as false unless its node or application is down.</summary>
     /// <param name="outages">The outages on the node of the series.</param>
-    private static RuleReplayer ReplayNode(Rule rule, Series series, QueryRange range, IEnumerable<Series> outages)
+    private static RuleReplayer ReplayNode(
+        Rule rule, Series series, QueryRange range, SeriesTarget target, IEnumerable<Series> outages, RestartingInputs restarts)
     {
+        var attributes = QuerySubject.GetAttributes(series.Labels, target);
         string[] jobs = [SeriesNames.HostJob, series.Labels[SeriesNames.JobLabel]];
         var downMs = outages.Where(up => jobs.Contains(up.Labels[SeriesNames.JobLabel]))
             .SelectMany(up => up.TimesMs.ToArray()).ToHashSet();
@@ -189,17 +219,24 @@ internal static class QueryBacktester
         var next = 0;
         for (var timeMs = times[0]; timeMs <= range.EndMs; timeMs += range.StepMs)
         {
-            var isDown = downMs.Contains(timeMs);
+            var isShutDown = target.IsShutDown(timeMs);
+            var isDown = isShutDown || downMs.Contains(timeMs);
             if (isDown)
             {
                 recoveredAtMs = timeMs + recoveryMs;
             }
 
-            if (next < times.Length && times[next] == timeMs)
+            var hasValue = next < times.Length && times[next] == timeMs;
+            var value = hasValue ? series.Values.Span[next++] : double.NaN;
+            if (isShutDown && (target.IsEphemeral || target.IsRetired))
             {
-                var value = series.Values.Span[next++];
+                replay.Remove(timeMs);
+            }
+            else if (hasValue && !isShutDown)
+            {
                 var isTrue = replay.Evaluate(value);
-                replay.AddResult(timeMs, value, isTrue is false && isDown ? null : isTrue);
+                var minPendingMs = QueryResultEvaluator.GetMinPendingMs(condition, restarts.Find(target, timeMs), attributes);
+                replay.AddResult(timeMs, value, isTrue is false && isDown ? null : isTrue, minPendingMs);
                 hasEnded = false;
             }
             else if (!replay.IsClear)

@@ -43,11 +43,6 @@ internal sealed class RuleBacktester(INodeHistory history)
         Rule rule, ReplayQuery query, IReadOnlyList<FleetNode> nodes, CancellationToken cancellationToken)
     {
         var matchingNodes = GetMatchingNodes(rule, query, nodes);
-        if (rule.Condition is QueryCondition)
-        {
-            return await QueryBacktester.ReplayAsync(history, rule, query, matchingNodes, cancellationToken).ConfigureAwait(false);
-        }
-
         var rules = matchingNodes.ToDictionary(n => n.NodeId, n => ResolveRule(rule, n)!, StringComparer.Ordinal);
 
         // Align the start to an hour boundary because full hours of data are the fastest to read.
@@ -116,12 +111,7 @@ internal sealed class RuleBacktester(INodeHistory history)
         var visibleNodes = rule.Condition is StateCondition { AppliesToChecks: true }
             ? nodes.Where(n => scope.ContainsCheck(n.Identity.Name))
             : scope.Filter(nodes);
-
-        // An override that disables a query rule suppresses the node's alerts, but the query still reads the node.
-        var matching = visibleNodes.Where(n => rule.Condition is QueryCondition
-            ? rule.Nodes.Matches(n.Identity.Name, n.Identity.Labels)
-            : ResolveRule(rule, n) is not null);
-        return [.. matching.OrderBy(n => n.Identity.Name, StringComparer.Ordinal)];
+        return [.. visibleNodes.Where(n => ResolveRule(rule, n) is not null).OrderBy(n => n.Identity.Name, StringComparer.Ordinal)];
     }
 
     private static QueryRefusedException CreateRejection(string text) => QueryRefusedException.Create(QueryRefusal.Unspecified, text);

@@ -55,11 +55,23 @@ internal sealed class RuleReplayer(Rule rule)
 
     /// <summary>Adds one step of a query rule. The previous result is assumed to have lasted until the round before this step.</summary>
     /// <param name="value">The returned value, or NaN if there is none.</param>
-    public void AddResult(long timeMs, double value, bool? isTrue)
+    public void AddResult(long timeMs, double value, bool? isTrue, long minPendingMs = 0)
     {
         AdvanceTo(timeMs - QueryRound.IntervalMs);
+        _state.MinPendingMs = minPendingMs;
         SetValue(value);
         RecordTransition(timeMs, isTrue is null ? _state.MarkUnknown(timeMs) : _state.Observe(isTrue, timeMs));
+    }
+
+    /// <summary>Ends the alert without a resolve delay, because its node has been removed.</summary>
+    public void Remove(long timeMs)
+    {
+        if (IsFiring)
+        {
+            RecordTransition(timeMs, ConditionTransition.Cleared);
+        }
+
+        _state.Remove(timeMs);
     }
 
     /// <summary>Marks the start of a data gap that lasts until the next value.</summary>

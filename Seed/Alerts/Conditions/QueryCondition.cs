@@ -24,6 +24,9 @@ internal sealed record QueryCondition(PromQLQuery Query, ThresholdCondition? Thr
     /// <summary>The selectors of the expression, with times relative to the evaluation time.</summary>
     public IReadOnlyList<SeriesSelector> Selectors { get; } = Query.GetSelectors(QueryRange.At(0));
 
+    /// <summary>Whether the rule fires on high values, which missing samples do not cause.</summary>
+    public bool IsUpperBound => Threshold?.Above ?? Query.Root is BinaryExpression { Operator: ">" or ">=" };
+
     public static QueryCondition Read(ConfigBlock fields)
     {
         var text = fields.GetString(Key);

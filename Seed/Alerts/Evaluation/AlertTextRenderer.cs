@@ -77,7 +77,7 @@ internal sealed class AlertTextRenderer(
 
         if (state.Phase == ConditionPhase.Clearing)
         {
-            return state.Rule.Text.HasValue && RecoveryStartMs is not null ? $"{RenderFiring()} (recovering)" : null;
+            return state.Rule.Text.HasValue && RecoveryStartMs is not null ? RenderFiring() : null;
         }
 
         var isCurrent = state.Rule.Condition switch

@@ -20,6 +20,8 @@ internal sealed record ConditionResult(
     long SinceMonotonicMs,
     string Reason)
 {
+    public string SeedImpairment { get; init; } = "";
+
     public string CheckTitle { get; init; } = "";
 
     /// <summary>Creates an alert without an ID.</summary>
@@ -33,6 +35,7 @@ internal sealed record ConditionResult(
         Severity = Condition.Rule.Severity,
         State = state,
         Text = Text,
+        SeedImpairment = SeedImpairment,
         CheckTitle = CheckTitle,
         Unit = Unit,
         Metric = Condition.Rule.Metric,

@@ -73,6 +73,12 @@ internal sealed class ConditionState(Rule rule, AlertKey key, RestoredTimers? re
     /// </summary>
     public long StableForMs { get; set; }
 
+    /// <summary>How long the condition had been false when its alert last resolved.</summary>
+    public long ClearDelayMs { get; private set; }
+
+    /// <summary>How long the condition must be true before it fires. Applies only if it exceeds the rule's <c>for</c> duration.</summary>
+    public long MinPendingMs { get; set; }
+
     /// <summary>Whether the evaluator is tracking this condition's deadline.</summary>
     public bool IsScheduled { get; set; }
 
@@ -98,7 +104,8 @@ internal sealed class ConditionState(Rule rule, AlertKey key, RestoredTimers? re
     public bool HasDeadline => Phase is ConditionPhase.Pending or ConditionPhase.Clearing && _lastResult is not null;
 
     /// <summary>The time of the next timed phase change, in monotonic milliseconds.</summary>
-    public long DueMs => PhaseStartMs + (Phase == ConditionPhase.Pending ? Rule.ForMs : Math.Max(Rule.ClearForMs, StableForMs));
+    public long DueMs =>
+        PhaseStartMs + (Phase == ConditionPhase.Pending ? Math.Max(Rule.ForMs, MinPendingMs) : Math.Max(Rule.ClearForMs, StableForMs));
 
     /// <summary>Restores a condition that was firing before the seed started.</summary>
     public void RestoreFiring(bool isUnknown, long nowMs)
@@ -167,6 +174,7 @@ internal sealed class ConditionState(Rule rule, AlertKey key, RestoredTimers? re
             return ConditionTransition.Fired;
         }
 
+        ClearDelayMs = nowMs - PhaseStartMs;
         EnterPhase(ConditionPhase.Clear, nowMs);
         StableForMs = 0;
         return ConditionTransition.Cleared;

@@ -17,25 +17,9 @@ internal sealed class NodeEvaluationState(string nodeId)
     } = new(nodeId, nodeId, ImmutableSortedDictionary<string, string>.Empty);
 
     /// <summary>The labels that the node has in query rules.</summary>
-    public SeriesTarget Target => _target ??= new SeriesTarget(Subject.Id, Subject.Name, Subject.Labels) { IsEphemeral = IsEphemeral };
+    public SeriesTarget Target => _target ??= new SeriesTarget(Subject.Id, Subject.Name, Subject.Labels);
 
-    public bool IsEphemeral
-    {
-        get;
-        set
-        {
-            if (field != value)
-            {
-                field = value;
-                _target = null;
-            }
-        }
-    }
-
-    /// <summary>Whether query rules ignore the node, like a target that service discovery has removed in Prometheus.</summary>
-    public bool IsExpectedAbsent => IsEphemeral
-        ? !IsReporting && State != AvailabilityState.AvailabilityUnknown
-        : State == AvailabilityState.AvailabilityLeft && NodeLifecycle.MayBeOff(Subject.Labels);
+    public bool IsEphemeral { get; set; }
 
     /// <summary>Whether this is a node or device, as opposed to a check or the seed itself.</summary>
     public bool IsQueryTarget => HasIdentity && !Subject.IsCheck && Subject.Id != AlertKey.SeedNode;
@@ -57,6 +41,12 @@ internal sealed class NodeEvaluationState(string nodeId)
 
     /// <summary>The value of <see cref="NodeStatusChanged.LeftBeforeUpgrade"/> from the latest status update.</summary>
     public bool LeftBeforeUpgrade { get; set; }
+
+    /// <inheritdoc cref="NodeStatusChanged.SeedImpairment"/>
+    public string SeedImpairment { get; set; } = "";
+
+    /// <inheritdoc cref="NodeStatusChanged.UncleanReboot"/>
+    public AvailabilityCorrection? UncleanReboot { get; set; }
 
     /// <summary>The end of the maintenance window in Unix milliseconds, or 0 if there is none.</summary>
     public long MaintenanceUntilMs { get; set; }

@@ -1,6 +1,8 @@
 using ClusterMonitor.Seed.Alerts.Conditions;
 using ClusterMonitor.Seed.Alerts.Queries;
 using ClusterMonitor.Seed.Alerts.Rules;
+using ClusterMonitor.Seed.Metrics.Mapping;
+using ClusterMonitor.Seed.PromQL;
 
 namespace ClusterMonitor.Seed.Alerts.Evaluation;
 
@@ -52,6 +54,16 @@ internal sealed class QueryResultEvaluator(IReadOnlyDictionary<string, NodeEvalu
         return isFleet ? Math.Max(sinceMs, nowMs - MaxFleetGapMs) : sinceMs;
     }
 
+    /// <summary>
+    /// Returns how long a result stays pending because an agent that it depends on may be restarting. The time is counted from the start
+    /// of the condition, so a rolling restart cannot postpone an alert indefinitely.
+    /// </summary>
+    public static long GetMinPendingMs(
+        QueryCondition condition, IEnumerable<LabelSet> restartingInputs, ImmutableArray<KeyValuePair<string, string>> attributes) =>
+        !condition.IsUpperBound && restartingInputs.Any(input => QuerySubject.MayContribute(input, attributes))
+            ? SeriesTarget.RestartGraceMs
+            : 0;
+
     /// <summary>Creates the state of an alert that was open before the rule was first evaluated.</summary>
     public void Restore(Rule rule, AlertInfo alert, ClockReading now)
     {
@@ -70,6 +82,7 @@ internal sealed class QueryResultEvaluator(IReadOnlyDictionary<string, NodeEvalu
         Status = (result is { Series: null, Error: null }, result.InputCount, result.Series?.Count ?? 0, result.Error, result.Warning);
         RemoveWhere(key => FindNode(key.NodeId) is not { } node || Resolve(rule, node) is null);
         var values = CollectValues(rule, result, findNodeByName);
+        var restartingByNode = result.RestartingInputs.ToLookup(QuerySubject.GetNodeName, StringComparer.Ordinal);
         var gapsByNode = new Lazy<ILookup<string, InputGap>>(() => result.Gaps.ToLookup(gap => gap.NodeId, StringComparer.Ordinal));
         foreach (var (key, entry) in _entries.ToList())
         {
@@ -80,6 +93,8 @@ internal sealed class QueryResultEvaluator(IReadOnlyDictionary<string, NodeEvalu
             entry.Instance.MissingNodes = node == Fleet ? MissingNodes.Format(result.Missing, entry.Instance.Target.Attributes) : "";
             var hasValue = values.TryGetValue(key, out var value);
             state.Value = hasValue ? value : double.NaN;
+            var restarting = node == Fleet ? result.RestartingInputs : restartingByNode[node.Subject.Name];
+            state.MinPendingMs = GetMinPendingMs(condition, restarting, entry.Instance.Target.Attributes);
 
             bool? isTrue = false;
             if (hasValue)
@@ -187,8 +202,9 @@ internal sealed class QueryResultEvaluator(IReadOnlyDictionary<string, NodeEvalu
                 continue;
             }
 
-            var node = findNodeByName(QuerySubject.GetNodeName(series.Labels)) ?? Fleet;
-            if (Resolve(rule, node) is not { Condition: QueryCondition condition } resolved)
+            var name = QuerySubject.GetNodeName(series.Labels);
+            var node = findNodeByName(name) ?? Fleet;
+            if (result.AbsentNodes.Contains(name) || Resolve(rule, node) is not { Condition: QueryCondition condition } resolved)
             {
                 continue;
             }

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using ClusterMonitor.Seed.Alerts.Conditions;
+using ClusterMonitor.Seed.Alerts.Queries;
 using ClusterMonitor.Seed.Alerts.Rules;
 using ClusterMonitor.Seed.Metrics;
 using static ClusterMonitor.Messages.AvailabilityState;
@@ -36,6 +37,8 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
     private LogRuleCoverage LogRuleCoverage => field ??= new LogRuleCoverage(_nodes.Values);
 
     public QueryRuleStates QueryRules => field ??= new QueryRuleStates(_nodes, Transitions, Health);
+
+    public QueryNodeTable QueryNodes { get; } = new();
 
     public RuleHealth Health => field ??= new RuleHealth(failureLog);
 
@@ -169,6 +172,13 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
         return UpdateStatus(id, change.Status, now);
     }
 
+    public void UpdateOutageDetails(NodeStatusChanged change)
+    {
+        var node = GetOrAddNode(change.NodeId);
+        node.SeedImpairment = change.SeedImpairment;
+        node.UncleanReboot = change.UncleanReboot;
+    }
+
     /// <summary>Applies a node status change. Returns true if the node entered or left maintenance.</summary>
     public bool UpdateStatus(string nodeId, NodeStanding status, ClockReading now, bool leftBeforeUpgrade = false)
     {
@@ -227,7 +237,7 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
         node.FailedCollectors = LogRuleHealth.ExcludeLogRuleErrors(sampled.FailedCollectors);
         try
         {
-            var derivedSample = SeedMetrics.CreateNodeSample(sampled.Sample.TimeMs, sampled.ClockSkewMs, node.FailedCollectors.Count);
+            var derivedSample = SeedMetrics.CreateNodeSample(node, sampled, now.WallMs);
             derivedSample = node.LogRules?.Update(sampled, derivedSample, LogRuleCoverage, now) ?? derivedSample;
             EvaluateSource(node, node.AgentMetricsEvaluator, sampled.Schema, sampled.Sample, now);
             EvaluateSource(node, node.DerivedMetricsEvaluator, node.LogRules?.Schema ?? SeedMetrics.NodeSchema, derivedSample, now);
@@ -390,7 +400,7 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, str
             Transitions.Record(node, instance, instance.State, instance.State.MarkUnknown(now.MonotonicMs));
         }
 
-        var sample = SeedMetrics.CreateNodeSample(sampled.Sample.TimeMs, sampled.ClockSkewMs, node.FailedCollectors.Count);
+        var sample = SeedMetrics.CreateNodeSample(node, sampled, now.WallMs);
         EvaluateSource(node, node.DerivedMetricsEvaluator, SeedMetrics.NodeSchema, sample, now);
     }
 

@@ -2,11 +2,14 @@ namespace ClusterMonitor.Seed.Alerts.Evaluation;
 
 internal static class SeedMetrics
 {
-    /// <summary>The per-node metrics computed by the seed: clock skew and the number of failed collectors.</summary>
+    private const long RebootReportMs = 600_000;
+
+    /// <summary>The per-node metrics computed by the seed.</summary>
     public static MetricSchema NodeSchema { get; } = new(
     [
         MetricDescriptor.Of("monitor.clock.skew", "s", MetricKind.Gauge, -3),
         MetricDescriptor.Of("monitor.collectors.failed", "{collector}", MetricKind.Gauge, 0),
+        MetricDescriptor.Of("monitor.reboot.downtime", "s", MetricKind.Gauge, -3),
     ]);
 
     /// <summary>The seed's own metrics, apart from those of <see cref="SeedProblemSeries"/>.</summary>
@@ -17,8 +20,13 @@ internal static class SeedMetrics
         MetricDescriptor.Of("monitor.seed.database.up", "{database}", MetricKind.Gauge, 0),
     ]);
 
-    public static Sample CreateNodeSample(long timeMs, long skewMs, int failedCollectors) =>
-        new(timeMs, [Math.Abs(skewMs), failedCollectors], []);
+    public static Sample CreateNodeSample(NodeEvaluationState node, NodeSampleReceived sampled, long nowMs)
+    {
+        var downtimeMs = node.UncleanReboot is { } reboot && Math.Abs(nowMs - reboot.TimeMs) < RebootReportMs
+            ? reboot.ToMs - reboot.FromMs
+            : 0;
+        return new Sample(sampled.Sample.TimeMs, [Math.Abs(sampled.ClockSkewMs), node.FailedCollectors.Count, downtimeMs], []);
+    }
 
     /// <param name="diskUsage">The used fraction of the disk, from 0 to 1, or NaN if unknown.</param>
     public static Sample CreateSeedSample(long timeMs, double diskUsage, long lagMs, bool isDatabaseUp) => new(

@@ -111,15 +111,22 @@ internal sealed class TransitionLog(IReadOnlyDictionary<string, NodeEvaluationSt
         var renderer = CreateRenderer(node, instance, state);
         var text = step switch
         {
-            // Keep the previous text, because a recovered condition no longer has a reason.
-            ConditionTransition.Confirmed when state is { Phase: ConditionPhase.Clearing, Rule.Text.HasValue: false } => "",
+            // Keep the previous text, because a recovered condition no longer has the reason or value of the problem.
+            ConditionTransition.Confirmed when state.Phase == ConditionPhase.Clearing => "",
             ConditionTransition.BecamePending or ConditionTransition.Fired or ConditionTransition.Confirmed => renderer.RenderFiring(),
             ConditionTransition.Cleared => renderer.RenderResolved(),
             _ => "",
         };
+
+        // A seed restart postpones the alert for a shutdown, but not the start of the problem.
+        var sinceMs = step == ConditionTransition.Fired && state.Rule.Condition is StateCondition
+            && node is { State: AvailabilityState.AvailabilityLeft, StateSinceMs: { } leftMs }
+            ? Math.Min(state.PhaseStartMs, leftMs + state.Rule.ForMs)
+            : state.PhaseStartMs;
         return new ConditionResult(
-            state, step, node.Subject, instance?.Target.Attributes ?? [], instance?.Target.Unit ?? "", text, state.PhaseStartMs, reason)
+            state, step, node.Subject, instance?.Target.Attributes ?? [], instance?.Target.Unit ?? "", text, sinceMs, reason)
         {
+            SeedImpairment = node.SeedImpairment,
             CheckTitle = renderer.Check?.Title ?? "",
         };
     }

@@ -13,8 +13,6 @@ internal sealed class AlertLifecycle(AlertsState state)
     /// <summary>The attribute that holds the receiver name on a receiver failure alert.</summary>
     public const string ReceiverAttribute = "receiver";
 
-    public const string FlappingPrefix = " (flapping: fired ";
-
     private List<IMessage> _events = [];
     private int _retainedSilenceCount;
 
@@ -35,7 +33,8 @@ internal sealed class AlertLifecycle(AlertsState state)
                 Fire(result, flapping, now);
                 break;
             case ConditionTransition.Fired or ConditionTransition.Confirmed when alert is not null:
-                EmitChange(alert, now, AlertState.Firing, result.Text, result.Condition.Value);
+                var parts = result.Text.Length > 0 ? AlertTextComposer.WithSummary(alert, result.Text) : null;
+                EmitChange(alert, now, AlertState.Firing, parts, result.Condition.Value);
                 break;
             case ConditionTransition.DataLost when alert is { State: AlertState.Firing }:
                 EmitChange(alert, now, AlertState.Unknown);
@@ -47,7 +46,8 @@ internal sealed class AlertLifecycle(AlertsState state)
                 var remediationSuffix = state.FindRemediation(alert.Id) is { ExitCode: 0, EndedMs: > 0 } r
                     ? $" (after {r.Verb} of {r.Target})"
                     : "";
-                EmitChange(alert, now, AlertState.Resolved, result.Text + remediationSuffix, result.Condition.Value, result.Reason);
+                var text = result.Text + remediationSuffix;
+                EmitResolution(alert, text, result.Condition.Value, result.Reason, result.Condition.ClearDelayMs, now);
                 break;
         }
     }
@@ -70,7 +70,7 @@ internal sealed class AlertLifecycle(AlertsState state)
                 Instance = key.Instance,
                 Severity = Severity.Critical,
                 State = AlertState.Firing,
-                Text = text,
+                TextParts = new AlertTextParts { Summary = text },
                 SinceMs = sinceMs,
                 Attributes = { [ReceiverAttribute] = receiver },
             };
@@ -78,7 +78,7 @@ internal sealed class AlertLifecycle(AlertsState state)
         }
         else if (open.Text != text)
         {
-            EmitChange(open, now, open.State, text, double.NaN);
+            Update(open, AlertTextComposer.WithSummary(open, text), double.NaN, now);
         }
     }
 
@@ -97,14 +97,11 @@ internal sealed class AlertLifecycle(AlertsState state)
             subject = description.Contains($" {name} ", StringComparison.Ordinal) ? alert.Node : $"{alert.Node}: {name}";
         }
 
-        EmitChange(alert, now, AlertState.Resolved, $"{subject}: {description}", alert.Value, reason);
+        EmitResolution(alert, $"{subject}: {description}", alert.Value, reason, clearDelayMs: 0, now);
     }
 
-    public void Update(AlertInfo alert, string text, double value, ClockReading now) => EmitChange(alert, now, alert.State, text, value);
-
-    /// <summary>Appends a suffix to the alert text.</summary>
-    public void Annotate(AlertInfo alert, string suffix, ClockReading now) =>
-        EmitChange(alert, now, alert.State, alert.Text + suffix, alert.Value);
+    public void Update(AlertInfo alert, AlertTextParts parts, double value, ClockReading now) =>
+        EmitChange(alert, now, alert.State, parts, value);
 
     /// <summary>Expires silences and adjusts them for clock changes. Returns true if any silence expired or applies again.</summary>
     public bool Tick(ClockReading now)
@@ -239,11 +236,12 @@ internal sealed class AlertLifecycle(AlertsState state)
         var rule = result.Condition.Rule;
         var since = Math.Min(now.WallMs, now.ToWallMs(result.SinceMonotonicMs - rule.ForMs));
         var alert = result.ToAlert(AlertState.Firing, since);
+        alert.TextParts = new AlertTextParts { Summary = result.Text };
         var fireCount = state.FlapDetector.CountSince(conditionState.Key, now.WallMs - flapping.WindowMs) + 1;
         if (fireCount >= flapping.FireCountThreshold)
         {
             alert.Flapping = true;
-            alert.Text += $"{FlappingPrefix}{fireCount} times in {Durations.Say(flapping.WindowMs)})";
+            alert.TextParts.FlappingNote = $"flapping: fired {fireCount} times in {Durations.Say(flapping.WindowMs)}";
             conditionState.StableForMs = flapping.StableForMs;
         }
 
@@ -253,27 +251,41 @@ internal sealed class AlertLifecycle(AlertsState state)
     private void Fire(AlertInfo alert, double value, ClockReading now)
     {
         alert.Id = $"a{state.LastAlertNumber + 1}";
+        alert.Text = AlertTextComposer.Compose(alert.TextParts);
         alert.Value = value;
         alert.FiredMs = now.WallMs;
         Emit(new AlertFired { Alert = alert }, now);
     }
 
-    private void EmitChange(
-        AlertInfo alert,
-        ClockReading now,
-        AlertState newState,
-        string text = "",
-        double value = double.NaN,
-        string resolutionReason = "") => Emit(
-        new AlertChanged
+    /// <param name="parts">The new text, or null if the text and the value are unchanged.</param>
+    private void EmitChange(AlertInfo alert, ClockReading now, AlertState newState, AlertTextParts? parts = null, double value = double.NaN)
+    {
+        var change = new AlertChanged
         {
             Id = alert.Id,
             TimeMs = now.WallMs,
             State = newState,
+            Text = parts is null ? "" : AlertTextComposer.Compose(parts),
+            TextParts = parts,
+            Value = value,
+            Flapping = alert.Flapping,
+        };
+        Emit(change, now);
+    }
+
+    private void EmitResolution(AlertInfo alert, string text, double value, string reason, long clearDelayMs, ClockReading now)
+    {
+        var change = new AlertChanged
+        {
+            Id = alert.Id,
+            TimeMs = now.WallMs,
+            State = AlertState.Resolved,
             Text = text,
             Value = value,
-            Ended = resolutionReason,
+            Ended = reason,
+            ClearDelayMs = clearDelayMs,
             Flapping = alert.Flapping,
-        },
-        now);
+        };
+        Emit(change, now);
+    }
 }

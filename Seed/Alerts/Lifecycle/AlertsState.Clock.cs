@@ -2,7 +2,7 @@ namespace ClusterMonitor.Seed.Alerts.Lifecycle;
 
 internal sealed partial class AlertsState
 {
-    public long LatestTimeMs => _openAlerts.Values.Concat(_resolvedAlerts).Select(GetLatestTimeMs).DefaultIfEmpty().Max();
+    public long LatestTimeMs => _openAlerts.Values.Concat(ResolvedAlerts).Select(GetLatestTimeMs).DefaultIfEmpty().Max();
 
     private static long GetLatestTimeMs(AlertInfo alert) =>
         Math.Max(Math.Max(alert.FiredMs, alert.UpdatedMs), Math.Max(alert.ResolvedMs, alert.Acknowledged?.TimeMs ?? 0));
@@ -35,13 +35,7 @@ internal sealed partial class AlertsState
             _openAlerts[alert.Id] = Correct(alert, correction);
         }
 
-        for (var remaining = _resolvedAlerts.Count; remaining > 0; remaining--)
-        {
-            var alert = Correct(_resolvedAlerts.Dequeue(), correction);
-            _resolvedAlerts.Enqueue(alert);
-            _resolvedById[alert.Id] = alert;
-        }
-
+        _resolvedAlerts.ReplaceAll(alert => Correct(alert, correction));
         foreach (var (receiver, timeMs) in _lastDeliveryMs.ToList())
         {
             _lastDeliveryMs[receiver] = correction.Apply(timeMs);

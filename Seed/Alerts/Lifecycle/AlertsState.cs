@@ -20,8 +20,7 @@ internal sealed partial class AlertsState : IEventSourcedState
     private readonly Dictionary<string, AlertGroup> _groups = new(StringComparer.Ordinal);
     private readonly Dictionary<string, List<AlertGroup>> _groupsByAlert = new(StringComparer.Ordinal);
     private readonly Dictionary<string, PagePlanned> _pendingNotifications = new(StringComparer.Ordinal);
-    private readonly Queue<AlertInfo> _resolvedAlerts = [];
-    private readonly Dictionary<string, AlertInfo> _resolvedById = new(StringComparer.Ordinal);
+    private readonly ResolvedAlertLog _resolvedAlerts = new(MaxResolvedAlerts);
     private readonly List<AlertDeed> _auditLog = [];
     private readonly FlapDetector _flapDetector = new();
     private readonly Dictionary<string, HashSet<string>> _deferredAlerts = new(StringComparer.Ordinal);
@@ -31,7 +30,7 @@ internal sealed partial class AlertsState : IEventSourcedState
     public IReadOnlyDictionary<string, AlertInfo> OpenAlerts => _openAlerts;
 
     /// <summary>The resolved alerts, oldest first.</summary>
-    public IReadOnlyCollection<AlertInfo> ResolvedAlerts => _resolvedAlerts;
+    public IReadOnlyCollection<AlertInfo> ResolvedAlerts => _resolvedAlerts.Alerts;
 
     public IReadOnlyDictionary<string, Silence> Silences => _silences;
 
@@ -66,9 +65,9 @@ internal sealed partial class AlertsState : IEventSourcedState
 
     public AlertInfo? Find(AlertKey key) => _openIdsByKey.TryGetValue(key, out var id) ? _openAlerts[id] : null;
 
-    public AlertInfo? Find(string id) => _openAlerts.GetValueOrDefault(id) ?? _resolvedById.GetValueOrDefault(id);
+    public AlertInfo? Find(string id) => _openAlerts.GetValueOrDefault(id) ?? _resolvedAlerts.Find(id);
 
-    /// <summary>Returns the sorted names of the receivers that were notified of an alert.</summary>
+    /// <summary>Returns the sorted names of the receivers that were notified of an open alert.</summary>
     public IEnumerable<string> GetNotifiedReceivers(string alertId) => _groupsByAlert.GetValueOrDefault(alertId, [])
         .SelectMany(i => i.LastNotifications.Where(r => r.Value.AlertIds.Contains(alertId)).Select(r => r.Key))
         .Distinct(StringComparer.Ordinal)
@@ -117,6 +116,7 @@ internal sealed partial class AlertsState : IEventSourcedState
                     alertGroup.RecordNotification(planned, now);
                 }
 
+                _resolvedAlerts.AddReceiver(planned.Alerts, planned.Receiver);
                 break;
             case PageTaken completed:
                 CompleteNotification(completed);
@@ -191,7 +191,7 @@ internal sealed partial class AlertsState : IEventSourcedState
     public IMessage ToSnapshot(ClockReading now)
     {
         var snapshot = new AlertsSnapshot { LastAlert = LastAlertNumber, LastSilence = LastSilenceNumber, LastIncident = LastGroupNumber };
-        snapshot.Alerts.Add(_resolvedAlerts);
+        snapshot.Alerts.Add(ResolvedAlerts);
         snapshot.Alerts.Add(_openAlerts.Values);
         snapshot.Silences.Add(_silences.Values.Select(s => s.Info));
         snapshot.Incidents.Add(_groups.Values.Select(i => i.ToProto()));
@@ -251,6 +251,7 @@ internal sealed partial class AlertsState : IEventSourcedState
 
             alert.UpdatedMs = changed.TimeMs;
             alert.Text = changed.Text;
+            alert.TextParts = changed.TextParts;
             alert.Value = changed.Value;
         }
 
@@ -259,6 +260,9 @@ internal sealed partial class AlertsState : IEventSourcedState
         {
             alert.ResolvedMs = changed.TimeMs;
             alert.Ended = changed.Ended;
+            alert.ClearDelayMs = changed.ClearDelayMs;
+            alert.Told.Add(GetNotifiedReceivers(alert.Id));
+            alert.ReceiversRecorded = true;
             MoveToResolved(alert);
         }
     }
@@ -271,12 +275,7 @@ internal sealed partial class AlertsState : IEventSourcedState
             _openIdsByKey.Remove(GetKey(alert));
         }
 
-        _resolvedAlerts.Enqueue(alert);
-        _resolvedById[alert.Id] = alert;
-        while (_resolvedAlerts.Count > MaxResolvedAlerts)
-        {
-            _resolvedById.Remove(_resolvedAlerts.Dequeue().Id);
-        }
+        _resolvedAlerts.Add(alert);
     }
 
     private void Acknowledge(AlertAcknowledged acknowledged)

@@ -52,11 +52,8 @@ internal static class AutoRemediation
                 Alert = alert.Id,
             };
 
-    /// <summary>
-    /// Returns a suffix for the alert text that explains why remediation failed or was skipped. Returns null if no suffix applies or the
-    /// alert text already includes the suffix.
-    /// </summary>
-    public static string? GetAnnotation(AlertInfo alert, AlertSuppressions suppressions, ClockReading now)
+    /// <summary>Returns the reason why remediation failed or was skipped, or null if there is none.</summary>
+    public static string? GetNote(AlertInfo alert, AlertSuppressions suppressions, ClockReading now)
     {
         var state = suppressions.State;
         if (alert.State != AlertState.Firing || suppressions.Rules.Find(alert.Rule)?.Remediation is not { } config
@@ -65,27 +62,17 @@ internal static class AutoRemediation
             return null;
         }
 
-        // Also check for the legacy wording, because the alert may have been annotated before an upgrade.
-        var (annotation, legacyAnnotation) = FindRemediation(alert, config, suppressions) switch
+        return FindRemediation(alert, config, suppressions) switch
         {
-            { EndedMs: 0 } action => (
-                $" ({action.Verb} of {action.Target} failed: timed out)",
-                $" ({action.Verb} of {action.Target} failed: it takes too long)"),
-            { ExitCode: 0 } action => (
-                $" ({action.Verb} of {action.Target} did not resolve the alert)",
-                $" ({action.Verb} of {action.Target} did not help)"),
-            { } action => ($" ({action.Verb} of {action.Target} failed: {action.Outcome})", null),
-            null when IsRecentlyFired(alert, now) && FindOperatorStop(alert, config, state) is { } stop => (
-                $" ({config.ActionName} of {config.Target} skipped: stopped by {stop.Word.Who})",
-                $" (no {config.ActionName} of {config.Target}: {stop.Word.Who} has stopped it)"),
-            null when IsRecentlyFired(alert, now) && IsRateLimited(alert, config, state, now) => (
-                $" ({config.ActionName} of {config.Target} skipped: limit of {config.MaxAttemptsPerHour} per hour reached)",
-                $" (no {config.ActionName} of {config.Target}: the limit of {config.MaxAttemptsPerHour} an hour is reached)"),
-            null => default((string?, string?)),
+            { EndedMs: 0 } action => $"{action.Verb} of {action.Target} failed: timed out",
+            { ExitCode: 0 } action => $"{action.Verb} of {action.Target} did not resolve the alert",
+            { } action => $"{action.Verb} of {action.Target} failed: {action.Outcome}",
+            null when IsRecentlyFired(alert, now) && FindOperatorStop(alert, config, state) is { } stop =>
+                $"{config.ActionName} of {config.Target} skipped: stopped by {stop.Word.Who}",
+            null when IsRecentlyFired(alert, now) && IsRateLimited(alert, config, state, now) =>
+                $"{config.ActionName} of {config.Target} skipped: limit of {config.MaxAttemptsPerHour} per hour reached",
+            null => null,
         };
-        return IsPresent(annotation) || IsPresent(legacyAnnotation) ? null : annotation;
-
-        bool IsPresent(string? suffix) => suffix is not null && alert.Text.EndsWith(suffix, StringComparison.Ordinal);
     }
 
     /// <summary>

@@ -17,6 +17,13 @@ internal sealed class GapTracker(LiveNode node, SeriesSelector selector)
     public void Advance(long timeMs)
     {
         Gaps.Clear();
+        if (node.Info.IsAbsent)
+        {
+            _series.Clear();
+            _schemaHash = null;
+            return;
+        }
+
         if (node.Samples.Current is not { } current)
         {
             return;

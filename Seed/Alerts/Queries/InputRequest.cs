@@ -26,7 +26,7 @@ internal sealed record InputRequest(
             response = response with { PointsByNode = await querier.ScanAsync(Scan, context).ConfigureAwait(false) };
         }
 
-        if (response.PointsByNode.ContainsValue(null))
+        if (response.PointsByNode.Values.Any(node => node.Series is null))
         {
             return new InputResponse(this, "the samples at the start of its range have expired; shorten the range");
         }
@@ -40,7 +40,7 @@ internal sealed record InputResponse(InputRequest Request, string? Error = null)
 {
     public SeriesSet Data { get; init; } = new([]);
 
-    public Dictionary<string, ScannedSeries[]?> PointsByNode { get; init; } = [];
+    public Dictionary<string, NodeScanResult> PointsByNode { get; init; } = [];
 
     public IReadOnlySet<string> UnreadNodeIds { get; init; } = ImmutableHashSet<string>.Empty;
 }

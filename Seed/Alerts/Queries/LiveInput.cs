@@ -55,7 +55,8 @@ internal sealed class LiveInput : RuleInput
         SizeBytes -= window.SizeBytes;
         window.Advance(GetRoundScan(window.Node.Samples.TimeMs), timeMs);
         SizeBytes += window.SizeBytes;
-        if (IsEmpty(window) && !window.IsReading && IsComplete(window, Selector, timeMs))
+        if (IsEmpty(window) && !window.IsReading && IsComplete(window, Selector, timeMs)
+            && (window.FilledAtMs is not null || !NeedsApplications(window.Node)))
         {
             Remove(window);
         }
@@ -102,8 +103,14 @@ internal sealed class LiveInput : RuleInput
                 continue;
             }
 
+            if (AwaitsHistory(node, window, timeMs))
+            {
+                gaps.Add(new InputGap(node.Id, node.Target.Labels, timeMs, IsLoading: true));
+            }
+
             // The series of a node that has been down since the seed started are not known.
-            if (!node.HasReported && window is not { HasUpSeries: true } && node.Target.MayMatch(Selector.Matchers))
+            var hasUpValues = window is { HasUpSeries: true } || (window is { HasApplications: true } && node.Info.IsReporting is false);
+            if (!node.HasReported && !node.Info.IsAbsent && !hasUpValues && node.Target.MayMatch(Selector.Matchers))
             {
                 gaps.Add(CreateGap(node, timeMs));
             }
@@ -120,7 +127,7 @@ internal sealed class LiveInput : RuleInput
 
     public override InputRequest? GetRequest(IReadOnlyList<LiveNode> nodes, long timeMs)
     {
-        if (GetSpanMs(Selector) == 0 || timeMs < _nextRequestMs)
+        if (timeMs < _nextRequestMs)
         {
             return null;
         }
@@ -130,7 +137,7 @@ internal sealed class LiveInput : RuleInput
         foreach (var window in _windows)
         {
             // One scan serves the whole request, so its nodes must have the same time.
-            if (seriesCount < _seriesPerRequest && NeedsHistory(window, timeMs)
+            if (seriesCount < _seriesPerRequest && NeedsHistory(window, timeMs) && UsesHistory(window.Node, timeMs)
                 && (_reading.Count == 0 || window.Node.Samples.TimeMs == _reading[0].Node.Samples.TimeMs))
             {
                 window.BeginRead();
@@ -176,7 +183,7 @@ internal sealed class LiveInput : RuleInput
             }
             else if (response.Error is null)
             {
-                window.Fill(response.Request.Scan!, response.PointsByNode[window.Node.Id]!, upHistory);
+                window.Fill(response.Request.Scan!, response.PointsByNode[window.Node.Id], upHistory);
                 window.FilledAtMs = response.Request.TimeMs;
             }
 
@@ -242,7 +249,7 @@ internal sealed class LiveInput : RuleInput
         foreach (var node in nodes.Where(node => node.Ordinal > _lastRequestedOrdinal))
         {
             lastOrdinal = Math.Max(lastOrdinal, node.Ordinal);
-            if (!node.Windows.ContainsKey(this) && node.Target.MayMatch(Selector.Matchers))
+            if (!node.Windows.ContainsKey(this) && UsesHistory(node, timeMs))
             {
                 Advance(GetWindow(node), timeMs);
             }
@@ -261,10 +268,33 @@ internal sealed class LiveInput : RuleInput
         }
     }
 
-    private bool IsEmpty(NodeWindow window) => window.SeriesCount == 0 && !HasSeries(window.Node, window.Node.Schema);
+    /// <summary>Only the history has the applications of a node that has been down since the seed started.</summary>
+    private bool NeedsApplications(LiveNode node) =>
+        !node.HasReported && node.Info is { IsAbsent: false, IsReporting: not true }
+        && ApplicationUpSeries.MayApply(Selector.Matchers, node.Target);
 
-    private bool HasSeries(LiveNode node, MetricSchema schema) =>
-        node.Target.MayMatch(Selector.Matchers) && SeriesMap.ForSchema(schema).Select(Selector.Matchers, node.Target).Any();
+    private bool UsesHistory(LiveNode node, long timeMs) => node.Target.MayMatch(Selector.Matchers)
+        && (GetSpanMs(Selector) > 0 ? node.Info.MayHaveSamplesSince(timeMs - GetLookbackMs(Selector)) : NeedsApplications(node));
+
+    /// <summary>Returns whether a history read that is due may still add series, or replace the zeros of an application.</summary>
+    private bool AwaitsHistory(LiveNode node, NodeWindow? window, long timeMs)
+    {
+        node.FirstReadMs ??= timeMs;
+        if (node.Info.IsReporting is true)
+        {
+            return window is { HasPastApplicationGaps: true } && GetSpanMs(Selector) > 0
+                && timeMs < node.Samples.ResumedAtMs + LateBlockDelayMs + QueryRound.IntervalMs;
+        }
+
+        var isUnread = window is null ? node.Ordinal > _lastRequestedOrdinal : window.FilledAtMs is null;
+        return isUnread && timeMs - Math.Max(node.FirstReadMs.Value, _createdMs) < RetryIntervalMs && UsesHistory(node, timeMs);
+    }
+
+    private bool IsEmpty(NodeWindow window) =>
+        window is { SeriesCount: 0, HasApplications: false } && !HasSeries(window.Node, window.Node.Schema);
+
+    private bool HasSeries(LiveNode node, MetricSchema schema) => !(node.Info.IsAbsent && node.Samples.IsEmpty)
+        && node.Target.MayMatch(Selector.Matchers) && SeriesMap.ForSchema(schema).Select(Selector.Matchers, node.Target).Any();
 
     private NodeWindow GetWindow(LiveNode node)
     {

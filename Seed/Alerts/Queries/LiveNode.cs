@@ -10,7 +10,23 @@ internal sealed class LiveNode(QueryNode info, RecentSamples samples, long ordin
     private IReadOnlyList<LiveInput> _boundInputs = [];
     private int[] _columns = [];
 
-    public QueryNode Info { get; set; } = info;
+    public QueryNode Info
+    {
+        get;
+        set
+        {
+            if (field.IsAbsent != value.IsAbsent)
+            {
+                // The empty windows of an absent node are removed, so it must be bound again when it returns.
+                _boundInputs = [];
+            }
+
+            field = value;
+        }
+    } = info;
+
+    /// <summary>The time of the first round in which a rule read the node, or null if none has.</summary>
+    public long? FirstReadMs { get; set; }
 
     public SeriesTarget Target => Info.Target;
 
@@ -37,6 +53,11 @@ internal sealed class LiveNode(QueryNode info, RecentSamples samples, long ordin
     /// <param name="inputs">A list that is replaced whenever it changes.</param>
     public void Advance(IReadOnlyList<LiveInput> inputs, long timeMs)
     {
+        if (Info.IsAbsent)
+        {
+            samples.RemoveStale();
+        }
+
         if (samples.IsEmpty)
         {
             // A node that has never reported still has an up series.

@@ -22,6 +22,7 @@ internal sealed class NodeWindow
 
     private readonly GapTracker _gaps;
     private readonly UpWindow[] _upWindows;
+    private readonly ApplicationUpWindow? _applications;
     private ScanCollector _collector;
     private long _nextSampleMs;
 
@@ -39,6 +40,10 @@ internal sealed class NodeWindow
             .. SeriesMap.ForSchema(MetricSchema.Empty).Select(scan.Matchers, node.Target).Where(source => source.IsNodeUp)
                 .Select(source => new UpWindow(node, source, scan, Unlimited)),
         ];
+        if (ApplicationUpSeries.MayApply(scan.Matchers, node.Target))
+        {
+            _applications = new ApplicationUpWindow(node, selector, Unlimited);
+        }
     }
 
     public LiveNode Node { get; }
@@ -49,6 +54,11 @@ internal sealed class NodeWindow
     public List<InputGap> Gaps => _gaps.Gaps;
 
     public bool HasUpSeries => _upWindows.Length > 0;
+
+    /// <summary>Whether the window knows applications whose <c>up</c> series continues while the node is down.</summary>
+    public bool HasApplications => _applications is { SeriesCount: > 0 };
+
+    public bool HasPastApplicationGaps => _applications is not null && _applications.Tracker.PastGaps.Any();
 
     public bool IsReading => _roundsDuringRead is not null;
 
@@ -77,9 +87,15 @@ internal sealed class NodeWindow
         Add(Node.Runs, scan.ToMs);
         _gaps.Advance(timeMs);
         Series = _collector.Advance(scan);
+        if (_applications is not null)
+        {
+            Series = _applications.Advance(Series, scan, Gaps);
+        }
+
         if (HasUpSeries)
         {
-            Series = [.. Series.Where(series => !series.Source.IsNodeUp), .. _upWindows.Select(up => up.Advance(scan))];
+            var upSeries = _upWindows.Select(up => up.Advance(scan)).Where(series => !Node.Info.IsAbsent || !series.Points.IsEmpty);
+            Series = [.. Series.Where(series => !series.Source.IsNodeUp), .. upSeries];
             if (Node.Info.IsReporting is null)
             {
                 Gaps.Add(new InputGap(Node.Id, Node.Target.Labels, Node.Info.StateSinceMs));
@@ -94,11 +110,12 @@ internal sealed class NodeWindow
     public void EndRead() => _roundsDuringRead = null;
 
     /// <summary>Replaces the points with the history, and adds the samples that arrived while it was being read.</summary>
-    public void Fill(SeriesScan scan, ScannedSeries[] history, Dictionary<LabelSet, Series> upHistory)
+    public void Fill(SeriesScan scan, NodeScanResult history, Dictionary<LabelSet, Series> upHistory)
     {
         _collector = new ScanCollector(_collector.Scan, Node.Target, Unlimited);
         _nextSampleMs = 0;
-        foreach (var series in history)
+        _applications?.Tracker = history.ApplicationGaps;
+        foreach (var series in history.Series!)
         {
             // The scan also returns the polls that were running at its end. They are among the live samples.
             var points = series.Points[..ScannedSeries.CountBefore(series.Points.Span, scan.ToMs + 1)];
@@ -145,6 +162,7 @@ internal sealed class NodeWindow
                 _nextSampleMs = slice.LastTimestampMs + 1;
             }
 
+            _applications?.Add(run);
             previous = run;
         }
     }

@@ -189,12 +189,16 @@ internal sealed class QueryRuleEngine(Func<long> getMaxBytes, FailureLog failure
                 return result with { Error = $"it is true for more than {MaxResults:N0} series; aggregate them with sum by" };
             }
 
+            var labels = data.SelectMany(set => set.Series).Select(input => input.Labels);
+            var restarting = nodes.Where(node => node.Target.IsRestarting(_timeMs));
             return result with
             {
                 Series = series,
                 TimeMs = _timeMs,
                 Gaps = gaps,
                 Missing = MissingNodes.Find(condition, data, gaps),
+                RestartingInputs = FindInputs(restarting, labels.Concat(gaps.Select(gap => gap.Labels))),
+                AbsentNodes = FindInputs(nodes.Where(node => node.Info.IsAbsent), labels).Select(QuerySubject.GetNodeName).ToHashSet(),
                 InputCount = data.Sum(set => set.Series.Count),
                 Warning = context.Warnings is [var first, ..] ? first : null,
             };
@@ -203,6 +207,12 @@ internal sealed class QueryRuleEngine(Func<long> getMaxBytes, FailureLog failure
         {
             return result with { Error = e.Message };
         }
+    }
+
+    private static List<LabelSet> FindInputs(IEnumerable<LiveNode> nodes, IEnumerable<LabelSet> inputs)
+    {
+        var names = nodes.Select(node => node.Target.Name).ToHashSet(StringComparer.Ordinal);
+        return names.Count == 0 ? [] : [.. inputs.Where(labels => names.Contains(QuerySubject.GetNodeName(labels)))];
     }
 
     private List<RuleInput> GetInputs(Rule rule) =>
@@ -214,10 +224,10 @@ internal sealed class QueryRuleEngine(Func<long> getMaxBytes, FailureLog failure
     {
         if (_isStarting)
         {
-            return _nodes.Count == 0 || nodes.Exists(node => node.Info.IsReporting switch
+            return _nodes.TrueForAll(node => node.Info.IsAbsent) || nodes.Exists(node => node.Info.IsReporting switch
             {
                 true => !node.HasReported,
-                false => !_areStatesCurrent,
+                false => !_areStatesCurrent && !node.Info.IsAbsent,
                 null => true,
             });
         }

@@ -6,7 +6,7 @@ using ClusterMonitor.Seed.Metrics.Query;
 namespace ClusterMonitor.Seed.Alerts.Queries;
 
 /// <summary>Sends samples, nodes and rules to the <see cref="QueryRuleActor"/>, which exists only while there are query rules.</summary>
-internal sealed class QueryRuleFeed(IActorContext context, INodeHistory? history, bool isActorRestart)
+internal sealed class QueryRuleFeed(IActorContext context, INodeHistory? history, RetiredNodeLoader retiredNodes, bool isActorRestart)
 {
     /// <summary>After a rule change, a round is repeated, so that the status appears as soon as the history has been read.</summary>
     private const long RepeatIntervalMs = 2_000;
@@ -19,6 +19,7 @@ internal sealed class QueryRuleFeed(IActorContext context, INodeHistory? history
     private RuleSet? _ruleSet;
     private List<Rule> _rules = [];
     private ClockReading _start;
+    private long _lookbackMs;
     private long _changedMs;
     private long _repeatAtMs;
     private long _roundTimeMs;
@@ -30,6 +31,7 @@ internal sealed class QueryRuleFeed(IActorContext context, INodeHistory? history
         _start = now;
         _roundTimeMs = 0;
         _ruleSet = null;
+        retiredNodes.Reset();
     }
 
     public void Add(NodeSampleReceived sampled)
@@ -52,8 +54,12 @@ internal sealed class QueryRuleFeed(IActorContext context, INodeHistory? history
             _ruleSet = evaluator.Rules;
             _rules = [.. _ruleSet.Rules.Where(rule => rule.Condition is QueryCondition)];
             _changedMs = _repeatAtMs = now.MonotonicMs;
+            _lookbackMs = _rules.Select(RuleInput.GetLookbackMs).DefaultIfEmpty().Max();
+            retiredNodes.Reset();
         }
 
+        var sinceMs = now.WallMs - _lookbackMs;
+        evaluator.QueryNodes.RemoveRetiredBefore(sinceMs);
         if (_rules.Count == 0)
         {
             Stop();
@@ -63,6 +69,11 @@ internal sealed class QueryRuleFeed(IActorContext context, INodeHistory? history
         _actor ??= context.ActorOf(QueryRuleActor.CreateProps(history), $"query-rules-{++_actorCount}");
         _actor.Tell(new QuerySamples(_samples));
         _samples = new List<NodeSampleReceived>(_samples.Count);
+        if (history is not null && !retiredNodes.Update(evaluator.QueryNodes, sinceMs, now))
+        {
+            return;
+        }
+
         var timeMs = QueryRound.GetTimeMs(now.WallMs);
         var isNew = now.MonotonicMs - _changedMs < 2 * QueryRound.IntervalMs;
         if (timeMs > _roundTimeMs || (isNew && now.MonotonicMs >= _repeatAtMs))
@@ -70,18 +81,10 @@ internal sealed class QueryRuleFeed(IActorContext context, INodeHistory? history
             _roundTimeMs = Math.Max(_roundTimeMs, timeMs);
             _repeatAtMs = now.MonotonicMs + RepeatIntervalMs;
             var isStarting = now.MonotonicMs - _start.MonotonicMs < RuleEvaluator.ReconnectGraceMs;
-            _actor.Tell(new QueryRound(_rules, GetNodes(evaluator, now), isStarting, _roundTimeMs) { AreStatesCurrent = isActorRestart });
+            var nodes = evaluator.QueryNodes.GetNodes(sinceMs);
+            _actor.Tell(new QueryRound(_rules, nodes, isStarting, _roundTimeMs) { AreStatesCurrent = isActorRestart });
         }
     }
-
-    public static List<QueryNode> GetNodes(RuleEvaluator evaluator, ClockReading now) =>
-    [
-        .. evaluator.Nodes.Where(node => node.IsQueryTarget && !node.IsExpectedAbsent).Select(node => new QueryNode(
-            node.Target,
-            node.Subject.Labels,
-            node.State == AvailabilityState.AvailabilityUnknown ? null : node.IsReporting,
-            now.ToWallMs(node.StateSinceMs ?? now.MonotonicMs))),
-    ];
 
     private void Stop()
     {

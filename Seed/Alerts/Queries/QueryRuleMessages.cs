@@ -7,7 +7,16 @@ namespace ClusterMonitor.Seed.Alerts.Queries;
 /// <summary>The identity and availability of a node at the start of an evaluation round.</summary>
 /// <param name="IsReporting">Whether samples are arriving, or null if the seed does not know the state of the node.</param>
 /// <param name="StateSinceMs">The start of the current state, in Unix milliseconds.</param>
-internal sealed record QueryNode(SeriesTarget Target, IReadOnlyDictionary<string, string> Labels, bool? IsReporting, long StateSinceMs);
+internal sealed record QueryNode(SeriesTarget Target, IReadOnlyDictionary<string, string> Labels, bool? IsReporting, long StateSinceMs)
+{
+    /// <summary>
+    /// Whether the node is not expected to report, like a target that service discovery has removed in Prometheus. Its series have ended,
+    /// but their samples count until they leave the range.
+    /// </summary>
+    public bool IsAbsent { get; init; }
+
+    public bool MayHaveSamplesSince(long timeMs) => !IsAbsent || StateSinceMs >= timeMs;
+}
 
 internal sealed record QuerySamples(IReadOnlyList<NodeSampleReceived> Samples) : ISheddable
 {
@@ -60,6 +69,12 @@ internal sealed record QueryRuleResult(Rule Rule, IReadOnlyList<Series>? Series)
 
     /// <summary>The labels of the series that are missing from a count.</summary>
     public IReadOnlyList<LabelSet> Missing { get; init; } = [];
+
+    /// <summary>The labels of the input series whose agents may be restarting.</summary>
+    public IReadOnlyList<LabelSet> RestartingInputs { get; init; } = [];
+
+    /// <summary>The names of the absent nodes that still have samples in a range. They raise no alerts of their own.</summary>
+    public IReadOnlySet<string> AbsentNodes { get; init; } = ImmutableHashSet<string>.Empty;
 
     /// <summary>The number of series that the expression has read.</summary>
     public int InputCount { get; init; }

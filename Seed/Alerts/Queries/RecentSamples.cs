@@ -62,6 +62,15 @@ internal sealed class RecentSamples
         _samples.Add(sampled);
     }
 
+    /// <summary>Releases the last samples and their schema once they are too old for any round.</summary>
+    public void RemoveStale()
+    {
+        if (!IsEmpty && TimeMs - _samples[^1].Sample.TimeMs >= SeriesScan.LookbackMs)
+        {
+            _samples.Clear();
+        }
+    }
+
     /// <summary>Starts a round, and returns the samples in runs of one schema. The next round repeats the last ones.</summary>
     /// <param name="getColumns">Returns the columns of a schema to include, in ascending order.</param>
     public List<SampleRun> Advance(long seedTimeMs, Func<MetricSchema, int[]> getColumns)

@@ -1,3 +1,5 @@
+using ClusterMonitor.Seed.Alerts.Conditions;
+using ClusterMonitor.Seed.Alerts.Rules;
 using ClusterMonitor.Seed.PromQL;
 
 namespace ClusterMonitor.Seed.Alerts.Queries;
@@ -22,6 +24,12 @@ internal abstract class RuleInput(SeriesSelector selector)
     /// <summary>Returns a key that is equal for selectors that read the same data.</summary>
     public static string GetKey(SeriesSelector selector) =>
         $"{string.Join(',', selector.Matchers)} {selector.RangeMs} {selector.EndMs} {(int)selector.Aggregation}";
+
+    /// <summary>Returns the greatest age of a sample that a selector reads. The margin covers rounded windows and baselines.</summary>
+    public static long GetLookbackMs(SeriesSelector selector) =>
+        selector.RangeMs - selector.EndMs + (selector.RangeMs / 10) + (2 * TimeSpan.MillisecondsPerMinute);
+
+    public static long GetLookbackMs(Rule rule) => ((QueryCondition)rule.Condition).Selectors.Select(GetLookbackMs).DefaultIfEmpty().Max();
 
     /// <summary>Returns the series of the given nodes, or null if the input is still waiting for data.</summary>
     /// <param name="requested">A selector that this input covers.</param>

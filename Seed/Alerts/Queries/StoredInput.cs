@@ -50,7 +50,7 @@ internal sealed class StoredInput(SeriesSelector selector) : RuleInput(selector)
             }
         }
 
-        var nodeIds = nodes.Select(node => node.Id).ToHashSet(StringComparer.Ordinal);
+        var nodeIds = nodes.Where(node => !node.Info.IsAbsent).Select(node => node.Id).ToHashSet(StringComparer.Ordinal);
         gaps.AddRange(_lastValues.Values.Where(last => last.LastValueMs < timeMs && nodeIds.Contains(last.NodeId)));
         return _latest.Data with { Series = result };
     }

@@ -21,7 +21,7 @@ internal sealed class UpWindow
 
     public ScannedSeries Advance(SeriesScan scan)
     {
-        if (_node.Info.IsReporting is { } isUp)
+        if (_node.Info is { IsAbsent: false, IsReporting: { } isUp })
         {
             var firstMs = Math.Max(scan.FromMs, _lastMs + SeriesScan.SampleIntervalMs ?? scan.ToMs);
             for (var timeMs = firstMs; timeMs <= scan.ToMs; timeMs += SeriesScan.SampleIntervalMs)

@@ -85,6 +85,7 @@ internal sealed class AlertSuppressions
     {
         var suppression = Get(alert.Id);
         var view = alert.Clone();
+        view.TextParts = null;
         view.SilenceId = suppression.SilenceId;
         view.SilencedUntilMs = suppression.SilencedUntilMs;
         view.Held = suppression.IsInMaintenance;

@@ -20,7 +20,12 @@ internal static class NotificationBuilder
         };
         if (alerts is [var single])
         {
-            return $"{prefix}: {single.Text}";
+            return $"{prefix}: {AlertTextComposer.ComposeForNotification(single)}";
+        }
+
+        if (alerts.FirstOrDefault(a => a.SeedImpairment.Length > 0) is { } affected)
+        {
+            prefix += $": {affected.SeedImpairment}";
         }
 
         // Workload names do not identify the cluster.
@@ -57,7 +62,7 @@ internal static class NotificationBuilder
             (NotificationKind)planned.Kind,
             planned.Severity,
             planned.Title,
-            [.. alerts.Take(Notification.MaxAlerts)],
+            [.. alerts.Take(Notification.MaxAlerts).Select(a => new AlertInfo(a) { Text = AlertTextComposer.ComposeForNotification(a) })],
             TimestampFormat.ToDateTimeOffset(planned.TimeMs))
         {
             TruncatedAlertCount = Math.Max(0, alerts.Count - Notification.MaxAlerts),

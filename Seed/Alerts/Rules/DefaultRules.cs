@@ -12,6 +12,10 @@ internal static class DefaultRules
 
     public static RuleSet RuleSet => LazyRuleSet.Value;
 
+    /// <summary>Returns the delay of <c>node-left</c>. Disabling the alert does not improve availability, so its default applies.</summary>
+    public static ShutdownToleranceChanged GetShutdownTolerance(RuleSet rules) =>
+        new((name, labels) => (rules.Find("node-left")?.ResolveFor(name, labels) ?? RuleSet.Find("node-left")!).ForMs);
+
     /// <summary>
     /// Adjusts the values that each rule inherits from a default rule to the user's changes. The result is written into the rule block
     /// because a replay receives the block without the defaults.

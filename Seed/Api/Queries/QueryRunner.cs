@@ -53,11 +53,8 @@ internal sealed class QueryRunner(ICanTell membership, INodeHistory history, Ret
                 new QueryRefused { Reason = QueryRefusal.Unavailable, Text = "failed to read the node list; see the seed log" });
         List<SeriesTarget> targets =
         [
-            .. fleet.Nodes.Select(node => new SeriesTarget(node.NodeId, node.Identity.Name, node.Identity.Labels)
-            {
-                IsEphemeral = node.Standing is { Ephemeral: true },
-                Shutdowns = fleet.Shutdowns.GetValueOrDefault(node.NodeId, []),
-            }).OrderBy(target => target.Name, StringComparer.Ordinal),
+            .. fleet.Nodes.Select(node => SeriesTarget.ForNode(node, fleet.Shutdowns.GetValueOrDefault(node.NodeId, [])))
+                .OrderBy(target => target.Name, StringComparer.Ordinal),
         ];
         _nodes = new NodeList(timestamp, targets);
         return targets;

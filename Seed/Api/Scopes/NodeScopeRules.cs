@@ -98,6 +98,11 @@ internal static class NodeScopeRules
                 period.Reason = ReasonRedactor.Redact(period.Reason, context.Matcher);
             }
 
+            foreach (var outage in redacted.Checks.SelectMany(check => check.Outages))
+            {
+                outage.Reason = ReasonRedactor.Redact(outage.Reason, context.Matcher);
+            }
+
             return redacted;
         });
 

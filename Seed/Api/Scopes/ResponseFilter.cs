@@ -61,6 +61,13 @@ internal sealed class ResponseFilter(ScopeMatcher scope)
         Transitions = { events.Transitions.Where(t => scope.ContainsNode(t.NodeId)).Select(Filter) },
         Maintenance = { events.Maintenance.Where(m => scope.ContainsNode(m.NodeId)) },
         Services = { events.Services.Where(t => scope.ContainsCheck(t.NodeId)).Select(Filter) },
+        Corrections =
+        {
+            events.Corrections
+                .Where(e => e.IsCheck ? scope.ContainsCheck(e.Correction.NodeId) : scope.ContainsNode(e.Correction.NodeId))
+                .Select(e => new CorrectionEvent(e) { Correction = Filter(e.Correction) }),
+        },
+        OmittedCorrections = events.OmittedCorrections,
     };
 
     public AlertsFrame Filter(AlertsFrame frame) => new()
@@ -167,10 +174,13 @@ internal sealed class ResponseFilter(ScopeMatcher scope)
         To = change.To,
         Reason = Redact(change.Reason),
         ScaledInMs = change.ScaledInMs,
+        Corrections = { change.Corrections.Select(Filter) },
     };
 
+    private AvailabilityCorrection Filter(AvailabilityCorrection correction) => new(correction) { Reason = Redact(correction.Reason) };
+
     private AlertInfo Filter(AlertInfo alert) =>
-        new(alert) { Text = Redact(alert.Text), FiredText = Redact(alert.FiredText), Ended = Redact(alert.Ended) };
+        new(alert) { Text = Redact(alert.Text), FiredText = Redact(alert.FiredText), Ended = Redact(alert.Ended), TextParts = null };
 
     private ServiceInfo Filter(ServiceInfo check) => new()
     {

@@ -15,6 +15,7 @@ internal sealed class EnrollmentHandler(
     EnrollmentStore store,
     NodeLookup nodes,
     EnrollmentAuditor auditor,
+    JoinRejectionTracker rejections,
     TimeProvider time,
     Func<bool> hasJoinedPeers,
     Action<string> log,
@@ -56,7 +57,9 @@ internal sealed class EnrollmentHandler(
 
         // Releases before 0.3.0 would renew in a loop, because most of the lifetime of a backdated certificate has already passed.
         var now = time.GetUtcNow();
-        var previous = store.Read().Certificates.GetValueOrDefault(peer.Role == PeerRoles.Seed ? request.Serial : peer.Serial);
+        var previous = peer.Role == PeerRoles.Seed
+            ? store.Read().Certificates.GetValueOrDefault(request.Serial)
+            : store.Read().FindOrRecover(peer, now);
         var isBackdated = now - ClockMonitor.From(time).GetRetentionTime() > CertificateAuthority.LeafLifetime;
         if (isBackdated && previous?.Expires - now > CertificateAuthority.LeafLifetime / 2)
         {
@@ -69,11 +72,13 @@ internal sealed class EnrollmentHandler(
             var (name, role, nodeId) = peer.Role == PeerRoles.Seed && request.Role.Length > 0
                 ? (request.Name, request.Role, request.NodeId)
                 : (peer.Name, peer.Role, peer.NodeId);
+            var renewed = role == PeerRoles.Seed && name == peer.Name ? store.Read().FindOrRecover(peer, now) : previous;
+            var claims = new CertificateClaims(renewed?.GetFirstSerial() ?? request.Serial, renewed?.Fleet);
             using var certificate = authority.Issue(
-                request.CertificateRequest.ToByteArray(), name, role, CertificateAuthority.LeafLifetime, nodeId);
+                request.CertificateRequest.ToByteArray(), name, role, CertificateAuthority.LeafLifetime, nodeId, claims);
             var source = peer.Role == PeerRoles.Seed ? "seed " + peer.Name : "renewal";
-            var entry = CreateEntry(certificate, role, nodeId, source) with { Fleet = previous?.Fleet };
-            if (!await store.UpdateAsync(registry => IsRevoked(registry) ? (registry, false) : (registry.AddCertificate(entry), true))
+            var entry = CreateEntry(certificate, source);
+            if (!await store.UpdateAsync(registry => IsRevoked(registry) ? (registry, false) : (registry.Merge([entry]), true))
                 .ConfigureAwait(false))
             {
                 // The certificate was revoked concurrently. Discard the new certificate, which has not been recorded.
@@ -132,12 +137,10 @@ internal sealed class EnrollmentHandler(
                 ClockMonitor.From(time).ConfirmBackwardJump(request.ClockMs);
             }
 
-            if (ValidateRequest(request) is { } error)
-            {
-                return Reject(name, remoteAddress, error);
-            }
-
-            var response = await RedeemAsync(registry, request, hash, remoteAddress).ConfigureAwait(false);
+            var response = ValidateRequest(request) is { } error
+                ? new EnrolmentAnswer { Refusal = error }
+                : await RedeemAsync(registry, request, hash, remoteAddress).ConfigureAwait(false);
+            rejections.Record(request, registry.FindToken(hash), response, remoteAddress);
             if (response.Transient)
             {
                 onRejected(name, $"join request from {remoteAddress}", response.Refusal);
@@ -257,9 +260,10 @@ internal sealed class EnrollmentHandler(
                 updated = updated.Retire([predecessor.NodeId]);
             }
 
+            var claims = new CertificateClaims("", token.Fleet);
             using var certificate = authority.Issue(
-                request.CertificateRequest.ToByteArray(), request.Name, token.Role, CertificateAuthority.LeafLifetime, nodeId);
-            issued = CreateEntry(certificate, token.Role, nodeId, token.Id) with { Fleet = token.Fleet };
+                request.CertificateRequest.ToByteArray(), request.Name, token.Role, CertificateAuthority.LeafLifetime, nodeId, claims);
+            issued = CreateEntry(certificate, token.Id);
             return (updated.AddCertificate(issued), new EnrolmentAnswer
             {
                 Certificate = ByteString.CopyFrom(certificate.RawData),
@@ -294,7 +298,8 @@ internal sealed class EnrollmentHandler(
             return rejection;
         }
 
-        return RejoinPolicy.CheckDisconnected(
+        var conflict = await rejections.CheckNameConflictAsync(request, predecessor, matches[0]).ConfigureAwait(false);
+        return conflict ?? RejoinPolicy.CheckDisconnected(
             predecessor, matches[0], request.NodeId, time.GetElapsedTime(_startTimestamp), time.GetUtcNow());
     }
 
@@ -320,15 +325,8 @@ internal sealed class EnrollmentHandler(
 
     private static string GetNodeId(EnrolmentRequest request) => request.Role == PeerRoles.Agent ? request.NodeId : "";
 
-    private CertificateEntry CreateEntry(X509Certificate2 certificate, string role, string nodeId, string source) => new(
-        certificate.SerialNumber,
-        CertificateNames.GetName(certificate)!,
-        role,
-        source,
-        time.GetUtcNow(),
-        certificate.NotAfter.ToUniversalTime(),
-        null,
-        nodeId);
+    private CertificateEntry CreateEntry(X509Certificate2 certificate, string source) =>
+        CertificateEntry.Recover(PeerIdentity.FromCertificate(certificate, null)) with { Token = source, Issued = time.GetUtcNow() };
 
     private EnrolmentAnswer Reject(string name, IPAddress remoteAddress, string reason)
     {

@@ -9,6 +9,8 @@ internal sealed record EnrollmentRegistry(
     ImmutableSortedDictionary<string, TokenEntry> Tokens,
     ImmutableSortedDictionary<string, CertificateEntry> Certificates)
 {
+    private const int MaxNameConflicts = 1_000;
+
     public static EnrollmentRegistry Empty { get; } = new(
         ImmutableSortedDictionary.Create<string, TokenEntry>(StringComparer.Ordinal),
         ImmutableSortedDictionary.Create<string, CertificateEntry>(StringComparer.Ordinal));
@@ -16,13 +18,15 @@ internal sealed record EnrollmentRegistry(
     /// <summary>Gets the serial numbers of the certificates of retired and replaced hosts, which are allowed to enroll again.</summary>
     public SerialRangeSet Retired { get; init; } = SerialRangeSet.Empty;
 
+    public IReadOnlyList<NameConflict> NameConflicts { get; init; } = [];
+
     public bool HasJoinedPeers => Retired.Ranges.Count > 0 || Certificates.Values.Any(c => c.Token.Length > 0);
 
-    /// <summary>Returns the name pattern of the fleet token of each ephemeral node, keyed by node ID.</summary>
+    /// <summary>Returns the pool of each ephemeral node, keyed by node ID.</summary>
     public Dictionary<string, string> GetEphemeralPools() => Certificates.Values
         .Where(c => c is { Fleet.IsEphemeral: true, Revoked: null })
         .DistinctBy(c => c.NodeId)
-        .ToDictionary(c => c.NodeId, c => c.Fleet!.Pattern);
+        .ToDictionary(c => c.NodeId, c => c.Fleet!.GetPoolName());
 
     /// <param name="pattern">The allowed names, where <c>*</c> matches any characters and <c>?</c> matches one character.</param>
     /// <param name="lifetime">The token lifetime, or null if the token is valid until it is revoked.</param>
@@ -98,7 +102,19 @@ internal sealed record EnrollmentRegistry(
         });
         return token.Fleet is null
             ? holders.FirstOrDefault(c => c.Expires > now)
-            : holders.FirstOrDefault(c => !c.HasName(name) || !token.Pattern.Equals(c.Fleet?.Pattern, StringComparison.OrdinalIgnoreCase));
+            : holders.FirstOrDefault(c => !c.HasName(name) || !CanReplace(token.Fleet, c));
+    }
+
+    private bool CanReplace(FleetGrant grant, CertificateEntry holder)
+    {
+        if (holder.Fleet is not { } fleet || !grant.Pattern.Equals(fleet.Pattern, StringComparison.OrdinalIgnoreCase))
+        {
+            return false;
+        }
+
+        // Taking over the last node of another pool would resolve the alert of that pool.
+        return fleet.Pool.Length == 0 || fleet.Pool == grant.Pool
+            || Certificates.Values.Any(c => c.Fleet?.Pool == fleet.Pool && c.NodeId != holder.NodeId && c.Revoked is null);
     }
 
     /// <summary>Returns the certificate of the node that a host joining with this name replaces, or null if the node is new.</summary>
@@ -120,16 +136,15 @@ internal sealed record EnrollmentRegistry(
         ? (this with { Tokens = Tokens.SetItem(id, entry with { Revoked = entry.Revoked ?? now }) }, true)
         : (this, false);
 
-    /// <summary>Revokes the certificate with the specified serial number, or all certificates with the specified name.</summary>
+    /// <summary>Revokes the certificates with the specified serial number or name, including their renewals.</summary>
     /// <returns>The updated registry and the newly revoked certificates.</returns>
     public (EnrollmentRegistry Document, IReadOnlyList<CertificateEntry> Revoked) RevokeCertificates(
         string serialOrName, DateTimeOffset now)
     {
-        var revoked = Certificates.Values
+        var updated = Merge(Certificates.Values
             .Where(c => c.Revoked is null && (c.Serial == serialOrName || c.HasName(serialOrName)))
-            .Select(c => c with { Revoked = now })
-            .ToList();
-        return (this with { Certificates = Certificates.SetItems(revoked.Select(c => KeyValuePair.Create(c.Serial, c))) }, revoked);
+            .Select(c => c with { Revoked = now, RevokedByName = c.HasName(serialOrName) }));
+        return (updated, updated.Certificates.Values.Where(c => c.Revoked != Certificates[c.Serial].Revoked).ToList());
     }
 
     /// <summary>
@@ -139,14 +154,46 @@ internal sealed record EnrollmentRegistry(
     {
         var changes = entries
             .Where(c => c.Revoked is not null || !Retired.Contains(c.Serial))
-            .Select(c => Certificates.TryGetValue(c.Serial, out var existing)
-                ? existing with { Revoked = existing.Revoked ?? c.Revoked, Fleet = existing.Fleet ?? c.Fleet }
-                : c)
+            .Select(c => Certificates.GetValueOrDefault(c.Serial)?.Merge(c) ?? c)
             .Where(c => Certificates.GetValueOrDefault(c.Serial) != c)
             .Select(c => KeyValuePair.Create(c.Serial, c))
             .ToList();
-        return changes.Count == 0 ? this : this with { Certificates = Certificates.SetItems(changes) };
+        return changes.Count == 0 ? this : (this with { Certificates = Certificates.SetItems(changes) }).RevokeRenewals();
     }
+
+    /// <summary>Returns the entry of a peer's certificate. For an unknown certificate, returns the entry to register.</summary>
+    public CertificateEntry FindOrRecover(PeerIdentity peer, DateTimeOffset now)
+    {
+        if (Certificates.TryGetValue(peer.Serial, out var known))
+        {
+            return known;
+        }
+
+        var entry = CertificateEntry.Recover(peer);
+        var revocation = Certificates.Values.FirstOrDefault(c => c.Revoked is not null && (IsRenewalOf(c) || IsRevokedWith(c)));
+
+        // The certificates of earlier releases have no claims.
+        var sameNode = Certificates.Values.FirstOrDefault(c => c.NodeId == entry.NodeId && c is { Fleet: not null, Revoked: null });
+        return entry with { Revoked = revocation?.Revoked, Fleet = entry.Fleet ?? sameNode?.Fleet };
+
+        bool IsRenewalOf(CertificateEntry other) => other.GetFirstSerial() == entry.GetFirstSerial();
+
+        bool IsRevokedWith(CertificateEntry other) =>
+            other.RevokedByName && other.HasName(entry.Name) && entry.Issued <= other.Revoked && other.Revoked <= now;
+    }
+
+    /// <summary>A certificate can be renewed on one seed while it is revoked on another.</summary>
+    private EnrollmentRegistry RevokeRenewals()
+    {
+        var revocations = Certificates.Values.Where(c => c.Revoked is not null).ToLookup(c => c.GetFirstSerial(), c => c.Revoked);
+        var renewals = Certificates.Values
+            .Where(c => c.Revoked is null && revocations.Contains(c.GetFirstSerial()))
+            .Select(c => KeyValuePair.Create(c.Serial, c with { Revoked = revocations[c.GetFirstSerial()].Min() }));
+        return this with { Certificates = Certificates.SetItems(renewals) };
+    }
+
+    public EnrollmentRegistry AddNameConflict(NameConflict conflict) =>
+        this with { NameConflicts = [.. NameConflicts.Append(conflict).Distinct().TakeLast(MaxNameConflicts)] };
 
     /// <summary>Invalidates the certificates of the specified nodes and releases their names.</summary>
     public EnrollmentRegistry Retire(IEnumerable<string> nodeIds)
@@ -186,6 +233,7 @@ internal sealed record EnrollmentRegistry(
         Certificates.RemoveRange(Certificates.Values.Where(c => c.Expires < now - retention).Select(c => c.Serial)))
     {
         Retired = Retired.RemoveExpired(now - retention),
+        NameConflicts = [.. NameConflicts.Where(n => Certificates.Values.Any(c => c.NodeId == n.HolderId && c.Revoked is null))],
     };
 }
 
@@ -223,6 +271,7 @@ internal sealed record TokenEntry(
         };
         var command = this switch
         {
+            { Fleet: { Pool.Length: > 0 } grant } => $"node add --pool {grant.Pool} --name '{Pattern}'",
             { Fleet.IsEphemeral: true } => $"node add --ephemeral --name '{Pattern}'",
             { Fleet: not null } => $"node add --fleet --name '{Pattern}'",
             { Role: PeerRoles.Agent } => "node add",
@@ -232,28 +281,18 @@ internal sealed record TokenEntry(
     }
 }
 
-/// <param name="Token">
-/// The ID of the token used to obtain the certificate, another source such as <c>renewal</c>, or an empty string for a local certificate.
-/// </param>
-/// <param name="NodeId">The node that the certificate is bound to, or an empty string if it is not bound.</param>
-internal sealed record CertificateEntry(
-    string Serial,
-    string Name,
-    string Role,
-    string Token,
-    DateTimeOffset Issued,
-    DateTimeOffset Expires,
-    DateTimeOffset? Revoked,
-    string NodeId = "",
-    FleetGrant? Fleet = null)
-{
-    /// <summary>Compares the certificate name case-insensitively, like a host name.</summary>
-    public bool HasName(string name) => Name.Equals(name, StringComparison.OrdinalIgnoreCase);
-}
-
 /// <summary>Marks a fleet token and the certificates issued for it, including renewals.</summary>
 /// <param name="Pattern">The name pattern of the token. Tokens with the same pattern belong to the same fleet.</param>
-internal sealed record FleetGrant(string Pattern, bool IsEphemeral);
+/// <param name="Pool">The name of the pool of ephemeral nodes, or an empty string to name it after the pattern.</param>
+internal sealed record FleetGrant(string Pattern, bool IsEphemeral, string Pool = "")
+{
+    public string GetPoolName() => Pool.Length > 0 ? Pool : Pattern;
+}
+
+/// <summary>A host that kept trying to join while the node with its name was connected, so it is not a rebuild of that node.</summary>
+/// <param name="HolderId">The ID of the node that has the name.</param>
+/// <param name="NodeId">The node ID of the rejected host.</param>
+internal sealed record NameConflict(string HolderId, string NodeId);
 
 /// <param name="Token">The token state after redemption, or null if the token is unknown.</param>
 /// <param name="ErrorMessage">A single-line error message for the client, or null on success.</param>

@@ -6,13 +6,16 @@ namespace ClusterMonitor.Seed.Certificates.Enrollment;
 /// <summary>Persists the enrollment registry in <c>DATA/seed/enrolment.json</c>.</summary>
 internal sealed class EnrollmentStore(DataFolder folder, TimeProvider time)
 {
+    public const string FileName = "enrolment.json";
+
     private static readonly TimeSpan ExpiredEntryRetention = TimeSpan.FromDays(30);
 
     private readonly JsonFileStore<EnrollmentDocument> _file = new(
-        Path.Combine(folder.SeedDirectory, "enrolment.json"),
+        Path.Combine(folder.SeedDirectory, FileName),
         EnrollmentJsonContext.Default.EnrollmentDocument,
         EnrollmentDocument.FromRegistry(EnrollmentRegistry.Empty),
-        "restore it from a backup; without this file, revoked certificates are accepted again")
+        "restore it from a backup with `clustermonitor restore --keep-history FILE`; "
+            + "without this file, revoked certificates are accepted again")
     {
         LockFile = Path.Combine(folder.SeedDirectory, "enrolment.lock"),
     };
@@ -56,8 +59,11 @@ internal sealed class EnrollmentStore(DataFolder folder, TimeProvider time)
 }
 
 internal sealed record EnrollmentDocument(
-    int Version, IReadOnlyList<TokenEntry> Tokens, IReadOnlyList<CertificateEntry> Certificates, IReadOnlyList<SerialRange>? Retired = null)
-    : IVersionedDocument
+    int Version,
+    IReadOnlyList<TokenEntry> Tokens,
+    IReadOnlyList<CertificateEntry> Certificates,
+    IReadOnlyList<SerialRange>? Retired = null,
+    IReadOnlyList<NameConflict>? NameConflicts = null) : IVersionedDocument
 {
     [JsonIgnore]
     public EnrollmentRegistry Registry => field ??= new EnrollmentRegistry(
@@ -65,10 +71,11 @@ internal sealed record EnrollmentDocument(
         EnrollmentRegistry.Empty.Certificates.SetItems(Certificates.Select(c => KeyValuePair.Create(c.Serial, c))))
     {
         Retired = SerialRangeSet.Empty.Union(Retired ?? []),
+        NameConflicts = NameConflicts ?? [],
     };
 
     public static EnrollmentDocument FromRegistry(EnrollmentRegistry registry) =>
-        new(1, [.. registry.Tokens.Values], [.. registry.Certificates.Values], registry.Retired.Ranges);
+        new(1, [.. registry.Tokens.Values], [.. registry.Certificates.Values], registry.Retired.Ranges, registry.NameConflicts);
 }
 
 [JsonSourceGenerationOptions(

@@ -26,6 +26,15 @@ internal sealed class ProbeLocationRegistry(string localNodeName)
     /// </summary>
     public int AgentCountIfAllUnavailable { get; private set; }
 
+    /// <summary>The last time at which the seed is known to have had a remote agent, in Unix milliseconds.</summary>
+    public long LastRemoteContactMs { get; set; }
+
+    public bool HasRemoteAgent { get; private set; }
+
+    /// <summary>Returns whether an agent that could run the check has not had time to reconnect after a seed restart.</summary>
+    public bool IsAwaitingAgent(Check check) =>
+        All.Any(p => p.Status.State == AvailabilityState.AvailabilityUnknown && check.LocationSelector.Matches(p.Name, p.Labels));
+
     public ProbeLocation? Find(string nodeId) => _locations.GetValueOrDefault(nodeId);
 
     /// <summary>
@@ -96,6 +105,7 @@ internal sealed class ProbeLocationRegistry(string localNodeName)
             .Where(p => p.Name != localNodeName
                 && p.Status.State is not (AvailabilityState.AvailabilityLeft or AvailabilityState.AvailabilityExpectedOff))
             .ToList();
+        HasRemoteAgent = remoteNodes.Exists(p => p.CanProbe);
         AgentCountIfAllUnavailable = remoteNodes.Count > 1 && remoteNodes.TrueForAll(p => p.IsUnavailable) ? remoteNodes.Count : 0;
     }
 

@@ -11,9 +11,11 @@ internal sealed class ChecksState : IEventSourcedState
 {
     private const int MaxTimelines = 100;
     private const int MaxPeriods = 20_000;
+    private const int MaxOutages = 2_000;
 
     private readonly Dictionary<string, AvailabilityHistory> _services = new(StringComparer.Ordinal);
     private readonly Dictionary<string, HashSet<string>> _usedPorts = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, long> _failingSinceMs = new(StringComparer.Ordinal);
 
     /// <summary>The history of every check that was active in the last 100 days, keyed by name.</summary>
     public IReadOnlyDictionary<string, AvailabilityHistory> Services => _services;
@@ -31,6 +33,9 @@ internal sealed class ChecksState : IEventSourcedState
 
     /// <summary>Returns the ports of a device that are expected to have a link.</summary>
     public IReadOnlySet<string> GetUsedPorts(string name) => _usedPorts.GetValueOrDefault(name) ?? [];
+
+    /// <summary>Returns the time from which a quorum of the check's locations has been failing, or null if it is not failing.</summary>
+    public long? GetFailingSinceMs(string name) => _failingSinceMs.TryGetValue(name, out var sinceMs) && sinceMs > 0 ? sinceMs : null;
 
     /// <summary>Returns the state timeline of every check for the requested time range.</summary>
     public StateTimelines GetTimelines(StateTimelinesQuery query)
@@ -58,21 +63,28 @@ internal sealed class ChecksState : IEventSourcedState
             return new QueryRefused { Text = $"a request can include at most {MaxTimelines} checks" };
         }
 
-        return new CheckTimelines
+        return new CheckTimelines { Checks = { query.Checks.Where(_services.ContainsKey).Select(CreateTimeline) } };
+
+        CheckTimeline CreateTimeline(string name)
         {
-            Checks =
+            var intervals = _services[name].GetReportIntervals(0, query.FromMs, query.ToMs).ToList();
+            var totals = AvailabilityCalculator.GetTotals(intervals);
+            var outages = AvailabilityCalculator.GetOutages(intervals);
+            return new CheckTimeline
             {
-                query.Checks.Where(_services.ContainsKey).Select(name => new CheckTimeline
+                Check = name,
+                Periods =
                 {
-                    Check = name,
-                    Periods =
-                    {
-                        _services[name].GetReportIntervals(0, query.FromMs, query.ToMs).TakeLast(MaxPeriods / query.Checks.Count)
-                            .Select(p => new CheckPeriod { State = p.State, FromMs = p.FromMs, ToMs = p.ToMs, Reason = p.Reason }),
-                    },
-                }),
-            },
-        };
+                    intervals.TakeLast(MaxPeriods / query.Checks.Count)
+                        .Select(p => new CheckPeriod { State = p.State, FromMs = p.FromMs, ToMs = p.ToMs, Reason = p.Reason }),
+                },
+                Availability = totals.Availability,
+                Unobserved = totals.Unobserved,
+                DownMs = totals.UnavailableMs,
+                OutageCount = outages.Count,
+                Outages = { outages.TakeLast(MaxOutages / query.Checks.Count).Select(o => o.ToProto()) },
+            };
+        }
     }
 
     public void Apply(IMessage e, ClockReading now)
@@ -85,6 +97,11 @@ internal sealed class ChecksState : IEventSourcedState
                 if (change.To == AvailabilityState.AvailabilityLeft)
                 {
                     _usedPorts.Remove(change.NodeId);
+                }
+
+                if (change.To is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilityLeft)
+                {
+                    _failingSinceMs.Remove(change.NodeId);
                 }
 
                 break;
@@ -101,6 +118,17 @@ internal sealed class ChecksState : IEventSourcedState
                     history.Correct(correction);
                 }
 
+                foreach (var (name, sinceMs) in _failingSinceMs.ToList())
+                {
+                    _failingSinceMs[name] = correction.Apply(sinceMs);
+                }
+
+                break;
+            case SeedWatched { AvailabilityCorrection: { } correction }:
+                GetOrCreateHistory(correction.NodeId).Add(correction);
+                break;
+            case SeedWatched { CheckFailure: { } failure }:
+                _failingSinceMs[failure.Check] = failure.SinceMs;
                 break;
             case SeedWatched watched:
                 LastActiveMs = Math.Max(LastActiveMs, watched.TimeMs);
@@ -125,6 +153,7 @@ internal sealed class ChecksState : IEventSourcedState
 
             history.MaintenanceWindows.AddRange(service.Maintenance);
             _usedPorts[service.Name] = [.. service.UsedPorts];
+            _failingSinceMs[service.Name] = service.FailingSinceMs;
         }
     }
 
@@ -148,6 +177,7 @@ internal sealed class ChecksState : IEventSourcedState
                 Transitions = { history.Transitions },
                 Maintenance = { history.MaintenanceWindows },
                 UsedPorts = { GetUsedPorts(name) },
+                FailingSinceMs = GetFailingSinceMs(name) ?? 0,
             });
         }
 

@@ -29,6 +29,9 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
     /// <summary>The number of consecutive successful probes that exceeded <see cref="Check.SlowWarningMs"/>.</summary>
     public int ConsecutiveSlowProbes { get; private set; }
 
+    /// <summary>The start times of the first and latest of the consecutive failed probes, or null if the latest did not fail.</summary>
+    public (long FirstMonotonicMs, long LastMonotonicMs)? FailedProbes { get; private set; }
+
     public bool IsFailing => Status is PlaceSays.Bad or PlaceSays.Slow;
 
     /// <summary>Gets a value indicating whether the location has no result yet or has an unconfirmed failure.</summary>
@@ -63,6 +66,7 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
             CheckOutcome.Bad => PlaceSays.Bad,
             _ => PlaceSays.NotDone,
         };
+        UpdateFailedProbes(result, check, currentTime);
         if (status == PlaceSays.Good && Status is PlaceSays.Doubtful or PlaceSays.Bad)
         {
             _recoveryMonotonicMs = currentTime.MonotonicMs;
@@ -124,6 +128,20 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
         RecentProbes = RecentProbes.Count,
         RecentFailures = RecentProbes.FailureCount,
     };
+
+    private void UpdateFailedProbes(CheckResult result, Check check, ClockReading currentTime)
+    {
+        if (_consecutiveFailures == 0)
+        {
+            FailedProbes = null;
+            return;
+        }
+
+        // An agent resends its latest result after reconnecting, and keeps counting failures while it is disconnected.
+        var ageMs = currentTime.WallMs - (result.TimeMs - Location.Status.ClockSkewMs);
+        var startMs = currentTime.MonotonicMs - Math.Clamp(ageMs, 0, (long)check.Task.IntervalMs + check.Task.TimeoutMs);
+        FailedProbes = (FailedProbes?.FirstMonotonicMs ?? (startMs - ((_consecutiveFailures - 1L) * check.Task.IntervalMs)), startMs);
+    }
 
     private static string FormatSlowResponse(CheckResult result, int thresholdMs) =>
         $"response time {Quantity.Say(GetDurationMs(result) / 1000.0, "s")} exceeds the threshold of "

@@ -70,6 +70,12 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
     /// <summary>The reading that has not been published yet, or null if there is none.</summary>
     public DeviceValues? PendingValues { get; set; }
 
+    /// <summary>The correction that has not been passed to the device's node yet, or null if there is none.</summary>
+    public StateInterval? PendingCorrection { get; set; }
+
+    /// <summary>Null for a push check, and before the first evaluation.</summary>
+    public OutageReviewer? Reviewer { get; set; }
+
     /// <summary>
     /// Whether the device responds to another location but not to its poller. A device outage must not cause a failover, because the
     /// counter totals of different pollers are not comparable.
@@ -119,10 +125,15 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
         return hadAny;
     }
 
-    /// <summary>Returns the device status with any pending reading, and clears that reading.</summary>
+    /// <summary>Returns the device status with any pending reading and correction, and clears them.</summary>
     public DeviceStatusChanged TakeDeviceStatus()
     {
-        var status = new DeviceStatusChanged(Check.Name, Check.Task.Target, Check.Labels, history.State, Reason) { Values = PendingValues };
+        var status = new DeviceStatusChanged(Check.Name, Check.Task.Target, Check.Labels, history.State, Reason)
+        {
+            Values = PendingValues,
+            Correction = PendingCorrection,
+        };
+        PendingCorrection = null;
         PendingValues = null;
         return status;
     }
@@ -130,15 +141,11 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
     /// <summary>
     /// Returns the check's state and availability as a node status, so that alerts and dashboards can handle checks and nodes uniformly.
     /// </summary>
-    public NodeStanding ToStatus(long nowMs) => new()
+    public NodeStanding ToStatus(long nowMs) => new(history.GetAvailability(firstSeenMs: 0, nowMs))
     {
         State = history.State,
         SinceMs = history.Transitions is [.., var last] ? last.TimeMs : 0,
         Reason = Reason,
-        Availability1H = history.GetAvailability(0, nowMs),
-        Availability24H = history.GetAvailability(1, nowMs),
-        Availability7D = history.GetAvailability(2, nowMs),
-        Availability30D = history.GetAvailability(3, nowMs),
         MaintenanceUntilMs = history.GetMaintenanceAt(nowMs)?.ToMs ?? 0,
         MaintenanceReason = history.GetMaintenanceAt(nowMs)?.Why ?? "",
     };
@@ -198,11 +205,7 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
             Labels = { Check.Labels },
             Places = { LocationStates.Select(v => v.ToProto()).Concat(excludedLocations).OrderBy(p => p.Node, StringComparer.Ordinal) },
             Transitions = { includeHistory ? history.Transitions.Reverse().Take(MaxHistoryEntries) : [] },
-            Outages =
-            {
-                outages.Reverse().Take(MaxHistoryEntries)
-                    .Select(o => new OutageSpan { FromMs = o.FromMs, ToMs = o.ToMs, Reason = o.Reason }),
-            },
+            Outages = { outages.Reverse().Take(MaxHistoryEntries).Select(o => o.ToProto()) },
         };
     }
 }

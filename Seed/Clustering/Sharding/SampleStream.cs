@@ -35,6 +35,7 @@ internal sealed class SampleStreamWriter(ulong streamId)
             Flags = (uint)sampled.Sample.Flags,
             LateMs = sampled.ReceivedAtMs - sampled.Sample.TimeMs,
             SkewMs = sampled.ClockSkewMs,
+            MissedSamples = sampled.MissedSamples,
             Shed = sampled.DroppedSamples,
             Sequence = sampled.Sequence,
             FailedCollectors = { sampled.FailedCollectors },
@@ -129,6 +130,7 @@ internal sealed class SampleStreamReader(SchemaPool schemas)
             RoundTripMs = step.HasRoundTripMs ? step.RoundTripMs : null,
             StreamId = _streamId,
             FailedCollectors = step.FailedCollectors,
+            MissedSamples = step.MissedSamples,
             DroppedSamples = step.Shed,
             Sequence = step.Sequence,
         };

@@ -26,6 +26,7 @@ internal sealed class SharedSettings
     private readonly Dictionary<SettingDefinition, object> _values = [];
     private readonly Dictionary<SettingDefinition, FileValue> _fileValues = [];
     private readonly Dictionary<string, HoconObject> _storedBlocks;
+    private readonly Dictionary<string, AppliedRetention> _appliedRetention;
     private readonly ILookup<(string Kind, string Name), FileValue> _definitions;
 
     public SharedSettings(LocalSettings local, ConfigSnapshot snapshot)
@@ -42,6 +43,7 @@ internal sealed class SharedSettings
                 ?? (definition.IsRetention && !IsComplete ? SettingDefinition.MaxDuration : local.Defaults[definition]);
         }
 
+        _appliedRetention = ReadAppliedRetention(snapshot);
         Outputs = ResolveEntries(SharedKinds.Outputs, snapshot, _ => true);
         StatusPages = ResolveEntries(SharedKinds.StatusPages, snapshot, _ => true);
         SignIn = ResolveEntries(SharedKinds.Settings, snapshot, name => name == SharedKinds.SignIn).SingleOrDefault();
@@ -72,6 +74,13 @@ internal sealed class SharedSettings
 
     public TimeSpan GetDuration(SettingDefinition definition) => (TimeSpan)_values[definition];
 
+    /// <summary>Returns the period after which data is deleted. It exceeds the setting for a while after that was shortened.</summary>
+    public TimeSpan GetRetention(SettingDefinition definition) =>
+        TimeSpan.FromMilliseconds(Math.Max(GetDuration(definition).TotalMilliseconds, GetAppliedRetention(definition).PeriodMs));
+
+    public AppliedRetention GetAppliedRetention(SettingDefinition definition) =>
+        _appliedRetention.GetValueOrDefault(definition.Key) ?? new AppliedRetention(0);
+
     /// <summary>Returns true if the file of any seed sets <c>web.address</c> to this URL.</summary>
     public bool IsConfiguredAddress(string url) => _definitions[(SharedKinds.Settings, SettingDefinition.WebAddress.Name)]
         .Any(file => file.Value is HoconScalar address && address.Text.TrimEnd('/') == url.TrimEnd('/'));
@@ -90,6 +99,28 @@ internal sealed class SharedSettings
     private static string ToCanonicalText(HoconValue value) => value is HoconObject block
         ? $"{{{string.Join(',', block.Fields.Select(f => $"{f.Key}={ToCanonicalText(f.Value)}").Order(StringComparer.Ordinal))}}}"
         : value.ToHocon();
+
+    private Dictionary<string, AppliedRetention> ReadAppliedRetention(ConfigSnapshot snapshot)
+    {
+        if (snapshot.Find(AppliedRetention.Entry.Kind, AppliedRetention.Entry.Name) is { } entry)
+        {
+            return ParseEach([entry], AppliedRetention.Parse).SingleOrDefault() ?? [];
+        }
+
+        // An earlier release recorded only the values in the config file, which the upgrade may have replaced.
+        var ownEntries = snapshot.GetAll(SharedKinds.SeedSettings).Values.Where(e => e.Name == _local.Explicit.Seed);
+        var previous = ParseEach(ownEntries, SeedSettings.Parse).SelectMany(seed => seed.Values).ToLookup(v => (v.Kind, v.Name));
+        var periods = new Dictionary<string, AppliedRetention>(StringComparer.Ordinal);
+        foreach (var definition in SettingDefinition.All.Where(d => d.IsRetention))
+        {
+            if (ParseEach(previous[(SharedKinds.Settings, definition.Name)], v => definition.Parse(v.Value)) is [TimeSpan period])
+            {
+                periods[definition.Key] = new AppliedRetention((long)period.TotalMilliseconds);
+            }
+        }
+
+        return periods;
+    }
 
     private object? ResolveFromFiles(SettingDefinition definition)
     {

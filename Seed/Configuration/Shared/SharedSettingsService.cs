@@ -11,6 +11,7 @@ internal sealed class SharedSettingsService(
     SharedSettingsSource source,
     ConfigStore store,
     SeedRosterStore seeds,
+    RetentionUpdater retentionUpdater,
     SeedProblemRegistry problems,
     TimeProvider time,
     ILogger<SharedSettingsService> logger) : BackgroundService
@@ -43,6 +44,12 @@ internal sealed class SharedSettingsService(
 
     private void Poll()
     {
+        // This comes first, because publishing replaces the values of the previous run.
+        if (source.Current is { IsComplete: true } current)
+        {
+            retentionUpdater.Update(current);
+        }
+
         // Republish this seed's entry if it was deleted, because the values are still in effect here.
         if (!_isPublished || store.Current.Find(SharedKinds.SeedSettings, source.Local.Explicit.Seed) is null)
         {

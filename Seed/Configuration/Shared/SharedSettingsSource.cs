@@ -6,6 +6,7 @@ namespace ClusterMonitor.Seed.Configuration.Shared;
 internal sealed class SharedSettingsSource(LocalSettings local, IConfigSource config)
 {
     private static readonly string[] Kinds = [SharedKinds.SeedSettings, SharedKinds.Settings, SharedKinds.Outputs, SharedKinds.StatusPages];
+    private static readonly (string Kind, string Name)[] Entries = [SharedSettings.PublishedMarker, AppliedRetention.Entry];
 
     private readonly Lock _lock = new();
     private volatile State? _state;
@@ -26,12 +27,9 @@ internal sealed class SharedSettingsSource(LocalSettings local, IConfigSource co
     public SharedSettings Resolve(ConfigSnapshot snapshot) =>
         _state is { } state && HaveSameEntries(state.Snapshot, snapshot) ? state.Settings : new SharedSettings(local, snapshot);
 
-    private static bool HaveSameEntries(ConfigSnapshot left, ConfigSnapshot right)
-    {
-        var marker = SharedSettings.PublishedMarker;
-        return Kinds.All(kind => ReferenceEquals(left.GetAll(kind), right.GetAll(kind)))
-            && left.Find(marker.Kind, marker.Name) == right.Find(marker.Kind, marker.Name);
-    }
+    private static bool HaveSameEntries(ConfigSnapshot left, ConfigSnapshot right) =>
+        Kinds.All(kind => ReferenceEquals(left.GetAll(kind), right.GetAll(kind)))
+            && Entries.All(entry => left.Find(entry.Kind, entry.Name) == right.Find(entry.Kind, entry.Name));
 
     private State GetState()
     {

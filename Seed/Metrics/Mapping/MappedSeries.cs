@@ -34,6 +34,9 @@ internal sealed record MappedSeries(LabelSet Labels, ColumnFormula Value, Column
     /// <summary>Gets whether this is the <c>up</c> series of a node, which is 0 instead of absent while the node does not report.</summary>
     public bool IsNodeUp { get; init; }
 
+    /// <summary>Gets whether this is the <c>up</c> series of an application, which is 0 while its node is down.</summary>
+    public bool IsApplicationUp { get; init; }
+
     /// <inheritdoc cref="Series.IsLabeledHistogram"/>
     public bool IsLabeledHistogram { get; init; }
 

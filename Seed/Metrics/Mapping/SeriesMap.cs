@@ -125,7 +125,7 @@ internal sealed class SeriesMap
             if (_schema.Descriptors[column].Attribute(ApplicationAttribute) is { } application)
             {
                 var labels = SeriesNames.CreateLabels(SeriesNames.Up, [new(ApplicationAttribute, application)], application);
-                yield return MappedSeries.FromColumn(labels, _schema, column);
+                yield return MappedSeries.FromColumn(labels, _schema, column) with { IsApplicationUp = true };
             }
         }
     }

@@ -5,6 +5,9 @@ namespace ClusterMonitor.Seed.Metrics.Mapping;
 /// <summary>A node and the labels that it adds to each of its series, like a target in Prometheus. Instances are thread-safe.</summary>
 internal sealed class SeriesTarget
 {
+    /// <summary>How long an agent that was stopped cleanly is assumed to be restarting.</summary>
+    public const long RestartGraceMs = 90_000;
+
     public SeriesTarget(string nodeId, string name, IEnumerable<KeyValuePair<string, string>> nodeLabels)
     {
         NodeId = nodeId;
@@ -33,6 +36,50 @@ internal sealed class SeriesTarget
 
     /// <summary>Gets the periods during which the <c>up</c> series has no value, because the node was expected to be off.</summary>
     public IReadOnlyList<StateInterval> Shutdowns { get; init; } = [];
+
+    /// <summary>Gets the times at which the agent was stopped cleanly, although the node is expected to keep running.</summary>
+    public IReadOnlyList<long> StopTimesMs { get; init; } = [];
+
+    public bool IsRetired { get; init; }
+
+    public static SeriesTarget ForNode(FleetNode node, IReadOnlyList<StateInterval> shutdowns)
+    {
+        var isEphemeral = node.Standing is { Ephemeral: true };
+        var mayStop = isEphemeral || NodeLifecycle.MayBeOff(node.Identity.Labels);
+        return new SeriesTarget(node.NodeId, node.Identity.Name, node.Identity.Labels)
+        {
+            IsEphemeral = isEphemeral,
+            Shutdowns = mayStop ? shutdowns : [],
+            StopTimesMs = mayStop ? [] : [.. shutdowns.Select(period => period.FromMs)],
+        };
+    }
+
+    /// <summary>Returns a target with a unique name for each retired node that is not active again.</summary>
+    /// <param name="retired">The retired nodes, newest first.</param>
+    public static IEnumerable<(RetiredNode Node, SeriesTarget Target)> ForRetiredNodes(
+        IEnumerable<RetiredNode> retired, IEnumerable<SeriesTarget> active)
+    {
+        UniqueNodeNames? names = null;
+        foreach (var node in retired)
+        {
+            names ??= new UniqueNodeNames(active.Select(target => (target.NodeId, target.Name)));
+            if (names.TryAdd(node, out var name))
+            {
+                var mayStop = node.Ephemeral || NodeLifecycle.MayBeOff(node.Labels);
+                var endMs = mayStop ? node.LastSeenMs : node.RetiredMs;
+                yield return (node, new SeriesTarget(node.NodeId, name, node.Labels)
+                {
+                    IsEphemeral = mayStop,
+                    IsRetired = true,
+                    Shutdowns = [new StateInterval(AvailabilityState.AvailabilityLeft, endMs, long.MaxValue, "")],
+                });
+            }
+        }
+    }
+
+    public bool IsShutDown(long timeMs) => Shutdowns.Any(period => period.FromMs <= timeMs && timeMs < period.ToMs);
+
+    public bool IsRestarting(long timeMs) => StopTimesMs.Any(stopMs => stopMs <= timeMs && timeMs < stopMs + RestartGraceMs);
 
     /// <summary>Returns false if the node's own labels rule out all of its series.</summary>
     public bool MayMatch(ImmutableArray<LabelMatcher> matchers)

@@ -46,20 +46,20 @@ internal sealed class HistoryQuerier(INodeHistory history, IReadOnlyList<SeriesT
         return sets[..selectors.Count];
     }
 
-    /// <summary>Returns the points of a scan by node ID, or null for a node on which part of the range has expired in that tier.</summary>
+    /// <summary>Returns the points of a scan by node ID.</summary>
     /// <exception cref="QueryRefusedException">The database is unavailable.</exception>
-    public async Task<Dictionary<string, ScannedSeries[]?>> ScanAsync(SeriesScan scan, QueryContext context)
+    public async Task<Dictionary<string, NodeScanResult>> ScanAsync(SeriesScan scan, QueryContext context)
     {
         var results = await ReadAsync(FindTargets([scan.Matchers]), ScanNode, context).ConfigureAwait(false);
-        return results.ToDictionary(result => result.NodeId, result => result.Series, StringComparer.Ordinal);
+        return results.ToDictionary(result => result.NodeId, StringComparer.Ordinal);
 
-        NodeSeries ScanNode(NodeHistoryReader node, SeriesTarget target)
+        NodeScanResult ScanNode(NodeHistoryReader node, SeriesTarget target)
         {
             var scanner = new NodeScanner(node, target, cache, context);
             var matcher = new ScopeMatcher(scope);
             var series = scanner.Scan([scan])[0]?.Where(s => s.Source.IsIn(matcher)).ToArray();
             RecordIfIncomplete(scanner, target);
-            return new NodeSeries(target.NodeId, series);
+            return new NodeScanResult(target.NodeId, series, scanner.ReadApplicationGaps(scan));
         }
     }
 
@@ -226,21 +226,11 @@ internal sealed class HistoryQuerier(INodeHistory history, IReadOnlyList<SeriesT
     {
         _retiredTargets = [];
         var matcher = new ScopeMatcher(scope);
-        UniqueNodeNames? names = null;
         try
         {
-            foreach (var node in RetiredNodes?.List(fromMs, toMs) ?? [])
-            {
-                names ??= new UniqueNodeNames(nodes.Where(n => matcher.ContainsNode(n.NodeId)).Select(n => (n.NodeId, n.Name)));
-                if (matcher.ContainsNode(node.NodeId) && names.TryAdd(node, out var name))
-                {
-                    _retiredTargets.Add(new SeriesTarget(node.NodeId, name, node.Labels)
-                    {
-                        IsEphemeral = node.Ephemeral || NodeLifecycle.MayBeOff(node.Labels),
-                        Shutdowns = [new StateInterval(AvailabilityState.AvailabilityLeft, node.RetiredMs, long.MaxValue, "")],
-                    });
-                }
-            }
+            var retired = (RetiredNodes?.List(fromMs, toMs) ?? []).Where(node => matcher.ContainsNode(node.NodeId));
+            var active = nodes.Where(node => matcher.ContainsNode(node.NodeId));
+            _retiredTargets.AddRange(SeriesTarget.ForRetiredNodes(retired, active).Select(entry => entry.Target));
         }
         catch (Exception e) when (ReadFailure.IsStorageError(e))
         {
@@ -295,6 +285,7 @@ internal sealed class HistoryQuerier(INodeHistory history, IReadOnlyList<SeriesT
 
             var scan = scans[i];
             var (extended, all) = LookAhead(scanner, scan, scanned, context);
+            all = scanner.FillApplicationGaps(extended, all);
             var series = results[i] = [.. all.Where(s => !s.Source.IsNodeUp && s.Source.IsIn(matcher)).Select(s => s.ToSeries(extended))];
 
             // A node that is down has no schema in the range, but it still has an up series.
@@ -325,6 +316,7 @@ internal sealed class HistoryQuerier(INodeHistory history, IReadOnlyList<SeriesT
             ImmutableInterlocked.Update(ref _unreadNodeIds, ids => ids.Add(target.NodeId));
         }
     }
-
-    private sealed record NodeSeries(string NodeId, ScannedSeries[]? Series);
 }
+
+/// <param name="Series">The stored points, or null if part of the range has expired in the tier of the scan.</param>
+internal sealed record NodeScanResult(string NodeId, ScannedSeries[]? Series, ApplicationGapTracker ApplicationGaps);

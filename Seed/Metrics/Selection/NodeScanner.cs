@@ -68,6 +68,14 @@ internal sealed class NodeScanner(NodeHistoryReader node, SeriesTarget target, S
         return results;
     }
 
+    public ApplicationGapTracker ReadApplicationGaps(SeriesScan scan) => new ApplicationGapReader(node, target, scan, query).Read(cache);
+
+    /// <summary>Completes the <c>up</c> series of applications in the result of a scan.</summary>
+    public ScannedSeries[] FillApplicationGaps(SeriesScan scan, ScannedSeries[] scanned) =>
+        ApplicationUpSeries.MayApply(scan.Matchers, target)
+            ? ApplicationUpSeries.FillGaps(scanned, ReadApplicationGaps(scan).Gaps, target, scan, NowMs, query)
+            : scanned;
+
     /// <summary>Returns whether the node has reported before a time. In the archive, the precision is one hour.</summary>
     public bool HasSamplesBefore(long timeMs) => _context.OldestTimestampMs < timeMs
         || HasArchivedHour(0, ArchiveIntervals.Floor(timeMs, ArchiveIntervals.HourMs));

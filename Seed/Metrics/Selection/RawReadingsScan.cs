@@ -68,7 +68,8 @@ internal sealed class RawReadingsScan
         {
             if (scanned is not null)
             {
-                var exact = scanned.Select(series => series.ToSeries(request.Scan)).Where(series => series.IsExact).ToList();
+                var exact = scanner.FillApplicationGaps(request.Scan, scanned)
+                    .Select(series => series.ToSeries(request.Scan)).Where(series => series.IsExact).ToList();
                 var adjusted = HistogramTransitions.RemoveOverlap(exact, scans[request.Index]._selector.Aggregation);
                 results[request.Index].AddRange(adjusted.Select(series => new RawReadings(series, request.FirstStepMs)));
             }

@@ -103,6 +103,11 @@ internal static class NotificationJsonSerializer
         WriteMap(json, "labels", alert.Labels);
         WriteMap(json, "attributes", alert.Attributes);
         json.WriteString("since", FormatTime(Client.Formatting.TimestampFormat.ToDateTimeOffset(alert.SinceMs)));
+        if (AlertFormatter.GetDurationMs(alert) is { } durationMs)
+        {
+            json.WriteNumber("duration_seconds", durationMs / 1000.0);
+        }
+
         json.WriteEndObject();
     }
 

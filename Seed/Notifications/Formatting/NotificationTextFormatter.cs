@@ -33,7 +33,19 @@ internal static class NotificationTextFormatter
         var prefix = notification.Kind == NotificationKind.Escalation && title.StartsWith(legacyPrefix, StringComparison.OrdinalIgnoreCase)
             ? legacyPrefix
             : $"{FormatPrefix(notification)}: ";
-        return title.StartsWith(prefix, StringComparison.OrdinalIgnoreCase) ? title[prefix.Length..] : title;
+        var text = title.StartsWith(prefix, StringComparison.OrdinalIgnoreCase) ? title[prefix.Length..] : title;
+        return text + FormatDuration(notification);
+    }
+
+    /// <summary>Returns the suffix that says how long a resolved problem lasted, or an empty string for other notifications.</summary>
+    public static string FormatDuration(Notification notification)
+    {
+        if (notification.Kind != NotificationKind.Resolved || notification.Alerts.Max(AlertFormatter.GetDurationMs) is not { } longestMs)
+        {
+            return "";
+        }
+
+        return notification.Alerts.Length == 1 ? $" (lasted {Durations.Say(longestMs)})" : $" (lasted up to {Durations.Say(longestMs)})";
     }
 
     public static string FormatPrefix(Notification notification) => notification.Kind switch
@@ -89,11 +101,15 @@ internal static class NotificationTextFormatter
         }
     }
 
+    /// <summary>Returns <see cref="FormatAlertText"/>, followed by the duration if the alert is resolved.</summary>
+    public static string FormatAlertLine(AlertInfo alert) =>
+        FormatAlertText(alert) + (AlertFormatter.GetDurationMs(alert) is { } durationMs ? $" (lasted {Durations.Say(durationMs)})" : "");
+
     /// <summary>
     /// Formats an alert as one line, such as <c>web-1: disk is full (mountpoint=/var)</c>. The node and attributes are added only if the
     /// alert text does not name them.
     /// </summary>
-    public static string FormatAlertLine(AlertInfo alert)
+    public static string FormatAlertText(AlertInfo alert)
     {
         var text = TextSanitizer.ToSingleLine(alert.Text, MaxTextLength);
         var node = FormatDisplayName(alert);

@@ -30,11 +30,12 @@ internal static class SmsFormatter
 
     private static string BuildText(Notification notification, int maxLength, Func<string, int> measure)
     {
-        var text = Truncate(ReplaceTypographicChars(NotificationTextFormatter.FormatSubject(notification)), maxLength, measure);
+        var subject = ReplaceTypographicChars(NotificationTextFormatter.FormatSubject(notification));
+        var text = Truncate(subject, Ellipsis + NotificationTextFormatter.FormatDuration(notification), maxLength, measure);
         var title = ReplaceTypographicChars(TextSanitizer.ToSingleLine(notification.Title));
         for (var i = 0; i < notification.Alerts.Length; i++)
         {
-            var line = ReplaceTypographicChars(NotificationTextFormatter.FormatAlertLine(notification.Alerts[i]));
+            var line = ReplaceTypographicChars(NotificationTextFormatter.FormatAlertText(notification.Alerts[i]));
             if (title.Contains(line, StringComparison.Ordinal))
             {
                 continue;
@@ -52,7 +53,8 @@ internal static class SmsFormatter
         return text;
     }
 
-    private static string Truncate(string text, int maxLength, Func<string, int> measure)
+    /// <param name="ending">Replaces the part that does not fit.</param>
+    private static string Truncate(string text, string ending, int maxLength, Func<string, int> measure)
     {
         if (measure(text) <= maxLength)
         {
@@ -60,7 +62,7 @@ internal static class SmsFormatter
         }
 
         var builder = new StringBuilder();
-        var remaining = maxLength - Ellipsis.Length;
+        var remaining = maxLength - ending.Length;
         foreach (var rune in text.EnumerateRunes())
         {
             var character = rune.ToString();
@@ -72,7 +74,7 @@ internal static class SmsFormatter
             builder.Append(character);
         }
 
-        return builder.Append(Ellipsis).ToString();
+        return builder.Append(ending).ToString();
     }
 
     private static bool IsGsm(string text) =>

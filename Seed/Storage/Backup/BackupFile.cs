@@ -149,10 +149,12 @@ internal static class BackupFile
     /// <param name="database">
     /// The SQLite file, or null if the history is stored in PostgreSQL. If null, only the files are restored.
     /// </param>
+    /// <param name="keepHistory">Whether to restore only the missing and damaged files.</param>
     /// <exception cref="UserError">
     /// The file is not a backup, is corrupt, or was created by a newer version. Nothing is modified in these cases.
     /// </exception>
-    public static IReadOnlyList<string> Restore(DataFolder folder, string? database, string file, ProgramContext context)
+    public static IReadOnlyList<string> Restore(
+        DataFolder folder, string? database, string file, ProgramContext context, bool keepHistory = false)
     {
         // Verify first, so that a failed restore does not leave a directory that looks like a seed data directory.
         var hasHistory = Verify(file, context);
@@ -166,7 +168,17 @@ internal static class BackupFile
         {
             var entries = ReadFiles(file);
             var files = new DataFolderRestorer(folder, entries, timestamp);
-            var restoresHistory = hasHistory && database is not null;
+            if (keepHistory && files.IsDifferentInstallation)
+            {
+                throw new UserError($"cannot keep the history, because {folder.Path} has a different CA; omit --keep-history");
+            }
+
+            if (keepHistory && database is not null && FileStamp.FromPath(database).Length <= 0)
+            {
+                throw new UserError($"cannot keep the history, because {database} is missing or empty; omit --keep-history");
+            }
+
+            var restoresHistory = hasHistory && database is not null && !keepHistory;
             if (restoresHistory)
             {
                 CopyDatabase(file, tempPath, context);
@@ -191,6 +203,11 @@ internal static class BackupFile
             {
                 File.Move(tempPath, target);
                 return [.. messages, $"Restored {target}. You can now start the seed"];
+            }
+
+            if (keepHistory)
+            {
+                return [.. messages, $"Restored the missing and damaged files in {folder.Path}. The history was not changed"];
             }
 
             return

@@ -27,6 +27,7 @@ internal sealed record BackupFileSet(IReadOnlyList<BackupEntry> Files, IReadOnly
         "config.db*", // Copied through SQLite by ControlDatabaseBackup.
         StoreUrlFile.FileName, AlertingConfigCache.FileName, // Rewritten by the seed.
         "outbox", "outbox.damaged", // Samples pending delivery.
+        "last-run", // An outdated record would report an outage of the host.
         "outage", // The marker file for a shared database outage that has been reported.
         "failure", // The same for a stall or repeated crashes.
         "seed.log*",

@@ -4,12 +4,13 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using ClusterMonitor.Hosting.Enrollment;
+using ClusterMonitor.Seed.Certificates.Enrollment;
 
 namespace ClusterMonitor.Seed.Storage.Backup;
 
 /// <summary>Restores the files of a backup to a data directory without mixing files from two installations.</summary>
 /// <remarks>
-/// If the directory has no CA or the same CA as the backup, existing files are kept. They are newer than the backup, and a restore must not
+/// If the directory has no CA or the same CA as the backup, intact files are kept. They are newer than the backup, and a restore must not
 /// undo a revocation. If the directory has a different CA, for example after a fresh installation, all files created by the seed are moved
 /// aside and replaced with those from the backup.
 /// </remarks>
@@ -47,13 +48,16 @@ internal sealed partial class DataFolderRestorer
     /// <summary>Gets a value indicating whether the directory has the same CA as the backup. False if either has no CA.</summary>
     public bool IsSameInstallation { get; }
 
+    private string[] ManagedDirectories =>
+        [_folder.CaDirectory, _folder.SeedDirectory, _folder.AgentsDirectory, _folder.DashboardDirectory];
+
     /// <summary>
     /// Restores the files and returns the messages to display. An interrupted restore can be completed by running it again.
     /// </summary>
     /// <param name="database">The database path. The database, its log and earlier copies are not modified.</param>
     public IReadOnlyList<string> Run(string database)
     {
-        MoveAside(IsDifferentInstallation ? GetOtherInstallationFiles(database) : GetCorruptCaFiles());
+        MoveAside(IsDifferentInstallation ? GetOtherInstallationFiles(database) : GetDamagedFiles());
         foreach (var (path, file) in _files)
         {
             if (!File.Exists(path))
@@ -61,6 +65,10 @@ internal sealed partial class DataFolderRestorer
                 _folder.CreateSubdirectory(Path.GetDirectoryName(path)!);
                 FileModes.WriteAtomically(
                     path, IsConfigFile(path) ? RelocateSecretPaths(path, file.Data) : file.Data, (UnixFileMode)file.Mode);
+                if (Path.GetFileName(path) == EnrollmentStore.FileName)
+                {
+                    _messages.Add("Restored the join tokens and certificates. Repeat any revocations that were made after the backup");
+                }
             }
             else if (DiffersFromBackup(path))
             {
@@ -107,13 +115,24 @@ internal sealed partial class DataFolderRestorer
         }
     }
 
-    // The identity of a CA never changes, so a difference within the same installation indicates corruption.
-    private List<string> GetCorruptCaFiles() =>
-        [.. _identityFiles.Where(path => _files.ContainsKey(path) && File.Exists(path) && IdentityDiffersFromBackup(path))];
+    private List<string> GetDamagedFiles() => [.. _files.Keys.Where(path => File.Exists(path) && IsDamaged(path))];
+
+    private bool IsDamaged(string path)
+    {
+        // The identity of a CA never changes, so a difference within the same installation indicates corruption.
+        if (_identityFiles.Contains(path))
+        {
+            return IdentityDiffersFromBackup(path);
+        }
+
+        return ManagedDirectories.Any(directory => BackupFileSet.IsInside(directory, path))
+            && DiffersFromBackup(path)
+            && DamagedFileDetector.IsDamaged(path);
+    }
 
     private List<string> GetOtherInstallationFiles(string database)
     {
-        var created = new[] { _folder.CaDirectory, _folder.SeedDirectory, _folder.AgentsDirectory, _folder.DashboardDirectory }
+        var created = ManagedDirectories
             .Where(Directory.Exists)
             .SelectMany(folder => Directory.EnumerateFiles(folder, "*", SearchOption.AllDirectories))
             .Where(path => !path.StartsWith(database, StringComparison.Ordinal))
@@ -155,7 +174,7 @@ internal sealed partial class DataFolderRestorer
 
         _messages.Add(IsDifferentInstallation
             ? $"{_folder.Path} had a different CA than the backup. Moved its keys and settings to {_preRestoreDirectory}"
-            : $"Moved CA files that differ from the backup to {_preRestoreDirectory}");
+            : $"Moved damaged files to {_preRestoreDirectory}: {string.Join(", ", paths.Select(path => _files[path].Path))}");
     }
 
     /// <summary>Rewrites secret references that point into the original data directory to use the restored files.</summary>

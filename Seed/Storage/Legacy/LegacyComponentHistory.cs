@@ -54,7 +54,7 @@ internal sealed record LegacyComponentHistory(long UntilMs, IReadOnlyDictionary<
         if (merged.Spells is [.., { ToMs: 0 } last])
         {
             last.ToMs = UntilMs;
-            if (laterPeriods is [var next, ..] && next.State == last.State && next.FromMs == UntilMs)
+            if (laterPeriods is [{ IsExcluded: false } next, ..] && next.State == last.State && next.FromMs == UntilMs)
             {
                 last.ToMs = next.ToMs;
                 laterPeriods.RemoveAt(0);

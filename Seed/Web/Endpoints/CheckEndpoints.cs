@@ -32,7 +32,7 @@ internal static class CheckEndpoints
         routes.Get(
             Permission.Read,
             "/check-states",
-            "List the periods that each check spent in each state. Returns up to 20,000 recent periods, split evenly across checks",
+            "Get each check's availability, states and outages. Returns up to 20,000 periods and 2,000 outages, split evenly across checks",
             ListStatesAsync,
             ("check", "Check name. Can be repeated up to 100 times"),
             ("since", "Start of the time range, as an absolute time or a duration before now. Defaults to 24h"),

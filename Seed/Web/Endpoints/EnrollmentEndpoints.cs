@@ -34,14 +34,16 @@ internal static class EnrollmentEndpoints
 
     private static async Task<JoinTokenDto> CreateTokenAsync(ApiRequest request, JoinTokenRequest body)
     {
-        var isFleet = body.Fleet is true || body.Ephemeral is true || body.Kubernetes is not null;
+        var isEphemeral = body.Ephemeral ?? !string.IsNullOrEmpty(body.Pool);
+        var isFleet = body.Fleet is true || isEphemeral || body.Kubernetes is not null;
         var response = await request.AskAsync<OperatorDone>(new MakeToken
         {
             Role = body.Role ?? "",
             ForMs = isFleet && body.For is null ? 0 : ApiRequest.ParseWindowMs(body.For ?? "1h"),
             Names = GetNamePattern(body),
             Fleet = isFleet,
-            Ephemeral = body.Ephemeral ?? false,
+            Ephemeral = isEphemeral,
+            Pool = body.Pool ?? "",
             Who = request.Caller.Name,
         }).ConfigureAwait(false);
         var lines = response.Text.Split('\n');

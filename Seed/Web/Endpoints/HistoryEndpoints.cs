@@ -83,7 +83,17 @@ internal static class HistoryEndpoints
                 + QueryString.Create("since", FormatTimestamp(from)).Add("until", FormatTimestamp(end - 1)).Add("node", query.Node));
         }
 
-        return new EventLog().Append(response).Where(l => !l.IsRejected).Select(l => new EventDto(l));
+        return new EventLog().Append(response).Where(l => l.IsStateChange).Select(l => new EventDto(l));
+    }
+
+    public static async Task<IEnumerable<CorrectionDto>> GetCorrectionsAsync(ApiRequest request)
+    {
+        var (from, to) = request.GetTimeRange("24h");
+        var node = request.GetQueryValue("node");
+        var query = new EventsQuery { FromMs = from, ToMs = to + 1, Node = node, Limit = MaxEvents, IncludeCorrections = true };
+        var response = await request.AskAsync<EventsAnswer>(query).ConfigureAwait(false);
+        request.SetOmittedCount(response.OmittedCorrections);
+        return response.Corrections.OrderBy(e => e.Correction.FromMs).Select(e => new CorrectionDto(e.Correction, e.Name, e.IsCheck));
     }
 
     /// <summary>

@@ -34,6 +34,8 @@ internal sealed class PrometheusMetricsWriter
         writer.WriteStateMetrics("node", [.. expectedNodes.Select(r => (r.Name, r.State))]);
         var checks = checkInfos.OrderBy(s => s.Name, StringComparer.Ordinal);
         writer.WriteStateMetrics("service", [.. checks.Select(s => (s.Name, s.Standing?.State ?? AvailabilityState.AvailabilityUnknown))]);
+        writer.WriteAvailabilityMetrics("node", [.. expectedNodes.Select(r => (r.Name, r.Status))]);
+        writer.WriteAvailabilityMetrics("service", [.. checks.Where(s => s.Standing is not null).Select(s => (s.Name, s.Standing))]);
         writer.WriteNodeMetrics(rows);
         writer.WriteApplicationMetrics(applications);
         return writer._builder.Append("# EOF\n").ToString();
@@ -83,6 +85,29 @@ internal sealed class PrometheusMetricsWriter
             {
                 WriteSample(
                     stateMetric, target.State.Word() == candidate.Word() ? 1 : 0, (labelName, target.Name), ("state", candidate.Word()));
+            }
+        }
+    }
+
+    private void WriteAvailabilityMetrics(string labelName, IReadOnlyList<(string Name, NodeStanding Status)> targets)
+    {
+        WriteRatios("availability", $"Availability of the {labelName} in the window, including corrections.", ratio => ratio.Value);
+        WriteRatios("unobserved", $"Share of the window in which the {labelName} was not observed.", ratio => ratio.Unobserved);
+
+        void WriteRatios(string quantity, string help, Func<AvailabilityRatio, double> getValue)
+        {
+            var metric = $"clustermonitor_{labelName}_{quantity}_ratio";
+            WriteMetadata(metric, "ratio", help);
+            foreach (var (name, status) in targets)
+            {
+                foreach (var (window, getRatio) in AvailabilityRatio.Windows)
+                {
+                    var value = getValue(getRatio(status));
+                    if (double.IsFinite(value))
+                    {
+                        WriteSample(metric, value, (labelName, name), ("window", window));
+                    }
+                }
             }
         }
     }

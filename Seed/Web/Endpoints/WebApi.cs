@@ -87,6 +87,14 @@ internal sealed class WebApi(IActorRef router, AccountEndpoints accounts, TimePr
             since,
             until,
             ("node", "Filter by node or check"));
+        routes.Get(
+            Permission.Read,
+            "/corrections",
+            "List availability corrections. Returns the latest 1,000 each for nodes and checks; X-Omitted-Count counts the others",
+            HistoryEndpoints.GetCorrectionsAsync,
+            since,
+            until,
+            ("node", "Filter by node or check"));
         routes.GetUnlisted(Permission.Read, "/deeds", HistoryEndpoints.GetOperatorEventsAsync);
         AuditEndpoints.Map(routes);
         AlertEndpoints.Map(routes);

@@ -32,14 +32,11 @@ internal static class BadgeRenderer
     }
 
     /// <summary>Renders the availability over the last <paramref name="days"/> days.</summary>
-    /// <param name="component">The component, or null for the mean of all components.</param>
+    /// <param name="component">The component, or null for all components.</param>
     public static byte[] RenderAvailability(StatusPageSnapshot state, StatusComponent? component, int days)
     {
-        var availabilities = (component is null ? state.Settings.Components : [component])
-            .Select(s => state.GetUptime(state.GetHistory(s), days))
-            .Where(double.IsFinite)
-            .ToList();
-        var text = availabilities.Count == 0 ? "no data" : $"{PublicStateNames.FormatPercent(availabilities.Average())} over {days} days";
+        var ratio = state.GetAvailability(component is null ? state.Settings.Components : [component], days);
+        var text = double.IsFinite(ratio.Value) ? ratio.Format($" over {days} days") : "no data";
         return RenderSvg(component?.Name ?? state.Settings.Title, text, "#2a5bc8");
     }
 

@@ -13,8 +13,4 @@ internal static class PublicStateNames
         ServiceState.Down => "down",
         _ => "unknown",
     };
-
-    /// <summary>Formats a percentage, rounding down so that any downtime results in less than 100%.</summary>
-    /// <param name="ratio">A ratio from 0 to 1.</param>
-    public static string FormatPercent(double ratio) => ratio >= 1 ? "100%" : $"{Math.Floor(ratio * 10_000) / 100:0.00}%";
 }

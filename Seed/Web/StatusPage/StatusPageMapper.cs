@@ -41,16 +41,17 @@ internal static class StatusPageMapper
     private static StatusPageComponentDto ToDto(StatusPageSnapshot state, StatusComponent component)
     {
         var history = state.GetHistory(component);
-
-        // For backward compatibility, this value counts degraded time as unavailable, unlike the uptime shown on the page.
-        var availability = history.GetAvailability(state.Days[0].FromMs, state.Days[^1].ToMs);
+        var availability = state.GetAvailability([component]);
+        var outages = AvailabilityCalculator.GetOutages(history.ToIntervals(long.MaxValue))
+            .Select(o => new ServiceSpell { State = ServiceState.Down, FromMs = o.FromMs, ToMs = o.ToMs == long.MaxValue ? 0 : o.ToMs });
         return new StatusPageComponentDto(
             component.Name,
             PublicStateNames.GetName(state.GetState(component)),
-            Json.FiniteOrNull(Math.Floor(availability * 1_000_000) / 1_000_000),
-            history.Spells
-                .Where(s => s.State is ServiceState.Down or ServiceState.Limited or ServiceState.Maintenance
-                    && (s.ToMs == 0 || s.ToMs > state.Days[0].FromMs))
+            Json.FiniteOrNull(availability.Value),
+            availability.Unobserved,
+            outages.Concat(history.Spells.Where(s => s.State is ServiceState.Limited or ServiceState.Maintenance))
+                .Where(s => s.ToMs == 0 || s.ToMs > state.Days[0].FromMs)
+                .OrderBy(s => s.FromMs)
                 .TakeLast(MaxOutages)
                 .Select(
                     s => new StatusPageOutageDto(PublicStateNames.GetName(s.State), Json.ToTimestamp(s.FromMs), Json.ToTimestamp(s.ToMs))));

@@ -90,14 +90,12 @@ internal sealed class StatusPageRenderer(StatusPageSnapshot state, string theme)
     {
         var history = state.GetHistory(component);
         var (_, title, tone) = StatusPageSnapshot.GetDisplayInfo(state.GetState(component));
-        var ratio = state.GetUptime(history);
-        var uptime = double.IsFinite(ratio)
-            ? $"""{PublicStateNames.FormatPercent(ratio)} uptime<span class="only-narrow"> (90 days)</span>"""
-            : "No data";
+        var ratio = state.GetAvailability([component]);
+        var uptime = double.IsFinite(ratio.Value) ? ratio.Format(""" uptime<span class="only-narrow"> (90 days)</span>""") : "No data";
         var days = state.Days.Select(d => SummarizeDay(history, d.Day, d.FromMs, d.ToMs)).ToList();
         var disruptions = string.Join("; ", days.Where(d => d.CssClass is not ("" or "off")).Select(d => d.Text));
         var summary = disruptions.Length > 0 ? disruptions
-            : double.IsFinite(ratio) ? "no outages recorded in the last 90 days"
+            : double.IsFinite(ratio.Value) ? "no outages recorded in the last 90 days"
             : "no data";
         return $"""
                   <div class="body stack tight">
@@ -120,7 +118,9 @@ internal sealed class StatusPageRenderer(StatusPageSnapshot state, string theme)
         var startMs = Math.Max(fromMs, history.SinceMs);
         var durations = history.Spells
             .Where(s => s.GetOverlapMs(startMs, toMs) > 0)
-            .GroupBy(s => s.State, (key, spells) => (State: key, Ms: spells.Sum(s => s.GetOverlapMs(startMs, toMs))))
+            .GroupBy(
+                s => s.IsExcluded ? ServiceState.Unknown : s.State,
+                (key, spells) => (State: key, Ms: spells.Sum(s => s.GetOverlapMs(startMs, toMs))))
             .OrderByDescending(d => d.State)
             .ToList();
         var unknownMs = durations.Find(d => d.State == ServiceState.Unknown).Ms;

@@ -199,8 +199,7 @@ internal sealed class StatusPageService : IHostedService, IAsyncDisposable
         var now = NowMs;
         if (now / 60_000 != _lastRefreshMs / 60_000
             || !_warnings.SequenceEqual(_reportedWarnings)
-            || await AskAsync<EventsAnswer>(new EventsQuery { FromMs = _lastRefreshMs, ToMs = now, Limit = 1 }).ConfigureAwait(false)
-                is { Transitions.Count: > 0 } or { Services.Count: > 0 })
+            || await HasHistoryChangedAsync(now).ConfigureAwait(false))
         {
             await RefreshHistoriesAsync().ConfigureAwait(false);
             _lastRefreshMs = now;
@@ -226,6 +225,13 @@ internal sealed class StatusPageService : IHostedService, IAsyncDisposable
                     page, _historiesByPage[page.Name], incidents.ForPage(page, allPages).WithRecurringMaintenance(maintenance.Plans)));
             _renderedInputs = (_historiesByPage, incidents, maintenance.ToString());
         }
+    }
+
+    private async Task<bool> HasHistoryChangedAsync(long nowMs)
+    {
+        var query = new EventsQuery { FromMs = _lastRefreshMs, ToMs = nowMs, Limit = 1, IncludeCorrections = true };
+        var events = await AskAsync<EventsAnswer>(query).ConfigureAwait(false);
+        return events.Transitions.Count + events.Services.Count > 0 || events.Corrections.Any(e => e.Correction.TimeMs >= query.FromMs);
     }
 
     private async Task RefreshHistoriesAsync()

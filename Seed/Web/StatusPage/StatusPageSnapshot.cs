@@ -21,9 +21,14 @@ internal sealed record StatusPageSnapshot(
     /// </summary>
     public IReadOnlyList<(DateOnly Day, long FromMs, long ToMs)> Days { get; } = BuildDayRanges(Now, Zone);
 
-    /// <summary>Returns the uptime as a ratio from 0 to 1, or NaN if there is no data.</summary>
-    /// <param name="days">The number of most recent days to include, counting today.</param>
-    public double GetUptime(ServicePast history, int days = HistoryDays) => history.GetUptime(Days[^days].FromMs, Days[^1].ToMs);
+    /// <summary>Returns the availability over the combined time of the components.</summary>
+    /// <param name="days">The length of the window in periods of 24 hours, as in the API.</param>
+    public AvailabilityRatio GetAvailability(IEnumerable<StatusComponent> components, int days = HistoryDays)
+    {
+        var nowMs = Now.ToUnixTimeMilliseconds();
+        var intervals = components.SelectMany(component => GetHistory(component).ToIntervals(nowMs));
+        return AvailabilityCalculator.GetTotals(intervals, nowMs - (days * TimeSpan.MillisecondsPerDay), nowMs).Ratio;
+    }
 
     public ServicePast GetHistory(StatusComponent component) =>
         Histories.GetValueOrDefault(component.Name) ?? ComponentUptimeCalculator.CreateUnknownHistory(Now.ToUnixTimeMilliseconds());

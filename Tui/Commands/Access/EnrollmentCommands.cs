@@ -37,11 +37,15 @@ internal static class EnrollmentCommands
 
         var cert = root.GetOrAddGroup("cert");
         AddList(cert, "List certificates", ReadCertificatesAsync, CertificateHeader, FormatRow);
+        var revoke = cert.AddCommand("revoke", "Revoke a certificate immediately");
+        var force = new Option<bool>("--force") { Description = "Revoke a certificate that is not listed, for example after a restore" };
+        revoke.Add(force);
         AddWithArgument(
-            cert.AddCommand("revoke", "Revoke a certificate immediately"),
+            revoke,
             "NAME|SERIAL",
             "Name or serial number, as shown by `clustermonitor cert list`",
-            (run, name) => RevokeAsync(run, new RevokeCertificate { NameOrSerial = name, Who = GetUserName(run) }));
+            (run, name) => RevokeAsync(
+                run, new RevokeCertificate { NameOrSerial = name, Force = run.Arguments.GetValue(force), Who = GetUserName(run) }));
     }
 
     public static void ConfigureCreate(ProgramCommand command, Func<CommandInvocation, string> getRole)
@@ -65,7 +69,8 @@ internal static class EnrollmentCommands
     public static string[] FormatRow(JoinTokenInfoDto token)
     {
         var used = token.Uses > 0 ? $"{token.Used}/{token.Uses}" : $"{token.Used}";
-        return [token.Id, token.FormatRole(), token.State, used, token.Names, token.Expires is null ? "never" : FormatTime(token.Expires)];
+        var expires = token.Expires is null ? "never" : FormatTime(token.Expires);
+        return [token.Id, token.FormatRole(), token.State, used, token.FormatNames(), expires];
     }
 
     public static string[] FormatRow(CertificateInfoDto c) => [c.Name, c.Role, c.State, FormatTime(c.Expires), c.Source, c.Serial];

@@ -33,6 +33,12 @@ internal sealed class JoinTokenOptions
         Description = "Retire nodes that go offline instead of alerting. Implies --fleet",
     };
 
+    private readonly Option<string> _pool = new Option<string>("--pool")
+    {
+        HelpName = "NAME",
+        Description = "Name of the pool, which alerts when none of its nodes is reporting. Defaults to the pattern. Implies --ephemeral",
+    }.WithValidator(text => NodeName.IsValid(text) ? null : $"must be {NodeName.ExpectedFormat}");
+
     private readonly Option<string> _cluster = new Option<string>("--kubernetes")
     {
         HelpName = "CLUSTER",
@@ -50,7 +56,7 @@ internal sealed class JoinTokenOptions
         command.Add(_lifetime, _uses, _pattern);
         if (command.Context.IsUnifiedCli)
         {
-            command.Add(_fleet, _ephemeral, _cluster);
+            command.Add(_fleet, _ephemeral, _pool, _cluster);
         }
     }
 
@@ -64,7 +70,8 @@ internal sealed class JoinTokenOptions
             throw new UsageError("--name cannot be used with --kubernetes, because nodes are named after the cluster");
         }
 
-        var isEphemeral = run.Arguments.GetValue(_ephemeral);
+        var pool = run.Arguments.GetValue(_pool);
+        var isEphemeral = pool is not null || run.Arguments.GetValue(_ephemeral);
         var isFleet = isEphemeral || cluster is not null || run.Arguments.GetValue(_fleet);
         HoconUnits.TryDuration(run.Arguments.GetRequiredValue(_lifetime), out var lifetime);
         return new MakeToken
@@ -74,6 +81,7 @@ internal sealed class JoinTokenOptions
             Names = cluster is null ? run.Arguments.GetRequiredValue(_pattern) : KubernetesSetup.GetNamePattern(cluster),
             Fleet = isFleet,
             Ephemeral = isEphemeral,
+            Pool = pool ?? "",
             Uses = IsUnlimited(_uses) ? 0 : run.Arguments.GetValue(_uses),
             Who = AccessCommands.GetUserName(run),
         };

@@ -23,6 +23,11 @@ internal static class AlertDetailPanel
         }
 
         DrawLine(summary, new Style(theme.Text).Bold);
+        if (AlertFormatter.HasRecoveryText(alert))
+        {
+            DrawLine($"resolved: {alert.Text}", new Style(theme.Text));
+        }
+
         DrawLine(FormatStatus(alert, state), new Style(theme.Text));
         DrawLine(FormatNotificationStatus(alert, state), new Style(theme.Text));
         if (alert.Actions is [.., var action])
@@ -74,7 +79,7 @@ internal static class AlertDetailPanel
             parts.Add(suppression);
         }
 
-        parts.Add(alert.Told.Count > 0 ? $"notified {string.Join(", ", alert.Told)}" : "no notifications sent");
+        parts.Add(AlertFormatter.FormatReceivers(alert));
         return string.Join("; ", parts);
     }
 

@@ -14,6 +14,7 @@ internal static class AlertText
     /// <summary>
     /// Returns the alert text for display. For alerts without a metric, the text can include a node state reason that becomes stale.
     /// </summary>
-    public static string GetText(AlertInfo alert) =>
-        alert is { Metric.Length: 0, State: not AlertState.Resolved } ? ReasonFormatter.FormatCurrent(alert.Text) : alert.Text;
+    public static string GetText(AlertInfo alert) => alert is { Metric.Length: 0, State: not AlertState.Resolved }
+        ? ReasonFormatter.FormatCurrent(alert.Text)
+        : AlertFormatter.GetProblemText(alert);
 }

@@ -63,7 +63,9 @@ internal sealed class AlertsTable
 
     private string FormatSummary(AlertInfo alert)
     {
-        var summary = KubernetesObjects.GetSummary(alert) ?? AlertText.GetSummary(alert);
+        var summary = alert.State == AlertState.Resolved
+            ? AlertText.GetSummary(alert)
+            : KubernetesObjects.GetSummary(alert) ?? AlertText.GetSummary(alert);
         return _table[NoteColumn].IsVisible || alert.State is AlertState.Firing or AlertState.Resolved
             ? summary
             : $"{alert.State.Word()}: {summary}";

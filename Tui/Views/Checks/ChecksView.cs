@@ -246,8 +246,8 @@ internal sealed class ChecksView : IView, IEntryList
             },
             { CheckHistoryBars.Layout, (cell, check, _) => _history.Draw(cell, check) },
             {
-                new("24h", 6, 7, 8, 2, RightAligned: true),
-                (cell, check, _) => cell.DrawNumber(Quantity.Availability(check.Standing.Availability24H, cell.Buffer), cell.MutedStyle)
+                new("24h", 7, 7, 8, 2, RightAligned: true),
+                (cell, check, _) => cell.DrawNumber(AvailabilityRatio.GetLastDay(check.Standing).FormatShort(cell.Buffer), cell.MutedStyle)
             },
             {
                 new("LATENCY", 7, 7, 8, 4, RightAligned: true),

@@ -38,6 +38,7 @@ internal sealed class EventsView : IView
             FromMs = log.LatestTransitionMs > 0 ? log.LatestTransitionMs : nowMs - HistoryWindowMs,
             ToMs = toMs,
             Limit = log.Capacity,
+            IncludeCorrections = true,
         };
         yield return new SeedRequest("events", query, response =>
         {
@@ -112,7 +113,7 @@ internal sealed class EventsView : IView
     private static string GetTruncationNotice(EventLog log) => log switch
     {
         { HasOmittedAlerts: true } => "some alerts are not shown or searched; use the alert history",
-        { IsFull: true } => "older events are not shown or searched",
+        { IsFull: true } or { HasOmittedCorrections: true } => "older events are not shown or searched",
         _ => "",
     };
 
@@ -149,6 +150,10 @@ internal sealed class EventsView : IView
         if (line.IsStateChange)
         {
             cell.DrawLabel(cell.Theme.GetStateGlyph(line.To), line.ToLabel, cell.Theme.GetStateColor(line.To));
+        }
+        else if (line.Correction is { } correction)
+        {
+            cell.DrawLabel(cell.Theme.GetStateGlyph(correction.State), line.ToLabel, cell.Theme.GetStateColor(correction.State));
         }
         else if (line.Alert is { IsResolved: true })
         {

@@ -65,6 +65,11 @@ internal static class NodeDiagnosticsPanel
         lines.Add(("", ""));
         foreach (var transition in transitions.Take(8))
         {
+            foreach (var correction in transition.Corrections.Reverse().Take(8))
+            {
+                lines.Add((FormatTimestamp(correction.FromMs, state), ReasonFormatter.FormatCorrection(correction)));
+            }
+
             lines.Add(
                 (FormatTimestamp(transition.TimeMs, state),
                     $"{StateNames.Format(transition.From)} -> {StateNames.Format(transition.To)}  {transition.Reason}"));

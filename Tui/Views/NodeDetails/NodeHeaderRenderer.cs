@@ -2,11 +2,6 @@ namespace ClusterMonitor.Tui.Views.NodeDetails;
 
 internal static class NodeHeaderRenderer
 {
-    private static readonly (string Name, Func<NodeStanding, double> Value)[] AvailabilityWindows =
-    [
-        ("1h", s => s.Availability1H), ("24h", s => s.Availability24H), ("7d", s => s.Availability7D), ("30d", s => s.Availability30D),
-    ];
-
     /// <summary>Draws as many header lines as fit and returns the remaining area.</summary>
     public static Rect Draw(Screen screen, Rect area, FleetRow row, AppState state, Theme theme)
     {
@@ -80,7 +75,7 @@ internal static class NodeHeaderRenderer
         var uptimeMs = identity.BootedMs > 0 && row.HasCurrentMetrics ? state.Clock.ViewTimeMs - identity.BootedMs : 0;
         string[] parts =
         [
-            row.Status.Ephemeral ? "ephemeral" : "",
+            row.Status.Ephemeral ? $"ephemeral (pool {row.Status.Pool})" : "",
             identity.Os,
             identity.Kernel,
             identity.Cores switch { <= 0 => "", 1 => "1 core", var cores => $"{cores} cores" },
@@ -120,7 +115,8 @@ internal static class NodeHeaderRenderer
     {
         Span<char> buffer = stackalloc char[Quantity.BufferSize];
         var x = screen.DrawText(area.X + 1, y, "availability", new Style(theme.Accent).Bold) + 2;
-        foreach (var (name, getAvailability) in AvailabilityWindows)
+        AvailabilityRatio leastObserved = default;
+        foreach (var (name, getRatio) in AvailabilityRatio.Windows)
         {
             if (x + 12 > area.Right)
             {
@@ -128,15 +124,25 @@ internal static class NodeHeaderRenderer
             }
 
             x = screen.DrawText(x, y, name, new Style(theme.Muted)) + 1;
-            var fraction = getAvailability(row.Status);
-            var color = fraction switch
+            var ratio = getRatio(row.Status);
+            if (ratio.IsPartial && ratio.Unobserved > leastObserved.Unobserved)
+            {
+                leastObserved = ratio;
+            }
+
+            var color = ratio.Value switch
             {
                 double.NaN => theme.Muted,
                 >= 0.999 => theme.Success,
                 >= 0.99 => theme.Warning,
                 _ => theme.Error,
             };
-            x = screen.DrawText(x, y, Quantity.Availability(fraction, buffer), new Style(state.IsStale ? theme.Muted : color)) + 2;
+            x = screen.DrawText(x, y, ratio.FormatShort(buffer), new Style(state.IsStale ? theme.Muted : color)) + 2;
+        }
+
+        if (leastObserved.IsPartial && $"~ up to {leastObserved.FormatUnobserved()}" is var note && x + note.Length <= area.Right)
+        {
+            x = screen.DrawText(x, y, note, new Style(theme.Muted)) + 2;
         }
 
         var availableWidth = area.Right - x - 6;

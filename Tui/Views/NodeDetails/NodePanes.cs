@@ -100,7 +100,8 @@ internal sealed class NodePanes
         AddPane("temperatures", metrics.Temperatures.Count, NodeTables.DrawTemperatures);
         AddPane("custom metrics", metrics.CustomMetrics.Count, _tables.DrawCustomMetrics);
         AddPane("outages", detail.Outages.Count, NodeTables.DrawOutages, isSampled: false);
-        panes.Add(new Pane("state history", "", Math.Clamp(detail.Transitions.Count, 1, 8), NodeTables.DrawTransitions, IsSampled: false));
+        var historyRows = detail.Transitions.Sum(transition => 1 + transition.Corrections.Count);
+        panes.Add(new Pane("state history", "", Math.Clamp(historyRows, 1, 8), NodeTables.DrawTransitions, IsSampled: false));
         return panes;
 
         // Scrolling moves by whole panes, so a long table is split to keep every row reachable.

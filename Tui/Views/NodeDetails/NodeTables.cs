@@ -186,7 +186,7 @@ internal sealed class NodeTables
         }
     }
 
-    /// <summary>Draws the most recent state transitions and how long each state lasted.</summary>
+    /// <summary>Draws the most recent state transitions with their durations and corrections.</summary>
     public static void DrawTransitions(Screen screen, Rect inner, AppState state, Theme theme)
     {
         var transitions = state.Node.Detail!.Transitions;
@@ -197,22 +197,34 @@ internal sealed class NodeTables
         }
 
         Span<char> buffer = stackalloc char[Quantity.BufferSize];
-        for (var i = 0; i < inner.Height && i < transitions.Count; i++)
+        foreach (var (i, row) in GetHistoryRows(transitions, state.Clock.SeedNowMs).Take(inner.Height).Index())
         {
-            var transition = transitions[i];
             var y = inner.Y + i;
-            var x = screen.DrawText(inner.X, y, state.Clock.FormatLongTime(transition.TimeMs, buffer), new Style(theme.Muted), inner.Width)
-                + 2;
-            var style = new Style(transition.TimeMs > state.Clock.ViewTimeMs ? theme.Faint : theme.GetStateColor(transition.To));
-            screen.Put(x, y, theme.GetStateGlyph(transition.To), style);
-            x = screen.DrawText(x + 2, y, StateNames.Format(transition.To), style, inner.Right - x - 2) + 1;
-            var endMs = i == 0 ? state.Clock.SeedNowMs : transitions[i - 1].TimeMs;
-            var duration = Durations.Write(TimeSpan.FromMilliseconds(Math.Max(0, endMs - transition.TimeMs)), buffer);
+            var x = screen.DrawText(inner.X, y, state.Clock.FormatLongTime(row.FromMs, buffer), new Style(theme.Muted), inner.Width) + 2;
+            var style = new Style(row.FromMs > state.Clock.ViewTimeMs ? theme.Faint : theme.GetStateColor(row.State));
+            screen.Put(x, y, theme.GetStateGlyph(row.State), style);
+            x = screen.DrawText(x + 2, y, StateNames.Format(row.State), style, inner.Right - x - 2) + 1;
+            var duration = Durations.Write(TimeSpan.FromMilliseconds(Math.Max(0, row.ToMs - row.FromMs)), buffer);
             x = screen.DrawText(x, y, duration, new Style(theme.Muted), inner.Right - x) + 2;
             if (inner.Right - x >= 6)
             {
-                screen.DrawField(x, y, transition.Reason, inner.Right - x, new Style(theme.Muted));
+                screen.DrawField(x, y, row.Reason, inner.Right - x, new Style(theme.Muted));
             }
+        }
+    }
+
+    private static IEnumerable<(AvailabilityState State, long FromMs, long ToMs, string Reason)> GetHistoryRows(
+        IEnumerable<StateChanged> transitions, long endMs)
+    {
+        foreach (var transition in transitions)
+        {
+            foreach (var correction in transition.Corrections.Reverse())
+            {
+                yield return (correction.State, correction.FromMs, Math.Min(correction.ToMs, endMs), $"corrected: {correction.Reason}");
+            }
+
+            yield return (transition.To, transition.TimeMs, endMs, transition.Reason);
+            endMs = transition.TimeMs;
         }
     }
 

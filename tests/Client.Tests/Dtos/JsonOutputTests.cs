@@ -15,7 +15,7 @@ public sealed class JsonOutputTests
         Assert.Equal(
             [
                 "name", "id", "address", "state", "since", "reason", "maintenance_until", "last_sample", "incarnation", "labels",
-                "agent_version", "os", "ephemeral", "metrics", "availability",
+                "agent_version", "os", "ephemeral", "pool", "metrics", "availability", "unobserved",
             ],
             GetPropertyNames(node));
         Assert.Equal(

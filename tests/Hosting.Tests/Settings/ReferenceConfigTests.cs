@@ -27,6 +27,7 @@ public sealed class ReferenceConfigTests
         ["monitor.seed.history.keep-hours"] = "730d",
         ["monitor.seed.history.compact-every"] = "1h",
         ["monitor.seed.history.compact-after"] = "6m",
+        ["monitor.seed.history.shorten-after"] = "1d",
         ["monitor.seed.audit.retention"] = "400d",
         ["monitor.seed.backup.directory"] = "",
         ["monitor.seed.backup.every"] = "1d",

@@ -61,6 +61,18 @@ public sealed class OutboxTests
     }
 
     [Fact]
+    public void Ack_of_discarded_blocks_by_a_new_seed_is_not_a_rollback()
+    {
+        var outbox = CreateFilledOutbox(50);
+        outbox.GetOrCreateCursor("s").BeginSession(0, 2);
+        Assert.Equal([1L, 2L], Drain(outbox).Select(i => i.Block!.Sequence));
+        outbox.GetOrCreateCursor("s").Acknowledge(2);
+
+        Assert.False(outbox.GetOrCreateCursor("new").IsRolledBack(2));
+        Assert.True(outbox.GetOrCreateCursor("new").IsRolledBack(3));
+    }
+
+    [Fact]
     public void Ack_for_unsent_blocks_does_not_discard_them()
     {
         var outbox = CreateFilledOutbox(50);

@@ -399,6 +399,33 @@ public sealed class UplinkActorTests : AkkaTestKit
         }
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Sends_its_blocks_with_a_new_incarnation_after_a_rollback(bool isSuperseded)
+    {
+        var uplink = StartUplink(CreateStateWithSamples(10));
+        _registry.ExpectMsg<NodeHello>();
+        if (isSuperseded)
+        {
+            uplink.Tell(new HelloRefused { Reason = HelloRefusal.StaleIncarnation, SupersededIncarnation = 7 }, _registry.Ref);
+        }
+        else
+        {
+            Accept(uplink, acked: 17);
+            ExpectFirstLiveSample();
+        }
+
+        AdvanceTime(TimeSpan.FromSeconds(5));
+        var incarnation = _registry.ExpectMsg<NodeHello>().Incarnation;
+        Accept(uplink, acked: 17);
+        ExpectFirstLiveSample();
+
+        var block = _aggregate.ExpectMsg<BlockOffered>();
+        Assert.NotEqual(7UL, incarnation);
+        Assert.Equal((incarnation, 1L), (block.Incarnation, block.Sequence));
+    }
+
     private static AgentState CreateStateWithSamples(int samples)
     {
         var state = Samples.CreateAgentState();

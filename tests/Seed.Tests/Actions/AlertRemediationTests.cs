@@ -96,7 +96,7 @@ public sealed class AlertRemediationTests
 
         Assert.Single(GetRemediations(scenario));
         Assert.Single(scenario.Notifications);
-        Assert.Equal(LegacyText, scenario.GetAlert("a1").Text);
+        Assert.Equal("shop is down: refused (restart of nginx.service did not resolve the alert)", scenario.GetAlert("a1").Text);
     }
 
     [Fact]

@@ -50,7 +50,7 @@ public sealed class AlertResolutionTextTests
             .SetNodeState("web-1", AvailabilityUp).Advance(5);
 
         Assert.Equal(["resolved: web-1 is back"], GetResolvedTitles(scenario));
-        Assert.Equal("RESOLVED: web-1 is back", NotificationTextFormatter.FormatSubject(
+        Assert.Equal("RESOLVED: web-1 is back (lasted 5.5s)", NotificationTextFormatter.FormatSubject(
             NotificationBuilder.Build(scenario.Notifications[^1], scenario.EngineState)));
     }
 

@@ -1,5 +1,3 @@
-using ClusterMonitor.Seed.Alerts.Queries;
-
 namespace ClusterMonitor.Seed.Tests.Alerts;
 
 public sealed class EphemeralNodeAlertTests
@@ -10,6 +8,8 @@ public sealed class EphemeralNodeAlertTests
         rules.pool { metric = monitor.seed.pool.lost, above = 0, for = 1s, text = "{pool}: {value}" }
         """);
 
+    private bool _mayBeOff;
+
     [Theory]
     [InlineData(AvailabilityUnreachable)]
     [InlineData(AvailabilityDown)]
@@ -18,8 +18,7 @@ public sealed class EphemeralNodeAlertTests
     {
         SetState(AvailabilityUp, "web-1", "web-2", "web-3");
         SetState(state, "web-1", "web-2");
-        Assert.Equal("web-3", Assert.Single(QueryRuleFeed.GetNodes(_scenario.Evaluator, _scenario.Now)).Target.Name);
-        SetState(state, "web-3");
+        Assert.Equal("web-3", Assert.Single(_scenario.Evaluator.QueryNodes.GetNodes(0), node => !node.IsAbsent).Target.Name);
 
         Assert.Empty(_scenario.Journal.OfType<AlertFired>());
     }
@@ -43,11 +42,24 @@ public sealed class EphemeralNodeAlertTests
     [Theory]
     [InlineData(AvailabilityLeft, 0)]
     [InlineData(AvailabilityDown, 1)]
-    public void Query_rules_ignore_a_node_that_may_be_off_only_after_a_clean_shutdown(AvailabilityState state, int expectedCount)
+    public void A_node_that_may_be_off_is_absent_only_after_a_clean_shutdown(AvailabilityState state, int expectedCount)
     {
         _scenario.AddNode("laptop", ("may-be-off", "true")).SetNodeState("laptop", state);
 
-        Assert.Equal(expectedCount, QueryRuleFeed.GetNodes(_scenario.Evaluator, _scenario.Now).Count);
+        Assert.Equal(expectedCount, _scenario.Evaluator.QueryNodes.GetNodes(0).Count(node => !node.IsAbsent));
+    }
+
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 0)]
+    public void A_pool_that_stops_node_by_node_alerts_unless_it_may_be_off(bool mayBeOff, int expectedCount)
+    {
+        _mayBeOff = mayBeOff;
+        SetState(AvailabilityUp, "web-1", "web-2");
+        SetState(AvailabilityDown, "web-1");
+        SetState(AvailabilityDown, "web-2");
+
+        Assert.Equal(expectedCount, _scenario.EngineState.OpenAlerts.Count);
     }
 
     private void SetState(AvailabilityState state, params string[] names)
@@ -57,7 +69,7 @@ public sealed class EphemeralNodeAlertTests
             var status = new NodeStanding { State = state, SinceMs = _scenario.WallMs, Ephemeral = true };
             _scenario.Apply(new NodeStatusChanged(name, new NodeIdentity { Name = name }, status)
             {
-                PoolMember = new NodePresence("web-*", state, _scenario.WallMs),
+                PoolMember = new NodePresence("web-*", state, _scenario.WallMs, _mayBeOff),
             });
         }
 

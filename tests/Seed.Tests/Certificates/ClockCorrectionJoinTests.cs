@@ -55,8 +55,9 @@ public sealed class ClockCorrectionJoinTests
         using var joined = await seed.JoinAsync(await seed.CreateTokenAsync());
         using var authority = CertificateAuthorityStore.LoadOrCreate(seed.Folder, clock, _ => { });
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var rejections = new JoinRejectionTracker(seed.Store, clock);
         var handler = new EnrollmentHandler(
-            authority, seed.Store, new(ActorRefs.Nobody), new(clock, _ => { }), clock, () => true, _ => { }, (_, _, _) => { });
+            authority, seed.Store, new(ActorRefs.Nobody), new(clock, _ => { }), rejections, clock, () => true, _ => { }, (_, _, _) => { });
         var peer = PeerIdentity.FromCertificate(joined.Certificate, null);
         var request = new CertificateWanted { CertificateRequest = ByteString.CopyFrom(CertificateNames.CreateSigningRequest(key, "a")) };
 

@@ -119,6 +119,80 @@ public sealed class FleetTokenTests : IAsyncLifetime
         Assert.Empty(registry.Prune(now.AddDays(366), TimeSpan.Zero).Retired.Ranges);
     }
 
+    [Fact]
+    public async Task A_host_that_keeps_asking_for_the_name_of_a_connected_node_replaces_it_only_after_a_revocation()
+    {
+        using var original = await JoinAsync(_token, "web-1", "old");
+        SetState("old", AvailabilityUp);
+        await AssertRepeatedlyRejectedAsync(2, "is connected", _token);
+        await AssertRepeatedlyRejectedAsync(3, "name conflict", _token);
+        Assert.Contains("web-1 at 127.0.0.1 cannot join: name conflict", (await WaitForProblemAsync()).Text, StringComparison.Ordinal);
+
+        SetState("old", AvailabilityDown);
+        _time.Uptime += TimeSpan.FromHours(1);
+        await AssertRejectedAsync("name conflict", JoinAsync(_token, "web-1", "new"));
+
+        await _seed.Store.UpdateAsync(registry => registry.RevokeCertificates("web-1", _time.GetUtcNow()));
+        using var replacement = await JoinAsync(_token, "web-1", "new");
+        Assert.Equal("old", GetNodeId(replacement));
+        Assert.Empty(_seed.Store.Read().NameConflicts);
+    }
+
+    [Fact]
+    public async Task Repeated_rejections_with_a_known_token_are_a_problem_until_the_host_joins()
+    {
+        await AssertRepeatedlyRejectedAsync(3, "unknown token", JoinToken.Create(_token.Fingerprint));
+        await _seed.Store.UpdateAsync(registry => registry.RevokeToken(_token.Id, _time.GetUtcNow()));
+        await AssertRepeatedlyRejectedAsync(3, "has been revoked", _token);
+
+        var problem = await WaitForProblemAsync();
+        Assert.Equal((SeedProblemKind.General, $"join token {_token.Id}"), (problem.Kind, problem.Source));
+        Assert.Single(_seed.Problems.GetAll());
+
+        using var joined = await JoinAsync(await CreateTokenAsync("web-*"), "web-1", "new");
+        await TlsTestSeed.WaitAsync(() => new[] { _seed.Problems.GetAll() }.Where(problems => problems.Count == 0));
+    }
+
+    [Fact]
+    public async Task A_host_cannot_replace_the_last_node_of_another_pool()
+    {
+        var batch = await CreateTokenAsync("ip-*", "batch");
+        using var first = await JoinAsync(await CreateTokenAsync("ip-*", "web"), "ip-1", "a");
+        using var second = await JoinAsync(batch, "ip-2", "b");
+
+        Assert.Equal(["batch", "web"], _seed.Store.Read().GetEphemeralPools().Values.Order());
+        await AssertRejectedAsync("cannot replace", JoinAsync(batch, "ip-1", "c"));
+    }
+
+    [Fact]
+    public async Task A_certificate_that_was_issued_after_a_backup_keeps_its_grant_and_can_be_revoked()
+    {
+        var backup = _seed.Store.Read();
+        using var joined = await JoinAsync(await CreateTokenAsync("w?b-*", "shop"), "web-1", "id");
+        await _seed.Store.UpdateAsync(_ => (backup.RevokeCertificates("dashboard", _time.GetUtcNow()).Document, true));
+        await _seed.WaitForLogAsync("Revoked certificates"); // The seed has loaded the restored registry.
+        var files = _seed.CreateCertificateFiles("web-1");
+        LocalCertificateFile.Write(files, joined.Certificate, joined.Key, joined.CaCertificate, FileModes.OwnerFile);
+
+        await _seed.SendHelloAsync(_seed.StartPeer(files, PeerRoles.Agent), "web-1", "id");
+
+        var entry = await TlsTestSeed.WaitAsync(() => _seed.Store.Read().Certificates.Values.Where(c => c.NodeId == "id"));
+        Assert.Equal(new FleetGrant("w?b-*", IsEphemeral: true, "shop"), entry.Fleet);
+        await _seed.Store.UpdateAsync(registry => registry.RevokeCertificates("web-1", _time.GetUtcNow()));
+        await _seed.WaitForMessageAsync<PeerRejected>(rejected => rejected.Reason.Contains("was revoked", StringComparison.Ordinal));
+    }
+
+    private Task<SeedProblem> WaitForProblemAsync() => TlsTestSeed.WaitAsync<SeedProblem>(_seed.Problems.GetAll);
+
+    private async Task AssertRepeatedlyRejectedAsync(int count, string reason, JoinToken token)
+    {
+        for (var i = 0; i < count; i++)
+        {
+            _time.Uptime += TimeSpan.FromSeconds(10);
+            await AssertRejectedAsync(reason, JoinAsync(token, "web-1", "new"));
+        }
+    }
+
     private static string GetNodeId(EnrollmentCredentials credentials) =>
         PeerIdentity.FromCertificate(credentials.Certificate, null).NodeId;
 
@@ -131,11 +205,11 @@ public sealed class FleetTokenTests : IAsyncLifetime
         Evidence = new Evidence { LastHeartbeatMs = _time.GetUtcNow().ToUnixTimeMilliseconds() },
     };
 
-    private async Task<JoinToken> CreateTokenAsync(string pattern)
+    private async Task<JoinToken> CreateTokenAsync(string pattern, string pool = "")
     {
         using var authority = CertificateAuthorityStore.LoadOrCreate(_seed.Folder, _time, _ => { });
         var token = JoinToken.Create(authority.Fingerprint);
-        var fleet = new FleetGrant(pattern, IsEphemeral: true);
+        var fleet = new FleetGrant(pattern, IsEphemeral: true, pool);
         await _seed.Store.UpdateAsync(registry =>
             (registry.AddToken(token, PeerRoles.Agent, pattern, TokenEntry.UnlimitedUses, null, _time.GetUtcNow(), fleet), true));
         return token;

@@ -31,12 +31,14 @@ internal sealed class TlsTestSeed : IAsyncDisposable
         Time = time;
         Folder = new DataFolder(Path.Combine(_path, "data"));
         Store = new EnrollmentStore(Folder, time);
+        Problems = new SeedProblemRegistry(time, new TestLogger<SeedProblemRegistry>(_logs.Enqueue));
     }
 
     public TimeProvider Time { get; }
     public DataFolder Folder { get; }
     public string ProgramDirectory => _path;
     public EnrollmentStore Store { get; }
+    public SeedProblemRegistry Problems { get; }
     public ActorSystem System { get; private set; } = null!;
     public HostPort Address { get; private set; }
     public ConcurrentQueue<EnrollmentEvent> AuditEntries { get; } = new();
@@ -61,9 +63,9 @@ internal sealed class TlsTestSeed : IAsyncDisposable
         var recorder = system.ActorOf(Props.Create(() => new RecordingActor(seed._receivedMessages)), SeedPaths.Membership);
         var router = system.ActorOf(Props.Create(() => new NodeQueryActor(seed.Nodes)), SeedPaths.Router);
         var archives = new AgentArchiveProvider(seed.ProgramDirectory, seed.Time, new TestLogger<AgentArchiveProvider>(seed._logs.Enqueue));
-        var downloads = new AgentDownloadHandler(seed.Folder, archives, new NodeLookup(router), seed.Time);
+        var downloads = new AgentDownloadHandler(seed.Folder, archives, new NodeLookup(router), seed.Problems, seed.Time);
         var trust = new SeedTrustManager(
-            system, seed.Folder, "north", seed.Time, recorder, logger, renewalInterval,
+            system, seed.Folder, "north", seed.Time, recorder, seed.Problems, logger, renewalInterval,
             audit: seed.AuditEntries.Enqueue, downloads: downloads);
         system.RegisterOnTermination(trust.Dispose);
         system.ActorOf(Props.Create(() => new RecordingActor(seed._receivedMessages)), SeedPaths.Nodes);

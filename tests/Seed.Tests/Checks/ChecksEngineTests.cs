@@ -36,7 +36,7 @@ public sealed class ChecksEngineTests
         scenario.ProbeSuccessfully();
         Assert.Equal(AvailabilityUp, scenario.State);
         var outage = Assert.Single(scenario.Shop.History.GetOutages(3_600_000, scenario.Now.WallMs));
-        Assert.Equal(10_000, outage.ToMs - outage.FromMs);
+        Assert.Equal(20_000, outage.ToMs - outage.FromMs);
         Assert.Equal("status 500 (from paris, tokyo)", outage.Reason);
 
         static string? FailExceptInOslo(string location) => location == "oslo" ? null : "status 500";

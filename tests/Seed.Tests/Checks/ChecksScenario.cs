@@ -24,8 +24,8 @@ internal sealed class ChecksScenario
 
     public Action<string> LogError { get; set; } = text => Assert.Fail(text);
 
-    public ChecksState ChecksState { get; } = new();
-    public ChecksEngine Engine { get; }
+    public ChecksState ChecksState { get; private set; } = new();
+    public ChecksEngine Engine { get; private set; }
 
     /// <summary>The events that the engine has emitted for the journal.</summary>
     public List<IMessage> Events { get; } = [];
@@ -74,6 +74,51 @@ internal sealed class ChecksScenario
         Engine.Apply(new NodeStatusChanged(
             id ?? "id-" + name, identity, new NodeStanding { State = state, MaintenanceUntilMs = maintenanceUntilMs }));
         return Advance();
+    }
+
+    /// <summary>Restarts the seed and the agents' probes. No agent is connected afterward.</summary>
+    public ChecksScenario Restart(string checks, long offlineMs, bool useSnapshot = false)
+    {
+        var liveness = new SeedWatched { TimeMs = Now.WallMs };
+        ChecksState.Apply(liveness, Now);
+        Events.Add(liveness);
+        var recovered = new ChecksState();
+        if (useSnapshot)
+        {
+            recovered.Load(ChecksState.ToSnapshot(Now), Now);
+        }
+        else
+        {
+            foreach (var e in Events)
+            {
+                recovered.Apply(e, Now);
+            }
+        }
+
+        _consecutiveCounts.Clear();
+        Now = new ClockReading(Now.WallMs + offlineMs, 1_000);
+        ChecksState = recovered;
+        Engine = new ChecksEngine(ChecksState, "seed", "seed", new FailureLog(text => LogError(text)));
+        Engine.Start(Now);
+        return LoadChecks(checks);
+    }
+
+    public ChecksScenario Suspend(long ms)
+    {
+        Engine.BeginUpdate(Now);
+        Now = new ClockReading(Now.WallMs + ms, Now.MonotonicMs + 1);
+        Engine.BeginUpdate(Now);
+        return Advance();
+    }
+
+    public ChecksScenario Fail(int times)
+    {
+        for (var i = 0; i < times; i++)
+        {
+            Probe(_ => "timed out");
+        }
+
+        return this;
     }
 
     /// <summary>Advances the clock without reporting any results.</summary>

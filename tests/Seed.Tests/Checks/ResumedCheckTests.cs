@@ -17,7 +17,7 @@ public sealed class ResumedCheckTests
         scenario.ProbeSuccessfully(2);
 
         Assert.Empty(scenario.Shop.History.GetOutages(3_600_000, scenario.Now.WallMs));
-        Assert.Equal(1, scenario.Shop.History.GetAvailability(0, scenario.Now.WallMs));
+        Assert.Equal(1, scenario.Shop.ToStatus(scenario.Now.WallMs).Availability1H);
     }
 
     [Theory]

@@ -1,6 +1,7 @@
 using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Configuration.Shared;
 using ClusterMonitor.Seed.Configuration.Store;
+using ClusterMonitor.Seed.Storage;
 
 namespace ClusterMonitor.Seed.Tests.Configuration;
 
@@ -62,6 +63,43 @@ public sealed class SharedRetentionTests : DataFolderTestBase
         var settings = new SharedSettings(local, CreateSnapshot([removed, .. prepared.Changes]));
         Assert.Single(settings.Seeds);
         Assert.Equal((Days(7), Days(30), Days(730)), GetRetention(settings));
+    }
+
+    [Fact]
+    public void A_shortened_retention_applies_after_a_day_with_a_warning()
+    {
+        var time = new ManualTimeProvider(DateTimeOffset.FromUnixTimeSeconds(1_800_000_000));
+        var clock = new ClockMonitor(time);
+        var store = new ConfigStore(ControlDatabase.CreateSqlite(Path.Combine(Folder.Path, "config.db")), clock);
+        var problems = new SeedProblemRegistry(time, new TestLogger<SeedProblemRegistry>(_ => { }));
+        Assert.Equal(Days(7), Restart("keep-raw = 7d", hoursLater: 0));
+        Assert.Equal(Days(7), Restart("", hoursLater: 1));
+        Assert.Contains("history.keep-raw was shortened", problems.GetWarning(), StringComparison.Ordinal);
+
+        Assert.Equal(Days(7), Restart("keep-raw = 7d", hoursLater: 1));
+        Assert.Empty(problems.GetAll());
+
+        Assert.Equal(Days(7), Restart("keep-raw = 2d", hoursLater: 1));
+        Assert.Equal(Days(7), Restart("keep-raw = 2d", hoursLater: 23));
+        Assert.Equal(Days(2), Restart("keep-raw = 2d", hoursLater: 2));
+        Assert.Empty(problems.GetAll());
+
+        TimeSpan Restart(string history, int hoursLater)
+        {
+            time.Advance(TimeSpan.FromHours(hoursLater));
+            store.Refresh();
+            var source = new SharedSettingsSource(Load("a", history), store);
+            new RetentionUpdater(store, problems, Days(1), clock).Update(source.Current);
+            return source.Current.GetRetention(SettingDefinition.KeepRaw);
+        }
+    }
+
+    [Fact]
+    public void A_retention_that_an_upgrade_removes_from_the_file_is_not_shortened_at_once()
+    {
+        var snapshot = CreateSnapshot(Load("a", "keep-raw = 7d").Explicit.ToChange());
+
+        Assert.Equal(Days(7), new SharedSettings(Load("a"), snapshot).GetRetention(SettingDefinition.KeepRaw));
     }
 
     private static TimeSpan Days(int count) => TimeSpan.FromDays(count);

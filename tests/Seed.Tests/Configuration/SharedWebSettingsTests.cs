@@ -108,7 +108,7 @@ public sealed class SharedWebSettingsTests : DataFolderTestBase
     }
 
     [Fact]
-    public Task The_stored_audit_retention_applies_without_a_restart() => RunAsync("", async () =>
+    public Task The_stored_audit_retention_applies_without_a_restart() => RunAsync("monitor.seed.history.shorten-after = 0s", async () =>
     {
         _time.Offset = ClockMonitor.StartupDelay;
         new AuditStore(ControlDatabase.CreateSqlite(Folder.ConfigDatabaseFile))
@@ -119,9 +119,9 @@ public sealed class SharedWebSettingsTests : DataFolderTestBase
         var response = await SendAsync("PUT", "api/v1/config/settings/audit", """{"retention":"2d"}""");
 
         Assert.Contains("audit.retention is now shorter", response.Body, StringComparison.Ordinal);
-        var audit = (await SendAsync("GET", "api/v1/audit?since=30d")).Body;
+        var audit = "";
+        await WaitUntilAsync(async () => !(audit = (await SendAsync("GET", "api/v1/audit?since=30d")).Body).Contains("web-17"));
         Assert.Contains("settings/audit", audit, StringComparison.Ordinal);
-        Assert.DoesNotContain("web-17", audit, StringComparison.Ordinal);
     });
 
     private async Task RunAsync(string config, Func<Task> test)

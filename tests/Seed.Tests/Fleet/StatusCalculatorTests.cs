@@ -204,6 +204,10 @@ public sealed class StatusCalculatorTests
         var status = StatusCalculator.Calculate(StatusInput.FromHistory(SinceMs + 1_000, nodes, [], _alerts));
         Assert.Equal(["n0 down", "n1 disk"], Describe(status));
         Assert.Equal(("n0 was down", "resolved after 10m"), (status.Text, status.Problems[1].Text));
+
+        alert.FiredText = "disk is full";
+        status = StatusCalculator.Calculate(StatusInput.FromHistory(SinceMs + 1_000, nodes, [], _alerts));
+        Assert.Equal("disk is full (resolved after 10m: usage dropped)", status.Problems[1].Text);
     }
 
     [Fact]

@@ -22,6 +22,28 @@ public sealed class AdmissionPolicyTests
             CreateHello(incarnation: 1, startedMs: 9_000), CreateRegistration(incarnation: 2, holdsName: false, replaced: 1), null);
         Assert.Equal(HelloRefusal.StaleIncarnation, refusal?.Reason);
         Assert.Contains("data directory was copied to another host", refusal!.Text, StringComparison.Ordinal);
+        Assert.Equal(1UL, refusal.SupersededIncarnation);
+    }
+
+    [Theory]
+    [InlineData(10_000, false)]
+    [InlineData(20_000, true)]
+    public void An_agent_that_kept_running_alongside_its_namesake_is_rejected_until_it_restarts(long overlapMs, bool isConflict)
+    {
+        var guard = new NamesakeGuard();
+        var hello = CreateHello(id: "id-c", incarnation: 5, startedMs: 2_000);
+        var holder = CreateRegistration();
+        for (var timeMs = 0L; timeMs <= overlapMs; timeMs += 5_000)
+        {
+            Assert.NotNull(guard.Review(hello, holder, AdmissionPolicy.Evaluate(hello, null, holder), new ClockReading(0, timeMs)));
+        }
+
+        var failed = CreateRegistration(holdsName: false);
+        var now = new ClockReading(0, overlapMs + 5_000);
+        Assert.Equal(isConflict, guard.Review(hello, failed, null, now) is not null);
+        Assert.Equal(isConflict, guard.GetProblems(now).Count > 0);
+        Assert.Null(guard.Review(CreateHello(id: "id-c", incarnation: 5, startedMs: 3_000), failed, null, now));
+        Assert.Empty(guard.GetProblems(new ClockReading(0, 600_000)));
     }
 
     [Theory]

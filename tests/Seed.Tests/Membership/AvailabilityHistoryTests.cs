@@ -66,7 +66,7 @@ public sealed class AvailabilityHistoryTests
             (0, AvailabilityUp), (100_000, AvailabilityLeft), (200_000, AvailabilityUp), (300_000, AvailabilityExpectedOff),
             (400_000, AvailabilityUp), (500_000, AvailabilityUnknown), (600_000, AvailabilityDown), (700_000, AvailabilityUp));
         var totals = history.GetTotals(HourMs, StartMs + 800_000);
-        Assert.Equal(new UptimeTotals(400_000, 100_000, 300_000), totals);
+        Assert.Equal(new UptimeTotals(400_000, 100_000, 100_000, 100_000, 100_000), totals);
         Assert.Equal(0.8, totals.Availability, 9);
     }
 
@@ -105,6 +105,25 @@ public sealed class AvailabilityHistoryTests
                 new Outage(StartMs + 60_000, StartMs + 65_000, "became AvailabilityUnreachable"),
             ],
             history.GetOutages(HourMs, StartMs + 65_000));
+    }
+
+    [Theory]
+    [InlineData(AvailabilityUnknown, HourMs, 1)]
+    [InlineData(AvailabilityUnknown, HourMs + 1, 2)]
+    [InlineData(AvailabilityUp, 1, 2)]
+    public void Short_seed_downtime_does_not_split_an_outage(AvailabilityState gapState, long gapMs, int outages)
+    {
+        var history = CreateHistory((0, AvailabilityDown), (10, gapState), (10 + gapMs, AvailabilityDown));
+        Assert.Equal(outages, history.GetOutages(DayMs, StartMs + gapMs + 30).Count);
+        Assert.Equal(30, history.GetTotals(DayMs, StartMs + gapMs + 30).UnavailableMs);
+    }
+
+    [Fact]
+    public void Counts_time_before_the_retained_history_as_unobserved()
+    {
+        var history = new AvailabilityHistory();
+        history.Add(new StateChanged { TimeMs = 100, From = AvailabilityUp, To = AvailabilityDown });
+        Assert.Equal(new UptimeTotals(0, 20, 70), history.GetTotals(120, 120, firstSeenMs: 30));
     }
 
     [Fact]

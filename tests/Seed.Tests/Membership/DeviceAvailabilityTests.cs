@@ -39,6 +39,25 @@ public sealed class DeviceAvailabilityTests
     }
 
     [Fact]
+    public void Counts_an_outage_from_the_first_failed_poll_across_a_restart()
+    {
+        Report(AvailabilityUp);
+        Advance(10);
+        var failedMs = _now.WallMs;
+        Advance(20);
+        Restart();
+        Advance(30);
+        var status = new DeviceStatusChanged("nas", "192.0.2.1:161", new Dictionary<string, string>(), AvailabilityDown, "timed out")
+        {
+            Correction = new StateInterval(AvailabilityDown, failedMs, _now.WallMs - 5, "timed out"),
+        };
+        _tracker.Devices.HandleDeviceStatus(status, _now);
+        Advance(10);
+
+        Assert.Equal(60_000, Device.History.GetTotals(3_600_000, _now.WallMs).UnavailableMs);
+    }
+
+    [Fact]
     public void Is_expected_off_until_maintenance_ends()
     {
         Report(AvailabilityUp);

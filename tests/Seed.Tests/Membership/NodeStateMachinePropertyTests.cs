@@ -109,9 +109,9 @@ public sealed class NodeStateMachinePropertyTests
         {
             var totals = history.GetTotals(window, now);
             var outages = history.GetOutages(window, now).Sum(o => o.ToMs - o.FromMs);
-            var counted = totals.AvailableMs + totals.UnavailableMs + totals.ExcludedMs;
-            return outages == totals.UnavailableMs
-                && counted <= window && totals.AvailableMs >= 0 && totals.UnavailableMs >= 0 && totals.ExcludedMs >= 0
+            var counted = totals.AvailableMs + totals.UnavailableMs + totals.UnobservedMs + totals.MaintenanceMs + totals.OffMs;
+            return outages >= totals.UnavailableMs && outages <= totals.UnavailableMs + totals.UnobservedMs
+                && counted <= window && totals.AvailableMs >= 0 && totals.UnavailableMs >= 0 && totals.UnobservedMs >= 0
                 && (double.IsNaN(totals.Availability)
                     ? totals.AvailableMs + totals.UnavailableMs == 0
                     : totals.Availability is >= 0 and <= 1);

@@ -35,7 +35,7 @@ public sealed class ComponentUptimeCalculatorTests
             CreateTimeline("b", "web", (0, AvailabilityUp), (1, AvailabilityDown), (3, AvailabilityUp)),
             CreateTimeline("c", "db", (0, AvailabilityDown)));
         Assert.Equal([(ServiceState.Limited, 1, 3)], GetIntervals(history));
-        Assert.Equal(0.8, history.GetAvailability(0, 10 * HourMs), 6);
+        Assert.Equal(1, GetAvailability(history, 10));
     }
 
     [Fact]
@@ -47,7 +47,7 @@ public sealed class ComponentUptimeCalculatorTests
             CreateTimeline("a", "web", (0, AvailabilityUp), (2, AvailabilityDown), (4, AvailabilityUp)),
             CreateTimeline("b", "web", (0, AvailabilityUp), (1, AvailabilityDown), (7, AvailabilityUp)));
         Assert.Equal([(ServiceState.Limited, 1, 2), (ServiceState.Down, 2, 4), (ServiceState.Limited, 4, 7)], GetIntervals(history));
-        Assert.Equal(0.8, history.GetUptime(0, 10 * HourMs), 6);
+        Assert.Equal(0.8, GetAvailability(history, 10), 6);
     }
 
     [Fact]
@@ -56,7 +56,7 @@ public sealed class ComponentUptimeCalculatorTests
         var history = ReadHistory(
             Shop, 4, CreateTimeline("a", "web", (2, AvailabilityUp)), CreateTimeline("b", "web", (3, AvailabilityUp)));
         Assert.Empty(history.Spells);
-        Assert.Equal((2 * HourMs, 1.0), (history.SinceMs, history.GetAvailability(0, 4 * HourMs)));
+        Assert.Equal((2 * HourMs, 1.0), (history.SinceMs, GetAvailability(history, 4)));
     }
 
     [Fact]
@@ -87,6 +87,17 @@ public sealed class ComponentUptimeCalculatorTests
         Assert.Equal([(ServiceState.Unknown, 1, 0)], GetIntervals(ReadHistory(search, 4, nodes, checks)));
         Assert.Equal([(ServiceState.Unknown, 4, 0)], GetIntervals(ReadHistory(search, 4, nodes, [])));
     }
+
+    [Fact]
+    public void A_shutdown_that_is_not_an_outage_is_shown_as_down_but_does_not_lower_the_uptime()
+    {
+        var history = ReadHistory(
+            new ServiceParts { Node = "a", Needs = 1 }, 4, CreateTimeline("a", "web", (0, AvailabilityUp), (1, AvailabilityLeft)));
+        Assert.Equal((ServiceState.Down, 1.0), (history.GetCurrentState(), GetAvailability(history, 4)));
+    }
+
+    private static double GetAvailability(ServicePast history, int hours) =>
+        AvailabilityCalculator.GetTotals(history.ToIntervals(hours * HourMs)).Availability;
 
     private static IEnumerable<(ServiceState State, long From, long To)> GetIntervals(ServicePast history) =>
         history.Spells.Select(s => (s.State, s.FromMs / HourMs, s.ToMs / HourMs));

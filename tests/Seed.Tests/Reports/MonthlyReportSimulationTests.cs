@@ -68,7 +68,7 @@ public sealed class MonthlyReportSimulationTests : AkkaTestKit
         AssertReported("db", month - 100 - (3 * hour), down: 10, maintenance: 90, unmonitored: 3 * hour);
         AssertReported("dns", month - (5 * hour), down: 2 * hour, unmonitored: 3 * hour);
         AssertReported("new", (21 * 24 * hour) + (12 * hour) - hour - 7 - (3 * hour), down: 7, unmonitored: 3 * hour);
-        AssertReported("old", (19 * 24 * hour) + (6 * hour), off: (11 * 24 * hour) + (18 * hour) - hour);
+        AssertReported("old", (19 * 24 * hour) + (6 * hour), off: (11 * 24 * hour) + (14 * hour), unmonitored: 3 * hour);
 
         Assert.Equal(3, report.Nodes.Single(n => n.Name == "web").Outages);
         Assert.Equal(90, Math.Round(report.Nodes.Single(n => n.Name == "web").LongestMs / 60_000.0));

@@ -88,14 +88,4 @@ public sealed class ReportRenderingTests
         var html = ReportRenderer.RenderHtml(report, TimeZoneInfo.Utc);
         Assert.Contains("&lt;script&gt;alert(1)&lt;/script&gt; &amp; &quot;so&quot;", html, StringComparison.Ordinal);
     }
-
-    [Theory]
-    [InlineData(1, "100%")]
-    [InlineData(0.99999, "99.999%")]
-    [InlineData(0.9999999, "99.9999%")]
-    [InlineData(0.99995, "99.995%")]
-    [InlineData(0.9995, "99.95%")]
-    [InlineData(0.5, "50.00%")]
-    [InlineData(double.NaN, "–")]
-    public void Percent_never_rounds_up_to_100(double ratio, string text) => Assert.Equal(text, ReportFormatter.FormatPercent(ratio));
 }

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using ClusterMonitor.Seed.Fleet;
 using ClusterMonitor.Seed.Startup;
 using ClusterMonitor.Seed.Storage;
@@ -239,11 +240,80 @@ public sealed class SeedHostTests : DataFolderTestBase
         Assert.Equal(expectedPrompt, QuitPromptBuilder.Create(new ConnectedPeers(
             [.. Enumerable.Range(0, agents).Select(i => "a" + i)], [.. Enumerable.Range(0, viewers).Select(i => "v" + i)])));
 
+    [Fact]
+    public async Task An_emptied_database_is_not_a_first_start()
+    {
+        await (await StartAsync()).StopAsync();
+        SqliteConnection.ClearAllPools();
+        File.Delete(Folder.SeedDatabaseFile);
+        await AssertHistoryIsMissingAsync("");
+        await File.WriteAllTextAsync(Folder.SeedDatabaseFile, "");
+        await AssertHistoryIsMissingAsync("");
+
+        File.Delete(Path.Combine(Folder.SeedDirectory, HistoryMarker.FileName));
+        await (await StartAsync()).StopAsync();
+    }
+
+    [FactRequires(PostgresSchema.EnvironmentVariableName)]
+    public async Task An_emptied_PostgreSQL_database_is_not_a_first_start()
+    {
+        using var server = new PostgresSchema();
+        await (await StartAsync(connection: server.ConnectionString)).StopAsync();
+        using (var connection = HistoryDatabase.CreatePostgres(server.ConnectionString).Open())
+        {
+            HistoryDatabase.Execute(connection, "DROP TABLE journal");
+        }
+
+        await AssertHistoryIsMissingAsync(server.ConnectionString);
+    }
+
+    [FactRequires("sqlite3")]
+    public async Task The_documented_commands_recover_a_database_with_a_damaged_page()
+    {
+        const int NodeCount = 40;
+        var seed = await StartAsync();
+        for (var i = 0; i < NodeCount; i++)
+        {
+            Assert.IsType<HelloAccepted>(await SendHelloAsync(seed, $"id-{i}", $"web-{i}"));
+        }
+
+        await seed.StopAsync();
+        SqliteConnection.ClearAllPools(); // Pooled connections would keep using the damaged file.
+        await RunShellAsync(
+            """
+            page=$(sqlite3 journal.db "SELECT pageno - 1 FROM dbstat WHERE name = 'journal' AND pagetype = 'leaf' LIMIT 1 OFFSET 1")
+            dd if=/dev/zero of=journal.db bs=4096 seek="$page" count=1 conv=notrunc status=none
+            """);
+        Assert.Equal(1, (await TestCli.RunSeedAsync(["check", "--data", Folder.Path])).Code);
+
+        var blocks = MarkdownDocument.Load("docs/reference/backups.md").GetCodeBlocks("sh");
+        await RunShellAsync(blocks.Single(block => block.Contains(".recover", StringComparison.Ordinal)));
+
+        var restarted = await StartAsync();
+        var frame = await restarted.RequestRouter.Ask<FleetFrame>(new FleetPull(), Timeout);
+        Assert.InRange(frame.Nodes.Count, NodeCount / 2, NodeCount);
+        Assert.IsType<HelloAccepted>(await SendHelloAsync(restarted));
+        await restarted.StopAsync();
+    }
+
+    private async Task RunShellAsync(string script)
+    {
+        using var process = Process.Start(new ProcessStartInfo("sh", ["-ec", script]) { WorkingDirectory = Folder.SeedDirectory })!;
+        await process.WaitForExitAsync();
+        Assert.Equal(0, process.ExitCode);
+    }
+
+    private async Task AssertHistoryIsMissingAsync(string connection)
+    {
+        var error = await Assert.ThrowsAsync<UserError>(() => StartAsync(connection: connection));
+        Assert.Contains("is missing or empty", error.Message, StringComparison.Ordinal);
+    }
+
     /// <summary>Sends an agent hello and returns the response, skipping any check assignments that arrive first.</summary>
-    private static async Task<object> SendHelloAsync(SeedHost seed)
+    private static async Task<object> SendHelloAsync(SeedHost seed, string nodeId = "3f0c9a52", string name = "b")
     {
         using var agent = Inbox.Create(seed.System);
-        var hello = new NodeHello { NodeId = "3f0c9a52", Name = "b", Incarnation = 7, StartedMs = 1_000, Schema = new SchemaAnnounced() };
+        var hello = new NodeHello { NodeId = nodeId, Name = name, Incarnation = 7, StartedMs = 1_000, Schema = new SchemaAnnounced() };
         seed.System.ActorSelection("/user/nodes").Tell(hello, agent.Receiver);
         object response;
         do

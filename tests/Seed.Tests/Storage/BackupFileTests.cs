@@ -103,12 +103,13 @@ public sealed class BackupFileTests : DataFolderTestBase
         CreateDatabase();
         WriteInstalledFiles(SourceFolder, "old");
         BackupFile.Write(SourceFolder, SourceFolder.SeedDatabaseFile, BackupPath, Context);
-        WriteFile(SourceFolder, "seed/enrolment.json", "revoked");
+        const string Newer = """{"version": 1, "tokens": [], "certificates": []}""";
+        WriteFile(SourceFolder, "seed/enrolment.json", Newer);
         WriteFile(SourceFolder, "ca/ca.key", "damaged");
 
         BackupFile.Restore(SourceFolder, SourceFolder.SeedDatabaseFile, BackupPath, Context);
 
-        Assert.Equal(("revoked", "old"), (ReadFile(SourceFolder, "seed/enrolment.json"), ReadFile(SourceFolder, "ca/ca.key")));
+        Assert.Equal((Newer, "old"), (ReadFile(SourceFolder, "seed/enrolment.json"), ReadFile(SourceFolder, "ca/ca.key")));
     }
 
     [Theory]
@@ -250,6 +251,25 @@ public sealed class BackupFileTests : DataFolderTestBase
         Assert.Equal(before, File.ReadAllBytes(SourceFolder.SeedDatabaseFile));
         using var copy = BackupFile.Open(BackupPath, Microsoft.Data.Sqlite.SqliteOpenMode.ReadOnly);
         Assert.Equal("2", BackupFile.QueryScalar(copy, "PRAGMA auto_vacuum"));
+    }
+
+    [Theory]
+    [InlineData("seed/enrolment.json", "", "old")]
+    [InlineData("seed/enrolment.json", "{}", "old")]
+    [InlineData("seed/seed.pfx", "damaged", "old")]
+    [InlineData("agents/seed/node-id", "3f0c", "old")]
+    [InlineData("rules.conf", "", "")]
+    public async Task Restore_replaces_a_damaged_file_of_the_seed_and_can_keep_the_history(string file, string content, string expected)
+    {
+        CreateDatabase();
+        WriteInstalledFiles(SourceFolder, "old");
+        BackupFile.Write(SourceFolder, SourceFolder.SeedDatabaseFile, BackupPath, Context);
+        WriteFile(SourceFolder, file, content);
+        WriteFile(SourceFolder, "seed/journal.db", "newer");
+
+        var restore = await TestCli.RunUnifiedAsync(["restore", "--keep-history", BackupPath, "--data", SourceFolder.Path]);
+
+        Assert.Equal((0, expected, "newer"), (restore.Code, ReadFile(SourceFolder, file), ReadFile(SourceFolder, "seed/journal.db")));
     }
 
     private static void WriteInstalledFiles(DataFolder folder, string content)

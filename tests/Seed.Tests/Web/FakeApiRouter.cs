@@ -203,6 +203,14 @@ internal sealed partial class FakeApiRouter : ReceiveActor
         {
             Transitions = { down },
             Services = { new StateChanged(down) { NodeId = "service:shop", Name = "shop", From = AvailabilityUp } },
+            Corrections =
+            {
+                new CorrectionEvent
+                {
+                    Name = "web-1",
+                    Correction = new() { TimeMs = NowMs, FromMs = NowMs - 1, ToMs = NowMs, State = AvailabilityDown, Reason = "shut down" },
+                },
+            },
             Refusals = { new ClaimRefused { TimeMs = NowMs, Name = "web-1", ClaimedBy = "10.0.0.9" } },
             Maintenance = { new MaintenanceSet { NodeId = "n-1", FromMs = NowMs, ToMs = NowMs + 1, Who = "ann" } },
         });
@@ -363,7 +371,9 @@ internal sealed partial class FakeApiRouter : ReceiveActor
         ReplyTo<MutesQuery>(new MuteList { Total = 1, Mutes = { new Mute { Kind = "maintenance", Reason = "upgrade", UntilMs = 1 } } });
         ReplyTo<TryCheck>(new CheckTried { Places = { new PlaceSeen { Node = "oslo", Last = checkResult }, new PlaceSeen() } });
         var outage = new CheckPeriod { State = AvailabilityState.AvailabilityDown, FromMs = NowMs - 1, ToMs = NowMs, Reason = "timed out" };
-        ReplyTo<CheckTimelinesQuery>(new CheckTimelines { Checks = { new CheckTimeline { Check = "shop", Periods = { outage } } } });
+        var timeline = new CheckTimeline { Check = "shop", Periods = { outage }, DownMs = 1, OutageCount = 1 };
+        timeline.Outages.Add(new OutageSpan { FromMs = outage.FromMs, ToMs = outage.ToMs, Reason = outage.Reason });
+        ReplyTo<CheckTimelinesQuery>(new CheckTimelines { Checks = { timeline } });
         ReplyTo<MaintenanceQuery>(new PlannedMaintenances
         {
             Plans =

@@ -148,6 +148,14 @@ public sealed class NodeScriptTests
           .map(period => `${period.state} ${period.from}-${period.to}`)
         """));
 
+    [Fact]
+    public void Corrections_replace_the_recorded_states() => Assert.Equal("up 0-3,unknown 3-6,up 6-10,down 10-40", Evaluate("""
+        getPeriods([{ time: new Date(10).toISOString(), from: 'up', to: 'left' }], {}, 0, 40, [
+          { from: new Date(3).toISOString(), to: new Date(6).toISOString(), state: 'unknown' },
+          { from: new Date(10).toISOString(), to: null, state: 'down' },
+        ]).map(period => `${period.state} ${period.from}-${period.to}`)
+        """));
+
     private static string Evaluate(string expression) =>
         EmbeddedModuleLoader.Evaluate($"{Setup}\nexport const result = String({expression});");
 }

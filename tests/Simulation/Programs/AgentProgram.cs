@@ -14,11 +14,15 @@ namespace ClusterMonitor.Simulation.Programs;
 /// <summary>Simulates one agent process, including its sampler, its outbox and its successive actor systems.</summary>
 internal sealed class AgentProgram
 {
+    /// <summary>The uptime of an actor system that resets the backoff, as in <see cref="SeedSession"/>.</summary>
+    private static readonly TimeSpan StableUptime = TimeSpan.FromMinutes(1);
+
     private readonly Fleet _fleet;
     private readonly CountingSource _source;
     private readonly ReconnectBackoff _backoff;
     private readonly Sampler _sampler;
     private int _systemCount;
+    private TimeSpan _systemStartedAt;
 
     public AgentProgram(Fleet fleet, string host, int generation)
     {
@@ -30,10 +34,17 @@ internal sealed class AgentProgram
 
         // Simulates an OS-assigned port, which may or may not be reused after a restart.
         Port = 4054 + (Rng.Next(2) * generation);
+        var machine = fleet.GetMachine(host);
+        var bootedMs = (Process.GetUtcNow() - (fleet.Time.Elapsed - machine.BootedAt)).ToUnixTimeMilliseconds();
+        var machineInfo = new MachineInfo("simulated", "1", 1, 1 << 30, bootedMs) { BootId = machine.BootedAt.ToString() };
         var profile = new AgentProfile(
             Fleet.GetNodeId(host), host, AgentIdentity.NewIncarnation(Rng), Process.GetUtcNow().ToUnixTimeMilliseconds(), "simulated",
-            new MachineInfo("simulated", "1", 1, 1 << 30, 0), ImmutableSortedDictionary<string, string>.Empty);
-        State = new AgentState(profile, _source, new Outbox(new OutboxLimits())) { CheckRunner = new AgentCheckRunner(RunCheck, Process) };
+            machineInfo, ImmutableSortedDictionary<string, string>.Empty);
+        State = new AgentState(profile, _source, new Outbox(new OutboxLimits()))
+        {
+            CheckRunner = new AgentCheckRunner(RunCheck, Process),
+            Runs = new RunRecorder(machine.LastRun, machineInfo, profile.StartedMs, run => machine.LastRun = run),
+        };
         _sampler = new Sampler(State, Process);
         ScheduleNextSample();
         StartActorSystem();
@@ -55,7 +66,7 @@ internal sealed class AgentProgram
     /// <summary>Schedules a new actor system to start after the current one has terminated.</summary>
     public void ScheduleRestart(bool seedReplaced)
     {
-        if (seedReplaced)
+        if (seedReplaced || _fleet.Time.Elapsed - _systemStartedAt >= StableUptime)
         {
             _backoff.Reset();
         }
@@ -63,17 +74,21 @@ internal sealed class AgentProgram
         Process.After(_backoff.GetNextDelay(), StartActorSystem);
     }
 
-    /// <summary>Simulates a probe that always succeeds immediately.</summary>
+    /// <summary>Simulates a probe that completes immediately.</summary>
     private Task<CheckResult> RunCheck(CheckTask task) => Task.FromResult(new CheckResult
     {
         Check = task.Check,
         Revision = task.Revision,
         TimeMs = Process.GetUtcNow().ToUnixTimeMilliseconds(),
-        Outcome = CheckOutcome.Good,
+        Outcome = _fleet.IsSiteUp ? CheckOutcome.Good : CheckOutcome.Bad,
         Phases = new CheckPhases { AllUs = 1_000 },
     });
 
-    private void StartActorSystem() => System = new AgentSystem(_fleet, this, ++_systemCount);
+    private void StartActorSystem()
+    {
+        _systemStartedAt = _fleet.Time.Elapsed;
+        System = new AgentSystem(_fleet, this, ++_systemCount);
+    }
 
     private void ScheduleNextSample() => Process.After(_sampler.TimeUntilNextSample, () =>
     {

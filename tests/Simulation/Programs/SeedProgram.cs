@@ -109,7 +109,8 @@ internal sealed class SeedProgram : ILinkEndpoint
             return;
         }
 
-        SelectActor(SeedPaths.Membership).Tell(new LinkStateChanged(address, isOpen, reason), ActorRefs.NoSender);
+        var change = new LinkStateChanged(address, isOpen, reason, IsGraceful: reason == Link.GoodbyeReason);
+        SelectActor(SeedPaths.Membership).Tell(change, ActorRefs.NoSender);
     }
 
     private static IEnumerable<IActorRef> GetDescendants(IActorRef actor) =>

@@ -2,7 +2,7 @@ namespace ClusterMonitor.Simulation.Simulated;
 
 /// <summary>
 /// Provides the clock and execution context of a simulated process. Work is deferred while the process is paused and discarded after it is
-/// killed. The wall clock can be adjusted, but the monotonic clock cannot.
+/// killed.
 /// </summary>
 internal sealed class SimulatedProcess(SimulatedTime time, WallClock wallClock) : TimeProvider
 {
@@ -11,11 +11,14 @@ internal sealed class SimulatedProcess(SimulatedTime time, WallClock wallClock) 
     public bool IsDead { get; private set; }
     public bool IsPaused { get; private set; }
 
+    /// <summary>The time that the host has spent suspended, which the monotonic clock does not count.</summary>
+    public TimeSpan SuspendedTime { get; set; }
+
     public bool IsRunning => !IsDead && !IsPaused;
 
     public override long TimestampFrequency => time.TimestampFrequency;
 
-    public override long GetTimestamp() => time.GetTimestamp();
+    public override long GetTimestamp() => time.GetTimestamp() - SuspendedTime.Ticks;
 
     public override DateTimeOffset GetUtcNow() => time.GetUtcNow() + wallClock.Offset;
 

@@ -8,6 +8,7 @@ internal sealed class Fleet
     public const string SeedHost = "s";
     public static readonly TimeSpan RetireAfter = TimeSpan.FromSeconds(90);
     private readonly Dictionary<string, WallClock> _wallClocks = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, SimulatedMachine> _machines = new(StringComparer.Ordinal);
     private readonly Dictionary<string, AgentProgram> _currentAgents = new(StringComparer.Ordinal);
     private readonly Dictionary<string, string> _hostsByNodeId;
     private int _seedGeneration;
@@ -57,6 +58,9 @@ internal sealed class Fleet
 
     public List<FaultWindow> FaultWindows { get; } = [];
 
+    /// <summary>Whether the target of the check responds.</summary>
+    public bool IsSiteUp { get; set; } = true;
+
     /// <summary>The number of faults that are still active.</summary>
     public int PendingFaults { get; set; }
 
@@ -64,6 +68,9 @@ internal sealed class Fleet
         $"{(uint)StableHash.Compute("node of " + host):x8}{(uint)StableHash.Compute(host):x8}0123456789abcdef";
 
     public string GetHost(string nodeId) => _hostsByNodeId[nodeId];
+
+    public SimulatedMachine GetMachine(string host) =>
+        _machines.TryGetValue(host, out var machine) ? machine : _machines[host] = new SimulatedMachine();
 
     public WallClock GetWallClock(string host) =>
         _wallClocks.TryGetValue(host, out var wallClock) ? wallClock : _wallClocks[host] = new WallClock();

@@ -16,13 +16,15 @@ internal interface ILinkEndpoint
 
 /// <summary>
 /// Simulates the TCP connection between an agent's actor system and a seed process. The agent connects on demand. Messages are delivered in
-/// order and are buffered during a partition, and both sides close the link after 10 s without traffic. Most in-flight messages are lost
+/// order and are buffered during a partition, and both sides close the link after 7 s without traffic. Most in-flight messages are lost
 /// when the link closes, but some arrive late or twice, after messages from the next connection.
 /// </summary>
 internal sealed class Link
 {
+    public const string GoodbyeReason = "peer shut down";
+
     /// <summary>Matches TCP_USER_TIMEOUT on production links.</summary>
-    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(7);
     private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromMilliseconds(500);
 
     /// <summary>A watched actor is considered terminated after its process has been unreachable for this long.</summary>

@@ -219,10 +219,10 @@ public sealed class FormTests : WindowTestBase
     public void The_token_form_creates_lists_and_revokes_a_fleet_token()
     {
         var requests = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request);
-        Type("N   " + CtrlS);
-        Assert.True(requests.OfType<MakeToken>().Single() is { Role: "agent", Fleet: true, Ephemeral: true, ForMs: 0 });
+        Type("N   \t\tshop" + CtrlS);
+        Assert.True(requests.OfType<MakeToken>().Single() is { Role: "agent", Fleet: true, Ephemeral: true, Pool: "shop", ForMs: 0 });
 
-        Type("\t\t\t\t\t\r");
+        Type("\t\t\t\t\r");
         var token = new JoinTokenInfo { Id = "0a1b2c3d", State = "active", NamePattern = "web-*", Fleet = true, Used = 3 };
         Respond(requests.OfType<ListJoinTokens>().Single(), new JoinTokenList { Items = { token } });
         Assert.Contains("0a1b2c3d web-*: fleet, 3 uses, valid until revoked", ScreenText);

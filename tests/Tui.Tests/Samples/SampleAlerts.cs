@@ -83,6 +83,8 @@ internal static class SampleAlerts
                 "",
                 "");
             alert.State = AlertState.Resolved;
+            alert.FiredText = alert.Text;
+            alert.Text = $"{alert.Node} is back to normal";
             alert.ResolvedMs = alert.FiredMs + (60_000L * i);
             alert.Ended = "cleared";
             response.Alerts.Add(alert);

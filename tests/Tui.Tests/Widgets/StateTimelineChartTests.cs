@@ -2,6 +2,21 @@ namespace ClusterMonitor.Tui.Tests.Widgets;
 
 public sealed class StateTimelineChartTests
 {
+    [Theory]
+    [InlineData(1000, 2000, AvailabilityUp)]
+    [InlineData(1000, 3500, AvailabilityUnknown)]
+    [InlineData(3500, 9000, AvailabilityDown)]
+    public void Shows_the_corrected_states(long fromMs, long toMs, AvailabilityState expected)
+    {
+        var left = new StateChanged { TimeMs = 4000, From = AvailabilityDown, To = AvailabilityLeft };
+        left.Corrections.Add(new AvailabilityCorrection { FromMs = 4000, ToMs = long.MaxValue, State = AvailabilityDown });
+        var down = new StateChanged { TimeMs = 3000, From = AvailabilityUp, To = AvailabilityDown };
+        down.Corrections.Add(new AvailabilityCorrection { FromMs = 3000, ToMs = 4000, State = AvailabilityUnknown });
+        var detail = new NodeDetail { Transitions = { left, down } };
+
+        Assert.Equal(expected, StateTimelineChart.GetWorstState(detail, AvailabilityLeft, fromMs, toMs));
+    }
+
     [Fact]
     public void Shows_the_worst_state_per_interval_and_none_before_the_known_history()
     {

@@ -5,6 +5,7 @@ using ClusterMonitor.Seed.Alerts.Lifecycle;
 using ClusterMonitor.Seed.Alerts.Queries;
 using ClusterMonitor.Seed.Alerts.Rules;
 using ClusterMonitor.Seed.Metrics;
+using ClusterMonitor.Seed.Metrics.Mapping;
 using ClusterMonitor.Seed.Metrics.Selection;
 using ClusterMonitor.Seed.PromQL;
 
@@ -23,6 +24,7 @@ internal sealed class QueryRuleScenario
 
     private readonly Dictionary<string, Node> _nodes = [];
     private readonly List<IMessage> _journal = [];
+    private readonly List<RetiredNode> _retired = [];
     private readonly long _maxBytes;
     private (InputResponse Response, long DueSecond)? _read;
     private RuleSet _rules;
@@ -70,6 +72,18 @@ internal sealed class QueryRuleScenario
 
     private ClockReading Now => new(1_700_000_000_000 + (_second * 1000), _second * 1000);
 
+    private FleetStatus Fleet => new(
+    [
+        .. _nodes.ExceptBy(_retired.Select(node => node.NodeId), node => node.Key)
+            .Select(node => new FleetNode { NodeId = node.Key, Identity = node.Value.Identity, Standing = node.Value.Status }),
+    ])
+    {
+        Shutdowns = _nodes.ToDictionary(node => node.Key, node => node.Value.Shutdowns.ToArray()),
+    };
+
+    /// <summary>Gets the nodes of the latest round.</summary>
+    public IReadOnlyList<QueryNode> RoundNodes { get; private set; } = [];
+
     public Node this[string name] => _nodes[name];
 
     public QueryRuleScenario AddNodes(string role, params string[] names)
@@ -85,8 +99,34 @@ internal sealed class QueryRuleScenario
 
     public void SetState(string name, AvailabilityState state)
     {
-        _nodes[name].Status = new NodeStanding { State = state, SinceMs = Now.WallMs };
-        Engine.Apply(new NodeStatusChanged(name, _nodes[name].Identity, _nodes[name].Status), Now);
+        var node = _nodes[name];
+        node.Status = new NodeStanding { State = state, SinceMs = Now.WallMs, Ephemeral = node.IsEphemeral };
+        if (node.Shutdowns is [.., { ToMs: long.MaxValue } open])
+        {
+            node.Shutdowns[^1] = open with { ToMs = Now.WallMs };
+        }
+
+        if (state == AvailabilityLeft || (node.IsEphemeral && state == AvailabilityDown))
+        {
+            node.Shutdowns.Add(new StateInterval(state, Now.WallMs, long.MaxValue, ""));
+        }
+
+        Publish(name);
+    }
+
+    public void Retire(string name)
+    {
+        var node = _nodes[name];
+        _retired.Insert(0, new RetiredNode
+        {
+            NodeId = name,
+            Name = node.Identity.Name,
+            Labels = { node.Identity.Labels },
+            Ephemeral = node.IsEphemeral,
+            LastSeenMs = node.TimeMs,
+            RetiredMs = Now.WallMs,
+        });
+        Engine.RemoveNode(name, Now, isRetired: true);
     }
 
     public void SetRules(string rules)
@@ -102,14 +142,15 @@ internal sealed class QueryRuleScenario
     {
         Start(Engine.State);
         Engine.MarkMetricAlertsUnknown(Now);
-        foreach (var (name, node) in _nodes)
+        Engine.Evaluator.QueryNodes.SetRetired(_retired, Now.WallMs);
+        foreach (var (name, node) in _nodes.ExceptBy(_retired.Select(node => node.NodeId), node => node.Key))
         {
             if (node.Status.State == AvailabilityUp)
             {
-                node.Status = new NodeStanding { State = AvailabilityUnknown };
+                node.Status = new NodeStanding { State = AvailabilityUnknown, Ephemeral = node.IsEphemeral };
             }
 
-            Engine.Apply(new NodeStatusChanged(name, node.Identity, node.Status), Now);
+            Publish(name);
         }
     }
 
@@ -163,7 +204,8 @@ internal sealed class QueryRuleScenario
 
     public async Task<IReadOnlyList<Series>> QueryAsync(PromQLQuery query, QueryRange range)
     {
-        var targets = QueryRuleFeed.GetNodes(Engine.Evaluator, Now).ConvertAll(node => node.Target);
+        var active = Fleet.Nodes.Select(node => SeriesTarget.ForNode(node, _nodes[node.NodeId].Shutdowns)).ToList();
+        List<SeriesTarget> targets = [.. active, .. SeriesTarget.ForRetiredNodes(_retired, active).Select(entry => entry.Target)];
         return (await query.ExecuteAsync(range, new HistoryQuerier(History, targets, scope: null, cache: null), CreateContext())).Series;
     }
 
@@ -171,10 +213,14 @@ internal sealed class QueryRuleScenario
         History,
         _rules.Find(rule)!,
         new ReplayQuery { FromMs = fromMs, ToMs = Now.WallMs },
-        [.. _nodes.Select(node => new FleetNode { NodeId = node.Key, Identity = node.Value.Identity })],
+        Fleet,
+        (_, _) => _retired,
         CancellationToken.None);
 
     private static QueryContext CreateContext() => new(new PromQLLimits(), CancellationToken.None);
+
+    private void Publish(string name) => Engine.Apply(
+        new NodeStatusChanged(name, _nodes[name].Identity, _nodes[name].Status) { Shutdowns = [.. _nodes[name].Shutdowns] }, Now);
 
     private void Start(AlertsState state)
     {
@@ -188,8 +234,8 @@ internal sealed class QueryRuleScenario
 
     private void RunRound()
     {
-        var nodes = QueryRuleFeed.GetNodes(Engine.Evaluator, Now);
-        var round = new QueryRound(_queryRules, nodes, _second - _startSecond < 60, QueryRound.GetTimeMs(Now.WallMs));
+        RoundNodes = Engine.Evaluator.QueryNodes.GetNodes(Now.WallMs - _queryRules.Select(RuleInput.GetLookbackMs).DefaultIfEmpty().Max());
+        var round = new QueryRound(_queryRules, RoundNodes, _second - _startSecond < 60, QueryRound.GetTimeMs(Now.WallMs));
         _queries.Begin(round with { AreStatesCurrent = AreStatesCurrent });
         ReadHistory();
         foreach (var rule in _queryRules)
@@ -235,6 +281,8 @@ internal sealed class QueryRuleScenario
         public NodeIdentity Identity { get; set; } = identity;
         public NodeStanding Status { get; set; } = new();
         public List<LiveSampleEntry> History { get; } = [];
+        public List<StateInterval> Shutdowns { get; } = [];
+        public bool IsEphemeral { get; set; }
         public ulong Incarnation { get; set; } = 1;
         public long Sequence { get; set; }
         public long ClockSkewMs { get; set; }

@@ -33,25 +33,35 @@ public sealed class RuleAgreementTests
         scenario.SetState("b", AvailabilityUp);
         scenario.Run(150);
 
-        Assert.All(scenario.Results, result => Assert.Null(result.Error));
-        foreach (var (i, text) in Expressions.Index())
-        {
-            var results = scenario.Results.FindAll(result => result.Rule.Name == $"r{i}" && result.Series is not null);
-            Assert.True(results.Count(result => result.Series!.Count > 0) >= 15, $"{text} has too few results");
-            var query = ((QueryCondition)results[0].Rule.Condition).Query;
-            var chart = await scenario.QueryAsync(query, new QueryRange(results[0].TimeMs!.Value, results[^1].TimeMs!.Value, 10_000));
-            foreach (var result in results)
-            {
-                var timeMs = result.TimeMs!.Value;
-                AssertEqual($"query {text}", await scenario.QueryAsync(query, QueryRange.At(timeMs)), result.Series!, timeMs);
+        await AssertQueriesAgreeAsync(scenario, Expressions);
+    }
 
-                // The steps of a chart see only the complete rollups of a long window.
-                if (!text.Contains("h]", StringComparison.Ordinal))
-                {
-                    AssertEqual($"chart {text}", chart, result.Series!, timeMs);
-                }
-            }
-        }
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task Each_round_has_the_result_of_a_query_while_nodes_come_and_go(int seed)
+    {
+        string[] expressions =
+        [
+            "sum(load)", "sum(increase(packets_total[5m]))", "increase(jobs_total[5m])", "sum(increase(jobs_total[1h]))",
+            "sum(rate(packets_total[1m] offset 3m))", "up{job='shop'}", "up{job='shop'} offset 1m", "avg_over_time(up{job='shop'}[2m])",
+            "avg_over_time(up{job='shop'}[1h])", "changes(up{job='shop'}[5m])",
+        ];
+
+        var scenario = RunWithChurn(
+            seed, string.Concat(expressions.Select((text, i) => $"rules.r{i} {{ query = \"{text}\", above = 1e15 }}\n")));
+
+        await AssertQueriesAgreeAsync(scenario, expressions);
+    }
+
+    [Theory]
+    [InlineData("sum(count_over_time(load[3m]))", "below = 600")]
+    [InlineData("avg(up{job='shop'}) < 0.9", "")]
+    [InlineData("count(load)", "below = 6")]
+    [InlineData("count_over_time(load{node=~'worker-.*'}[5m])", "above = 0, clear-for = 1m")]
+    public async Task A_backtest_shows_the_alerts_that_the_rule_raised_while_nodes_come_and_go(string query, string settings)
+    {
+        await AssertBacktestAgreesAsync(RunWithChurn(seed: 1, $"rules.x {{ query = \"{query}\"\n{settings} }}"));
     }
 
     [Theory]
@@ -71,13 +81,7 @@ public sealed class RuleAgreementTests
             scenario.SetRules($"flapping.fires = 100\nrules.x {{ query = \"{query}\"\n{settings} }}");
             scenario.Run(905);
 
-            var backtest = await scenario.BacktestAsync("x", scenario.Results[0].TimeMs!.Value);
-
-            var alerts = scenario.Alerts.Concat(scenario.Engine.State.ResolvedAlerts).ToList();
-            Assert.NotEmpty(alerts);
-            Assert.Equal(
-                alerts.Select(a => (a.Node, a.Instance, a.FiredMs / 10_000, a.ResolvedMs / 10_000)).Order(),
-                backtest.Firings.Select(f => (f.Node, f.Instance, f.FromMs / 10_000, f.ToMs / 10_000)).Order());
+            await AssertBacktestAgreesAsync(scenario);
         }
     }
 
@@ -157,6 +161,72 @@ public sealed class RuleAgreementTests
         _ = new ScrapedHost(scenario["a"], random, intervalSeconds: 15) { FailureRate = failureRate, DeploymentRate = 0.08 };
         _ = new ScrapedHost(scenario["b"], random, intervalSeconds: 7) { FailureRate = failureRate, DeploymentRate = 0.04 };
         return scenario;
+    }
+
+    /// <summary>Runs an agent restart, a scale-in, a shutdown, crashes, retirements and a seed restart.</summary>
+    private static QueryRuleScenario RunWithChurn(int seed, string rules)
+    {
+        var random = new Random(seed);
+        var scenario = CreateFleet(random, failureRate: 0);
+        foreach (var name in new[] { "worker-1", "worker-2", "laptop", "old" })
+        {
+            var node = scenario.AddNodes("web", name)[name];
+            node.IsEphemeral = name.StartsWith("worker", StringComparison.Ordinal);
+            node.Identity.Labels[NodeLifecycle.MayBeOffLabel] = name == "laptop" ? "true" : "false";
+            _ = new ScrapedHost(node, random, intervalSeconds: 15);
+            scenario.SetState(name, AvailabilityUp);
+        }
+
+        scenario.Run(200).SetRules(rules);
+        scenario.Run(20).SetState("a", AvailabilityLeft);
+        scenario.Run(55).SetState("a", AvailabilityUp);
+        scenario.Run(45).SetState("worker-1", AvailabilityLeft);
+        scenario.Run(10).SetState("worker-2", AvailabilityDown);
+        scenario.Run(10).SetState("laptop", AvailabilityLeft);
+        scenario.Run(10).SetState("old", AvailabilityDown);
+        scenario.SetState("b", AvailabilityDown);
+        scenario.Run(50).Retire("worker-1");
+        scenario.Run(20).Retire("old");
+        scenario.Run(50).Restart();
+        scenario.Run(5).SetState("a", AvailabilityUp);
+        scenario.Run(100).SetState("b", AvailabilityUp);
+        scenario.SetState("laptop", AvailabilityUp);
+        scenario.SetState("worker-2", AvailabilityUp);
+        return scenario.Run(200);
+    }
+
+    private static async Task AssertQueriesAgreeAsync(QueryRuleScenario scenario, string[] expressions)
+    {
+        Assert.All(scenario.Results, result => Assert.Null(result.Error));
+        foreach (var (i, text) in expressions.Index())
+        {
+            var results = scenario.Results.FindAll(result => result.Rule.Name == $"r{i}" && result.Series is not null);
+            Assert.True(results.Count(result => result.Series!.Count > 0) >= 15, $"{text} has too few results");
+            var query = ((QueryCondition)results[0].Rule.Condition).Query;
+            var chart = await scenario.QueryAsync(query, new QueryRange(results[0].TimeMs!.Value, results[^1].TimeMs!.Value, 10_000));
+            foreach (var result in results)
+            {
+                var timeMs = result.TimeMs!.Value;
+                AssertEqual($"query {text}", await scenario.QueryAsync(query, QueryRange.At(timeMs)), result.Series!, timeMs);
+
+                // The steps of a chart see only the complete rollups of a long window.
+                if (!text.Contains("h]", StringComparison.Ordinal))
+                {
+                    AssertEqual($"chart {text}", chart, result.Series!, timeMs);
+                }
+            }
+        }
+    }
+
+    private static async Task AssertBacktestAgreesAsync(QueryRuleScenario scenario)
+    {
+        var backtest = await scenario.BacktestAsync("x", scenario.Results[0].TimeMs!.Value);
+
+        var alerts = scenario.Alerts.Concat(scenario.Engine.State.ResolvedAlerts).ToList();
+        Assert.NotEmpty(alerts);
+        Assert.Equal(
+            alerts.Select(a => (a.Node, a.Instance, a.FiredMs / 10_000, a.ResolvedMs / 10_000)).Order(),
+            backtest.Firings.Select(f => (f.Node, f.Instance, f.FromMs / 10_000, f.ToMs / 10_000)).Order());
     }
 
     private static void AssertEqual(string name, IReadOnlyList<Series> expected, IReadOnlyList<Series> actual, long timeMs)

@@ -330,6 +330,11 @@ public sealed class ScopeTests : DataFolderTestBase
         Assert.True((bool)token["fleet"]!);
         Assert.True((bool)token["ephemeral"]!);
         Assert.Null(token["expires"]);
+
+        await PostAsync(_admin, "join-tokens", """{"pool": "a b"}""", 400);
+        await PostAsync(_admin, "join-tokens", """{"pool": "shop"}""");
+        var tokens = (await GetAsync(_admin, "join-tokens"))["tokens"]!.AsArray();
+        Assert.Equal(["*", "shop"], tokens.Select(item => (string)item!["pool"]!));
         await seed.StopAsync();
     }
 

@@ -202,6 +202,41 @@ public sealed class HistoryQuerierTests : ArchiveTestBase
         Assert.Empty(await QueryAsync(Load, QueryRange.At(T0 + 615_000)));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_application_is_down_with_its_node_at_every_resolution_unless_it_was_removed(bool isArchived)
+    {
+        var schema = CompactionSchema = new MetricSchema([CreateUp("shop"), CreateUp("removed")]);
+        var aggregate = Harness.ConnectAgent();
+        aggregate.Tell(schema.ToProto(), Harness.Agent.Ref);
+        foreach (var seconds in Enumerable.Range(0, 600).Concat(Enumerable.Range(1200, 600)).Chunk(50))
+        {
+            List<Sample> samples = [.. seconds.Select(s => new Sample(T0 + (s * 1000L), [1, s < 300 ? 1 : MetricValue.Missing], []))];
+            aggregate.Tell(NodeTestData.CreateBlock(7, ++_sequence, samples, schema), Harness.Agent.Ref);
+            Harness.WaitForAck(_sequence);
+        }
+
+        if (isArchived)
+        {
+            Compact(NextDayMs);
+        }
+
+        Harness.Clock.Advance(TimeSpan.FromDays(10));
+        foreach (var (second, value) in new[] { (620, 1), (640, 0), (1190, 0), (1210, 1), (10_000, 0), (800_000, 0) })
+        {
+            Assert.Equal(value, await QueryValueAsync("up{application!=''}", second, _cache));
+        }
+
+        Assert.Equal(1200 / (3600.0 - 58), await QueryValueAsync("avg_over_time(up{job='shop'}[1h])", 3600, _cache), 1e-3);
+        Assert.Equal(1200 / (7200.0 - 58), await QueryValueAsync("avg_over_time(up{job='shop'}[2d])", 7200, _cache), 1e-3);
+        var chart = await QueryAsync("up{job='shop'}", new QueryRange(T0 - (5 * MinuteMs), T0 + (35 * MinuteMs), 10 * MinuteMs), _cache);
+        Assert.Equal([1.0, 0, 1, 0], Assert.Single(chart).Values.ToArray());
+
+        static MetricDescriptor CreateUp(string name) =>
+            MetricDescriptor.Of("application.up", "1", MetricKind.Gauge, 0, ("application", name));
+    }
+
     [Fact]
     public async Task Expired_samples_are_replaced_by_rollups_with_a_warning()
     {

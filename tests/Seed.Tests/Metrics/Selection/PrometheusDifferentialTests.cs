@@ -252,7 +252,9 @@ public sealed class PrometheusDifferentialTests : ArchiveTestBase
     private async Task<Points> QueryAsync(string expression, QueryRange range)
     {
         var history = new NodeHistory(Harness.Registry, History, Warnings.Add);
-        var querier = new HistoryQuerier(history, [new SeriesTarget("n1", "web-1", [])], null, _cache);
+
+        // Prometheus receives no scrapes while the agent is stopped, so the up series must end as it does for an ephemeral node.
+        var querier = new HistoryQuerier(history, [new SeriesTarget("n1", "web-1", []) { IsEphemeral = true }], null, _cache);
         var context = new QueryContext(new PromQLLimits(), CancellationToken.None);
         return ToPoints((await PromQLQuery.Parse(expression).ExecuteAsync(range, querier, context)).Series);
     }

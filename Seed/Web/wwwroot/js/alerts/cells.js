@@ -62,7 +62,8 @@ export function renderRule({ rule, node, node_id: nodeId }) {
  */
 export function renderCompactDetails(alert) {
   return h('span', { class: 'sub only-compact' },
-    'Rule ', renderRule(alert), alert.told.length > 0 && ` · Notified ${alert.told.join(', ')}`);
+    'Rule ', renderRule(alert), alert.told.length > 0 && ` · Notified ${alert.told.join(', ')}`,
+    alert.told_unknown === true && ' · Receivers not recorded');
 }
 
 /** @param {Alert} alert */
@@ -83,10 +84,15 @@ export function renderSummary(alert) {
     alert.state === 'unknown' && 'No data',
     alert.flapping && 'Flapping',
   ];
-  const notes = [acknowledged?.why, alert.ended !== 'cleared' && !alert.text.includes(alert.ended) && alert.ended,
-    ...alert.actions.map(action => action.text)];
+  const problemText = alert.resolved && alert.fired_text;
+  const notes = [
+    problemText && `Resolved: ${getSummary(alert)}`,
+    acknowledged?.why,
+    alert.ended !== 'cleared' && !alert.text.includes(alert.ended) && alert.ended,
+    ...alert.actions.map(action => action.text),
+  ];
   return [
-    getSummary(alert),
+    getSummary({ ...alert, text: problemText || alert.text }),
     ...badges.filter(Boolean).flatMap(text => [' ', h('span', { class: 'badge' }, text)]),
     ...renderChangesButton(alert),
     ' ',

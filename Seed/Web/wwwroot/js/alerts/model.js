@@ -12,6 +12,7 @@ import { matchesPattern } from '../lib/patterns.js';
  * @property {string} node_id `service:NAME` for a check, and `seed` for the seed itself.
  * @property {string | null} machine_id The node that hosts the target of a check.
  * @property {string} text
+ * @property {string} [fired_text] The text with which the alert fired, if it has changed since.
  * @property {string} since
  * @property {string | null} fired
  * @property {string | null} resolved
@@ -24,6 +25,7 @@ import { matchesPattern } from '../lib/patterns.js';
  * @property {string} incident The ID of the alert group.
  * @property {boolean} flapping
  * @property {string[]} told The receivers that were notified.
+ * @property {boolean} [told_unknown] Whether the alert was resolved by a release that did not record its receivers.
  * @property {string} metric
  * @property {Record<string, string>} attributes
  * @property {Record<string, string>} labels

@@ -140,7 +140,7 @@ export class AlertTable {
         renderSummary(alert), renderCompactDetails(alert)),
       h('td', { class: 'p3' }, renderRule(alert)),
       h('td', { class: 'num' }, renderDuration(alert)),
-      h('td', { class: 'quiet p3' }, alert.told.join(', ') || '–'),
+      h('td', { class: 'quiet p3' }, alert.told_unknown ? 'Not recorded' : alert.told.join(', ') || '–'),
       h('td', { class: 'p2' }, alert.id && h('a', { class: 'quiet', href: getPageUrl('alerts', { id: alert.id }, null) }, alert.id)),
       h('td', { class: 'num fit p2' }, isSelectable(alert)
         && [renderButton(label, toggle), renderButton('Silence', () => this.#onSilence(alert))]));

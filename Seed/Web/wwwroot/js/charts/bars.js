@@ -111,9 +111,10 @@ export function createBars(title) {
      * @param {Bar[]} ranges
      * @param {Period[]} periods
      * @param {number | null} availability
+     * @param {number} unobserved
      */
-    update(ranges, periods, availability) {
-      setText(ratio, formatAvailability(availability));
+    update(ranges, periods, availability, unobserved) {
+      setText(ratio, formatAvailability(availability, unobserved));
       bars = ranges.map((bar, index) => {
         const { tone, text } = describeBar(bar, periods);
         const element = row.children[index] ?? row.appendChild(h('i'));

@@ -2,6 +2,7 @@
 
 /** @typedef {{ state: string, reason: string, from: number, to: number }} Period */
 /** @typedef {{ time: string, from: string, to: string, reason: string, service?: boolean, scaled_in?: string }} StateChange */
+/** @typedef {{ node: string, service: boolean, from: string, to: string | null, state: string, reason: string }} Correction */
 
 /** Ordered from worst to best. The "joining" state and the time before a node was added are treated as no data. */
 const STATES_BY_SEVERITY = ['down', 'unreachable', 'suspect', 'expected-off', 'left', 'unknown', 'up'];
@@ -27,14 +28,38 @@ export function splitAtScaleIn(period) {
  * @param {{ state: string, since: string, reason: string }} node
  * @param {number} from The start of the time range covered by `changes`.
  * @param {number} to
+ * @param {Correction[]} corrections
  * @returns {Period[]}
  */
-export function getPeriods(changes, node, from, to) {
+export function getPeriods(changes, node, from, to, corrections = []) {
   const starts = changes.length === 0 ? [{ state: node.state, reason: node.reason, from: Date.parse(node.since) }] : [
     { state: changes[0].from, reason: '', from, scaledIn: changes[0].scaled_in },
     ...changes.map(change => ({ state: change.to, reason: change.reason, from: Date.parse(change.time), scaledIn: change.scaled_in })),
   ];
-  return starts.map((start, index) => ({ ...start, to: starts[index + 1]?.from ?? to })).flatMap(splitAtScaleIn);
+  return starts.map((start, index) => ({ ...start, to: starts[index + 1]?.from ?? to }))
+    .flatMap(period => applyCorrections(period, corrections))
+    .flatMap(splitAtScaleIn);
+}
+
+/**
+ * Splits a period into its corrected and uncorrected parts.
+ * @template {Period} T
+ * @param {T} period
+ * @param {Correction[]} corrections The corrections of the same node, in chronological order.
+ * @returns {T[]}
+ */
+export function applyCorrections(period, corrections) {
+  const parts = [];
+  let time = period.from;
+  for (const correction of corrections) {
+    const from = Math.max(time, Date.parse(correction.from));
+    const to = Math.min(period.to, correction.to === null ? Infinity : Date.parse(correction.to));
+    if (from < to) {
+      parts.push({ ...period, from: time, to: from }, { ...period, from, to, state: correction.state, reason: correction.reason });
+      time = to;
+    }
+  }
+  return [...parts, { ...period, from: time }].filter(part => part.to > part.from);
 }
 
 /**

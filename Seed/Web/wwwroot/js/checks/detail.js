@@ -8,25 +8,22 @@ import { renderCopyable } from '../lib/copy.js';
 import { find, h, setText } from '../lib/dom.js';
 import { confirmDelete, renderSource } from '../lib/editor.js';
 import { openDialog } from '../lib/form.js';
-import { formatAvailability, getFormatter, pluralize } from '../lib/format.js';
+import { formatAvailability, formatUnobserved, getFormatter, pluralize } from '../lib/format.js';
 import { createList } from '../lib/list.js';
 import { showErrorToast } from '../lib/notices.js';
 import { poll } from '../lib/poll.js';
 import { renderStatus } from '../lib/states.js';
-import { DAY, MINUTE, SECOND, formatDate, formatDateTime, formatDuration, now } from '../lib/time.js';
+import { MINUTE, SECOND, formatDate, formatDateTime, formatDuration, now } from '../lib/time.js';
 import { getPageUrl } from '../lib/url.js';
 import { currentUser } from '../lib/user.js';
 import { getFieldLabel, getType } from './catalog.js';
 import { createResponseCharts } from './charts.js';
 import { openCheckEditor } from './editor.js';
-import {
-  RESULTS, STATUSES, createIdleCheck, getActiveLocations, getAvailability, getCertificateExpiry, getResponseTime, getStatus,
-  getTimeInState,
-} from './model.js';
-import { loadTimelines } from './timelines.js';
+import { RESULTS, STATUSES, createIdleCheck, getActiveLocations, getCertificateExpiry, getResponseTime, getStatus } from './model.js';
+import { EMPTY_TIMELINE, loadTimelines } from './timelines.js';
 
 /** @typedef {import('./model.js').Check} Check */
-/** @typedef {import('../charts/periods.js').Period} Period */
+/** @typedef {import('./timelines.js').Timeline} Timeline */
 /** @typedef {import('../lib/config.js').ConfigEntry} ConfigEntry */
 
 const POLL_INTERVAL_MS = 2 * SECOND;
@@ -59,33 +56,24 @@ function renderLocation({ node, says, reason, warning, ms, recent_probes: probes
     h('td', { class: 'num' }, formatSeconds(ms.all === null ? null : ms.all / 1000)));
 }
 
-/**
- * @param {Period[]} periods
- * @param {number} days
- */
-function summarizePeriods(periods, days) {
-  const since = now() - days * DAY;
-  const outages = periods.filter(period => period.state === 'down' && period.to > since);
-  const downMs = getTimeInState(periods, 'down', since);
-  return {
-    outages,
-    availability: getAvailability(periods, since),
-    text: outages.length ? `${formatDuration(downMs)} down, ${pluralize(outages.length, 'outage')}` : 'No outages',
-  };
+/** @param {Timeline} timeline */
+function describeDowntime({ outage_count: count, downtime_s: seconds, unobserved }) {
+  const downtime = count > 0 ? `${formatDuration(seconds * SECOND)} down, ${pluralize(count, 'outage')}` : 'No outages';
+  return [downtime, formatUnobserved(unobserved)].filter(Boolean).join(', ');
 }
 
 /**
  * @param {Check} check
- * @param {Period[]} periods
+ * @param {Timeline} day
+ * @param {Timeline} month
  */
-function renderStats(check, periods) {
+function renderStats(check, day, month) {
   const stat = (/** @type {string} */ title, /** @type {string} */ value, /** @type {string} */ note) =>
     h('div', {}, h('h2', {}, title), h('strong', {}, value), h('div', { class: 'row quiet' }, note));
-  const [day, month] = [1, OUTAGE_DAYS].map(days => summarizePeriods(periods, days));
   const expiry = getCertificateExpiry(check);
   return [
-    stat('Uptime, 24 hours', formatAvailability(check.availability['24h'] ?? day.availability), day.text),
-    stat('Uptime, 30 days', formatAvailability(check.availability['30d'] ?? month.availability), month.text),
+    stat('Uptime, 24 hours', formatAvailability(day.availability), describeDowntime(day)),
+    stat('Uptime, 30 days', formatAvailability(month.availability), describeDowntime(month)),
     check.push
       ? stat('Last push', check.push.last ? formatDateTime(check.push.last) : 'None yet', `Deadline ${formatDateTime(check.push.deadline)}`)
       : stat('Response time', formatSeconds(getResponseTime(check)), 'Median across locations'),
@@ -173,8 +161,9 @@ export function showCheck(name) {
   let running;
   /** @type {ConfigEntry | null | undefined} */
   let entry;
-  /** @type {Period[]} */
-  let periods = [];
+  let day = EMPTY_TIMELINE;
+  let month = EMPTY_TIMELINE;
+  let quarter = EMPTY_TIMELINE;
   /** @type {import('../alerts/model.js').Alert[]} */
   let alerts = [];
   /** @type {string | undefined} */
@@ -184,7 +173,7 @@ export function showCheck(name) {
   const updateLocations = createList(find('#locations tbody'), location => location.node, renderLocation);
   const updateOutages = createList(find('#outages tbody'), outage => String(outage.from), renderOutage);
 
-  /** @param {Period & { isOngoing: boolean }} outage */
+  /** @param {Timeline['outages'][number] & { isOngoing: boolean }} outage */
   function renderOutage({ from, to, reason, isOngoing }) {
     const margin = Math.max(MINUTE, (to - from) / 2);
     return h('tr', {},
@@ -265,13 +254,13 @@ export function showCheck(name) {
     replaceIfChanged(find('#buttons'), renderButtons());
     replaceIfChanged(find('#problems'), renderProblems(check));
     find('#problems').hidden = !find('#problems').hasChildNodes();
-    replaceIfChanged(find('.stats'), renderStats(check, periods));
-    hours.update(getHalfHourBars(), periods, check.availability['24h'] ?? summarizePeriods(periods, 1).availability);
-    days.update(getDayBars(HISTORY_DAYS), periods, summarizePeriods(periods, HISTORY_DAYS).availability);
+    replaceIfChanged(find('.stats'), renderStats(check, day, month));
+    hours.update(getHalfHourBars(), day.periods, day.availability, day.unobserved);
+    days.update(getDayBars(HISTORY_DAYS), quarter.periods, quarter.availability, quarter.unobserved);
     updateLocations([...getActiveLocations(check), ...check.places.filter(location => location.says === 'not-done')]);
     find('#locations').hidden = check.places.length === 0;
-    const { outages } = summarizePeriods(periods, OUTAGE_DAYS);
-    updateOutages(outages.map(outage => ({ ...outage, isOngoing: check.state === 'down' && outage === periods.at(-1) })).reverse());
+    const { outages, periods } = month;
+    updateOutages(outages.map(outage => ({ ...outage, isOngoing: check.state === 'down' && outage.to === periods.at(-1)?.to })).reverse());
     find('#outages table').hidden = outages.length === 0;
     find('#outages .empty').hidden = outages.length > 0;
     replaceIfChanged(find('#configuration'), entry ? renderConfiguration(entry, check.kind) : []);
@@ -291,12 +280,14 @@ export function showCheck(name) {
     if (running === undefined) {
       return;
     }
-    const [timelines, response] = await Promise.all(
-      [loadTimelines([name], `${HISTORY_DAYS}d`, signal), get('alerts', { node: `service:${name}` }, signal)]);
-    periods = timelines.get(name) ?? [];
+    const [timelines, response] = await Promise.all([
+      Promise.all([1, OUTAGE_DAYS, HISTORY_DAYS].map(count => loadTimelines([name], `${count}d`, signal))),
+      get('alerts', { node: `service:${name}` }, signal),
+    ]);
+    [day, month, quarter] = timelines.map(loaded => loaded.get(name) ?? EMPTY_TIMELINE);
     alerts = response.alerts.filter((/** @type {{ state: string }} */ alert) => alert.state === 'firing');
     render();
-    await charts.load(running ? getActiveLocations(running).filter(location => location.says !== 'nothing') : [], periods, signal);
+    await charts.load(running ? getActiveLocations(running).filter(location => location.says !== 'nothing') : [], quarter.periods, signal);
   }, { followUrl: true });
   const reloadCheck = poll(POLL_INTERVAL_MS, async signal => {
     const previous = running;

@@ -2,7 +2,7 @@ import { describeBar, getHalfHourBars } from '../charts/bars.js';
 import { get } from '../lib/api.js';
 import { isEnabled, listEntries } from '../lib/config.js';
 import { find, findAll, h, setText } from '../lib/dom.js';
-import { NO_DATA, formatAvailability, getFormatter, pluralize } from '../lib/format.js';
+import { NO_DATA, formatAvailability, formatUnobserved, getFormatter, pluralize } from '../lib/format.js';
 import { createList, createOrderLock } from '../lib/list.js';
 import { showErrorToast, showPageNotice } from '../lib/notices.js';
 import { poll } from '../lib/poll.js';
@@ -14,13 +14,13 @@ import { getLabelTerm, replaceTerm, splitTerms } from '../nodes/filter.js';
 import { getType } from './catalog.js';
 import { openCheckEditor } from './editor.js';
 import {
-  STATUSES, compareChecks, createIdleCheck, getActiveLocations, getAvailability, getCertificateExpiry, getResponseTime, getStatus,
-  parseCheckFilter,
+  STATUSES, compareChecks, createIdleCheck, getActiveLocations, getCertificateExpiry, getResponseTime, getStatus, parseCheckFilter,
 } from './model.js';
 import { SELECTION_VERBS, changeChecks } from './selection.js';
 import { loadTimelines } from './timelines.js';
 
 /** @typedef {import('./model.js').Check} Check */
+/** @typedef {import('./timelines.js').Timeline} Timeline */
 
 const POLL_INTERVAL_MS = 2 * SECOND;
 const CONFIG_POLL_INTERVAL_MS = 30 * SECOND;
@@ -71,7 +71,7 @@ function renderCertificate(check) {
  */
 function renderBars(check, periods) {
   const bars = getHalfHourBars().map(bar => describeBar(bar, periods ?? []));
-  const label = `Uptime in the last 24 hours: ${formatAvailability(check.availability['24h'])}`;
+  const label = `Uptime in the last 24 hours: ${formatAvailability(check.availability['24h'], check.unobserved['24h'])}`;
   return h('div', { class: 'bars', role: 'img', 'aria-label': label }, bars.map(({ tone, text }) => h('i', { class: tone, title: text })));
 }
 
@@ -127,7 +127,7 @@ export function showCheckList() {
   /** @type {import('../lib/config.js').ConfigEntry[]} */
   let entries = [];
   let isScoped = false;
-  /** @type {Map<string, { since: string | null, loadedAt: number, periods: import('../charts/periods.js').Period[] }>} */
+  /** @type {Map<string, { since: string | null, loadedAt: number, day?: Timeline, month?: Timeline }>} */
   const timelines = new Map();
   const body = find('#checks tbody');
   const lockOrder = createOrderLock(body, (/** @type {Check} */ check) => check.name);
@@ -155,8 +155,9 @@ export function showCheckList() {
           getListedLabels(check).map(([key, value]) => renderFilterButton(key, value, `${key}=${value}`)))),
       h('td', { title: check.reason }, renderStatus(STATUSES[status])),
       h('td', { class: 'quiet p3' }, getType(check.kind)?.description),
-      h('td', {}, renderBars(check, timelines.get(check.name)?.periods)),
-      h('td', { class: 'num p2' }, formatAvailability(check.availability['30d'])),
+      h('td', {}, renderBars(check, timelines.get(check.name)?.day?.periods)),
+      h('td', { class: 'num p2' }, formatAvailability(check.availability['30d']),
+        h('span', { class: 'sub' }, formatUnobserved(check.unobserved['30d']))),
       h('td', { class: 'num p2' }, getFormatter('s')(getResponseTime(check))),
       h('td', { class: 'num p3' }, locations.length ? `${passing}/${locations.length}` : NO_DATA),
       h('td', { class: 'num p2' }, renderCertificate(check)));
@@ -166,9 +167,12 @@ export function showCheckList() {
     const names = new Set(running?.map(check => check.name));
     const paused = entries.filter(entry => !names.has(entry.name) && !isEnabled(entry));
     return [...running ?? [], ...paused.map(entry => {
-      const periods = timelines.get(entry.name)?.periods ?? [];
-      const availability = { '24h': getAvailability(periods, now() - DAY), '30d': getAvailability(periods, now() - 30 * DAY) };
-      return { ...createIdleCheck(entry, false), availability };
+      const { day, month } = timelines.get(entry.name) ?? {};
+      return {
+        ...createIdleCheck(entry, false),
+        availability: { '24h': day?.availability, '30d': month?.availability },
+        unobserved: { '24h': day?.unobserved, '30d': month?.unobserved },
+      };
     })];
   }
 
@@ -206,13 +210,11 @@ export function showCheckList() {
       return rendered.has(name) && (!timeline || timeline.since !== since || now() - timeline.loadedAt > MAX_TIMELINE_AGE_MS);
     });
     if (stale.length > 0) {
-      // The seed does not report uptime for paused checks, so load 30 days of history to compute it here.
-      const getNames = (/** @type {boolean} */ isPaused) => stale.filter(check => VIEWS.paused(check) === isPaused).map(({ name }) => name);
-      const loaded = new Map([
-        ...await loadTimelines(getNames(false), '24h', signal),
-        ...await loadTimelines(getNames(true), '30d', signal),
-      ]);
-      stale.forEach(({ name, since }) => timelines.set(name, { since, loadedAt: now(), periods: loaded.get(name) ?? [] }));
+      const days = await loadTimelines(stale.map(({ name }) => name), '24h', signal);
+
+      // The check list does not include paused checks, so their uptime comes from their timelines.
+      const months = await loadTimelines(stale.filter(VIEWS.paused).map(({ name }) => name), '30d', signal);
+      stale.forEach(({ name, since }) => timelines.set(name, { since, loadedAt: now(), day: days.get(name), month: months.get(name) }));
       render();
     }
   }

@@ -35,6 +35,7 @@ import { findType } from './catalog.js';
  * @property {number} [interval_s]
  * @property {number} [quorum]
  * @property {Partial<Record<'1h' | '24h' | '7d' | '30d', number | null>>} availability
+ * @property {Partial<Record<'1h' | '24h' | '7d' | '30d', number>>} unobserved
  * @property {Location[]} places
  */
 
@@ -122,27 +123,6 @@ export function getCertificateExpiry({ places }) {
 }
 
 /**
- * Returns the fraction of monitored time after `since` that the check was up, or null if there is no data.
- * @param {import('../charts/periods.js').Period[]} periods
- * @param {number} since
- */
-export function getAvailability(periods, since) {
-  const upMs = getTimeInState(periods, 'up', since);
-  const downMs = getTimeInState(periods, 'down', since);
-  return upMs + downMs > 0 ? upMs / (upMs + downMs) : null;
-}
-
-/**
- * @param {import('../charts/periods.js').Period[]} periods
- * @param {string} state
- * @param {number} since
- */
-export function getTimeInState(periods, state, since) {
-  return periods.filter(period => period.state === state && period.to > since)
-    .reduce((total, period) => total + period.to - Math.max(since, period.from), 0);
-}
-
-/**
  * Creates a placeholder for a check that is configured but not running, because it is disabled or has not started yet.
  * @param {import('../lib/config.js').ConfigEntry} entry
  * @param {boolean} isEnabled
@@ -152,7 +132,7 @@ export function createIdleCheck({ name, body }, isEnabled) {
   const kind = findType(body)?.name ?? '';
   return {
     name, kind, target: kind === 'push' ? '' : String(body[kind] ?? ''), state: isEnabled ? 'joining' : 'paused', since: null, reason: '',
-    has_warning: false, availability: {}, places: [], title: body.title ?? null, description: body.description ?? null,
+    has_warning: false, availability: {}, unobserved: {}, places: [], title: body.title ?? null, description: body.description ?? null,
     group: body.group == null ? null : String(body.group),
     labels: Object.fromEntries(Object.entries(body.labels ?? {}).map(([key, value]) => [key, String(value)])),
   };

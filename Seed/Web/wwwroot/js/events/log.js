@@ -1,16 +1,18 @@
 import { getSummary } from '../alerts/model.js';
 import { get, send, withQuery } from '../lib/api.js';
 import { pluralize } from '../lib/format.js';
-import { MINUTE, SECOND } from '../lib/time.js';
+import { STATES } from '../lib/states.js';
+import { MINUTE, SECOND, formatDuration } from '../lib/time.js';
 
 /**
- * A state change, an alert that fired or resolved, or an operator's action.
+ * A state change, a correction, an alert that fired or resolved, or an operator's action.
  * @typedef {object} LogEvent
  * @property {string} time
  * @property {string} node The node or check, or the operator's name.
  * @property {string} to The new state, or an empty string for an operator's action.
  * @property {string} reason
  * @property {string} [alert] The ID of the alert. `to` is then its severity or "resolved".
+ * @property {boolean} [isCorrection] True if the period that starts at `time` counts as the state `to`.
  * @property {boolean} [isFleet] True for an alert that has no node or check.
  * @property {boolean} [service] True for a check.
  * @property {{ id: string, ended: string | null } | null} [action]
@@ -40,6 +42,16 @@ function getAlertEvents(alert) {
   return alert.resolved ? [fired, { ...subject, time: alert.resolved, to: 'resolved', reason: getSummary(alert) }] : [fired];
 }
 
+/**
+ * @param {import('../charts/periods.js').Correction} correction
+ * @returns {LogEvent}
+ */
+function getCorrectionEvent({ node, service, from, to, state, reason }) {
+  const duration = to === null ? '' : ` for ${formatDuration(Date.parse(to) - Date.parse(from))}`;
+  const text = `counts as ${STATES[state].label.toLowerCase()}${duration}: ${reason}`;
+  return { time: from, node, service, to: state, reason: text, isCorrection: true };
+}
+
 /** The events of a time range. After the first page, only new events are requested. */
 export class EventLog {
   /** @type {Map<string, LogEvent>} */
@@ -50,6 +62,8 @@ export class EventLog {
 
   /** Whether any response has omitted alerts. Their number is unknown, because queries overlap. */
   hasOmittedAlerts = false;
+
+  hasOmittedCorrections = false;
 
   /** Whether older events can be loaded for the time range. */
   get hasOlder() {
@@ -86,10 +100,11 @@ export class EventLog {
     const since = new Date(isFirst ? from : Math.max(from, this.#loadedUntil - LATE_EVENT_WINDOW_MS)).toISOString();
     const until = new Date(to).toISOString();
     const running = [...this.#events.values()].filter(({ action }) => action && !action.ended);
-    const [page, operations, alerts] = await Promise.all([
+    const [page, operations, alerts, corrections] = await Promise.all([
       loadPage(withQuery('events', { since, until }), signal),
       get('deeds', { since: [since, ...running.map(event => event.time)].sort()[0], until }, signal),
       send('GET', withQuery('alerts/history', { since, until, state: 'changed' }), { signal }),
+      send('GET', withQuery('corrections', { since, until }), { signal }),
     ]);
     for (let path = isFirst ? undefined : page.olderPath; path;) {
       const older = await loadPage(path, signal);
@@ -101,6 +116,8 @@ export class EventLog {
     }
     this.#loadedUntil = to;
     this.hasOmittedAlerts ||= Number(alerts.headers.get('X-Omitted-Count')) > 0;
+    this.hasOmittedCorrections ||= Number(corrections.headers.get('X-Omitted-Count')) > 0;
+    page.events.push(...corrections.json.map(getCorrectionEvent));
     const alertEvents = [...alerts.json].flatMap(getAlertEvents).filter(({ time }) => time >= since && time <= until);
     return this.#add([...page.events, ...alertEvents, ...operations.map((/** @type {any} */ { time, who, what, why, action }) =>
       ({ time, node: who || 'unknown user', to: '', reason: why ? `${what}: ${why}` : what, action }))]) || isFirst;
@@ -115,13 +132,13 @@ export class EventLog {
   }
 
   /**
-   * Adds events to the log. The completion event of an action replaces its start event.
+   * Adds events to the log. The completion event of an action replaces its start event, and a correction its earlier version.
    * @param {LogEvent[]} events
    */
   #add(events) {
     let hasChanges = false;
     for (const event of events) {
-      const key = event.action?.id ?? JSON.stringify(event);
+      const key = event.action?.id ?? JSON.stringify(event.isCorrection ? [event.node, event.service, event.time] : event);
       hasChanges ||= this.#events.get(key)?.reason !== event.reason;
       this.#events.set(key, event);
     }

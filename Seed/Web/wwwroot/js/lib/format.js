@@ -57,9 +57,25 @@ export const formatRate = value => formatScaled(value, 1000, ['B/s', 'kB/s', 'MB
 /** @type {Formatter} */
 export const formatBitRate = value => formatScaled(value, 1000, ['bit/s', 'kbit/s', 'Mbit/s', 'Gbit/s', 'Tbit/s']);
 
-/** @type {Formatter} Formats a ratio from 0 to 1. Rounds down, so that 100% means no downtime at all. */
-export const formatAvailability = ratio =>
-  ratio == null ? NO_DATA : ratio >= 1 ? '100%' : `${(Math.floor(ratio * 10_000) / 100).toFixed(2)}%`;
+/**
+ * Returns a note such as "12% not observed", or an empty string if the share is below 1%.
+ * @param {number} [share]
+ */
+export const formatUnobserved = (share = 0) => share >= 0.01 ? `${Math.round(share * 100)}% not observed` : '';
+
+/**
+ * Formats a ratio from 0 to 1 like AvailabilityRatio.cs. Rounds down, so that 100% means no downtime at all.
+ * @param {Value} ratio
+ * @param {number} [unobserved] The share of the period that was not observed.
+ */
+export function formatAvailability(ratio, unobserved, suffix = '') {
+  if (ratio == null) {
+    return NO_DATA;
+  }
+  const percent = ratio >= 1 ? '100' : Math.min(99.99, Math.floor(ratio * 10_000 + 0.001) / 100).toFixed(2);
+  const note = formatUnobserved(unobserved);
+  return `${percent}%${suffix}${note && ` (${note})`}`;
+}
 
 /**
  * @param {Value} value

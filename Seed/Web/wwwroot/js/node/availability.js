@@ -12,6 +12,14 @@ const DAYS = 30;
 const MAX_EVENTS = 1000;
 
 /**
+ * Returns a key that changes with each state change, and with corrections, which are recorded later.
+ * @param {import('./metrics.js').NodeDetail} node
+ */
+function getHistoryKey(node) {
+  return `${node.since} ${node.outages.length} ${node.unobserved_24h}`;
+}
+
+/**
  * @param {HTMLElement} card
  * @param {import('./metrics.js').NodeDetail} initialNode
  * @returns {(node: import('./metrics.js').NodeDetail) => void} A function that updates the card.
@@ -23,6 +31,8 @@ export function initAvailability(card, initialNode) {
   let node = initialNode;
   /** @type {import('../charts/periods.js').StateChange[] | undefined} */
   let changes;
+  /** @type {import('../charts/periods.js').Correction[]} */
+  let corrections = [];
   let renderedAt = 0;
 
   function render() {
@@ -31,21 +41,23 @@ export function initAvailability(card, initialNode) {
     }
     renderedAt = now();
     const completeSince = changes.length < MAX_EVENTS ? now() - DAYS * DAY : Date.parse(changes[0].time);
-    const periods = getPeriods(changes, node, completeSince, now());
-    hours.update(getHalfHourBars(), periods, node.availability_24h);
-    days.update(getDayBars(DAYS), periods, node.availability_30d);
+    const periods = getPeriods(changes, node, completeSince, now(), corrections);
+    hours.update(getHalfHourBars(), periods, node.availability_24h, node.unobserved_24h);
+    days.update(getDayBars(DAYS), periods, node.availability_30d, node.unobserved_30d);
   }
 
   const reload = poll(POLL_INTERVAL_MS, async signal => {
-    /** @type {import('../charts/periods.js').StateChange[]} */
-    const events = await get('events', { node: node.name, since: `${DAYS}d` }, signal);
+    const query = { node: node.name, since: `${DAYS}d` };
+    /** @type {[import('../charts/periods.js').StateChange[], typeof corrections]} */
+    const [events, corrected] = await Promise.all([get('events', query, signal), get('corrections', query, signal)]);
+    corrections = corrected.filter(correction => !correction.service);
     changes = events.filter(event => !event.service);
     render();
   });
   return newNode => {
     // A scale-in is detected after the state change, and raises the availability of a stopped node.
     const isScaledIn = newNode.node.ephemeral && newNode.state !== 'up' && (newNode.availability_24h ?? 0) > (node.availability_24h ?? 0);
-    const hasChanged = newNode.since !== node.since || isScaledIn;
+    const hasChanged = getHistoryKey(newNode) !== getHistoryKey(node) || isScaledIn;
     node = newNode;
     if (hasChanged) {
       reload();

@@ -57,7 +57,7 @@ export function renderHeader(node) {
       `${key}=`, h('b', {}, value))));
   const uptime = getUptime(node);
   setText(find('#summary'), [node.os, node.cores && pluralize(node.cores, 'core'), node.memory_bytes && formatSize(node.memory_bytes),
-    uptime && `up ${uptime}`, node.node.ephemeral && 'ephemeral'].filter(Boolean).join(' · '));
+    uptime && `up ${uptime}`, node.node.ephemeral && `ephemeral (pool ${node.node.pool})`].filter(Boolean).join(' · '));
 
   find('#coverage').hidden = !node.coverage;
   setText(find('#coverage'), node.coverage ?? '');

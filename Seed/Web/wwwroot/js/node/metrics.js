@@ -19,7 +19,7 @@ export const CPU = 'system.cpu.utilization';
 /**
  * @typedef {object} NodeDetail
  * @property {string} time
- * @property {{ id: string, ephemeral: boolean, last_sample: string | null, labels: Record<string, string> }} node
+ * @property {{ id: string, ephemeral: boolean, pool: string, last_sample: string | null, labels: Record<string, string> }} node
  * @property {string} name
  * @property {string} address
  * @property {string} os
@@ -36,6 +36,8 @@ export const CPU = 'system.cpu.utilization';
  * @property {string | null} maintenance_until
  * @property {number | null} availability_24h
  * @property {number | null} availability_30d
+ * @property {number} unobserved_24h
+ * @property {number} unobserved_30d
  * @property {string[]} collector_errors
  * @property {string[]} collector_warnings
  * @property {string} [coverage]

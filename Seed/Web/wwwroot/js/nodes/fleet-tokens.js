@@ -5,23 +5,31 @@ import { h } from '../lib/dom.js';
 import { readFields, renderField } from '../lib/fields.js';
 import { openDialog, runFormAction } from '../lib/form.js';
 
-/** @typedef {{ id: string, state: string, used: number, names: string, fleet: boolean, ephemeral: boolean }} JoinToken */
+/** @typedef {{ id: string, state: string, used: number, names: string, fleet: boolean, ephemeral: boolean, pool: string }} JoinToken */
 
 export function openFleetTokensDialog() {
   const names = renderField(
     { path: 'names', label: 'Node names', required: true, hint: 'A pattern for the hosts that may join, such as web-*.' }, { names: '*' });
   const ephemeral = renderField(
     { path: 'ephemeral', type: 'checkbox', label: 'Ephemeral nodes', hint: 'Retire nodes that go offline instead of alerting.' }, {});
+  const pool = renderField(
+    { path: 'pool', label: 'Pool', hint: 'An alert fires when no node of the pool is reporting. Defaults to the name pattern.' }, {});
+  const poolRow = h('div', { hidden: true }, pool);
+  ephemeral.addEventListener('change', () => {
+    poolRow.hidden = ephemeral.querySelector(':checked') === null;
+  });
   const output = h('div', { class: 'stack tight' });
   const list = h('div', {});
   list.style.overflowX = 'auto';
   const createButton = h('button', { type: 'button', class: 'btn primary', onclick: () => run(create) }, 'Create fleet token');
-  names.addEventListener('keydown', event => {
-    if (event.key === 'Enter') {
-      event.preventDefault();
-      createButton.click();
-    }
-  });
+  for (const field of [names, pool]) {
+    field.addEventListener('keydown', event => {
+      if (event.key === 'Enter') {
+        event.preventDefault();
+        createButton.click();
+      }
+    });
+  }
 
   /** @param {() => Promise<unknown>} action */
   function run(action) {
@@ -30,7 +38,8 @@ export function openFleetTokensDialog() {
 
   async function create() {
     const options = { names: readFields(names).names, fleet: true, ephemeral: ephemeral.querySelector(':checked') !== null };
-    const { command, install_command: installCommand, loopback } = await post('join-tokens', options);
+    const poolName = options.ephemeral ? readFields(pool).pool : undefined;
+    const { command, install_command: installCommand, loopback } = await post('join-tokens', { ...options, pool: poolName });
     // The format is "NodeAgent join HOST:PORT --token TOKEN".
     const [, , address, , token] = (loopback?.command ?? command).split(' ');
     output.replaceChildren(
@@ -65,7 +74,7 @@ export function openFleetTokensDialog() {
   function renderRow(token) {
     const button = h('button',
       { type: 'button', class: 'btn sm', 'aria-label': `Revoke token ${token.id}`, onclick: () => revoke(token) }, 'Revoke');
-    const pattern = h('div', {}, token.names, token.ephemeral && h('div', { class: 'quiet' }, 'ephemeral'));
+    const pattern = h('div', {}, token.names, token.ephemeral && h('div', { class: 'quiet' }, `ephemeral (pool ${token.pool})`));
     return h('tr', {}, [token.id, pattern, String(token.used), button].map(cell => h('td', {}, cell)));
   }
 
@@ -83,7 +92,7 @@ export function openFleetTokensDialog() {
     title: 'Fleet tokens',
     content: [
       h('p', {}, 'A fleet token is valid until revoked. Hosts join when they boot, and a rebuilt host continues as the same node.'),
-      names, ephemeral, h('div', {}, createButton), output, list],
+      names, ephemeral, poolRow, h('div', {}, createButton), output, list],
     wide: true,
   });
   run(load);

@@ -35,6 +35,7 @@ import { isReporting } from '../lib/states.js';
  * @property {number[]} cores
  * @property {number[]} memory_bytes
  * @property {(number | null)[]} day The availability in the last 24 hours, from 0 to 1.
+ * @property {number[]} day_unobserved The share of the last 24 hours that was not observed.
  * @property {Record<string, string>[]} label_map
  * @property {(NodeAlert | null)[]} alert
  * @property {Map<string, number>} indexByName

@@ -1,5 +1,5 @@
 // Shows the last 24 hours as 15-minute bars, each with the worst state across all nodes. Selecting a bar shows the page as of that time.
-import { splitAtScaleIn } from '../charts/periods.js';
+import { applyCorrections, splitAtScaleIn } from '../charts/periods.js';
 import { get } from '../lib/api.js';
 import { find, h, setText } from '../lib/dom.js';
 import { formatAvailability } from '../lib/format.js';
@@ -30,10 +30,16 @@ const KEY_STEPS = { ArrowLeft: -1, ArrowRight: 1, PageUp: -4, PageDown: 4, Home:
 /**
  * @param {Fleet} fleet
  * @param {StateChange[]} events Oldest first.
+ * @param {import('../charts/periods.js').Correction[]} corrections
  * @param {number} start
  * @returns {StateInterval[]}
  */
-function getIntervals(fleet, events, start) {
+function getIntervals(fleet, events, corrections, start) {
+  /** @type {Map<string, typeof corrections>} */
+  const correctionsByNode = new Map();
+  for (const correction of corrections.filter(({ service }) => !service)) {
+    correctionsByNode.set(correction.node, [...correctionsByNode.get(correction.node) ?? [], correction]);
+  }
   /** @type {Map<string, StateInterval>} */
   const current = new Map();
   const ended = events.map(({ time, node, from, to, reason, scaled_in: scaledIn }) => {
@@ -44,6 +50,7 @@ function getIntervals(fleet, events, start) {
   const unchanged = fleet.name.flatMap((node, index) =>
     current.has(node) ? [] : [{ node, state: fleet.state[index], reason: fleet.reason[index], from: fleet.since[index], to: Infinity }]);
   return [...ended, ...current.values(), ...unchanged]
+    .flatMap(interval => applyCorrections(interval, correctionsByNode.get(interval.node) ?? []))
     .flatMap(splitAtScaleIn)
     .filter(({ state }) => state !== 'none' && state !== 'joining');
 }
@@ -60,6 +67,14 @@ function renderBar(intervals, from) {
     : overlapping.length ? 'no outages' : 'no data';
   const tone = worst ? STATES[worst.state].tone.replace('down', 'crit') : overlapping.length === 0 && 'off';
   return h('i', { class: tone, title: `${formatDateTime(from)}: ${text}` });
+}
+
+/** @param {Fleet} fleet */
+function formatMeanAvailability(fleet) {
+  const [ratios, unobserved] = [fleet.day, fleet.day_unobserved]
+    .map(column => column.filter((value, index) => fleet.state[index] !== 'retiring').filter(value => value !== null));
+  const mean = (/** @type {number[]} */ values) => values.reduce((sum, value) => sum + value, 0) / values.length;
+  return ratios.length ? formatAvailability(mean(ratios), mean(unobserved), ' available') : '';
 }
 
 /**
@@ -100,16 +115,14 @@ export function initOutageBars(fleet) {
     const end = Math.floor(Math.min(now(), (pinnedTime ?? Infinity) + LOOKAHEAD_MS) / BAR_MS + 1) * BAR_MS;
     const since = end - BAR_COUNT * BAR_MS;
     const key = `${end} ${fleet.name.length}`;
+    const range = { since: new Date(since).toISOString(), until: new Date(Math.min(end, now())).toISOString() };
     if (key !== loaded.key || fleet.since.some(time => time > loaded.time - EVENT_DELAY_MS)) {
-      const range = { since: new Date(since).toISOString(), until: new Date(Math.min(end, now())).toISOString() };
       loaded = { key, time: now(), events: await get('events', range, signal) };
     }
-    const intervals = getIntervals(fleet, loaded.events.filter(event => !event.service), since);
-    const ratios = fleet.day.filter((ratio, index) => fleet.state[index] !== 'retiring').filter(ratio => ratio !== null);
+    const intervals = getIntervals(fleet, loaded.events.filter(event => !event.service), await get('corrections', range, signal), since);
     start = since;
     bars.replaceChildren(...Array.from({ length: BAR_COUNT }, (_, bar) => renderBar(intervals, start + bar * BAR_MS)));
     select(pinnedTime === null ? BAR_COUNT - 1 : Math.floor((pinnedTime - start) / BAR_MS), pinnedTime !== null);
-    setText(find('#day-availability'),
-      ratios.length ? `${formatAvailability(ratios.reduce((sum, ratio) => sum + ratio, 0) / ratios.length)} available` : '');
+    setText(find('#day-availability'), formatMeanAvailability(fleet));
   });
 }

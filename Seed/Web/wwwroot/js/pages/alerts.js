@@ -104,6 +104,7 @@ function render() {
   const category = getParam('state', 'firing');
   const matches = createTextFilter(filter);
   const matchesFilter = (/** @type {Alert} */ alert) => matches(alert.id, alert.incident, alert.node, alert.rule, alert.text,
+    alert.resolved ? alert.fired_text ?? '' : '',
     alert.severity, alert.state, ...[alert.labels, alert.attributes].flatMap(Object.entries).map(label => label.join('=')));
   const isSearching = live.omitted.length > 0 && getFilter() !== '' && search?.filter !== getFilter();
   const { alerts, omitted } = search?.filter === getFilter() ? search : { alerts: live.alerts, omitted: isSearching ? [] : live.omitted };

@@ -25,7 +25,10 @@ let log = new EventLog();
 let viewKey = getViewKey();
 
 /** @param {LogEvent} event */
-function getStatus({ to, reason, service, alert }) {
+function getStatus({ to, reason, service, alert, isCorrection }) {
+  if (isCorrection) {
+    return { label: 'Corrected', tone: STATES[to].tone };
+  }
   if (alert) {
     return SEVERITIES[to] ?? { label: 'Resolved', tone: 'ok' };
   }
@@ -49,15 +52,17 @@ function renderEvent(event) {
 
 function render() {
   const events = log.getEvents();
-  const changes = events.filter(event => event.to && !event.alert);
+  const changes = events.filter(event => event.to && !event.alert && !event.isCorrection);
   const alertCount = new Set(events.map(event => event.alert).filter(Boolean)).size;
   const matches = createTextFilter(getParam('filter'));
   const visible = events.filter(event => matches(event.node, event.to, getStatus(event).label, event.reason));
   const oldest = changes.at(-1);
   updateRows(visible);
-  setText(find('h1'), summarizeOutages(changes) + (log.hasOlder && oldest ? ` since ${formatDateTime(oldest.time)}` : ''));
+  const outages = summarizeOutages(events.filter(event => !event.alert));
+  setText(find('h1'), outages + (log.hasOlder && oldest ? ` since ${formatDateTime(oldest.time)}` : ''));
   setText(find('#summary'), `${log.hasOlder ? 'Showing the latest ' : ''}${pluralize(changes.length, 'state change')}`
     + (alertCount > 0 ? `, ${pluralize(alertCount, 'alert')}` : '')
+    + (log.hasOmittedCorrections ? '. Older corrections are not shown' : '')
     + (log.hasOmittedAlerts ? '. Further alerts are not shown or searched; use the Alerts page.' : ''));
   setText(find('.empty'), events.length ? 'No events match the filter.' : 'No events in this time range.');
   find('table').hidden = visible.length === 0;

@@ -1,0 +1,75 @@
+using Google.Protobuf;
+
+namespace ClusterMonitor.NodeAgent.Sampling;
+
+/// <summary>Stores the record of a <see cref="RunRecorder"/>.</summary>
+internal sealed class RunFile(string directory, Action<string> logWarning)
+{
+    private const int MaxBytes = 4096;
+
+    private readonly string _path = Path.Combine(directory, "last-run");
+    private Task _write = Task.CompletedTask;
+    private bool _isFailing;
+
+    /// <summary>Returns null if the file is missing or unusable.</summary>
+    public AgentRun? Load()
+    {
+        try
+        {
+            return new FileInfo(_path) is { Exists: true, Length: > 0 and <= MaxBytes }
+                ? AgentRun.Parser.ParseFrom(File.ReadAllBytes(_path))
+                : null;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            logWarning($"Failed to read when the agent last ran: {DataFolder.CreateIOError(_path, "read", e).Message}");
+            return null;
+        }
+    }
+
+    /// <summary>Writes in the background, so that a slow disk does not delay samples. Only the final record is waited for.</summary>
+    public void Save(AgentRun run)
+    {
+        if (run.IsStopped)
+        {
+            _write.Wait();
+            Write(run);
+        }
+        else if (_write.IsCompleted)
+        {
+            _write = Task.Run(() => Write(run));
+        }
+    }
+
+    private void Write(AgentRun run)
+    {
+        try
+        {
+            ReplaceOrDelete(run);
+            _isFailing = false;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            if (!_isFailing)
+            {
+                logWarning($"Failed to record that the agent is running: {DataFolder.CreateIOError(_path, "write", e).Message}");
+            }
+
+            _isFailing = true;
+        }
+    }
+
+    private void ReplaceOrDelete(AgentRun run)
+    {
+        try
+        {
+            FileModes.WriteAtomically(_path, run.ToByteArray(), FileModes.OwnerFile);
+        }
+        catch (IOException) when (File.Exists(_path))
+        {
+            // An outdated record would make the next outage appear longer than it was.
+            File.Delete(_path);
+            throw;
+        }
+    }
+}

@@ -1,0 +1,89 @@
+using static ClusterMonitor.Messages.AvailabilityState;
+
+namespace ClusterMonitor.Seed.Membership;
+
+/// <summary>A period in which an agent was not running, in Unix milliseconds.</summary>
+/// <param name="StoppedMs">The last sample before the period, or 0 if it is unknown.</param>
+/// <param name="ReportedMs">The time of the new process's first handshake.</param>
+internal sealed record AgentRestart(long StoppedMs, long ReportedMs);
+
+/// <summary>Completes the outages that no seed has observed, from the interruptions that an agent reports.</summary>
+/// <param name="localNodeName">The node whose agent stops with this seed, which is not an outage of its host.</param>
+internal sealed class RestartReviewer(ShutdownReviewer shutdowns, string localNodeName)
+{
+    /// <summary>Reviews the first handshake of an agent process.</summary>
+    /// <param name="previousStartMs">The start of the last process that this seed knew.</param>
+    public void Review(NodeRecord node, NodeHello hello, long previousStartMs, CorrectionRecorder corrections)
+    {
+        var interruptions = hello.Interruptions.ToList();
+        interruptions.RemoveRange(0, interruptions.FindLastIndex(i => i.StartedMs == previousStartMs) + 1);
+        node.LastRestart = new AgentRestart(interruptions.FirstOrDefault()?.LastSampleMs ?? 0, corrections.NowMs);
+        var reboots = interruptions.FindAll(i => i.BootedMs != 0);
+
+        // Otherwise, the outages on both sides of an unobserved period would be listed as one.
+        foreach (var (earlier, later) in reboots.Zip(reboots.Skip(1)))
+        {
+            var running = new StateInterval(AvailabilityUp, earlier.StartedMs, later.LastSampleMs, "running between two reboots");
+            if (running.FromMs >= node.History.GetLastSeenMs() && running.ToMs <= corrections.NowMs)
+            {
+                corrections.Replace(node, [AvailabilityUnknown], running);
+            }
+        }
+
+        foreach (var reboot in reboots)
+        {
+            // The current boot is dated by the uptime, because the host may not have set its clock yet.
+            var bootedMs = ReferenceEquals(reboot, reboots[^1]) ? corrections.NowMs - (hello.ClockMs - hello.BootedMs) : reboot.BootedMs;
+            bootedMs = Math.Clamp(bootedMs, 0, corrections.NowMs);
+            ReviewReboot(node, reboot, bootedMs, corrections);
+            shutdowns.Review(node, bootedMs, corrections);
+        }
+
+        if (hello.Name != localNodeName)
+        {
+            interruptions.ForEach(interruption => CloseGaps(node, interruption, corrections));
+        }
+    }
+
+    /// <summary>The seed may have seen the node after the last sample that the agent recorded.</summary>
+    private static List<StateInterval> GetAbsence(NodeRecord node, long lastSampleMs, long toMs)
+    {
+        var intervals = node.History.GetIntervals(lastSampleMs, toMs).ToList();
+        intervals.RemoveRange(0, intervals.FindLastIndex(i => i.State is AvailabilityUp or AvailabilitySuspect) + 1);
+        return intervals;
+    }
+
+    /// <summary>An outage whose start was observed has lasted until the agent started again.</summary>
+    private void CloseGaps(NodeRecord node, AgentInterruption interruption, CorrectionRecorder corrections)
+    {
+        if (GetAbsence(node, interruption.LastSampleMs, Math.Min(interruption.StartedMs, corrections.NowMs)) is [var first, .., var last]
+            && node.History.GetTransitionAt(first.FromMs)?.To is AvailabilityLeft or AvailabilityUnreachable or AvailabilityDown)
+        {
+            var state = interruption.IsClean ? AvailabilityLeft : AvailabilityDown;
+            corrections.Replace(node, [AvailabilityUnknown], new StateInterval(state, first.FromMs, last.ToMs, "agent not running"));
+            shutdowns.Review(node, last.ToMs, corrections);
+        }
+    }
+
+    private static void ReviewReboot(NodeRecord node, AgentInterruption reboot, long bootedMs, CorrectionRecorder corrections)
+    {
+        var intervals = GetAbsence(node, reboot.LastSampleMs, bootedMs);
+        var unobserved = intervals.FindAll(i => i.State == AvailabilityUnknown);
+        if (unobserved.Count == 0)
+        {
+            return;
+        }
+
+        if (reboot.IsClean)
+        {
+            var shutdown = new StateInterval(AvailabilityLeft, intervals[0].FromMs, bootedMs, "shut down until the next boot");
+            corrections.Replace(node, [AvailabilityUnknown], shutdown);
+            return;
+        }
+
+        // In a power cut, the seed can outlast the host by a few seconds without having notified anyone.
+        var wasNotified = intervals.Exists(i => i.State == AvailabilityDown && i.FromMs < unobserved[0].FromMs);
+        var outage = new StateInterval(AvailabilityDown, intervals[0].FromMs, bootedMs, "off until an unclean reboot");
+        corrections.Record(node, outage, isUncleanReboot: !wasNotified);
+    }
+}

@@ -1,0 +1,101 @@
+using System.Text.Json.Nodes;
+using ClusterMonitor.Client.Dtos;
+using ClusterMonitor.Client.Formatting;
+using ClusterMonitor.Seed.Alerts;
+using ClusterMonitor.Seed.Alerts.Lifecycle;
+using ClusterMonitor.Seed.Alerts.Routing;
+using ClusterMonitor.Seed.Notifications.Formatting;
+
+namespace ClusterMonitor.Seed.Tests.Alerts;
+
+public sealed class AlertHistoryTests
+{
+    private const string Rule = """
+        rules.x { metric = system.filesystem.utilization, above = 90%, for = 10s, clear-for = 1m }
+        rules.x { text = "{node} is {value} full", clear-text = "{node} has space" }
+
+        """;
+
+    private readonly AlertScenario _scenario = AlertScenario.WithOpsRoute(Rule).AddNodes("a", "b").SetDiskUsage("a", 0.95);
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_resolved_alert_keeps_its_receivers_and_both_texts_after_a_restart(bool snapshot)
+    {
+        Recover().Restart(TimeSpan.FromHours(1), snapshot);
+
+        var query = new AlertsQuery { ToMs = long.MaxValue, Filter = "full" };
+        var alert = Assert.Single(((AlertsAnswer)AlertHistoryQuery.Execute(query, _scenario.GetSuppressions())).Alerts);
+
+        Assert.Equal(["ops"], alert.Told);
+        Assert.Equal(("a is 95% full", "a has space"), (alert.FiredText, alert.Text));
+    }
+
+    [Fact]
+    public void Only_an_alert_with_recorded_receivers_says_that_nobody_was_notified()
+    {
+        _scenario.AddSilence(TimeSpan.FromHours(1), rule: "x");
+        var alert = Recover().GetAlert("a1");
+        Assert.Equal("no notifications sent", AlertFormatter.FormatReceivers(alert));
+        Assert.Null(new AlertDto(alert).ToldUnknown);
+
+        var upgraded = new AlertsState();
+        upgraded.Load(new AlertsSnapshot { Alerts = { new AlertInfo(alert) { ReceiversRecorded = false } } }, _scenario.Now);
+        Assert.Equal("receivers not recorded", AlertFormatter.FormatReceivers(upgraded.Find("a1")!));
+        Assert.True(new AlertDto(upgraded.Find("a1")!).ToldUnknown);
+    }
+
+    [Fact]
+    public void A_summary_after_quiet_hours_adds_its_receiver()
+    {
+        Recover().Lifecycle.Emit(new PagePlanned { Key = "quiet-1/boss/1", Receiver = "boss", Alerts = { "a1" } }, _scenario.Now);
+
+        Assert.Equal(["ops", "boss"], Assert.Single(_scenario.EngineState.ResolvedAlerts).Told);
+    }
+
+    [Fact]
+    public void A_recovery_says_how_long_the_condition_was_true()
+    {
+        var notification = NotificationBuilder.Build(Recover().Notifications[^1], _scenario.EngineState);
+
+        Assert.Equal("RESOLVED: a has space (lasted 5m)", ChatMessageFormatter.Format(notification, 1_000));
+        Assert.Contains("(lasted 5m)", ChatMessageFormatter.FormatWithoutSubject(notification, 1_000), StringComparison.Ordinal);
+        Assert.Matches(@"^.{145}\.\.\. \(lasted 5m\)$", SmsFormatter.Format(notification with { Title = new string('x', 300) }, 160));
+        Assert.Equal(300, (double)JsonNode.Parse(NotificationJsonSerializer.Serialize(notification))!["alerts"]![0]!["duration_seconds"]!);
+    }
+
+    [Fact]
+    public void The_recovery_of_a_group_has_the_duration_of_each_alert()
+    {
+        _scenario.SetDiskUsage("b", 0.95).Advance(290).SetDiskUsage("b", 0.1).Advance(10).SetDiskUsage("a", 0.1).Advance(120);
+
+        var notification = NotificationBuilder.Build(_scenario.Notifications[^1], _scenario.EngineState);
+
+        Assert.Matches(@"lasted up to 5m.\n.*lasted 5m.\n.*lasted 4m 50s", ChatMessageFormatter.Format(notification, 1_000));
+    }
+
+    [Fact]
+    public void A_notification_during_the_recovery_shows_the_value_that_fired()
+    {
+        _scenario.AddSilence(TimeSpan.FromSeconds(40), rule: "x");
+        _scenario.Advance(20).SetDiskUsage("a", 0.1).Advance(30);
+
+        var notification = NotificationBuilder.Build(Assert.Single(_scenario.Notifications), _scenario.EngineState);
+
+        Assert.Equal("warning: a is 95% full (recovering)", notification.Title);
+        Assert.Equal("a is 95% full (recovering)", notification.Alerts[0].Text);
+    }
+
+    [Fact]
+    public void A_text_that_looks_like_a_note_is_still_updated()
+    {
+        var scenario = AlertScenario.WithOpsRoute(Rule + """rules.x.text = "x (flapping: fired at {value}) (as of now)" """).AddNodes("a");
+
+        scenario.SetDiskUsage("a", 0.95).Advance(20).SetDiskUsage("a", 0.97).Advance(10).SetNodeState("a", AvailabilityDown).Advance(10);
+
+        Assert.StartsWith("x (flapping: fired at 97%) (as of now) (as of 2023", scenario.GetAlert("a1").Text, StringComparison.Ordinal);
+    }
+
+    private AlertScenario Recover() => _scenario.Advance(300).SetDiskUsage("a", 0.1).Advance(120);
+}

@@ -1,0 +1,80 @@
+using Akka.Actor;
+using ClusterMonitor.Seed.Common;
+using ClusterMonitor.Seed.Reports;
+
+namespace ClusterMonitor.Simulation.Tests;
+
+public sealed class AvailabilityTests
+{
+    /// <summary>Also the interval of the simulated check.</summary>
+    private const long ToleranceMs = 5_000;
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    [InlineData(4)]
+    public void Recorded_outages_match_what_happened(int randomSeed)
+    {
+        var fleet = new Fleet(new SimulationOptions(randomSeed));
+        var scenarios = new OutageScenarios(fleet);
+        scenarios.PlayAll();
+
+        // The corrections must also survive a replay of the journal.
+        fleet.Kill(Fleet.SeedHost);
+        fleet.Start(Fleet.SeedHost);
+        fleet.Run(TimeSpan.FromSeconds(20));
+
+        var query = new StateTimelinesQuery(0, scenarios.NowMs, UseHistoricalIdentity: true);
+        var nodes = Ask<StateTimelines>(fleet, SeedPaths.Membership, query).Timelines;
+        var checks = Ask<StateTimelines>(fleet, SeedPaths.Checks, query).Timelines;
+        Assert.Equal(fleet.AgentHosts.Append(OutageScenarios.Site), nodes.Concat(checks).Select(timeline => timeline.Name).Order());
+        var differences = nodes.Concat(checks).SelectMany(timeline => FindDifferences(timeline, scenarios)).ToList();
+        Assert.True(differences.Count == 0, string.Join('\n', differences));
+
+        foreach (var node in Ask<FleetStatus>(fleet, SeedPaths.Membership, new FleetStatusQuery(query.ToMs)).Nodes)
+        {
+            var spans = nodes.Single(timeline => timeline.Id == node.NodeId).Spans;
+            var component = ComponentUptimeCalculator.BuildHistory(spans, minUp: 1, query.ToMs).ToIntervals(query.ToMs);
+            Assert.Equal(node.Standing.Availability24H, AvailabilityCalculator.GetTotals(spans).Availability);
+            Assert.Equal(node.Standing.Availability24H, AvailabilityCalculator.GetTotals(component).Availability);
+        }
+    }
+
+    private static IEnumerable<string> FindDifferences(StateTimeline timeline, OutageScenarios scenarios)
+    {
+        var recorded = AvailabilityCalculator.GetOutages(timeline.Spans).ToList();
+        foreach (var (name, fromMs, toMs, scenario) in scenarios.Outages.Where(outage => outage.Name == timeline.Name))
+        {
+            if (recorded.RemoveAll(r => Math.Abs(r.FromMs - fromMs) <= ToleranceMs && Math.Abs(r.ToMs - toMs) <= ToleranceMs) != 1)
+            {
+                yield return $"{scenario}: {name} was down from {fromMs} to {toMs}";
+            }
+        }
+
+        foreach (var outage in recorded)
+        {
+            yield return $"{scenarios.Played.Last(s => s.FromMs <= outage.ToMs).Scenario}: {timeline.Name} has unexpected {outage}";
+            yield return string.Join('\n', timeline.Spans.Where(s => s.ToMs > outage.FromMs - 30_000 && s.FromMs < outage.ToMs + 30_000));
+        }
+    }
+
+    private static T Ask<T>(Fleet fleet, string actor, object query)
+    {
+        var receiver = new ResponseReceiver();
+        fleet.Seed.GetActor(actor).Tell(query, receiver);
+        fleet.Run(TimeSpan.FromMilliseconds(1));
+        return Assert.IsType<T>(receiver.Response);
+    }
+
+    private sealed class ResponseReceiver : MinimalActorRef
+    {
+        public object? Response { get; private set; }
+
+        public override ActorPath Path => ActorRefs.Nobody.Path;
+
+        public override IActorRefProvider Provider => throw new NotSupportedException();
+
+        protected override void TellInternal(object message, IActorRef sender) => Response = message;
+    }
+}

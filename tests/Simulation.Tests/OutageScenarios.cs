@@ -1,0 +1,211 @@
+using ClusterMonitor.Simulation.Faults;
+
+namespace ClusterMonitor.Simulation.Tests;
+
+/// <summary>Causes incidents of random length, and keeps its own record of the downtime that each must leave in the history.</summary>
+internal sealed class OutageScenarios(Fleet fleet)
+{
+    public const string Site = "shop";
+
+    private string _scenario = "";
+
+    public List<(string Name, long FromMs, long ToMs, string Scenario)> Outages { get; } = [];
+
+    public List<(string Scenario, long FromMs)> Played { get; } = [];
+
+    public long NowMs => fleet.Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    private string[] AllAgents => [.. fleet.AgentHosts];
+
+    public void PlayAll()
+    {
+        Action[] scenarios =
+        [
+            AgentCrashes, AllHostsLosePower, AllHostsFreeze, RackIsCutOff, HostRebootsCleanly, HostIsShutDown, ShutdownSpansSeedRestart,
+            HostIsShutDownWithoutSeed, PowerCutIncludesSeed, HostCrashesTwiceWithoutSeed, SeedRestarts, SeedIsCutOff,
+            SeedIsCutOffAndRestarted, HostCrashesWhileSeedIsCutOff, SeedSleeps, SeedIsStarved, SiteFails, SiteOutageSpansSeedRestart,
+        ];
+        fleet.Rng.Shuffle(scenarios);
+        Wait(20, 30);
+        foreach (var scenario in scenarios)
+        {
+            _scenario = scenario.Method.Name;
+            Played.Add((_scenario, NowMs));
+            scenario();
+            Wait(70, 80);
+        }
+    }
+
+    private void AgentCrashes()
+    {
+        var host = fleet.PickAgent();
+        fleet.Kill(host);
+        Record([host], WaitAWhile);
+        fleet.Start(host);
+    }
+
+    private void AllHostsLosePower() => WithoutPower(AllAgents, WaitAWhile);
+
+    private void AllHostsFreeze()
+    {
+        Array.ForEach(AllAgents, host => fleet.GetProcess(host).Pause());
+        Record(AllAgents, WaitAWhile);
+        Array.ForEach(AllAgents, host => fleet.GetProcess(host).Resume());
+    }
+
+    private void RackIsCutOff() => Record(AllAgents[1..], () => WithoutNetwork(AllAgents[1..], WaitAWhile));
+
+    private void HostRebootsCleanly() => WhileShutDown(fleet.PickAgent(), () => Wait(10, 280));
+
+    private void HostIsShutDown() => RecordShutdown(() => Wait(310, 400));
+
+    private void ShutdownSpansSeedRestart() => RecordShutdown(() =>
+    {
+        Wait(10, 200);
+        WithoutSeed(() => Wait(150, 200));
+        Wait(150, 200);
+    });
+
+    private void HostIsShutDownWithoutSeed() => WithoutSeed(() =>
+    {
+        WaitAWhile();
+        HostIsShutDown();
+        WaitAWhile();
+    });
+
+    private void PowerCutIncludesSeed() => WithoutSeed(() =>
+    {
+        AllHostsLosePower();
+        Wait(0, 20);
+    });
+
+    private void HostCrashesTwiceWithoutSeed() => WithoutSeed(() =>
+    {
+        var host = fleet.PickAgent();
+        CrashLater(host);
+        CrashLater(host);
+    });
+
+    private void SeedRestarts() => WithoutSeed(WaitAWhile);
+
+    private void SeedIsCutOff() => WithoutNetwork(AllAgents, WaitAWhile);
+
+    private void SeedIsCutOffAndRestarted() => WithoutNetwork(AllAgents, () =>
+    {
+        WaitAWhile();
+        SeedRestarts();
+        Wait(0, 60);
+    });
+
+    private void HostCrashesWhileSeedIsCutOff() => WithoutNetwork(AllAgents, () => CrashLater(fleet.PickAgent()));
+
+    private void SeedSleeps()
+    {
+        var start = fleet.Time.Elapsed;
+        fleet.Seed.Process.Pause();
+        WaitAWhile();
+        fleet.Seed.Process.SuspendedTime += fleet.Time.Elapsed - start;
+        fleet.Seed.Process.Resume();
+    }
+
+    /// <summary>The seed runs only now and then, and does not get to read some of its sockets.</summary>
+    private void SeedIsStarved() => WithoutNetwork(AllAgents[1..], () =>
+    {
+        for (var i = 0; i < 8; i++)
+        {
+            fleet.Seed.Process.Pause();
+            Wait(2, 5);
+            fleet.Seed.Process.Resume();
+            Wait(1, 5);
+        }
+    });
+
+    private void SiteFails() => WithoutSite(WaitAWhile);
+
+    private void SiteOutageSpansSeedRestart() => WithoutSite(() =>
+    {
+        Wait(7, 30);
+        WithoutSeed(() => Wait(5, 60));
+        Wait(40, 60);
+    });
+
+    private void CrashLater(string host)
+    {
+        WaitAWhile();
+        WithoutPower([host], WaitAWhile);
+        Wait(0, 30);
+    }
+
+    private void RecordShutdown(Action during)
+    {
+        var host = fleet.PickAgent();
+        Record([host], () => WhileShutDown(host, during));
+    }
+
+    private void WhileShutDown(string host, Action during)
+    {
+        fleet.GetAgent(host).State.StopSampling();
+        fleet.GetAgent(host).System.Link.Close(Link.GoodbyeReason);
+        fleet.Kill(host);
+        during();
+        Boot(host);
+    }
+
+    private void WithoutPower(string[] hosts, Action during)
+    {
+        WithoutNetwork(hosts, () =>
+        {
+            Array.ForEach(hosts, fleet.Kill);
+            Record(hosts, during);
+        });
+        Array.ForEach(hosts, Boot);
+    }
+
+    private void WithoutNetwork(string[] hosts, Action during)
+    {
+        foreach (var host in hosts)
+        {
+            fleet.Network.Partition(host, Fleet.SeedHost);
+            fleet.Network.Partition(Fleet.SeedHost, host);
+        }
+
+        during();
+        foreach (var host in hosts)
+        {
+            fleet.Network.Heal(host, Fleet.SeedHost);
+            fleet.Network.Heal(Fleet.SeedHost, host);
+        }
+    }
+
+    private void WithoutSeed(Action during)
+    {
+        fleet.Kill(Fleet.SeedHost);
+        during();
+        fleet.Start(Fleet.SeedHost);
+    }
+
+    private void WithoutSite(Action during)
+    {
+        fleet.IsSiteUp = false;
+        Record([Site], during);
+        fleet.IsSiteUp = true;
+    }
+
+    private void Boot(string host)
+    {
+        fleet.GetMachine(host).BootedAt = fleet.Time.Elapsed;
+        fleet.Start(host);
+    }
+
+    private void Record(string[] names, Action outage)
+    {
+        var fromMs = NowMs;
+        outage();
+        Outages.AddRange(names.Select(name => (name, fromMs, NowMs, _scenario)));
+    }
+
+    private void WaitAWhile() => Wait(20, 120);
+
+    private void Wait(int minSeconds, int maxSeconds) =>
+        fleet.Run(TimeSpan.FromMilliseconds(fleet.Rng.Next(minSeconds * 1000, maxSeconds * 1000)));
+}
