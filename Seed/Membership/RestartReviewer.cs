@@ -53,10 +53,15 @@ internal sealed class RestartReviewer(ShutdownReviewer shutdowns, string localNo
         return intervals;
     }
 
-    /// <summary>An outage whose start was observed has lasted until the agent started again.</summary>
+    /// <summary>
+    /// An outage whose start was observed has lasted until the agent started again. A long gap stays unobserved, because both hosts may
+    /// have been suspended, or both clocks set forward.
+    /// </summary>
     private void CloseGaps(NodeRecord node, AgentInterruption interruption, CorrectionRecorder corrections)
     {
-        if (GetAbsence(node, interruption.LastSampleMs, Math.Min(interruption.StartedMs, corrections.NowMs)) is [var first, .., var last]
+        var absence = GetAbsence(node, interruption.LastSampleMs, Math.Min(interruption.StartedMs, corrections.NowMs));
+        if (absence is [var first, .., var last]
+            && AvailabilityCalculator.GetTotals(absence).UnobservedMs <= AvailabilityCalculator.MaxGapMs
             && node.History.GetTransitionAt(first.FromMs)?.To is AvailabilityLeft or AvailabilityUnreachable or AvailabilityDown)
         {
             var state = interruption.IsClean ? AvailabilityLeft : AvailabilityDown;

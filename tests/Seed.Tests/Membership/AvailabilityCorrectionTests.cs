@@ -61,18 +61,20 @@ public sealed class AvailabilityCorrectionTests
         Assert.Equal(400, DownSeconds);
     }
 
-    [Fact]
-    public void A_shutdown_continues_through_a_seed_outage_in_which_the_agent_did_not_run()
+    [Theory]
+    [InlineData(250, 400)]
+    [InlineData(28_800, 0)]
+    public void A_shutdown_continues_through_a_short_seed_outage_in_which_the_agent_did_not_run(int offlineSeconds, long expected)
     {
         Connect("a");
         ShutDown();
         Run(100);
-        StartSeed(offlineSeconds: 250);
+        StartSeed(offlineSeconds);
         Run(50);
         var stop = new AgentInterruption { LastSampleMs = StartMs, StartedMs = _now.WallMs, IsClean = true };
         Connect("a", new NodeHello { Interruptions = { stop } });
 
-        Assert.Equal(400, DownSeconds);
+        Assert.Equal(expected, DownSeconds);
     }
 
     [Fact]
