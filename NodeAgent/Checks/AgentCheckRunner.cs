@@ -11,7 +11,11 @@ internal sealed class AgentCheckRunner(Func<CheckTask, Task<CheckResult>> probe,
     /// <summary>A seed assigns at most 2,000 checks. The remaining capacity is for mesh peers and on-demand runs.</summary>
     public const int MaxChecks = 2500;
 
+    /// <summary>A restarted seed withdraws the checks of an agent until it is up, which must not hide when a failure started.</summary>
+    private const long MaxReassignmentMs = 30_000;
+
     private readonly Lock _lock = new();
+    private readonly Dictionary<CheckTask, CheckResult> _withdrawnFailures = [];
     private ITimer? _timer;
     private long _lastTimerTimestampMs;
     private long _lastSequence;
@@ -40,6 +44,11 @@ internal sealed class AgentCheckRunner(Func<CheckTask, Task<CheckResult>> probe,
 
         lock (_lock)
         {
+            foreach (var (key, _) in _withdrawnFailures.Where(failure => !IsRecent(failure.Key, failure.Value)).ToList())
+            {
+                _withdrawnFailures.Remove(key);
+            }
+
             var updated = new List<ScheduledCheck>();
             foreach (var check in _checks)
             {
@@ -55,6 +64,10 @@ internal sealed class AgentCheckRunner(Func<CheckTask, Task<CheckResult>> probe,
                 if (!check.Seeds.IsEmpty)
                 {
                     updated.Add(check);
+                }
+                else if (check is { Task.Once: false, LatestResult: { Outcome: CheckOutcome.Bad } failure })
+                {
+                    _withdrawnFailures[check.Key] = failure;
                 }
             }
 
@@ -137,12 +150,27 @@ internal sealed class AgentCheckRunner(Func<CheckTask, Task<CheckResult>> probe,
         var result = await probe(check.Task).ConfigureAwait(false);
         lock (_lock)
         {
-            result.InARow = check.LatestResult is { } previous && previous.Outcome == result.Outcome ? previous.InARow + 1 : 1;
+            result.InARow = CountInARow(check, result);
             check.LatestResult = result;
             check.ResultSequence = ++_lastSequence;
             check.IsRunning = false;
         }
     }
+
+    private int CountInARow(ScheduledCheck check, CheckResult result)
+    {
+        if (check.LatestResult is { } previous)
+        {
+            return previous.Outcome == result.Outcome ? previous.InARow + 1 : 1;
+        }
+
+        // The seed multiplies the count by the interval, so the early first probe of a reassigned check may add nothing.
+        return _withdrawnFailures.Remove(check.Key, out var failure) && result.Outcome == CheckOutcome.Bad && IsRecent(check.Key, failure)
+            ? failure.InARow + (int)Math.Max(0, Math.Round((double)(result.TimeMs - failure.TimeMs) / check.Task.IntervalMs))
+            : 1;
+    }
+
+    private bool IsRecent(CheckTask task, CheckResult result) => Math.Abs(NowMs - result.TimeMs) <= task.IntervalMs + MaxReassignmentMs;
 
     private void ScheduleTimer()
     {

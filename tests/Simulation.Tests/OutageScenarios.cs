@@ -24,6 +24,7 @@ internal sealed class OutageScenarios(Fleet fleet)
             AgentCrashes, AllHostsLosePower, AllHostsFreeze, RackIsCutOff, HostRebootsCleanly, HostIsShutDown, ShutdownSpansSeedRestart,
             HostIsShutDownWithoutSeed, PowerCutIncludesSeed, HostCrashesTwiceWithoutSeed, SeedRestarts, SeedIsCutOff,
             SeedIsCutOffAndRestarted, HostCrashesWhileSeedIsCutOff, SeedSleeps, SeedIsStarved, SiteFails, SiteOutageSpansSeedRestart,
+            SiteFailsWithoutSeed,
         ];
         fleet.Rng.Shuffle(scenarios);
         Wait(20, 30);
@@ -128,6 +129,18 @@ internal sealed class OutageScenarios(Fleet fleet)
         WithoutSeed(() => Wait(5, 60));
         Wait(40, 60);
     });
+
+    private void SiteFailsWithoutSeed()
+    {
+        fleet.Kill(Fleet.SeedHost);
+        WaitAWhile();
+        WithoutSite(() =>
+        {
+            WaitAWhile();
+            fleet.Start(Fleet.SeedHost);
+            Wait(40, 60);
+        });
+    }
 
     private void CrashLater(string host)
     {
