@@ -41,7 +41,10 @@ internal sealed class RestartReviewer(ShutdownReviewer shutdowns, string localNo
 
         if (hello.Name != localNodeName)
         {
-            interruptions.ForEach(interruption => CloseGaps(node, interruption, corrections));
+            foreach (var interruption in interruptions)
+            {
+                CloseGaps(node, interruption, corrections);
+            }
         }
     }
 

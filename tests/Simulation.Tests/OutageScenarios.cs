@@ -49,9 +49,16 @@ internal sealed class OutageScenarios(Fleet fleet)
 
     private void AllHostsFreeze()
     {
-        Array.ForEach(AllAgents, host => fleet.GetProcess(host).Pause());
+        foreach (var host in AllAgents)
+        {
+            fleet.GetProcess(host).Pause();
+        }
+
         Record(AllAgents, WaitAWhile);
-        Array.ForEach(AllAgents, host => fleet.GetProcess(host).Resume());
+        foreach (var host in AllAgents)
+        {
+            fleet.GetProcess(host).Resume();
+        }
     }
 
     private void RackIsCutOff() => Record(AllAgents[1..], () => WithoutNetwork(AllAgents[1..], WaitAWhile));
@@ -168,10 +175,17 @@ internal sealed class OutageScenarios(Fleet fleet)
     {
         WithoutNetwork(hosts, () =>
         {
-            Array.ForEach(hosts, fleet.Kill);
+            foreach (var host in hosts)
+            {
+                fleet.Kill(host);
+            }
+
             Record(hosts, during);
         });
-        Array.ForEach(hosts, Boot);
+        foreach (var host in hosts)
+        {
+            Boot(host);
+        }
     }
 
     private void WithoutNetwork(string[] hosts, Action during)
