@@ -26,7 +26,7 @@ internal static class InstallCommand
             ? FormatForProxy(seed, parsed, shouldRetry)
             : FormatForSeed(seed, token, response.PublicKeyPin, shouldRetry);
 
-        // The login shell may be fish, which has another syntax but the same escape sequences in double quotes.
+        // The login shell may be fish, which has a different syntax but the same escape sequences in double quotes.
         var escaped = script.Replace("\"", "\\\"", StringComparison.Ordinal).Replace("$", "\\$", StringComparison.Ordinal);
         return $"{Prefix}\"{escaped}\" | sh";
     }

@@ -65,7 +65,7 @@ internal readonly struct AlertDto(AlertInfo alert)
     public bool Flapping => alert.Flapping;
     public IEnumerable<string> Told => alert.Told;
 
-    /// <summary>Gets true if the alert was resolved by a release that did not record its receivers.</summary>
+    /// <summary>Gets whether the alert was resolved by a release that did not record its receivers.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? ToldUnknown => AlertFormatter.AreReceiversUnknown(alert) ? true : null;
 

@@ -90,7 +90,7 @@ internal readonly struct AvailabilityDto(NodeStanding status)
     [JsonPropertyName("30d")] public double? Month => Json.FiniteOrNull(status.Availability30D);
 }
 
-/// <summary>The share of each time window that was not observed, from 0 to 1.</summary>
+/// <summary>The fraction of each time window that was not observed, from 0 to 1.</summary>
 internal readonly struct UnobservedDto(NodeStanding status)
 {
     [JsonPropertyName("1h")] public double Hour => status.Unobserved1H;

@@ -64,7 +64,7 @@ internal readonly struct EventDto(EventLine line)
     public CorrectionDto? Correction => line.Correction is { } correction ? new CorrectionDto(correction, line.Name, line.IsCheck) : null;
 }
 
-/// <summary>A period that counts as another state than the one that was recorded at the time.</summary>
+/// <summary>A correction that overrides the recorded state for a period.</summary>
 internal readonly struct CorrectionDto(AvailabilityCorrection correction, string name, bool isCheck)
 {
     /// <summary>Gets the time at which the correction was made.</summary>

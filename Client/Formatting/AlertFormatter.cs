@@ -58,10 +58,10 @@ internal static class AlertFormatter
         _ => alert.Text,
     };
 
-    /// <summary>Returns whether the alert has a text for its problem in addition to the text for its recovery.</summary>
+    /// <summary>Returns whether the alert has both a firing message and a recovery message.</summary>
     public static bool HasRecoveryText(AlertInfo alert) => alert is { State: AlertState.Resolved, FiredText.Length: > 0 };
 
-    /// <summary>Returns the current text of an open alert, or the text with which a resolved alert fired if that was kept.</summary>
+    /// <summary>Returns the current message of an open alert, or the firing message of a resolved alert if available.</summary>
     public static string GetProblemText(AlertInfo alert) => HasRecoveryText(alert) ? alert.FiredText : alert.Text;
 
     /// <summary>Returns the time from the start of the condition until it cleared, or null if the alert is open.</summary>

@@ -1,11 +1,11 @@
 namespace ClusterMonitor.Client.Formatting;
 
-/// <summary>An availability together with the share of its period that was not observed.</summary>
+/// <summary>An availability ratio and the fraction of its period that was not observed.</summary>
 /// <param name="Value">The availability from 0 to 1, or NaN if there is no data.</param>
-/// <param name="Unobserved">The share from 0 to 1.</param>
+/// <param name="Unobserved">The unobserved fraction, from 0 to 1.</param>
 internal readonly record struct AvailabilityRatio(double Value, double Unobserved)
 {
-    /// <summary>Explains the marker of <see cref="FormatShort"/>.</summary>
+    /// <summary>The legend for the marker used by <see cref="FormatShort"/>.</summary>
     public const string Footnote = "~ at least 1% of the period was not observed";
 
     private const double MinUnobserved = 0.01;

@@ -11,7 +11,7 @@ internal sealed class AgentCheckRunner(Func<CheckTask, Task<CheckResult>> probe,
     /// <summary>A seed assigns at most 2,000 checks. The remaining capacity is for mesh peers and on-demand runs.</summary>
     public const int MaxChecks = 2500;
 
-    /// <summary>A restarted seed withdraws the checks of an agent until it is up, which must not hide when a failure started.</summary>
+    /// <summary>A restarted seed unassigns an agent's checks until the agent is up. Failure start times must be preserved.</summary>
     private const long MaxReassignmentMs = 30_000;
 
     private readonly Lock _lock = new();

@@ -27,7 +27,7 @@ internal sealed class RunFile(string directory, Action<string> logWarning)
         }
     }
 
-    /// <summary>Writes in the background, so that a slow disk does not delay samples. Only the final record is waited for.</summary>
+    /// <summary>Writes in the background, so that a slow disk does not delay samples. Blocks only for the final record.</summary>
     public void Save(AgentRun run)
     {
         if (run.IsStopped)

@@ -3,7 +3,7 @@ using ClusterMonitor.NodeAgent.Collectors;
 namespace ClusterMonitor.NodeAgent.Sampling;
 
 /// <summary>
-/// Records until when the agent was running, so that its next process can tell the seed about an outage that no seed observed. Callers must
+/// Records the agent's last running time, so that the next process can report an outage that no seed observed. Callers must
 /// hold <see cref="AgentState.SamplingLock"/>.
 /// </summary>
 internal sealed class RunRecorder
@@ -38,7 +38,7 @@ internal sealed class RunRecorder
 
     public IReadOnlyList<AgentInterruption> Interruptions { get; } = [];
 
-    /// <summary>Called only for samples that a seed does not receive, which spares the disk in normal operation.</summary>
+    /// <summary>Called only for samples that a seed does not receive, to avoid disk writes in normal operation.</summary>
     public void RecordUndeliveredSample(long timeMs)
     {
         if (Math.Abs(timeMs - _run.LastSampleMs) >= SaveIntervalMs)

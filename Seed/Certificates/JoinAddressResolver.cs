@@ -7,7 +7,7 @@ internal sealed record JoinAddress(HostPort Address, HostPort? Loopback = null, 
 internal static class JoinAddressResolver
 {
     /// <summary>Returns the address to use in a join command, and a warning if other hosts cannot reach it.</summary>
-    /// <param name="isForSeed">Whether another seed joins, for which allowing remote agents is not enough.</param>
+    /// <param name="isForSeed">Whether the joining host is a seed, in which case allowing remote agents is insufficient.</param>
     public static JoinAddress GetJoinAddress(MonitorSettings settings, HostPort? lastBoundAddress, bool isForSeed)
     {
         var hostKey = settings.GetOptionalString("monitor.seed.public-host") is null ? "monitor.seed.host" : "monitor.seed.public-host";

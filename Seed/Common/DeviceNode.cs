@@ -38,7 +38,7 @@ internal sealed record DeviceStatusChanged(
 
     public DeviceValues? Values { get; init; }
 
-    /// <summary>A period that ends with this change and counts as another state than the recorded one.</summary>
+    /// <summary>A correction that overrides the recorded state for a period ending at this change.</summary>
     public StateInterval? Correction { get; init; }
 }
 

@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Seed.Common;
 
-/// <summary>Tracks the hosts that keep being rejected, and are therefore not monitored. This type is thread-safe.</summary>
+/// <summary>Tracks hosts that are repeatedly rejected and therefore not monitored. This type is thread-safe.</summary>
 internal sealed class RepeatedRejections
 {
     private const int MinCount = 3;

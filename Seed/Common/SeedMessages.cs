@@ -110,7 +110,7 @@ internal sealed record NodeStatusChanged(string NodeId, NodeIdentity? Identity, 
     public AvailabilityCorrection? UncleanReboot { get; init; }
 }
 
-/// <param name="GetMs">Returns how long a node with a name and labels may be shut down before that counts as downtime.</param>
+/// <param name="GetMs">Returns the maximum shutdown duration that is excluded from downtime, given a node's name and labels.</param>
 internal sealed record ShutdownToleranceChanged(Func<string, IReadOnlyDictionary<string, string>, long> GetMs);
 
 /// <summary>Indicates that the node's journal has been recovered and its history can be queried.</summary>

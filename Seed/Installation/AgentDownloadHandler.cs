@@ -80,7 +80,7 @@ internal sealed class AgentDownloadHandler(
         {
             if (entry.Fleet is not null)
             {
-                // A launch template runs the command once, and nobody reads its output.
+                // A launch template runs the command once, unattended.
                 var text = $"a host cannot install the agent: {reason}";
                 problems.Set(SeedProblemKind.General, $"installation with token {entry.Id}", text, ProblemLifetime);
             }

@@ -103,7 +103,7 @@ internal sealed class AvailabilityHistory
         _transitions.Add(change);
     }
 
-    /// <summary>Changes how a period counts. As for an observed outage, the time within a maintenance window is excluded.</summary>
+    /// <summary>Overrides the state of a period. Maintenance windows are excluded, as they are for observed outages.</summary>
     public void Add(AvailabilityCorrection correction)
     {
         Overlay(correction);
@@ -122,7 +122,7 @@ internal sealed class AvailabilityHistory
         }
     }
 
-    /// <summary>Returns the time of the last transition to <c>Up</c> that is not later than a time, or 0 if there is none.</summary>
+    /// <summary>Returns the time of the last transition to <c>Up</c> at or before the specified time, or 0 if there is none.</summary>
     public long GetLastRecoveryMs(long timeMs) =>
         _transitions.FindLast(t => t.To == AvailabilityState.AvailabilityUp && t.TimeMs <= timeMs)?.TimeMs ?? 0;
 
@@ -229,7 +229,7 @@ internal sealed class AvailabilityHistory
     public IReadOnlyList<Outage> GetOutages(long windowMs, long nowMs) =>
         AvailabilityCalculator.GetOutages(GetIntervals(nowMs - windowMs, nowMs));
 
-    /// <summary>Returns the parts of an interval that count neither as its state nor as maintenance.</summary>
+    /// <summary>Returns the parts of an interval whose effective state is neither the recorded state nor maintenance.</summary>
     public List<StateInterval> GetDifferingParts(StateInterval expected)
     {
         var parts = new List<StateInterval>();

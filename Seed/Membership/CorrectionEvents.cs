@@ -6,7 +6,7 @@ internal static class CorrectionEvents
     /// <summary>Keeps a response within the message size limit.</summary>
     private const int MaxCount = 2_000;
 
-    /// <summary>Returns the corrections that a query asks for.</summary>
+    /// <summary>Returns the corrections that match a query.</summary>
     /// <param name="transitions">The transitions of one node or check, oldest first.</param>
     public static IEnumerable<CorrectionEvent> Find(EventsQuery query, IEnumerable<StateChanged> transitions, bool isCheck = false)
     {

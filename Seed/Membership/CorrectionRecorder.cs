@@ -5,7 +5,7 @@ internal readonly struct CorrectionRecorder(MembershipState state, ClockReading 
 {
     public long NowMs => now.WallMs;
 
-    /// <summary>Records that a period counts as the state of the interval.</summary>
+    /// <summary>Records a correction that applies the interval's state to its time range.</summary>
     public void Record(NodeRecord node, StateInterval interval, bool isUncleanReboot = false)
     {
         var corrected = new SeedWatched
@@ -26,7 +26,7 @@ internal readonly struct CorrectionRecorder(MembershipState state, ClockReading 
         effects.MarkStatusChanged(node.Hello.NodeId);
     }
 
-    /// <summary>Corrects only the parts of a period that currently count as one of the specified states.</summary>
+    /// <summary>Corrects only the parts of a period whose effective state is one of the specified states.</summary>
     public void Replace(NodeRecord node, AvailabilityState[] states, StateInterval interval)
     {
         foreach (var part in node.History.GetIntervals(interval.FromMs, interval.ToMs).Where(i => states.Contains(i.State)).ToList())

@@ -1,7 +1,7 @@
 namespace ClusterMonitor.Seed.Membership;
 
 /// <summary>
-/// Keeps rejecting an agent process that ran alongside the node whose name or identity it has. Admitting it after that node has failed
+/// Continues to reject an agent process that ran concurrently with a node of the same name or identity. Admitting it after the node fails
 /// would hide the outage.
 /// </summary>
 internal sealed class NamesakeGuard

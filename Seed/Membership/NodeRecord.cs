@@ -77,7 +77,7 @@ internal sealed class NodeRecord
     /// <summary>The agent's count of missed samples at its last sample, or null if none has arrived since the seed started.</summary>
     public long? MissedSamples { get; set; }
 
-    /// <summary>The last restart of the agent that this seed process has learned of.</summary>
+    /// <summary>The most recent agent restart known to this seed process.</summary>
     public AgentRestart? LastRestart { get; set; }
 
     /// <inheritdoc cref="NodeStatusChanged.SeedImpairment"/>

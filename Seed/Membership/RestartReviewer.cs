@@ -7,12 +7,12 @@ namespace ClusterMonitor.Seed.Membership;
 /// <param name="ReportedMs">The time of the new process's first handshake.</param>
 internal sealed record AgentRestart(long StoppedMs, long ReportedMs);
 
-/// <summary>Completes the outages that no seed has observed, from the interruptions that an agent reports.</summary>
+/// <summary>Backfills outages that no seed observed, using the interruptions reported by an agent.</summary>
 /// <param name="localNodeName">The node whose agent stops with this seed, which is not an outage of its host.</param>
 internal sealed class RestartReviewer(ShutdownReviewer shutdowns, string localNodeName)
 {
     /// <summary>Reviews the first handshake of an agent process.</summary>
-    /// <param name="previousStartMs">The start of the last process that this seed knew.</param>
+    /// <param name="previousStartMs">The start time of the last process known to this seed.</param>
     public void Review(NodeRecord node, NodeHello hello, long previousStartMs, CorrectionRecorder corrections)
     {
         var interruptions = hello.Interruptions.ToList();
@@ -32,7 +32,7 @@ internal sealed class RestartReviewer(ShutdownReviewer shutdowns, string localNo
 
         foreach (var reboot in reboots)
         {
-            // The current boot is dated by the uptime, because the host may not have set its clock yet.
+            // The current boot time is derived from the uptime, because the host may not have set its clock yet.
             var bootedMs = ReferenceEquals(reboot, reboots[^1]) ? corrections.NowMs - (hello.ClockMs - hello.BootedMs) : reboot.BootedMs;
             bootedMs = Math.Clamp(bootedMs, 0, corrections.NowMs);
             ReviewReboot(node, reboot, bootedMs, corrections);
@@ -57,7 +57,7 @@ internal sealed class RestartReviewer(ShutdownReviewer shutdowns, string localNo
     }
 
     /// <summary>
-    /// An outage whose start was observed has lasted until the agent started again. A long gap stays unobserved, because both hosts may
+    /// An outage with an observed start is extended to the agent restart. A long gap remains unobserved, because both hosts may
     /// have been suspended, or both clocks set forward.
     /// </summary>
     private void CloseGaps(NodeRecord node, AgentInterruption interruption, CorrectionRecorder corrections)
@@ -89,7 +89,7 @@ internal sealed class RestartReviewer(ShutdownReviewer shutdowns, string localNo
             return;
         }
 
-        // In a power cut, the seed can outlast the host by a few seconds without having notified anyone.
+        // During a power failure, the seed can stop a few seconds after the host, before sending any notification.
         var wasNotified = intervals.Exists(i => i.State == AvailabilityDown && i.FromMs < unobserved[0].FromMs);
         var outage = new StateInterval(AvailabilityDown, intervals[0].FromMs, bootedMs, "off until an unclean reboot");
         corrections.Record(node, outage, isUncleanReboot: !wasNotified);

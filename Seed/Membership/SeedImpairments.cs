@@ -13,7 +13,7 @@ internal sealed class SeedImpairments(string localNodeName)
     /// <summary>Events that are at most this far apart are assumed to have the same cause.</summary>
     public const long MarginMs = 10_000;
 
-    /// <summary>The total length of consecutive pauses from which they can cause false outages.</summary>
+    /// <summary>The minimum total duration of consecutive pauses that can cause false outages.</summary>
     private const long MinPausedMs = 5_000;
 
     private const long MinReportedPauseMs = 30_000;
@@ -25,7 +25,7 @@ internal sealed class SeedImpairments(string localNodeName)
     private long _pausedMs;
     private (long EndMs, long DurationMs)? _lastLongPause;
 
-    /// <summary>Returns a warning after long pauses, which change no state that a rule could alert on, or an empty string.</summary>
+    /// <summary>Returns a warning after long pauses, or an empty string. Pauses cause no state change for rules to alert on.</summary>
     public string GetWarning(long nowMs) => _lastLongPause is var (endMs, durationMs) && nowMs - endMs is >= 0 and < WarningLifetimeMs
         ? $"the seed lost its agents for {Durations.Say(durationMs)} until {TimestampFormat.Format(endMs)} UTC, because it was "
             + "suspended or starved of CPU, or its clock jumped"
@@ -38,7 +38,7 @@ internal sealed class SeedImpairments(string localNodeName)
     /// <summary>Returns the ongoing impairment that may explain the outage of a node, or an empty string.</summary>
     public string Describe(NodeRecord node, long nowMs)
     {
-        // A connection that the other side has closed shows that the seed was reachable.
+        // A connection closed by the peer indicates that the seed was reachable.
         return node is { IsDevice: false, Observations.State: AvailabilityUnreachable or AvailabilityDown }
             && _periods is [.., var period] && Math.Abs(nowMs - period.ToMs) <= MarginMs
             && node.History.FindLastDeparture() is { Evidence.Link: not LinkState.LinkBroken } departure

@@ -31,7 +31,7 @@ internal sealed class ShutdownReviewer(MembershipState state)
         state.ShutdownsReviewedMs = corrections.NowMs;
     }
 
-    /// <summary>Reviews the absences of a node that had not ended before a time.</summary>
+    /// <summary>Reviews the absences of a node, excluding those that ended before the specified time.</summary>
     public void Review(NodeRecord node, long sinceMs, CorrectionRecorder corrections)
     {
         var nowMs = corrections.NowMs;

@@ -2,7 +2,7 @@ using ClusterMonitor.Simulation.Faults;
 
 namespace ClusterMonitor.Simulation.Tests;
 
-/// <summary>Causes incidents of random length, and keeps its own record of the downtime that each must leave in the history.</summary>
+/// <summary>Injects incidents of random length and independently tracks the downtime expected in the history.</summary>
 internal sealed class OutageScenarios(Fleet fleet)
 {
     public const string Site = "shop";
@@ -116,7 +116,7 @@ internal sealed class OutageScenarios(Fleet fleet)
         fleet.Seed.Process.Resume();
     }
 
-    /// <summary>The seed runs only now and then, and does not get to read some of its sockets.</summary>
+    /// <summary>The seed runs intermittently, leaving some of its sockets unread.</summary>
     private void SeedIsStarved() => WithoutNetwork(AllAgents[1..], () =>
     {
         for (var i = 0; i < 8; i++)

@@ -30,7 +30,7 @@ internal sealed class QueryResultEvaluator(IReadOnlyDictionary<string, NodeEvalu
     /// <summary>The latest result without its series, or null before the first one.</summary>
     public (bool IsWaiting, int InputCount, int ResultCount, string? Error, string? Warning)? Status { get; private set; }
 
-    /// <summary>Whether the rule has failed, and has since succeeded only without some of the input that it failed on.</summary>
+    /// <summary>Whether the rule failed and all later successful evaluations lacked part of the failed evaluation's input.</summary>
     public bool IsRecoveryUnconfirmed => _lastFailure is not null;
 
     /// <summary>Returns how long a missing result is unknown. It is no evidence that a value has risen above a lower bound.</summary>

@@ -2,7 +2,7 @@ namespace ClusterMonitor.Seed.Alerts.Evaluation;
 
 /// <summary>
 /// Finds connected nodes whose samples do not reach the rules. Heartbeats keep such a node up, whether its sampler, its aggregate or
-/// anything between them has stalled. An agent that gets no response reconnects every minute, which must not end the problem.
+/// anything between them has stalled. An agent that gets no response reconnects every minute, which must not clear the condition.
 /// </summary>
 internal static class SilentNodes
 {

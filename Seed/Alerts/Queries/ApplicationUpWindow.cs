@@ -5,7 +5,7 @@ using ClusterMonitor.Seed.PromQL;
 
 namespace ClusterMonitor.Seed.Alerts.Queries;
 
-/// <summary>Completes the <c>up</c> series of a node's applications from the live samples, as a query does from the history.</summary>
+/// <summary>Fills gaps in a node's application <c>up</c> series from live samples, consistent with history queries.</summary>
 internal sealed class ApplicationUpWindow(LiveNode node, SeriesSelector selector, QueryContext context)
 {
     public ApplicationGapTracker Tracker { get; set; } = new();

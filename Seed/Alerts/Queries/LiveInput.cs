@@ -268,7 +268,7 @@ internal sealed class LiveInput : RuleInput
         }
     }
 
-    /// <summary>Only the history has the applications of a node that has been down since the seed started.</summary>
+    /// <summary>If a node has been down since seed startup, its applications are available only from the history.</summary>
     private bool NeedsApplications(LiveNode node) =>
         !node.HasReported && node.Info is { IsAbsent: false, IsReporting: not true }
         && ApplicationUpSeries.MayApply(Selector.Matchers, node.Target);

@@ -55,7 +55,7 @@ internal sealed class NodeWindow
 
     public bool HasUpSeries => _upWindows.Length > 0;
 
-    /// <summary>Whether the window knows applications whose <c>up</c> series continues while the node is down.</summary>
+    /// <summary>Whether the window contains applications whose <c>up</c> series continues while the node is down.</summary>
     public bool HasApplications => _applications is { SeriesCount: > 0 };
 
     public bool HasPastApplicationGaps => _applications is not null && _applications.Tracker.PastGaps.Any();

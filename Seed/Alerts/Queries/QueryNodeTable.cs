@@ -64,7 +64,7 @@ internal sealed class QueryNodeTable
         }
     }
 
-    /// <summary>Returns the nodes that are expected to report, or that may have samples since a time.</summary>
+    /// <summary>Returns the nodes that are expected to report or may have samples since the specified time.</summary>
     public List<QueryNode> GetNodes(long sinceMs)
     {
         List<QueryNode> active = [.. _active.Values.Where(e => e.Node.Identity is not null).Select(e => e.QueryNode ??= CreateNode(e))];

@@ -1,7 +1,7 @@
 namespace ClusterMonitor.Seed.Alerts.Queries;
 
-/// <summary>Reads the retired nodes that query rules need in the background. The read is repeated, because nodes can be deleted.</summary>
-/// <param name="list">Reads the nodes that were retired after a time. Blocks on the database.</param>
+/// <summary>Loads retired nodes for query rules on a background task. Reloads periodically, because nodes can be deleted.</summary>
+/// <param name="list">Reads the nodes retired after the specified time. Blocks on the database.</param>
 /// <param name="reportError">Receives the error of each read, or an empty string if it succeeded.</param>
 internal sealed class RetiredNodeLoader(Func<long, IEnumerable<RetiredNode>> list, Action<string> reportError)
 {
@@ -44,7 +44,7 @@ internal sealed class RetiredNodeLoader(Func<long, IEnumerable<RetiredNode>> lis
         return now.MonotonicMs >= _waitUntilMs;
     }
 
-    /// <summary>Starts again with a first read, because changed rules may have longer ranges.</summary>
+    /// <summary>Resets the loader to its initial state, because changed rules may have longer ranges.</summary>
     public void Reset()
     {
         _readAt = null;

@@ -12,7 +12,7 @@ internal static class DefaultRules
 
     public static RuleSet RuleSet => LazyRuleSet.Value;
 
-    /// <summary>Returns the delay of <c>node-left</c>. Disabling the alert does not improve availability, so its default applies.</summary>
+    /// <summary>Returns the <c>node-left</c> delay, or its default if disabled, so that disabling it cannot raise availability.</summary>
     public static ShutdownToleranceChanged GetShutdownTolerance(RuleSet rules) =>
         new((name, labels) => (rules.Find("node-left")?.ResolveFor(name, labels) ?? RuleSet.Find("node-left")!).ForMs);
 

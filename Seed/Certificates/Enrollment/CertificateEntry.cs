@@ -40,7 +40,7 @@ internal sealed record CertificateEntry(
             claims.OriginalSerial);
     }
 
-    /// <summary>Creates an entry that stands for a certificate that the seed does not know, so that it can be revoked.</summary>
+    /// <summary>Creates a placeholder entry for an unknown certificate, so that it can be revoked.</summary>
     public static CertificateEntry CreatePlaceholder(string nameOrSerial, DateTimeOffset now) =>
         new(nameOrSerial, nameOrSerial, "unknown", "forced", now, now + CertificateAuthority.LeafLifetime, null);
 

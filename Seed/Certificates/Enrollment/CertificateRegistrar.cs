@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace ClusterMonitor.Seed.Certificates.Enrollment;
 
-/// <summary>Registers the valid certificates that the registry does not know, for example because it was restored from a backup.</summary>
+/// <summary>Registers valid certificates that are missing from the registry, for example after a restore from backup.</summary>
 internal sealed class CertificateRegistrar(EnrollmentStore store, SeedProblemRegistry problems, TimeProvider time, Action<string> log)
 {
     private const string ProblemSource = "certificate registry";
@@ -17,7 +17,7 @@ internal sealed class CertificateRegistrar(EnrollmentStore store, SeedProblemReg
     /// <summary>Starts to save the queued certificates in one write. Calls must not overlap.</summary>
     public void Flush()
     {
-        // Recreating a deleted registry would keep a restore from bringing back its revocations.
+        // Recreating a deleted registry would prevent its revocations from being restored.
         if (_write.IsCompleted && !_pending.IsEmpty && store.Stamp.Length > 0)
         {
             _write = Task.Run(WriteAsync);

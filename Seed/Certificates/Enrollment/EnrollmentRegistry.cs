@@ -289,7 +289,7 @@ internal sealed record FleetGrant(string Pattern, bool IsEphemeral, string Pool 
     public string GetPoolName() => Pool.Length > 0 ? Pool : Pattern;
 }
 
-/// <summary>A host that kept trying to join while the node with its name was connected, so it is not a rebuild of that node.</summary>
+/// <summary>A host that repeatedly tried to join while a node with the same name was connected, which rules out a rebuild.</summary>
 /// <param name="HolderId">The ID of the node that has the name.</param>
 /// <param name="NodeId">The node ID of the rejected host.</param>
 internal sealed record NameConflict(string HolderId, string NodeId);

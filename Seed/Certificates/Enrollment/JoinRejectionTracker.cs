@@ -2,7 +2,7 @@ using ClusterMonitor.Seed.Nodes;
 
 namespace ClusterMonitor.Seed.Certificates.Enrollment;
 
-/// <summary>Detects name conflicts, and reports the hosts that keep failing to join with a known token. This type is thread-safe.</summary>
+/// <summary>Detects name conflicts and reports hosts that repeatedly fail to join with a known token. This type is thread-safe.</summary>
 internal sealed class JoinRejectionTracker(EnrollmentStore store, TimeProvider time)
 {
     private readonly RepeatedRejections _rejections = new();

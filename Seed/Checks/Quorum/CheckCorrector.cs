@@ -9,7 +9,7 @@ internal sealed class CheckCorrector(ChecksState state, ProbeLocationRegistry lo
     /// <summary>The longest time between two updates that still counts as observed.</summary>
     private const long MaxPauseMs = 10_000;
 
-    /// <summary>Avoids a correction for the delivery time of each result that confirms an outage without retries.</summary>
+    /// <summary>Prevents corrections caused only by delivery latency when a result confirms an outage without retries.</summary>
     private const long MinBackdatingMs = 1_000;
 
     private const string PauseReason = "no data: seed suspended or stalled, or clock set forward";

@@ -5,7 +5,7 @@ using static ClusterMonitor.Messages.AvailabilityState;
 namespace ClusterMonitor.Seed.Checks.Quorum;
 
 /// <summary>
-/// Determines the actual downtime of one check. Its state waits for retries and is reset by a seed restart, so it understates an outage.
+/// Determines the actual downtime of a check. The check state understates outages, because retries delay it and seed restarts reset it.
 /// </summary>
 /// <param name="earliestStartMs">The earliest time to which a new failure can be backdated.</param>
 internal sealed class OutageReviewer(long earliestStartMs)
@@ -39,7 +39,7 @@ internal sealed class OutageReviewer(long earliestStartMs)
         _phase = _phase is Phase.Isolated or Phase.Reconnected ? Phase.Reconnected : Phase.NotFailing;
     }
 
-    /// <summary>Returns a period that ends now and the state that it must count as, or null if the history needs no correction.</summary>
+    /// <summary>Returns a period ending now and its corrected state, or null if no correction is needed.</summary>
     public StateInterval? Review(MonitoredService service, QuorumResult result, ProbeLocationRegistry locations, ClockReading now)
     {
         var reporting = service.LocationStates.FindAll(v => v.Status != PlaceSays.NotDone);

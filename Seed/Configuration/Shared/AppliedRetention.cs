@@ -3,7 +3,7 @@ using ClusterMonitor.Seed.Configuration.Store;
 namespace ClusterMonitor.Seed.Configuration.Shared;
 
 /// <summary>
-/// The retention period that data is deleted by. It follows a shorter setting only after a delay, so that a mistake can be corrected. It is
+/// The effective retention period. A reduction takes effect after a delay, so that a mistake can be corrected. The value is
 /// kept in the store, so that the delay survives a restart and applies to all seeds.
 /// </summary>
 /// <param name="PendingMs">The shorter period that is waiting to be applied, or 0 if there is none.</param>

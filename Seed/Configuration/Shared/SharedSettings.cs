@@ -74,7 +74,7 @@ internal sealed class SharedSettings
 
     public TimeSpan GetDuration(SettingDefinition definition) => (TimeSpan)_values[definition];
 
-    /// <summary>Returns the period after which data is deleted. It exceeds the setting for a while after that was shortened.</summary>
+    /// <summary>Returns the effective retention period, which temporarily exceeds the setting after a reduction.</summary>
     public TimeSpan GetRetention(SettingDefinition definition) =>
         TimeSpan.FromMilliseconds(Math.Max(GetDuration(definition).TotalMilliseconds, GetAppliedRetention(definition).PeriodMs));
 

@@ -5,7 +5,7 @@ using ClusterMonitor.Seed.PromQL;
 namespace ClusterMonitor.Seed.Metrics.Selection;
 
 /// <summary>
-/// Completes the <c>up</c> series of applications while their node does not report. The last value stays current while the agent may be
+/// Fills gaps in application <c>up</c> series while the node is not reporting. The last value is carried forward while the agent may be
 /// restarting. After that, each poll counts as failed, as it would in Prometheus.
 /// </summary>
 internal static class ApplicationUpSeries
@@ -22,7 +22,7 @@ internal static class ApplicationUpSeries
             _ => true,
         });
 
-    /// <summary>Returns the series with the points of their gaps. The input is not modified, because it may be cached.</summary>
+    /// <summary>Returns the series with gaps filled. The input is not modified, because it may be cached.</summary>
     public static ScannedSeries[] FillGaps(
         ScannedSeries[] scanned, IEnumerable<ApplicationGap> gaps, SeriesTarget target, SeriesScan scan, long nowMs, QueryContext context)
     {

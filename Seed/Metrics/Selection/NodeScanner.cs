@@ -70,7 +70,7 @@ internal sealed class NodeScanner(NodeHistoryReader node, SeriesTarget target, S
 
     public ApplicationGapTracker ReadApplicationGaps(SeriesScan scan) => new ApplicationGapReader(node, target, scan, query).Read(cache);
 
-    /// <summary>Completes the <c>up</c> series of applications in the result of a scan.</summary>
+    /// <summary>Fills gaps in the application <c>up</c> series of a scan result.</summary>
     public ScannedSeries[] FillApplicationGaps(SeriesScan scan, ScannedSeries[] scanned) =>
         ApplicationUpSeries.MayApply(scan.Matchers, target)
             ? ApplicationUpSeries.FillGaps(scanned, ReadApplicationGaps(scan).Gaps, target, scan, NowMs, query)

@@ -37,7 +37,7 @@ internal static class NotificationTextFormatter
         return text + FormatDuration(notification);
     }
 
-    /// <summary>Returns the suffix that says how long a resolved problem lasted, or an empty string for other notifications.</summary>
+    /// <summary>Returns the duration suffix for a resolved alert, or an empty string for other notifications.</summary>
     public static string FormatDuration(Notification notification)
     {
         if (notification.Kind != NotificationKind.Resolved || notification.Alerts.Max(AlertFormatter.GetDurationMs) is not { } longestMs)

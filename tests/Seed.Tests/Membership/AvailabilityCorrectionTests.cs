@@ -3,7 +3,7 @@ using ClusterMonitor.Seed.Membership;
 
 namespace ClusterMonitor.Seed.Tests.Membership;
 
-/// <summary>Covers labels, maintenance, clocks and notifications. The simulation compares the outage times with what happened.</summary>
+/// <summary>Covers labels, maintenance, clocks and notifications. The simulation compares recorded and actual outage times.</summary>
 public sealed class AvailabilityCorrectionTests
 {
     private const long StartMs = 1_700_000_000_000;

@@ -119,7 +119,7 @@ public sealed class AvailabilityAgreementTests
             StringComparison.Ordinal);
     }
 
-    /// <summary>Returns the state that each step must count as.</summary>
+    /// <summary>Returns the expected effective state for each step.</summary>
     private static AvailabilityState[] AddRandomEvents(AvailabilityHistory history, Random random)
     {
         var steps = new AvailabilityState[Steps];

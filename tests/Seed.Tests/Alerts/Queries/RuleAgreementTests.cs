@@ -209,7 +209,7 @@ public sealed class RuleAgreementTests
                 var timeMs = result.TimeMs!.Value;
                 AssertEqual($"query {text}", await scenario.QueryAsync(query, QueryRange.At(timeMs)), result.Series!, timeMs);
 
-                // The steps of a chart see only the complete rollups of a long window.
+                // For long windows, range query steps use only complete rollups.
                 if (!text.Contains("h]", StringComparison.Ordinal))
                 {
                     AssertEqual($"chart {text}", chart, result.Series!, timeMs);
