@@ -229,7 +229,7 @@ internal sealed class AvailabilityHistory
     public IReadOnlyList<Outage> GetOutages(long windowMs, long nowMs) =>
         AvailabilityCalculator.GetOutages(GetIntervals(nowMs - windowMs, nowMs));
 
-    /// <summary>Returns the parts of an interval whose effective state is neither the recorded state nor maintenance.</summary>
+    /// <summary>Returns the parts of an interval whose effective state is neither the interval's state nor maintenance.</summary>
     public List<StateInterval> GetDifferingParts(StateInterval expected)
     {
         var parts = new List<StateInterval>();
