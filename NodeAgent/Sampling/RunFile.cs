@@ -22,7 +22,7 @@ internal sealed class RunFile(string directory, Action<string> logWarning)
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            logWarning($"Failed to read when the agent last ran: {DataFolder.CreateIOError(_path, "read", e).Message}");
+            logWarning($"Failed to load the agent's run state: {DataFolder.CreateIOError(_path, "read", e).Message}");
             return null;
         }
     }
@@ -52,7 +52,7 @@ internal sealed class RunFile(string directory, Action<string> logWarning)
         {
             if (!_isFailing)
             {
-                logWarning($"Failed to record that the agent is running: {DataFolder.CreateIOError(_path, "write", e).Message}");
+                logWarning($"Failed to save the agent's run state: {DataFolder.CreateIOError(_path, "write", e).Message}");
             }
 
             _isFailing = true;

@@ -255,7 +255,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         var replacement = Math.Max(1, AgentIdentity.NewIncarnation(_random) ^ (ulong)_time.GetUtcNow().UtcTicks);
         if (_state.TryReplaceIncarnation(incarnation, replacement))
         {
-            _log.LogOnce("The seed has newer data from this node, as after a rollback; starting a new incarnation", isWarning: true);
+            _log.LogOnce("The seed has newer data from this node (possible rollback); starting a new incarnation", isWarning: true);
         }
     }
 

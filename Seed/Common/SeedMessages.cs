@@ -103,10 +103,10 @@ internal sealed record NodeStatusChanged(string NodeId, NodeIdentity? Identity, 
     /// <summary>Set for an ephemeral node.</summary>
     public NodePresence? PoolMember { get; init; }
 
-    /// <summary>A problem of the seed that may have caused the node's outage, or empty.</summary>
+    /// <summary>A seed problem that may have caused the node's outage, or empty.</summary>
     public string SeedImpairment { get; init; } = "";
 
-    /// <summary>The latest failure of the host that was discovered only after its reboot.</summary>
+    /// <summary>The latest host failure that was discovered only after its reboot.</summary>
     public AvailabilityCorrection? UncleanReboot { get; init; }
 }
 

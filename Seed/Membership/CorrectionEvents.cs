@@ -6,7 +6,6 @@ internal static class CorrectionEvents
     /// <summary>Keeps a response within the message size limit.</summary>
     private const int MaxCount = 2_000;
 
-    /// <summary>Returns the corrections that match a query.</summary>
     /// <param name="transitions">The transitions of one node or check, oldest first.</param>
     public static IEnumerable<CorrectionEvent> Find(EventsQuery query, IEnumerable<StateChanged> transitions, bool isCheck = false)
     {
@@ -15,8 +14,15 @@ internal static class CorrectionEvents
             return [];
         }
 
+        // Status pages and dashboards poll for new events, so avoid cloning the old corrections of every node.
+        var corrected = transitions.Where(t => t.Corrections.Count > 0).ToList();
+        if (!corrected.Exists(t => t.Corrections.Any(c => c.ToMs > query.FromMs || c.TimeMs >= query.FromMs)))
+        {
+            return [];
+        }
+
         var events = new List<CorrectionEvent>();
-        foreach (var transition in transitions.Where(t => t.Corrections.Count > 0))
+        foreach (var transition in corrected)
         {
             foreach (var part in transition.Corrections)
             {

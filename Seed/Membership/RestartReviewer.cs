@@ -84,14 +84,14 @@ internal sealed class RestartReviewer(ShutdownReviewer shutdowns, string localNo
 
         if (reboot.IsClean)
         {
-            var shutdown = new StateInterval(AvailabilityLeft, intervals[0].FromMs, bootedMs, "shut down until the next boot");
+            var shutdown = new StateInterval(AvailabilityLeft, intervals[0].FromMs, bootedMs, "host shut down");
             corrections.Replace(node, [AvailabilityUnknown], shutdown);
             return;
         }
 
         // During a power failure, the seed can stop a few seconds after the host, before sending any notification.
         var wasNotified = intervals.Exists(i => i.State == AvailabilityDown && i.FromMs < unobserved[0].FromMs);
-        var outage = new StateInterval(AvailabilityDown, intervals[0].FromMs, bootedMs, "off until an unclean reboot");
+        var outage = new StateInterval(AvailabilityDown, intervals[0].FromMs, bootedMs, "host crashed or lost power");
         corrections.Record(node, outage, isUncleanReboot: !wasNotified);
     }
 }

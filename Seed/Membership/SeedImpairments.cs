@@ -27,8 +27,8 @@ internal sealed class SeedImpairments(string localNodeName)
 
     /// <summary>Returns a warning after long pauses, or an empty string. Pauses cause no state change for rules to alert on.</summary>
     public string GetWarning(long nowMs) => _lastLongPause is var (endMs, durationMs) && nowMs - endMs is >= 0 and < WarningLifetimeMs
-        ? $"the seed lost its agents for {Durations.Say(durationMs)} until {TimestampFormat.Format(endMs)} UTC, because it was "
-            + "suspended or starved of CPU, or its clock jumped"
+        ? $"the seed lost contact with its agents for {Durations.Say(durationMs)} until {TimestampFormat.Format(endMs)} UTC, "
+            + "because it was suspended or starved of CPU, or its clock jumped"
         : "";
 
     /// <summary>Returns the period in which an outage started, or null if the seed was working at that time.</summary>
@@ -81,7 +81,9 @@ internal sealed class SeedImpairments(string localNodeName)
 
         var lostMs = nodes.Where(node => node.Observations.State != AvailabilityLeft && IsRemote(node))
             .Select(node => node.History.GetLastSeenMs()).OfType<long>().ToList();
-        var latestMs = lostMs.DefaultIfEmpty().Max();
+
+        // An agent that was stopped cleanly after the others were lost proves that the seed was still reachable.
+        var latestMs = nodes.Where(IsRemote).Max(node => node.History.GetLastSeenMs()) ?? 0;
         lostMs.RemoveAll(timeMs => latestMs - timeMs > MarginMs);
         if (lostMs.Count > 1)
         {

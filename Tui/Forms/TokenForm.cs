@@ -49,7 +49,7 @@ internal sealed class TokenForm : Form
         {
             IsApplicable = () => IsKubernetes,
         };
-        _pool = new FormField("Pool", "", "An alert fires when no node of the pool is reporting")
+        _pool = new FormField("Pool", "", "An alert fires when no node in the pool is reporting")
         {
             Default = "the name pattern",
             IsApplicable = () => IsEphemeral,

@@ -28,7 +28,7 @@ internal sealed class RetiredNodeLoader(Func<long, IEnumerable<RetiredNode>> lis
             _waitUntilMs = now.MonotonicMs;
             if (completed.Exception is { } error)
             {
-                reportError($"failed to read the retired nodes, so query rules may lack their samples: {error.GetBaseException().Message}");
+                reportError($"failed to load retired nodes, so query rules may miss their samples: {error.GetBaseException().Message}");
             }
             else
             {

@@ -25,7 +25,7 @@ internal abstract class RuleInput(SeriesSelector selector)
     public static string GetKey(SeriesSelector selector) =>
         $"{string.Join(',', selector.Matchers)} {selector.RangeMs} {selector.EndMs} {(int)selector.Aggregation}";
 
-    /// <summary>Returns the greatest age of a sample that a selector reads. The margin covers rounded windows and baselines.</summary>
+    /// <summary>Returns the maximum age of a sample that a selector reads. The margin covers rounded windows and baselines.</summary>
     public static long GetLookbackMs(SeriesSelector selector) =>
         selector.RangeMs - selector.EndMs + (selector.RangeMs / 10) + (2 * TimeSpan.MillisecondsPerMinute);
 

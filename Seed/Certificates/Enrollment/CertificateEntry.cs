@@ -4,7 +4,7 @@ namespace ClusterMonitor.Seed.Certificates.Enrollment;
 /// The ID of the token used to obtain the certificate, another source such as <c>renewal</c>, or an empty string for a local certificate.
 /// </param>
 /// <param name="NodeId">The node that the certificate is bound to, or an empty string if it is not bound.</param>
-/// <param name="OriginalSerial">For a renewed certificate, the serial number of the certificate that was issued at the join.</param>
+/// <param name="OriginalSerial">For a renewed certificate, the serial number of the certificate that was issued at enrollment.</param>
 /// <param name="RevokedByName">Whether the revocation also applies to earlier certificates with this name that are recovered later.</param>
 internal sealed record CertificateEntry(
     string Serial,

@@ -14,7 +14,7 @@ internal sealed class CertificateRegistrar(EnrollmentStore store, SeedProblemReg
 
     public void Enqueue(PeerIdentity peer) => _pending[peer.Serial] = peer;
 
-    /// <summary>Starts to save the queued certificates in one write. Calls must not overlap.</summary>
+    /// <summary>Starts saving the queued certificates in one write. Calls must not overlap.</summary>
     public void Flush()
     {
         // Recreating a deleted registry would prevent its revocations from being restored.
@@ -39,7 +39,7 @@ internal sealed class CertificateRegistrar(EnrollmentStore store, SeedProblemReg
             }).ConfigureAwait(false);
             foreach (var entry in added)
             {
-                log($"Registered the unknown certificate {entry.Serial} of {entry.Name} ({entry.Role})");
+                log($"Registered unknown certificate {entry.Serial} for {entry.Name} ({entry.Role})");
             }
 
             foreach (var peer in peers)

@@ -192,6 +192,12 @@ internal sealed record EnrollmentRegistry(
         return this with { Certificates = Certificates.SetItems(renewals) };
     }
 
+    private List<NameConflict> GetActiveNameConflicts()
+    {
+        var nodeIds = Certificates.Values.Where(c => c.Revoked is null).Select(c => c.NodeId).ToHashSet(StringComparer.Ordinal);
+        return [.. NameConflicts.Where(conflict => nodeIds.Contains(conflict.HolderId))];
+    }
+
     public EnrollmentRegistry AddNameConflict(NameConflict conflict) =>
         this with { NameConflicts = [.. NameConflicts.Append(conflict).Distinct().TakeLast(MaxNameConflicts)] };
 
@@ -233,7 +239,7 @@ internal sealed record EnrollmentRegistry(
         Certificates.RemoveRange(Certificates.Values.Where(c => c.Expires < now - retention).Select(c => c.Serial)))
     {
         Retired = Retired.RemoveExpired(now - retention),
-        NameConflicts = [.. NameConflicts.Where(n => Certificates.Values.Any(c => c.NodeId == n.HolderId && c.Revoked is null))],
+        NameConflicts = GetActiveNameConflicts(),
     };
 }
 

@@ -29,7 +29,7 @@ internal sealed class RetentionUpdater(ConfigStore store, SeedProblemRegistry pr
     }
 
     private string FormatWarning(SettingDefinition definition, AppliedRetention retention) =>
-        $"the retention {definition.Name} was shortened from {Durations.Say(retention.PeriodMs)} to {Durations.Say(retention.PendingMs)}; "
+        $"{definition.Name} was shortened from {Durations.Say(retention.PeriodMs)} to {Durations.Say(retention.PendingMs)}; "
             + $"older data will be deleted at {TimestampFormat.Format(retention.PendingSinceMs + (long)delay.TotalMilliseconds)} UTC, "
             + "unless you revert the change";
 }

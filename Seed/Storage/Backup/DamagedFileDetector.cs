@@ -5,7 +5,7 @@ using ClusterMonitor.Seed.Certificates.Enrollment;
 
 namespace ClusterMonitor.Seed.Storage.Backup;
 
-/// <summary>Recognizes the files of a seed that can no longer be loaded.</summary>
+/// <summary>Detects seed files that can no longer be loaded.</summary>
 internal static class DamagedFileDetector
 {
     public static bool IsDamaged(string path)

@@ -130,6 +130,20 @@ public sealed class AvailabilityCorrectionTests
     }
 
     [Fact]
+    public void Stopping_the_last_reporting_agent_does_not_attribute_an_earlier_partition_to_the_seed()
+    {
+        Connect("a");
+        Connect("b");
+        Connect("c");
+        _running.ExceptWith(["b", "c"]);
+        Run(60);
+        ShutDown();
+        Run(3);
+
+        Assert.Null(_tracker.Corrector.Impairments.Find(StartMs + 30_000));
+    }
+
+    [Fact]
     public void A_suspend_is_reported_and_is_not_observed_time()
     {
         Connect("a");
@@ -137,7 +151,7 @@ public sealed class AvailabilityCorrectionTests
         Run(1);
 
         Assert.Equal(AvailabilityUnknown, Assert.Single(Node.History.GetIntervals(StartMs, _now.WallMs)).State);
-        Assert.StartsWith("the seed lost its agents for 1h", _tracker.Corrector.Impairments.GetWarning(_now.WallMs));
+        Assert.StartsWith("the seed lost contact with its agents for 1h", _tracker.Corrector.Impairments.GetWarning(_now.WallMs));
     }
 
     private void StartSeed(int offlineSeconds)

@@ -13,7 +13,7 @@ export function openFleetTokensDialog() {
   const ephemeral = renderField(
     { path: 'ephemeral', type: 'checkbox', label: 'Ephemeral nodes', hint: 'Retire nodes that go offline instead of alerting.' }, {});
   const pool = renderField(
-    { path: 'pool', label: 'Pool', hint: 'An alert fires when no node of the pool is reporting. Defaults to the name pattern.' }, {});
+    { path: 'pool', label: 'Pool', hint: 'An alert fires when no node in the pool is reporting. Defaults to the name pattern.' }, {});
   const poolRow = h('div', { hidden: true }, pool);
   ephemeral.addEventListener('change', () => {
     poolRow.hidden = ephemeral.querySelector(':checked') === null;
