@@ -1,5 +1,6 @@
 using Akka.Dispatch;
 using Akka.Dispatch.MessageQueues;
+using ClusterMonitor.Seed.Metrics.Query;
 
 namespace ClusterMonitor.Seed.Nodes;
 
@@ -18,9 +19,9 @@ internal sealed class SheddingMailbox(Akka.Actor.Settings settings, Config confi
 }
 
 /// <summary>
-/// Drops new live samples and check results while too many are queued, and accepts all other messages. A node that has none queued is
-/// always accepted, so a slow actor sees every node at a lower rate. The counts belong to the queue, so they remain correct if its actor
-/// restarts or stops.
+/// Drops new live samples, check results and requests for a node while too many are queued, and accepts all other messages. A node that has
+/// none queued is always accepted, so a slow actor sees every node at a lower rate. The counts belong to the queue, so they remain correct
+/// if its actor restarts or stops.
 /// </summary>
 /// <param name="getMaxBytes">Returns the limit for the queued samples of all nodes.</param>
 internal sealed class SheddingMessageQueue(ActorSystem system, Func<long> getMaxBytes)
@@ -28,6 +29,12 @@ internal sealed class SheddingMessageQueue(ActorSystem system, Func<long> getMax
 {
     /// <summary>The limit per agent before rate limiting. It exceeds the burst that follows a short network outage.</summary>
     public const int MaxAgentSamples = 60;
+
+    /// <summary>The limit per node, which only a hung actor reaches. The sender of a dropped request reports a timeout.</summary>
+    public const int MaxRequests = 1_000;
+
+    /// <summary>The limit per node. An agent repeats its handshake until it is accepted.</summary>
+    public const int MaxHandshakes = 60;
 
     private const int MaxDeviceReadings = 12;
 
@@ -106,8 +113,15 @@ internal sealed class SheddingMessageQueue(ActorSystem system, Func<long> getMax
 
         // Samples pass through the shard region in an envelope.
         IWrappedMessage { Message: LiveSample sample } and not AllDeadLetters => GetCost(sample, envelope.Sender),
+        AgentAdmitted admitted => new Cost((typeof(AgentAdmitted), admitted.Hello.NodeId), MaxHandshakes, Bytes: null),
+        AgentRequest request => GetRequestCost(request.NodeId),
+        AggregateQuery query => GetRequestCost(query.NodeId),
+        HistoryQuery query => GetRequestCost(query.Node),
+        GetHistoryContext query => GetRequestCost(query.NodeId),
         _ => null,
     };
+
+    private static Cost GetRequestCost(string node) => new((typeof(AgentRequest), node), MaxRequests, Bytes: null);
 
     private static Cost GetCost(LiveSample sample, IActorRef? agent) =>
         new(agent ?? ActorRefs.Nobody, MaxAgentSamples, SampleSize.Estimate(sample.Values.Count) + sample.Delta.Length);
@@ -118,7 +132,8 @@ internal sealed class SheddingMessageQueue(ActorSystem system, Func<long> getMax
     {
         lock (_lock)
         {
-            if (_countsBySource.TryGetValue(cost.Source, out var count) && (count >= cost.MaxQueued || _bytes >= getMaxBytes()))
+            if (_countsBySource.TryGetValue(cost.Source, out var count)
+                && (count >= cost.MaxQueued || (cost.Bytes is not null && _bytes >= getMaxBytes())))
             {
                 return false;
             }
@@ -130,7 +145,7 @@ internal sealed class SheddingMessageQueue(ActorSystem system, Func<long> getMax
 
     private void Add(Cost cost)
     {
-        _bytes += cost.Bytes;
+        _bytes += cost.Bytes ?? 0;
         _countsBySource[cost.Source] = _countsBySource.GetValueOrDefault(cost.Source) + 1;
     }
 
@@ -138,7 +153,7 @@ internal sealed class SheddingMessageQueue(ActorSystem system, Func<long> getMax
     {
         lock (_lock)
         {
-            _bytes -= cost.Bytes;
+            _bytes -= cost.Bytes ?? 0;
             if (_countsBySource.Remove(cost.Source, out var count) && count > 1)
             {
                 _countsBySource.Add(cost.Source, count - 1);
@@ -161,5 +176,6 @@ internal sealed class SheddingMessageQueue(ActorSystem system, Func<long> getMax
         }
     }
 
-    private readonly record struct Cost(object Source, int MaxQueued, long Bytes);
+    /// <param name="Bytes">The estimated size, or null if the memory limit does not apply.</param>
+    private readonly record struct Cost(object Source, int MaxQueued, long? Bytes);
 }

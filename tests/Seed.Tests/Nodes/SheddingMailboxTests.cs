@@ -132,6 +132,20 @@ public sealed class SheddingMailboxTests() : AkkaTestKit(SheddingMailbox.Default
     }
 
     [Fact]
+    public void Limits_requests_and_handshakes_by_count_even_when_samples_fill_the_memory()
+    {
+        var queue = new SheddingMessageQueue(Sys, () => 1);
+        queue.Enqueue(TestActor, new Envelope(CreateSample("a", 0), TestActor));
+        for (var i = 0; i < 2 * SheddingMessageQueue.MaxRequests; i++)
+        {
+            queue.Enqueue(TestActor, new Envelope(new AggregateQuery("a"), TestActor));
+            queue.Enqueue(TestActor, new Envelope(new AgentAdmitted(new NodeHello { NodeId = "a" }, TestActor), TestActor));
+        }
+
+        Assert.Equal(1 + SheddingMessageQueue.MaxRequests + SheddingMessageQueue.MaxHandshakes, queue.Count);
+    }
+
+    [Fact]
     public async Task Shedding_is_a_problem_until_a_minute_has_passed_without_it()
     {
         var clock = new ManualTimeProvider(DateTimeOffset.FromUnixTimeMilliseconds(NodeTestData.T0), uptime: TimeSpan.FromHours(1));
