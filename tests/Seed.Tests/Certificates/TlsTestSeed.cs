@@ -97,7 +97,7 @@ internal sealed class TlsTestSeed : IAsyncDisposable
             new EnrollmentOptions(
                 address ?? Address, token, name, nodeId, role)
             { CryptoProvider = security ?? LinkCryptoProvider.Default },
-            clock ?? TimeProvider.System,
+            clock ?? new ExtendedTimeoutProvider(),
             CancellationToken.None);
 
     /// <summary>Joins the cluster and starts an actor system with the issued certificate.</summary>
@@ -186,6 +186,13 @@ internal sealed class TlsTestSeed : IAsyncDisposable
         var system = ActorSystemFactory.Start(config, null);
         _systems.Add(system);
         return system;
+    }
+
+    /// <summary>On a busy machine, compiling the managed TLS client can take longer than the enrollment timeout.</summary>
+    private sealed class ExtendedTimeoutProvider : TimeProvider
+    {
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+            base.CreateTimer(callback, state, dueTime > TimeSpan.Zero ? dueTime + Timeout : dueTime, period);
     }
 
     private sealed class NodeQueryActor : ReceiveActor
