@@ -48,7 +48,11 @@ internal sealed partial class SeedTrustManager : ICanTell
                 .ToList();
             if (!ReferenceEquals(_registry.Merge(entries).MergeRetired(retired), _registry))
             {
-                await _store.UpdateAsync(registry => (registry.Merge(entries).MergeRetired(retired), true)).ConfigureAwait(false);
+                await _store.UpdateAsync(registry =>
+                {
+                    var merged = registry.Merge(registry.ApplyRevocationsByName(entries, _time.GetUtcNow()));
+                    return (merged.MergeRetired(retired), true);
+                }).ConfigureAwait(false);
             }
         }
         catch (UserError e)

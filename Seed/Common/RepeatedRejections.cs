@@ -6,6 +6,9 @@ internal sealed class RepeatedRejections
     private const int MinCount = 3;
     private const int MaxHosts = 1_000;
 
+    /// <summary>Further sources share one problem, so that a rejected fleet does not flood the warnings.</summary>
+    private const int MaxSeparateSources = 10;
+
     /// <summary>Exceeds the time for which a host that has failed still appears to be connected.</summary>
     private const long MinDurationMs = 15_000;
 
@@ -15,7 +18,7 @@ internal sealed class RepeatedRejections
     private readonly Lock _lock = new();
     private readonly Dictionary<(string Source, string Host), Entry> _entries = [];
 
-    /// <param name="source">The cause of the rejection. Each source has its own alert.</param>
+    /// <param name="source">The subject of the problem. Each source has its own alert.</param>
     public void Add(string source, string host, string text, long monotonicMs)
     {
         lock (_lock)
@@ -61,9 +64,10 @@ internal sealed class RepeatedRejections
                 return [];
             }
 
-            return _entries
-                .Where(entry => entry.Value.IsRepeated)
-                .GroupBy(entry => entry.Key.Source, entry => entry.Value.Text)
+            var repeated = _entries.Where(entry => entry.Value.IsRepeated).OrderBy(entry => entry.Value.FirstMs).ToList();
+            var separate = repeated.Select(entry => entry.Key.Source).Distinct().Take(MaxSeparateSources).ToHashSet();
+            return repeated
+                .GroupBy(entry => separate.Contains(entry.Key.Source) ? entry.Key.Source : "other rejected hosts", e => e.Value.Text)
                 .Select(texts => new SeedProblem(SeedProblemKind.General, SeedProblem.Summarize(texts)) { Source = texts.Key })
                 .ToList();
         }

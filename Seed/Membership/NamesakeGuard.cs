@@ -6,8 +6,6 @@ namespace ClusterMonitor.Seed.Membership;
 /// </summary>
 internal sealed class NamesakeGuard
 {
-    private const string Source = "name conflicts";
-
     private readonly RepeatedRejections _rejections = new();
 
     public IReadOnlyList<SeedProblem> GetProblems(ClockReading now) => _rejections.GetProblems(now.MonotonicMs);
@@ -22,8 +20,9 @@ internal sealed class NamesakeGuard
             return rejection;
         }
 
+        var source = $"name conflict of {hello.Name}";
         var process = $"{hello.NodeId} {hello.StartedMs}";
-        var isKnownNamesake = _rejections.IsRepeated(Source, process, now.MonotonicMs);
+        var isKnownNamesake = _rejections.IsRepeated(source, process, now.MonotonicMs);
         if (!isKnownNamesake && (rejection is null || !holder.IsConnected))
         {
             return rejection;
@@ -31,7 +30,7 @@ internal sealed class NamesakeGuard
 
         var text = $"name conflict: a second agent named {hello.Name} is not monitored; give it a different --name or, "
             + "to replace the first agent, restart it after the first has stopped";
-        _rejections.Add(Source, process, text, now.MonotonicMs);
+        _rejections.Add(source, process, text, now.MonotonicMs);
         return rejection ?? new HelloRefused { Reason = HelloRefusal.NameTaken, Text = text };
     }
 }

@@ -50,6 +50,10 @@ internal sealed record CertificateEntry(
     /// <summary>Returns the serial number that a certificate has in common with all its renewals.</summary>
     public string GetFirstSerial() => OriginalSerial.Length > 0 ? OriginalSerial : Serial;
 
+    /// <summary>A revocation in the future was made while the clock was ahead, so it cannot tell which certificates are earlier.</summary>
+    public bool RevokesByName(CertificateEntry other, DateTimeOffset now) =>
+        RevokedByName && HasName(other.Name) && other.Issued <= Revoked && Revoked <= now;
+
     /// <summary>Combines two records of one certificate. A recovered record, or one from an earlier release, can be incomplete.</summary>
     public CertificateEntry Merge(CertificateEntry other)
     {

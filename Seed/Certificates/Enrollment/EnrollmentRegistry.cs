@@ -161,6 +161,17 @@ internal sealed record EnrollmentRegistry(
         return changes.Count == 0 ? this : (this with { Certificates = Certificates.SetItems(changes) }).RevokeRenewals();
     }
 
+    /// <summary>Applies this seed's revocations by name to the certificates that only another seed knows, as after a restore.</summary>
+    public List<CertificateEntry> ApplyRevocationsByName(IEnumerable<CertificateEntry> entries, DateTimeOffset now)
+    {
+        var revocations = Certificates.Values.Where(c => c.RevokedByName).ToLookup(c => c.Name, StringComparer.OrdinalIgnoreCase);
+        return entries
+            .Select(entry => entry.Revoked is null && !Certificates.ContainsKey(entry.Serial)
+                ? entry with { Revoked = revocations[entry.Name].FirstOrDefault(c => c.RevokesByName(entry, now))?.Revoked }
+                : entry)
+            .ToList();
+    }
+
     /// <summary>Returns the entry of a peer's certificate. For an unknown certificate, returns the entry to register.</summary>
     public CertificateEntry FindOrRecover(PeerIdentity peer, DateTimeOffset now)
     {
@@ -170,16 +181,13 @@ internal sealed record EnrollmentRegistry(
         }
 
         var entry = CertificateEntry.Recover(peer);
-        var revocation = Certificates.Values.FirstOrDefault(c => c.Revoked is not null && (IsRenewalOf(c) || IsRevokedWith(c)));
+        var revocation = Certificates.Values.FirstOrDefault(c => c.Revoked is not null && (IsRenewalOf(c) || c.RevokesByName(entry, now)));
 
         // The certificates of earlier releases have no claims.
         var sameNode = Certificates.Values.FirstOrDefault(c => c.NodeId == entry.NodeId && c is { Fleet: not null, Revoked: null });
         return entry with { Revoked = revocation?.Revoked, Fleet = entry.Fleet ?? sameNode?.Fleet };
 
         bool IsRenewalOf(CertificateEntry other) => other.GetFirstSerial() == entry.GetFirstSerial();
-
-        bool IsRevokedWith(CertificateEntry other) =>
-            other.RevokedByName && other.HasName(entry.Name) && entry.Issued <= other.Revoked && other.Revoked <= now;
     }
 
     /// <summary>A certificate can be renewed on one seed while it is revoked on another.</summary>

@@ -28,8 +28,8 @@ internal sealed class JoinRejectionTracker(EnrollmentStore store, TimeProvider t
             return;
         }
 
-        var source = $"join token {token.Id}";
-        _rejections.Add(source, request.NodeId, $"{request.Name} at {address} cannot join: {response.Refusal} ({source})", NowMs);
+        var text = $"{request.Name} at {address} cannot join: {response.Refusal} (join token {token.Id})";
+        _rejections.Add($"rejected host {request.Name}", request.NodeId, text, NowMs);
     }
 
     /// <summary>Returns a rejection if the host is not a rebuild of the node that has its name; otherwise, null.</summary>

@@ -44,6 +44,11 @@ public sealed class CertificateRevocationTests : TrustTestBase
         var later = peer with { Serial = "01", Expires = peer.Expires.AddHours(1) };
         Assert.NotNull(Seed.Store.Read().FindOrRecover(peer, time.GetUtcNow()).Revoked);
         Assert.Null(Seed.Store.Read().FindOrRecover(later, time.GetUtcNow().AddHours(2)).Revoked);
+
+        var restored = Seed.Store.Read();
+        CertificateEntry[] fromStandby = [CertificateEntry.Recover(peer), CertificateEntry.Recover(later)];
+        var merged = restored.Merge(restored.ApplyRevocationsByName(fromStandby, time.GetUtcNow().AddHours(2)));
+        Assert.Equal((true, false), (merged.IsRevoked(peer.Serial), merged.IsRevoked(later.Serial)));
     }
 
     private async Task<PeerIdentity> JoinAsync()

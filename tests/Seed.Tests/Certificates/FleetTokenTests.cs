@@ -146,7 +146,7 @@ public sealed class FleetTokenTests : IAsyncLifetime
         await AssertRepeatedlyRejectedAsync(3, "has been revoked", _token);
 
         var problem = await WaitForProblemAsync();
-        Assert.Equal((SeedProblemKind.General, $"join token {_token.Id}"), (problem.Kind, problem.Source));
+        Assert.Equal((SeedProblemKind.General, "rejected host web-1"), (problem.Kind, problem.Source));
         Assert.Single(_seed.Problems.GetAll());
 
         using var joined = await JoinAsync(await CreateTokenAsync("web-*"), "web-1", "new");
