@@ -5,6 +5,11 @@ namespace ClusterMonitor.Client.Formatting;
 /// <summary>Formats alerts and silences consistently across all views.</summary>
 internal static class AlertFormatter
 {
+    public const string RebootMetric = "monitor.reboot.downtime";
+
+    /// <summary>The source of the seed problem that reports a suspended or starved seed.</summary>
+    public const string MonitoringGapSource = "monitoring gap";
+
     /// <summary>Returns the tab title for a category.</summary>
     public static string Format(AlertCategory category) =>
         category == AlertCategory.Silenced ? "muted" : category.ToString().ToLowerInvariant();
@@ -64,9 +69,9 @@ internal static class AlertFormatter
     /// <summary>Returns the current message of an open alert, or the firing message of a resolved alert if available.</summary>
     public static string GetProblemText(AlertInfo alert) => HasRecoveryText(alert) ? alert.FiredText : alert.Text;
 
-    /// <summary>Returns the time from the start of the condition until it cleared, or null if the alert is open.</summary>
+    /// <summary>Returns the time from the start of the condition until it cleared, or null for an open alert or a notice.</summary>
     public static long? GetDurationMs(AlertInfo alert) =>
-        alert.ResolvedMs > 0 ? Math.Max(0, alert.ResolvedMs - alert.ClearDelayMs - alert.SinceMs) : null;
+        alert.ResolvedMs > 0 && !IsNotice(alert) ? Math.Max(0, alert.ResolvedMs - alert.ClearDelayMs - alert.SinceMs) : null;
 
     public static bool AreReceiversUnknown(AlertInfo alert) =>
         alert is { State: AlertState.Resolved, ReceiversRecorded: false, Told.Count: 0 };
@@ -110,4 +115,8 @@ internal static class AlertFormatter
         ];
         return string.Join(' ', parts.Where(p => p.Value.Length > 0).Select(p => $"{p.Key}={p.Value}"));
     }
+
+    /// <summary>A notice fires after its problem has ended, and states the duration in its text. It stays open for a fixed time.</summary>
+    private static bool IsNotice(AlertInfo alert) =>
+        alert.Metric == RebootMetric || alert.Attributes.GetValueOrDefault("source") == MonitoringGapSource;
 }

@@ -16,9 +16,24 @@ internal sealed class RunFile(string directory, Action<string> logWarning)
     {
         try
         {
-            return new FileInfo(_path) is { Exists: true, Length: > 0 and <= MaxBytes }
-                ? AgentRun.Parser.ParseFrom(File.ReadAllBytes(_path))
-                : null;
+            var file = new FileInfo(_path);
+            if (!file.Exists)
+            {
+                return null;
+            }
+
+            if (file.Length is > 0 and <= MaxBytes)
+            {
+                return AgentRun.Parser.ParseFrom(File.ReadAllBytes(_path));
+            }
+
+            LogDamagedFile();
+            return null;
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            LogDamagedFile();
+            return null;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -40,6 +55,8 @@ internal sealed class RunFile(string directory, Action<string> logWarning)
             _write = Task.Run(() => Write(run));
         }
     }
+
+    private void LogDamagedFile() => logWarning($"{_path} is damaged, so an outage before this start cannot be reported");
 
     private void Write(AgentRun run)
     {

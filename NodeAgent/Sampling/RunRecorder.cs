@@ -13,6 +13,9 @@ internal sealed class RunRecorder
     /// <summary>The precision with which the start of an outage is known.</summary>
     private const long SaveIntervalMs = 4_000;
 
+    /// <summary>A seed knows the last sample that it received, unless it is restored from a backup.</summary>
+    private const long DeliveredSaveIntervalMs = 60_000;
+
     private readonly Action<AgentRun> _save;
     private AgentRun _run;
 
@@ -38,10 +41,9 @@ internal sealed class RunRecorder
 
     public IReadOnlyList<AgentInterruption> Interruptions { get; } = [];
 
-    /// <summary>Called only for samples that a seed does not receive, to avoid disk writes in normal operation.</summary>
-    public void RecordUndeliveredSample(long timeMs)
+    public void RecordSample(long timeMs, bool isDelivered)
     {
-        if (Math.Abs(timeMs - _run.LastSampleMs) >= SaveIntervalMs)
+        if (Math.Abs(timeMs - _run.LastSampleMs) >= (isDelivered ? DeliveredSaveIntervalMs : SaveIntervalMs))
         {
             _run = new AgentRun(_run) { LastSampleMs = timeMs };
             _save(_run);

@@ -38,10 +38,7 @@ internal sealed class Sampler(AgentState state, TimeProvider time)
                 state.Publish(new BlockSealed());
             }
 
-            if (!state.Outbox.IsDeliveringToAllSeeds)
-            {
-                state.Runs?.RecordUndeliveredSample(step.SampleTimeMs);
-            }
+            state.Runs?.RecordSample(step.SampleTimeMs, isDelivered: state.Outbox.IsDeliveringToAllSeeds);
         }
     }
 

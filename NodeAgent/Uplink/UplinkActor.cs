@@ -169,6 +169,8 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
 
     private void SendHello()
     {
+        // The seed derives the uptime from the boot time, which changes when the clock is set.
+        _state.RefreshMachineInfo();
         _lastSentProfile = _state.Profile;
         Context.ActorSelection(CurrentRegistryPath).Tell(_state.CreateHello(_settings.SelfAddress, GetNowMs()), Self);
     }

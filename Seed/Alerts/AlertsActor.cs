@@ -32,6 +32,7 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
     private readonly RefreshThrottle _throttle = new();
     private bool _hasEvaluated;
     private bool _isEvaluating;
+    private bool _hasOnlyRecoveredState = true;
 
     /// <param name="pendingEvents">
     /// The events that have not been persisted yet. The instance survives actor restarts to prevent duplicate notifications.
@@ -171,6 +172,7 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
     {
         _engine.Resume(State, Now);
         _isEvaluating = !_peers.IsFollower;
+        _hasOnlyRecoveredState &= _peers.IsFollower;
         ReportProgress();
         _unmatchedNameMonitor.Reset(Now);
         _queryRules.Reset(Now);
@@ -332,6 +334,15 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
         {
             var state = new AlertsState();
             state.Load(snapshot, Now);
+
+            // Later differences come from a partition, in which each side has alerts of its own.
+            if (_hasOnlyRecoveredState && LostAlerts.Describe(State, state, message.Name) is { Length: > 0 } warning)
+            {
+                _log.Warning("Replacing the alert state: {Warning}", warning);
+                _dependencies.Problems.Set(SeedProblemKind.General, "alert history", warning, LostAlerts.WarningLifetime);
+            }
+
+            _hasOnlyRecoveredState = false;
             ReplaceState(state);
             _engine.Resume(state, Now);
         }

@@ -247,6 +247,9 @@ internal sealed record CheckStatusChanged(string Name, IReadOnlyDictionary<strin
     /// </summary>
     public string? FlappingWarning { get; init; }
 
+    /// <summary>The first failed probe of the current outage in Unix milliseconds, or null if there is none.</summary>
+    public long? FailingSinceMs { get; init; }
+
     /// <summary>The title of the check, or its name if it has none.</summary>
     public string Title { get; init; } = Name;
 

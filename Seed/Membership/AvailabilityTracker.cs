@@ -372,7 +372,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
         {
             // The agent may have started in the meantime, and needs time to connect.
             var toMs = offline.ToMs + stateMachine.Timing.ReturnGraceMs;
-            Corrector.ExcludeUnobserved(node, offline.FromMs, toMs, "no data: seed offline", now, effects);
+            Corrector.ExcludeUnobserved(node, offline.FromMs, toMs, "no data: seed offline or waiting for the agent", now, effects);
         }
 
         if (step.Change is { } change)

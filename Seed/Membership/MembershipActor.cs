@@ -197,7 +197,7 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
                 case TimerKey.Heartbeat:
                     ApplyEffects(_tracker.ReviewShutdowns(Now));
                     var warning = _tracker.Corrector.Impairments.GetWarning(Now.WallMs);
-                    _dependencies.Problems.SetAndLog(SeedProblemKind.General, "monitoring gap", warning);
+                    _dependencies.Problems.SetAndLog(SeedProblemKind.General, AlertFormatter.MonitoringGapSource, warning);
                     RecordSeedHeartbeat(isStartup: false, onCommitted: null);
                     break;
                 default:

@@ -28,6 +28,19 @@ internal sealed class NodeRecord
             History.Add(change);
         }
 
+        // The history splits a correction at each transition.
+        var reboots = snapshot.Transitions.SelectMany(change => change.Corrections).Where(part => part.IsUncleanReboot).ToList();
+        if (reboots is [.., var last])
+        {
+            var fromMs = last.FromMs;
+            for (var i = reboots.Count - 2; i >= 0 && reboots[i].ToMs == fromMs; i--)
+            {
+                fromMs = reboots[i].FromMs;
+            }
+
+            UncleanReboot = new AvailabilityCorrection(last) { FromMs = fromMs };
+        }
+
         History.MaintenanceWindows.AddRange(snapshot.Maintenance);
     }
 

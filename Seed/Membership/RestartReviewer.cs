@@ -11,12 +11,22 @@ internal sealed record AgentRestart(long StoppedMs, long ReportedMs);
 /// <param name="localNodeName">The node whose agent stops with this seed, which is not an outage of its host.</param>
 internal sealed class RestartReviewer(ShutdownReviewer shutdowns, string localNodeName)
 {
+    /// <summary>A handshake is created before the connection is established.</summary>
+    private const long MaxHandshakeDelayMs = 20_000;
+
     /// <summary>Reviews the first handshake of an agent process.</summary>
     /// <param name="previousStartMs">The start time of the last process known to this seed.</param>
     public void Review(NodeRecord node, NodeHello hello, long previousStartMs, CorrectionRecorder corrections)
     {
         var interruptions = hello.Interruptions.ToList();
         interruptions.RemoveRange(0, interruptions.FindLastIndex(i => i.StartedMs == previousStartMs) + 1);
+
+        // The known process could not update the record, which therefore does not show when that process stopped.
+        if (interruptions is [var first, ..] && first.LastSampleMs < previousStartMs)
+        {
+            interruptions.RemoveAt(0);
+        }
+
         node.LastRestart = new AgentRestart(interruptions.FirstOrDefault()?.LastSampleMs ?? 0, corrections.NowMs);
         var reboots = interruptions.FindAll(i => i.BootedMs != 0);
 
@@ -32,8 +42,7 @@ internal sealed class RestartReviewer(ShutdownReviewer shutdowns, string localNo
 
         foreach (var reboot in reboots)
         {
-            // The current boot time is derived from the uptime, because the host may not have set its clock yet.
-            var bootedMs = ReferenceEquals(reboot, reboots[^1]) ? corrections.NowMs - (hello.ClockMs - hello.BootedMs) : reboot.BootedMs;
+            var bootedMs = ReferenceEquals(reboot, reboots[^1]) ? GetCurrentBootTimeMs(hello, corrections.NowMs) : reboot.BootedMs;
             bootedMs = Math.Clamp(bootedMs, 0, corrections.NowMs);
             ReviewReboot(node, reboot, bootedMs, corrections);
             shutdowns.Review(node, bootedMs, corrections);
@@ -47,6 +56,10 @@ internal sealed class RestartReviewer(ShutdownReviewer shutdowns, string localNo
             }
         }
     }
+
+    /// <summary>The host may not have set its clock yet. The boot time is then derived from the uptime.</summary>
+    private static long GetCurrentBootTimeMs(NodeHello hello, long nowMs) =>
+        nowMs - hello.ClockMs is >= 0 and <= MaxHandshakeDelayMs ? hello.BootedMs : nowMs - (hello.ClockMs - hello.BootedMs);
 
     /// <summary>The seed may have seen the node after the last sample that the agent recorded.</summary>
     private static List<StateInterval> GetAbsence(NodeRecord node, long lastSampleMs, long toMs)

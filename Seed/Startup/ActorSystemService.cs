@@ -74,8 +74,10 @@ internal sealed class ActorSystemService(
         }
         catch (Exception e) when (e is AskTimeoutException or ArgumentException)
         {
-            // The journal is not writable, so up to 5 s of the seed's recorded uptime is lost.
-            logger.LogWarning("Failed to record the seed stop time: {Reason}", e.Message);
+            // Ask throws an ArgumentException if the actor responds with a refusal.
+            logger.LogWarning(
+                "Failed to record the seed stop time; the availability history will show the time since the last successful database "
+                    + "write as not observed");
         }
 
         EmergencyBackupPath = await topology.StopAsync(system).ConfigureAwait(false);

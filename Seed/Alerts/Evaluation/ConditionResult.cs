@@ -24,6 +24,9 @@ internal sealed record ConditionResult(
 
     public string CheckTitle { get; init; } = "";
 
+    /// <inheritdoc cref="CheckStatusChanged.FailingSinceMs"/>
+    public long? FailingSinceMs { get; init; }
+
     /// <summary>Creates an alert without an ID.</summary>
     /// <param name="sinceMs">The time at which the condition became true, in Unix milliseconds.</param>
     public AlertInfo ToAlert(AlertState state, long sinceMs) => new()
@@ -40,7 +43,7 @@ internal sealed record ConditionResult(
         Unit = Unit,
         Metric = Condition.Rule.Metric,
         MachineId = Node.HostNodeId,
-        SinceMs = sinceMs,
+        SinceMs = Math.Min(sinceMs, FailingSinceMs ?? sinceMs),
         Labels = { Node.MergeLabels(Condition.Rule) },
         Attributes = { Attributes.ToDictionary() },
     };

@@ -9,7 +9,7 @@ internal static class SeedMetrics
     [
         MetricDescriptor.Of("monitor.clock.skew", "s", MetricKind.Gauge, -3),
         MetricDescriptor.Of("monitor.collectors.failed", "{collector}", MetricKind.Gauge, 0),
-        MetricDescriptor.Of("monitor.reboot.downtime", "s", MetricKind.Gauge, -3),
+        MetricDescriptor.Of(AlertFormatter.RebootMetric, "s", MetricKind.Gauge, -3),
     ]);
 
     /// <summary>The seed's own metrics, apart from those of <see cref="SeedProblemSeries"/>.</summary>

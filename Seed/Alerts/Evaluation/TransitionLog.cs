@@ -128,6 +128,9 @@ internal sealed class TransitionLog(IReadOnlyDictionary<string, NodeEvaluationSt
         {
             SeedImpairment = node.SeedImpairment,
             CheckTitle = renderer.Check?.Title ?? "",
+            FailingSinceMs = step == ConditionTransition.Fired && state.Rule.Condition is StateCondition
+                ? node.Check?.FailingSinceMs
+                : null,
         };
     }
 }

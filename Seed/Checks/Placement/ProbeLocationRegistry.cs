@@ -106,7 +106,9 @@ internal sealed class ProbeLocationRegistry(string localNodeName)
                 && p.Status.State is not (AvailabilityState.AvailabilityLeft or AvailabilityState.AvailabilityExpectedOff))
             .ToList();
         HasRemoteAgent = remoteNodes.Exists(p => p.CanProbe);
-        AgentCountIfAllUnavailable = remoteNodes.Count > 1 && remoteNodes.TrueForAll(p => p.IsUnavailable) ? remoteNodes.Count : 0;
+        var isIsolated = remoteNodes.Count > 1 && remoteNodes.TrueForAll(p => p.IsUnavailable)
+            && !HasAgentLeftAfter(remoteNodes.Max(p => p.Status.SinceMs));
+        AgentCountIfAllUnavailable = isIsolated ? remoteNodes.Count : 0;
     }
 
     /// <summary>
@@ -174,6 +176,10 @@ internal sealed class ProbeLocationRegistry(string localNodeName)
             ? $"the selected agents do not support {CheckCatalog.Get(check.Task.Kind).Label} checks; upgrade them"
         : All.Any(p => check.LocationSelector.Matches(p.Name, p.Labels)) ? AgentsOfflineReason
         : "no node matches \"Run from\" (the \"from\" setting)";
+
+    /// <summary>An agent announces a clean shutdown, which proves that the seed was reachable at that time.</summary>
+    private bool HasAgentLeftAfter(long timeMs) =>
+        All.Any(p => p.Name != localNodeName && p.Status.State == AvailabilityState.AvailabilityLeft && p.Status.SinceMs > timeMs);
 
     private IEnumerable<ProbeLocation> GetLocationsWithRejection(Check check) =>
         _rejectionsByCheck.GetValueOrDefault(check.Name)?.Keys.Select(Find).OfType<ProbeLocation>()

@@ -155,6 +155,7 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
         Warning = Warning,
         FlappingWarning = FlappingWarning,
         SlowWarning = SlowWarning,
+        FailingSinceMs = Reviewer?.FailingSinceMs,
         IsDevice = Check.IsDevice,
         ExcludedMetricPrefixes = [.. SnmpMibs.GetExcludedPrefixes(Check), .. _removedMetricPrefixes],
         IsUnassigned = IsUnassigned,

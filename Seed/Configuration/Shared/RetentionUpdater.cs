@@ -30,6 +30,6 @@ internal sealed class RetentionUpdater(ConfigStore store, SeedProblemRegistry pr
 
     private string FormatWarning(SettingDefinition definition, AppliedRetention retention) =>
         $"{definition.Name} was shortened from {Durations.Say(retention.PeriodMs)} to {Durations.Say(retention.PendingMs)}; "
-            + $"older data will be deleted at {TimestampFormat.Format(retention.PendingSinceMs + (long)delay.TotalMilliseconds)} UTC, "
+            + $"older data will be deleted after {TimestampFormat.Format(retention.PendingSinceMs + (long)delay.TotalMilliseconds)} UTC, "
             + "unless you revert the change";
 }

@@ -24,10 +24,28 @@ public sealed class RunRecorderTests : IDisposable
             Assert.Single(Run(secondId, bootedMs, startedMs: 70_000)));
     }
 
-    [Fact]
-    public void A_damaged_file_is_reported_and_replaced()
+    [Theory]
+    [InlineData(true, 120_000)]
+    [InlineData(false, 148_000)]
+    public void The_last_sample_is_saved_less_often_while_the_seeds_receive_it(bool isDelivered, long expectedMs)
     {
-        File.WriteAllBytes(Path.Combine(_directory, "last-run"), new byte[20]);
+        var saved = new AgentRun();
+        var recorder = new RunRecorder(null, new MachineInfo("", "", 1, 1, 0), 0, run => saved = run);
+        for (var timeMs = 0; timeMs <= 150_000; timeMs += 1_000)
+        {
+            recorder.RecordSample(timeMs, isDelivered);
+        }
+
+        Assert.Equal(expectedMs, saved.LastSampleMs);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(20)]
+    [InlineData(100_000)]
+    public void A_damaged_file_is_reported_and_replaced(int length)
+    {
+        File.WriteAllBytes(Path.Combine(_directory, "last-run"), new byte[length]);
 
         Assert.Empty(Run("a", 1, 1_000));
         Assert.Single(Run("a", 1, 9_000));

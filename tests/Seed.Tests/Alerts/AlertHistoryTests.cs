@@ -47,6 +47,17 @@ public sealed class AlertHistoryTests
     }
 
     [Fact]
+    public void A_follower_reports_only_the_alerts_that_its_leader_never_had()
+    {
+        var follower = new AlertsState();
+        follower.Load((AlertsSnapshot)_scenario.Advance(20).EngineState.ToSnapshot(_scenario.Now), _scenario.Now);
+
+        Assert.EndsWith("lost: a is 95% full (open)", LostAlerts.Describe(follower, new AlertsState(), "north"), StringComparison.Ordinal);
+        Assert.Empty(LostAlerts.Describe(follower, _scenario.EngineState, "north"));
+        Assert.Empty(LostAlerts.Describe(follower, Recover().EngineState, "north"));
+    }
+
+    [Fact]
     public void A_summary_after_quiet_hours_adds_its_receiver()
     {
         Recover().Lifecycle.Emit(new PagePlanned { Key = "quiet-1/boss/1", Receiver = "boss", Alerts = { "a1" } }, _scenario.Now);
@@ -63,6 +74,17 @@ public sealed class AlertHistoryTests
         Assert.Contains("(lasted 5m)", ChatMessageFormatter.FormatWithoutSubject(notification, 1_000), StringComparison.Ordinal);
         Assert.Matches(@"^.{145}\.\.\. \(lasted 5m\)$", SmsFormatter.Format(notification with { Title = new string('x', 300) }, 160));
         Assert.Equal(300, (double)JsonNode.Parse(NotificationJsonSerializer.Serialize(notification))!["alerts"]![0]!["duration_seconds"]!);
+    }
+
+    [Theory]
+    [InlineData("monitor.reboot.downtime", "", null)]
+    [InlineData("monitor.seed.problems", "monitoring gap", null)]
+    [InlineData("monitor.seed.problems", "load-shedding", 600_000L)]
+    public void The_lifetime_of_a_notice_is_not_reported_as_a_duration(string metric, string source, long? expectedMs)
+    {
+        var alert = new AlertInfo { Metric = metric, Attributes = { ["source"] = source }, SinceMs = 1_000, ResolvedMs = 601_000 };
+
+        Assert.Equal(expectedMs, AlertFormatter.GetDurationMs(alert));
     }
 
     [Fact]

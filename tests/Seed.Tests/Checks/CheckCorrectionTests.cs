@@ -1,6 +1,7 @@
 using ClusterMonitor.Client.Fleet;
 using ClusterMonitor.Seed.Api.Scopes;
 using ClusterMonitor.Seed.Membership;
+using ClusterMonitor.Seed.Tests.Alerts;
 
 namespace ClusterMonitor.Seed.Tests.Checks;
 
@@ -77,6 +78,33 @@ public sealed class CheckCorrectionTests
         scenario.SetNodeState("a", AvailabilityUp).SetNodeState("b", AvailabilityUp).ProbeSuccessfully(2);
 
         Assert.Equal(new UptimeTotals(30_000, 0, 64_000), GetTotals(scenario));
+    }
+
+    [Fact]
+    public void The_clean_shutdown_of_the_last_remote_agent_does_not_isolate_the_seed()
+    {
+        var scenario = new ChecksScenario("shop { http = \"https://shop.example/\", from = seed, retries = 0 }", "seed", "a", "b", "c");
+        scenario.SetNodeState("a", AvailabilityDown).SetNodeState("b", AvailabilityDown).ProbeSuccessfully(2).Fail(1).Advance(3_000);
+        scenario.SetNodeState("c", AvailabilityLeft).Fail(5);
+
+        Assert.Equal(AvailabilityDown, scenario.Shop.History.State);
+        Assert.Equal(0, GetTotals(scenario).UnobservedMs);
+    }
+
+    [Fact]
+    public void The_alert_of_a_check_starts_with_its_outage()
+    {
+        var checks = new ChecksScenario(Shop, "zebra").ProbeSuccessfully(2).Fail(4);
+        var outage = Assert.Single(checks.Shop.History.GetOutages(3_600_000, checks.Now.WallMs));
+        var status = checks.Shop.ToStatusChange(checks.Now.WallMs);
+        Assert.Equal(outage.FromMs, status.FailingSinceMs);
+
+        var alerts = AlertScenario.WithOpsRoute("rules.x { service = down }\n");
+        var failingSinceMs = alerts.Now.WallMs - 30_000;
+        var down = new NodeStanding { State = AvailabilityDown, SinceMs = alerts.Now.WallMs };
+        alerts.Apply(status with { Status = down, FailingSinceMs = failingSinceMs });
+
+        Assert.Equal(failingSinceMs, alerts.Advance(10).GetAlert("a1").SinceMs);
     }
 
     [Fact]

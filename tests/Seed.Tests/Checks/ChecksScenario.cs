@@ -71,8 +71,8 @@ internal sealed class ChecksScenario
     {
         var identity = new NodeIdentity { Name = name, Incarnation = 1, Address = $"akka.tls://monitor@{host ?? name + ".example"}:4100" };
         identity.PollsDevices = pollsDevices;
-        Engine.Apply(new NodeStatusChanged(
-            id ?? "id-" + name, identity, new NodeStanding { State = state, MaintenanceUntilMs = maintenanceUntilMs }));
+        var status = new NodeStanding { State = state, SinceMs = Now.WallMs, MaintenanceUntilMs = maintenanceUntilMs };
+        Engine.Apply(new NodeStatusChanged(id ?? "id-" + name, identity, status));
         return Advance();
     }
 

@@ -108,6 +108,23 @@ public sealed class AvailabilityCorrectionTests
 
         Assert.Equal(expected, DownSeconds);
         Assert.NotNull(Node.UncleanReboot);
+        var restored = new NodeRecord(Node.ToSnapshot()).UncleanReboot;
+        Assert.Equal(900_000, restored?.ToMs - restored?.FromMs);
+    }
+
+    [Theory]
+    [InlineData(0, 900)]
+    [InlineData(-30_000, 0)]
+    public void A_delayed_handshake_ends_the_outage_at_the_boot_unless_its_record_is_stale(long recordOffsetMs, long expected)
+    {
+        Connect("a");
+        StartSeed(offlineSeconds: 1_000);
+
+        var bootedMs = _now.WallMs - 100_000;
+        var reboot = new AgentInterruption { LastSampleMs = StartMs + recordOffsetMs, BootedMs = bootedMs, StartedMs = _now.WallMs };
+        Connect("a", new NodeHello { ClockMs = _now.WallMs - 9_000, BootedMs = bootedMs, Interruptions = { reboot } });
+
+        Assert.Equal(expected, DownSeconds);
     }
 
     [Fact]

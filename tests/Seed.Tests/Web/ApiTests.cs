@@ -285,6 +285,18 @@ public sealed partial class ApiTests() : WebTestKit(new ManualTimeProvider(DateT
     }
 
     [Fact]
+    public async Task Metrics_expose_availability_only_for_subjects_with_data()
+    {
+        var lines = (await Http.GetStringAsync(GetUrl("/metrics"))).Split('\n');
+        Assert.Equal(
+            [
+                """clustermonitor_node_availability_ratio{node="web-1",window="24h"} 0.99""",
+                """clustermonitor_service_availability_ratio{service="shop",window="24h"} 0.99""",
+            ],
+            lines.Where(l => l.Contains("availability_ratio{", StringComparison.Ordinal) && l.Contains("24h", StringComparison.Ordinal)));
+    }
+
+    [Fact]
     public async Task Metrics_reject_an_unknown_include_value()
     {
         using var response = await Http.GetAsync(GetUrl("/metrics?include=application"));

@@ -74,7 +74,7 @@ export function formatDateTime(time, withSeconds = false) {
  * @param {number} milliseconds
  */
 export function formatDuration(milliseconds) {
-  const seconds = Math.max(0, Math.round(milliseconds / SECOND));
+  const seconds = Math.max(0, Math.floor(milliseconds / SECOND));
   const minutes = Math.floor(seconds / 60);
   const hours = Math.floor(minutes / 60);
   if (hours === 0) {
