@@ -8,7 +8,13 @@ internal sealed partial class AvailabilityTracker
         StringComparer.Ordinal);
     private readonly Dictionary<string, NodeSight> _publishedObservations = new(StringComparer.Ordinal);
 
-    /// <summary>Applies the observations of a peer seed. Live nodes that are known only to that seed are registered locally.</summary>
+    /// <summary>The period before <see cref="Start"/> in which this seed did not run, in Unix milliseconds.</summary>
+    private (long FromMs, long ToMs) _offlinePeriod;
+
+    /// <summary>
+    /// Applies the observations of a peer seed. Nodes that are known only to that seed are registered locally if they are alive, or if they
+    /// joined while this seed was offline.
+    /// </summary>
     public MembershipEffects ApplyPeerObservations(string seed, NodesSeen report, ClockReading now)
     {
         var effects = BeginUpdate(now);
@@ -30,6 +36,15 @@ internal sealed partial class AvailabilityTracker
                 && AdmissionPolicy.Evaluate(hello, null, CreateRegistration(state.FindByName(hello.Name), null, now)) is null)
             {
                 RegisterNode(hello, null, null, now, effects);
+            }
+            else if (node.Sight != NodeSight.Alive && HasJoinedWhileOffline(node))
+            {
+                // The node must not disappear in a failover, which would resolve its alerts.
+                RaiseEvent(CreateRegisteredEvent(hello, node.Pool, now), effects);
+                effects.MarkIdentityChanged(hello.NodeId);
+                var record = state.Find(hello.NodeId)!;
+                record.RestoreObservations();
+                ApplyInput(record, new NodeInput.SeedOffline(now.WallMs, now.WallMs), now, effects);
             }
 
             UpdateFromPeers(hello.NodeId, hello.Incarnation, now, effects);
@@ -97,9 +112,13 @@ internal sealed partial class AvailabilityTracker
         foreach (var (id, node) in state.Nodes)
         {
             var observation = node.Observations.GetSight(now.MonotonicMs, stateMachine.Timing);
-            if (includeAll ? observation != NodeSight.None : _publishedObservations.GetValueOrDefault(id) != observation)
+            var isIncluded = includeAll
+                ? observation != NodeSight.None || node is { IsDevice: false, IsReplaced: false }
+                : _publishedObservations.GetValueOrDefault(id) != observation;
+            if (isIncluded)
             {
-                report.Nodes.Add(new NodeSeen { Hello = node.Hello, Sight = observation });
+                report.Nodes.Add(
+                    new NodeSeen { Hello = node.Hello, Sight = observation, FirstSeenMs = node.FirstSeenMs, Pool = node.Pool });
             }
 
             if (!includeAll)
@@ -110,6 +129,14 @@ internal sealed partial class AvailabilityTracker
 
         return report;
     }
+
+    /// <summary>Any other unknown node may have been retired by this seed while the peer was offline.</summary>
+    private bool HasJoinedWhileOffline(NodeSeen node) =>
+        node.FirstSeenMs > _offlinePeriod.FromMs && node.FirstSeenMs <= _offlinePeriod.ToMs
+        && !DeviceNode.IsDeviceId(node.Hello.NodeId)
+        && state.Find(node.Hello.NodeId) is null
+        && state.FindByName(node.Hello.Name) is null
+        && !state.RemovedNodes.Any(removal => removal.NodeId == node.Hello.NodeId);
 
     private void UpdateFromPeers(string nodeId, ulong incarnation, ClockReading now, MembershipEffects effects)
     {

@@ -57,6 +57,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
         var isTakeover = activeSinceMs <= state.LastSeedActivityMs && now.WallMs - state.LastSeedActivityMs < MaxFailoverMs;
         NodeInput outage = new NodeInput.SeedOffline(state.LastSeedActivityMs, Math.Max(now.WallMs, state.LastSeedActivityMs));
         _lastActivity = now;
+        _offlinePeriod = (state.LastSeedActivityMs, now.WallMs);
         var effects = new MembershipEffects();
         foreach (var node in state.Nodes.Values)
         {

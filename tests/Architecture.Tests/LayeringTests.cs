@@ -56,7 +56,7 @@ public sealed class LayeringTests
         ("Seed.Certificates", "Common Storage Auth Nodes Api"),
         ("Seed.Installation", "Common Certificates"),
         ("Seed.Expiry", "Common Auth.Accounts Certificates Configuration.Store"),
-        ("Seed.Clustering.Sharding", "Common Storage Metrics Membership Nodes Fleet"),
+        ("Seed.Clustering.Sharding", "Common Storage Storage.Journal Metrics Membership Nodes Fleet"),
         ("Seed.Configuration", "Common Maintenance Notifications Alerts Certificates Storage Auth Auth.Accounts "
             + "Configuration.Store Checks Metrics PromQL Boards Pushes"),
         ("Seed.Web", "Common Outbound PromQL Notifications Storage Storage.Legacy Auth Audit Auth.Accounts "

@@ -1,6 +1,7 @@
 using System.Data.Common;
 using ClusterMonitor.Hosting.Seeds;
 using ClusterMonitor.Seed.Storage;
+using ClusterMonitor.Seed.Storage.Journal;
 
 namespace ClusterMonitor.Seed.Clustering.Sharding;
 
@@ -25,8 +26,14 @@ internal sealed record SeedDiscoveryDependencies(
 /// Discovers the other seeds that share the database and joins their cluster. The first seed forms the cluster. Writes a heartbeat to the
 /// database every second.
 /// </summary>
+/// <param name="certificateSerial">The serial number of this seed's certificate.</param>
 internal sealed class SeedDiscovery(
-    ActorSystem system, SeedTable table, StoredSeed self, SeedDiscoveryDependencies dependencies, TimeProvider time)
+    ActorSystem system,
+    SeedTable table,
+    StoredSeed self,
+    string certificateSerial,
+    SeedDiscoveryDependencies dependencies,
+    TimeProvider time)
 {
     /// <summary>
     /// The number of consecutive polls after which a duplicate name is reported. After a crash, the row of this seed's previous process
@@ -35,12 +42,14 @@ internal sealed class SeedDiscovery(
     private const int DuplicateNamePollThreshold = 6;
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RollbackWarningLifetime = TimeSpan.FromHours(1);
 
     private readonly Cluster _cluster = Cluster.Get(system);
     private readonly DatabaseConnectivityMonitor _connectivityMonitor = new();
     private readonly HashSet<string> _revokedSerials = [];
     private int _duplicateNamePollCount;
     private string _lastJoinTargets = "";
+    private DateTime? _lastHeartbeatTime;
 
     /// <summary>Polls the seed table until the actor system terminates.</summary>
     public async Task RunAsync()
@@ -78,6 +87,10 @@ internal sealed class SeedDiscovery(
 
                 dependencies.Health.IsDatabaseDown = true;
             }
+            catch (UserError e)
+            {
+                _ = CoordinatedShutdown.Get(system).Run(new SeedRejectedShutdownReason(e.Message));
+            }
 
             await Task.WhenAny(Task.Delay(PollInterval, time), system.WhenTerminated).ConfigureAwait(false);
         }
@@ -85,6 +98,13 @@ internal sealed class SeedDiscovery(
 
     private LiveSeeds? Poll()
     {
+        // A seed deletes its own row when it shuts down.
+        if (_lastHeartbeatTime is { } heartbeatTime && table.HasLostHeartbeat(self, heartbeatTime)
+            && ProgramShutdown.Get(system).Reason is null)
+        {
+            RecoverFromRollback();
+        }
+
         // Apply revocations first so that revoked seeds are excluded from the live set.
         foreach (var (name, serial) in dependencies.GetRevokedCertificates().Where(c => !_revokedSerials.Contains(c.Serial)))
         {
@@ -93,6 +113,7 @@ internal sealed class SeedDiscovery(
         }
 
         var liveSeeds = table.RecordHeartbeat(self);
+        _lastHeartbeatTime = liveSeeds?.HeartbeatTime;
         table.UpgradeHistoryIfPossible();
         if (dependencies.Metadata.Get(DatabaseMetadataStore.IssuerKey) is { } firstSeed)
         {
@@ -100,6 +121,19 @@ internal sealed class SeedDiscovery(
         }
 
         return liveSeeds;
+    }
+
+    private void RecoverFromRollback()
+    {
+        const string Text = "the database was restored or has failed over to a lagging replica; the availability and alert history "
+            + "is written again from memory, but the samples since the restore point are lost";
+
+        // The restored row may belong to an earlier process, and revocations may have been lost.
+        table.Register(self, certificateSerial);
+        _revokedSerials.Clear();
+        system.Log.Warning("Detected a rollback: {Detail}", Text);
+        dependencies.Problems.Set(SeedProblemKind.General, "database rollback", Text, RollbackWarningLifetime);
+        system.EventStream.Publish(new JournalRolledBack());
     }
 
     private void CheckForDuplicateName(IReadOnlyList<StoredSeed> liveSeeds)

@@ -17,6 +17,9 @@ internal sealed record JournalFailed(string Error);
 /// </summary>
 internal sealed record JournalWriteConflict(string PersistenceId);
 
+/// <summary>Published on the event stream when the database has lost committed events.</summary>
+internal sealed record JournalRolledBack;
+
 /// <summary>Requests that the events be persisted with consecutive sequence numbers.</summary>
 internal sealed record WriteEvents(long FirstSequenceNr, IReadOnlyList<IMessage> Events);
 

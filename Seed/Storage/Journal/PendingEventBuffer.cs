@@ -63,6 +63,19 @@ internal sealed class PendingEventBuffer(int capacity)
         }
     }
 
+    /// <summary>Aligns the buffer with a recovered journal, whose last sequence number decreases in a rollback.</summary>
+    public void ContinueAfter(long sequenceNr)
+    {
+        var lostCount = Math.Max(0, _committedSequenceNr - sequenceNr);
+        _committedSequenceNr -= lostCount;
+        for (var i = 0; i < _callbacks.Count; i++)
+        {
+            _callbacks[i] = (_callbacks[i].SequenceNr - lostCount, _callbacks[i].OnCommitted);
+        }
+
+        MarkCommitted(sequenceNr);
+    }
+
     /// <summary>Discards the buffered events and callbacks. A full snapshot is required afterward.</summary>
     public void MarkOverflowed()
     {

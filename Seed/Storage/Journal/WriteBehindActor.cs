@@ -56,6 +56,7 @@ internal abstract class WriteBehindActor<TState>(
     private int _eventsSinceSnapshot;
     private bool _isRequiredSnapshotPending;
     private bool _isSnapshotRequested;
+    private bool _hasLostEvents;
 
     private enum RetryJournal
     {
@@ -88,6 +89,7 @@ internal abstract class WriteBehindActor<TState>(
     protected override void PreStart()
     {
         _pendingEvents.ResetAfterRestart();
+        Context.System.EventStream.Subscribe(Self, typeof(JournalRolledBack));
 
         // Recovery sends messages to sibling actors. The parent responds only after it has created all of them.
         Context.Parent.Tell(new Identify(null), Self);
@@ -296,7 +298,7 @@ internal abstract class WriteBehindActor<TState>(
         Receive<StateRecovered<TState>>(r =>
         {
             _writer = Sender;
-            _pendingEvents.MarkCommitted(r.SequenceNr);
+            _pendingEvents.ContinueAfter(r.SequenceNr);
             _eventsSinceSnapshot = r.EventsSinceSnapshot;
             onRecovered(r);
         });
@@ -320,6 +322,15 @@ internal abstract class WriteBehindActor<TState>(
             Timers.StartSingleTimer(RetryJournal.Instance, RetryJournal.Instance, options.GetRetryDelay(++_failureCount));
         });
         Receive<RetryJournal>(_ => StartWriter());
+        Receive<JournalRolledBack>(_ =>
+        {
+            // Before the state is loaded, there is nothing to write again.
+            if (ReferenceEquals(_pendingEvents.LatestState, State))
+            {
+                _isSnapshotRequested = _hasLostEvents = true;
+                SaveSnapshotIfDue();
+            }
+        });
     }
 
     /// <summary>Reports only status changes, so that retries do not repeat the same error.</summary>
@@ -345,7 +356,9 @@ internal abstract class WriteBehindActor<TState>(
         {
             _isSnapshotRequested = false;
             _eventsSinceSnapshot = 0;
-            writer.Tell(new WriteSnapshot(State.ToSnapshot(Now), IsRequired: false), Self);
+            _isRequiredSnapshotPending |= _hasLostEvents;
+            writer.Tell(new WriteSnapshot(State.ToSnapshot(Now), IsRequired: _hasLostEvents), Self);
+            _hasLostEvents = false;
         }
     }
 }

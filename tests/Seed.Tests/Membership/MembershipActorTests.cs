@@ -1,5 +1,6 @@
 using Akka.Persistence;
 using ClusterMonitor.Seed.Membership;
+using ClusterMonitor.Seed.Storage.Journal;
 
 namespace ClusterMonitor.Seed.Tests.Membership;
 
@@ -34,19 +35,31 @@ public sealed class MembershipActorTests : IDisposable
         var time = new ManualTimeProvider(DateTimeOffset.UtcNow);
         var harness = Start(snapshotEvery: int.MaxValue, time: time);
         harness.ConnectNode();
-        var store = Persistence.Instance.Apply(harness.Sys).SnapshotStoreFor(null);
-        var probe = harness.CreateTestProbe();
-        Assert.False(HasSnapshot());
+        Assert.Null(LoadSnapshot(harness));
 
         time.AdjustWallClock(TimeSpan.FromDays(-1));
 
-        harness.AwaitAssert(() => Assert.True(HasSnapshot()));
+        harness.AwaitAssert(() => Assert.NotNull(LoadSnapshot(harness)));
+    }
 
-        bool HasSnapshot()
-        {
-            store.Tell(new LoadSnapshot(SeedPaths.Membership, SnapshotSelectionCriteria.Latest, long.MaxValue), probe.Ref);
-            return probe.ExpectMsg<LoadSnapshotResult>().Snapshot is not null;
-        }
+    [Fact]
+    public void Saves_its_state_again_after_a_database_rollback()
+    {
+        var harness = Start(snapshotEvery: int.MaxValue);
+        harness.ConnectNode();
+        Assert.Null(LoadSnapshot(harness));
+
+        harness.Sys.EventStream.Publish(new JournalRolledBack());
+
+        harness.AwaitAssert(() => Assert.Equal("b", LoadSnapshot(harness)?.Nodes.Single().Hello.Name));
+    }
+
+    private static MembershipSnapshot? LoadSnapshot(MembershipHarness harness)
+    {
+        var probe = harness.CreateTestProbe();
+        Persistence.Instance.Apply(harness.Sys).SnapshotStoreFor(null)
+            .Tell(new LoadSnapshot(SeedPaths.Membership, SnapshotSelectionCriteria.Latest, long.MaxValue), probe.Ref);
+        return (MembershipSnapshot?)probe.ExpectMsg<LoadSnapshotResult>().Snapshot?.Snapshot;
     }
 
     [Fact]

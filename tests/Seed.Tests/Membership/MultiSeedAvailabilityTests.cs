@@ -175,6 +175,46 @@ public sealed class MultiSeedAvailabilityTests
         Assert.Equal(AvailabilitySuspect, GetState(_seedB));
     }
 
+    [Theory]
+    [InlineData(false, AvailabilityDown)]
+    [InlineData(true, AvailabilityLeft)]
+    public void A_restored_seed_learns_of_a_stopped_node_that_joined_after_its_backup(bool isShutdown, AvailabilityState expected)
+    {
+        Connect(_seedB);
+        _seedB.State.Find("id-n")!.Pool = "batch";
+        if (isShutdown)
+        {
+            _seedB.HandleGracefulShutdown(AgentAddress, _now);
+        }
+
+        Advance(60_000);
+        var restored = CreateTracker("c");
+        restored.Start(_now);
+
+        restored.ApplyPeerObservations("b", _seedB.GetLocalObservations(includeAll: true, _now), _now);
+        restored.HandlePeerDisconnected("b", _now);
+        for (var second = 0; second < 120; second++)
+        {
+            _now = new ClockReading(_now.WallMs + 1_000, _now.MonotonicMs + 1_000);
+            restored.Tick(new NullPeerEvidence(), _now);
+        }
+
+        Assert.Equal((expected, "batch"), (GetState(restored), restored.State.Find("id-n")?.Pool));
+    }
+
+    [Fact]
+    public void A_seed_that_was_offline_does_not_bring_back_a_retired_node()
+    {
+        Advance(1_000);
+        ConnectBoth();
+        Advance(60_000);
+        _seedA.RemoveNode(new NodeForgotten { NodeId = "id-n", TimeMs = _now.WallMs, Retired = true }, new MembershipEffects());
+
+        _seedA.ApplyPeerObservations("b", _seedB.GetLocalObservations(includeAll: true, _now), _now);
+
+        Assert.Null(GetState(_seedA));
+    }
+
     [Fact]
     public void Latest_maintenance_command_wins_on_all_seeds()
     {

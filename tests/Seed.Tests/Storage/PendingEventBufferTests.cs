@@ -9,6 +9,21 @@ public sealed class PendingEventBufferTests
     private static IEnumerable<long> GetTimestamps(PendingEventBuffer pending) => pending.All.Cast<SeedWatched>().Select(e => e.TimeMs);
 
     [Fact]
+    public void Continues_with_the_lower_sequence_numbers_of_a_journal_that_was_rolled_back()
+    {
+        var pending = new PendingEventBuffer(10);
+        var isCommitted = false;
+        pending.ContinueAfter(156);
+        pending.Add([new SeedWatched()], () => isCommitted = true);
+
+        pending.ContinueAfter(45);
+        Assert.Equal((46, false), (pending.FirstSequenceNr, isCommitted));
+
+        pending.ContinueAfter(46);
+        Assert.True(pending.IsEmpty && isCommitted);
+    }
+
+    [Fact]
     public void Keeps_only_unwritten_events_after_a_partial_write()
     {
         var pending = new PendingEventBuffer(100);
