@@ -62,7 +62,7 @@ internal sealed class RunFile(string directory, Action<string> logWarning)
     {
         try
         {
-            ReplaceOrDelete(run);
+            Replace(run.ToByteArray());
             _isFailing = false;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -76,13 +76,29 @@ internal sealed class RunFile(string directory, Action<string> logWarning)
         }
     }
 
-    private void ReplaceOrDelete(AgentRun run)
+    private void Replace(byte[] content)
     {
         try
         {
-            FileModes.WriteAtomically(_path, run.ToByteArray(), FileModes.OwnerFile);
+            FileModes.WriteAtomically(_path, content, FileModes.OwnerFile);
         }
         catch (IOException) when (File.Exists(_path))
+        {
+            OverwriteOrDelete(content);
+        }
+    }
+
+    /// <summary>The record fits in the block that the file already has, so this works on a full disk unless it is copy-on-write.</summary>
+    private void OverwriteOrDelete(byte[] content)
+    {
+        try
+        {
+            using var stream = new FileStream(_path, FileMode.Open, FileAccess.Write);
+            stream.Write(content);
+            stream.SetLength(content.Length);
+            stream.Flush(flushToDisk: true);
+        }
+        catch (IOException)
         {
             // An outdated record would make the next outage appear longer than it was.
             File.Delete(_path);

@@ -20,6 +20,12 @@ internal sealed class AvailabilityHistory
     /// </summary>
     public const int MaxTransitions = 20_000;
 
+    /// <summary>The number of transitions that a history keeps even if the memory budget is exhausted.</summary>
+    private const int MinTransitions = 200;
+
+    /// <summary>A transition takes about 250 bytes, so the histories of all nodes or all checks get an eighth of the heap.</summary>
+    private const int HeapBytesPerTransition = 2048;
+
     /// <summary>The availability windows, in the same order as the fields of <see cref="NodeStanding"/>.</summary>
     public static readonly long[] WindowsMs = [3_600_000, 24L * 3_600_000, 7L * 24 * 3_600_000, 30L * 24 * 3_600_000];
 
@@ -177,12 +183,12 @@ internal sealed class AvailabilityHistory
         }
     }
 
-    /// <summary>Removes data that is older than the retention period.</summary>
-    public void Compact(long nowMs)
+    /// <summary>Removes data that is older than the retention period, and the oldest transitions beyond the limit.</summary>
+    public void Compact(long nowMs, int maxTransitions = MaxTransitions)
     {
         var keepFrom = _transitions.FindIndex(t => t.TimeMs > nowMs - RetentionMs);
         var dropCount = (keepFrom < 0 ? _transitions.Count : keepFrom) - 1;
-        dropCount = Math.Max(dropCount, _transitions.Count - MaxTransitions);
+        dropCount = Math.Max(dropCount, _transitions.Count - maxTransitions);
         if (dropCount > 0)
         {
             _transitions.RemoveRange(0, dropCount);
@@ -201,6 +207,25 @@ internal sealed class AvailabilityHistory
         // Always keep the last entry. A cancellation is stored as an expired window, and removing it would reactivate the previous window.
         var last = MaintenanceWindows.LastOrDefault();
         MaintenanceWindows.RemoveAll(m => m.ToMs < nowMs - RetentionMs && !ReferenceEquals(m, last));
+    }
+
+    /// <summary>Returns the largest limit per history at which all of them fit in the heap, so that only the longest are cut.</summary>
+    public static int GetTransitionLimit(IEnumerable<AvailabilityHistory> histories, long heapBytes)
+    {
+        var counts = histories.Select(history => history.Transitions.Count).Order().ToList();
+        var remaining = heapBytes / HeapBytesPerTransition;
+        for (var i = 0; i < counts.Count; i++)
+        {
+            var share = remaining / (counts.Count - i);
+            if (counts[i] > share)
+            {
+                return (int)Math.Clamp(share, MinTransitions, MaxTransitions);
+            }
+
+            remaining -= counts[i];
+        }
+
+        return MaxTransitions;
     }
 
     /// <summary>Returns the uptime totals for the <paramref name="windowMs"/> milliseconds before <paramref name="nowMs"/>.</summary>

@@ -168,6 +168,8 @@ internal sealed class MembershipState : IEventSourcedState
             ShutdownsReviewedMs = ShutdownsReviewedMs,
         };
         _formerRecords.RemoveAll(node => node.UntilMs < nowMs - AvailabilityHistory.RetentionMs);
+        var histories = _nodes.Values.Concat(_formerRecords).Select(node => node.History);
+        var maxTransitions = AvailabilityHistory.GetTransitionLimit(histories, SeedMemory.HeapBytes);
         snapshot.Nodes.Add(_nodes.Values.Select(Compact));
         snapshot.Former.Add(_formerRecords.Select(Compact));
         snapshot.Refusals.Add(_rejectedAdmissions);
@@ -176,7 +178,7 @@ internal sealed class MembershipState : IEventSourcedState
 
         NodeLedger Compact(NodeRecord node)
         {
-            node.History.Compact(nowMs);
+            node.History.Compact(nowMs, maxTransitions);
             return node.ToSnapshot();
         }
     }

@@ -1,5 +1,6 @@
 using ClusterMonitor.Hosting.Seeds;
 using ClusterMonitor.Seed.Certificates;
+using ClusterMonitor.Seed.Certificates.Enrollment;
 using ClusterMonitor.Seed.Configuration.Mirroring;
 using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Membership;
@@ -42,6 +43,7 @@ internal sealed class ActorSystemService(
             var reserve = new DiskReserve(options.Folder.SeedDirectory);
             reserve.Refill();
             reserve.ReleaseIfNeeded();
+            ReportMissingEnrollmentFile();
             await SeedTrustManager.PrepareAsync(options.Folder, options.Name, options.Time, logger).ConfigureAwait(false);
             var marker = new HistoryMarker(options.Folder, SeedStorageOptions.FromSettings(options.Settings));
             marker.Validate();
@@ -81,6 +83,21 @@ internal sealed class ActorSystemService(
         }
 
         EmergencyBackupPath = await topology.StopAsync(system).ConfigureAwait(false);
+    }
+
+    /// <summary>The first seed registers its own certificates when it creates them. Other seeds receive the file from it.</summary>
+    private void ReportMissingEnrollmentFile()
+    {
+        var path = Path.Combine(options.Folder.SeedDirectory, EnrollmentStore.FileName);
+        var hasRunBefore = File.Exists(Path.Combine(options.Folder.SeedDirectory, HistoryMarker.FileName));
+        if (hasRunBefore && !SeedTrustManager.IsJoinedSeed(options.Folder) && !File.Exists(path))
+        {
+            var text = $"{path} was missing, so revoked certificates are accepted again; restore it with "
+                + "`clustermonitor restore --keep-history FILE`, or revoke them again";
+            logger.LogWarning("{Text}", text);
+            services.GetRequiredService<SeedProblemRegistry>()
+                .Set(SeedProblemKind.General, "certificate list", text, lifetime: TimeSpan.FromDays(1));
+        }
     }
 
     private void LoadConfigStore()

@@ -76,6 +76,9 @@ internal sealed class ConditionState(Rule rule, AlertKey key, RestoredTimers? re
     /// <summary>How long the condition had been false when its alert last resolved.</summary>
     public long ClearDelayMs { get; private set; }
 
+    /// <summary>Whether monitoring has been interrupted since the condition was last seen to be true.</summary>
+    public bool IsEndUnobserved { get; private set; }
+
     /// <summary>How long the condition must be true before it fires. Applies only if it exceeds the rule's <c>for</c> duration.</summary>
     public long MinPendingMs { get; set; }
 
@@ -113,6 +116,7 @@ internal sealed class ConditionState(Rule rule, AlertKey key, RestoredTimers? re
         Phase = ConditionPhase.Firing;
         PhaseStartMs = nowMs;
         IsUnknown = isUnknown;
+        IsEndUnobserved = true;
     }
 
     /// <param name="isTrue">The evaluation result, or null if unknown.</param>
@@ -138,6 +142,7 @@ internal sealed class ConditionState(Rule rule, AlertKey key, RestoredTimers? re
         var elapsedMs = restoredTimers?.Take(Key) ?? 0;
         var wasUnknown = IsUnknown;
         IsUnknown = false;
+        IsEndUnobserved &= !result;
         _hasNewThreshold &= !result;
         switch (Phase)
         {
@@ -201,6 +206,7 @@ internal sealed class ConditionState(Rule rule, AlertKey key, RestoredTimers? re
         }
 
         IsUnknown = true;
+        IsEndUnobserved = true;
         return ConditionTransition.DataLost;
     }
 

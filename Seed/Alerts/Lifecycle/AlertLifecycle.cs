@@ -46,8 +46,10 @@ internal sealed class AlertLifecycle(AlertsState state)
                 var remediationSuffix = state.FindRemediation(alert.Id) is { ExitCode: 0, EndedMs: > 0 } r
                     ? $" (after {r.Verb} of {r.Target})"
                     : "";
-                var text = result.Text + remediationSuffix;
-                EmitResolution(alert, text, result.Condition.Value, result.Reason, result.Condition.ClearDelayMs, now);
+                var resolution = CreateResolution(alert, result.Text + remediationSuffix, result.Condition.Value, result.Reason, now);
+                resolution.ClearDelayMs = result.Condition.ClearDelayMs;
+                resolution.IsEndUnobserved = result.Condition.IsEndUnobserved;
+                Emit(resolution, now);
                 break;
         }
     }
@@ -97,7 +99,7 @@ internal sealed class AlertLifecycle(AlertsState state)
             subject = description.Contains($" {name} ", StringComparison.Ordinal) ? alert.Node : $"{alert.Node}: {name}";
         }
 
-        EmitResolution(alert, $"{subject}: {description}", alert.Value, reason, clearDelayMs: 0, now);
+        Emit(CreateResolution(alert, $"{subject}: {description}", alert.Value, reason, now), now);
     }
 
     public void Update(AlertInfo alert, AlertTextParts parts, double value, ClockReading now) =>
@@ -273,19 +275,14 @@ internal sealed class AlertLifecycle(AlertsState state)
         Emit(change, now);
     }
 
-    private void EmitResolution(AlertInfo alert, string text, double value, string reason, long clearDelayMs, ClockReading now)
+    private static AlertChanged CreateResolution(AlertInfo alert, string text, double value, string reason, ClockReading now) => new()
     {
-        var change = new AlertChanged
-        {
-            Id = alert.Id,
-            TimeMs = now.WallMs,
-            State = AlertState.Resolved,
-            Text = text,
-            Value = value,
-            Ended = reason,
-            ClearDelayMs = clearDelayMs,
-            Flapping = alert.Flapping,
-        };
-        Emit(change, now);
-    }
+        Id = alert.Id,
+        TimeMs = now.WallMs,
+        State = AlertState.Resolved,
+        Text = text,
+        Value = value,
+        Ended = reason,
+        Flapping = alert.Flapping,
+    };
 }

@@ -261,6 +261,7 @@ internal sealed partial class AlertsState : IEventSourcedState
             alert.ResolvedMs = changed.TimeMs;
             alert.Ended = changed.Ended;
             alert.ClearDelayMs = changed.ClearDelayMs;
+            alert.IsEndUnobserved = changed.IsEndUnobserved;
             alert.Told.Add(GetNotifiedReceivers(alert.Id));
             alert.ReceiversRecorded = true;
             MoveToResolved(alert);

@@ -160,9 +160,10 @@ internal sealed class ChecksState : IEventSourcedState
     public IMessage ToSnapshot(ClockReading now)
     {
         var snapshot = new ChecksSnapshot { LastWatchedMs = LastActiveMs };
+        var maxTransitions = AvailabilityHistory.GetTransitionLimit(_services.Values, SeedMemory.HeapBytes);
         foreach (var (name, history) in _services.ToList())
         {
-            history.Compact(now.RetentionTimeMs);
+            history.Compact(now.RetentionTimeMs, maxTransitions);
             if (history.Transitions is [{ To: AvailabilityState.AvailabilityLeft, TimeMs: var removedAtMs }]
                 && removedAtMs < now.RetentionTimeMs - AvailabilityHistory.RetentionMs)
             {

@@ -1,3 +1,5 @@
+using ClusterMonitor.Seed.Storage;
+
 namespace ClusterMonitor.Seed.Configuration.Shared;
 
 /// <summary>The monitor-wide settings that this process was started with.</summary>
@@ -7,6 +9,9 @@ namespace ClusterMonitor.Seed.Configuration.Shared;
 internal sealed record LocalSettings(SeedSettings Explicit, ImmutableDictionary<SettingDefinition, object> Defaults, bool IsJoined)
 {
     private const string StatusPagePath = "monitor.seed.web.status-page";
+
+    /// <summary>Gets whether the seed had stored history before this start.</summary>
+    public bool HasHistory { get; init; }
 
     /// <exception cref="UserError">A setting is invalid.</exception>
     public static LocalSettings Load(MonitorSettings settings, DataFolder folder, string seed, TimeProvider time)
@@ -42,7 +47,10 @@ internal sealed record LocalSettings(SeedSettings Explicit, ImmutableDictionary<
         }
 
         var isJoined = File.Exists(folder.JoinedSeedFile) && !folder.HasCaKey;
-        return new LocalSettings(new SeedSettings(seed, time.LocalTimeZone.Id, [.. values]), defaults.ToImmutable(), isJoined);
+        return new LocalSettings(new SeedSettings(seed, time.LocalTimeZone.Id, [.. values]), defaults.ToImmutable(), isJoined)
+        {
+            HasHistory = File.Exists(Path.Combine(folder.SeedDirectory, HistoryMarker.FileName)),
+        };
     }
 
     /// <param name="block">The sign-in settings of this seed, in the format of a stored entry.</param>

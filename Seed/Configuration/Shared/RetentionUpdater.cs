@@ -28,8 +28,13 @@ internal sealed class RetentionUpdater(ConfigStore store, SeedProblemRegistry pr
         }
     }
 
-    private string FormatWarning(SettingDefinition definition, AppliedRetention retention) =>
-        $"{definition.Name} was shortened from {Durations.Say(retention.PeriodMs)} to {Durations.Say(retention.PendingMs)}; "
+    private string FormatWarning(SettingDefinition definition, AppliedRetention retention)
+    {
+        var change = retention.PeriodMs >= SettingDefinition.MaxDuration.TotalMilliseconds
+            ? "is now"
+            : $"was shortened from {Durations.Say(retention.PeriodMs)} to";
+        return $"{definition.Name} {change} {Durations.Say(retention.PendingMs)}; "
             + $"older data will be deleted after {TimestampFormat.Format(retention.PendingSinceMs + (long)delay.TotalMilliseconds)} UTC, "
             + "unless you revert the change";
+    }
 }

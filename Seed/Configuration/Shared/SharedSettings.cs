@@ -107,6 +107,13 @@ internal sealed class SharedSettings
             return ParseEach([entry], AppliedRetention.Parse).SingleOrDefault() ?? [];
         }
 
+        // The store was emptied, so the periods under which the history was written are unknown.
+        if (_local is { HasHistory: true, IsJoined: false } && snapshot.Find(PublishedMarker.Kind, PublishedMarker.Name) is null)
+        {
+            var unlimited = new AppliedRetention((long)SettingDefinition.MaxDuration.TotalMilliseconds);
+            return SettingDefinition.All.Where(d => d.IsRetention).ToDictionary(d => d.Key, _ => unlimited);
+        }
+
         // An earlier release recorded only the values in the config file, which the upgrade may have replaced.
         var ownEntries = snapshot.GetAll(SharedKinds.SeedSettings).Values.Where(e => e.Name == _local.Explicit.Seed);
         var previous = ParseEach(ownEntries, SeedSettings.Parse).SelectMany(seed => seed.Values).ToLookup(v => (v.Kind, v.Name));

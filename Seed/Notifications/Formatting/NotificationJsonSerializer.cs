@@ -106,6 +106,10 @@ internal static class NotificationJsonSerializer
         if (AlertFormatter.GetDurationMs(alert) is { } durationMs)
         {
             json.WriteNumber("duration_seconds", durationMs / 1000.0);
+            if (alert.IsEndUnobserved)
+            {
+                json.WriteBoolean("duration_is_upper_bound", true);
+            }
         }
 
         json.WriteEndObject();

@@ -45,8 +45,11 @@ internal static class NotificationTextFormatter
             return "";
         }
 
-        return notification.Alerts.Length == 1 ? $" (lasted {Durations.Say(longestMs)})" : $" (lasted up to {Durations.Say(longestMs)})";
+        return FormatDuration(longestMs, isUpperBound: notification.Alerts is not [{ IsEndUnobserved: false }]);
     }
+
+    private static string FormatDuration(long durationMs, bool isUpperBound) =>
+        $" (lasted {(isUpperBound ? "up to " : "")}{Durations.Say(durationMs)})";
 
     public static string FormatPrefix(Notification notification) => notification.Kind switch
     {
@@ -103,7 +106,8 @@ internal static class NotificationTextFormatter
 
     /// <summary>Returns <see cref="FormatAlertText"/>, followed by the duration if the alert is resolved.</summary>
     public static string FormatAlertLine(AlertInfo alert) =>
-        FormatAlertText(alert) + (AlertFormatter.GetDurationMs(alert) is { } durationMs ? $" (lasted {Durations.Say(durationMs)})" : "");
+        FormatAlertText(alert)
+            + (AlertFormatter.GetDurationMs(alert) is { } durationMs ? FormatDuration(durationMs, alert.IsEndUnobserved) : "");
 
     /// <summary>
     /// Formats an alert as one line, such as <c>web-1: disk is full (mountpoint=/var)</c>. The node and attributes are added only if the

@@ -52,6 +52,26 @@ public sealed class RunRecorderTests : IDisposable
         Assert.Contains("last-run", Assert.Single(_warnings));
     }
 
+    [Fact]
+    public void The_record_is_overwritten_in_place_if_no_new_file_can_be_created()
+    {
+        // Within PATH_MAX (4,096 bytes), there is room for the name of the record, but not for that of a temporary file.
+        var directory = _directory;
+        while (directory.Length < 4_080)
+        {
+            directory = Path.Combine(directory, new string('d', Math.Clamp(4_080 - directory.Length - 1, 1, 200)));
+        }
+
+        Directory.CreateDirectory(directory);
+        File.WriteAllBytes(Path.Combine(directory, "last-run"), new byte[100]);
+        var file = new RunFile(directory, _warnings.Add);
+
+        file.Save(new AgentRun { LastSampleMs = 5_000, IsStopped = true });
+
+        Assert.Equal(5_000, file.Load()?.LastSampleMs);
+        Assert.Empty(_warnings);
+    }
+
     private IReadOnlyList<AgentInterruption> Run(string bootId, long bootedMs, long startedMs)
     {
         var file = new RunFile(_directory, _warnings.Add);

@@ -77,6 +77,18 @@ public sealed class AlertHistoryTests
     }
 
     [Theory]
+    [InlineData(0, "RESOLVED: a has space (lasted up to 1h 05m)")]
+    [InlineData(60, "RESOLVED: a has space (lasted 1h 06m)")]
+    public void The_duration_is_an_upper_bound_if_the_problem_ended_while_the_seed_was_offline(int secondsAfterRestart, string expected)
+    {
+        _scenario.Advance(300).Restart(TimeSpan.FromHours(1)).Advance(secondsAfterRestart).SetDiskUsage("a", 0.1).Advance(120);
+
+        var notification = NotificationBuilder.Build(_scenario.Notifications[^1], _scenario.EngineState);
+
+        Assert.Equal(expected, ChatMessageFormatter.Format(notification, 1_000));
+    }
+
+    [Theory]
     [InlineData("monitor.reboot.downtime", "", null)]
     [InlineData("monitor.seed.problems", "monitoring gap", null)]
     [InlineData("monitor.seed.problems", "load-shedding", 600_000L)]

@@ -102,6 +102,15 @@ public sealed class SharedRetentionTests : DataFolderTestBase
         Assert.Equal(Days(7), new SharedSettings(Load("a"), snapshot).GetRetention(SettingDefinition.KeepRaw));
     }
 
+    [Fact]
+    public void Removing_the_configuration_database_does_not_shorten_the_retention_at_once()
+    {
+        Folder.CreateSubdirectory(Folder.SeedDirectory);
+        File.WriteAllText(Path.Combine(Folder.SeedDirectory, HistoryMarker.FileName), "journal.db");
+
+        Assert.Equal(Unlimited, new SharedSettings(Load("a"), ConfigSnapshot.Empty).GetRetention(SettingDefinition.KeepRaw));
+    }
+
     private static TimeSpan Days(int count) => TimeSpan.FromDays(count);
 
     private static (TimeSpan Raw, TimeSpan Minutes, TimeSpan Hours) GetRetention(SharedSettings settings) => (

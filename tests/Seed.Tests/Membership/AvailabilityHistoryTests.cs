@@ -20,6 +20,26 @@ public sealed class AvailabilityHistoryTests
         return history;
     }
 
+    [Theory]
+    [InlineData(10_000, AvailabilityHistory.MaxTransitions)]
+    [InlineData(2_010, 1_000)]
+    [InlineData(10, 200)]
+    public void The_longest_histories_share_the_memory_that_the_others_leave(int budget, int expectedLimit)
+    {
+        var histories = new[] { 3_000, 10, 5_000 }.Select(count =>
+        {
+            var history = new AvailabilityHistory();
+            for (var i = 0; i < count; i++)
+            {
+                history.Add(new StateChanged { TimeMs = StartMs + i, To = i % 2 == 0 ? AvailabilityUp : AvailabilityDown });
+            }
+
+            return history;
+        });
+
+        Assert.Equal(expectedLimit, AvailabilityHistory.GetTransitionLimit(histories, budget * 2048L));
+    }
+
     [Fact]
     public void Empty_history_has_no_availability_and_no_outages()
     {

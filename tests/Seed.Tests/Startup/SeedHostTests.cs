@@ -241,6 +241,19 @@ public sealed class SeedHostTests : DataFolderTestBase
             [.. Enumerable.Range(0, agents).Select(i => "a" + i)], [.. Enumerable.Range(0, viewers).Select(i => "v" + i)])));
 
     [Fact]
+    public async Task A_missing_certificate_list_is_reported_except_at_the_first_start()
+    {
+        const string Warning = "enrolment.json was missing, so revoked certificates are accepted again";
+        await (await StartAsync()).StopAsync();
+        Assert.DoesNotContain(Warning, _log.ToString(), StringComparison.Ordinal);
+        File.Delete(Path.Combine(Folder.SeedDirectory, "enrolment.json"));
+
+        await (await StartAsync()).StopAsync();
+
+        Assert.Contains(Warning, _log.ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task An_emptied_database_is_not_a_first_start()
     {
         await (await StartAsync()).StopAsync();
