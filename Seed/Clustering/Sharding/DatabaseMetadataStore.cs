@@ -30,6 +30,10 @@ internal sealed class DatabaseMetadataStore(HistoryDatabase database)
 
     public void Set(string name, string value) => Upsert(name, value, "value = excluded.value");
 
+    /// <returns>The new value of a counter that starts at 1.</returns>
+    public long Increment(string name) =>
+        long.Parse(Upsert(name, "1", "value = (history_meta.value::bigint + 1)::text"), CultureInfo.InvariantCulture);
+
     private string Upsert(string name, string value, string updateClause)
     {
         using var connection = database.Open();

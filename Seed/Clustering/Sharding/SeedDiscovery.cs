@@ -1,7 +1,6 @@
 using System.Data.Common;
 using ClusterMonitor.Hosting.Seeds;
 using ClusterMonitor.Seed.Storage;
-using ClusterMonitor.Seed.Storage.Journal;
 
 namespace ClusterMonitor.Seed.Clustering.Sharding;
 
@@ -42,14 +41,14 @@ internal sealed class SeedDiscovery(
     private const int DuplicateNamePollThreshold = 6;
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan RollbackWarningLifetime = TimeSpan.FromHours(1);
 
     private readonly Cluster _cluster = Cluster.Get(system);
     private readonly DatabaseConnectivityMonitor _connectivityMonitor = new();
+    private readonly RollbackDetector _rollbackDetector = new(dependencies.Metadata, self.Name, system, dependencies.Problems);
     private readonly HashSet<string> _revokedSerials = [];
     private int _duplicateNamePollCount;
     private string _lastJoinTargets = "";
-    private DateTime? _lastHeartbeatTime;
+    private bool _isRegistrationLost;
 
     /// <summary>Polls the seed table until the actor system terminates.</summary>
     public async Task RunAsync()
@@ -98,13 +97,6 @@ internal sealed class SeedDiscovery(
 
     private LiveSeeds? Poll()
     {
-        // A seed deletes its own row when it shuts down.
-        if (_lastHeartbeatTime is { } heartbeatTime && table.HasLostHeartbeat(self, heartbeatTime)
-            && ProgramShutdown.Get(system).Reason is null)
-        {
-            RecoverFromRollback();
-        }
-
         // Apply revocations first so that revoked seeds are excluded from the live set.
         foreach (var (name, serial) in dependencies.GetRevokedCertificates().Where(c => !_revokedSerials.Contains(c.Serial)))
         {
@@ -113,7 +105,17 @@ internal sealed class SeedDiscovery(
         }
 
         var liveSeeds = table.RecordHeartbeat(self);
-        _lastHeartbeatTime = liveSeeds?.HeartbeatTime;
+
+        // This follows the heartbeat, so that a row that was lost in a rollback is never mistaken for a removal.
+        _isRegistrationLost |= _rollbackDetector.Poll();
+        if (_isRegistrationLost && ProgramShutdown.Get(system).Reason is null)
+        {
+            table.Register(self, certificateSerial);
+            _revokedSerials.Clear();
+            liveSeeds = table.RecordHeartbeat(self);
+            _isRegistrationLost = false;
+        }
+
         table.UpgradeHistoryIfPossible();
         if (dependencies.Metadata.Get(DatabaseMetadataStore.IssuerKey) is { } firstSeed)
         {
@@ -121,19 +123,6 @@ internal sealed class SeedDiscovery(
         }
 
         return liveSeeds;
-    }
-
-    private void RecoverFromRollback()
-    {
-        const string Text = "the database was restored or has failed over to a lagging replica; the availability and alert history "
-            + "is written again from memory, but the samples since the restore point are lost";
-
-        // The restored row may belong to an earlier process, and revocations may have been lost.
-        table.Register(self, certificateSerial);
-        _revokedSerials.Clear();
-        system.Log.Warning("Detected a rollback: {Detail}", Text);
-        dependencies.Problems.Set(SeedProblemKind.General, "database rollback", Text, RollbackWarningLifetime);
-        system.EventStream.Publish(new JournalRolledBack());
     }
 
     private void CheckForDuplicateName(IReadOnlyList<StoredSeed> liveSeeds)

@@ -15,9 +15,7 @@ internal sealed record StoredSeed(string Name, string Address, int Uid)
 /// <param name="Seeds">The live seeds in registration order.</param>
 /// <param name="SilentSeeds">The registered seeds without a recent heartbeat, which have crashed or cannot reach the database.</param>
 /// <param name="IsDrained">Whether an operator has requested that the calling seed be drained.</param>
-/// <param name="HeartbeatTime">The time of the calling seed's heartbeat, according to the database.</param>
-internal sealed record LiveSeeds(
-    IReadOnlyList<StoredSeed> Seeds, IReadOnlyList<StoredSeed> SilentSeeds, bool IsDrained, DateTime HeartbeatTime);
+internal sealed record LiveSeeds(IReadOnlyList<StoredSeed> Seeds, IReadOnlyList<StoredSeed> SilentSeeds, bool IsDrained);
 
 /// <summary>
 /// Stores the membership of the seeds that share a PostgreSQL database. Seeds discover each other through a heartbeat written every second.
@@ -88,29 +86,16 @@ internal sealed class SeedTable(HistoryDatabase database)
         return true;
     });
 
-    /// <summary>
-    /// Returns true if the database has lost a committed heartbeat, because it was restored or has failed over to a lagging replica.
-    /// </summary>
-    /// <remarks>After a day, a missing row proves nothing, because <see cref="Register"/> deletes the rows of silent seeds.</remarks>
-    public bool HasLostHeartbeat(StoredSeed self, DateTime heartbeatTime) => RunInTransaction(connection =>
-    {
-        using var command = CreateCommand(
-            connection,
-            """
-            SELECT @heard > clock_timestamp() - interval '1 day'
-              AND NOT EXISTS (SELECT FROM seed_member WHERE address = @address AND heard >= @heard)
-            """,
-            self);
-        AddParameter(command, "heard", heartbeatTime);
-        return (bool)command.ExecuteScalar()!;
-    });
-
     /// <summary>Records a heartbeat for this seed.</summary>
     /// <returns>The live seeds, or null if this seed has been removed from the cluster.</returns>
     public LiveSeeds? RecordHeartbeat(StoredSeed self) => RunInTransaction(connection =>
     {
         HistoryDatabase.Execute(connection, $"{TerminateAbandonedTransactionsSql} AND {IsBlockingCondition}");
-        if (UpdateHeartbeat(connection, self) is not var (isDrained, heartbeatTime))
+        using var heartbeatCommand = CreateCommand(
+            connection,
+            "UPDATE seed_member SET heard = clock_timestamp() WHERE address = @address AND NOT removed RETURNING drained",
+            self);
+        if (heartbeatCommand.ExecuteScalar() is not bool isDrained)
         {
             return null;
         }
@@ -126,7 +111,7 @@ internal sealed class SeedTable(HistoryDatabase database)
             list.Add(new StoredSeed(reader.GetString(0), reader.GetString(1), reader.GetInt32(2)));
         }
 
-        return new LiveSeeds(seeds, silentSeeds, isDrained, heartbeatTime);
+        return new LiveSeeds(seeds, silentSeeds, isDrained);
     });
 
     /// <summary>
@@ -223,16 +208,6 @@ internal sealed class SeedTable(HistoryDatabase database)
 
     /// <summary>Upgrades the history format if the last seed of an earlier release has left.</summary>
     public void UpgradeHistoryIfPossible() => database.UpgradeIfPossible();
-
-    private static (bool IsDrained, DateTime Time)? UpdateHeartbeat(DbConnection connection, StoredSeed self)
-    {
-        using var command = CreateCommand(
-            connection,
-            "UPDATE seed_member SET heard = clock_timestamp() WHERE address = @address AND NOT removed RETURNING drained, heard",
-            self);
-        using var reader = command.ExecuteReader();
-        return reader.Read() ? (reader.GetBoolean(0), reader.GetDateTime(1)) : null;
-    }
 
     private static void AddColumn(DbConnection connection, string name, string definition)
     {

@@ -75,23 +75,6 @@ public sealed class SeedTableTests
         Assert.Empty(table.RecordHeartbeat(A)!.SilentSeeds);
     }
 
-    [FactRequires(PostgresSchema.EnvironmentVariableName)]
-    public void An_older_or_missing_heartbeat_shows_a_rollback_but_a_removal_does_not()
-    {
-        using var schema = new PostgresSchema();
-        var table = CreateTable(schema);
-        var timeA = table.RecordHeartbeat(A)!.HeartbeatTime;
-        var timeB = table.RecordHeartbeat(B)!.HeartbeatTime;
-        Assert.True(table.TryAcquireLease("lease", A, [B]));
-        Assert.Equal((false, false), (table.HasLostHeartbeat(A, timeA), table.HasLostHeartbeat(B, timeB)));
-
-        using var session = BeginSession(
-            schema, "UPDATE seed_member SET heard = heard - interval '1 second'; DELETE FROM seed_member WHERE name = 'b'; COMMIT");
-
-        Assert.Equal((true, true), (table.HasLostHeartbeat(A, timeA), table.HasLostHeartbeat(B, timeB)));
-        Assert.False(table.HasLostHeartbeat(B, timeB.AddDays(-2)));
-    }
-
     private static SeedTable CreateTable(PostgresSchema schema)
     {
         var table = new SeedTable(HistoryDatabase.CreatePostgres(schema.ConnectionString));

@@ -1,0 +1,30 @@
+using ClusterMonitor.Seed.Clustering.Sharding;
+using ClusterMonitor.Seed.Storage;
+using ClusterMonitor.Seed.Storage.Journal;
+
+namespace ClusterMonitor.Seed.Tests.Clustering;
+
+public sealed class RollbackDetectorTests() : AkkaTestKit(Config.Empty)
+{
+    [FactRequires(PostgresSchema.EnvironmentVariableName)]
+    public void A_lost_write_is_reported_once()
+    {
+        using var schema = new PostgresSchema();
+        var database = HistoryDatabase.CreatePostgres(schema.ConnectionString);
+        database.ValidateAndInitialize(_ => { });
+        var metadata = new DatabaseMetadataStore(database);
+        var problems = new SeedProblemRegistry(TimeProvider.System, new TestLogger<SeedProblemRegistry>(_ => { }));
+        var detector = new RollbackDetector(metadata, "a", Sys, problems);
+        Sys.EventStream.Subscribe(TestActor, typeof(JournalRolledBack));
+        Assert.False(detector.Poll());
+        var restorePoint = metadata.Get("heartbeat a")!;
+        Assert.False(detector.Poll());
+
+        metadata.Set("heartbeat a", restorePoint);
+
+        Assert.True(detector.Poll());
+        Assert.False(detector.Poll());
+        ExpectMsg<JournalRolledBack>();
+        Assert.Contains("the samples since the restore point are lost", problems.GetWarning(), StringComparison.Ordinal);
+    }
+}
