@@ -61,7 +61,7 @@ internal sealed class SummaryConverter : JsonConverter<SummaryDto>
         foreach (var column in SummaryColumn.All)
         {
             writer.WritePropertyName(column.JsonName);
-            var number = value.Row.GetValue(column);
+            var number = value.Row.GetMetricValue(column);
             if (!double.IsFinite(number))
             {
                 writer.WriteNullValue();

@@ -66,8 +66,15 @@ internal sealed class FleetRow(string id)
     /// <summary>Gets whether the agent runs with <c>host-metrics = off</c>, as the Kubernetes reader does.</summary>
     public bool AreHostMetricsDisabled => Identity is { Cores: 0, IsDevice: false };
 
-    /// <summary>Returns the value of a summary column, or NaN if the value is unknown.</summary>
-    public double GetValue(SummaryColumn column) => HasCurrentMetrics ? column.Get(Metrics) : double.NaN;
+    /// <summary>Returns the value that lists show for a column. The disk column shows inodes if they are the fuller measure.</summary>
+    public static double GetValue(SummaryColumn column, NodeVitals vitals) =>
+        ReferenceEquals(column, SummaryColumn.Disk) && vitals.Inodes > vitals.Disk ? vitals.Inodes : column.Get(vitals);
+
+    /// <summary>Returns the value that lists show for a summary column, or NaN if the value is unknown.</summary>
+    public double GetValue(SummaryColumn column) => HasCurrentMetrics ? GetValue(column, Metrics) : double.NaN;
+
+    /// <summary>Returns the value of the column's own metric, or NaN if the value is unknown.</summary>
+    public double GetMetricValue(SummaryColumn column) => HasCurrentMetrics ? column.Get(Metrics) : double.NaN;
 
     public static FleetRow From(FleetNode node)
     {
@@ -108,6 +115,7 @@ internal sealed class FleetRow(string id)
         Metrics.Memory = vitals.Memory;
         Metrics.Swap = vitals.Swap;
         Metrics.Disk = vitals.Disk;
+        Metrics.Inodes = vitals.Inodes;
         Metrics.RxBytesPerS = vitals.RxBytesPerS;
         Metrics.TxBytesPerS = vitals.TxBytesPerS;
         Metrics.ReadBytesPerS = vitals.ReadBytesPerS;

@@ -14,7 +14,8 @@ internal static class NodeHistoryQueries
     private static readonly string[] DisplayedMetrics =
     [
         "system.filesystem.utilization", "system.filesystem.usage", "system.filesystem.limit", "system.network.io",
-        "system.network.errors", "system.network.dropped",
+        "system.network.errors", "system.network.dropped", "system.filesystem.inodes.utilization", "system.filesystem.missing",
+        "system.filesystem.error", "system.filesystem.forced_read_only", "system.filesystem.recorded_errors", "system.filesystem.denied",
         "system.disk.io", "system.disk.io_time", "hw.temperature", "hw.status", "hw.fan.speed", "hw.power", "hw.battery.charge",
         "hw.gpu.utilization", "hw.gpu.memory.usage", "hw.gpu.memory.limit", "hw.physical_disk.endurance_utilization",
         "hw.battery.time_left", "hw.ups.utilization", "hw.printer.supply.level", "hw.network.up", "hw.network.bandwidth.limit",

@@ -62,6 +62,11 @@ internal static class SeriesLabel
             "system.filesystem.usage" or "system.filesystem.utilization" => $"space {state} {mount}",
             "system.filesystem.limit" => $"total space {mount}",
             "system.filesystem.inodes.usage" => $"inodes {state} {mount}",
+            "system.filesystem.inodes.utilization" => $"inodes used {mount}",
+            "system.filesystem.missing" => $"expected mount {find("mountpoint")}",
+            "system.filesystem.error" or "system.filesystem.forced_read_only" or "system.filesystem.denied"
+                or "system.filesystem.recorded_errors" => $"file system {find("mountpoint")}",
+            "system.linux.limit.utilization" => $"usage of the limit for {find("resource")}",
             "system.network.io" => $"network {direction ?? "traffic"} {device}",
             "system.network.packets" => $"network {direction} packets {device}",
             "system.network.dropped" => $"network {direction} drops {device}",

@@ -44,7 +44,8 @@ internal static class FleetViewportFilter
                 filtered.Nodes.Add(node);
             }
             else if (visibleNodeIds.Contains(node.NodeId)
-                || (column?.Get(vitals) is { } value && value > viewport.Above && value < viewport.Below))
+                || (column is not null && FleetRow.GetValue(column, vitals) is var value
+                    && value > viewport.Above && value < viewport.Below))
             {
                 filtered.Nodes.Add(new FleetNode { NodeId = node.NodeId, Vitals = vitals, CpuTrail = table.GetCpuHistory(node.NodeId) });
             }

@@ -14,6 +14,7 @@ internal sealed class NodeSummaryReader
     /// <summary>The schema columns that contribute to each summary column.</summary>
     private readonly int[][] _sourceColumns;
     private readonly int[] _cpuColumns;
+    private readonly int[] _inodeColumns;
     private readonly int[] _allColumns;
     private readonly int[] _containerColumns;
     private readonly int _applicationCount;
@@ -23,10 +24,12 @@ internal sealed class NodeSummaryReader
         _schema = schema;
         _sourceColumns = [.. SummaryColumn.All.Select(c => c.ColumnsOf(schema))];
         _cpuColumns = SummaryColumn.Cpu.ColumnsOf(schema);
+        var inodes = SummaryColumn.Disk with { Metric = "system.filesystem.inodes.utilization" };
+        _inodeColumns = inodes.ColumnsOf(schema);
         _containerColumns = [.. Enumerable.Range(0, schema.Count).Where(i => schema.Descriptors[i].Name == "container.cpu.time")];
         _applicationCount = schema.Descriptors.Count(d => d.Name == "application.up");
         _allColumns = [.. _sourceColumns.SelectMany(c => c).SelectMany(c => new[] { c, schema.Rates.Of(c) }).Where(c => c >= 0)
-            .Distinct().Order()];
+            .Concat(_inodeColumns).Distinct().Order()];
     }
 
     public static NodeSummaryReader ForSchema(MetricSchema schema) => ReadersBySchema.GetValue(schema, s => new NodeSummaryReader(s));
@@ -40,6 +43,7 @@ internal sealed class NodeSummaryReader
             TimeMs = sample.TimeMs,
             Containers = _containerColumns.Count(column => sample.Values[column] != MetricValue.Missing),
             Applications = _applicationCount,
+            Inodes = Max(_inodeColumns, sample.Values) is > 0 and var inodes ? (float)inodes : 0,
         };
         for (var i = 0; i < _sourceColumns.Length; i++)
         {

@@ -11,6 +11,7 @@ internal sealed record HardwareComponent(string Name, string Readings, string St
     private static readonly (string State, string Label, int Severity)[] ReportedStates =
     [
         ("failed", "failed", 3), ("degraded", "degraded", 2), ("low", "low battery", 2), ("discharging", "on battery", 1),
+        ("uncorrectable", "uncorrectable errors", 3), ("overheated", "overheated", 3), ("down", "down", 2), ("slow", "slow", 2),
         ("no_toner", "no toner", 2), ("jammed", "paper jam", 2), ("service_requested", "needs service", 2), ("no_paper", "no paper", 1),
         ("door_open", "door open", 1), ("low_toner", "low toner", 1), ("disconnected", "unplugged", 0),
     ];

@@ -5,6 +5,15 @@ namespace ClusterMonitor.Tui.State;
 /// <summary>Provides the current metric values of a node by name and attributes. Unknown metrics are ignored.</summary>
 internal sealed class NodeDetailMetrics
 {
+    private static readonly (string Metric, string Label)[] FilesystemFaults =
+    [
+        ("system.filesystem.missing", "not mounted"),
+        ("system.filesystem.error", "failing"),
+        ("system.filesystem.forced_read_only", "read-only"),
+        ("system.filesystem.recorded_errors", "has errors"),
+        ("system.filesystem.denied", "no access"),
+    ];
+
     private readonly List<(MetricDescriptorProto Metric, double Value)> _values = [];
 
     public NodeDetailMetrics(NodeDetail detail)
@@ -14,8 +23,11 @@ internal sealed class NodeDetailMetrics
             _values.Add((detail.Metrics[i], detail.Current[i]));
         }
 
-        Filesystems = [.. GetAttributeValues("system.filesystem.utilization", "mountpoint").Select(GetFilesystemUsage)
-            .OrderByDescending(f => f.Utilization)];
+        Filesystems = [.. GetAttributeValues("system.filesystem.utilization", "mountpoint")
+            .Union(GetAttributeValues("system.filesystem.missing", "mountpoint").Where(mount => GetFilesystemFault(mount).Length > 0))
+            .Select(GetFilesystemUsage)
+            .OrderByDescending(f => f.Fault.Length > 0)
+            .ThenByDescending(f => f.Utilization)];
         Disks = [.. GetAttributeValues("system.disk.io", "device").Select(GetDiskActivity).OrderByDescending(d => d.Utilization)];
         Interfaces = [.. GetAttributeValues("system.network.io", "device").Select(GetInterfaceActivity)
             .OrderByDescending(i => i.ReceiveRate + i.TransmitRate)];
@@ -190,8 +202,15 @@ internal sealed class NodeDetailMetrics
             limit = Sum("system.filesystem.usage", ("mountpoint", mount));
         }
 
-        return new FilesystemUsage(mount, Find("system.filesystem.utilization", ("mountpoint", mount)), used, limit);
+        return new FilesystemUsage(mount, Find("system.filesystem.utilization", ("mountpoint", mount)), used, limit)
+        {
+            InodeUtilization = Find("system.filesystem.inodes.utilization", ("mountpoint", mount)),
+            Fault = GetFilesystemFault(mount),
+        };
     }
+
+    private string GetFilesystemFault(string mount) =>
+        FilesystemFaults.FirstOrDefault(fault => Find(fault.Metric, ("mountpoint", mount)) > 0).Label ?? "";
 
     private DiskActivity GetDiskActivity(string device) => new(
         device,
@@ -233,7 +252,17 @@ internal sealed class NodeDetailMetrics
     }
 }
 
-internal sealed record FilesystemUsage(string Mount, double Utilization, double UsedBytes, double LimitBytes);
+internal sealed record FilesystemUsage(string Mount, double SpaceUtilization, double UsedBytes, double LimitBytes)
+{
+    public double InodeUtilization { get; init; }
+
+    public bool IsLimitedByInodes => InodeUtilization > SpaceUtilization;
+
+    public double Utilization => IsLimitedByInodes ? InodeUtilization : SpaceUtilization;
+
+    /// <summary>A short description of a fault, or an empty string if there is none.</summary>
+    public string Fault { get; init; } = "";
+}
 
 /// <summary>Disk throughput in bytes per second and the fraction of time for which the disk was busy.</summary>
 internal sealed record DiskActivity(string Device, double ReadRate, double WriteRate, double Utilization);

@@ -162,7 +162,8 @@ internal sealed class NodeViewState
         if (DiskMount is null && _metrics.Filesystems.Count > 0 && detail.Node?.Vitals is { } vitals)
         {
             // The seed selects the filesystem and excludes network mounts, so find the mount whose usage is closest to the reported value.
-            DiskMount = _metrics.Filesystems.MinBy(f => Math.Abs(f.Utilization - vitals.Disk))!.Mount;
+            DiskMount = _metrics.Filesystems.Where(f => !double.IsNaN(f.SpaceUtilization))
+                .MinBy(f => Math.Abs(f.SpaceUtilization - vitals.Disk))?.Mount;
         }
     }
 

@@ -2,10 +2,10 @@ using System.Runtime.InteropServices;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
-/// <summary>Collects the usage and state of the local file systems selected by <see cref="MountTable"/>. See statvfs(3).</summary>
+/// <summary>Collects the usage and state of the file systems selected by <see cref="MountTable"/>. See statvfs(3).</summary>
 internal sealed class FilesystemCollector(string root) : ICollector
 {
-    private const int UsageSeriesCount = 7;
+    private const int UsageSeriesCount = 8;
     private const int ErrorColumn = UsageSeriesCount;
     private const int ReadOnlyColumn = ErrorColumn + 1;
     private const int ForcedReadOnlyColumn = ReadOnlyColumn + 1;
@@ -19,21 +19,36 @@ internal sealed class FilesystemCollector(string root) : ICollector
 
     private const int MaxBackgroundAgeTicks = 30;
 
+    // Each share is read on its own thread.
+    private const int MaxShares = 100;
+
+    // See errno(3).
+    private const int NoSuchFile = 2;
+    private const int AccessDenied = 13;
+
     private readonly KernelFile _file = new($"{root}/proc/self/mountinfo");
     private readonly ReadOnlyDetector _readOnlyDetector = new(root);
     private byte[] _mountInfo = [];
     private List<Mount> _mounts = [];
-    private List<BackgroundReader<QueryResult?>?> _backgroundReaders = [];
-    private long _readersCreatedTick;
+    private List<BackgroundQuery?> _backgroundQueries = [];
+    private bool[] _isDenied = [];
     private long[] _values = [];
 
     public string Name => "filesystem";
 
     public ImmutableArray<MetricDescriptor> Descriptors { get; private set; } = [];
 
+    public IReadOnlyList<string> Errors { get; private set; } = [];
+
+    /// <summary>Gets the monitored file systems as of the last <see cref="Read"/>.</summary>
+    public IReadOnlyList<Mount> Mounts => _mounts;
+
+    /// <summary>Returns whether the agent cannot enter a parent directory of the mount with the specified index.</summary>
+    public bool IsDenied(int index) => _isDenied[index];
+
     /// <summary>
-    /// Writes the used, available, reserved and total bytes, the utilization as computed by df(1), and the used and free inodes. Values are
-    /// missing if the file system does not report blocks or inodes.
+    /// Writes the used, available, reserved and total bytes, the utilization as computed by df(1), the used and free inodes, and the share
+    /// of used inodes. Values are missing if the file system does not report blocks or inodes.
     /// </summary>
     public static void WriteUsage(in FileSystemSize size, Span<long> destination)
     {
@@ -52,6 +67,7 @@ internal sealed class FilesystemCollector(string root) : ICollector
         {
             destination[5] = size.Inodes - size.FreeInodes;
             destination[6] = size.FreeInodes;
+            destination[7] = PermyriadMath.FromRatio(destination[5], size.Inodes);
         }
     }
 
@@ -62,10 +78,10 @@ internal sealed class FilesystemCollector(string root) : ICollector
         for (var m = 0; m < _mounts.Count; m++)
         {
             var destination = _values.AsSpan(m * SeriesPerMount, SeriesPerMount);
-            var result = _backgroundReaders[m] is { } reader ? reader.GetLatest(tick.Number) : QuerySize(_mounts[m].Path);
-            WriteUsage(result?.Size ?? default, destination[..UsageSeriesCount]);
-            destination[ErrorColumn] = result?.Error
-                ?? (tick.Number - _readersCreatedTick >= MaxBackgroundAgeTicks ? 1 : MetricValue.Missing);
+            var result = _backgroundQueries[m]?.GetResult(tick.Number) ?? QuerySize(_mounts[m]);
+            WriteUsage(result.Size, destination[..UsageSeriesCount]);
+            destination[ErrorColumn] = result.Error;
+            _isDenied[m] = result.IsDenied;
             if (hasChanged || tick.Number % StateRefreshIntervalTicks == 0)
             {
                 var state = _readOnlyDetector.GetState(_mounts[m]);
@@ -79,14 +95,18 @@ internal sealed class FilesystemCollector(string root) : ICollector
 
     public void Dispose() => _file.Dispose();
 
-    // Disk usage changes slowly, so a 10-second interval is sufficient.
-    private static BackgroundReader<QueryResult?> CreateBackgroundReader(byte[] path) =>
-        new("statvfs", () => QuerySize(path), intervalTicks: 10, MaxBackgroundAgeTicks);
+    private static QueryResult QuerySize(Mount mount)
+    {
+        // After an error, XFS shuts down instead of becoming read-only. It then fails other calls, but still answers statvfs.
+        if (NativeMethods.TryGetFileSystemSize(mount.Path, out var size) && (mount.Type != "xfs" || NativeMethods.TryGetStatus(mount.Path)))
+        {
+            return new QueryResult(size, Error: 0);
+        }
 
-    // ENOENT (2) follows an unmount, and EACCES (13) means that the agent cannot enter a parent directory. Neither is a fault.
-    private static QueryResult QuerySize(byte[] path) => NativeMethods.TryGetFileSystemSize(path, out var size)
-        ? new QueryResult(size, Error: 0)
-        : new QueryResult(default, Marshal.GetLastPInvokeError() is 2 or 13 ? MetricValue.Missing : 1);
+        // A missing path follows an unmount. Neither that nor a denied one is a fault of the file system.
+        var errno = Marshal.GetLastPInvokeError();
+        return new QueryResult(default, errno is NoSuchFile or AccessDenied ? MetricValue.Missing : 1, errno == AccessDenied);
+    }
 
     /// <returns>True if the mount table changed.</returns>
     private bool ReadMounts(long tick)
@@ -99,6 +119,9 @@ internal sealed class FilesystemCollector(string root) : ICollector
 
         _mountInfo = mountInfo.ToArray();
         var mounts = MountTable.Parse(mountInfo, root);
+        var omittedShares = mounts.Where(m => m.IsShare).Skip(MaxShares).ToHashSet();
+        mounts.RemoveAll(omittedShares.Contains);
+        Errors = omittedShares.Count == 0 ? [] : [$"network shares ({omittedShares.Count} omitted: the limit is {MaxShares})"];
         var hasSameSeries = mounts
             .Select(m => (m.Mountpoint, m.Device, m.Type, m.CanBlockIndefinitely))
             .SequenceEqual(_mounts.Select(m => (m.Mountpoint, m.Device, m.Type, m.CanBlockIndefinitely)));
@@ -108,8 +131,12 @@ internal sealed class FilesystemCollector(string root) : ICollector
             return true;
         }
 
-        _readersCreatedTick = tick;
-        _backgroundReaders = [.. mounts.Select(m => m.CanBlockIndefinitely ? CreateBackgroundReader(m.Path) : null)];
+        // A new query for a file system that hangs would block another thread.
+        var existing = _backgroundQueries.OfType<BackgroundQuery>().ToDictionary(query => query.Key);
+        _backgroundQueries = [.. mounts.Select(m => m.CanBlockIndefinitely
+            ? existing.GetValueOrDefault((m.Mountpoint, m.DeviceNumber)) ?? new BackgroundQuery(m, tick)
+            : null)];
+        _isDenied = new bool[mounts.Count];
         _values = new long[mounts.Count * SeriesPerMount];
         Descriptors = [.. mounts.SelectMany(CreateDescriptors)];
         return true;
@@ -126,6 +153,7 @@ internal sealed class FilesystemCollector(string root) : ICollector
         yield return CreateGauge("system.filesystem.utilization", "1", -4);
         yield return CreateGauge("system.filesystem.inodes.usage", "{inode}", 0, ("state", "used"));
         yield return CreateGauge("system.filesystem.inodes.usage", "{inode}", 0, ("state", "free"));
+        yield return CreateGauge("system.filesystem.inodes.utilization", "1", -4);
         yield return CreateGauge("system.filesystem.error", "1", 0);
         yield return CreateGauge("system.filesystem.read_only", "1", 0);
         yield return CreateGauge("system.filesystem.forced_read_only", "1", 0);
@@ -141,5 +169,18 @@ internal sealed class FilesystemCollector(string root) : ICollector
     }
 
     /// <param name="Error">The value of <c>system.filesystem.error</c>.</param>
-    private readonly record struct QueryResult(FileSystemSize Size, long Error);
+    private readonly record struct QueryResult(FileSystemSize Size, long Error, bool IsDenied = false);
+
+    /// <summary>Queries a file system that can block. No response for 30 s is an error.</summary>
+    private sealed class BackgroundQuery(Mount mount, long startTick)
+    {
+        // Disk usage changes slowly, so a 10-second interval is sufficient.
+        private readonly BackgroundReader<QueryResult?> _reader =
+            new("statvfs", () => QuerySize(mount), intervalTicks: 10, MaxBackgroundAgeTicks);
+
+        public (string Mountpoint, string DeviceNumber) Key => (mount.Mountpoint, mount.DeviceNumber);
+
+        public QueryResult GetResult(long tick) =>
+            _reader.GetLatest(tick) ?? new QueryResult(default, tick - startTick >= MaxBackgroundAgeTicks ? 1 : MetricValue.Missing);
+    }
 }

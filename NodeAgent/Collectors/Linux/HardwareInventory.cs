@@ -22,14 +22,18 @@ internal sealed class HardwareInventory(string? path = null)
     // Limits the size of the inventory file in case part names change on every reading.
     private const int MaxParts = 1000;
 
+    // Marks a part whose current fault was accepted with `hardware forget`. The ID of such an entry is "TYPE ID".
+    private const string AcceptedType = "accepted";
+
     private readonly Dictionary<(string Type, string Id), (long Best, string? Name)> _parts = [];
     private readonly Dictionary<(string Type, string Id), long> _missingSince = [];
     private DateTime? _lastWriteTime;
+    private string? _saveError;
 
     public IReadOnlyList<(string Type, string Id, string? Name)> GetAll()
     {
         Refresh();
-        return [.. _parts.Select(p => (p.Key.Type, p.Key.Id, p.Value.Name))];
+        return [.. _parts.Where(p => p.Key.Type != AcceptedType).Select(p => (p.Key.Type, p.Key.Id, p.Value.Name))];
     }
 
     /// <summary>Returns the parts of the specified type that are expected to be present.</summary>
@@ -44,10 +48,46 @@ internal sealed class HardwareInventory(string? path = null)
         if (isKnown ? currentState > part.Best : _parts.Count < MaxParts)
         {
             _parts[(type, id)] = (currentState, part.Name);
-            SaveIgnoringErrors();
+            TrySave();
         }
 
         return Math.Max(part.Best, currentState);
+    }
+
+    /// <summary>Returns the IDs of all known parts of the specified type.</summary>
+    public List<string> GetIds(string type) => [.. GetAll().Where(p => p.Type == type).Select(p => p.Id)];
+
+    /// <summary>
+    /// Returns whether a fault should be reported. A faulty part is added to the inventory. Forgetting that part accepts the fault until
+    /// the part is healthy again.
+    /// </summary>
+    public bool ShouldReport(string type, string id, bool isFaulty)
+    {
+        if (!isFaulty)
+        {
+            Remove(AcceptedType, $"{type} {id}");
+            return false;
+        }
+
+        Refresh();
+        if (_parts.ContainsKey((AcceptedType, $"{type} {id}")))
+        {
+            return false;
+        }
+
+        UpdateBestState(type, id, 0);
+        return true;
+    }
+
+    /// <summary>Retries a failed save. Returns the reason why new parts are not remembered, or null if they are.</summary>
+    public string? GetError()
+    {
+        if (_saveError is not null)
+        {
+            TrySave();
+        }
+
+        return _saveError ?? (_parts.Count >= MaxParts ? $"the limit of {MaxParts} parts is reached; remove old lines from {path}" : null);
     }
 
     /// <summary>Records the parts that are present and returns those that are missing.</summary>
@@ -85,7 +125,7 @@ internal sealed class HardwareInventory(string? path = null)
 
         if (hasChanged)
         {
-            SaveIgnoringErrors();
+            TrySave();
         }
 
         return missing.ConvertAll(part =>
@@ -104,11 +144,20 @@ internal sealed class HardwareInventory(string? path = null)
         Refresh();
         if (_parts.Remove((type, id)))
         {
-            SaveIgnoringErrors();
+            TrySave();
         }
     }
 
-    /// <summary>Removes and returns all parts with the specified name or ID.</summary>
+    /// <summary>Removes the parts of the specified type that do not have one of the specified IDs.</summary>
+    public void RemoveAllExcept(string type, IEnumerable<string> ids)
+    {
+        foreach (var id in GetIds(type).Except(ids))
+        {
+            Remove(type, id);
+        }
+    }
+
+    /// <summary>Removes and returns all parts with the specified name or ID, and accepts their current faults.</summary>
     /// <exception cref="IOException">The file cannot be read or written.</exception>
     public IReadOnlyList<(string Type, string Id, string? Name)> RemoveByNameOrId(string nameOrId)
     {
@@ -116,6 +165,7 @@ internal sealed class HardwareInventory(string? path = null)
         foreach (var part in matches)
         {
             _parts.Remove((part.Type, part.Id));
+            _parts[(AcceptedType, $"{part.Type} {part.Id}")] = (0, null);
         }
 
         if (matches.Count > 0)
@@ -160,15 +210,16 @@ internal sealed class HardwareInventory(string? path = null)
         _lastWriteTime = File.GetLastWriteTimeUtc(path);
     }
 
-    private void SaveIgnoringErrors()
+    private void TrySave()
     {
         try
         {
             Save();
+            _saveError = null;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // The disk may be full. The state remains in memory and is saved with the next change.
+            _saveError = DataFolder.CreateIOError(path!, "write", e).Message;
         }
     }
 }

@@ -3,32 +3,55 @@ using ClusterMonitor.NodeAgent.Collectors.Custom;
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
 /// <summary>
-/// Collects the usage and limits of the file handle and connection tracking tables. See admin-guide/sysctl/fs and
-/// networking/nf_conntrack-sysctl in the kernel documentation.
+/// Collects the usage of the kernel's system-wide limits, at which opening a file or connection or starting a process fails. See
+/// admin-guide/sysctl, networking/ip-sysctl and networking/nf_conntrack-sysctl in the kernel documentation.
 /// </summary>
 internal sealed class KernelTableCollector(string procPath) : LowFrequencyCollector("kernel-tables", 30)
 {
     protected override void Poll(ReadingsBuilder readings, long tick, TimeSpan elapsed)
     {
-        using var handles = new KernelFile($"{procPath}/sys/fs/file-nr");
-        if (File.Exists(handles.Path))
+        if (ReadNumber("sys/fs/file-nr") is >= 0 and var handles)
         {
-            var fields = new KernelTextReader(handles.Read());
-            readings.AddGauge("system.linux.file_handles.usage", "{handle}", 0, fields.ReadInt64());
-            fields.Skip(1);
-
             // systemd raises the limit to 2^63 - 1, whose sum in a rollup would overflow at scale 0.
-            var limit = fields.ReadInt64();
+            var limit = ReadNumber("sys/fs/file-nr", skipTokens: 2);
             var scale = ValueScaler.ChooseScale(limit);
+            readings.AddGauge("system.linux.file_handles.usage", "{handle}", 0, handles);
             readings.AddGauge("system.linux.file_handles.limit", "{handle}", scale, ValueScaler.ToStoredValue(limit, scale));
+            AddUtilization(readings, "file handles", "fs.file-max", handles, limit);
         }
 
         // The files exist only while the nf_conntrack module is loaded.
-        var conntrack = $"{procPath}/sys/net/netfilter/nf_conntrack";
-        if (Sysfs.ReadNumber($"{conntrack}_count") is >= 0 and var count)
+        if (ReadNumber("sys/net/netfilter/nf_conntrack_count") is >= 0 and var connections)
         {
-            readings.AddGauge("system.linux.conntrack.usage", "{entry}", 0, count);
-            readings.AddGauge("system.linux.conntrack.limit", "{entry}", 0, Sysfs.ReadNumber($"{conntrack}_max"));
+            var limit = ReadNumber("sys/net/netfilter/nf_conntrack_max");
+            readings.AddGauge("system.linux.conntrack.usage", "{entry}", 0, connections);
+            readings.AddGauge("system.linux.conntrack.limit", "{entry}", 0, limit);
+            AddUtilization(readings, "tracked connections", "net.netfilter.nf_conntrack_max", connections, limit);
         }
+
+        // Each thread has a process ID. The file ends in "RUNNABLE/TOTAL LAST_PID".
+        var threads = ReadNumber("loadavg", "/"u8);
+        AddUtilization(readings, "process IDs", "kernel.pid_max", threads, ReadNumber("sys/kernel/pid_max"));
+        AddUtilization(readings, "threads", "kernel.threads-max", threads, ReadNumber("sys/kernel/threads-max"));
+
+        // The line is "TCP: inuse N orphan N tw N alloc N mem PAGES".
+        var tcpPages = ReadNumber("net/sockstat", "\nTCP:"u8, skipTokens: 9);
+        AddUtilization(readings, "TCP memory", "net.ipv4.tcp_mem", tcpPages, ReadNumber("sys/net/ipv4/tcp_mem", skipTokens: 2));
+    }
+
+    private static void AddUtilization(ReadingsBuilder readings, string resource, string sysctl, long usage, long limit)
+    {
+        if (usage >= 0 && limit > 0)
+        {
+            var utilization = PermyriadMath.FromRatio(Math.Min(usage, limit), limit);
+            readings.AddGauge("system.linux.limit.utilization", "1", -4, utilization, ("resource", resource), ("sysctl", sysctl));
+        }
+    }
+
+    /// <summary>Returns the number after a key, or <see cref="MetricValue.Missing"/> if the file does not exist.</summary>
+    private long ReadNumber(string name, ReadOnlySpan<byte> key = default, int skipTokens = 0)
+    {
+        using var file = new KernelFile($"{procPath}/{name}", initialBufferSize: 512);
+        return File.Exists(file.Path) ? KernelTextReader.FindNumber(file.Read(), key, skipTokens) : MetricValue.Missing;
     }
 }

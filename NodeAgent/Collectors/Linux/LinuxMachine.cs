@@ -43,22 +43,27 @@ internal sealed class LinuxMachine(
         var hardware = inventory ?? new HardwareInventory();
         var helper = new HelperClient(root, time);
         var network = new NetDevCollector(_procPath, _sysPath);
+        var filesystems = new FilesystemCollector(root);
         return
         [
             new StatCollector(_procPath),
             new LoadavgCollector(_procPath),
             new MeminfoCollector(_procPath),
             new VmstatCollector(_procPath),
-            new FilesystemCollector(root),
+            filesystems,
+            new FilesystemHealthCollector(root, filesystems, hardware),
+            new ExpectedMountCollector(root, filesystems, hardware),
             new DiskstatsCollector(_procPath, _sysPath),
             network,
             new NetClassCollector(_sysPath, network.Devices),
+            new LinkHealthCollector(_sysPath, network.Devices, hardware),
             new NetstatCollector(_procPath),
             new PressureCollector(_procPath),
             new KernelTableCollector(_procPath),
             new TimexCollector(),
-            new EdacCollector(_sysPath),
+            new EdacCollector(_sysPath, hardware),
             new TemperatureCollector(_sysPath),
+            new OverheatingCollector(_procPath, _sysPath, hardware),
             new FanCollector(_sysPath, hardware),
             new PowerSupplyCollector(_sysPath),
             new UpsCollector(root, hardware),
@@ -66,6 +71,7 @@ internal sealed class LinuxMachine(
             new NvidiaCollector(_procPath, _sysPath, hardware),
             new RaidCollector(_sysPath, hardware),
             new StoragePoolCollector(_procPath, _sysPath, helper, hardware),
+            new InventoryCollector(hardware),
             new UptimeCollector(_procPath),
             new ProcessCollector(_procPath),
             new WatchedProcessCollector(_procPath, watched),

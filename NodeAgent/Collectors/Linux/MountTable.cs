@@ -6,6 +6,12 @@ internal sealed record Mount(byte[] Path, string Mountpoint, string Device, stri
     /// <summary>Gets whether access goes through FUSE or the network and can therefore block indefinitely.</summary>
     public bool CanBlockIndefinitely { get; init; }
 
+    /// <summary>Gets whether the file system is a network share.</summary>
+    public bool IsShare { get; init; }
+
+    /// <summary>Gets whether a container engine, Kubernetes or a desktop manages the mount, so that it can go away at any time.</summary>
+    public bool IsTransient { get; init; }
+
     /// <summary>Gets the device number in the format MAJOR:MINOR.</summary>
     public string DeviceNumber { get; init; } = "";
 
@@ -19,7 +25,9 @@ internal sealed record Mount(byte[] Path, string Mountpoint, string Device, stri
 /// <summary>Parses /proc/self/mountinfo and selects the file systems to monitor. See proc_pid_mountinfo(5).</summary>
 internal static class MountTable
 {
-    // Network and FUSE file systems (except fuseblk) are skipped because their capacity is monitored on the host that stores the data.
+    private static readonly HashSet<string> ShareTypes = new(StringComparer.Ordinal) { "nfs", "nfs4", "cifs", "smb3", "ceph" };
+
+    // Access to these types can block. Except for shares, they are skipped, because the disks that store their data are monitored.
     private static readonly HashSet<string> RemoteTypes = new(StringComparer.Ordinal)
     {
         "autofs", "nfs", "nfs4", "cifs", "smb3", "ceph", "glusterfs", "9p", "virtiofs", "afs", "ncpfs", "lustre", "gpfs", "fuse",
@@ -31,13 +39,15 @@ internal static class MountTable
         "squashfs", "iso9660", "udf", "erofs", "cramfs", "romfs", "ramfs", "devtmpfs", "overlay", "aufs", "tmpfs",
     };
 
-    // These paths hold small system tmpfs mounts that do not fill up, and short-lived container mounts.
-    private static readonly string[] ExcludedTmpfsPaths =
+    // These paths hold small system tmpfs mounts that do not fill up.
+    private static readonly string[] SystemPaths = ["/sys", "/proc", "/dev", "/run/lock", "/run/credentials", "/run/netns"];
+
+    // These paths hold the short-lived mounts of containers and user sessions.
+    private static readonly string[] TransientPaths =
     [
-        "/sys", "/proc", "/dev", "/run/user", "/run/lock", "/run/credentials", "/run/containerd", "/run/docker", "/run/containers",
-        "/run/netns", "/run/k3s",
+        "/run/user", "/run/media", "/run/containerd", "/run/docker", "/run/containers", "/run/k3s",
         "/var/lib/docker", "/var/lib/containerd", "/var/lib/containers", "/var/lib/kubelet", "/var/lib/rancher", "/var/lib/lxc",
-        "/var/lib/lxd", "/var/snap",
+        "/var/lib/lxd", "/var/lib/incus", "/var/snap",
     ];
 
     // Matches pod volumes such as secrets, regardless of the kubelet root directory.
@@ -47,9 +57,9 @@ internal static class MountTable
     private static readonly HashSet<string> AnonymousDeviceTypes = new(StringComparer.Ordinal) { "btrfs", "zfs", "bcachefs", "f2fs" };
 
     /// <summary>
-    /// Returns each local file system once, at the mount point that exposes the largest part of its tree. A line such as "36 35 98:0 /mnt1
-    /// /mnt2 rw,noatime master:1 - ext3 /dev/root rw" contains the ID, parent ID, device number, root, mount point, options, optional
-    /// fields, a dash, type, source and superblock options.
+    /// Returns each local file system and network share once, at the mount point that exposes the largest part of its tree. A line such as
+    /// "36 35 98:0 /mnt1 /mnt2 rw,noatime master:1 - ext3 /dev/root rw" contains the ID, parent ID, device number, root, mount point,
+    /// options, optional fields, a dash, type, source and superblock options.
     /// </summary>
     /// <param name="root">
     /// The mount point of the host root file system, without a trailing slash. Mounts outside this path belong to the agent's container and
@@ -59,6 +69,7 @@ internal static class MountTable
     {
         var mountsByDevice = new Dictionary<string, (Mount Mount, int Depth)>(StringComparer.Ordinal);
         var remotePrefixes = new List<byte[]>();
+        var automountPrefixes = new List<byte[]>();
         var lines = new KernelTextReader(text);
         while (lines.TryReadLine(out var line))
         {
@@ -86,22 +97,36 @@ internal static class MountTable
             var type = NameSanitizer.Sanitize(fields.ReadToken(), 40);
             var source = fields.ReadToken();
             var options = fields.ReadToken();
+            var isShare = ShareTypes.Contains(type);
             if (IsRemote(type))
             {
-                remotePrefixes.Add([.. path.AsSpan(..^1), (byte)'/']);
-                continue;
+                byte[] prefix = [.. path.AsSpan(..^1), (byte)'/'];
+                remotePrefixes.Add(prefix);
+                if (type == "autofs")
+                {
+                    automountPrefixes.Add(prefix);
+                }
+
+                // Measuring an automounted share would keep it from expiring.
+                if (!isShare || IsTransient(hostPath) || automountPrefixes.Exists(e => prefix.AsSpan().StartsWith(e)))
+                {
+                    continue;
+                }
             }
 
             // Immutable distributions use a read-only root image that is always full. The data disk is mounted separately.
             var isImage = type == "overlay" && options.StartsWith("ro"u8);
-            if (isImage || (!IsLocal(type, deviceNumber, hostPath) && !(type == "tmpfs" && IsSharedTmpfs(hostPath, mountRoot, source))))
+            var isSharedTmpfs = type == "tmpfs" && IsSharedTmpfs(hostPath, mountRoot, source);
+            if (isImage || !(isShare || isSharedTmpfs || IsLocal(type, deviceNumber, hostPath)))
             {
                 continue;
             }
 
             var mount = new Mount(path, NameSanitizer.Sanitize(hostPath[..^1]), NameSanitizer.Sanitize(Unescape(source).AsSpan(..^1)), type)
             {
-                CanBlockIndefinitely = type == "fuseblk" || remotePrefixes.Exists(e => path.AsSpan().StartsWith(e)),
+                CanBlockIndefinitely = isShare || type == "fuseblk" || remotePrefixes.Exists(e => path.AsSpan().StartsWith(e)),
+                IsShare = isShare,
+                IsTransient = IsTransient(hostPath),
                 DeviceNumber = deviceNumber,
                 IsMountedWritable = isWritable,
                 SuperblockOptions = Encoding.UTF8.GetString(options),
@@ -117,6 +142,27 @@ internal static class MountTable
         }
 
         return MakeNamesUnique(mountsByDevice.Values.Select(v => v.Mount).OrderBy(m => m.Mountpoint, StringComparer.Ordinal));
+    }
+
+    /// <summary>Returns all mount points of the host, and whether access to each of them can block indefinitely.</summary>
+    /// <param name="root">The mount point of the host root file system, without a trailing slash.</param>
+    public static Dictionary<string, bool> ParseMountpoints(ReadOnlySpan<byte> text, string root)
+    {
+        var mountpoints = new Dictionary<string, bool>(StringComparer.Ordinal);
+        var lines = new KernelTextReader(text);
+        while (lines.TryReadLine(out var line))
+        {
+            line.Skip(4);
+            var hostPath = ToHostPath(root, Unescape(line.ReadToken()));
+            var separatorIndex = line.Remaining.IndexOf(" - "u8);
+            if (separatorIndex >= 0 && hostPath.Length >= 2)
+            {
+                var type = NameSanitizer.Sanitize(new KernelTextReader(line.Remaining[(separatorIndex + 3)..]).ReadToken(), 40);
+                mountpoints[NameSanitizer.Sanitize(hostPath[..^1])] = type == "fuseblk" || IsRemote(type);
+            }
+        }
+
+        return mountpoints;
     }
 
     /// <summary>Converts a path to the corresponding host path. Returns an empty span if the path is outside the host root.</summary>
@@ -152,9 +198,24 @@ internal static class MountTable
     private static bool IsSharedTmpfs(ReadOnlySpan<byte> path, ReadOnlySpan<byte> mountRoot, ReadOnlySpan<byte> source)
     {
         var hostPath = Encoding.UTF8.GetString(path).TrimEnd('\0') + "/";
-        return mountRoot.SequenceEqual("/"u8) && !source.SequenceEqual("shm"u8)
-            && !hostPath.Contains(KubernetesVolumeMarker, StringComparison.Ordinal)
-            && !ExcludedTmpfsPaths.Any(p => hostPath.StartsWith(p + "/", StringComparison.Ordinal));
+        if (hostPath == "/dev/shm/")
+        {
+            return true;
+        }
+
+        return mountRoot.SequenceEqual("/"u8) && !source.SequenceEqual("shm"u8) && !IsTransient(path)
+            && !SystemPaths.Concat(TransientPaths).Any(p => hostPath.StartsWith(p + "/", StringComparison.Ordinal));
+    }
+
+    /// <summary>A disk that is mounted at one of the <see cref="TransientPaths"/>, and not below it, is permanent.</summary>
+    private static bool IsTransient(ReadOnlySpan<byte> path)
+    {
+        // Desktops mount removable disks at /media/USER/LABEL. The kubelet stages volumes below plugins/kubernetes.io.
+        var hostPath = Encoding.UTF8.GetString(path).TrimEnd('\0');
+        return hostPath.Split('/') is ["", "media", _, _]
+            || hostPath.Contains(KubernetesVolumeMarker, StringComparison.Ordinal)
+            || hostPath.Contains("/plugins/kubernetes.io/", StringComparison.Ordinal)
+            || TransientPaths.Any(p => hostPath.StartsWith(p + "/", StringComparison.Ordinal));
     }
 
     private static List<Mount> MakeNamesUnique(IEnumerable<Mount> mounts)
@@ -171,8 +232,8 @@ internal static class MountTable
         return distinct;
     }
 
-    // The kernel escapes space, tab, newline and backslash as \040, \011, \012 and \134.
-    private static byte[] Unescape(ReadOnlySpan<byte> text)
+    /// <summary>Returns a null-terminated path. Space, tab, newline and backslash are escaped as \040, \011, \012 and \134.</summary>
+    public static byte[] Unescape(ReadOnlySpan<byte> text)
     {
         var unescaped = new byte[text.Length + 1];
         var length = 0;

@@ -39,6 +39,12 @@ internal static unsafe partial class NativeMethods
     // O_RDONLY | O_CLOEXEC. The value is the same on all architectures that .NET supports.
     private const int ReadOnlyCloseOnExec = 0x80000;
 
+    // The system call numbers of statx(2), AT_FDCWD and EIO.
+    private const int StatxOnX64 = 332;
+    private const int StatxOnArm64 = 291;
+    private const int AtCurrentDirectory = -100;
+    private const int IOError = 5;
+
     // O_NONBLOCK
     private const int NonBlock = 0x800;
 
@@ -112,6 +118,23 @@ internal static unsafe partial class NativeMethods
         return result == 0;
     }
 
+    /// <summary>Returns false if reading the attributes of a null-terminated path fails with an I/O error.</summary>
+    public static bool TryGetStatus(ReadOnlySpan<byte> path)
+    {
+        // struct statx has 256 bytes on all architectures. Older C libraries have no wrapper for stat(2) or statx(2).
+        var buffer = stackalloc byte[256];
+        var number = RuntimeInformation.ProcessArchitecture switch
+        {
+            Architecture.X64 => StatxOnX64,
+            Architecture.Arm64 => StatxOnArm64,
+            _ => 0,
+        };
+        fixed (byte* p = path)
+        {
+            return number == 0 || syscall(number, AtCurrentDirectory, p, 0, 0, buffer) == 0 || Marshal.GetLastPInvokeError() != IOError;
+        }
+    }
+
     /// <summary>Reads the clock state without changing it. Returns null if the call is denied.</summary>
     public static ClockStatus? GetClockStatus()
     {
@@ -149,6 +172,9 @@ internal static unsafe partial class NativeMethods
 
     [LibraryImport("libc")]
     private static partial int getrlimit(int resource, ulong* limits);
+
+    [LibraryImport("libc", SetLastError = true)]
+    private static partial nint syscall(nint number, nint directoryFd, byte* path, nint flags, nint mask, byte* buffer);
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int statvfs(byte* path, ulong* buffer);

@@ -5,12 +5,19 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// </summary>
 internal sealed class PowerSupplyCollector(string sysPath) : LowFrequencyCollector("power-supply", 15)
 {
+    /// <summary>Returns whether the host has its own battery. The cables and disks of such a host are unplugged routinely.</summary>
+    public static bool IsLaptop(string sysPath) => Sysfs.GetDirectories($"{sysPath}/class/power_supply", "*")
+        .Any(supply => KernelFile.ReadTextOrNull($"{supply}/type") == "Battery" && !IsPeripheralOrAbsent(supply));
+
+    /// <summary>Peripherals such as mice and headsets also report their batteries.</summary>
+    private static bool IsPeripheralOrAbsent(string supply) =>
+        KernelFile.ReadTextOrNull($"{supply}/scope") == "Device" || Sysfs.ReadNumber($"{supply}/present") == 0;
+
     protected override void Poll(ReadingsBuilder readings, long tick, TimeSpan elapsed)
     {
         foreach (var supply in Sysfs.GetDirectories($"{sysPath}/class/power_supply", "*"))
         {
-            // Skip the batteries of peripherals such as mice and headsets.
-            if (KernelFile.ReadTextOrNull($"{supply}/scope") == "Device" || Sysfs.ReadNumber($"{supply}/present") == 0)
+            if (IsPeripheralOrAbsent(supply))
             {
                 continue;
             }

@@ -53,10 +53,18 @@ internal sealed class RaidCollector(string sysPath, HardwareInventory inventory)
                 .Any(d => KernelFile.ReadTextOrNull($"{d}/state")?.Contains("faulty", StringComparison.Ordinal) ?? false);
 
             // An array that has never run is still being assembled or belongs to a disk from another host, so it is not reported as failed.
-            arrays.Add(
-                (name, maxActiveDisks == 0
-                    ? HardwareState.Good
-                    : EvaluateState(level, totalDisks, activeDisks, maxActiveDisks, hasFaulty, isRunning)));
+            var state = maxActiveDisks == 0
+                ? HardwareState.Good
+                : EvaluateState(level, totalDisks, activeDisks, maxActiveDisks, hasFaulty, isRunning);
+
+            // A mirror with one member has no redundancy, even if it never had another one.
+            var isSingleMember = level == "raid1" && activeDisks == 1 && totalDisks > 1;
+            if (inventory.ShouldReport("raid", id, isSingleMember) && state == HardwareState.Good)
+            {
+                state = HardwareState.Degraded;
+            }
+
+            arrays.Add((name, state));
             if (maxActiveDisks > 0)
             {
                 startedArrays.Add(new ExpectedHardwarePart(id, name));

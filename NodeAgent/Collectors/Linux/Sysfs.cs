@@ -17,6 +17,9 @@ internal static class Sysfs
             ? n
             : 0;
 
+    /// <summary>Returns whether a link such as /sys/class/net/NAME points to a device on a USB bus.</summary>
+    public static bool IsUsbDevice(string link) => new FileInfo(link).LinkTarget?.Contains("/usb", StringComparison.Ordinal) ?? false;
+
     /// <summary>Returns the number at the start of a file, or <see cref="MetricValue.Missing"/> if there is none.</summary>
     public static long ReadNumber(string path)
     {

@@ -16,6 +16,9 @@ internal sealed record TrendCondition(string Metric, KeyedPatterns Attributes, d
     /// <summary>Extends the forecast horizon while the condition is true, so that noise does not cause flapping.</summary>
     private const double HysteresisFactor = 1.5;
 
+    /// <summary>A full disk stops growing, which is no recovery. The condition stays true within this fraction of the target.</summary>
+    private const double SaturationMargin = 0.05;
+
     public override string DefaultText => $"{SubjectTemplate} is {{value}}, {{trend}}";
 
     public override string DefaultResolvedText =>
@@ -42,6 +45,11 @@ internal sealed record TrendCondition(string Metric, KeyedPatterns Attributes, d
         if (!reading.HasTrendChanged && !reading.WasTrue)
         {
             return false;
+        }
+
+        if (reading.WasTrue && Math.Abs(reading.Value - Target) <= Math.Abs(Target) * SaturationMargin)
+        {
+            return true;
         }
 
         var trend = reading.Trend!;

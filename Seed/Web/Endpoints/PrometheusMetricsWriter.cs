@@ -123,9 +123,9 @@ internal sealed class PrometheusMetricsWriter
             foreach (var column in metric)
             {
                 (string, string)[] attributes = column.Unit == "By/s" && column.Attribute is { } a ? [(a.Key, a.Value)] : [];
-                foreach (var row in rows.Where(r => double.IsFinite(r.GetValue(column))))
+                foreach (var row in rows.Where(r => double.IsFinite(r.GetMetricValue(column))))
                 {
-                    WriteSample(name, row.GetValue(column), [("node", row.Name), .. attributes]);
+                    WriteSample(name, row.GetMetricValue(column), [("node", row.Name), .. attributes]);
                 }
             }
         }

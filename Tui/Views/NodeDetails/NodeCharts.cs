@@ -67,7 +67,7 @@ internal sealed class NodeCharts
         var chart = nodeState.Charts[index];
         Span<char> endLabelBuffer = stackalloc char[Quantity.BufferSize];
         var endLabel = state.TimeTravel.SelectedTimeMs is { } atMs ? state.Clock.FormatTimestamp(atMs, endLabelBuffer) : "now";
-        var currentValue = row.GetValue(chart.Column);
+        var currentValue = row.GetMetricValue(chart.Column);
         AreaChart.Draw(
             screen,
             area,

@@ -21,7 +21,7 @@ internal sealed class NodeTables
 
     private readonly ViewTable<FilesystemUsage> _filesystems = new()
     {
-        { new("", 8, 19, 28, 0), (cell, usage, _) => cell.DrawText(usage.Mount, cell.DefaultStyle) },
+        { new("", 8, 19, 28, 0), (cell, usage, _) => DrawMount(cell, usage) },
         {
             new("", 6, 10, 30, 1),
             (cell, usage, _) =>
@@ -243,6 +243,18 @@ internal sealed class NodeTables
         cell.DrawNumber(Quantity.Percent(fraction, cell.Buffer), cell.GetStyle(cell.Theme.GetHeatColor(Math.Min(1, fraction))));
 
     /// <param name="limit">The limit in bytes, or NaN if there is no limit.</param>
+    /// <summary>The note comes first, so that it remains visible if the mount point is cut off.</summary>
+    private static void DrawMount(TableCell cell, FilesystemUsage usage)
+    {
+        if (usage.Fault.Length > 0)
+        {
+            cell.DrawText($"{usage.Fault}: {usage.Mount}", cell.GetStyle(cell.Theme.GetLevelColor(1)));
+            return;
+        }
+
+        cell.DrawText(usage.IsLimitedByInodes ? $"inodes {usage.Mount}" : usage.Mount, cell.DefaultStyle);
+    }
+
     private static void DrawUsage(TableCell cell, double used, double limit)
     {
         cell.Screen.DrawTextRight(cell.Position.Right - 11, cell.Y, Quantity.Size(used, cell.Buffer), cell.DefaultStyle);

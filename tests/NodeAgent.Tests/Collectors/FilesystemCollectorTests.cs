@@ -28,7 +28,7 @@ public sealed class FilesystemCollectorTests
     public void Handles_16_MiB_ZFS_blocks_and_large_sizes_without_overflow()
     {
         var size = FileSystemSize.FromStatvfs([16 << 20, 16 << 20, 1000, 600, 600, 0, 0, 0, 0]);
-        var values = new long[7];
+        var values = new long[8];
         FilesystemCollector.WriteUsage(size, values);
         Assert.Equal([400L * (16 << 20), 600L * (16 << 20)], values[..2]);
 
@@ -40,15 +40,15 @@ public sealed class FilesystemCollectorTests
     [Fact]
     public void Computes_usage_the_same_way_as_df()
     {
-        var values = new long[7];
+        var values = new long[8];
         FilesystemCollector.WriteUsage(new FileSystemSize(4096, 1000, 400, 350, 64, 60), values);
-        Assert.Equal([600 * 4096, 350 * 4096, 50 * 4096, 1000 * 4096, 6316, 4, 60], values);
+        Assert.Equal([600 * 4096, 350 * 4096, 50 * 4096, 1000 * 4096, 6316, 4, 60, 625], values);
     }
 
     [Fact]
     public void Values_are_missing_when_statistics_are_empty_or_inconsistent()
     {
-        var values = new long[7];
+        var values = new long[8];
         FilesystemCollector.WriteUsage(new FileSystemSize(4096, 10, 20, 5, 0, 0), values);
         Assert.All(values, v => Assert.Equal(MetricValue.Missing, v));
     }

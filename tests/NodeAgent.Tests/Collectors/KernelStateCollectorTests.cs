@@ -30,12 +30,12 @@ public sealed class KernelStateCollectorTests : IDisposable
         using var driver = new CollectorDriver(collector);
         var values = driver.Advance(1).Values.ToArray();
 
-        Assert.Equal((2, 1056), (values.Length, values[0]));
+        Assert.Equal((3, 1056), (values.Length, values[0]));
         Assert.Equal(1, collector.Descriptors[1].ToDouble(values[1]) / long.MaxValue, precision: 9);
         Assert.InRange(values[1], 1, long.MaxValue / 3600);
 
         _machine.WithFile("proc/sys/net/netfilter/nf_conntrack_count", "7\n").WithFile("proc/sys/net/netfilter/nf_conntrack_max", "64\n");
-        Assert.Equal([7, 64], driver.Advance(30).Values.Skip(2));
+        Assert.Equal([7, 64, 1094], driver.Advance(30).Values.Skip(3));
     }
 
     [Fact]
@@ -58,8 +58,9 @@ public sealed class KernelStateCollectorTests : IDisposable
             {
                 ["system.linux.edac.errors{controller=1,type=correctable}"] = 5,
                 ["system.linux.edac.errors{controller=1,type=uncorrectable}"] = 2,
+                ["hw.status{device=mc1,state=uncorrectable,type=memory}"] = 1,
             },
-            ProcFixture.Collect(new EdacCollector(_machine.Sys)));
+            ProcFixture.Collect(new EdacCollector(_machine.Sys, new HardwareInventory())));
     }
 
     [Theory]

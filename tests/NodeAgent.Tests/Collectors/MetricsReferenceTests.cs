@@ -71,7 +71,9 @@ public sealed class MetricsReferenceTests : IDisposable
         using var helper = new FakeHelperHost(_machine.Root, "disks", "updates");
         var watched = new WatchList();
         watched.Update(["nginx"], []);
-        var all = CollectorCatalog.CreateAll(new LinuxMachine(_machine.Root, TimeProvider.System), watched);
+        var inventory = new HardwareInventory();
+        inventory.ShouldReport("inaccessible", "/", isFaulty: true);
+        var all = CollectorCatalog.CreateAll(new LinuxMachine(_machine.Root, TimeProvider.System, inventory: inventory), watched);
         foreach (var collector in all)
         {
             collector.Read(new CollectorTick(0, TimeSpan.Zero));
@@ -184,7 +186,9 @@ public sealed class MetricsReferenceTests : IDisposable
 
         _machine
             .WithFile("proc/self/mountinfo", $"36 25 254:0 / {_machine.Root} rw - ext4 /dev/vda1 rw\n")
-            .WithFile("sys/block/vda/device/x", "")
+            .WithFile("sys/block/vda/device/x", "").WithFile("etc/fstab", "/dev/vdb /srv ext4 defaults 0 2\n")
+            .WithFile("sys/fs/ext4/vda1/errors_count", "0\n").WithFile("sys/dev/block/x", "")
+            .WithFile("sys/class/net/eth0/type", "1\n").WithFile("sys/class/hwmon/hwmon0/temp1_crit", "100000\n")
             .WithFile("sys/class/net/eth0/device/x", "").WithFile("sys/class/net/eth0/operstate", "up\n")
             .WithFile("proc/net/snmp", "").WithFile("proc/net/netstat", "").WithFile("proc/net/sockstat", "")
             .WithFile("proc/sys/fs/file-nr", "1\t0\t9\n").WithFile("proc/sys/net/netfilter/nf_conntrack_count", "1\n")
@@ -198,6 +202,7 @@ public sealed class MetricsReferenceTests : IDisposable
             .WithFile("sys/class/drm/card0/device/vendor", "0x1002\n")
             .WithFile("sys/block/md0/md/level", "raid1\n").WithFile("sys/block/md0/md/raid_disks", "2\n")
             .WithFile("sys/fs/btrfs/0abb23a9-579b-43e6-ad30-227ef47fcb9d/devinfo/1/missing", "0\n");
+        File.CreateSymbolicLink(Path.Combine(_machine.Sys, "dev/block/254:0"), "../../block/vda/vda1");
         foreach (var program in new[] { "usr/bin/apt-get", "usr/sbin/smartctl" })
         {
             File.SetUnixFileMode(Path.Combine(_machine.Root, program), FileModes.OwnerFolder);

@@ -8,8 +8,8 @@ public sealed class MountTableTests
         var mounts = MountTable.Parse(ProcFixture.Read("server-4.14", "self/mountinfo"));
         Assert.Equal(
             [
-                "/", "/boot", "/d", "/mnt/btrfs", "/mnt/old", "/mnt/\uFFFDevil\uFFFD[2J", "/mnt/\uFFFDevil\uFFFD]2J", "/run", "/tank",
-                "/tank/vm",
+                "/", "/boot", "/d", "/mnt/btrfs", "/mnt/nfs", "/mnt/old", "/mnt/\uFFFDevil\uFFFD[2J", "/mnt/\uFFFDevil\uFFFD]2J", "/run",
+                "/tank", "/tank/vm",
             ],
             mounts.Select(m => m.Mountpoint).Order(StringComparer.Ordinal));
         Assert.Equal("/dev/sdd", mounts.Single(m => m.Mountpoint == "/mnt/old").Device);
@@ -50,8 +50,8 @@ public sealed class MountTableTests
     [Fact]
     public void Skips_pseudo_file_systems() =>
         Assert.Equal(
-            ("/", "/dev/vda", "ext4"),
-            MountTable.Parse(ProcFixture.Read("vm-6.18", "self/mountinfo")).Select(m => (m.Mountpoint, m.Device, m.Type)).Single());
+            [("/", "/dev/vda", "ext4"), ("/dev/shm", "tmpfs", "tmpfs")],
+            MountTable.Parse(ProcFixture.Read("vm-6.18", "self/mountinfo")).Select(m => (m.Mountpoint, m.Device, m.Type)));
 
     [Fact]
     public void Includes_shared_tmpfs_mounts_and_skips_system_and_per_user_ones()
@@ -66,7 +66,7 @@ public sealed class MountTableTests
             35 1 0:30 / /var/lib/docker/containers/0a1b/mounts/shm rw,nosuid - tmpfs shm rw,size=65536k
 
             """u8);
-        Assert.Equal(["/run", "/scratch", "/tmp"], mounts.Select(m => m.Mountpoint));
+        Assert.Equal(["/dev/shm", "/run", "/scratch", "/tmp"], mounts.Select(m => m.Mountpoint));
     }
 
     [Theory]
@@ -91,6 +91,20 @@ public sealed class MountTableTests
         var mounts = MountTable.Parse("""
             40 1 8:17 / /data rw - ext4 /dev/sdb1 rw
             41 40 0:50 / /data rw - nfs4 server:/x rw
+
+            """u8);
+        Assert.Equal(("server:/x", true), mounts.Select(m => (m.Device, m.CanBlockIndefinitely)).Single());
+    }
+
+    [Fact]
+    public void Skips_automounted_shares_and_the_shares_of_containers()
+    {
+        var mounts = MountTable.Parse("""
+            40 1 0:41 / /home rw - autofs auto.home rw
+            41 40 0:50 / /home/ann rw - nfs4 server:/ann rw
+            42 1 0:42 / /mnt/nas rw - autofs systemd-1 rw
+            43 42 0:51 / /mnt/nas rw - cifs //nas/share rw
+            44 1 0:52 / /var/lib/docker/volumes/data/_data rw - nfs server:/data rw
 
             """u8);
         Assert.Empty(mounts);

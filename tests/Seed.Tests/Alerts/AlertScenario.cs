@@ -156,6 +156,13 @@ internal sealed class AlertScenario
         return this;
     }
 
+    public AlertScenario SetSample(string name, MetricSchema schema, long[] values)
+    {
+        _customSchemas[name] = schema;
+        _values[name] = values;
+        return this;
+    }
+
     public AlertScenario SetFailingCollectors(params string[] collectors)
     {
         _failingCollectors = collectors;

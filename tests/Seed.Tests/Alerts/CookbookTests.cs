@@ -37,11 +37,6 @@ public sealed class CookbookTests
             Gauge("system.filesystem.usage", "By", "mountpoint=/srv state=used", 10 * GiB, 85 * GiB),
             Gauge("system.filesystem.usage", "By", "mountpoint=/boot state=free", GiB, GiB),
         ],
-        ["low-inodes"] =
-        [
-            Gauge("system.filesystem.inodes.usage", "{inode}", "device=sda1 mountpoint=/ state=used type=ext4", 400, 950),
-            Gauge("system.filesystem.inodes.usage", "{inode}", "device=sda1 mountpoint=/ state=free type=ext4", 600, 50),
-        ],
         ["busy-disk"] = [Counter("system.disk.io_time", "s", "device=sda", 0.5, 0.98)],
         ["busy-link"] =
         [

@@ -10,7 +10,7 @@ public sealed class NodeScriptTests
         import { getAddedChart, getOverviewCharts, getStorageCharts } from './js/node/chart-specs.js';
         import { describeUpdates, getComponents, getPorts } from './js/node/hardware.js';
         import { append, estimateTimeToFull, slide } from './js/node/live-history.js';
-        import { getCustomMetrics, getSelector, getValue, indexMetrics, mergeValues } from './js/node/metrics.js';
+        import { getCustomMetrics, getFilesystems, getSelector, getValue, indexMetrics, mergeValues } from './js/node/metrics.js';
         import { getPeriods, getWorstState } from './js/charts/periods.js';
         const metric = (name, unit, value, attributes = {}) => ({ name, unit, value, attributes });
         const raid = { type: 'raid', device: 'md0' };
@@ -39,6 +39,17 @@ public sealed class NodeScriptTests
     public void Lists_hardware_components_with_faulty_ones_first() => Assert.Equal(
         "raid md0: : Degraded\ndisk sda: : \nfan cpu: 1,098 rpm: OK\ngpu A4000: 63%, 61.5 W: ",
         Evaluate("getComponents(metrics).map(({ name, readings, status }) => `${name}: ${readings}: ${status?.label ?? ''}`).join('\\n')"));
+
+    [Fact]
+    public void Lists_faulty_file_systems_first_and_shows_inodes_if_they_are_fuller() => Assert.Equal(
+        "/data null false Not mounted,/srv 0.99 true ,/ 0.5 false ",
+        Evaluate("""
+            getFilesystems(indexMetrics([
+              ['utilization', '/', 0.5], ['inodes.utilization', '/', 0.1], ['utilization', '/srv', 0.01],
+              ['inodes.utilization', '/srv', 0.99], ['missing', '/srv', 0], ['missing', '/data', 1],
+            ].map(([name, mountpoint, value]) => metric(`system.filesystem.${name}`, '1', value, { mountpoint }))))
+              .map(f => `${f.attributes.mountpoint} ${f.used} ${f.isLimitedByInodes} ${f.fault}`)
+            """));
 
     [Theory]
     [InlineData("getPorts(deviceMetrics).map(p => `${p.name} ${p.link} ${p.received}`)", "Gi11 0 null,Gi2 null null,Gi10 1 5")]

@@ -31,17 +31,21 @@ function describeForecast(timeToFull) {
  * @param {Filesystem} filesystem
  * @param {number | null | undefined} timeToFull
  */
-function toRow({ attributes: { mountpoint, device, type }, used, free, size }, timeToFull) {
+function toRow({ attributes: { mountpoint, device = '', type = '' }, used, isLimitedByInodes, fault, free, size }, timeToFull) {
   const percent = used === null ? null : Math.round(used * 100);
-  return { mountpoint, device, type, percent, free: formatSize(free), size: formatSize(size), forecast: describeForecast(timeToFull) };
+  const forecast = describeForecast(timeToFull);
+  return { mountpoint, device, type, percent, isLimitedByInodes, fault, free: formatSize(free), size: formatSize(size), forecast };
 }
 
 /** @param {ReturnType<typeof toRow>} row */
-function renderRow({ mountpoint, device, type, percent, free, size, forecast }) {
+function renderRow({ mountpoint, device, type, percent, isLimitedByInodes, fault, free, size, forecast }) {
   const tone = getUsageTone(percent);
   return h('tr', {},
-    h('td', { class: 'wrap' }, h('a', { href: '#storage', onclick: () => setParams({ q: `${mountpoint} ${device}` }) }, mountpoint)),
-    h('td', { class: 'p3 wrap quiet' }, `${device} · ${type}`),
+    h('td', { class: 'wrap' },
+      h('a', { href: '#storage', onclick: () => setParams({ q: `${mountpoint} ${device}` }) }, mountpoint),
+      isLimitedByInodes ? h('span', { class: 'quiet' }, ' (inodes)') : '',
+      fault ? h('div', { class: 'tone crit' }, fault) : ''),
+    h('td', { class: 'p3 wrap quiet' }, device && `${device} · ${type}`),
     h('td', { class: 'gauge' },
       h(tone ? 'b' : 'span', { class: tone && `tone ${tone}` }, formatPercent(percent)),
       h('meter', { class: tone, max: 100, value: percent ?? 0, 'aria-hidden': 'true' })),

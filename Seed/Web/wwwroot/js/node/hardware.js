@@ -6,6 +6,10 @@ import { compareNames, getValue, groupBy, indexMetrics } from './metrics.js';
 /** Worst first. */
 const FAULTS = [
   { state: 'failed', label: 'Failed', tone: 'crit' },
+  { state: 'uncorrectable', label: 'Uncorrectable errors', tone: 'crit' },
+  { state: 'overheated', label: 'Overheated', tone: 'crit' },
+  { state: 'down', label: 'Down', tone: 'warn' },
+  { state: 'slow', label: 'Slow', tone: 'warn' },
   { state: 'degraded', label: 'Degraded', tone: 'warn' },
   { state: 'low', label: 'Low battery', tone: 'warn' },
   { state: 'discharging', label: 'On battery', tone: 'warn' },

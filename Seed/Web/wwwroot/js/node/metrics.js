@@ -157,20 +157,41 @@ export function getCores(index) {
   return [...groupBy(busy, metric => metric.attributes.cpu)].map(([name, series]) => ({ name, value: sum(series) }));
 }
 
+/** Pairs of metric name and label, worst first. */
+const FILESYSTEM_FAULTS = [
+  ['system.filesystem.missing', 'Not mounted'],
+  ['system.filesystem.error', 'Failing'],
+  ['system.filesystem.forced_read_only', 'Read-only after an error'],
+  ['system.filesystem.recorded_errors', 'Has errors'],
+  ['system.filesystem.denied', 'No access'],
+];
+
 /**
- * Returns the filesystems, fullest first.
+ * Returns the filesystems, faulty and fullest first. `used` is the share of the space or of the inodes, whichever is higher.
  * @param {MetricIndex} index
  */
 export function getFilesystems(index) {
-  const getKey = (/** @type {Metric} */ { attributes }) => `${attributes.mountpoint}\n${attributes.device}`;
-  const free = groupBy(findSeries(index, 'system.filesystem.usage', { state: 'free' }), getKey);
-  const limits = groupBy(findSeries(index, 'system.filesystem.limit'), getKey);
-  return findSeries(index, 'system.filesystem.utilization').map(metric => ({
-    attributes: metric.attributes,
-    used: metric.value,
-    free: free.get(getKey(metric))?.[0].value ?? null,
-    size: limits.get(getKey(metric))?.[0].value ?? null,
-  })).sort((first, second) => Math.round((second.used ?? -1) * 100) - Math.round((first.used ?? -1) * 100)
+  /** @param {string} name @param {Record<string, string>} [attributes] */
+  const getValues = (name, attributes) =>
+    new Map(findSeries(index, name, attributes).map(metric => [metric.attributes.mountpoint, metric.value]));
+  const free = getValues('system.filesystem.usage', { state: 'free' });
+  const limits = getValues('system.filesystem.limit');
+  const inodes = getValues('system.filesystem.inodes.utilization');
+  const faults = FILESYSTEM_FAULTS.map(([name, label]) => ({ label, values: getValues(name) }));
+  const missing = findSeries(index, 'system.filesystem.missing').filter(metric => metric.value).map(metric => ({ ...metric, value: null }));
+  return [...findSeries(index, 'system.filesystem.utilization'), ...missing].map(({ attributes, value: space }) => {
+    const inodeShare = inodes.get(attributes.mountpoint) ?? 0;
+    const isLimitedByInodes = space !== null && inodeShare > space;
+    return {
+      attributes,
+      used: isLimitedByInodes ? inodeShare : space,
+      isLimitedByInodes,
+      fault: faults.find(({ values }) => values.get(attributes.mountpoint))?.label ?? '',
+      free: free.get(attributes.mountpoint) ?? null,
+      size: limits.get(attributes.mountpoint) ?? null,
+    };
+  }).sort((first, second) => Number(second.fault !== '') - Number(first.fault !== '')
+    || Math.round((second.used ?? -1) * 100) - Math.round((first.used ?? -1) * 100)
     || compareNames(first.attributes.mountpoint, second.attributes.mountpoint));
 }
 

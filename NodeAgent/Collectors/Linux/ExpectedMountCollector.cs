@@ -1,0 +1,134 @@
+namespace ClusterMonitor.NodeAgent.Collectors.Linux;
+
+/// <summary>
+/// Reports file systems that should be mounted but are not. Programs then write to the disk that holds the mount point, without an error.
+/// </summary>
+/// <param name="root">The mount point of the host root file system, without a trailing slash.</param>
+internal sealed class ExpectedMountCollector(string root, FilesystemCollector filesystems, HardwareInventory inventory)
+    : LowFrequencyCollector("mounts", 30)
+{
+    private const string FstabType = "fstab";
+    private const string ManualType = "mount";
+
+    // Snapshots and images are mounted for minutes or hours. One tick is one second.
+    private const long PermanentAfterTicks = 24 * 3600;
+
+    // The limit of the kernel. See path_resolution(7).
+    private const int MaxLinks = 40;
+
+    private Dictionary<string, long> _mountedSinceTicks = [];
+
+    protected override void Poll(ReadingsBuilder readings, long tick, TimeSpan elapsed)
+    {
+        using var mountInfo = new KernelFile($"{root}/proc/self/mountinfo");
+        var mounted = MountTable.ParseMountpoints(mountInfo.Read(), root);
+        var entries = ReadFstab().Select(e => e with { Mountpoint = ResolveLinks(e.Mountpoint, mounted) }).ToList();
+        var fstabPaths = entries.Select(entry => entry.Mountpoint).ToHashSet(StringComparer.Ordinal);
+        if (!PowerSupplyCollector.IsLaptop($"{root}/sys"))
+        {
+            RememberOptionalMounts(entries.Where(entry => entry.IsOptional && mounted.ContainsKey(entry.Mountpoint)));
+            RememberManualMounts(fstabPaths, tick);
+        }
+
+        inventory.RemoveAllExcept(FstabType, fstabPaths);
+        inventory.RemoveAllExcept(ManualType, inventory.GetIds(ManualType).Except(fstabPaths));
+        var required = entries.Where(entry => !entry.IsOptional).Select(entry => entry.Mountpoint);
+        foreach (var path in required.Union(inventory.GetIds(FstabType)).Union(inventory.GetIds(ManualType)).Order(StringComparer.Ordinal))
+        {
+            var isMissing = inventory.ShouldReport(fstabPaths.Contains(path) ? FstabType : ManualType, path, !mounted.ContainsKey(path));
+            readings.AddGauge("system.filesystem.missing", "1", 0, isMissing ? 1 : 0, ("mountpoint", path));
+        }
+    }
+
+    private List<FstabEntry> ReadFstab()
+    {
+        using var file = new KernelFile($"{root}/etc/fstab");
+        List<FstabEntry> entries = [];
+        var isUnreadable = false;
+        try
+        {
+            if (File.Exists(file.Path))
+            {
+                entries = FstabReader.Parse(file.Read());
+            }
+        }
+        catch (IOException)
+        {
+            isUnreadable = true;
+        }
+
+        SetError(inventory.ShouldReport("file", "/etc/fstab", isUnreadable)
+            ? "mounts (cannot read /etc/fstab; make it readable, or run `clustermonitor agent hardware forget /etc/fstab`)"
+            : null);
+        return entries;
+    }
+
+    private void RememberOptionalMounts(IEnumerable<FstabEntry> entries)
+    {
+        foreach (var entry in entries)
+        {
+            var mount = filesystems.Mounts.FirstOrDefault(m => m.Mountpoint == entry.Mountpoint);
+            if (mount is null || FindBlockDevice(mount) is not { } device || !IsRemovable(device))
+            {
+                inventory.UpdateBestState(FstabType, entry.Mountpoint, 1);
+            }
+        }
+    }
+
+    private void RememberManualMounts(HashSet<string> fstabPaths, long tick)
+    {
+        var mounts = filesystems.Mounts.Where(m => m.Mountpoint != "/" && !m.IsTransient && !fstabPaths.Contains(m.Mountpoint)).ToList();
+        _mountedSinceTicks = mounts.ToDictionary(m => m.Mountpoint, m => _mountedSinceTicks.GetValueOrDefault(m.Mountpoint, tick));
+        foreach (var mount in mounts.Where(m => tick - _mountedSinceTicks[m.Mountpoint] >= PermanentAfterTicks))
+        {
+            if (FindBlockDevice(mount) is { } device && !IsRemovable(device))
+            {
+                inventory.UpdateBestState(ManualType, mount.Mountpoint, 1);
+            }
+        }
+    }
+
+    /// <summary>Returns the link to the device in /sys, or null if there is none. The device number of btrfs identifies no disk.</summary>
+    private string? FindBlockDevice(Mount mount)
+    {
+        string[] candidates = [$"{root}/sys/dev/block/{mount.DeviceNumber}", $"{root}/sys/class/block/{Path.GetFileName(mount.Device)}"];
+        return mount.Device.StartsWith("/dev/", StringComparison.Ordinal) ? Array.Find(candidates, Directory.Exists) : null;
+    }
+
+    /// <summary>Returns true for a disk image, a USB disk, and a volume on top of either, such as an encrypted backup disk.</summary>
+    private static bool IsRemovable(string device) => Sysfs.IsUsbDevice(device)
+        || Directory.Exists($"{device}/loop")
+        || Sysfs.GetDirectories($"{device}/slaves", "*").Any(IsRemovable);
+
+    /// <summary>The kernel lists a mount under its real path, such as /var/home for /home on some distributions.</summary>
+    /// <param name="mounted">The mount points, and whether each of them can block a lookup.</param>
+    private string ResolveLinks(string path, Dictionary<string, bool> mounted)
+    {
+        var remaining = new Stack<string>(Enumerable.Reverse(path.Split('/')));
+        var current = "/";
+        var isRemote = false;
+        var linkCount = 0;
+        while (!mounted.ContainsKey(path) && remaining.TryPop(out var name))
+        {
+            var next = Path.GetFullPath(Path.Join(current, name));
+            isRemote |= mounted.GetValueOrDefault(next);
+            if (isRemote || new FileInfo(root + next).LinkTarget is not { } target || ++linkCount > MaxLinks)
+            {
+                current = next;
+                continue;
+            }
+
+            if (target.StartsWith('/'))
+            {
+                current = "/";
+            }
+
+            foreach (var part in Enumerable.Reverse(target.Split('/')))
+            {
+                remaining.Push(part);
+            }
+        }
+
+        return linkCount == 0 ? path : current;
+    }
+}

@@ -1,0 +1,38 @@
+namespace ClusterMonitor.NodeAgent.Collectors.Linux;
+
+/// <summary>Reports file systems that have recorded errors, and those that the agent is not permitted to measure.</summary>
+/// <param name="root">The mount point of the host root file system, without a trailing slash.</param>
+internal sealed class FilesystemHealthCollector(string root, FilesystemCollector filesystems, HardwareInventory inventory)
+    : LowFrequencyCollector("filesystem-health", 30)
+{
+    private const string DeniedType = "inaccessible";
+
+    protected override void Poll(ReadingsBuilder readings, long tick, TimeSpan elapsed)
+    {
+        inventory.RemoveAllExcept(DeniedType, filesystems.Mounts.Select(mount => mount.Mountpoint));
+        var deniedBefore = inventory.GetIds(DeniedType);
+        foreach (var (index, mount) in filesystems.Mounts.Index())
+        {
+            (string, string)[] attributes = [("device", mount.Device), ("mountpoint", mount.Mountpoint), ("type", mount.Type)];
+
+            // Container engines and desktops hide their mounts on purpose.
+            var isDenied = filesystems.IsDenied(index) && !mount.IsTransient;
+            if (isDenied || deniedBefore.Contains(mount.Mountpoint))
+            {
+                var value = inventory.ShouldReport(DeniedType, mount.Mountpoint, isDenied) ? 1 : 0;
+                readings.AddGauge("system.filesystem.denied", "1", 0, value, attributes);
+            }
+
+            if (ReadExt4ErrorCount(mount) is >= 0 and var errors)
+            {
+                readings.AddGauge("system.filesystem.recorded_errors", "{error}", 0, errors, attributes);
+            }
+        }
+    }
+
+    /// <summary>The count remains in the superblock until e2fsck has repaired the file system.</summary>
+    private long ReadExt4ErrorCount(Mount mount) =>
+        mount.Type is "ext2" or "ext3" or "ext4" && new FileInfo($"{root}/sys/dev/block/{mount.DeviceNumber}").LinkTarget is { } device
+            ? Sysfs.ReadNumber($"{root}/sys/fs/ext4/{Path.GetFileName(device)}/errors_count")
+            : MetricValue.Missing;
+}

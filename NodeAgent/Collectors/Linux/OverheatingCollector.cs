@@ -1,0 +1,72 @@
+namespace ClusterMonitor.NodeAgent.Collectors.Linux;
+
+/// <summary>
+/// Reports each sensor chip that has a temperature above its critical limit. The alarm attributes are not used, because some drivers latch
+/// them and others raise them for unused inputs. See hwmon/sysfs-interface in the kernel documentation.
+/// </summary>
+internal sealed class OverheatingCollector(string procPath, string sysPath, HardwareInventory inventory)
+    : LowFrequencyCollector("overheating", 30)
+{
+    private const string PartType = "temperature";
+
+    // Limits that were never set read as values such as 0, 127 or 65,261 °C.
+    private const long MinLimitMilliCelsius = 50_000;
+    private const long MaxLimitMilliCelsius = 125_000;
+
+    // The 1-minute load average, in hundredths, below which the processors are idle.
+    private const long IdleLoad = 50;
+
+    // The unconnected inputs of these mainboard chips read as plausible temperatures above 100 °C.
+    private static readonly string[] SuperIoChips = ["nct6", "it8", "w83", "f71", "f81"];
+
+    protected override void Poll(ReadingsBuilder readings, long tick, TimeSpan elapsed)
+    {
+        foreach (var chip in Sysfs.GetDirectories($"{sysPath}/class/hwmon", "hwmon*"))
+        {
+            var driver = KernelFile.ReadTextOrNull($"{chip}/name") ?? Path.GetFileName(chip);
+            var sensors = ReadSensors(chip).ToList();
+            if (sensors.Count == 0)
+            {
+                continue;
+            }
+
+            var name = readings.GetUniqueDeviceName(PartType, driver);
+            sensors.RemoveAll(sensor => sensor.MilliCelsius == MetricValue.Missing);
+            if (SuperIoChips.Any(prefix => driver.StartsWith(prefix, StringComparison.Ordinal)))
+            {
+                sensors.RemoveAll(sensor => !HasBeenBelowLimit(name, sensor));
+            }
+
+            bool? isOverheated = sensors.Count == 0 ? null : inventory.ShouldReport(PartType, name, sensors.Exists(IsOverheated));
+            readings.AddStatus(PartType, name, "overheated", isOverheated);
+        }
+    }
+
+    private static IEnumerable<Sensor> ReadSensors(string chip)
+    {
+        foreach (var limitPath in Directory.GetFiles(chip, "temp*_crit"))
+        {
+            if (Sysfs.ReadNumber(limitPath) is >= MinLimitMilliCelsius and <= MaxLimitMilliCelsius and var limit)
+            {
+                var prefix = limitPath[..^"_crit".Length];
+                var text = Sysfs.ReadNumber($"{prefix}_fault") > 0 ? null : KernelFile.ReadTextOrNull($"{prefix}_input");
+                yield return new Sensor(Path.GetFileName(prefix), TemperatureCollector.Parse(Encoding.UTF8.GetBytes(text ?? "")), limit);
+            }
+        }
+    }
+
+    private bool HasBeenBelowLimit(string chipName, Sensor sensor) =>
+        inventory.UpdateBestState(PartType, $"{chipName} {sensor.Name}", sensor.MilliCelsius < sensor.LimitMilliCelsius ? 1 : 0) > 0;
+
+    /// <summary>A busy processor throttles to stay exactly at its limit. An idle one reaches it only if the cooling has failed.</summary>
+    private bool IsOverheated(Sensor sensor) =>
+        sensor.MilliCelsius > sensor.LimitMilliCelsius || (sensor.MilliCelsius == sensor.LimitMilliCelsius && IsIdle());
+
+    private bool IsIdle()
+    {
+        using var file = new KernelFile($"{procPath}/loadavg", initialBufferSize: 128);
+        return new KernelTextReader(file.Read()).ReadFixedPoint(2) < IdleLoad;
+    }
+
+    private readonly record struct Sensor(string Name, long MilliCelsius, long LimitMilliCelsius);
+}

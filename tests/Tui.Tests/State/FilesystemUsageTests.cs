@@ -1,0 +1,31 @@
+namespace ClusterMonitor.Tui.Tests.State;
+
+public sealed class FilesystemUsageTests
+{
+    [Fact]
+    public void Lists_faulty_file_systems_first_and_shows_inodes_if_they_are_fuller()
+    {
+        var detail = new NodeDetail();
+        (string Name, string Mountpoint, double Value)[] series =
+        [
+            ("utilization", "/", 0.5), ("inodes.utilization", "/", 0.1), ("utilization", "/srv", 0.01),
+            ("inodes.utilization", "/srv", 0.99), ("missing", "/srv", 0), ("missing", "/data", 1),
+        ];
+        foreach (var (name, mountpoint, value) in series)
+        {
+            var attribute = new MetricAttribute { Key = "mountpoint", Value = mountpoint };
+            detail.Metrics.Add(new MetricDescriptorProto { Name = $"system.filesystem.{name}", Attributes = { attribute } });
+            detail.Current.Add(value);
+        }
+
+        Assert.Equal(
+            [("/data", double.NaN, false, "not mounted"), ("/srv", 0.99, true, ""), ("/", 0.5, false, "")],
+            new NodeDetailMetrics(detail).Filesystems.Select(f => (f.Mount, f.Utilization, f.IsLimitedByInodes, f.Fault)));
+    }
+
+    [Theory]
+    [InlineData(0.25f, 0.5)]
+    [InlineData(0.75f, 0.75)]
+    public void The_disk_column_shows_the_fuller_of_space_and_inodes(float inodes, double expected) =>
+        Assert.Equal(expected, FleetRow.GetValue(SummaryColumn.Disk, new NodeVitals { Disk = 0.5f, Inodes = inodes }));
+}
