@@ -22,6 +22,8 @@ internal readonly record struct SeriesSize(int SeriesCount, int Bytes)
 
     public static SeriesSize Sum(IEnumerable<SeriesSize> sizes) => sizes.Aggregate(default(SeriesSize), (sum, size) => sum + size);
 
+    public static SeriesSize Max(SeriesSize a, SeriesSize b) => new(Math.Max(a.SeriesCount, b.SeriesCount), Math.Max(a.Bytes, b.Bytes));
+
     public bool FitsIn(SeriesSize limit) => SeriesCount <= limit.SeriesCount && Bytes <= limit.Bytes;
 }
 

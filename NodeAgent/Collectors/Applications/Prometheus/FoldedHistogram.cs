@@ -12,15 +12,13 @@ namespace ClusterMonitor.NodeAgent.Collectors.Applications.Prometheus;
 internal sealed class FoldedHistogram(MetricDescriptor? count, MetricDescriptor? sum, MetricDescriptor[] percentiles)
 {
     public const string BucketSuffix = "_bucket";
+    public const int MaxBuckets = 256;
 
     public static readonly ImmutableArray<double> Quantiles = [0.5, 0.95, 0.99];
-
-    private const int MaxBuckets = 256;
 
     // Sorted by upper bound. Counts are cumulative, as in the exposition format.
     private readonly List<Bucket> _buckets = [];
     private int _nextBucket;
-    private bool _hasTooManyBuckets;
     private double? _count;
     private double? _sum;
 
@@ -31,13 +29,15 @@ internal sealed class FoldedHistogram(MetricDescriptor? count, MetricDescriptor?
     /// <summary>Gets the size of the buckets in the last completed scrape.</summary>
     public SeriesSize BucketSize { get; private set; }
 
+    public bool HasTooManyBuckets { get; private set; }
+
     public static bool IsBucket(MetricDescriptor metric) =>
         metric.Name.EndsWith(BucketSuffix, StringComparison.Ordinal) && metric.Attribute("le") is not null;
 
     public void BeginScrape()
     {
         _count = _sum = null;
-        _hasTooManyBuckets = false;
+        HasTooManyBuckets = false;
         _buckets.RemoveAll(bucket => bucket.Previous is null);
         foreach (ref var bucket in CollectionsMarshal.AsSpan(_buckets))
         {
@@ -64,7 +64,7 @@ internal sealed class FoldedHistogram(MetricDescriptor? count, MetricDescriptor?
         {
             if (_buckets.Count == MaxBuckets)
             {
-                _hasTooManyBuckets = true;
+                HasTooManyBuckets = true;
                 return;
             }
 
@@ -92,7 +92,7 @@ internal sealed class FoldedHistogram(MetricDescriptor? count, MetricDescriptor?
         }
 
         // Scrapes are not comparable if a bucket is new or its count decreased.
-        var canEstimate = !hasRestarted && !_hasTooManyBuckets && infiniteBucket?.Increase > 0 && _buckets.Count > 1
+        var canEstimate = !hasRestarted && !HasTooManyBuckets && infiniteBucket?.Increase > 0 && _buckets.Count > 1
             && _buckets.TrueForAll(bucket => bucket.Increase >= 0);
         for (var i = 0; i < percentiles.Length; i++)
         {
@@ -105,7 +105,7 @@ internal sealed class FoldedHistogram(MetricDescriptor? count, MetricDescriptor?
         }
 
         var baseBytes = count is null ? 0 : SeriesSize.Measure(count).Bytes + "le".Length + BucketSuffix.Length - "_count".Length;
-        BucketSize = count is null || _hasTooManyBuckets
+        BucketSize = count is null || HasTooManyBuckets
             ? default
             : new SeriesSize(_buckets.Count, _buckets.Sum(bucket => baseBytes + bucket.Label.Length));
     }

@@ -76,8 +76,9 @@ internal sealed class PrometheusReader(ApplicationTarget target, ApplicationCont
 
         _hasSucceeded = true;
         _hasLastScrapeFailed = false;
-        var result = _parser.Complete(followsFailure, context.ScrapeBudget.GetBucketLimit(this));
-        context.ScrapeBudget.SetDemand(this, result.Demand, result.BucketDemand);
+        var result = _parser.Complete(followsFailure, GetBucketLimit(limit));
+        context.ScrapeBudget.SetDemand(this, result.Demand);
+        context.ScrapeBudget.SetBucketDemand(this, _parser.KeptSize, result.BucketDemand);
         foreach (var value in result.Values)
         {
             reading.Add(value.Metric, value.Value, value.ReadAt);
@@ -89,11 +90,10 @@ internal sealed class PrometheusReader(ApplicationTarget target, ApplicationCont
         reading.UptimeSeconds = context.Time.GetElapsedTime(0).TotalSeconds - result.StartTime;
         reading.Status = Describe(result, limit, url.Query.Length == 0 ? address : address + "?QUERY");
         AddLabeledHistograms(reading, result);
-        if (!result.InfiniteFamilies.IsEmpty)
-        {
-            var names = string.Join(", ", Truncate([.. result.InfiniteFamilies], MaxFamiliesInMessage));
-            AddNotices(reading, [$"infinite values are not stored: {names}"]);
-        }
+        AddFamilyNotice(reading, "no room for buckets; select fewer metrics with keep", result.HistogramsWithoutBuckets);
+        AddFamilyNotice(
+            reading, $"more than {FoldedHistogram.MaxBuckets} bucket bounds; set histograms = full", result.HistogramsWithTooManyBuckets);
+        AddFamilyNotice(reading, "infinite values are not stored", result.InfiniteFamilies);
 
         // While its target is down, an exporter omits counters that already exist.
         _hasBaseline = ExporterTarget.AddUpMetric(reading);
@@ -107,6 +107,21 @@ internal sealed class PrometheusReader(ApplicationTarget target, ApplicationCont
 
     private static IEnumerable<string> Truncate(List<string> items, int count) =>
         items.Count <= count ? items : items.Take(count).Append($"and {items.Count - count} more");
+
+    private static void AddFamilyNotice(ApplicationReading reading, string text, ImmutableArray<string> families)
+    {
+        if (!families.IsEmpty)
+        {
+            AddNotices(reading, [$"{text}: {string.Join(", ", Truncate([.. families], MaxFamiliesInMessage))}"]);
+        }
+    }
+
+    /// <summary>An endpoint with <c>max-series</c> can also use the rest of its own limit.</summary>
+    private SeriesSize GetBucketLimit(SeriesSize limit)
+    {
+        var share = context.ScrapeBudget.GetBucketLimit(this, _parser.KeptSize);
+        return target.MaxSeries is null ? share : SeriesSize.Max(share, limit - _parser.KeptSize);
+    }
 
     private void AddLabeledHistograms(ApplicationReading reading, ScrapeResult result)
     {
@@ -135,12 +150,6 @@ internal sealed class PrometheusReader(ApplicationTarget target, ApplicationCont
 
     private ApplicationStatus Describe(ScrapeResult result, SeriesSize limit, string address)
     {
-        if (result is { Omitted.IsEmpty: true, InvalidLines: null, HistogramsWithoutBuckets: [_, ..] histograms })
-        {
-            var names = string.Join(", ", Truncate([.. histograms], MaxFamiliesInMessage));
-            return ApplicationStatus.Notice($"no room for the summed buckets of {names}; set max-series or select metrics with keep");
-        }
-
         if (result.Omitted.IsEmpty)
         {
             var emptyMessage = target.Options is FamilyFilter { HasPatterns: true }

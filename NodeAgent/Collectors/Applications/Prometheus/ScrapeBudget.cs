@@ -11,8 +11,8 @@ internal sealed class ScrapeBudget
     public static readonly SeriesSize MaxPerNode = new(2_000, 512 << 10);
 
     /// <summary>
-    /// The labeled series of histograms get what all other scraped series of a node leave of this limit. It equals the largest total of
-    /// <c>max-series</c>, so they do not enlarge the largest schema.
+    /// The buckets and labeled series of histograms get what all other scraped series of a node leave of this limit. It equals the largest
+    /// total of <c>max-series</c>, so they do not enlarge the largest schema.
     /// </summary>
     public static readonly SeriesSize MaxWithHistogramLabels = new(8_000, 1 << 20);
 
@@ -20,7 +20,7 @@ internal sealed class ScrapeBudget
     private const int BytesPerConfiguredSeries = 128;
 
     private readonly Dictionary<object, SeriesSize> _demands = [];
-    private readonly Dictionary<object, SeriesSize> _bucketDemands = [];
+    private readonly Dictionary<object, (SeriesSize Other, SeriesSize Demand)> _bucketUsage = [];
     private readonly Dictionary<object, (SeriesSize Other, SeriesSize Demand, SeriesSize Admitted)> _labelUsage = [];
 
     /// <summary>Returns the limit for the next scrape. An endpoint that has not been scraped yet is assumed to need the maximum.</summary>
@@ -42,18 +42,36 @@ internal sealed class ScrapeBudget
     }
 
     /// <summary>
-    /// Returns the endpoint's share of the capacity that no endpoint needs for other series, or null if it has a configured limit.
-    /// Summed histogram buckets use only this share, so they never displace a metric.
+    /// Returns the endpoint's share of the capacity for summed histogram buckets, which never displace a metric. They take precedence over
+    /// histogram labels.
     /// </summary>
-    public SeriesSize? GetBucketLimit(object endpoint)
+    /// <param name="otherSeries">The size of the endpoint's series without buckets and histogram labels.</param>
+    public SeriesSize GetBucketLimit(object endpoint, SeriesSize otherSeries)
     {
         lock (_demands)
         {
-            var unused = MaxPerNode - SeriesSize.Sum(_demands.Values);
-            var demands = _bucketDemands.Where(entry => entry.Key != endpoint).Select(entry => entry.Value).Append(MaxPerEndpoint);
-            return _demands.ContainsKey(endpoint)
-                ? SeriesBudget.ComputeFairShare([.. demands], new SeriesSize(Math.Max(0, unused.SeriesCount), Math.Max(0, unused.Bytes)))
-                : null;
+            var peers = _bucketUsage.Where(entry => entry.Key != endpoint).Select(entry => entry.Value).ToList();
+            var spare = MaxWithHistogramLabels - otherSeries - SeriesSize.Sum(peers.Select(usage => usage.Other));
+
+            // Endpoints with max-series can use up that capacity, but not the limit that the other endpoints share.
+            if (_demands.ContainsKey(endpoint))
+            {
+                spare = SeriesSize.Max(spare, MaxPerNode - SeriesSize.Sum(_demands.Values));
+            }
+
+            return SeriesBudget.ComputeFairShare(
+                [.. peers.Select(usage => usage.Demand), MaxWithHistogramLabels], SeriesSize.Max(spare, default));
+        }
+    }
+
+    public void SetBucketDemand(object endpoint, SeriesSize otherSeries, SeriesSize demand)
+    {
+        lock (_demands)
+        {
+            if (_labelUsage.ContainsKey(endpoint))
+            {
+                _bucketUsage[endpoint] = (otherSeries, demand);
+            }
         }
     }
 
@@ -77,7 +95,7 @@ internal sealed class ScrapeBudget
         }
     }
 
-    public void SetDemand(object endpoint, SeriesSize demand, SeriesSize bucketDemand = default)
+    public void SetDemand(object endpoint, SeriesSize demand)
     {
         lock (_demands)
         {
@@ -85,7 +103,6 @@ internal sealed class ScrapeBudget
             if (_demands.ContainsKey(endpoint))
             {
                 _demands[endpoint] = Clamp(demand);
-                _bucketDemands[endpoint] = Clamp(bucketDemand);
             }
         }
     }
@@ -95,7 +112,7 @@ internal sealed class ScrapeBudget
         lock (_demands)
         {
             _demands.Remove(endpoint);
-            _bucketDemands.Remove(endpoint);
+            _bucketUsage.Remove(endpoint);
             _labelUsage.Remove(endpoint);
         }
     }

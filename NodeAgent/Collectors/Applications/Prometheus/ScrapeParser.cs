@@ -45,6 +45,9 @@ internal sealed class ScrapeParser(string application, FamilyFilter filter) : IE
 
     public LabeledHistograms LabeledHistograms { get; } = new(application);
 
+    /// <summary>Gets the size of the current scrape without summed buckets and histogram labels.</summary>
+    public SeriesSize KeptSize => _keptSize;
+
     private bool IsFullMode => filter.Histograms == HistogramMode.Full;
 
     /// <summary>Starts a scrape. The previous scrape does not need to be complete.</summary>
@@ -143,14 +146,16 @@ internal sealed class ScrapeParser(string application, FamilyFilter filter) : IE
     public void SkipInvalidLine(int lineNumber) => AddError($"syntax error on line {lineNumber}");
 
     /// <param name="followsFailure">True if the previous scrape failed, in which case the endpoint may have restarted.</param>
-    /// <param name="bucketLimit">A limit for the summed buckets. They also have to fit in what the other series leave unused.</param>
+    /// <param name="bucketLimit">The limit for the summed buckets. The default is what the other series leave unused.</param>
     public ScrapeResult Complete(bool followsFailure, SeriesSize? bucketLimit = null)
     {
         var hasRestarted = followsFailure || !Nullable.Equals(_startTime, _previousStartTime);
         _previousStartTime = _startTime;
         var values = ImmutableArray.CreateBuilder<CustomMetricValue>(_keptSize.SeriesCount);
         var withoutBuckets = ImmutableArray.CreateBuilder<string>();
+        var withTooManyBuckets = ImmutableArray.CreateBuilder<string>();
         var bucketSize = default(SeriesSize);
+        var omittedBucketCount = 0;
         foreach (var family in _keptFamilies)
         {
             var firstIndex = values.Count;
@@ -162,13 +167,19 @@ internal sealed class ScrapeParser(string application, FamilyFilter filter) : IE
 
             if (family.Histogram is { } histogram && bucketSize + histogram.BucketSize is var size)
             {
-                if (size.FitsIn(_limit - _keptSize) && size.FitsIn(bucketLimit ?? _limit))
+                if (histogram.HasTooManyBuckets && !IsFullMode)
+                {
+                    omittedBucketCount += FoldedHistogram.MaxBuckets;
+                    withTooManyBuckets.Add(family.Name);
+                }
+                else if (size.FitsIn(bucketLimit ?? _limit - _keptSize))
                 {
                     bucketSize = size;
                     histogram.WriteBuckets(values);
                 }
                 else
                 {
+                    omittedBucketCount += histogram.BucketSize.SeriesCount;
                     withoutBuckets.Add(family.Name);
                 }
             }
@@ -194,11 +205,12 @@ internal sealed class ScrapeParser(string application, FamilyFilter filter) : IE
                 .. omitted.OrderByDescending(f => f.SeriesCount),
                 .. _untrackedSeriesCount == 0 ? [] : new[] { ("other families", _untrackedSeriesCount) },
             ],
-            omitted.Sum(f => f.SeriesCount) + _untrackedSeriesCount + _skippedSeriesCount,
+            omitted.Sum(f => f.SeriesCount) + _untrackedSeriesCount + _skippedSeriesCount + omittedBucketCount,
             _invalidCount == 0 ? null : $"{Quantity.FormatCount(_invalidCount, "invalid line")} skipped: {_firstError}")
         {
             BucketDemand = SeriesSize.Sum(_keptFamilies.Select(f => f.Histogram?.BucketSize ?? default)),
             HistogramsWithoutBuckets = withoutBuckets.DrainToImmutable(),
+            HistogramsWithTooManyBuckets = withTooManyBuckets.DrainToImmutable(),
             InfiniteFamilies = [.. _infiniteFamilies],
         };
     }

@@ -6,7 +6,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Applications.Prometheus;
 /// <param name="StartTime">The start time of the process in Unix seconds, or NaN if it is not exposed.</param>
 /// <param name="Demand">The size of all selected families, including the omitted ones.</param>
 /// <param name="Omitted">The families that exceed the limit and their series counts, largest first.</param>
-/// <param name="OmittedCount">The number of series in the omitted families, plus those that were skipped because of their labels.</param>
+/// <param name="OmittedCount">The number of omitted series and buckets, including those that were skipped because of their labels.</param>
 /// <param name="InvalidLines">A description of the lines that were skipped, or null if there are none.</param>
 internal sealed record ScrapeResult(
     ImmutableArray<CustomMetricValue> Values,
@@ -21,6 +21,9 @@ internal sealed record ScrapeResult(
 
     /// <summary>Gets the histograms whose summed buckets do not fit. Their other series are collected.</summary>
     public ImmutableArray<string> HistogramsWithoutBuckets { get; init; } = [];
+
+    /// <summary>Gets the histograms that have neither summed buckets nor percentiles, because they have too many bounds.</summary>
+    public ImmutableArray<string> HistogramsWithTooManyBuckets { get; init; } = [];
 
     /// <summary>Gets the families that have an infinite value, which is stored as missing.</summary>
     public ImmutableArray<string> InfiniteFamilies { get; init; } = [];

@@ -39,32 +39,47 @@ public sealed class HistogramBucketTests
     }
 
     [Theory]
-    [InlineData(992, 3, "")]
-    [InlineData(993, 0, "no room for the summed buckets of wait_seconds; set max-series or select metrics with keep")]
-    public async Task Buckets_are_dropped_first_and_do_not_count_as_omitted(int gauges, int buckets, string message)
+    [InlineData("auto", 850, 25, 0)]
+    [InlineData("summed", 850, 25, 0)]
+    [InlineData("auto", 0, 81, 600)]
+    public async Task Buckets_use_the_allowance_for_histograms_and_a_loss_is_counted(string mode, int gauges, int histograms, int omitted)
     {
-        await using var server = new FakeHttpServer((_, _) => ("200 OK", TwoRoutes + Gauges(gauges)));
-        using var harness = new ApplicationHarness($"shop = \"{server.Url}\"");
+        var page = Gauges(gauges) + Unlabeled(histograms, bounds: 100);
+        await using var server = new FakeHttpServer((_, _) => ("200 OK", page));
+        using var harness = new ApplicationHarness($"shop {{ prometheus = \"{server.Url}\", histograms = {mode} }}");
 
         await harness.TickAsync(2);
 
-        Assert.Equal((buckets, message), (GetBuckets(harness).Count(), harness.Info.Message));
-        Assert.Equal((0, 44), (harness.GetValue("application.series.omitted"), harness.GetValue("wait_seconds_count")));
+        Assert.Equal((100 * histograms) - omitted, harness.Schema.Descriptors.Count(d => d.Attribute("le") is not null));
+        Assert.Equal(omitted, harness.GetValue("application.series.omitted"));
+        Assert.Matches(omitted == 0 ? "^$" : "^no room for buckets; .*: step75_seconds, ", harness.Info.Message);
     }
 
     [Fact]
-    public async Task Buckets_do_not_take_the_node_limit_from_other_endpoints()
+    public async Task Endpoints_share_the_allowance_for_buckets_without_losing_other_series()
     {
-        var wide = Header + Route("a", [.. Enumerable.Range(1, 199).Select(i => ($"{i}", 0)), ("+Inf", 0)]);
-        await using var small = new FakeHttpServer((_, _) => ("200 OK", wide));
+        await using var wide = new FakeHttpServer((_, _) => ("200 OK", Unlabeled(60, bounds: 100)));
         await using var large = new FakeHttpServer((_, _) => ("200 OK", Gauges(990)));
-        using var harness = new ApplicationHarness($"a = \"{small.Url}\", b = \"{large.Url}\", c = \"{large.Url}\"");
+        using var harness = new ApplicationHarness($"a = \"{wide.Url}\", b = \"{wide.Url}\", c = \"{large.Url}\"");
 
         await harness.TickAsync(50);
 
-        Assert.All(["a", "b", "c"], name => Assert.Equal(0, harness.GetValue("application.series.omitted", name)));
-        var status = harness.Lines.Single(line => line.Name == "a").Application;
-        Assert.StartsWith("no room for the summed buckets", status.Message, StringComparison.Ordinal);
+        Assert.Equal(0, harness.GetValue("application.series.omitted", "c"));
+        Assert.All(["a", "b"], name => Assert.Equal(2_800, harness.GetValue("application.series.omitted", name)));
+    }
+
+    [Theory]
+    [InlineData("auto", 256, "^more than 256 bucket bounds; set histograms = full: step0_seconds$")]
+    [InlineData("full", 0, "^$")]
+    public async Task Too_many_bounds_count_as_omitted(string mode, int omitted, string message)
+    {
+        await using var server = new FakeHttpServer((_, _) => ("200 OK", Unlabeled(1, bounds: 300)));
+        using var harness = new ApplicationHarness($"shop {{ prometheus = \"{server.Url}\", histograms = {mode} }}");
+
+        await harness.TickAsync(2);
+
+        Assert.Equal(omitted, harness.GetValue("application.series.omitted"));
+        Assert.Matches(message, harness.Info.Message);
     }
 
     [Theory]
@@ -165,6 +180,11 @@ public sealed class HistogramBucketTests
 
     private static string Routes(int count) =>
         Header + string.Concat(Enumerable.Range(0, count).Select(i => Route($"{i}", ("0.1", 1), ("1.0", 2), ("+Inf", 4))));
+
+    private static string Unlabeled(int count, int bounds) => string.Concat(Enumerable.Range(0, count).Select(i =>
+        $"# TYPE step{i}_seconds histogram\n"
+        + string.Concat(Enumerable.Range(1, bounds).Select(le => $"step{i}_seconds_bucket{{le=\"{le}\"}} 5\n"))
+        + $"step{i}_seconds_sum 2\nstep{i}_seconds_count 5\n"));
 
     private static string Gauges(int count) => string.Concat(Enumerable.Range(0, count).Select(i => $"depth{{id=\"{i}\"}} 1\n"));
 
