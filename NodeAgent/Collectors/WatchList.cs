@@ -8,6 +8,8 @@ internal sealed class WatchList
 {
     public const int MaxNames = 64;
 
+    private const int MaxNameLength = 255;
+
     private volatile object _commands = ImmutableArray<string>.Empty;
 
     private volatile object _units = ImmutableArray<string>.Empty;
@@ -15,6 +17,8 @@ internal sealed class WatchList
     private volatile object _measuredUnits = ImmutableArray<string>.Empty;
 
     private volatile IReadOnlyList<string> _aliasTargets = [];
+
+    private volatile IReadOnlyList<string> _errors = [];
 
     /// <summary>
     /// Gets <see cref="Units"/> and the canonical names of any aliases among them. A cgroup uses the canonical name of its unit.
@@ -27,12 +31,21 @@ internal sealed class WatchList
     /// <summary>Gets the commands referenced by alert rules, in column order.</summary>
     public ImmutableArray<string> Commands => (ImmutableArray<string>)_commands;
 
-    public static bool IsValidName(string text) => text.Length is > 0 and <= 255;
+    /// <summary>Gets the collector errors for the names that are not monitored. The instance changes only with its contents.</summary>
+    public IReadOnlyList<string> Errors => _errors;
+
+    public static bool IsValidName(string text) => text.Length is > 0 and <= MaxNameLength;
 
     public void Update(IEnumerable<string> commands, IEnumerable<string> units)
     {
-        _commands = GetUpdatedNames(Commands, commands);
-        _units = GetUpdatedNames(Units, units);
+        List<string> errors = [];
+        _commands = GetUpdatedNames(Commands, SelectNames(commands, "process", errors));
+        _units = GetUpdatedNames(Units, SelectNames(units, "unit", errors));
+        if (!errors.SequenceEqual(_errors))
+        {
+            _errors = errors;
+        }
+
         SetAliasTargets(_aliasTargets);
     }
 
@@ -42,10 +55,23 @@ internal sealed class WatchList
         _measuredUnits = GetUpdatedNames(MeasuredUnits, Units.Concat(names));
     }
 
+    private static List<string> SelectNames(IEnumerable<string> names, string kind, List<string> errors)
+    {
+        var requested = names.Distinct(StringComparer.Ordinal).ToList();
+        var selected = requested.Where(IsValidName).Take(MaxNames).ToList();
+        if (requested.Except(selected).ToList() is [var first, ..] omitted)
+        {
+            errors.Add($"{kind} rules ({omitted.Count} not monitored, such as {NameSanitizer.Sanitize(first, 60)}: "
+                + $"the limit is {MaxNames} names of up to {MaxNameLength} characters)");
+        }
+
+        return selected;
+    }
+
     /// <summary>Returns the existing array instance if the names are unchanged.</summary>
     private static ImmutableArray<string> GetUpdatedNames(ImmutableArray<string> current, IEnumerable<string> names)
     {
-        ImmutableArray<string> updated = [.. names.Where(IsValidName).Distinct(StringComparer.Ordinal).Take(MaxNames)];
+        ImmutableArray<string> updated = [.. names.Where(IsValidName).Distinct(StringComparer.Ordinal)];
         return current.AsSpan().SequenceEqual(updated.AsSpan()) ? current : updated;
     }
 }

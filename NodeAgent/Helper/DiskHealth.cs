@@ -17,6 +17,9 @@ internal sealed record DiskHealth(string Name, bool? IsHealthy, long? RemainingL
 
     public bool IsUnresponsive { get; init; }
 
+    /// <summary>Gets whether the output of smartctl could not be parsed, so that the health is unknown.</summary>
+    public bool HasInvalidOutput { get; init; }
+
     public static DiskHealth CreateUnresponsive(string name) => new(name, false, null, null) { IsUnresponsive = true };
 
     public string ToJson() => new JsonObject
@@ -28,6 +31,7 @@ internal sealed record DiskHealth(string Name, bool? IsHealthy, long? RemainingL
         ["serial"] = SerialNumber,
         ["removable"] = IsRemovable,
         ["unresponsive"] = IsUnresponsive,
+        ["invalid_output"] = HasInvalidOutput,
     }.ToJsonString();
 
     /// <exception cref="System.Text.Json.JsonException">The JSON is malformed.</exception>
@@ -39,6 +43,7 @@ internal sealed record DiskHealth(string Name, bool? IsHealthy, long? RemainingL
             SerialNumber = (string?)fields?["serial"],
             IsRemovable = (bool?)fields?["removable"] ?? true, // Older versions of the helper omit this field.
             IsUnresponsive = (bool?)fields?["unresponsive"] ?? false,
+            HasInvalidOutput = (bool?)fields?["invalid_output"] ?? false,
         };
     }
 }

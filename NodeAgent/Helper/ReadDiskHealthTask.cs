@@ -122,7 +122,7 @@ internal static class ReadDiskHealthTask
         catch (JsonException e)
         {
             request.Log($"Received invalid JSON from smartctl for {disk}: {e.Message}");
-            return null;
+            return isRemovable ? null : new DiskHealth(disk, null, null, null) { HasInvalidOutput = true };
         }
 
         async Task<DiskHealth?> AttemptAsync(params string[] options)

@@ -90,6 +90,7 @@ internal sealed class PostgresReader(ApplicationTarget target, ApplicationContex
     private TimeSpan _nextProbeTime;
     private TimeSpan _nextSizeTime;
     private double _size = double.NaN;
+    private bool _hasSizeTimedOut;
 
     public static ApplicationType Type { get; } =
         new("postgresql", AddressFormats.HostPort | AddressFormats.SocketPath, (target, context) => new PostgresReader(target, context))
@@ -228,6 +229,10 @@ internal sealed class PostgresReader(ApplicationTarget target, ApplicationContex
             row.GetNumber("connections"), row.GetNumber("idle"), row.GetNumber("idle_in_transaction"), row.GetNumber("waiting")));
         reading.AddGauge("postgresql.transactions.longest", "s", Math.Max(0, Math.Round(row.GetNumber("longest_transaction"), 1)));
         reading.AddGauge("postgresql.databases.size", "By", await ReadSizeAsync().ConfigureAwait(false));
+        if (_hasSizeTimedOut && reading.Status == ApplicationStatus.Ok)
+        {
+            reading.Status = ApplicationStatus.Notice("the database size is not measured because its query timed out; increase timeout");
+        }
     }
 
     protected override void ReadMetricsWithoutLogin(ApplicationReading reading, bool isFull)
@@ -330,11 +335,13 @@ internal sealed class PostgresReader(ApplicationTarget target, ApplicationContex
                     SELECT sum(pg_database_size(oid))::float8 AS size FROM pg_database
                     """).ConfigureAwait(false);
                 _size = rows[^1].GetNumber("size");
+                _hasSizeTimedOut = false;
             }
             catch (DbException e) when (e.SqlState == PostgresErrorCodes.QueryCanceled)
             {
                 // The size query can time out on a server with many files. This must not fail the poll.
                 _size = double.NaN;
+                _hasSizeTimedOut = true;
             }
         }
 

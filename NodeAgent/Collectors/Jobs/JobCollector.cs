@@ -7,6 +7,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Jobs;
 internal sealed class JobCollector(JobRegistry jobs, TimeProvider timeProvider) : ICollector
 {
     private const int ReadIntervalTicks = 5;
+    private const int SaveRetryIntervalTicks = 60;
     private const double ShortRunThreshold = 0.5;
 
     private readonly HashSet<string> _reportedJobs = new(StringComparer.Ordinal);
@@ -24,6 +25,11 @@ internal sealed class JobCollector(JobRegistry jobs, TimeProvider timeProvider) 
         if (tick.Number % ReadIntervalTicks != 0)
         {
             return;
+        }
+
+        if (tick.Number % SaveRetryIntervalTicks == 0)
+        {
+            jobs.RetrySave();
         }
 
         var jobsByName = jobs.All.ToDictionary(j => j.Name, StringComparer.Ordinal);

@@ -4,8 +4,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Jobs;
 /// Tracks the jobs on this node, including systemd timer jobs and reported jobs. Recent runs are persisted because a baseline requires
 /// several runs. This type is thread-safe.
 /// </summary>
-/// <param name="path">The path of the history file, or null to disable persistence.</param>
-internal sealed class JobRegistry(string? path, TimeProvider timeProvider, Action<string> log)
+internal sealed class JobRegistry
 {
     public const int MaxNameLength = 100;
 
@@ -17,13 +16,32 @@ internal sealed class JobRegistry(string? path, TimeProvider timeProvider, Actio
     /// <summary>A job is removed if it has not run for this long.</summary>
     private static readonly TimeSpan Retention = TimeSpan.FromDays(90);
 
-    /// <summary>How long a rejected report is shown as an error.</summary>
+    /// <summary>How long a rejected report or a lost history is shown as an error.</summary>
     private static readonly TimeSpan ErrorLifetime = TimeSpan.FromHours(1);
 
     private readonly Lock _lock = new();
     private readonly SortedDictionary<JobSource, (string Text, long Time)> _errors = [];
-    private ImmutableSortedDictionary<string, Job> _jobs = JobStateFile.Read(path, timeProvider.GetUtcNow().ToUnixTimeMilliseconds(), log);
+    private readonly string? _path;
+    private readonly TimeProvider _time;
+    private readonly Action<string> _log;
+    private readonly (string Text, long Time)? _readError;
+    private ImmutableSortedDictionary<string, Job> _jobs;
+    private string? _saveError;
     private long? _clockOffsetMs;
+
+    /// <param name="path">The path of the history file, or null to disable persistence.</param>
+    public JobRegistry(string? path, TimeProvider timeProvider, Action<string> log)
+    {
+        _path = path;
+        _time = timeProvider;
+        _log = log;
+        _jobs = JobStateFile.Read(path, timeProvider.GetUtcNow().ToUnixTimeMilliseconds(), out var error);
+        if (error is not null)
+        {
+            log($"Failed to read job history from {path}: {error}");
+            _readError = ($"job history (failed to read, so missed runs are not detected: {error})", timeProvider.GetTimestamp());
+        }
+    }
 
     public IReadOnlyCollection<Job> All
     {
@@ -37,14 +55,21 @@ internal sealed class JobRegistry(string? path, TimeProvider timeProvider, Actio
         }
     }
 
-    /// <summary>Gets one error message for each source that recently had a report rejected.</summary>
+    /// <summary>Gets the errors of the history file, and one for each source that recently had a report rejected.</summary>
     public IReadOnlyList<string> Errors
     {
         get
         {
             lock (_lock)
             {
-                return [.. _errors.Values.Where(e => timeProvider.GetElapsedTime(e.Time) < ErrorLifetime).Select(e => e.Text)];
+                var errors = _errors.Values.ToList();
+                if (_readError is { } readError)
+                {
+                    errors.Add(readError);
+                }
+
+                var recent = errors.Where(e => _time.GetElapsedTime(e.Time) < ErrorLifetime).Select(e => e.Text);
+                return _saveError is null ? [.. recent] : [.. recent, _saveError];
             }
         }
     }
@@ -76,7 +101,7 @@ internal sealed class JobRegistry(string? path, TimeProvider timeProvider, Actio
             _jobs = _jobs.SetItem(name, job.With(isStart
                 ? new JobRun(now, 0, 0)
                 : new JobRun(startedMs, now, exitCode, NameSanitizer.Sanitize(Encoding.UTF8.GetBytes(CredentialRedactor.Redact(output))))));
-            JobStateFile.Write(path, _jobs.Values, log);
+            Save();
             return null;
         }
     }
@@ -90,7 +115,7 @@ internal sealed class JobRegistry(string? path, TimeProvider timeProvider, Actio
             {
                 _jobs = _jobs.Remove(name);
                 _errors.Remove(job.Source);
-                JobStateFile.Write(path, _jobs.Values, log);
+                Save();
             }
         }
     }
@@ -100,10 +125,10 @@ internal sealed class JobRegistry(string? path, TimeProvider timeProvider, Actio
     {
         lock (_lock)
         {
-            var text = _errors.TryGetValue(source, out var last) && timeProvider.GetElapsedTime(last.Time) < ErrorLifetime
+            var text = _errors.TryGetValue(source, out var last) && _time.GetElapsedTime(last.Time) < ErrorLifetime
                 ? last.Text
                 : $"{(source == JobSource.Api ? "API" : "local")} job reports ({error})";
-            _errors[source] = (text, timeProvider.GetTimestamp());
+            _errors[source] = (text, _time.GetTimestamp());
         }
     }
 
@@ -122,12 +147,38 @@ internal sealed class JobRegistry(string? path, TimeProvider timeProvider, Actio
             _jobs = _jobs.RemoveRange(_jobs.Values.Where(j => j.HasTimer && !timers.ContainsKey(j.Name)).Select(j => j.Name));
             if (!GetPersistedRuns(_jobs).SequenceEqual(GetPersistedRuns(previous)))
             {
-                JobStateFile.Write(path, _jobs.Values, log);
+                Save();
             }
         }
 
         static IEnumerable<(JobSource, JobRun)> GetPersistedRuns(ImmutableSortedDictionary<string, Job> jobs) =>
             jobs.Values.SelectMany(job => job.Runs.Select(run => (job.Source, run)));
+    }
+
+    /// <summary>Saves the history if the last attempt failed, so that the error ends before the next job runs.</summary>
+    public void RetrySave()
+    {
+        lock (_lock)
+        {
+            if (_saveError is not null)
+            {
+                Save();
+            }
+        }
+    }
+
+    /// <summary>Keeps the first error, because the message can contain the random name of a temporary file.</summary>
+    private void Save()
+    {
+        if (JobStateFile.Write(_path, _jobs.Values) is not { } error)
+        {
+            _saveError = null;
+        }
+        else if (_saveError is null)
+        {
+            _log($"Failed to save job history to {_path}: {error}");
+            _saveError = $"job history (failed to save: {error})";
+        }
     }
 
     private string Reject(JobSource source, string name, string error)
@@ -139,8 +190,8 @@ internal sealed class JobRegistry(string? path, TimeProvider timeProvider, Actio
     /// <summary>Compensates for wall clock jumps, removes expired jobs and returns the current time in Unix milliseconds.</summary>
     private long Refresh()
     {
-        var now = timeProvider.GetUtcNow().ToUnixTimeMilliseconds();
-        var offsetMs = now - (long)timeProvider.GetElapsedTime(0).TotalMilliseconds;
+        var now = _time.GetUtcNow().ToUnixTimeMilliseconds();
+        var offsetMs = now - (long)_time.GetElapsedTime(0).TotalMilliseconds;
         var stepMs = offsetMs - (_clockOffsetMs ?? offsetMs);
         _clockOffsetMs = offsetMs;
         foreach (var (name, job) in _jobs)

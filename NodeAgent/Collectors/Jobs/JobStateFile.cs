@@ -17,8 +17,10 @@ internal static class JobStateFile
         [JobSource.Timer] = "Timer",
     };
 
-    public static ImmutableSortedDictionary<string, Job> Read(string? path, long nowMs, Action<string> log)
+    /// <param name="error">The reason why the file cannot be read, or null.</param>
+    public static ImmutableSortedDictionary<string, Job> Read(string? path, long nowMs, out string? error)
     {
+        error = null;
         var jobs = ImmutableSortedDictionary.Create<string, Job>(StringComparer.Ordinal);
         try
         {
@@ -32,17 +34,18 @@ internal static class JobStateFile
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            log($"Failed to read job history from {path}: {e.Message}");
+            error = e.Message;
         }
 
         return jobs;
     }
 
-    public static void Write(string? path, IEnumerable<Job> jobs, Action<string> log)
+    /// <returns>The reason why the file cannot be written, or null.</returns>
+    public static string? Write(string? path, IEnumerable<Job> jobs)
     {
         if (path is null)
         {
-            return;
+            return null;
         }
 
         var lines = jobs.SelectMany(job => job.Runs
@@ -52,10 +55,11 @@ internal static class JobStateFile
         try
         {
             FileModes.WriteAtomically(path, Encoding.UTF8.GetBytes(string.Concat(lines)), FileModes.OwnerFile);
+            return null;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            log($"Failed to save job history to {path}: {e.Message}");
+            return e.Message;
         }
     }
 

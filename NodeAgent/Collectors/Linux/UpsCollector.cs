@@ -20,7 +20,7 @@ internal sealed class UpsCollector(string root, HardwareInventory inventory, int
     private const int MaxTestDurationTicks = 2 * 3600;
 
     private readonly Dictionary<string, long> _testStartTicks = new(StringComparer.Ordinal);
-    private BackgroundReader<IReadOnlyList<UpsReading>>? _backgroundReader;
+    private BackgroundReader<DeviceList>? _backgroundReader;
 
     /// <summary>
     /// Parses a LIST response, with lines such as <c>UPS name "description"</c> or <c>VAR ups name "value"</c>, into a dictionary keyed by
@@ -66,8 +66,9 @@ internal sealed class UpsCollector(string root, HardwareInventory inventory, int
             return;
         }
 
-        _backgroundReader ??= new BackgroundReader<IReadOnlyList<UpsReading>>("ups", QueryDevices, intervalTicks: 10, maxAgeTicks: 60);
-        var devices = _backgroundReader.GetLatest(tick) ?? [];
+        _backgroundReader ??= new BackgroundReader<DeviceList>("ups", QueryDevices, intervalTicks: 10, maxAgeTicks: 60);
+        var (devices, omittedCount) = _backgroundReader.GetLatest(tick) ?? new DeviceList([], 0);
+        SetError(omittedCount > 0 ? $"ups ({omittedCount} not monitored: the limit is {MaxDevices} devices)" : null);
         foreach (var ups in devices)
         {
             _testStartTicks[ups.Name] = ups.ReportsTestInProgress ? _testStartTicks.GetValueOrDefault(ups.Name, tick) : tick;
@@ -82,7 +83,7 @@ internal sealed class UpsCollector(string root, HardwareInventory inventory, int
     }
 
     // NUT can be installed as a client for a remote UPS, so a connection failure is not an error.
-    private IReadOnlyList<UpsReading> QueryDevices()
+    private DeviceList QueryDevices()
     {
         using var client = new TcpClient { ReceiveTimeout = TimeoutMs, SendTimeout = TimeoutMs };
         try
@@ -91,15 +92,15 @@ internal sealed class UpsCollector(string root, HardwareInventory inventory, int
         }
         catch (SocketException)
         {
-            return [];
+            return new DeviceList([], 0);
         }
 
         using var stream = client.GetStream();
         using var reader = new StreamReader(stream, Encoding.UTF8);
-        var names = QueryList("UPS ", "LIST UPS").Keys.Order(StringComparer.Ordinal).Take(MaxDevices).ToList();
-        var results = names.Select(name => new UpsReading(name, QueryList($"VAR {name} ", $"LIST VAR {name}"))).ToList();
+        var names = QueryList("UPS ", "LIST UPS").Keys.Order(StringComparer.Ordinal).ToList();
+        var results = names.Take(MaxDevices).Select(name => new UpsReading(name, QueryList($"VAR {name} ", $"LIST VAR {name}"))).ToList();
         stream.Write("LOGOUT\n"u8);
-        return results;
+        return new DeviceList(results, names.Count - results.Count);
 
         Dictionary<string, string> QueryList(string linePrefix, string command)
         {
@@ -107,6 +108,8 @@ internal sealed class UpsCollector(string root, HardwareInventory inventory, int
             return ReadList(reader, linePrefix);
         }
     }
+
+    private sealed record DeviceList(IReadOnlyList<UpsReading> Devices, int OmittedCount);
 }
 
 /// <param name="Variables">The NUT variables by name. Empty if the driver cannot reach the UPS.</param>

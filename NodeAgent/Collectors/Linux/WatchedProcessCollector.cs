@@ -18,6 +18,8 @@ internal sealed class WatchedProcessCollector(string procPath, WatchList watched
 
     public ImmutableArray<MetricDescriptor> Descriptors { get; private set; } = [];
 
+    public IReadOnlyList<string> Errors => watched.Errors;
+
     public void Read(in CollectorTick tick)
     {
         if (_commands != watched.Commands)

@@ -10,6 +10,7 @@ internal sealed class WindowsProcessCollector(IWindowsApi windows, WatchList wat
 
     private readonly WindowsProcessScanner _processScanner = new(windows);
     private ImmutableArray<string> _commands = [];
+    private IReadOnlyList<string> _watchErrors = [];
     private long[] _counts = [];
     private TimeSpan _elapsed;
 
@@ -28,7 +29,7 @@ internal sealed class WindowsProcessCollector(IWindowsApi windows, WatchList wat
             _commands = watched.Commands;
             Descriptors = [SystemMetrics.ProcessCount, .. _commands.Select(SystemMetrics.DescribeWatchedProcess)];
             _counts = new long[_commands.Length];
-            Errors = [];
+            Errors = _watchErrors;
         }
 
         var hasChanged = false;
@@ -39,9 +40,11 @@ internal sealed class WindowsProcessCollector(IWindowsApi windows, WatchList wat
             _counts[i] = count;
         }
 
-        if (hasChanged)
+        if (hasChanged || _watchErrors != watched.Errors)
         {
-            Errors = [.. _commands.Where((_, i) => _counts[i] == MetricValue.Missing).Select(c => $"process {c} ({AccessDeniedMessage})")];
+            _watchErrors = watched.Errors;
+            var unreadable = _commands.Where((_, i) => _counts[i] == MetricValue.Missing);
+            Errors = [.. unreadable.Select(command => $"process {command} ({AccessDeniedMessage})"), .. _watchErrors];
         }
     }
 

@@ -267,6 +267,52 @@ public sealed class CgroupTests : IDisposable
         Assert.Equal(Enumerable.Range(30, 50).Select(n => $"{n:00}"), busiest.Names);
     }
 
+    [Theory]
+    [InlineData(50, null)]
+    [InlineData(53, 3L)]
+    public void Containers_beyond_the_limit_are_counted_without_an_error(int count, long? omitted)
+    {
+        for (var i = 0; i < count; i++)
+        {
+            WriteCgroupV2($"lxc.payload.web{i}", cpuMicroseconds: i);
+        }
+
+        using var collector = CreateCollector();
+        var values = CollectFor(collector, 1);
+
+        Assert.Equal(omitted, values.TryGetValue("system.containers.omitted", out var value) ? value : null);
+        Assert.Empty(collector.Errors);
+    }
+
+    [Theory]
+    [InlineData(100, 0)]
+    [InlineData(104, 4)]
+    public void Unhealthy_containers_beyond_both_limits_are_counted(int count, int omitted)
+    {
+        var selector = new ContainerSelector();
+        var containers = Enumerable.Range(0, count).Select(n => new ContainerCandidate($"{n}", 0, null, n) { WasRecentlyUnhealthy = true });
+
+        selector.Update(containers, 0);
+
+        Assert.Equal(omitted, selector.OmittedUnhealthyCount);
+    }
+
+    [Fact]
+    public void Every_watched_unit_is_measured()
+    {
+        var units = Enumerable.Range(0, WatchList.MaxNames).Select(i => $"web{i}.service").ToList();
+        foreach (var unit in units)
+        {
+            WriteCgroupV2($"system.slice/{unit}", cpuMicroseconds: 1);
+        }
+
+        var watched = new WatchList();
+        watched.Update([], units);
+        using var collector = new CgroupCollector(_tree.Root, _names, watched);
+
+        Assert.Equal(units.Count, CollectFor(collector, 1).Keys.Count(key => key.Contains("cpu.time", StringComparison.Ordinal)));
+    }
+
     [Fact]
     public void Constant_disk_IO_has_a_constant_rate_despite_the_five_second_read_interval()
     {

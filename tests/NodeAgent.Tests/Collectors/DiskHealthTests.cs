@@ -155,6 +155,21 @@ public sealed class DiskHealthTests : IDisposable
     }
 
     [Fact]
+    public void Invalid_output_is_a_collector_error_and_not_a_disk_failure()
+    {
+        using var disks = CreateDriver();
+        SetDisks(("sda", "Segmentation fault"), ("sdb", CreateHealthyResponse("B")));
+
+        var values = disks.AdvanceUntil(v => v.Count > 0);
+
+        Assert.Equal(["disk-health (invalid output from smartctl for sda)"], disks.Faults);
+        Assert.Equal(MetricValue.Missing, values["hw.status{device=sda,state=failed,type=disk}"]);
+        Assert.Equal(0, values["hw.status{device=sdb,serial=B,state=failed,type=disk}"]);
+        SetDisks(("sda", CreateHealthyResponse("A")), ("sdb", CreateHealthyResponse("B")));
+        AdvanceToNextPoll(disks, _ => disks.Faults.Count == 0);
+    }
+
+    [Fact]
     public void Helper_failure_is_a_fault_but_a_refused_request_is_not()
     {
         using var disks = CreateDriver();

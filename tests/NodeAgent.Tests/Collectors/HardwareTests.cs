@@ -252,6 +252,20 @@ public sealed class HardwareTests
         Assert.Equal(1, restarted.Advance(120)["hw.status{device=rack,state=failed,type=ups}"]);
     }
 
+    [Fact]
+    public void UPS_devices_beyond_the_limit_are_an_error()
+    {
+        var names = Enumerable.Range(10, 18).Select(number => $"u{number}").ToList();
+        using var tree = new KernelTree().WithFile("etc/nut/upsmon.conf", "");
+        using var server = new FakeUpsServer($"LIST UPS={string.Concat(names.Select(name => $"UPS {name} \"x\"|"))}END LIST UPS"
+            + string.Concat(names.Select(name => $"\nLIST VAR {name}=END LIST VAR {name}")));
+        using var ups = new CollectorDriver(new UpsCollector(tree.Root, new HardwareInventory(), server.Port));
+
+        ups.AdvanceUntil(values => values.Count > 0);
+
+        Assert.Equal(["ups (2 not monitored: the limit is 16 devices)"], ups.Faults);
+    }
+
     [Theory]
     [InlineData("ERR ACCESS-DENIED\n", "ACCESS-DENIED")]
     [InlineData("BEGIN LIST UPS\n", "closed the connection")]

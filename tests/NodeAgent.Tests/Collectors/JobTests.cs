@@ -28,6 +28,36 @@ public sealed class JobTests : IDisposable
     }
 
     [Fact]
+    public void Unsaved_history_is_an_error_until_a_retry_succeeds()
+    {
+        var file = Directory.CreateDirectory(Path.Combine(_directory, "jobs"));
+        var registry = new JobRegistry(file.FullName, _clock, _log.Add);
+        using var collector = new CollectorDriver(new JobCollector(registry, _clock));
+        registry.Report("backup", false, 0, 1, "");
+        collector.Advance(1);
+        Assert.StartsWith("job history (failed to save", Assert.Single(collector.Faults), StringComparison.Ordinal);
+
+        file.Delete();
+        collector.Advance(60);
+
+        Assert.Empty(collector.Faults);
+        Assert.Single(new JobRegistry(file.FullName, _clock, _log.Add).All);
+    }
+
+    [Fact]
+    public void Unreadable_history_is_an_error_for_an_hour()
+    {
+        var path = Path.Combine(_directory, "jobs");
+        using var locked = File.Open(path, FileMode.Create, FileAccess.Write, FileShare.None);
+        var registry = new JobRegistry(path, _clock, _log.Add);
+        Assert.StartsWith("job history (failed to read", Assert.Single(registry.Errors), StringComparison.Ordinal);
+
+        _clock.Advance(TimeSpan.FromHours(1));
+
+        Assert.Empty(registry.Errors);
+    }
+
+    [Fact]
     public void Unfinished_job_is_running_and_later_becomes_late()
     {
         var job = CreateDailyJob(4).With(new JobRun(DayToMs(1), 0, 0));

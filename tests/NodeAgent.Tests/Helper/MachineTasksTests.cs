@@ -38,7 +38,11 @@ public sealed class MachineTasksTests : IDisposable
             esac
             """);
         Assert.Equal(
-            [new("sda", true, null, null), DiskHealth.CreateUnresponsive("nvme0")],
+            [
+                new("sda", true, null, null),
+                new("sdb", null, null, null) { HasInvalidOutput = true },
+                DiskHealth.CreateUnresponsive("nvme0"),
+            ],
             (await RunTaskAsync(ReadDiskHealthTask.RunAsync)).Select(DiskHealth.Parse));
     }
 

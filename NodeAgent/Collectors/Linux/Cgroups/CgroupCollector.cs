@@ -25,12 +25,17 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
 
     private const int SeriesPerContainer = 8;
 
+    private static readonly MetricDescriptor OmittedMetric =
+        MetricDescriptor.Of("system.containers.omitted", "{container}", MetricKind.Gauge, 0);
+
     private readonly ContainerStatusReader? _statusReader =
         watched is null ? new ContainerStatusReader(root, new CgroupTree($"{root}/sys"), names.Poller) : null;
     private readonly CgroupTree _tree = new($"{root}/sys");
     private readonly PhysicalDiskFilter _diskFilter = new($"{root}/sys", "dev/block");
     private readonly CgroupFile _vmstatFile = new($"{root}/proc/vmstat");
-    private readonly ContainerSelector _selector = new();
+
+    // The watch list already limits the units, and each of them can also have a canonical name.
+    private readonly ContainerSelector _selector = new(watched is null ? ContainerSelector.MaxContainers : 2 * WatchList.MaxNames);
     private readonly List<TrackedContainer> _containers = [];
     private readonly byte[] _buffer = new byte[16 * 1024];
     private ImmutableArray<TrackedContainer> _reportedContainers = [];
@@ -39,6 +44,9 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
     private ImmutableArray<TrackedContainer> _containersWithCrash = [];
     private ImmutableArray<string> _units = [];
     private (long All, long Open, long DetectedAtTick) _oomKills = (MetricValue.Missing, 0, -1);
+    private IReadOnlyList<string> _statusErrors = [];
+    private bool _hasOmittedUnhealthy;
+    private bool _hasOmittedMetric;
     private double _elapsedSeconds;
     private long _nextDiscoveryTick;
     private long _lastSeriesChangeSeconds;
@@ -47,7 +55,7 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
 
     public ImmutableArray<MetricDescriptor> Descriptors { get; private set; } = [];
 
-    public IReadOnlyList<string> Errors => _statusReader?.Errors ?? [];
+    public IReadOnlyList<string> Errors { get; private set; } = [];
 
     private long NowSeconds => (long)_elapsedSeconds;
 
@@ -75,6 +83,7 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
         }
 
         _statusReader?.PollIfDue(tick.Number, _containers);
+        UpdateErrors();
         var hasUnreportedContainers = !_unreportedPodContainers.IsEmpty || unreportedExits is { Count: > 0 };
         if (_reportedContainers.IsEmpty && !hasUnreportedContainers)
         {
@@ -142,6 +151,11 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
         foreach (var container in _containersWithCrash)
         {
             values[index++] = container.IsCrashed ? 1 : 0;
+        }
+
+        if (_hasOmittedMetric)
+        {
+            values[index] = _selector.OmittedCount;
         }
     }
 
@@ -274,6 +288,25 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
         return pod.Read(_buffer, _diskFilter).OomKills;
     }
 
+    private void UpdateErrors()
+    {
+        var hasOmittedUnhealthy = _selector.OmittedUnhealthyCount > 0;
+        if (_statusReader is null || (_statusErrors == _statusReader.Errors && _hasOmittedUnhealthy == hasOmittedUnhealthy))
+        {
+            return;
+        }
+
+        _statusErrors = _statusReader.Errors;
+        _hasOmittedUnhealthy = hasOmittedUnhealthy;
+        List<string> errors = [.. _statusErrors];
+        if (hasOmittedUnhealthy)
+        {
+            errors.Add($"containers (more than {ContainerSelector.MaxContainers} failed in the last hour, so some are not monitored)");
+        }
+
+        Errors = errors;
+    }
+
     private void UpdateDescriptors()
     {
         var hasChanged = _selector.Update(
@@ -287,6 +320,14 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
                             c.RecentCpuMicroseconds)
                         { WasRecentlyUnhealthy = c.WasRecentlyUnhealthy(NowSeconds) }),
             NowSeconds);
+
+        // The gauge remains once it has appeared, so that a host near the limit does not keep changing its schema.
+        if (_selector.OmittedCount > 0 && !_hasOmittedMetric)
+        {
+            _hasOmittedMetric = true;
+            hasChanged = true;
+        }
+
         if (!hasChanged && _reportedContainers.Count(c => c.HasHealthCheck) == _containersWithHealthCheck.Length
             && _reportedContainers.Count(c => c.HasCrashed) == _containersWithCrash.Length)
         {
@@ -303,6 +344,11 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
             .. _containersWithHealthCheck.Select(c => CreateHealthDescriptor(c.Name!)),
             .. _containersWithCrash.Select(c => CreateCrashDescriptor(c.Name!)),
         ];
+        if (_hasOmittedMetric)
+        {
+            Descriptors = Descriptors.Add(OmittedMetric);
+        }
+
         _lastSeriesChangeSeconds = NowSeconds;
     }
 

@@ -14,7 +14,8 @@ internal readonly record struct ContainerCandidate(string Name, long FirstSeenAt
 /// needed because build hosts start a container every few seconds. Restarting or unhealthy containers are included regardless of age and
 /// rank so that alert rules can match them.
 /// </summary>
-internal sealed class ContainerSelector
+/// <param name="limit">The number of containers that are selected by their CPU usage.</param>
+internal sealed class ContainerSelector(int limit = ContainerSelector.MaxContainers)
 {
     public const int MaxContainers = 50;
 
@@ -27,13 +28,19 @@ internal sealed class ContainerSelector
 
     public ImmutableArray<string> Names { get; private set; } = [];
 
+    /// <summary>Gets the number of running containers that are not selected because of the limit.</summary>
+    public int OmittedCount { get; private set; }
+
+    /// <summary>Gets the number of containers that were recently unhealthy and are not selected, so that no rule can match them.</summary>
+    public int OmittedUnhealthyCount { get; private set; }
+
     /// <summary>Updates the selection and returns true if it changed.</summary>
     /// <param name="now">Seconds since the agent started. Containers found at startup are selected immediately.</param>
     public bool Update(IEnumerable<ContainerCandidate> containers, long now)
     {
         var candidates = containers.ToList();
         var eligible = candidates.FindAll(c => IsEligible(c, now));
-        _healthyContainerNames = [.. (eligible.Count > MaxContainers ? SelectTop(eligible, now) : eligible).Select(c => c.Name)];
+        _healthyContainerNames = [.. (eligible.Count > limit ? SelectTop(eligible, now) : eligible).Select(c => c.Name)];
 
         var problems = candidates
             .Where(c => c.WasRecentlyUnhealthy
@@ -43,6 +50,8 @@ internal sealed class ContainerSelector
 
         var previous = Names;
         Names = [.. _healthyContainerNames.Union(_unhealthyContainerNames).Order(StringComparer.Ordinal)];
+        OmittedCount = eligible.Count(c => c.ExitedAt is null && !Names.Contains(c.Name));
+        OmittedUnhealthyCount = candidates.Count(c => c.WasRecentlyUnhealthy && !Names.Contains(c.Name));
         return !Names.SequenceEqual(previous);
     }
 
@@ -66,6 +75,6 @@ internal sealed class ContainerSelector
             .OrderByDescending(c => c.ExitedAt is null)
             .ThenByDescending(c => !isDue && _healthyContainerNames.Contains(c.Name))
             .ThenByDescending(c => c.RecentCpuMicroseconds)
-            .Take(MaxContainers)];
+            .Take(limit)];
     }
 }
