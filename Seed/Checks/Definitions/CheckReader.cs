@@ -124,7 +124,7 @@ internal static class CheckReader
         {
             LocationSelector = from,
             LocationCount = locationCount,
-            Quorum = fields.GetInt32("quorum", type.DefaultQuorum ?? locationCount, min: 1),
+            Quorum = fields.GetInt32("quorum", Math.Min(type.DefaultQuorum ?? locationCount, locationCount), min: 1),
             MaxResponseTimeMs = fields.Contains("slower-than") ? ReadDurationMs(fields, "slower-than", 0, 1, task.TimeoutMs) : 0,
             SlowWarningMs = fields.Contains(CheckCatalog.SlowWarningKey)
                 ? ReadDurationMs(fields, CheckCatalog.SlowWarningKey, 0, 1, task.TimeoutMs)

@@ -24,6 +24,12 @@ public sealed class CheckReaderTests
     }
 
     [Theory]
+    [InlineData(1, 1)]
+    [InlineData(5, 2)]
+    public void The_default_quorum_does_not_exceed_the_locations(int locations, int quorum) =>
+        Assert.Equal(quorum, Assert.Single(Parse($"shop {{ tcp = \"a:1\", locations = {locations} }}")).Quorum);
+
+    [Theory]
     [InlineData("shop = \"ftp://shop.example/\"", "checks.conf:1:8", "must be a URL")]
     [InlineData("shop = \"https://me:secret@shop.example/\"", "checks.conf:1:8", "headers { Authorization")]
     [InlineData("shop = 10.0.5", "checks.conf:1:8", "HOST:PORT")]
