@@ -60,11 +60,21 @@ internal static partial class QueryText
     /// <summary>Adds a label to each list that follows one of the keywords and contains another label.</summary>
     public static string AddGroupingLabel(string query, string[] keywords, string existing, string added) => Token().Replace(query, match =>
     {
-        var labels = match.Groups["labels"].Value.Split(',').Select(label => label.Trim().Trim('"', '\'', '`')).ToList();
+        var labels = ReadLabels(match);
         var applies = keywords.Contains(match.Groups["keyword"].Value, StringComparer.OrdinalIgnoreCase)
-            && labels.Contains(existing) && !labels.Contains(added);
+            && labels.Contains(existing) && !labels.Contains(added) && !CopiesLabel(match, added);
         return applies ? $"{match.Value[..^1].TrimEnd().TrimEnd(',')}, {added})" : match.Value;
     });
+
+    private static List<string> ReadLabels(Match list) =>
+        [.. list.Groups["labels"].Value.Split(',').Select(label => label.Trim().Trim('"', '\'', '`'))];
+
+    /// <summary>PromQL rejects a label that is in both <c>on</c> and the group modifier that follows it.</summary>
+    private static bool CopiesLabel(Match list, string label) =>
+        list.Groups["keyword"].Value.Equals("on", StringComparison.OrdinalIgnoreCase)
+        && list.NextMatch() is var next
+        && next.Groups["keyword"].Value.StartsWith("group_", StringComparison.OrdinalIgnoreCase)
+        && ReadLabels(next).Contains(label);
 
     private static SelectorText ReadSelector(GroupCollection groups)
     {

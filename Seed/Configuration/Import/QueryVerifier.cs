@@ -142,7 +142,11 @@ internal sealed partial class QueryVerifier(Func<PromQLRequest, Task<PromQLResul
             }
 
             missing.Add($"{selector.Name}{{{matcher}}}");
-            if (matcher is { Name: SeriesNames.JobLabel, Operator: "=", Value: SeriesNames.HostJob })
+            if (isTargetLabel && matcher.MatchesAny(await ListValuesAsync($"exported_{matcher.Name}", selector.Name).ConfigureAwait(false)))
+            {
+                notes.Add($"{matcher} matches no series, because the scraped label is renamed; use exported_{matcher}");
+            }
+            else if (matcher is { Name: SeriesNames.JobLabel, Operator: "=", Value: SeriesNames.HostJob })
             {
                 notes.Add($"{selector.Name} is not a host metric; scrape node_exporter, and select its job in the query");
             }
@@ -165,11 +169,15 @@ internal sealed partial class QueryVerifier(Func<PromQLRequest, Task<PromQLResul
     {
         foreach (var (label, duplicate) in QueryRewriter.DuplicateLabels)
         {
-            var isUsed = selector.Matchers.Any(matcher => matcher.Name == duplicate)
-                || LabelAnalysis.GetGroupings(root).Any(grouping => grouping.Names.Contains(duplicate));
-            if (isUsed && await HasLabelAsync($"exported_{duplicate}", selector.Name).ConfigureAwait(false))
+            // Prometheus keeps a scraped job or instance with honor_labels, which is the usual setting for a Pushgateway.
+            foreach (var name in new[] { label, duplicate })
             {
-                notes.Add($"the scraped label \"{duplicate}\" is renamed; use exported_{duplicate} in the query to refer to it");
+                var isUsed = selector.Matchers.Any(matcher => matcher.Name == name)
+                    || LabelAnalysis.GetGroupings(root).Any(grouping => grouping.Names.Contains(name));
+                if (isUsed && await HasLabelAsync($"exported_{name}", selector.Name).ConfigureAwait(false))
+                {
+                    notes.Add($"the scraped label \"{name}\" is renamed; use exported_{name} in the query to refer to it");
+                }
             }
 
             if (root.DescendantsAndSelf().Any(expression => LabelAnalysis.GetAssignedLabel(expression) == label))

@@ -29,6 +29,10 @@ public sealed class QueryRewriterTests
     [InlineData("x / ignoring (instance, job) y", "x / ignoring (instance, job, node, application) y")]
     [InlineData("x / sum by (instance, job) (y)", "x / sum by (instance, job, node, application) (y)")]
     [InlineData("sum by (instance) (x) / sum by (instance) (y)", null)]
+    [InlineData(
+        "count by (cluster, node) (x * on (instance, pod) group_left (node) topk by (instance, pod) (1, y)) / max by (cluster) (z)",
+        "count by (cluster, node) (x * on (instance, pod) group_left (node) topk by (instance, pod, node) (1, y)) / max by (cluster) (z)")]
+    [InlineData("x * on (instance) group_left (a) y / sum(z)", "x * on (instance, node) group_left (a) y / sum(z)")]
     [InlineData("r:sum{code='500'} offset 1h > 1e3", "(sum by (code) ((rate(x{job='clustermonitor', code='500'}[5m] offset 1h)))) > 1e3")]
     [InlineData("r:rate and (y)", "(rate(x{job='clustermonitor'}[5m])) and (y)")]
     [InlineData("max_over_time(r:share[1h])", "max_over_time((x / scalar(sum(x)))[1h:1m])")]

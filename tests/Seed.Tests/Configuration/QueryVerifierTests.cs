@@ -17,6 +17,10 @@ public sealed class QueryVerifierTests
     [InlineData("node_network_up{device!='lo'}", 0, "^bridge, bond and unused")]
     [InlineData("node_load1{instance='db-1'}", 1, "select one of: web-1$")]
     [InlineData("process_open_fds{job='node'}", 1, "^process_open_fds is not a host metric")]
+    [InlineData("max by (job) (pushed)", 0, "^the scraped label .job. is renamed; use exported_job in the query")]
+    [InlineData("pushed{job='backup'}", 1, "^job=.backup. matches no series, because .* use exported_job=.backup.\n")]
+    [InlineData("pushed{job='other'}", 1, "map the job")]
+    [InlineData("max by (job) (node_load1)", 0, "^$")]
     [InlineData("ALERTS", 1, "inhibition")]
     [InlineData("scrape_duration_seconds", 1, "use up")]
     [InlineData("mysql_up", 1, "agent.conf")]
@@ -72,7 +76,9 @@ public sealed class QueryVerifierTests
     {
         string[] values = request.Label switch
         {
-            "__name__" => ["node_load1", "node_memory_MemAvailable_bytes", "node_network_up", "node_uname_info", "process_open_fds"],
+            "__name__" =>
+                ["node_load1", "node_memory_MemAvailable_bytes", "node_network_up", "node_uname_info", "process_open_fds", "pushed"],
+            "exported_job" when request.Selectors.Contains("pushed") => ["backup"],
             "device" => ["eth0"],
             "instance" => ["web-1"],
             "job" => ["shop"],
