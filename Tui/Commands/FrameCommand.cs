@@ -8,6 +8,7 @@ namespace ClusterMonitor.Tui.Commands;
 internal static class FrameCommand
 {
     private static readonly TimeSpan LoadTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan HistoryLoadTimeout = TimeSpan.FromSeconds(15);
 
     public static void AddTo(ProgramCommand parent)
     {
@@ -42,7 +43,10 @@ internal static class FrameCommand
 
     /// <param name="Node">The node to show, or null for the first node.</param>
     /// <param name="AtMs">The time to show in Unix milliseconds, or null for the current time.</param>
-    internal sealed record FrameOptions(string? Node = null, long? AtMs = null);
+    internal sealed record FrameOptions(string? Node = null, long? AtMs = null)
+    {
+        public TimeSpan Timeout => AtMs is null ? LoadTimeout : HistoryLoadTimeout;
+    }
 
     internal static (int Width, int Height) ParseSize(string text)
     {
@@ -76,7 +80,7 @@ internal static class FrameCommand
             .ConfigureAwait(false);
         if (!state.Fleet.IsLoaded)
         {
-            throw link.CreateTimeoutError(link.Seed, LoadTimeout, state.ConnectionError);
+            throw link.CreateTimeoutError(link.Seed, options.Timeout, state.ConnectionError);
         }
 
         return screen.Dump(trimRight: true);
@@ -86,6 +90,7 @@ internal static class FrameCommand
     /// Applies responses until the view is fully loaded or the timeout elapses. The view is redrawn after each response, because the view
     /// determines which data to request while drawing.
     /// </summary>
+    /// <exception cref="UserError">The data of a past time was not loaded within the timeout.</exception>
     internal static async Task LoadViewDataAsync(
         AppState state,
         IView view,
@@ -95,7 +100,7 @@ internal static class FrameCommand
         Action<ActiveRequests> sendRequests,
         TimeProvider time)
     {
-        using var timeoutSource = new CancellationTokenSource(LoadTimeout, time);
+        using var timeoutSource = new CancellationTokenSource(options.Timeout, time);
         try
         {
             while (true)
@@ -116,6 +121,11 @@ internal static class FrameCommand
                     NavigateTo(state, view, options);
                 }
             }
+        }
+        catch (OperationCanceledException e) when (options.AtMs is not null && state.LiveFleet.IsLoaded)
+        {
+            // A view shows live values until its history arrives.
+            throw new UserError($"timed out after {options.Timeout.TotalSeconds}s while loading the history for --at; try again", e);
         }
         catch (OperationCanceledException)
         {

@@ -1,0 +1,35 @@
+using System.Threading.Channels;
+using ClusterMonitor.Hosting;
+using ClusterMonitor.Tui.Commands;
+using ClusterMonitor.Tui.Tests.Views;
+
+namespace ClusterMonitor.Tui.Tests.Commands;
+
+public sealed class FrameCommandTests : ViewTestBase
+{
+    [Fact]
+    public async Task A_past_frame_fails_if_its_history_does_not_arrive()
+    {
+        var options = new FrameCommand.FrameOptions(AtMs: SampleFleet.Now.AddMinutes(-10).ToUnixTimeMilliseconds());
+
+        var error = await Assert.ThrowsAsync<UserError>(() => LoadUntilTimeoutAsync(options));
+
+        Assert.Contains("loading the history", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_live_frame_keeps_partial_data() =>
+        Assert.Null(await Record.ExceptionAsync(() => LoadUntilTimeoutAsync(new FrameCommand.FrameOptions())));
+
+    private async Task LoadUntilTimeoutAsync(FrameCommand.FrameOptions options)
+    {
+        var changes = Channel.CreateUnbounded<Action<AppState>>();
+        changes.Writer.TryWrite(_ => { });
+        var view = _state.Views.Single(candidate => candidate.Name == "node");
+        var load = FrameCommand.LoadViewDataAsync(_state, view, options, () => { }, changes.Reader, _ => { }, _time);
+        Assert.False(load.IsCompleted);
+
+        _time.Advance(options.Timeout);
+        await load;
+    }
+}
